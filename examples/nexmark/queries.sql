@@ -1,4 +1,5 @@
--- The Nexmark queries as views, with the results of the pipeline files beside this script.
+-- The published Nexmark queries as views. Their columns are those of the pipeline files beside this
+-- script, where times are epoch milliseconds.
 -- q3, q4, q5, q6, q9, q20 and q23 join streams without a bound in time, so they need a TTL. '0' keeps
 -- all rows, as Flink does by default.
 SET 'table.exec.state.ttl' = '0';
@@ -7,10 +8,6 @@ SET 'table.exec.source.idle-timeout' = '0';
 CREATE TABLE bids (
   auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, url STRING, date_time BIGINT, extra STRING,
   ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
-) WITH ('connector' = 'kafka', 'topic' = 'nexmark-bids', 'format' = 'json');
-
-CREATE TABLE arrivals (
-  bidder BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
 ) WITH ('connector' = 'kafka', 'topic' = 'nexmark-bids', 'format' = 'json');
 
 CREATE TABLE auctions (
@@ -28,20 +25,15 @@ CREATE TABLE labels (
   id BIGINT PRIMARY KEY NOT ENFORCED, label STRING
 ) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-labels', 'key.format' = 'json', 'value.format' = 'json');
 
-CREATE VIEW dated AS
-SELECT *, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(ts, 'HH:mm') AS minute,
-  price < 10000 AS cheap, price BETWEEN 10000 AND 999999 AS middle, price >= 1000000 AS dear
-FROM bids;
-
 CREATE VIEW q0 AS SELECT auction, bidder, price, date_time, extra FROM bids;
 
 CREATE VIEW q1 AS SELECT auction, bidder, price * 0.908 AS price, date_time, extra FROM bids;
 
-CREATE VIEW q2 AS SELECT auction, price FROM bids WHERE auction % 123 = 0;
+CREATE VIEW q2 AS SELECT auction, price FROM bids WHERE MOD(auction, 123) = 0;
 
 CREATE VIEW q3 AS
 SELECT name, city, state, a.id FROM auctions a JOIN persons p ON a.seller = p.id
-WHERE category = 10 AND state IN ('OR', 'ID', 'CA');
+WHERE category = 10 AND (state = 'OR' OR state = 'ID' OR state = 'CA');
 
 CREATE VIEW q4 AS
 SELECT category, AVG(price) AS mean_price FROM (
@@ -50,14 +42,17 @@ SELECT category, AVG(price) AS mean_price FROM (
 ) won GROUP BY category;
 
 CREATE VIEW q5 AS
-WITH counts AS (
+SELECT auction, c.bids, toMillis(c.ends) AS window_end FROM (
   SELECT auction, COUNT(*) AS bids, window_start AS starts, window_end AS ends
   FROM TABLE(HOP(TABLE bids, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND))
   GROUP BY auction, window_start, window_end
-)
-SELECT auction, c.bids, toMillis(c.ends) AS window_end
-FROM counts c JOIN (SELECT MAX(bids) AS bids, starts, ends FROM counts GROUP BY starts, ends) most
-ON c.starts = most.starts AND c.ends = most.ends AND c.bids >= most.bids;
+) c JOIN (
+  SELECT MAX(bids) AS bids, starts, ends FROM (
+    SELECT COUNT(*) AS bids, window_start AS starts, window_end AS ends
+    FROM TABLE(HOP(TABLE bids, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND))
+    GROUP BY auction, window_start, window_end
+  ) counts GROUP BY starts, ends
+) most ON c.starts = most.starts AND c.ends = most.ends AND c.bids >= most.bids;
 
 -- The published q6 has OVER on rows that change, which Flink refuses too.
 CREATE VIEW q6 AS
@@ -75,10 +70,13 @@ SELECT auction, bidder, price, date_time, extra FROM bids JOIN (
 WHERE ts BETWEEN window_end - INTERVAL '10' SECOND AND window_end;
 
 CREATE VIEW q8 AS
-SELECT id, name, toMillis(p.window_start) AS window_start
-FROM (SELECT DISTINCT id, name, window_start, window_end FROM TUMBLE(persons, ts, INTERVAL '10' SECOND)) p
-JOIN (SELECT DISTINCT seller, window_start, window_end FROM TUMBLE(auctions, ts, INTERVAL '10' SECOND)) a
-ON id = seller AND p.window_start = a.window_start AND p.window_end = a.window_end;
+SELECT id, name, toMillis(p.starts) AS window_start FROM (
+  SELECT id, name, window_start AS starts, window_end AS ends
+  FROM TABLE(TUMBLE(TABLE persons, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY id, name, window_start, window_end
+) p JOIN (
+  SELECT seller, window_start AS starts, window_end AS ends
+  FROM TABLE(TUMBLE(TABLE auctions, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY seller, window_start, window_end
+) a ON id = seller AND p.starts = a.starts AND p.ends = a.ends;
 
 CREATE VIEW q9 AS
 SELECT * FROM (
@@ -88,58 +86,75 @@ SELECT * FROM (
   FROM auctions a, bids b WHERE a.id = b.auction AND b.date_time BETWEEN a.date_time AND a.expires
 ) ranked WHERE place <= 1;
 
-CREATE VIEW q10 AS SELECT auction, bidder, price, date_time, extra, day, minute FROM dated;
+CREATE VIEW q10 AS
+SELECT auction, bidder, price, date_time, extra, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(ts, 'HH:mm') AS minute
+FROM bids;
 
 CREATE VIEW q11 AS
-SELECT bidder, COUNT(*) AS bids, toMillis(window_start) AS window_start, toMillis(window_end) AS window_end
-FROM SESSION(bids PARTITION BY bidder, ts, INTERVAL '10' SECOND) GROUP BY bidder, window_start, window_end;
+SELECT bidder, COUNT(*) AS bids, toMillis(SESSION_START(ts, INTERVAL '10' SECOND)) AS window_start,
+  toMillis(SESSION_END(ts, INTERVAL '10' SECOND)) AS window_end
+FROM bids GROUP BY bidder, SESSION(ts, INTERVAL '10' SECOND);
+
+CREATE VIEW arrivals AS SELECT *, PROCTIME() AS arrived FROM bids;
 
 CREATE VIEW q12 AS
 SELECT bidder, COUNT(*) AS bids, toMillis(window_start) AS window_start, toMillis(window_end) AS window_end
-FROM TUMBLE(arrivals, ts, INTERVAL '10' SECOND) GROUP BY bidder, window_start, window_end;
+FROM TABLE(TUMBLE(TABLE arrivals, DESCRIPTOR(arrived), INTERVAL '10' SECOND)) GROUP BY bidder, window_start, window_end;
 
+-- The published q13 reads the labels from a file.
 CREATE VIEW q13 AS
 SELECT auction, bidder, price, date_time, label FROM bids JOIN labels FOR SYSTEM_TIME AS OF PROCTIME() ON id = auction % 10000;
 
+-- The published q14 counts the letters with a Java function.
 CREATE VIEW q14 AS
 SELECT auction, bidder, price * 0.908 AS price, date_time, extra, CARDINALITY(SPLIT(extra, 'c')) - 1 AS letters_c,
   CASE WHEN HOUR(ts) IN (7, 19) THEN 'other' WHEN HOUR(ts) BETWEEN 8 AND 18 THEN 'day' ELSE 'night' END AS time_of_day
 FROM bids WHERE price * 0.908 > 1000000 AND price * 0.908 < 50000000;
 
 CREATE VIEW q15 AS
-SELECT day,
+SELECT DATE_FORMAT(ts, 'yyyy-MM-dd') AS day,
   COUNT(*) AS bids,
-  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
-  COUNT(*) FILTER (WHERE dear) AS dear_bids,
+  COUNT(*) FILTER (WHERE price < 10000) AS cheap_bids,
+  COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_bids,
+  COUNT(*) FILTER (WHERE price >= 1000000) AS dear_bids,
   COUNT(DISTINCT bidder) AS bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE cheap) AS cheap_bidders, COUNT(DISTINCT bidder) FILTER (WHERE middle) AS middle_bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE dear) AS dear_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price < 10000) AS cheap_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price >= 1000000) AS dear_bidders,
   COUNT(DISTINCT auction) AS auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE cheap) AS cheap_auctions, COUNT(DISTINCT auction) FILTER (WHERE middle) AS middle_auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE dear) AS dear_auctions
-FROM dated GROUP BY day;
+  COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS cheap_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS dear_auctions
+FROM bids GROUP BY DATE_FORMAT(ts, 'yyyy-MM-dd');
 
 CREATE VIEW q16 AS
-SELECT channel, day, MAX(minute) AS minute,
+SELECT channel, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, MAX(DATE_FORMAT(ts, 'HH:mm')) AS minute,
   COUNT(*) AS bids,
-  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
-  COUNT(*) FILTER (WHERE dear) AS dear_bids,
+  COUNT(*) FILTER (WHERE price < 10000) AS cheap_bids,
+  COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_bids,
+  COUNT(*) FILTER (WHERE price >= 1000000) AS dear_bids,
   COUNT(DISTINCT bidder) AS bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE cheap) AS cheap_bidders, COUNT(DISTINCT bidder) FILTER (WHERE middle) AS middle_bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE dear) AS dear_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price < 10000) AS cheap_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price >= 1000000) AS dear_bidders,
   COUNT(DISTINCT auction) AS auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE cheap) AS cheap_auctions, COUNT(DISTINCT auction) FILTER (WHERE middle) AS middle_auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE dear) AS dear_auctions
-FROM dated GROUP BY channel, day;
+  COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS cheap_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS dear_auctions
+FROM bids GROUP BY channel, DATE_FORMAT(ts, 'yyyy-MM-dd');
 
 CREATE VIEW q17 AS
-SELECT auction, day, MIN(price) AS min_price, MAX(price) AS max_price, AVG(price) AS mean_price, SUM(price) AS sum_price,
+SELECT auction, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day,
+  MIN(price) AS min_price, MAX(price) AS max_price, AVG(price) AS mean_price, SUM(price) AS sum_price,
   COUNT(*) AS bids,
-  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
-  COUNT(*) FILTER (WHERE dear) AS dear_bids
-FROM dated GROUP BY auction, day;
+  COUNT(*) FILTER (WHERE price < 10000) AS cheap_bids,
+  COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS middle_bids,
+  COUNT(*) FILTER (WHERE price >= 1000000) AS dear_bids
+FROM bids GROUP BY auction, DATE_FORMAT(ts, 'yyyy-MM-dd');
 
-CREATE VIEW q18 AS SELECT * FROM bids QUALIFY ROW_NUMBER() OVER (PARTITION BY bidder, auction ORDER BY ts DESC) = 1;
+CREATE VIEW q18 AS
+SELECT auction, bidder, price, channel, url, date_time, extra
+FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY bidder, auction ORDER BY ts DESC) AS place FROM bids) ranked WHERE place <= 1;
 
 CREATE VIEW q19 AS
 SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY auction ORDER BY price DESC) AS rank FROM bids) ranked WHERE rank <= 10;
@@ -150,15 +165,17 @@ SELECT auction, bidder, price, channel, url, b.date_time, b.extra, item_name, de
 FROM bids b JOIN auctions a ON b.auction = a.id WHERE category = 10;
 
 CREATE VIEW q21 AS
-SELECT * FROM (
-  SELECT auction, bidder, price, channel, COALESCE(
-    MAP['apple', '0', 'google', '1', 'facebook', '2', 'baidu', '3'][LOWER(channel)], urlQuery(url, 'channel_id')) AS channel_id
-  FROM bids
-) WHERE channel_id IS NOT NULL;
+SELECT auction, bidder, price, channel,
+  CASE WHEN LOWER(channel) = 'apple' THEN '0' WHEN LOWER(channel) = 'google' THEN '1'
+    WHEN LOWER(channel) = 'facebook' THEN '2' WHEN LOWER(channel) = 'baidu' THEN '3'
+    ELSE REGEXP_EXTRACT(url, '(&|^)channel_id=([^&]*)', 2) END AS channel_id
+FROM bids
+WHERE REGEXP_EXTRACT(url, '(&|^)channel_id=([^&]*)', 2) IS NOT NULL OR LOWER(channel) IN ('apple', 'google', 'facebook', 'baidu');
 
 CREATE VIEW q22 AS
-SELECT auction, bidder, price, channel, parts[4] AS dir1, parts[5] AS dir2, parts[6] AS dir3
-FROM (SELECT *, SPLIT(url, '/') AS parts FROM bids);
+SELECT auction, bidder, price, channel,
+  SPLIT_INDEX(url, '/', 3) AS dir1, SPLIT_INDEX(url, '/', 4) AS dir2, SPLIT_INDEX(url, '/', 5) AS dir3
+FROM bids;
 
 CREATE VIEW q23 AS
 SELECT bidder, price, channel, url, b.extra, p.id AS person_id, name, email, credit_card, city, state, p.extra AS person_extra,
