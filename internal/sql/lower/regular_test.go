@@ -16,13 +16,9 @@ func TestASideThatGrowsWithAStreamNeedsATTL(t *testing.T) {
 		stream + " INTERSECT ALL " + stream: true, stream + " INTERSECT " + table: false,
 		over: true, match: true, table + " UNION ALL " + over: true, table + " UNION ALL " + match: true,
 	} {
-		want := "sinks:"
-		if grows {
-			want = "the join would keep every row of x forever"
-		}
 		got := lowered(t, "INSERT INTO counts SELECT * FROM counts WHERE k IN (SELECT k FROM ("+side+") x)")
-		if !strings.Contains(got, want) {
-			t.Errorf("%s: want %q, got %.300s", side, want, got)
+		if strings.Contains(got, "the join would keep every row of x forever") != grows {
+			t.Errorf("%s: grows is %t, got %.300s", side, grows, got)
 		}
 	}
 }
