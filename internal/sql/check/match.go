@@ -41,7 +41,7 @@ func (c *checker) borrowed(q fromContext, names *scope) (conditions []*Expr) {
 	within := *names
 	within.exact = q.joined // a later input may have the exact name
 	for _, e := range splitAnd(q.where) {
-		trial := binder{Report: &syntax.Report{}, weight: c.weight}
+		trial := binder{Report: &syntax.Report{}, weight: c.weight, zone: c.zone}
 		if bound := trial.bind(&within, e); !bound.has(hasError | hasAggregate) {
 			conditions = append(conditions, trial.conjuncts(bound)...)
 		}
@@ -170,6 +170,9 @@ func (j *Join) matching(conditions []*Expr) *matching {
 }
 
 func (j *Join) byKey(conditions []*Expr) *matching {
+	if j.Right.Input.keyForm == pairKey { // no columns give the key of its records
+		return nil
+	}
 	m, all := &matching{}, j.comparisons(conditions)
 	for _, part := range j.Right.Input.Key {
 		i := slices.IndexFunc(all, func(c comparison) bool { return c.op == "=" && j.Right.holds(c.right, part) })
