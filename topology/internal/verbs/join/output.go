@@ -126,20 +126,8 @@ func (o *output) unwrapping(reject step.Reject) step.Reject {
 
 // late applies on_late to a record with an envelope.
 func (o *output) late(r *record.Record) error {
-	return step.Fatal(o.unwrapping(o.ctx.Late)(r, &lateError{time: r.Timestamp, watermark: r.Due()}))
+	return step.Fatal(o.unwrapping(o.ctx.Late)(r, &eventtime.LateError{Time: r.Timestamp, Watermark: r.Due()}))
 }
-
-// lateError explains why a record is late.
-type lateError struct{ time, watermark int64 }
-
-// Error implements error.
-func (e *lateError) Error() string {
-	return fmt.Sprintf("the record is late: its event time %s is before %s, the watermark of its partition",
-		eventtime.Format(e.time), eventtime.Format(e.watermark))
-}
-
-// Unused returns true, because a late record is neither matched nor stored; see verb.Context.Late.
-func (*lateError) Unused() bool { return true }
 
 // passAs is c.Pass with the key and the key group of result. r is the record of the call.
 func passAs(c *keyed.Call, r, result *record.Record, value []byte) {

@@ -67,7 +67,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 	if c.Time > r.Timestamp {
-		return step.Fatal(h.ctx.Late(r, &lateError{time: r.Timestamp, watermark: c.Time}))
+		return step.Fatal(h.ctx.Late(r, &eventtime.LateError{Time: r.Timestamp, Watermark: c.Time}))
 	}
 	if err := h.load(c); err != nil {
 		return err
@@ -175,15 +175,3 @@ func (h *handler) emit(c *keyed.Call, side uint8, r run) (err error) {
 	c.EmitTo(side, result)
 	return nil
 }
-
-// lateError explains why a record is late. With on_late: drop its text is never made.
-type lateError struct{ time, watermark int64 }
-
-// Error implements error.
-func (e *lateError) Error() string {
-	return fmt.Sprintf("the record is late: its event time is %s, and the watermark of its partition was %s, "+
-		"so it belongs to no match", eventtime.Format(e.time), eventtime.Format(e.watermark))
-}
-
-// Unused reports that the record has had no effect; see verb.Context.Late.
-func (*lateError) Unused() bool { return true }
