@@ -138,17 +138,6 @@ func TestAnAddedVerbKeepsItsOwnOptionOrder(t *testing.T) {
 	}
 }
 
-func TestAnAddedVerbKeepsTheNameMatch(t *testing.T) {
-	named, withOption := once(nil), once(nil)
-	named.Name, withOption.Options = "match", []verb.Property{{Name: "match", Doc: "Other."}}
-	for _, v := range []verb.Verb{named, withOption} {
-		r, err := NewRegistry(v)
-		if err != nil || !slices.Equal(r.inner().Names("match"), []string{v.Name}) {
-			t.Errorf("match belongs to %v, %v", r.inner().Names("match"), err)
-		}
-	}
-}
-
 type hiddenState struct {
 	onceState
 	size int

@@ -127,16 +127,16 @@ func (r *Registry) Verbs() []verb.Verb {
 			all[i].Options = slices.DeleteFunc(all[i].Options, func(p verb.Property) bool { return p.Name == ordering.Option })
 		}
 	}
-	return append(slices.DeleteFunc(all, r.replaces), r.added...)
+	return append(slices.DeleteFunc(all, func(v verb.Verb) bool { return r.Replaces(v.Name) }), r.added...)
 }
 
 // laterVerbs are the built-in verbs whose names programs could use before those verbs existed.
 var laterVerbs = []string{"match", "merge", "over"}
 
-// replaces reports whether an added verb keeps the name of v, as its own or for an option.
-func (r *Registry) replaces(v verb.Verb) bool {
-	return slices.Contains(laterVerbs, v.Name) &&
-		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), v.Name) != nil })
+// Replaces reports whether an added verb uses the name of a built-in one, as its own or for an option.
+func (r *Registry) Replaces(name string) bool {
+	return r != nil && slices.Contains(laterVerbs, name) &&
+		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), name) != nil })
 }
 
 func hasOwnOrder(v verb.Verb) bool {

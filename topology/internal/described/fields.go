@@ -4,9 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/blueprint"
-	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -41,8 +39,8 @@ type Fields struct {
 	OnlyEdits bool
 }
 
-// FieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other
-// description, and for one that it cannot divide with certainty, Rest is the whole Computation.
+// FieldsOf divides the description of a map, a set, an aggregate or a join. For any other description,
+// and for one that it cannot divide with certainty, Rest is the whole Computation.
 func FieldsOf(o *blueprint.OperatorBlueprint) Fields {
 	does := Computation(o)
 	sections := splitOutside(does, "; ")
@@ -60,7 +58,7 @@ func FieldsOf(o *blueprint.OperatorBlueprint) Fields {
 		options = nil
 	case "aggregate":
 		ok = f.addAggregates(entries)
-	case "join", "over":
+	case "join":
 		ok = f.addSelected(entries)
 	}
 	if !ok {
@@ -68,13 +66,6 @@ func FieldsOf(o *blueprint.OperatorBlueprint) Fields {
 	}
 	f.Rest += "; " + strings.Join(options, "; ")
 	return f
-}
-
-// Copies reports whether o is an over that copies a field by its name. For the empty name, it reports
-// whether o is an over, which has one row for each record.
-func Copies(o *blueprint.OperatorBlueprint, name string) bool {
-	return o.StateKind == "over" && (name == "" || dag.IsName(name) && !expression.Attribute(name) &&
-		FieldsOf(o).Formulas[name] == name+": "+name)
 }
 
 // plainName matches the names that can be neither a path nor a part of an expression.

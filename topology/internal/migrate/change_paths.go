@@ -79,7 +79,7 @@ func (p *paths) sameOperator(a, b *blueprint.OperatorBlueprint) bool {
 	if described.Computation(a) == described.Computation(b) {
 		return true
 	}
-	x, y := described.FieldsOf(a), described.FieldsOf(b)
+	x, y := p.fieldsOf(a), p.fieldsOf(b)
 	return x.Rest == y.Rest && maps.Equal(x.Formulas, y.Formulas) && (p.skipSelections || x.Selection == y.Selection)
 }
 

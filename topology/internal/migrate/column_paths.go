@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
-	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/logical"
 )
 
@@ -59,10 +58,7 @@ func (c *columnPaths) sameInputs(a, b []string, use logical.Columns) bool {
 		return same
 	}
 	return !slices.ContainsFunc(use.With(noColumn).Names(), func(name string) bool {
-		editsOthers := func(o *blueprint.OperatorBlueprint) bool {
-			f := described.FieldsOf(o)
-			return f.OnlyEdits && f.Formulas[name] == "" || described.Copies(o, name)
-		}
+		editsOthers := func(o *blueprint.OperatorBlueprint) bool { return c.whole.passesOn(o, name) }
 		were, are := blueprint.Skipping(c.whole.from, a, editsOthers), blueprint.Skipping(c.whole.to, b, editsOthers)
 		return !eachMatches(were, are, func(a, b string) bool { return c.sameStream(a, b, name) })
 	})
@@ -82,7 +78,7 @@ func (c *columnPaths) sameStream(a, b, name string) bool {
 }
 
 func (c *columnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name string) bool {
-	was, is := described.FieldsOf(x), described.FieldsOf(y)
+	was, is := c.whole.fieldsOf(x), c.whole.fieldsOf(y)
 	if was.Rest != is.Rest || was.Selection != is.Selection || was.Formulas[name] != is.Formulas[name] || x.Key != y.Key {
 		return false
 	}

@@ -1,0 +1,46 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func TestAnAddedVerbKeepsTheNameOfALaterVerb(t *testing.T) {
+	for _, name := range []string{"match", "merge", "over"} {
+		named, withOption := once(nil), once(nil)
+		named.Name, withOption.Options = name, []verb.Property{{Name: name, Doc: "Other."}}
+		for _, v := range []verb.Verb{named, withOption} {
+			r, err := NewRegistry(v)
+			if err != nil || !slices.Equal(r.inner().Names(name), []string{v.Name}) {
+				t.Fatalf("%s belongs to %v, %v", name, r.inner().Names(name), err)
+			}
+			g := graphWith(t, v, OperatorSpec{Key: "a", Args: []verb.Arg{{Name: v.Name}}})
+			if got := valuesOf(t, runnerOf(t, g), `{"a":1}`, `{"a":1}`); len(got) != 1 {
+				t.Errorf("%s passes %v, want one record", v.Name, got)
+			}
+		}
+	}
+}
+
+// The order of select has no meaning for the built-in verb. For another one it may have.
+func TestAnAddedVerbOverIsComparedAsAWhole(t *testing.T) {
+	v := once(nil)
+	v.Name, v.Keys = "over", []verb.Property{{Name: "select", Form: verb.Map, Changeable: true, Doc: "Rules."}}
+	selecting := func(first, second string) *Blueprint {
+		rules := verb.Arg{Name: "select", Items: []verb.Arg{{Name: first, Text: first}, {Name: second, Text: second}}}
+		own := OperatorSpec{Key: "a", Args: []verb.Arg{{Name: v.Name, Items: []verb.Arg{rules}}}}
+		return graphWith(t, v, own, OperatorSpec{Key: "a", Aggregate: countAll}).Blueprint()
+	}
+	before, err := ParseBlueprint([]byte(selecting("a", "b").Text()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := Compare(before, selecting("b", "a"), func(string) bool { return false })
+	if got := fmt.Sprint(list[len(list)-1].Changes); !strings.Contains(got, "the steps before it have changed") {
+		t.Errorf("the change is not noticed: %s", got)
+	}
+}
