@@ -171,3 +171,20 @@ func expectShown(t *testing.T, job *offline.Job, want ...string) {
 	}
 	expect(t, "weir state", shown.sorted(), rows{"": want}.sorted())
 }
+
+func TestOverInTimeOrderRefusesASourceWithAnotherWatermark(t *testing.T) {
+	for order, refused := range map[string]bool{"": true, "order: arrival, ": false} {
+		reading := func(from string) string {
+			return changePipeline("out: {key: key, over: {select: {x: lag(v)}}, " + order + "from: " + from + "}")
+		}
+		if losses := lossesOf(comparePipelines(t, reading("a"), reading("[a, b]"))); strings.Contains(losses, "now reads b") != refused {
+			t.Errorf("with %q, the losses are %q", order, losses)
+		}
+	}
+}
+
+func TestOverSlidesListsAndVariances(t *testing.T) {
+	job := start(t, overPipeline(`x: '[collect_sorted(v).rows(2), collect_distinct(v).rows(3), var_pop(v).rows(2)]'`), 1, nil)
+	overFinish(t, job, `{"x":[[5],[5],0]} {"x":[[1,5],[1,5],4]} {"x":[[1,1],[1,5],0]} {"x":[[1,3],[1,3],1]}`,
+		timedEvent("a", 1, 5), timedEvent("a", 2, 1), timedEvent("a", 3, 1), timedEvent("a", 4, 3))
+}

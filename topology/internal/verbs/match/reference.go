@@ -38,7 +38,7 @@ func (c *formulaCompiler) call(a verb.Arg, site expression.CallSite) *reference 
 	inner := a.Slice(site.Open+1, site.End-1)
 	switch name := strings.TrimSpace(inner.Text); {
 	case site.Name == "count_distinct":
-		c.Errorf(a, "match has no count_distinct; use len(uniq(collect(...))) or approx_distinct")
+		c.Errorf(a, "match has no count_distinct; use len(collect_distinct(...)) or approx_distinct")
 		return nil
 	case site.Name == "count" && slices.Contains(c.plan.variables, name):
 		return c.intern(Cell{Variable: name}, accumulate.Column{Function: accumulate.Count})

@@ -66,7 +66,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		p.ttl = c.Duration(ttl, time.Millisecond).Milliseconds()
 	}
 	p.measure()
-	state := &State{Form: form, Timed: c.In.Timed, TTL: p.ttl, Input: keyed.ValuesOf(&c.In)}
+	state := &State{Form: form, Timed: c.In.Timed, Arrival: arrival, TTL: p.ttl, Input: keyed.ValuesOf(&c.In)}
 	for _, each := range p.calls {
 		state.Calls = append(state.Calls, each.Call)
 	}

@@ -28,6 +28,8 @@ type State struct {
 	Form int `json:"form"`
 	// Timed is true if the times are event times, and false if they are Kafka timestamps.
 	Timed bool `json:"timed"`
+	// Arrival is true with order: arrival.
+	Arrival bool `json:"arrival,omitempty"`
 	// TTL is in milliseconds, and 0 means forever.
 	TTL   int64  `json:"ttl,omitempty"`
 	Calls []Call `json:"calls"`
@@ -42,6 +44,9 @@ func (s *State) Waiting() ordering.Waiting {
 	}
 	return ordering.UnlessArrival.If(s.Timed)
 }
+
+// Closes reports whether a record from before the watermark would count in the wrong frames.
+func (s *State) Closes() bool { return s.Timed && !s.Arrival }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {

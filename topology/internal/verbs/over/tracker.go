@@ -46,8 +46,8 @@ func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 		return nil, err
 	}
 	a.ReportTo(ctx.Notices)
-	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg, accumulate.Stddev}
-	if c.Size == 0 || slices.Contains(retractable, c.column.Function) {
+	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg}
+	if c.Size == 0 || c.column.Function.Deviates() || slices.Contains(retractable, c.column.Function) {
 		return &running{frame: f, accumulators: a, slides: c.Size > 0}, nil
 	}
 	return &blocks{frame: f, accumulators: a}, nil
