@@ -149,7 +149,7 @@ func isColumnName(e *syntax.Expr) bool { return e.Kind == syntax.Column }
 
 func isSubquery(e *syntax.Expr) bool { return e.Kind == syntax.Subquery }
 
-func isWindowFunction(e *syntax.Expr) bool { return e.Over != nil }
+func isWindowFunction(e *syntax.Expr) bool { return e.Over != nil || e.Frame != nil }
 
 func isGroupAggregate(e *syntax.Expr) bool {
 	f := function.Find(e.Text)

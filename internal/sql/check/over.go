@@ -173,6 +173,9 @@ func (p *overPlanner) add(e *Expr, column Column) *Expr {
 	switch {
 	case p.whole.Updating:
 		return p.refuse(e.Pos, "OVER on rows that change", "use it on a stream, or after GROUP BY with a window")
+	case i >= 0 && p.whole.Columns[i].isOtherTime():
+		return p.refuse(e.Pos, "OVER by a timestamp that is not the event time", "ORDER BY a column with a WATERMARK, "+
+			"in a view before any LEAD, subquery or join without time bounds")
 	case i < 0 || !p.whole.Columns[i].ordersStream():
 		return p.refuseOverOrder(e.Pos, strings.ToUpper(f.Name))
 	case f.Name == "lead" && p.whole.Columns[i].isProcTime:
@@ -198,6 +201,8 @@ func (p *overPlanner) add(e *Expr, column Column) *Expr {
 
 // ordersStream reports whether the column is PROCTIME(), or at a fixed distance from the event time.
 func (c Column) ordersStream() bool { return c.isProcTime || c.timing.isExact() }
+
+func (c Column) isOtherTime() bool { return c.Value.Type.IsTimestamp() && !c.ordersStream() }
 
 // roleField matches the fields that can be part of an operator's name without ambiguity.
 var roleField = regexp.MustCompile(`^[A-Za-z_]\w{0,23}$`)

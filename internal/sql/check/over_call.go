@@ -32,12 +32,17 @@ const Unbounded = -1
 // maxPreceding limits the rows of a frame and the offset of LAG and LEAD, as the verb does.
 const maxPreceding = 999_999_999
 
-// The functions that need OVER, and the aggregates that allow it.
+// The functions that need OVER.
 var (
 	overRanks      = []string{"ROW_NUMBER", "RANK", "DENSE_RANK"}
 	overNeighbours = []string{"LAG", "LEAD"}
-	overAggregates = []string{"COUNT", "SUM", "AVG", "MIN", "MAX", "STDDEV_SAMP", "FIRST_VALUE", "LAST_VALUE"}
 )
+
+// runningAggregates are the aggregates of OVER and MATCH_RECOGNIZE.
+var runningAggregates = []string{
+	"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE",
+	"STDDEV", "STDDEV_SAMP", "STDDEV_POP", "VARIANCE", "VAR_SAMP", "VAR_POP",
+}
 
 // overBinder checks one call with OVER.
 type overBinder struct {
@@ -74,9 +79,9 @@ func bindOver(b *binder, names resolver, e *syntax.Expr) *Expr {
 		return b.misplacedOver(e.Pos)
 	case len(f.By) != 1 || f.By[0].Descending:
 		return b.refuseOverOrder(e.Pos, e.Text)
-	case f.IgnoreNulls && !slices.Contains(overAggregates, e.Text):
+	case f.IgnoreNulls && !slices.Contains(runningAggregates, e.Text):
 		return b.refuse(e.Pos, e.Text+" with IGNORE NULLS", "use LAST_VALUE, which skips nulls")
-	case f.RespectNulls && slices.Contains(overAggregates, e.Text):
+	case f.RespectNulls && slices.Contains(runningAggregates, e.Text):
 		return b.refuse(e.Pos, e.Text+" with RESPECT NULLS", "replace the nulls with COALESCE")
 	}
 	o := overBinder{binder: b, names: s.withOver(false), e: e, unit: "ROWS", preceding: Unbounded}
@@ -104,8 +109,8 @@ func (b *binder) refuseOverOrder(at syntax.Pos, name string) *Expr {
 func (o *overBinder) value(e *syntax.Expr) *Expr { return o.storable(o.bind(o.names, e)) }
 
 func (o *overBinder) function() *Expr {
-	switch e, known := o.e, slices.Concat(overAggregates, overNeighbours, overRanks); {
-	case slices.Contains(overAggregates, e.Text):
+	switch e, known := o.e, slices.Concat(runningAggregates, overNeighbours, overRanks); {
+	case slices.Contains(runningAggregates, e.Text):
 		return o.aggregate()
 	case !slices.Contains(known, e.Text):
 		return o.refuse(e.Pos, e.Text+" with OVER", "use one of "+strings.Join(known, ", "))
@@ -156,12 +161,12 @@ func (o *overBinder) neighbour() *Expr {
 		} else if !ok {
 			return o.fail(args[2].Pos, "the default is of type %s, and the value of type %s; use CAST", fallback.Type, t)
 		}
-		t, rest = common, append(rest, cast(fallback, common))
+		t, rest = common, append(rest, o.zone.cast(fallback, common))
 	}
 	if offset == 0 {
-		return newExpr(Cast, "CAST", t, value)
+		return newExpr(Cast, "CAST", t, o.zone.towards(value, t))
 	}
-	return o.over(name, t, append([]*Expr{cast(value, t)}, rest...)...)
+	return o.over(name, t, append([]*Expr{o.zone.cast(value, t)}, rest...)...)
 }
 
 // frame sets the unit and the start.

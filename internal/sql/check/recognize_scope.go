@@ -78,7 +78,7 @@ func (s *matchScope) resolve(b *binder, e *syntax.Expr) *Expr {
 	if e.Kind != syntax.Call {
 		return nil
 	}
-	if e.Over != nil {
+	if isWindowFunction(e) {
 		return b.refuse(e.Pos, "OVER in MATCH_RECOGNIZE", "compute it in a subquery")
 	}
 	switch e.Text {
@@ -149,14 +149,12 @@ func (s *matchScope) rowsBefore() (n int) {
 	return n
 }
 
-var matchAggregates = []string{"COUNT", "SUM", "AVG", "MIN", "MAX", "STDDEV_SAMP", "FIRST_VALUE", "LAST_VALUE"}
-
 func (s *matchScope) aggregate(e *syntax.Expr) *Expr {
 	if e.Distinct {
 		return s.m.refuse(e.Pos, "DISTINCT in MATCH_RECOGNIZE", "compare the rows in DEFINE")
 	}
-	if !slices.Contains(matchAggregates, e.Text) {
-		return s.m.refuse(e.Pos, e.Text+" in MATCH_RECOGNIZE", "use one of "+strings.Join(matchAggregates, ", "))
+	if !slices.Contains(runningAggregates, e.Text) {
+		return s.m.refuse(e.Pos, e.Text+" in MATCH_RECOGNIZE", "use one of "+strings.Join(runningAggregates, ", "))
 	}
 	row := &matchRow{m: s.m}
 	call := s.m.bind(row, e)
@@ -177,7 +175,7 @@ func (s *matchScope) aggregate(e *syntax.Expr) *Expr {
 
 // rowTime checks MATCH_ROWTIME, which is the event time of the result.
 func (s *matchScope) rowTime(e *syntax.Expr) *Expr {
-	t := types.Of(types.Timestamp)
+	t := types.Of(s.m.time.Type.Kind)
 	switch {
 	case s.defines != "":
 		return s.m.fail(e.Pos, "MATCH_ROWTIME belongs to MEASURES; in DEFINE, read the time column")

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/rowpattern"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 )
@@ -53,6 +54,17 @@ func (l *lowering) matchWithin(r *check.Relation) string {
 			"after PATTERN, or SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
 	}
 	return "forever"
+}
+
+// requireTimelyMatches refuses r before a step in event time if a match can wait for the end of the
+// input. Such a match would be late. The matches of a pattern with a fixed length never wait.
+func (l *lowering) requireTimelyMatches(r *check.Relation) {
+	k := r.Recognize
+	varies := slices.ContainsFunc(k.Pattern, func(s rowpattern.Step) bool { return s.Min != s.Max })
+	if varies && k.Within == 0 && (k.TTL == "" || k.TTL == connector.Forever) {
+		l.report.Errorf(r.Pos, "a match may wait until the input ends, which is too late for the next step in event time; "+
+			"add WITHIN INTERVAL '1' HOUR after PATTERN")
+	}
 }
 
 func sortTexts(terms []check.Term) (texts []string) {

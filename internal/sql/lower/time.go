@@ -86,6 +86,9 @@ func (l *lowering) eventTime(s section, t *check.Table) {
 // dropLate gives the sources of a window or a join a policy for late records, unless they have one.
 func (l *lowering) dropLate(window *check.Relation) {
 	for _, r := range upstream(nil, window) {
+		if r.Recognize != nil && r != window {
+			l.requireTimelyMatches(r)
+		}
 		if r.Table == nil || r.Updating || !l.timed[r] {
 			continue
 		}

@@ -15,8 +15,24 @@ func (r Rewriter) Expr(e *Expr) *Expr {
 		return replacement
 	}
 	copied := *e
-	copied.Args, copied.Filter, copied.Over = r.List(e.Args), r.Expr(e.Filter), r.order(e.Over)
+	copied.Args, copied.Filter = r.List(e.Args), r.Expr(e.Filter)
+	window := r.order(e.window())
+	if e.Over != nil {
+		copied.Over = window
+	}
+	if e.Frame != nil {
+		frame := *e.Frame
+		frame.Order, copied.Frame = *window, &frame
+	}
 	return &copied
+}
+
+// window returns the partition and the order after OVER, or nil.
+func (e *Expr) window() *Order {
+	if e.Frame != nil {
+		return &e.Frame.Order
+	}
+	return e.Over
 }
 
 // List rewrites each expression of a list.
@@ -47,12 +63,13 @@ func (r Rewriter) Select(s *Select) *Select {
 		copied.Items[i].Expr = r.Expr(item.Expr)
 	}
 	copied.Having, copied.Qualify, copied.Order = r.Expr(s.Having), r.Expr(s.Qualify), r.order(s.Order)
+	copied.WindowCalls = windowCalls(&copied)
 	return &copied
 }
 
 // Contains reports whether e or a part of it passes test. e may be nil.
 func (e *Expr) Contains(test func(*Expr) bool) bool {
-	return e != nil && (test(e) || anyContains(e.Args, test) || e.Filter.Contains(test) || e.Over.contains(test))
+	return e != nil && (test(e) || anyContains(e.Args, test) || e.Filter.Contains(test) || e.window().contains(test))
 }
 
 // Contains is Expr.Contains for all expressions of s outside WITH and FROM.
