@@ -27,8 +27,10 @@ const (
 var (
 	unsupportedStatements = []construct{
 		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
-		{"DROP|ALTER|RESET|CREATE OR REPLACE", "", "a script starts without tables and settings, so edit their statements"},
-		{"SHOW|DESCRIBE|DESC|ANALYZE", "", "use EXPLAIN, or the shell, which weir sql starts without a query"},
+		{"ALTER|CREATE OR REPLACE", "", "edit the CREATE statement, or in the shell use DROP and CREATE"},
+		{"DROP|RESET", "DROP or RESET in a script", "remove it, because a script starts without tables and settings"},
+		{"SHOW|DESCRIBE|DESC", "SHOW or DESCRIBE in a script", "type or pipe it into the shell, which weir sql starts without a query"},
+		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
 		{"USE|CREATE CATALOG|CREATE DATABASE", "", "declare each topic with CREATE TABLE"},
 		{"CREATE FUNCTION|CREATE TEMPORARY FUNCTION|CREATE TEMPORARY SYSTEM FUNCTION|ADD JAR|LOAD MODULE|CALL", "", useProcess},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},

@@ -40,7 +40,7 @@ func (c *completer) complete(ctx context.Context, s *Shell, earlier syntax.Sourc
 	if strings.TrimSpace(before) == "" || word == "" && !table && !member { // pasted text is indented with tabs
 		return before, []string{" "}
 	}
-	ctx, cancel := context.WithTimeout(ctx, completionPatience)
+	ctx, cancel := context.WithTimeout(ctx, s.patience)
 	defer cancel()
 	if c.kinds == nil {
 		c.kinds, _ = s.tables(ctx) // the other names are still of use

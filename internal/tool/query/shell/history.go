@@ -77,7 +77,7 @@ var plainOptions = []string{
 	"connector", "topic", "topic-pattern", "format", "key.format", "value.format", "key.fields", "value.fields-include",
 	"scan.startup.mode", "scan.startup.timestamp-millis", "scan.watermark.idle-timeout", "json.ignore-parse-errors",
 	"weir.on_error", "weir.on_late", "weir.order", "weir.time.follow", "table.exec.state.ttl",
-	"table.exec.source.idle-timeout", modeKey,
+	"table.exec.source.idle-timeout", "table.local-time-zone", modeKey,
 }
 
 // optionKey also finds the options in hints, and credentials the URLs with a user.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -37,13 +38,15 @@ type Shell struct {
 	final bool
 	// warned has the warnings about the definitions, which are printed only once.
 	warned map[string]bool
+	// patience is completionPatience.
+	patience time.Duration
 }
 
 // New returns a shell that runs queries with the given options, apart from Parts. Without brokers,
 // it prints the final rows, because all inputs end.
 func New(o query.Options) *Shell {
 	o.Final = o.Final || o.Cluster == nil
-	return &Shell{options: o, final: o.Final}
+	return &Shell{options: o, final: o.Final, patience: completionPatience}
 }
 
 // script returns the options for the definitions followed by last.
@@ -82,13 +85,22 @@ func (s *Shell) execute(ctx context.Context, part query.Part) error {
 	}
 	switch st := statements[0].(type) {
 	case *syntax.CreateTable:
-		return s.redefine(ctx, append(s.definitions, definition{syntax.DropTable, st.Name.Text, part}))
+		return s.create(ctx, definition{syntax.DropTable, st.Name.Text, part}, st.IfNotExists)
 	case *syntax.View:
-		return s.redefine(ctx, append(s.definitions, definition{syntax.DropView, st.Name.Text, part}))
+		return s.create(ctx, definition{syntax.DropView, st.Name.Text, part}, st.IfNotExists)
 	case *syntax.Option:
 		return s.set(ctx, part, st)
 	}
 	return query.Run(ctx, s.script(s.definitions, part))
+}
+
+// create adds a table or a view. With mayExist, it does nothing if the name is defined.
+func (s *Shell) create(ctx context.Context, d definition, mayExist bool) error {
+	same := func(old definition) bool { return old.name == d.name && old.removedBy != syntax.Reset }
+	if mayExist && slices.ContainsFunc(s.definitions, same) {
+		return nil
+	}
+	return s.redefine(ctx, append(s.definitions, d))
 }
 
 func (s *Shell) set(ctx context.Context, part query.Part, o *syntax.Option) error {

@@ -48,11 +48,11 @@ func TestTheHistoryHasNoSecrets(t *testing.T) {
 	for _, text := range []syntax.Source{
 		"CREATE TABLE t WITH ('topic' = 't', 'password'\n= /**/ 'hush');", "SET 'weir.kafka.sasl.password'='hush';", "hush;",
 		"SET 'password' 'hush';", "SELECT /*+ OPTIONS('token' = 'hush') */ 1;", "SELECT 'postgres://u:hush@db';",
-		"CREATE TABLE t -- hush\n WITH ('topic' = 't');",
+		"CREATE TABLE t -- hush\n WITH ('topic' = 't');", "SET 'table.local-time-zone' = 'UTC';",
 	} {
 		h.save(text.OneLine())
 	}
-	if got := h.load(); !slices.Equal(got, []string{"CREATE TABLE t WITH ('topic' = 't');"}) {
+	if got := h.load(); !slices.Equal(got, []string{"CREATE TABLE t WITH ('topic' = 't');", "SET 'table.local-time-zone' = 'UTC';"}) {
 		t.Errorf("%q", got)
 	}
 	if info, err := os.Stat(h.path); err != nil || info.Mode().Perm() != 0o600 {

@@ -31,7 +31,9 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		o := query.Options{Cluster: &query.Cluster{Client: client}, Out: os.Stdout, Screen: display.SizeOf(os.Stdout)}
 		o.Warn = func(text string) { fmt.Println(text) }
-		err = New(o).Interact(ctx, HistoryFile(), os.Stderr)
+		s := New(o)
+		s.patience = kafkatest.Patience
+		err = s.Interact(ctx, HistoryFile(), os.Stderr)
 	}
 	fmt.Println("ended with", err)
 }
@@ -107,6 +109,7 @@ func TestOnAPseudoTerminal(t *testing.T) {
 	u.types("\x04", "ended with <nil>")
 
 	u = startShell(t, k.Brokers()[0], historyFile)
-	u.types("\x1b[A", "SELECT page, COUNT(*) n FROM views GROUP BY page;")
+	// Ctrl-P stands for Up, whose escape sequence the editor drops if reading it takes 50 ms.
+	u.types("\x10", "SELECT page, COUNT(*) n FROM views GROUP BY page;")
 	u.types("\x15DESCRIBE views;\r", "page  STRING")
 }
