@@ -131,9 +131,13 @@ func (c *Cursor) fetchAll(ctx context.Context) (records []*Record, err error) {
 func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequest {
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = c.bare, c.topic.ID
+	size := partitionBytes
+	if c.progress != nil {
+		size = min(size, max(pollBytes/len(c.left), leastPollBytes))
+	}
 	for _, p := range partitions {
 		part := kmsg.NewFetchRequestTopicPartition()
-		part.Partition, part.FetchOffset, part.PartitionMaxBytes = p, c.left[p].From, partitionBytes
+		part.Partition, part.FetchOffset, part.PartitionMaxBytes = p, c.left[p].From, int32(size) //nolint:gosec // at most partitionBytes
 		topic.Partitions = append(topic.Partitions, part)
 	}
 	req := kmsg.NewPtrFetchRequest()

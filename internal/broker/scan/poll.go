@@ -2,6 +2,10 @@ package scan
 
 import "context"
 
+// A caller of Poll may hold a fetch of every partition, so the partitions share pollBytes. Each gets
+// at least leastPollBytes.
+const pollBytes, leastPollBytes = 16 << 20, 64 << 10
+
 // Progress describes a partition after Poll.
 type Progress struct {
 	// Next is the offset at which reading continues.

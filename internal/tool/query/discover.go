@@ -110,9 +110,7 @@ func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader
 		return newFileReader(single, nil)
 	}
 	if file := in.Files[table.File]; file != nil {
-		if file.pipe != nil {
-			f.live, f.arrived = f.live || !in.Final, file.pipe.arrived
-		}
+		f.live = f.live || file.pipe != nil && !in.Final
 		var declared []string
 		for _, c := range table.Fields {
 			declared = append(declared, c.Name.Text)

@@ -27,20 +27,6 @@ type reader interface {
 	close()
 }
 
-// lane holds the records of a partition between its reader and the job.
-type lane struct {
-	queue []record.Record
-	// polled is the offset before the queue, next the one after it, and end the last stable offset.
-	polled, next, end int64
-	// atEnd is the time before the last fetch if that fetch found the end, and otherwise zero.
-	atEnd time.Time
-	// ended is true if no record follows the queue.
-	ended, paused bool
-}
-
-func (l *lane) drained() bool { return l.polled == l.next }
-func (l *lane) hungry() bool  { return l.drained() && !l.ended }
-
 // feedSource is a source of the job.
 type feedSource struct {
 	lower.Source
@@ -51,6 +37,10 @@ type feedSource struct {
 }
 
 // feed is the task.Source of a query. Its sources are in the order of the plan.
+//
+// The job runs in rounds, in which it takes records from the lanes. Unless the feed is live, a round
+// has one chunk of each lane, and waits until all those chunks are whole. The order of the records
+// then depends on the content of the inputs alone, and not on their speed.
 type feed struct {
 	sources []feedSource
 	// now is the clock of the job. It moves only if live is true, so that files give the same
@@ -58,8 +48,6 @@ type feed struct {
 	now time.Time
 	// live is true with a stream or a topic that is followed, and endless with such a topic.
 	live, endless bool
-	// arrived signals the rows of a stream. It may be nil.
-	arrived <-chan struct{}
 	// records and batches count what the job has polled.
 	records, batches int64
 }
@@ -78,17 +66,43 @@ func (f *feed) close() {
 	}
 }
 
-// fill reads from all sources, or with loading only from the tables that come first.
-func (f *feed) fill(ctx context.Context, loading bool) error {
-	if f.live {
+// beginRound reads from all sources, or with loading only from the tables that come first. It
+// reports whether the round can run. moved is true if a reader has advanced.
+func (f *feed) beginRound(ctx context.Context, loading bool) (ready, moved bool, _ error) {
+	if ready = true; f.live {
 		f.now = time.Now()
 	}
 	for _, s := range f.sources {
 		if loading && !s.Loaded {
 			continue
 		}
+		before := s.fetched()
 		if err := s.fill(ctx, f.now); err != nil {
-			return err
+			return false, false, err
+		}
+		moved = moved || s.fetched() != before
+		for _, l := range s.partitions {
+			l.offered, ready = true, ready && (f.live || !l.hungry())
+		}
+	}
+	return ready, moved, nil
+}
+
+// fetched returns the sum of the offsets that the reader has reached.
+func (s feedSource) fetched() (sum int64) {
+	for _, l := range s.partitions {
+		sum += l.next
+	}
+	return sum
+}
+
+// awaited returns the signal of the first stream that lacks rows, or nil.
+func (f *feed) awaited(loading bool) <-chan struct{} {
+	for _, s := range f.sources {
+		for _, l := range s.partitions {
+			if l.arrived != nil && l.hungry() && (s.Loaded || !loading) {
+				return l.arrived
+			}
 		}
 	}
 	return nil
@@ -126,7 +140,7 @@ func (f *feed) lane(at record.SourcePartition) *lane {
 func (f *feed) Poll() *record.Batch {
 	for i, s := range f.sources {
 		for p, l := range s.partitions {
-			if !l.drained() && !l.paused {
+			if (l.offered || f.live) && !l.drained() && !l.paused {
 				return f.take(l, record.SourcePartition{Source: int32(i), Partition: int32(p)})
 			}
 		}
@@ -135,7 +149,7 @@ func (f *feed) Poll() *record.Batch {
 }
 
 func (f *feed) take(l *lane, at record.SourcePartition) *record.Batch {
-	b, n := &record.Batch{At: at, Next: l.next}, min(len(l.queue), chunkRows)
+	b, n := &record.Batch{At: at, Next: l.next}, l.chunk()
 	if b.KeepAll(l.queue[:n]); n < len(l.queue) {
 		b.Next, l.queue = l.queue[n].Offset, l.queue[n:]
 	} else {
@@ -146,7 +160,7 @@ func (f *feed) take(l *lane, at record.SourcePartition) *record.Batch {
 		r := &b.Records[i]
 		r.Source, r.Partition, r.Group = at.Source, at.Partition, record.NoGroup
 	}
-	l.polled, f.records, f.batches = b.Next, f.records+int64(n), f.batches+1
+	l.offered, l.polled, f.records, f.batches = false, b.Next, f.records+int64(n), f.batches+1
 	return b
 }
 

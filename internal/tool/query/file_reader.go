@@ -34,7 +34,11 @@ type jump struct {
 func newFileReader(in *Input, declared []string) (reader, error) {
 	p, err := in.start(declared)
 	// The end lies beyond all rows, so that the whole file is the initial content of a table.
-	return &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1}, err
+	r := &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1}
+	if in.pipe != nil {
+		r.lane.arrived = in.pipe.arrived
+	}
+	return r, err
 }
 
 func (f *fileReader) lanes() []*lane { return []*lane{&f.lane} }

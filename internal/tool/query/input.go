@@ -127,13 +127,15 @@ func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef,
 	}
 	defer p.close()
 	var s sample
-	for first := time.Now(); !s.full() && ctx.Err() == nil; {
+	for first := time.Now(); ctx.Err() == nil; {
 		chunk, err := p.chunk()
 		if s.rows == 0 {
 			first = time.Now()
 		}
 		for _, r := range chunk {
-			s.add(r.Value, r.Untyped)
+			if s.add(r.Value, r.Untyped); s.full() { // the chunks of a stream vary from run to run
+				return s.result(), nil
+			}
 		}
 		switch {
 		case errors.Is(err, io.EOF):

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-
-	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // over returns the options for a query of the table t.
@@ -47,11 +45,7 @@ func TestFilesAndStreamsGiveTheSameRows(t *testing.T) {
 
 func TestPruningKeepsTheRowsThatOffsetNeeds(t *testing.T) {
 	const script = "SELECT n FROM t ORDER BY n LIMIT 1 OFFSET 1"
-	want := `{"n":2}`
-	if _, refused := syntax.Parse(script); refused != nil {
-		want = "OFFSET is not supported"
-	}
-	wantFinal(t, over(t, "t.csv", strings.NewReader("n\n1\n2\n"+strings.Repeat("3\n", chunkRows+9))), script, want)
+	wantFinal(t, over(t, "t.csv", strings.NewReader("n\n1\n2\n"+strings.Repeat("3\n", chunkRows+9))), script, `{"n":2}`)
 }
 
 // endless repeats a line.

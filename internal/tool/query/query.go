@@ -2,8 +2,9 @@
 // also prints EXPLAIN.
 //
 // One goroutine does the work: it fills a lane for each partition, lets an offline job process the
-// lanes, and prints the results. A lane is filled again only when it is empty, so the memory depends
-// on the state and not on the size of the input. Only a stream has a further goroutine; see pipe.
+// lanes, and prints the results. A lane is filled only while it has at most a chunk, so the memory
+// depends on the state and not on the size of the input. Further goroutines read the streams and
+// watch the memory; see pipe and limitMemory.
 package query
 
 import (
@@ -179,6 +180,9 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 	c, err := config.Parse("", text, nil)
 	if invalid := new(config.InvalidError); errors.As(err, &invalid) {
 		for _, f := range invalid.Faults {
+			if f.Key == "memory.limit" && c.Memory.Limit == 0 { // a size that a job finds too small is fine
+				return nil, nil, &config.InvalidError{Faults: []config.Fault{f}}
+			}
 			s.reportFault(p, f, local != nil)
 		}
 	}

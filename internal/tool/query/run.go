@@ -43,7 +43,7 @@ func (s *session) answer(ctx context.Context) error {
 			return err
 		}
 		e := &execution{session: s, pipeline: p, hasRow: map[string]bool{}, status: display.NewStatus(s.Progress)}
-		if err := e.run(ctx, c.Graph); err != nil {
+		if err := e.run(ctx, c); err != nil {
 			return err
 		}
 		empty := slices.IndexFunc(p.Probes, func(probe lower.Probe) bool { return !e.hasRow[probe.Topic] })
@@ -70,13 +70,13 @@ type execution struct {
 	committed int64
 }
 
-func (e *execution) run(ctx context.Context, graph *topology.Graph) error {
+func (e *execution) run(ctx context.Context, c *config.Config) error {
 	defer e.feed.close()
-	if err := e.start(ctx, graph); err != nil {
+	if err := e.start(ctx, c.Graph); err != nil {
 		return err
 	}
 	defer e.job.Close()
-	err := e.process(ctx)
+	err := limitMemory(ctx, c.Memory.Limit, e.process)
 	e.status.Clear()
 	e.result.stop()
 	if err != nil && ctx.Err() == nil && e.feed.live {
@@ -88,7 +88,7 @@ func (e *execution) run(ctx context.Context, graph *topology.Graph) error {
 	for _, text := range e.skipped.describe(&e.feed, &e.job.Stats(0).Notices) {
 		e.Warn(text)
 	}
-	for _, unseen := range graph.UnseenFields() {
+	for _, unseen := range c.Graph.UnseenFields() {
 		e.Warn(strings.TrimPrefix(unseen, "operators."))
 	}
 	if e.feed.live && ctx.Err() != nil {
@@ -154,25 +154,35 @@ const (
 // step processes what the inputs have now, or waits a moment if they have nothing.
 func (e *execution) step(ctx context.Context, loading bool) error {
 	before := e.feed.batches
-	if err := e.feed.fill(ctx, loading); err != nil {
-		return err
-	}
-	e.job.SetClock(e.feed.now)
-	if err := e.job.Settle(ctx); err != nil || e.feed.done(loading) {
-		return err
-	}
+	ready, moved, err := e.feed.beginRound(ctx, loading)
 	due := time.Since(e.shown) >= refreshInterval
+	if ready {
+		err = e.round(ctx, due)
+	}
+	switch {
+	case err != nil, e.feed.done(loading):
+		return err
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case due:
+		return e.refresh()
+	case !moved && e.feed.batches == before:
+		pause(ctx, e.feed.awaited(loading))
+	}
+	return nil
+}
+
+// round lets the job process the lanes. due is true if the output is refreshed next.
+func (e *execution) round(ctx context.Context, due bool) error {
+	e.job.SetClock(e.feed.now)
+	if err := e.job.Settle(ctx); err != nil {
+		return err
+	}
 	if fresh := e.feed.records - e.committed; fresh >= checkpointRecords || due && e.feed.live && fresh > 0 {
 		if err := e.job.Commit(ctx); err != nil {
 			return err
 		}
 		e.committed = e.feed.records
-	}
-	if due {
-		return e.refresh()
-	}
-	if e.feed.batches == before {
-		pause(ctx, e.feed.arrived)
 	}
 	return nil
 }
