@@ -177,7 +177,13 @@ sinks:
 		must(t, err)
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}
-	text, err := os.ReadFile("testdata/state-tables-1.json")
+	expectContinuation(t, "testdata/state-tables-1.json")
+}
+
+// expectContinuation restores the storedRun in a file with other key groups, and compares its output.
+func expectContinuation(t *testing.T, path string) {
+	t.Helper()
+	text, err := os.ReadFile(path)
 	must(t, err)
 	var s storedRun
 	must(t, json.Unmarshal(text, &s))

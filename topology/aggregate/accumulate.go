@@ -21,6 +21,9 @@ func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte)
 	if f.value.decimal[column] && (function == Sum || function == Avg) {
 		return f.value.addDecimal(column, v)
 	}
+	if function.isDistinct() {
+		return f.distinct(column, acc, group, key)
+	}
 	if function.isSummary() {
 		return f.value.addToSummary(column, f.args[column:column+1])
 	}
@@ -34,8 +37,6 @@ func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte)
 		return sum(acc, v)
 	case Avg:
 		return average(acc, v)
-	case CountDistinct:
-		return f.distinct(column, acc, group, key)
 	}
 	f.value.choose(column, v)
 	return nil
@@ -86,8 +87,12 @@ func (f *fold) distinct(column int, acc []byte, group record.KeyGroup, key []byt
 		return err
 	}
 	_, found, err := f.seen[column].Upsert(group, f.buf, 1)
-	if err == nil && !found {
+	switch {
+	case err != nil || found:
+	case f.opts.Columns[column].Function == CountDistinct:
 		increment(acc)
+	default:
+		err = f.value.addToSummary(column, f.args[column:column+1])
 	}
 	return step.Fatal(err)
 }

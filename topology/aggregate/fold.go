@@ -59,7 +59,7 @@ func (f *fold) open() (err error) {
 	var columns accumulate.Columns
 	f.seen = make([]Table, len(f.opts.Columns))
 	for i, c := range f.opts.Columns {
-		if c.Function == CountDistinct {
+		if c.Function.isDistinct() {
 			if f.seen[i], err = f.openSeen(i); err != nil {
 				return err
 			}

@@ -28,6 +28,10 @@ const (
 	StddevPop       = Function(accumulate.StddevPop)
 	VarSamp         = Function(accumulate.VarSamp)
 	VarPop          = Function(accumulate.VarPop)
+	SumDistinct     = Function(accumulate.SumDistinct)
+	VarSampDistinct = Function(accumulate.VarSampDistinct)
+	VarPopDistinct  = Function(accumulate.VarPopDistinct)
+	CollectOnce     = Function(accumulate.CollectOnce)
 )
 
 // String returns the name in a pipeline file.
@@ -65,3 +69,6 @@ func (f Function) size() int {
 
 // keeps says that the result is one of the arguments, so that it may be text.
 func (f Function) keeps() bool { return f == Min || f == Max || f == First || f == Last }
+
+// isDistinct reports whether a column keeps its different values in a table, as count_distinct does.
+func (f Function) isDistinct() bool { return accumulate.Function(f).Distinct() }

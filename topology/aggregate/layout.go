@@ -50,6 +50,8 @@ type Field struct {
 // String is the field as in a pipeline file.
 func (f Field) String() string { return accumulate.Field(f).String() }
 
+func (f Field) isDistinct() bool { return accumulate.Field(f).Distinct() }
+
 func (f Field) isDecimal() bool { return f.Type == row.Decimal.String() }
 
 // LayoutOf describes the state of columns.

@@ -54,9 +54,9 @@ func NewMigration(from, to *Layout) *Migration {
 		}
 		want, _ := row.ParseType(f.Type)
 		m.moves = append(m.moves, move{name: f.Name, from: i, to: at, check: from.Fields[i].Fits(f) == Checked, want: want})
-		if m.after.functions[at] == CountDistinct && from.Form == secondForm {
+		if m.after.functions[at].isDistinct() && from.Form == secondForm {
 			m.seen.add(from, to, i, at)
-		} else if m.after.functions[at] == CountDistinct {
+		} else if m.after.functions[at].isDistinct() {
 			stored := seenTable + "." + from.Fields[i].Name
 			m.keep[stored] = append(m.keep[stored], seenTable+"."+f.Name)
 		}

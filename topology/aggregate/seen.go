@@ -29,10 +29,10 @@ func (l *Layout) SecondForm() verb.State {
 	return &second
 }
 
-// distinctFields returns the indexes of the count_distinct fields.
+// distinctFields returns the indexes of count_distinct, sum_distinct and similar fields.
 func (l *Layout) distinctFields() (fields []int) {
 	for i, f := range l.Fields {
-		if f.Function == CountDistinct.String() {
+		if f.isDistinct() {
 			fields = append(fields, i)
 		}
 	}

@@ -15,7 +15,7 @@ func (l *Layout) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{{Name: valuesTable, Render: l.render, Unchecked: true}}
 	for _, f := range l.Fields {
 		name := l.seenTableOf(f)
-		if f.Function == CountDistinct.String() && !slices.ContainsFunc(tables, func(t verb.TableSpec) bool { return t.Name == name }) {
+		if f.isDistinct() && !slices.ContainsFunc(tables, func(t verb.TableSpec) bool { return t.Name == name }) {
 			tables = append(tables, verb.TableSpec{Name: name, Keys: verb.CompositeKeys, Hidden: true, Unchecked: true})
 		}
 	}

@@ -49,7 +49,7 @@ func (f Field) fitsSummary(function Function, now Field) Fit {
 		f.Function, now.Function = CountDistinct.String(), CountDistinct.String()
 		return f.Fits(now)
 	case shared.Deviates() && f.isDecimal() != now.isDecimal(), shared.Collects() && f.Parameter != now.Parameter,
-		shared.Sorts() && f.Type != now.Type:
+		(shared.Sorts() || shared.Distinct() || function == CollectOnce) && f.Type != now.Type:
 		return Never
 	}
 	return Always

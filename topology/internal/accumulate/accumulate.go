@@ -77,7 +77,7 @@ func New(fields Fields) (*Accumulators, error) {
 		if !known {
 			return nil, fmt.Errorf("field %s has the function %q, which this version of Weir does not know", described.Name, described.Function)
 		}
-		f, size, err := newFunction(kind, described)
+		f, size, err := newFunction(kind.plain(), described)
 		if err != nil {
 			return nil, fmt.Errorf("field %s: %w", described.Name, err)
 		}
@@ -87,7 +87,7 @@ func New(fields Fields) (*Accumulators, error) {
 		if a.size += size; !fixed {
 			a.size += lengthSize
 		}
-		if a.ordered = a.ordered || kind.Ordered(); kind == CountDistinct {
+		if a.ordered = a.ordered || kind.Ordered(); kind.Distinct() {
 			a.distinct = append(a.distinct, i)
 		}
 	}
@@ -119,6 +119,9 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 		list := collection{limit: int64(parameter), distinct: kind == CollectDistinct}
 		return &sortedCollection{collection: list}, countSize, err
 	}
+	if kind == CollectOnce {
+		return &firstOccurrences{collection: collection{limit: int64(parameter)}, listed: map[string]bool{}}, countSize, err
+	}
 	if kind == Collect {
 		return &collection{limit: int64(parameter)}, countSize, err
 	}
@@ -130,6 +133,8 @@ func (a *Accumulators) ReportTo(notices *notice.Counters) {
 	for _, f := range a.fields {
 		switch c := f.function.(type) {
 		case *collection:
+			c.notices = notices
+		case *firstOccurrences:
 			c.notices = notices
 		case *sortedCollection:
 			c.notices = notices
@@ -143,7 +148,7 @@ func (a *Accumulators) Size() int { return a.size }
 // Ordered reports whether Add needs the order of the records.
 func (a *Accumulators) Ordered() bool { return a.ordered }
 
-// Distinct returns the indexes of the count_distinct fields.
+// Distinct returns the indexes of the fields for which Function.Distinct is true.
 func (a *Accumulators) Distinct() []int { return a.distinct }
 
 // Empty returns an empty accumulator, which is valid like a result of Add.

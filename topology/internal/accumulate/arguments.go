@@ -84,6 +84,9 @@ func (a *Arguments) accept(i int, v row.Value, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.Name, err)
 	}
+	if c.Function.FoldsDistinct() {
+		v = representative(v, c.Argument.Type())
+	}
 	a.values[i] = v
 	return nil
 }

@@ -110,7 +110,7 @@ func (c Column) StaticType() *scalar.Type {
 	switch f, of := c.Function, c.Argument.StaticType(); {
 	case f == Min, f == Max, f == First, f == Last:
 		return of
-	case f == Collect:
+	case f == Collect, f == CollectOnce:
 		return &scalar.Type{Kind: schema.List, Element: scalar.Stored(of, row.Any)}
 	case f.Sorts():
 		return &scalar.Type{Kind: schema.List, Element: scalar.OfStorage(row.Any)}
@@ -207,7 +207,7 @@ func checkArgument(c *verb.Compiler, arg verb.Arg, f Function, argument *express
 		c.Errorf(arg, "%s of an expression of type %s, expected %s", f, argument.Type(), want)
 		return false
 	}
-	if adds := f == Sum || f == Avg; adds && argument.Type() == row.Any && argument.UsesDecimals() {
+	if adds := f.plain() == Sum || f == Avg; adds && argument.Type() == row.Any && argument.UsesDecimals() {
 		c.Errorf(arg, "the expression may or may not yield a decimal, expected %s(decimal(...)) for an exact result or %s(float(...))", f, f)
 		return false
 	}

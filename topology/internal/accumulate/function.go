@@ -30,13 +30,18 @@ const (
 	StddevPop
 	VarSamp
 	VarPop
+	SumDistinct
+	VarSampDistinct
+	VarPopDistinct
+	CollectOnce
 )
 
 var names = [...]string{
 	Count: "count", Sum: "sum", Min: "min", Max: "max", Avg: "avg", First: "first", Last: "last",
 	CountDistinct: "count_distinct", ApproxDistinct: "approx_distinct", Percentile: "percentile",
 	Stddev: "stddev", Collect: "collect", CollectSorted: "collect_sorted", CollectDistinct: "collect_distinct",
-	StddevPop: "stddev_pop", VarSamp: "var_samp", VarPop: "var_pop",
+	StddevPop: "stddev_pop", VarSamp: "var_samp", VarPop: "var_pop", SumDistinct: "sum_distinct",
+	VarSampDistinct: "var_samp_distinct", VarPopDistinct: "var_pop_distinct", CollectOnce: "collect_once",
 }
 
 // String returns the name in a pipeline file.
@@ -52,25 +57,27 @@ func Parse(name string) (Function, bool) {
 }
 
 // Ordered reports whether the result depends on the order of the records.
-func (f Function) Ordered() bool { return f == First || f == Last || f == Collect }
+func (f Function) Ordered() bool { return f == First || f == Last || f == Collect || f == CollectOnce }
 
 // Sorts reports whether the result is a list in the order of AppendSortKey.
 func (f Function) Sorts() bool { return f == CollectSorted || f == CollectDistinct }
 
 // Collects reports whether the result is a list with a limit.
-func (f Function) Collects() bool { return f == Collect || f.Sorts() }
+func (f Function) Collects() bool { return f == Collect || f == CollectOnce || f.Sorts() }
 
 // Deviates reports whether the result is a standard deviation or a variance.
 func (f Function) Deviates() bool { return f == Stddev || f == StddevPop || f.isVariance() }
 
-func (f Function) isVariance() bool { return f == VarSamp || f == VarPop }
+func (f Function) isVariance() bool { return f.plain() == VarSamp || f.plain() == VarPop }
 
 // takesLists reports whether expressions have a function of lists with the same name.
 func (f Function) takesLists() bool {
 	return f == Count || f == Sum || f == Min || f == Max || f == First || f == Last
 }
 
-func (f Function) numeric() bool { return f == Sum || f == Avg || f == Percentile || f.Deviates() }
+func (f Function) numeric() bool {
+	return f.plain() == Sum || f == Avg || f == Percentile || f.Deviates()
+}
 
 // Accepts reports whether the function takes arguments of type t, and describes those that it takes.
 func (f Function) Accepts(t row.Type) (ok bool, want string) {

@@ -205,7 +205,7 @@ func (rs Results) Output(c *verb.Compiler) (output []verb.Column) {
 func (rs Results) NotInKeys() (list []verb.Expression) {
 	for _, r := range rs {
 		for _, c := range r.calls {
-			if c.Argument != nil && c.Function != CountDistinct && !c.Function.Sorts() {
+			if c.Argument != nil && !c.Function.Distinct() && !c.Function.Sorts() {
 				list = append(list, c.Argument)
 			}
 		}

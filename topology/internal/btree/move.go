@@ -10,6 +10,11 @@ import (
 // recordKey. An entry whose key the target has already is dropped. Move returns the number of the
 // other entries. A tree must be selected again afterwards.
 func (t *Tree) Move(group record.KeyGroup, recordKey, from, to []byte) (added int, err error) {
+	return t.MoveFunc(group, recordKey, from, to, func(Entry) error { return nil })
+}
+
+// MoveFunc is Move with a call of dropped for each entry that is dropped. dropped must not call t.
+func (t *Tree) MoveFunc(group record.KeyGroup, recordKey, from, to []byte, dropped func(Entry) error) (added int, err error) {
 	for {
 		leaf, err := t.SelectKey(group, recordKey, from).TakeFirst()
 		if err != nil || len(leaf) == 0 {
@@ -26,6 +31,8 @@ func (t *Tree) Move(group record.KeyGroup, recordKey, from, to []byte) (added in
 				return 0, err
 			} else if !found {
 				absent = append(absent, e)
+			} else if err := dropped(e); err != nil {
+				return 0, err
 			}
 		}
 		if len(absent) == 0 {

@@ -20,6 +20,7 @@ import (
 //	sorted lists    accumulate.AppendSortKey          rows (varint), JSON
 //
 // The accumulator has the number of keys for the distinct functions, and otherwise that of values.
+// sum_distinct and the distinct variances have the tree of count_distinct, and their own accumulators.
 type counted struct {
 	column    int
 	function  accumulate.Function
@@ -35,8 +36,7 @@ type counted struct {
 const binSize, binBias = 4, 1 << 31
 
 func isCounted(f accumulate.Function) bool {
-	return f == accumulate.Min || f == accumulate.Max || f == accumulate.CountDistinct || f == accumulate.Percentile ||
-		f.Sorts()
+	return f == accumulate.Min || f == accumulate.Max || f.Distinct() || f == accumulate.Percentile || f.Sorts()
 }
 
 func newCounted(i int, column accumulate.Column, tree *btree.Tree, arguments *accumulate.Arguments) *counted {
@@ -53,14 +53,14 @@ func (f *counted) keepsValues() bool {
 }
 
 func (f *counted) isDistinct() bool {
-	return f.function == accumulate.CountDistinct || f.function == accumulate.CollectDistinct
+	return f.function.Distinct() || f.function == accumulate.CollectDistinct
 }
 
 func (f *counted) appendKey(dst []byte, v row.Value) ([]byte, error) {
-	switch f.function {
-	case accumulate.CountDistinct:
+	switch {
+	case f.function.Distinct():
 		return f.arguments.AppendDistinct(dst, f.column, v)
-	case accumulate.Percentile:
+	case f.function == accumulate.Percentile:
 		return binary.BigEndian.AppendUint32(dst, uint32(accumulate.Bin(v.Float()))^binBias), nil
 	}
 	start := len(dst)

@@ -25,6 +25,8 @@ type handler struct {
 	accumulators *accumulate.Accumulators
 	formulas     *accumulate.Evaluator
 	counted      []*counted
+	// folded are the sums and variances of different values.
+	folded []*counted
 	// group is that of the current call, and stored is the memory that it was read into.
 	group  group
 	stored []byte
@@ -45,7 +47,9 @@ func newHandler(ctx *verb.Context, columns accumulate.Columns) (h *handler, err 
 	}
 	fields, tree := columns.Fields(), btree.New(table)
 	for i, column := range columns {
-		if isCounted(column.Function) {
+		if column.Function.FoldsDistinct() {
+			h.folded = append(h.folded, newCounted(i, column, tree, h.arguments))
+		} else if isCounted(column.Function) {
 			h.counted = append(h.counted, newCounted(i, column, tree, h.arguments))
 			fields[i].Function = accumulate.CountDistinct.String() // only a count, which the handler sets
 		}
@@ -123,10 +127,8 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 	values, err := h.evaluate(r, value)
 	g := &h.group
 	switch {
-	case err == nil && weight > 0:
-		g.accumulator, err = h.accumulators.Add(g.accumulator, values, nil)
 	case err == nil:
-		g.accumulator, err = h.accumulators.Retract(g.accumulator, values)
+		err = h.fold(c, values, weight)
 	case weight > 0:
 		return step.Refuse(h.ctx.Reject, r, err)
 	default:
@@ -147,6 +149,25 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		}
 	}
 	return nil
+}
+
+// fold changes the accumulator of the group. A folded field skips a value that another row has too.
+func (h *handler) fold(c *keyed.Call, values []row.Value, weight int64) (err error) {
+	for _, field := range h.folded {
+		added, err := field.add(c, values[field.column], weight)
+		if err != nil {
+			return err
+		}
+		if added == 0 {
+			values[field.column] = row.Value{}
+		}
+	}
+	if g := &h.group; weight > 0 {
+		g.accumulator, err = h.accumulators.Add(g.accumulator, values, nil)
+	} else {
+		g.accumulator, err = h.accumulators.Retract(g.accumulator, values)
+	}
+	return err
 }
 
 func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, err error) {

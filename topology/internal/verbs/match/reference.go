@@ -40,6 +40,9 @@ func (c *formulaCompiler) call(a verb.Arg, site expression.CallSite) *reference 
 	case site.Name == "count_distinct":
 		c.Errorf(a, "match has no count_distinct; use len(uniq(collect(...))) or approx_distinct")
 		return nil
+	case accumulate.Field{Function: site.Name}.Distinct():
+		c.Errorf(a, "match has no %s; compute it from uniq(collect(...))", site.Name)
+		return nil
 	case site.Name == "count" && slices.Contains(c.plan.variables, name):
 		return c.intern(Cell{Variable: name}, accumulate.Column{Function: accumulate.Count})
 	case site.Name == "first", site.Name == "last":

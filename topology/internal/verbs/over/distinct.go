@@ -23,10 +23,14 @@ type distinct struct {
 	slides   bool
 	spelling *accumulate.Arguments
 	id       []byte
+	// total is set for a sum or a variance. It owns the value, and a payload is a result of appendValue.
+	total *running
 }
 
-func (d *distinct) add(c *keyed.Call, at place, v row.Value) (err error) {
-	if v.IsNull() {
+// identify sets id.
+func (d *distinct) identify(v row.Value) (err error) {
+	if d.total != nil {
+		d.id = appendValue(d.id[:0], v)
 		return nil
 	}
 	if d.id, err = d.spelling.AppendDistinct(d.id[:0], 0, v); err != nil {
@@ -35,6 +39,16 @@ func (d *distinct) add(c *keyed.Call, at place, v row.Value) (err error) {
 	if len(d.id) >= sha256.Size {
 		digest := sha256.Sum256(d.id)
 		d.id = append(d.id[:0], digest[:]...)
+	}
+	return nil
+}
+
+func (d *distinct) add(c *keyed.Call, at place, v row.Value) error {
+	if v.IsNull() {
+		return nil
+	}
+	if err := d.identify(v); err != nil {
+		return err
 	}
 	if !d.slides {
 		if _, found, err := d.table.Get(c.Group, d.countKey(c, d.id)); found || err != nil {
@@ -62,7 +76,9 @@ func (d *distinct) count(c *keyed.Call, id []byte, change int64) error {
 	}
 	n := binary.BigEndian.Uint64(stored) + uint64(change)
 	if binary.BigEndian.PutUint64(stored, n); !found || n == 0 {
-		d.value = binary.AppendVarint(d.value[:0], d.counter()+change)
+		if err := d.update(key[len(key)-len(id):], change); err != nil {
+			return err
+		}
 	}
 	if n == 0 {
 		return d.table.Delete(c.Group, key)
@@ -70,9 +86,27 @@ func (d *distinct) count(c *keyed.Call, id []byte, change int64) error {
 	return nil
 }
 
+// update changes the value for the first or the last item with an id.
+func (d *distinct) update(id []byte, change int64) error {
+	if d.total == nil {
+		d.value = binary.AppendVarint(d.value[:0], d.counter()+change)
+		return nil
+	}
+	v, err := readValue(id)
+	if err != nil {
+		return err
+	}
+	acc, err := d.total.accumulators.AddOne(d.total.accumulator(), 0, v, change)
+	d.value = append(d.value[:0], acc...)
+	return err
+}
+
 func (d *distinct) evict(c *keyed.Call, id []byte) error { return d.count(c, id, -1) }
 
-func (d *distinct) result(_ *keyed.Call, into []row.Value) error {
+func (d *distinct) result(c *keyed.Call, into []row.Value) error {
+	if d.total != nil {
+		return d.total.result(c, into)
+	}
 	into[0] = row.OfInt(d.counter())
 	return nil
 }

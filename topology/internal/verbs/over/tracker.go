@@ -45,6 +45,9 @@ func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.column.Function.FoldsDistinct() {
+		return &distinct{frame: f, slides: c.Size > 0, total: &running{frame: f, accumulators: a}}, nil
+	}
 	a.ReportTo(ctx.Notices)
 	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg, accumulate.Stddev}
 	if c.Size == 0 || slices.Contains(retractable, c.column.Function) {

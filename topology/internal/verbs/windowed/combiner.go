@@ -21,6 +21,8 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *ve
 		combine.Refuse(c, "emit: every_update gives a row for every record; use on_close, or remove pre_aggregate")
 	case slices.ContainsFunc(columns, func(c accumulate.Column) bool { return c.Function == accumulate.CountDistinct }):
 		combine.Refuse(c, "count_distinct needs every value; use approx_distinct, or remove pre_aggregate")
+	case slices.ContainsFunc(columns, func(c accumulate.Column) bool { return c.Function.FoldsDistinct() }):
+		combine.Refuse(c, "a sum or a variance of distinct values needs every value; remove pre_aggregate")
 	default:
 		spec, _ := json.Marshal(s.Window.Spec) // nothing in it can fail to be written
 		return &verb.Combiner{

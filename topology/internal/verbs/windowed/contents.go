@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/row"
@@ -28,9 +29,10 @@ type contents struct {
 	partial   []byte
 	isPartial bool
 	// merged is the accumulator of the next result. It is empty until the first Merge.
-	merged  []byte
-	results []row.Value
-	buf     []byte
+	merged []byte
+	// results, unseen and buf are scratch memory.
+	results, unseen []row.Value
+	buf             []byte
 }
 
 // leadingColumns is the number of columns before the aggregates.
@@ -45,7 +47,7 @@ func newContents(ctx *verb.Context, columns accumulate.Columns, s *State) (*cont
 	w := &contents{schema: ctx.Output, arguments: columns.Bind(ctx), accumulators: accumulators, results: make([]row.Value, leadingColumns+len(columns))}
 	w.order = w.position
 	for _, column := range accumulators.Distinct() {
-		d, err := openDistinct(ctx, column, columns[column].Name, s.Window.Merges())
+		d, err := openDistinct(ctx, column, columns[column], s.Window.Merges())
 		if err != nil {
 			return nil, err
 		}
@@ -78,34 +80,49 @@ func (w *contents) Add(p *window.Pane, cell []byte) ([]byte, error) {
 	if w.isPartial {
 		return w.addPartial(cell)
 	}
-	acc, err := w.accumulators.Add(cell, w.values, w.order)
+	values, err := w.addDistinct(p, cell)
 	if err != nil {
+		return nil, step.Fatal(err)
+	}
+	acc, err := w.accumulators.Add(cell, values, w.order)
+	if err != nil || len(acc) == len(cell) {
 		return nil, err
-	}
-	for _, d := range w.distinct {
-		if err := w.addDistinct(d, p, acc); err != nil {
-			return nil, step.Fatal(err)
-		}
-	}
-	if len(acc) == len(cell) {
-		return nil, nil
 	}
 	return acc, nil
 }
 
-func (w *contents) addDistinct(d *distinct, p *window.Pane, acc []byte) (err error) {
-	v := w.values[d.column]
-	if v.IsNull() {
-		return nil
+// addDistinct adds the values of the distinct fields to a pane, and updates the counts in its cell.
+// It returns the values of all fields, with null for those that the pane had already.
+func (w *contents) addDistinct(p *window.Pane, cell []byte) (_ []row.Value, err error) {
+	if w.distinct == nil {
+		return w.values, nil
 	}
-	if w.buf, err = w.arguments.AppendDistinct(w.buf[:0], d.column, v); err != nil {
-		return err
+	if len(cell) < w.accumulators.Size() {
+		return nil, errCorrupt
 	}
-	added, err := d.add(p, w.buf)
-	if added {
-		w.accumulators.SetCount(acc, d.column, w.accumulators.Count(acc, d.column)+1)
+	w.unseen = append(w.unseen[:0], w.values...)
+	for _, d := range w.distinct {
+		v := w.values[d.column]
+		if v.IsNull() {
+			continue
+		}
+		if w.buf, err = w.arguments.AppendDistinct(w.buf[:0], d.column, v); err != nil {
+			return nil, err
+		}
+		n := len(w.buf)
+		if d.total != nil {
+			w.buf = appendPayload(w.buf, v)
+		}
+		switch added, err := d.add(p, w.buf[:n], w.buf[n:]); {
+		case err != nil:
+			return nil, err
+		case !added:
+			w.unseen[d.column] = row.Value{}
+		case d.total == nil:
+			w.accumulators.SetCount(cell, d.column, w.accumulators.Count(cell, d.column)+1)
+		}
 	}
-	return err
+	return w.unseen, nil
 }
 
 // Seal implements window.Contents.
@@ -129,13 +146,22 @@ func (w *contents) Move(to *window.Pane, cell []byte, from *window.Pane, fromCel
 		return nil, err
 	}
 	for _, d := range w.distinct {
-		added, err := d.panes.Move(to.Group, to.Key, from.AppendName(nil), to.AppendName(nil))
+		inBoth := func(e btree.Entry) (err error) {
+			if d.total != nil {
+				acc, err = addPayload(w.accumulators, acc, d.column, e.Value, -1)
+			}
+			return err
+		}
+		added, err := d.panes.MoveFunc(to.Group, to.Key, from.AppendName(nil), to.AppendName(nil), inBoth)
 		if err != nil {
 			return nil, err
 		}
-		w.accumulators.SetCount(acc, d.column, w.accumulators.Count(w.buf, d.column)+int64(added))
+		if d.total == nil {
+			w.accumulators.SetCount(acc, d.column, w.accumulators.Count(w.buf, d.column)+int64(added))
+		}
 	}
 	if len(acc) == len(cell) {
+		copy(cell, acc) // the length may have changed twice
 		return nil, nil
 	}
 	return acc, nil
@@ -166,8 +192,14 @@ func (w *contents) Result(c *keyed.Call, start, end int64) (value []byte, err er
 		return nil, errCorrupt
 	}
 	for _, d := range w.distinct {
-		if d.union != nil {
+		switch {
+		case d.union == nil:
+		case d.total == nil:
 			w.accumulators.SetCount(acc, d.column, d.inResult)
+		default:
+			if acc, err = w.accumulators.Replace(acc, d.column, d.total.inResult); err != nil {
+				return nil, err
+			}
 		}
 	}
 	w.results[0], w.results[1] = row.OfInt(start), row.OfInt(end)

@@ -1,10 +1,12 @@
 package windowed
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/step"
@@ -15,18 +17,19 @@ import (
 const distinctPrefix, unionPrefix = "distinct.", "union."
 
 // The first byte of a key in the trees. The value itself follows plainKey. The SHA-256 hash of a
-// value of more than maxPlain bytes follows hashedKey. Nothing follows sizeKey.
+// value of more than maxPlain bytes follows hashedKey. Nothing follows sizeKey and totalKey.
 const (
 	sizeKey byte = iota
 	plainKey
 	hashedKey
+	totalKey
 )
 
 const maxPlain = 64
 
 var errCorrupt = step.Fatal(errors.New("a window of an aggregate in the state is corrupt"))
 
-// distinct keeps the values of one count_distinct field.
+// distinct keeps the values of one count_distinct field, or those of a field with a total.
 //
 // Each pane has a tree of its values, without payload. Counts of panes cannot be added, so hopping
 // windows also keep the union of each key's sealed panes. That tree maps a value to the last window
@@ -39,14 +42,19 @@ type distinct struct {
 	// inResult is the size of the union when the current result was begun.
 	inResult  int64
 	name, key []byte
+	// total is nil for count_distinct.
+	total *total
 }
 
-func openDistinct(ctx *verb.Context, column int, name string, merges bool) (*distinct, error) {
-	table, err := ctx.Table(distinctPrefix + name)
+func openDistinct(ctx *verb.Context, column int, c accumulate.Column, merges bool) (*distinct, error) {
+	table, err := ctx.Table(distinctPrefix + c.Name)
 	d := &distinct{column: column, panes: btree.New(table)}
 	if err == nil && merges {
-		table, err = ctx.Table(unionPrefix + name)
+		table, err = ctx.Table(unionPrefix + c.Name)
 		d.union = btree.New(table)
+	}
+	if err == nil && c.Function.FoldsDistinct() {
+		d.total, err = newTotal(c)
 	}
 	return d, err
 }
@@ -60,7 +68,7 @@ func (d *distinct) choose(p *window.Pane) {
 }
 
 // add adds a value to a pane, and reports whether it is new there.
-func (d *distinct) add(p *window.Pane, value []byte) (added bool, err error) {
+func (d *distinct) add(p *window.Pane, value, payload []byte) (added bool, err error) {
 	if len(value) > maxPlain {
 		sum := sha256.Sum256(value)
 		d.key = append(append(d.key[:0], hashedKey), sum[:]...)
@@ -71,7 +79,7 @@ func (d *distinct) add(p *window.Pane, value []byte) (added bool, err error) {
 	if _, found, err := d.panes.Get(d.key); err != nil || found {
 		return false, err
 	}
-	return true, d.panes.Put(btree.Entry{Key: d.key})
+	return true, d.panes.Put(btree.Entry{Key: d.key, Value: payload})
 }
 
 // inUnion returns the number that the union has for key.
@@ -87,14 +95,17 @@ func (d *distinct) inUnion(key []byte) (n int64, found bool, err error) {
 	return n, true, nil
 }
 
-// resize changes the stored size of the union.
+// resize changes the stored size of the union, and stores its total.
 func (d *distinct) resize(delta int64) error {
 	key := []byte{sizeKey}
 	size, _, err := d.inUnion(key)
-	switch {
-	case err != nil || delta == 0:
+	if err != nil || delta == 0 {
 		return err
-	case size+delta == 0:
+	}
+	if err := d.total.store(d.union, size+delta); err != nil {
+		return err
+	}
+	if size+delta == 0 {
 		return d.union.Delete(key)
 	}
 	return d.union.Put(btree.Entry{Key: key, Value: binary.AppendVarint(nil, size+delta)})
@@ -103,6 +114,9 @@ func (d *distinct) resize(delta int64) error {
 // seal adds the values of a pane to the union.
 func (d *distinct) seal(p *window.Pane) error {
 	d.choose(p)
+	if err := d.total.load(d.union); err != nil {
+		return err
+	}
 	var added int64
 	last := binary.AppendVarint(nil, p.Last)
 	err := d.panes.Scan(nil, func(e btree.Entry) (bool, error) {
@@ -112,6 +126,9 @@ func (d *distinct) seal(p *window.Pane) error {
 		}
 		if !found {
 			added++
+			if err := d.total.add(e.Value, 1); err != nil {
+				return false, err
+			}
 		}
 		return true, d.union.Put(btree.Entry{Key: e.Key, Value: last})
 	})
@@ -121,11 +138,12 @@ func (d *distinct) seal(p *window.Pane) error {
 	return d.resize(added)
 }
 
-// beginResult notes the size of the union, before the window's finished panes are dropped.
+// beginResult notes the size and the total of the union, before the window's finished panes are dropped.
 func (d *distinct) beginResult(p *window.Pane) (err error) {
 	if d.union != nil {
 		d.choose(p)
 		d.inResult, _, err = d.inUnion([]byte{sizeKey})
+		err = cmp.Or(err, d.total.beginResult(d.union))
 	}
 	return err
 }
@@ -133,6 +151,9 @@ func (d *distinct) beginResult(p *window.Pane) (err error) {
 // drop removes the values of a pane. They leave the union unless a later pane has them too.
 func (d *distinct) drop(p *window.Pane) error {
 	if d.choose(p); d.union != nil {
+		if err := d.total.load(d.union); err != nil {
+			return err
+		}
 		var removed int64
 		err := d.panes.Scan(nil, func(e btree.Entry) (bool, error) {
 			until, found, err := d.inUnion(e.Key)
@@ -140,7 +161,7 @@ func (d *distinct) drop(p *window.Pane) error {
 				return true, err
 			}
 			removed++
-			return true, d.union.Delete(e.Key)
+			return true, cmp.Or(d.total.add(e.Value, -1), d.union.Delete(e.Key))
 		})
 		if err == nil {
 			err = d.resize(-removed)

@@ -43,7 +43,7 @@ func (s *State) Tables() []verb.TableSpec {
 		return a.AppendJSON(dst, cell)
 	})
 	for _, f := range s.Fields {
-		if f.Function != accumulate.CountDistinct.String() {
+		if !f.Distinct() {
 			continue
 		}
 		tables = append(tables, verb.TableSpec{Name: distinctPrefix + f.Name, Keys: verb.CompositeKeys, Hidden: true, Unchecked: true})

@@ -1,0 +1,76 @@
+package windowed
+
+import (
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// total is the sum or the variance of the values in a union, which has its accumulator under totalKey.
+// The trees of the panes have each number as the payload. The methods of a nil total do nothing.
+type total struct {
+	accumulators *accumulate.Accumulators
+	// current is the accumulator between load and store, and inResult is that of the current result.
+	current, inResult []byte
+}
+
+func newTotal(c accumulate.Column) (*total, error) {
+	a, err := accumulate.New(accumulate.Fields{c.Field()})
+	return &total{accumulators: a}, err
+}
+
+func appendPayload(dst []byte, v row.Value) []byte {
+	var fixed [row.FixedSize]byte
+	v.PutFixed(fixed[:])
+	return append(append(dst, fixed[:]...), v.Text()...)
+}
+
+// addPayload is Accumulators.AddOne for a result of appendPayload.
+func addPayload(a *accumulate.Accumulators, acc []byte, column int, payload []byte, weight int64) ([]byte, error) {
+	if len(payload) < row.FixedSize || row.TextSize(payload) != uint64(len(payload)-row.FixedSize) {
+		return nil, errCorrupt
+	}
+	return a.AddOne(acc, column, row.Fixed(payload, payload[row.FixedSize:]), weight)
+}
+
+func (t *total) read(dst []byte, union *btree.Tree) ([]byte, error) {
+	stored, found, err := union.Get([]byte{totalKey})
+	if !found {
+		stored = t.accumulators.Empty()
+	}
+	return append(dst, stored...), err
+}
+
+func (t *total) load(union *btree.Tree) (err error) {
+	if t != nil {
+		t.current, err = t.read(t.current[:0], union)
+	}
+	return err
+}
+
+func (t *total) beginResult(union *btree.Tree) (err error) {
+	if t != nil {
+		t.inResult, err = t.read(t.inResult[:0], union)
+	}
+	return err
+}
+
+func (t *total) add(payload []byte, weight int64) error {
+	if t == nil {
+		return nil
+	}
+	acc, err := addPayload(t.accumulators, t.current, 0, payload, weight)
+	t.current = append(t.current[:0], acc...)
+	return err
+}
+
+// store writes the accumulator into a union that has size values.
+func (t *total) store(union *btree.Tree, size int64) error {
+	switch {
+	case t == nil:
+		return nil
+	case size == 0:
+		return union.Delete([]byte{totalKey})
+	}
+	return union.Put(btree.Entry{Key: []byte{totalKey}, Value: t.current})
+}
