@@ -49,7 +49,7 @@ func (g setQueries) query(depth int, tables []string) string {
 		return g.list(next())
 	case 5:
 		return "SELECT a, SUM(DISTINCT b) + COUNT(*) * COUNT(DISTINCT b) - CAST(AVG(DISTINCT b) AS INT) AS b, MAX(t) AS t, " +
-			"SUM(d) AS d FROM (" + next() + ") GROUP BY a"
+			"SUM(DISTINCT d) AS d FROM (" + next() + ") GROUP BY a"
 	case 6:
 		return expand(g.Rand, "SELECT a, «e.n¦e.value ->> 'n'» AS b, t, d FROM latest #l JOIN «UNNEST¦json_each»(items) e ON TRUE", 0, 0)
 	}
@@ -61,9 +61,6 @@ func (g setQueries) groupingSets(from, window string) string {
 	clause, sets, _ := strings.Cut(g.oneOf("ROLLUP (a, t)=at a -", "CUBE (t, a)=at a t -", "a, ROLLUP (t)=at a",
 		"GROUPING SETS ((a, t), t, (t), (), ())=at t t - -", "ROLLUP ((a, t))=at -", "GROUPING SETS (a, ROLLUP (t))=a t -"), "=")
 	sum := g.oneOf("SUM(d)", "SUM(DISTINCT d)")
-	if strings.Contains(from, "HOP") {
-		sum = "MIN(d)"
-	}
 	const form = "SELECT %s AS a, COUNT(a) * 4 + %v AS b, %s AS t, %s AS d FROM %s %s"
 	var parts []string
 	for set := range strings.FieldsSeq(sets) {

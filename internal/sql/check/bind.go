@@ -195,18 +195,14 @@ func (b *binder) aggregate(names resolver, e *syntax.Expr) *Expr {
 	if e.Filter != nil {
 		arg = b.apply(e.Pos, "CASE", b.condition(names, e.Filter, "FILTER"), arg, null())
 	}
-	switch {
-	case e.Distinct && name == "count":
-		name = "count_distinct"
-	case e.Distinct && !slices.Contains([]string{"min", "max", "sum", "avg"}, name):
-		return b.refuse(e.Pos, e.Text+"(DISTINCT ...)", useDistinctSubquery)
-	}
 	call := b.apply(e.Pos, e.Text, b.perRow(arg, "an aggregate"))
 	if call.has(hasError) {
 		return call
 	}
-	if e.Distinct && (name == "sum" || name == "avg") {
-		return distinctAggregate(b, call)
+	if e.Distinct {
+		return distinctCall(b, call, func(name string, t types.Type, args ...*Expr) *Expr {
+			return b.place(e.Pos, newExpr(aggregateCall, name, t, args...))
+		})
 	}
 	return newExpr(aggregateCall, name, call.Type, call.Args...)
 }

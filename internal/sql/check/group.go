@@ -88,7 +88,6 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	if group.sets != nil {
 		group.sets.copyRows(r, &group)
 	}
-	g.splitDistinct(r, &group)
 	group.saveInputKey()
 	r.Query.Group = &group
 	c.project(r, append(available, r.Key...))
@@ -202,6 +201,9 @@ func (g *grouping) aggregate(field string, e *Expr) *Expr {
 	arg := g.withoutHop(e.Args[0])
 	if g.overTable && e.Name == "collect" {
 		return g.fail(e.Pos, "rows that change have no order; add one, as in ARRAY_AGG(x ORDER BY id)")
+	}
+	if g.overTable && e.Name == "collect_once" { // rows that change have no first occurrence
+		return g.store(field, "collect_distinct", arg, e.Type, e.Pos)
 	}
 	if g.overTable && (e.Name == "first" || e.Name == "last") {
 		return g.refuse(e.Pos, strings.ToUpper(e.Name)+"_VALUE over rows that change", "use MIN or MAX")

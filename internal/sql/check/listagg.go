@@ -71,6 +71,8 @@ func (l listing) collect(item *Expr) *Expr {
 	}
 	at, by, collect, count := l.call.Pos, l.call.Listing.By, "collect", "count"
 	switch {
+	case l.call.Distinct && by == nil:
+		collect, count = "collect_once", "count_distinct"
 	case l.call.Distinct:
 		collect, count = "collect_distinct", "count_distinct"
 	case by != nil:
@@ -92,7 +94,7 @@ var sortLetters = map[syntax.Direction]byte{
 
 // Limit returns the number after the argument of a list, and 0 for other functions.
 func (a Aggregate) Limit() int {
-	if slices.Contains([]string{"collect", "collect_sorted", "collect_distinct"}, a.Function) {
+	if slices.Contains([]string{"collect", "collect_sorted", "collect_distinct", "collect_once"}, a.Function) {
 		return function.MaxListed
 	}
 	return 0

@@ -196,12 +196,10 @@ func (o *overBinder) aggregate() *Expr {
 	switch call := o.apply(e.Pos, e.Text, arg); {
 	case call.has(hasError):
 		return call
-	case e.Text == "COUNT" && e.Distinct:
-		return o.over("count_distinct", call.Type, arg)
+	case e.Distinct:
+		return distinctCall(o.binder, call, o.over)
 	case e.Text == "COUNT":
 		return o.count(call.Type, arg)
-	case e.Distinct && e.Text != "MIN" && e.Text != "MAX":
-		return o.refuse(e.Pos, e.Text+"(DISTINCT ...) with OVER", "use GROUP BY with a window")
 	case e.Text == "AVG":
 		return o.average(call.Type, call.Args[0])
 	default:

@@ -86,8 +86,8 @@ func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
 	v, ends, kept := r.Over, true, ""
 	for _, c := range v.Calls {
 		ends = ends && c.Range && c.Preceding != check.Unbounded
-		if c.Function == "count_distinct" && c.Preceding == check.Unbounded {
-			kept = "value of COUNT(DISTINCT ...)"
+		if strings.HasSuffix(c.Function, "_distinct") && c.Preceding == check.Unbounded {
+			kept = "DISTINCT value"
 		}
 	}
 	if len(v.Key.Args) > 0 {
