@@ -155,17 +155,12 @@ func (p *parser) window(f *From) {
 	f.Window = &Window{Pos: p.pos(), Kind: p.next().key}
 	p.expect("(")
 	if p.peek(1).key == "=>" {
-		p.unsupported("a named argument", "give the arguments in their order")
+		p.namedWindowArguments(f)
+		return
 	}
-	p.accept("TABLE")
-	if p.input(f); f.Window.Kind == "SESSION" && p.accept("PARTITION BY") {
-		f.Window.Partition = p.partition()
-	}
+	p.windowData(f)
 	p.expect(",")
-	described := p.accept("DESCRIPTOR (")
-	if f.Window.Time = p.column(); described {
-		p.expect(")")
-	}
+	f.Window.Time = p.descriptor()
 	p.expect(",")
 	f.Window.Intervals = commaList(p, p.expr)
 	p.expect(")")
