@@ -3,7 +3,6 @@ package check
 import (
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // Cumulates reports whether w is a CUMULATE, whose step is Every.
@@ -18,10 +17,14 @@ func (w *Window) cumulate(b *binder, at syntax.Pos, millis []int64) *Window {
 	if len(millis) > 2 {
 		w.Offset = millis[2] % w.Size
 	}
-	if w.startAt(w.periodOf(b, at, w.of)); w.needsGroup() {
-		end := newExpr(Call, "CUMULATE_END", w.start.Type, w.start) // only GROUP BY can give its value
+	if !w.align(b, at) {
+		return nil
+	}
+	start := w.periodOf(b, at, w.of)
+	if w.startAt(start); w.needsGroup() {
+		end := newExpr(Call, "CUMULATE_END", start.Type, start) // only GROUP BY can give its value
 		end.traits |= readsHop
-		w.endAt(end)
+		w.setBounds(start, end)
 	}
 	return w
 }
@@ -31,14 +34,10 @@ func (w *Window) periodOf(b *binder, at syntax.Pos, time *Expr) *Expr {
 	return b.apply(at, "WINDOW_START", time, intLiteral(w.Size), intLiteral(w.Offset))
 }
 
-func (w *Window) endAt(end *Expr) {
-	w.end, w.time = end, cast(later(end, -1), types.Of(w.of.Type.Kind))
-}
-
 // eachStep returns what copies a record into each of its windows, and makes the bounds read the copy.
 func (w *Window) eachStep(b *binder, at syntax.Pos) *Unnest {
 	ends := b.apply(at, "CUMULATE_ENDS", w.of, intLiteral(w.Size), intLiteral(w.Offset), intLiteral(w.Every))
-	w.endAt(newExpr(Field, ElementField, w.start.Type))
-	w.start = w.periodOf(b, at, later(w.end, -1))
+	end := newExpr(Field, ElementField, w.start.Type)
+	w.setBounds(w.periodOf(b, at, later(end, -1)), end)
 	return &Unnest{Alias: "windows", collection: ends}
 }

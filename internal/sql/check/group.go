@@ -123,9 +123,8 @@ func readsKey(e *Expr) bool {
 
 // windowColumns makes the bounds of w available, and returns them.
 func (g *grouping) windowColumns(w *Window) []Column {
-	g.reads[w.start.Text] = stored(w.start, Field, "window_start")
-	g.reads[w.end.Text] = stored(w.end, Field, "window_end")
-	g.reads[w.time.Text] = cast(later(g.reads[w.end.Text], -1), w.time.Type)
+	from, to := stored(w.start, Field, "window_start"), stored(w.end, Field, "window_end")
+	g.reads[w.start.Text], g.reads[w.end.Text], g.reads[w.time.Text] = w.fromInstants(from, to)
 	columns := w.columns(true)
 	for i, c := range columns {
 		columns[i].read = g.reads[c.read.Text]

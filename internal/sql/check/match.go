@@ -190,6 +190,9 @@ func (j *Join) byTime(conditions []*Expr) *matching {
 			m.addKey(c)
 		}
 		left, right := timingOf(c.left, j.Left.columns), timingOf(c.right, j.Right.columns)
+		if c.op != "=" || !left.pairsWindows(right) {
+			left, right = left.byValue(), right.byValue()
+		}
 		if left.known && right.known {
 			j.Between.narrow(c.op, Span{right.lag.Lower - left.lag.Upper, right.lag.Upper - left.lag.Lower})
 		}

@@ -140,9 +140,8 @@ func (c *checker) rankKind(r *Relation, n *numbering) {
 	}
 	for _, i := range n.partition {
 		if t := columns[i].timing; t.window != nil && !t.nullable {
-			if r.closeWith(t); t.lag.Upper-t.lag.Lower >= t.window.Every {
-				k.Until = later(columns[i].read, t.lag.Upper+1)
-			}
+			r.closeWith(t)
+			k.Until = t.deadline(columns[i].read)
 			break
 		}
 	}
@@ -166,14 +165,30 @@ func (c *checker) rankByTime(r *Relation, n *numbering) {
 // closeWith gives r tumbling windows that end after the last record of each value of a bound.
 func (r *Relation) closeWith(bound timing) {
 	w, last := bound.window, bound.fromEnd+bound.lag.Upper
-	r.Rank.Window = &Window{Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every}
+	r.Rank.Window = &Window{Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every, Zone: w.Zone}
+	// Both windows of a repeated hour may share a deadline, which is then not the end of the first.
+	exact := bound.local == nil || w.Zone != "" || bound.lag.width() < w.Every
 	r.Updating, r.Key = false, nil
 	for i := range r.Columns {
-		if t := &r.Columns[i].timing; t.window == w {
+		if t := &r.Columns[i].timing; t.window == w && exact {
 			t.lag = exactly(last - t.fromEnd).lag
 		} else {
 			*t = timing{}
 		}
+	}
+}
+
+// deadline returns Rank.Until for a bound with this timing, or nil if the windows of closeWith suffice.
+func (t timing) deadline(bound *Expr) *Expr {
+	switch w, afterEnd := t.window, t.fromEnd+t.lag.Upper+1; {
+	case t.lag.width() < w.Every && (w.Zone == "" || afterEnd == 0):
+		return nil
+	case t.local == nil:
+		return later(bound, t.lag.Upper+1)
+	case w.Zone == "":
+		return later(t.local.lastInstant(bound), t.lag.Upper+1)
+	default:
+		return later(t.local.zone.fromLocal(later(bound, -t.fromEnd)), afterEnd)
 	}
 }
 

@@ -17,6 +17,8 @@ var unbounded = Span{math.MinInt64, math.MaxInt64}
 
 func (s Span) reversed() Span { return Span{-s.Upper, -s.Lower} }
 
+func (s Span) width() int64 { return s.Upper - s.Lower }
+
 // timing relates a column of a stream to the event time of its record. The bounds of joins and the
 // windows of top-N follow from it.
 type timing struct {
@@ -29,12 +31,15 @@ type timing struct {
 	// window is set if the column is the end of a fixed window plus fromEnd.
 	window  *Window
 	fromEnd int64
+	// local is set if the column is a bound of window on clocks that change. lag and fromEnd then leave
+	// out the offset of those clocks.
+	local *zoneClocks
 }
 
 // exactly returns the timing of a column that is lag before the event time.
 func exactly(lag int64) timing { return timing{known: true, lag: Span{lag, lag}} }
 
-func (t timing) isExact() bool { return t.known && !t.nullable && t.lag.Lower == t.lag.Upper }
+func (t timing) isExact() bool { return t.known && !t.nullable && t.local == nil && t.lag.width() == 0 }
 
 // isTime reports whether the column holds the event time.
 func (t timing) isTime() bool { return t.isExact() && t.lag.Lower == 0 }
@@ -50,9 +55,32 @@ func timingOf(e *Expr, inputs []Column) timing {
 	if moved == nil || by > maxShift || by < -maxShift {
 		return timing{}
 	}
-	t := timingOf(moved, inputs)
+	return timingOf(moved, inputs).byValue().moved(by)
+}
+
+// moved returns the timing of a column that is later by some milliseconds.
+func (t timing) moved(by int64) timing {
 	t.lag, t.fromEnd = Span{t.lag.Lower - by, t.lag.Upper - by}, t.fromEnd+by
 	return t
+}
+
+// byValue returns t with a lag that includes every offset of a local time.
+func (t timing) byValue() timing {
+	if t.local == nil {
+		return t
+	}
+	offsets := t.local.offsets
+	return timing{known: t.known, nullable: t.nullable, lag: Span{t.lag.Lower - offsets.Upper, t.lag.Upper - offsets.Lower}}
+}
+
+// pairsWindows reports whether an equality of two local bounds needs no margin for their offsets. The
+// event times then tell the two windows of a repeated hour apart.
+func (t timing) pairsWindows(other timing) bool {
+	if t.local == nil || other.local == nil || t.fromEnd != other.fromEnd || t.window.Zone != other.window.Zone {
+		return false
+	}
+	spread := t.lag.width() + other.lag.width()
+	return spread == 0 || t.window.Zone == "" && spread < min(t.window.Every, other.window.Every)
 }
 
 // shiftOf splits a time plus or minus a literal interval. It returns nil for other expressions.

@@ -13,10 +13,14 @@ import (
 // Window has the milliseconds of TUMBLE, HOP or CUMULATE, or the Gap of SESSION.
 type Window struct {
 	Size, Every, Offset, Gap int64
+	// Zone is set if the windows are days of its calendar.
+	Zone string
 
-	// kind is TUMBLE, HOP, CUMULATE or SESSION, and of is the event time.
+	// kind is TUMBLE, HOP, CUMULATE or SESSION, and of is the event time, as a local time with a Zone.
 	kind string
 	of   *Expr
+	// clocks is set if the bounds are local times; see window_zone.go.
+	clocks *zoneClocks
 	// start, end and time stand for the columns window_start, window_end and window_time.
 	start, end, time *Expr
 	// partition has PARTITION BY of a SESSION in FROM.
@@ -31,10 +35,6 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 			return nil
 		}
 	} else if !c.requireEventTime(w.of, in) {
-		return nil
-	}
-	if c.zone.shifts(w.of) {
-		c.Unsupported(call.Pos, "a window on a TIMESTAMP_LTZ outside UTC", "put the WATERMARK on a TIMESTAMP")
 		return nil
 	}
 	var millis []int64
@@ -52,6 +52,9 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 	if !w.measure(millis) {
 		c.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
 			"or SESSION(t, time, gap), with 0 < slide <= size <= %d * slide", function.MaxHops)
+		return nil
+	}
+	if !w.align(&c.binder, call.Pos) {
 		return nil
 	}
 	for _, e := range call.Partition {
@@ -102,11 +105,11 @@ func (w *Window) measure(millis []int64) bool {
 func (w *Window) needsGroup() bool { return w.Gap > 0 || w.Every != w.Size }
 
 func (w *Window) startAt(start *Expr) {
-	w.start, w.end = start, later(start, w.Size)
+	end := later(start, w.Size)
 	if w.Gap > 0 { // no expression of the start may equal the end
-		w.end = newExpr(Call, "SESSION_END", start.Type, start)
+		end = newExpr(Call, "SESSION_END", start.Type, start)
 	}
-	w.time = cast(later(w.end, -1), types.Of(w.of.Type.Kind))
+	w.setBounds(start, end)
 }
 
 func later(t *Expr, millis int64) *Expr {
@@ -115,6 +118,12 @@ func later(t *Expr, millis int64) *Expr {
 
 // columns returns the bounds, for the records in the window or for its results once it has closed.
 func (w *Window) columns(closed bool) []Column {
+	columns := w.columnsInUTC(closed)
+	w.localTimings(&columns[0].timing, &columns[1].timing, &columns[2].timing)
+	return columns
+}
+
+func (w *Window) columnsInUTC(closed bool) []Column {
 	columns := []Column{{Name: "window_start", read: w.start}, {Name: "window_end", read: w.end}, {Name: "window_time", read: w.time}}
 	if w.Gap > 0 {
 		columns[1].timing, columns[2].timing = exactly(0), exactly(1)
@@ -142,6 +151,9 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 	case w == nil:
 	case w.Gap > 0 && (q.joined || q.where != nil):
 		c.Unsupported(call.Pos, "WHERE or a join beside SESSION", "put it into a view before SESSION, or after its GROUP BY")
+	case w.hasElapsedSteps() && (q.joined || !q.grouped):
+		c.Unsupported(call.Pos, "CUMULATE over the days of "+w.Zone+" without GROUP BY or beside a join",
+			"put it into a view with GROUP BY window_start, window_end")
 	case w.Cumulates() && w.needsGroup() && (q.joined || !q.grouped):
 		return c.expand(q, in, w.eachStep(&c.binder, call.Pos), w.columns(false))
 	case w.Every != w.Size && (q.joined || !q.grouped):

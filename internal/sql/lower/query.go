@@ -152,8 +152,11 @@ func window(s section, w *check.Window) {
 	} else if w.Every != w.Size {
 		s.set("every", duration(w.Every))
 	}
-	if w.Offset != 0 {
-		s.set("offset", duration(w.Offset))
+	if offset := w.VerbOffset(); offset != 0 {
+		s.set("offset", duration(offset))
+	}
+	if w.Zone != "" {
+		s.set("zone", w.Zone)
 	}
 }
 
