@@ -20,7 +20,8 @@ func useKafkaTime(c *checker, at syntax.Pos, in *input) bool {
 	case in.Relation:
 	default:
 		c.Warnf(at, "a window on PROCTIME() uses the Kafka timestamps of the records, and waits %d seconds for late ones; "+
-			"to choose the wait, %s", kafkaDisorder/1000, declare)
+			"to choose the wait, %s; on a quiet topic, the last window stays open unless 'weir.time.follow' is 'clock'",
+			kafkaDisorder/1000, declare)
 		in.Relation, in.times, in.names.columns = r, nil, withoutTiming(in.names.columns)
 	}
 	return true
