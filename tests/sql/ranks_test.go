@@ -16,6 +16,8 @@ import (
 
 func TestWindowsAndRanks(t *testing.T) { transcript(t, "testdata/windows") }
 
+func TestTheSessionZone(t *testing.T) { transcript(t, "testdata/zones") }
+
 // The first letter of a tier is the partition, so rows also move between partitions.
 func TestATopNWritesRowsUnderTheirOwnKey(t *testing.T) {
 	random, tiers := rand.New(rand.NewPCG(1, 2)), map[string]string{}
@@ -49,6 +51,38 @@ func TestATopNWritesRowsUnderTheirOwnKey(t *testing.T) {
 			}
 		}
 		slices.Sort(want)
+		wantTiers(t, job, strings.Join(want, " "))
+	}
+}
+
+// One record changes several counts, so a row moves more than once at the same event time.
+func TestARowThatMovesInTimeOrderIsNeverLost(t *testing.T) {
+	for seed := range uint64(4) {
+		random, counts := rand.New(rand.NewPCG(seed, 3)), map[int]int{}
+		o := load(t, "job.sql", `SET 'weir.order' = 'time';
+			CREATE TABLE votes (ids ARRAY<INT>, ms BIGINT, ts AS TO_TIMESTAMP_LTZ(ms), WATERMARK FOR ts AS ts)
+			WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');`+keyedTables+`
+			SELECT k, 'x', RANK() OVER (PARTITION BY n % 2 ORDER BY n) r
+			FROM (SELECT id::STRING k, COUNT(*) n FROM votes, UNNEST(ids) u (id) GROUP BY 1) QUALIFY r <= 3`)
+		o.Subtasks, o.Random, o.Start = 3, random, time.Unix(60, 0)
+		job, err := offline.Start(o)
+		must(t, err)
+		vote := func() int { id := random.IntN(8); counts[id]++; return id }
+		for i := range 15 {
+			_, err := job.Append("in", record.Record{Value: fmt.Appendf(nil, `{"ids":[%d,%d,%d],"ms":%d}`, vote(), vote(), vote(), i/3)})
+			must(t, err)
+			must(t, job.Step(t.Context(), random.IntN(8)))
+		}
+		job.End()
+		must(t, job.Commit(t.Context()))
+		var want []string
+		for _, id := range slices.Sorted(maps.Keys(counts)) {
+			n := counts[id]
+			ahead := slices.DeleteFunc(slices.Collect(maps.Values(counts)), func(m int) bool { return m >= n || m%2 != n%2 })
+			if len(ahead) < 3 {
+				want = append(want, fmt.Sprint(id, ",x:", len(ahead)+1))
+			}
+		}
 		wantTiers(t, job, strings.Join(want, " "))
 	}
 }
