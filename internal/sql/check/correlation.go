@@ -118,6 +118,10 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 		number := callAt(o.Pos, "ROW_NUMBER")
 		number.Over = &syntax.Order{Pos: o.Pos, Partition: keys, By: o.By, Limit: syntax.NoLimit}
 		step.Order, step.Qualify = nil, callAt(o.Pos, "<=", number, literalAt(o.Pos, types.Int, strconv.Itoa(o.Limit)))
+		if o.Offset > 0 {
+			place := func(n int) *syntax.Expr { return literalAt(o.Pos, types.BigInt, strconv.Itoa(o.Offset+n)) }
+			step.Qualify = callAt(o.Pos, "BETWEEN", number, place(1), place(o.Limit))
+		}
 	}
 	result.in = s.derive(role, t, *step, in)
 	return result

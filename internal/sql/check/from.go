@@ -140,7 +140,10 @@ func (c *checker) align(branches []*Relation, i int) Column {
 	all := &Expr{Type: t}
 	for _, b := range branches {
 		column := &b.Columns[i]
-		column.Field, column.Value = first.Field, cast(column.Value, t)
+		if c.zone.towards(column.Value, t) != column.Value { // it no longer equals the event time
+			column.timing = timing{}
+		}
+		column.Field, column.Value = first.Field, c.zone.cast(column.Value, t)
 		if merged.isProcTime = merged.isProcTime && column.isProcTime; !column.timing.isTime() {
 			merged.timing = timing{}
 		}

@@ -41,7 +41,7 @@ func (c *checker) borrowed(q fromContext, names *scope) (conditions []*Expr) {
 	within := *names
 	within.exact = q.joined // a later input may have the exact name
 	for _, e := range splitAnd(q.where) {
-		trial := binder{Report: &syntax.Report{}, weight: c.weight}
+		trial := binder{Report: &syntax.Report{}, weight: c.weight, zone: c.zone}
 		if bound := trial.bind(&within, e); !bound.has(hasError | hasAggregate) {
 			conditions = append(conditions, trial.conjuncts(bound)...)
 		}

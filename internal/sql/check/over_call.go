@@ -156,12 +156,12 @@ func (o *overBinder) neighbour() *Expr {
 		} else if !ok {
 			return o.fail(args[2].Pos, "the default is of type %s, and the value of type %s; use CAST", fallback.Type, t)
 		}
-		t, rest = common, append(rest, cast(fallback, common))
+		t, rest = common, append(rest, o.zone.cast(fallback, common))
 	}
 	if offset == 0 {
-		return newExpr(Cast, "CAST", t, value)
+		return newExpr(Cast, "CAST", t, o.zone.towards(value, t))
 	}
-	return o.over(name, t, append([]*Expr{cast(value, t)}, rest...)...)
+	return o.over(name, t, append([]*Expr{o.zone.cast(value, t)}, rest...)...)
 }
 
 // frame sets the unit and the start.

@@ -122,7 +122,7 @@ func (s setOperation) values(name string, rows [][]*syntax.Expr) *Relation {
 	for column := range rows[0] {
 		cells, t := s.column(rows, column)
 		for i, cell := range cells {
-			pairs[i] = append(pairs[i], stringLiteral(fmt.Sprint(unnamed, column)), cast(cell, t))
+			pairs[i] = append(pairs[i], stringLiteral(fmt.Sprint(unnamed, column)), s.zone.cast(cell, t))
 		}
 	}
 	var elements []*Expr

@@ -101,6 +101,9 @@ func (s *subquery) read(def syntax.Select) {
 		return
 	}
 	if def.With, def.Where = nil, in.where; def.Order != nil && def.Order.Limit == syntax.NoLimit {
+		if def.Order.Offset > 0 {
+			c.Unsupported(def.Order.Pos, "OFFSET without LIMIT in a subquery", "add LIMIT")
+		}
 		def.Order = nil
 	}
 	outside := o.in.names
@@ -211,7 +214,7 @@ func (s *subquery) joinOnlyRow(def *syntax.Select) {
 	if def.Having != nil {
 		s.present = s.call("IS TRUE", s.present)
 	}
-	if def.Order != nil && def.Order.Limit == 0 {
+	if def.Order != nil && (def.Order.Limit == 0 || def.Order.Offset > 0) {
 		s.present = literalAt(def.Pos, types.Boolean, "FALSE")
 	}
 }
