@@ -7,11 +7,14 @@ var sqlGrammar = rules{
 	'T': {
 		[]string{"s::STRING", "t::STRING", "t::STRING", "o::STRING", "m::STRING", "KEY()::STRING", "''", "'a/b'"},
 		[]string{"LOWER(@T)", "TRIM(@T)", "(@T || @T)", "SPLIT(@T, '/')[2]", "CAST(@N AS STRING)", "IF(@C, @T, @T)", "COALESCE(@T, @T)",
-			"DATE_FORMAT(@W, 'yyyy-MM-dd')", "DATE_FORMAT(@W, 'HH:mm')", "DATE_FORMAT(CAST(@W AS DATE), 'dd')"},
+			"DATE_FORMAT(@W, 'yyyy-MM-dd')", "DATE_FORMAT(@W, 'HH:mm')", "DATE_FORMAT(CAST(@W AS DATE), 'dd')",
+			"DATE_FORMAT(@W, 'dd HH:mm', 'Asia/Kolkata')", "UPPER(@T)", "SPLIT_INDEX(@T, '/', 1)", "SPLIT_INDEX(@T, @T, @I)",
+			"REGEXP_EXTRACT(@T, '(/|^)b([^/]*)', 2)", "REGEXP_EXTRACT(@T, '[a-z]+')", "IF(@C IS TRUE, @T, @T)"},
 	},
 	'W': {
 		[]string{"n::TIMESTAMP(3)", "TO_TIMESTAMP_LTZ(m::BIGINT, 3)"},
-		[]string{"TO_TIMESTAMP_LTZ(@N, 3)", "TO_TIMESTAMP_LTZ(@I, 0)", "(@W + INTERVAL '1' DAY)"},
+		[]string{"TO_TIMESTAMP_LTZ(@N, 3)", "TO_TIMESTAMP_LTZ(@I, 0)", "(@W + INTERVAL '1' DAY)",
+			"FLOOR(@W TO WEEK)", "TO_TIMESTAMP(@T)", "TO_TIMESTAMP(DATE_FORMAT(@W, 'yyyy-MM-dd'), 'yyyy-MM-dd')"},
 	},
 	'I': {
 		[]string{"n::BIGINT", "m::BIGINT", "n::INT", "NULLIF(m::BIGINT, 3)", "METADATA('timestamp')::BIGINT", "0", "3"},

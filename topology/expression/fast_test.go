@@ -169,3 +169,22 @@ func TestFastPathAgreesOnArraysOfStrings(t *testing.T) {
 		t.Error("instructions gave no result")
 	}
 }
+
+func TestFastPathAgreesAtTheEdgesOfSQLFunctions(t *testing.T) {
+	var documents [][]byte
+	for _, text := range []string{`""`, `"a/b c"`, `"/É/"`, `"2026-03-29 01:00:00"`, "null"} {
+		for _, n := range []string{"-1", "0", "1", "3", "null", "1774745999999", "1774746000000", "253402300800000"} {
+			documents = append(documents, []byte(`{"s":`+text+`,"n":`+n+"}"))
+		}
+	}
+	for _, source := range []string{
+		"SPLIT_INDEX(s::STRING, '/', n::INT)", "SPLIT_INDEX(s::STRING, '', n::INT)", "LOWER(s::STRING)", "UPPER(s::STRING)",
+		"REGEXP_EXTRACT(s::STRING, '(/|^)b([^/]*)', 2)", "TO_TIMESTAMP(s::STRING)", "FLOOR(n::TIMESTAMP(3) TO WEEK)",
+		"DATE_FORMAT(n::TIMESTAMP_LTZ(3), 'dd HH XXX', 'Europe/Berlin')", "n::TIMESTAMP(3) < NOW() - INTERVAL '99' YEAR",
+	} {
+		expression := func(*rand.Rand) string { return `sql("` + source + `")` }
+		if comparePaths(t, rand.New(rand.NewPCG(1, 1)), documents, expression) == 0 {
+			t.Errorf("%s: instructions gave no result", source)
+		}
+	}
+}

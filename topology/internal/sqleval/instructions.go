@@ -87,6 +87,9 @@ func (m Emitter) lazy(e *check.Expr) *fast.Register {
 	blocks, operands, args := make([]fast.Block, len(e.Args)), make([]*fast.Register, len(e.Args)), make([]Eval, len(e.Args))
 	for i, arg := range e.Args {
 		if i == 0 {
+			if isCall(e, "CASE", "IF") && isCall(arg, "IS TRUE") { // a null condition is not true anyway
+				arg = arg.Args[0]
+			}
 			operands[i] = m.Emit(arg)
 		} else {
 			blocks[i], operands[i] = m.Builder.Branch(func() *fast.Register { return m.Emit(arg) })
@@ -117,7 +120,8 @@ func KeepsValues(t types.Type) bool {
 // read compiles an input. A value that needs no conversion keeps its JSON text.
 func (m Emitter) read(e *check.Expr) *fast.Register {
 	x, t := m.Input(e), Storage(e.Type)
-	keeps := KeepsValues(e.Type) && (e.Op == check.Field || e.Name != "KEY")
+	isWhole := e.Op == check.Field || e.Name != "KEY"
+	keeps := KeepsValues(e.Type) && isWhole
 	if x == nil || keeps && x.Type == t {
 		return x
 	}
@@ -127,8 +131,9 @@ func (m Emitter) read(e *check.Expr) *fast.Register {
 			usual = map[row.Type]row.Kind{row.Int: row.IsInt, row.String: row.IsString, row.Bool: row.IsBool}[t]
 		}
 		ofStrings := e.Op == check.Field && e.Type.Kind == types.Array && e.Type.Element().Kind == types.String
+		isTime := e.Type.IsTimestamp() && isWhole
 		return func() bool {
-			if x.Value.Kind() == usual || ofStrings && isPlainArray(x.Value) {
+			if x.Value.Kind() == usual || isTime && isMillis(x.Value) || ofStrings && isPlainArray(x.Value) {
 				out.Value, out.JSON = x.Value, x.JSON
 				return true
 			}

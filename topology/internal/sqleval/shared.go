@@ -35,12 +35,16 @@ func shared(name string) builder {
 	return func(e *check.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) }
 }
 
-func delegate(name string, operands ...operand) (Eval, error) {
+func bind(name string, operands []operand) (*function.Call, error) {
 	known := make([]function.Operand, len(operands))
 	for i, o := range operands {
 		known[i].Constant = o.constant
 	}
-	bound, err := function.Find(name).Bind(known)
+	return function.Find(name).Bind(known)
+}
+
+func delegate(name string, operands ...operand) (Eval, error) {
+	bound, err := bind(name, operands)
 	return func(f *Frame) (row.Value, error) {
 		base := len(f.shared)
 		defer func() { f.shared = f.shared[:base] }()
@@ -55,9 +59,13 @@ func delegate(name string, operands ...operand) (Eval, error) {
 	}, err
 }
 
-// regexpExtract returns the whole match unless the call names a group.
 func regexpExtract(e *check.Expr, args []Eval) (Eval, error) {
-	return delegate("regexExtract", append(operandsOf(e, args), fixed(row.OfInt(0)))[:3]...)
+	return delegate("regexExtract", extractOperands(e, args)...)
+}
+
+// extractOperands selects the whole match unless the call names a group.
+func extractOperands(e *check.Expr, args []Eval) []operand {
+	return append(operandsOf(e, args), fixed(row.OfInt(0)))[:3]
 }
 
 func regexpMatches(e *check.Expr, args []Eval) (Eval, error) {

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/decimal"
-	"github.com/weirstream/weir/topology/internal/function"
 	"github.com/weirstream/weir/topology/internal/intmath"
 	fast "github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -36,6 +35,8 @@ var shortcuts = map[string]shortcut{
 	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between,
 	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime,
 	"ROW": site.compose, "NAMED_ROW": site.compose, "SPLIT": site.split,
+	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract,
+	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
 }
 
 func isTrue(v row.Value) bool { return v.Kind() == row.IsBool && v.Bool() }
@@ -127,6 +128,11 @@ func (s site) remainder() fast.Instruction {
 	}
 }
 
+// isMillis reports whether v is a valid timestamp.
+func isMillis(v row.Value) bool {
+	return v.Kind() == row.IsInt && v.Int() >= firstMillis && v.Int() < endMillis
+}
+
 func (s site) fromMillis() fast.Instruction {
 	if len(s.args) != 2 || s.e.Args[1].Text != "3" {
 		return s.general
@@ -134,16 +140,26 @@ func (s site) fromMillis() fast.Instruction {
 	x := s.args[0]
 	return func() bool {
 		s.out.Value = x.Value
-		return x.Value.Kind() == row.IsInt && x.Value.Int() >= firstMillis && x.Value.Int() < endMillis || s.general()
+		return isMillis(x.Value) || s.general()
 	}
 }
 
 func (s site) formatTime() fast.Instruction {
 	pattern, err := patternOf(s.e)
-	if err != nil || len(s.args) != 2 || !s.e.Args[0].Type.IsTimestamp() {
+	if err != nil || !s.e.Args[0].Type.IsTimestamp() {
 		return s.general
 	}
-	bound, err := function.Find("formatTime").Bind([]function.Operand{{}, {Constant: pattern.constant}})
+	return s.specialize("formatTime", withZone(s.e, operand{}, pattern))
+}
+
+func (s site) regexpExtract() fast.Instruction {
+	return s.specialize("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
+}
+
+// specialize uses the special form of a function of package function, if it has one for the constants
+// among operands.
+func (s site) specialize(name string, operands []operand) fast.Instruction {
+	bound, err := bind(name, operands)
 	if err != nil || bound.Specialize() == nil {
 		return s.general
 	}
@@ -171,6 +187,26 @@ func (s site) compose() fast.Instruction {
 		}
 		text[len(text)-1], *buf = brackets[1], text
 		return s.out.Set(row.FromJSON(text))
+	}
+}
+
+func textAs(set func(*fast.Register, row.Value) bool) shortcut {
+	return func(s site) fast.Instruction {
+		return func() bool { return set(s.out, s.args[0].Value) || s.general() }
+	}
+}
+
+// splitIndex leaves empty texts, empty separators and missing parts to the general evaluator.
+func (s site) splitIndex() fast.Instruction {
+	x, by, n := s.args[0], s.args[1], s.args[2]
+	return func() bool {
+		text, separator := x.Value.Text(), by.Value.Text()
+		if len(text) == 0 || len(separator) == 0 || n.Value.IsNull() {
+			return s.general()
+		}
+		part, ok := fast.NthPart(text, separator, n.Value.Int())
+		s.out.Value = row.OfText(part)
+		return ok || s.general()
 	}
 }
 

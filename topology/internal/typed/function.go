@@ -43,8 +43,8 @@ func (c *compiler) library(bound *function.Call, operands []*Register) *Register
 // builtins are the functions of expr with one argument. Each reports false for a list and an object.
 var builtins = map[string]func(out *Register, v row.Value) bool{
 	"expr.int":   toInt,
-	"expr.lower": func(out *Register, v row.Value) bool { return changeCase(out, v, 'A', bytes.ToLower) },
-	"expr.upper": func(out *Register, v row.Value) bool { return changeCase(out, v, 'a', bytes.ToUpper) },
+	"expr.lower": (*Register).SetLower,
+	"expr.upper": (*Register).SetUpper,
 	"expr.trim": func(out *Register, v row.Value) bool {
 		out.Value = row.OfText(bytes.TrimSpace(v.Text()))
 		return v.Kind() == row.IsString
@@ -78,6 +78,12 @@ func toInt(out *Register, v row.Value) bool {
 	}
 	return false
 }
+
+// SetLower stores v in lower case, and reports whether v is a string.
+func (r *Register) SetLower(v row.Value) bool { return changeCase(r, v, 'A', bytes.ToLower) }
+
+// SetUpper stores v in upper case, and reports whether v is a string.
+func (r *Register) SetUpper(v row.Value) bool { return changeCase(r, v, 'a', bytes.ToUpper) }
 
 // changeCase flips the case of the 26 letters from first on. It calls general for a text beyond ASCII.
 func changeCase(out *Register, v row.Value, first byte, general func([]byte) []byte) bool {
@@ -137,14 +143,15 @@ func (c *compiler) part(text, separator *Register, index int64) *Register {
 			if skip < 0 {
 				skip += int64(bytes.Count(rest, by) + 1)
 			}
-			part, ok := nthPart(rest, by, skip)
+			part, ok := NthPart(rest, by, skip)
 			out.Value = row.OfText(part)
 			return ok && text.Value.Kind() == row.IsString
 		}
 	}, text, separator, c.Constant(row.OfInt(index)))
 }
 
-func nthPart(text, separator []byte, n int64) (part []byte, ok bool) {
+// NthPart returns part n of text, counted from 0. separator must not be empty.
+func NthPart(text, separator []byte, n int64) (part []byte, ok bool) {
 	for ; ; n-- {
 		var at int
 		if len(separator) == 1 {
