@@ -18,6 +18,8 @@ type Session struct {
 	Idle string
 	// InTimeOrder makes GROUP BY wait for the watermark.
 	InTimeOrder bool
+	// MiniBatch makes GROUP BY over a stream emit its rows at checkpoints.
+	MiniBatch bool
 	// Zone is the name of the time zone, or empty for UTC.
 	Zone string
 }
@@ -42,6 +44,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 			s.Zone = name.Value
 		}
 	}
+	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
 	o.choose("execution.runtime-mode", "streaming")
 	if name, ok := o.take("pipeline.name"); ok {
 		s.Job = append(s.Job, setting(name, "job"))

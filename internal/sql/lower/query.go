@@ -112,6 +112,9 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	case !in.Updating:
 		o.set("table", "true")
 	}
+	if l.batches(r) {
+		o.set("emit", "on_checkpoint")
+	}
 	if l.timed[in] && !in.Updating && !l.Script.Session.InTimeOrder {
 		o.set("order", "arrival")
 	}
@@ -124,6 +127,13 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 		probe.set("topic", o.key.Value)
 		l.Probes = append(l.Probes, Probe{o.key.Value, g})
 	}
+}
+
+// batches reports whether a group without a window emits only at checkpoints. Such rows have no event
+// time, and the verb cannot do that over a table.
+func (l *lowering) batches(r *check.Relation) bool {
+	in := r.Query.Input
+	return l.Script.Session.MiniBatch && l.Local == nil && !in.Updating && !l.timed[in]
 }
 
 // bound describes what limits the state of a group, and warns if nothing does.
