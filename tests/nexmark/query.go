@@ -19,6 +19,13 @@ type Query struct {
 	compute func(e *Events, emit emitter)
 }
 
+// InSQL returns q for the view of its name in queries.sql. There, q3 joins two streams, and q5 joins
+// a stream with a table.
+func (q Query) InSQL() Query {
+	q.Updates = q.Updates && q.Name != "q3" || q.Name == "q5"
+	return q
+}
+
 type emitter func(values ...any)
 
 const (

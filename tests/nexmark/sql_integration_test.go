@@ -18,7 +18,9 @@ func TestQueriesInSQL(t *testing.T) {
 	views, err := syntax.ReadFile("../../examples/nexmark/queries.sql")
 	must(t, err)
 	queries := Queries()
-	queries[3].Updates, queries[5].Updates = false, true // q3 joins two streams, and q5 a stream and a table
+	for i, q := range queries {
+		queries[i] = q.InSQL()
+	}
 	checkQueries(t, queries, func(t *testing.T, q Query, events *Events, firstForms bool, random *rand.Rand) *offline.Job {
 		var file bytes.Buffer
 		script := query.Part{Name: "queries.sql", Text: views + syntax.Source("EXPLAIN SELECT * FROM "+q.Name)}

@@ -76,7 +76,11 @@ func TestNexmark(t *testing.T) {
 					continue
 				}
 				t.Run(name+"/"+q.Name, func(t *testing.T) {
-					got := r.measure(t, systems[name], q)
+					form := q
+					if name == sqlSystem {
+						form = q.InSQL()
+					}
+					got := r.measure(t, systems[name], form)
 					t.Logf("%.2f µs per event, %.0f MB of memory, a checkpoint of %.1f MB", got.Micros, got.PeakMB, got.CheckpointMB)
 					all.set(t, q.Name, name, got)
 				})
