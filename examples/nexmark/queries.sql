@@ -3,6 +3,8 @@
 -- all rows, as Flink does by default.
 SET 'table.exec.state.ttl' = '0';
 SET 'table.exec.source.idle-timeout' = '0';
+SET 'table.exec.mini-batch.enabled' = 'true';
+SET 'weir.optimizer.prune_state' = 'true';
 
 CREATE TABLE bids (
   auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, url STRING, date_time BIGINT, extra STRING,
@@ -27,11 +29,6 @@ CREATE TABLE persons (
 CREATE TABLE labels (
   id BIGINT PRIMARY KEY NOT ENFORCED, label STRING
 ) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-labels', 'key.format' = 'json', 'value.format' = 'json');
-
-CREATE VIEW dated AS
-SELECT *, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(ts, 'HH:mm') AS minute,
-  price < 10000 AS cheap, price BETWEEN 10000 AND 999999 AS middle, price >= 1000000 AS dear
-FROM bids;
 
 CREATE VIEW q0 AS SELECT auction, bidder, price, date_time, extra FROM bids;
 
@@ -88,7 +85,8 @@ SELECT * FROM (
   FROM auctions a, bids b WHERE a.id = b.auction AND b.date_time BETWEEN a.date_time AND a.expires
 ) ranked WHERE place <= 1;
 
-CREATE VIEW q10 AS SELECT auction, bidder, price, date_time, extra, day, minute FROM dated;
+CREATE VIEW q10 AS
+SELECT auction, bidder, price, date_time, extra, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(ts, 'HH:mm') AS minute FROM bids;
 
 CREATE VIEW q11 AS
 SELECT bidder, COUNT(*) AS bids, toMillis(window_start) AS window_start, toMillis(window_end) AS window_end
@@ -107,37 +105,45 @@ SELECT auction, bidder, price * 0.908 AS price, date_time, extra, CARDINALITY(SP
 FROM bids WHERE price * 0.908 > 1000000 AND price * 0.908 < 50000000;
 
 CREATE VIEW q15 AS
-SELECT day,
+SELECT DATE_FORMAT(ts, 'yyyy-MM-dd') AS day,
   COUNT(*) AS bids,
-  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
-  COUNT(*) FILTER (WHERE dear) AS dear_bids,
+  COUNT(*) FILTER (WHERE price < 10000) AS cheap_bids,
+  COUNT(*) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_bids,
+  COUNT(*) FILTER (WHERE price >= 1000000) AS dear_bids,
   COUNT(DISTINCT bidder) AS bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE cheap) AS cheap_bidders, COUNT(DISTINCT bidder) FILTER (WHERE middle) AS middle_bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE dear) AS dear_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price < 10000) AS cheap_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price >= 1000000) AS dear_bidders,
   COUNT(DISTINCT auction) AS auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE cheap) AS cheap_auctions, COUNT(DISTINCT auction) FILTER (WHERE middle) AS middle_auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE dear) AS dear_auctions
-FROM dated GROUP BY day;
+  COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS cheap_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS dear_auctions
+FROM bids GROUP BY day;
 
 CREATE VIEW q16 AS
-SELECT channel, day, MAX(minute) AS minute,
+SELECT channel, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(MAX(ts), 'HH:mm') AS minute,
   COUNT(*) AS bids,
-  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
-  COUNT(*) FILTER (WHERE dear) AS dear_bids,
+  COUNT(*) FILTER (WHERE price < 10000) AS cheap_bids,
+  COUNT(*) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_bids,
+  COUNT(*) FILTER (WHERE price >= 1000000) AS dear_bids,
   COUNT(DISTINCT bidder) AS bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE cheap) AS cheap_bidders, COUNT(DISTINCT bidder) FILTER (WHERE middle) AS middle_bidders,
-  COUNT(DISTINCT bidder) FILTER (WHERE dear) AS dear_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price < 10000) AS cheap_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE price >= 1000000) AS dear_bidders,
   COUNT(DISTINCT auction) AS auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE cheap) AS cheap_auctions, COUNT(DISTINCT auction) FILTER (WHERE middle) AS middle_auctions,
-  COUNT(DISTINCT auction) FILTER (WHERE dear) AS dear_auctions
-FROM dated GROUP BY channel, day;
+  COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS cheap_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS dear_auctions
+FROM bids GROUP BY channel, day;
 
 CREATE VIEW q17 AS
-SELECT auction, day, MIN(price) AS min_price, MAX(price) AS max_price, AVG(price) AS mean_price, SUM(price) AS sum_price,
+SELECT auction, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day,
+  MIN(price) AS min_price, MAX(price) AS max_price, AVG(price) AS mean_price, SUM(price) AS sum_price,
   COUNT(*) AS bids,
-  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
-  COUNT(*) FILTER (WHERE dear) AS dear_bids
-FROM dated GROUP BY auction, day;
+  COUNT(*) FILTER (WHERE price < 10000) AS cheap_bids,
+  COUNT(*) FILTER (WHERE price BETWEEN 10000 AND 999999) AS middle_bids,
+  COUNT(*) FILTER (WHERE price >= 1000000) AS dear_bids
+FROM bids GROUP BY auction, day;
 
 CREATE VIEW q18 AS SELECT * FROM bids QUALIFY ROW_NUMBER() OVER (PARTITION BY bidder, auction ORDER BY ts DESC) = 1;
 
@@ -151,14 +157,16 @@ FROM bids b JOIN auctions a ON b.auction = a.id WHERE category = 10;
 
 CREATE VIEW q21 AS
 SELECT * FROM (
-  SELECT auction, bidder, price, channel, COALESCE(
-    MAP['apple', '0', 'google', '1', 'facebook', '2', 'baidu', '3'][LOWER(channel)], urlQuery(url, 'channel_id')) AS channel_id
+  SELECT auction, bidder, price, channel,
+    CASE LOWER(channel) WHEN 'apple' THEN '0' WHEN 'google' THEN '1' WHEN 'facebook' THEN '2' WHEN 'baidu' THEN '3'
+      ELSE REGEXP_EXTRACT(url, '(&|^)channel_id=([^&]*)', 2) END AS channel_id
   FROM bids
 ) WHERE channel_id IS NOT NULL;
 
 CREATE VIEW q22 AS
-SELECT auction, bidder, price, channel, parts[4] AS dir1, parts[5] AS dir2, parts[6] AS dir3
-FROM (SELECT *, SPLIT(url, '/') AS parts FROM bids);
+SELECT auction, bidder, price, channel,
+  SPLIT_INDEX(url, '/', 3) AS dir1, SPLIT_INDEX(url, '/', 4) AS dir2, SPLIT_INDEX(url, '/', 5) AS dir3
+FROM bids;
 
 CREATE VIEW q23 AS
 SELECT bidder, price, channel, url, b.extra, p.id AS person_id, name, email, credit_card, city, state, p.extra AS person_extra,
