@@ -72,7 +72,7 @@ func (r *Records) next(into *record.Record) error {
 	}
 	r.data = data[n+int(size):]
 	prefetch.Ahead(r.data, n+int(size)) // each length would otherwise be a cache miss
-	data = data[n+1 : n+int(size)] // behind the attributes, of which there are none yet
+	data = data[n+1 : n+int(size)]      // behind the attributes, of which there are none yet
 	stamp, n := varint(data)
 	if n <= 0 {
 		return errDamaged
