@@ -4,6 +4,8 @@
 -- all rows, as Flink does by default.
 SET 'table.exec.state.ttl' = '0';
 SET 'table.exec.source.idle-timeout' = '0';
+SET 'table.exec.mini-batch.enabled' = 'true';
+SET 'weir.optimizer.prune_state' = 'true';
 
 CREATE TABLE bids (
   auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, url STRING, date_time BIGINT, extra STRING,
