@@ -1,6 +1,10 @@
 package verb
 
-import "github.com/weirstream/weir/topology/format"
+import (
+	"time"
+
+	"github.com/weirstream/weir/topology/format"
+)
 
 // The indexes of the two inputs of a verb with [Verb.Second]. Left is the input that from names.
 const (
@@ -25,6 +29,8 @@ type Side struct {
 	Key Expression
 	// File is true for the table of a file, which sends no records. Only the verb join gets one.
 	File bool
+	// FinalAfter is [TwoInputs.FinalAfter] of the operator that has made the table, or zero.
+	FinalAfter time.Duration
 }
 
 // TwoInputs is the part of [Compiled] for a verb with two inputs. Weir changes no key for such a
@@ -51,6 +57,10 @@ type TwoInputs struct {
 	// ByPair declares that the results are the rows of a table, under keys that name a row of each
 	// side. A tombstone with record.Record.Side 1 declares a row final, which is then no longer stored.
 	ByPair bool
+	// FinalAfter is the age after which a row of that table no longer changes. Zero means never.
+	FinalAfter time.Duration
+	// Warnings describe arguments that do not have the effect which their author may expect.
+	Warnings []string
 	// Broadcast declares that the steps of the sides choose the keys, so the operator needs no key.
 	// Without ByPair, the results have the keys of the left records.
 	Broadcast bool

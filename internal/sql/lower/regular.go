@@ -22,7 +22,7 @@ func sideTTL(side *check.Side) string {
 // sideBound describes what limits the stored rows of a side. If nothing does, it refuses a job.
 func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	switch {
-	case expires(side):
+	case expires(side) && side.Grows():
 		return "expire after " + side.TTL
 	case !side.Grows():
 		return "are bounded by their table"

@@ -2,12 +2,14 @@ package check
 
 import (
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -41,11 +43,26 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	}
 	node.Scope = expression.NewJoinScope(left, *right)
 	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}
+	for i := range node.Sides {
+		compiler.Sides[i].FinalAfter = finalAfter(v.graph, node.Sides[i].From[0])
+	}
 	if file := v.graph.File(with.Text); file != nil {
 		compiler.Sides[verb.Right].File = true
 		v.checkFileLookup("operators."+node.Name+".key", &node.Sides[verb.Left], file)
 	}
 	return true
+}
+
+// finalAfter returns verb.Side.FinalAfter of a stream.
+func finalAfter(g *dag.Graph, stream string) time.Duration {
+	o := g.Operator(stream)
+	for o != nil && o.Rows == nil && o.PassesTable() && len(o.From) == 1 {
+		o = g.Operator(o.From[0])
+	}
+	if o == nil || o.Compiled.TwoInputs == nil {
+		return 0
+	}
+	return o.Compiled.TwoInputs.FinalAfter
 }
 
 // checkSides reports what an operator with two inputs cannot do with a table on its left, or
@@ -73,6 +90,9 @@ func (v *verbCompilation) checkSides(path string) {
 func (v *verbCompilation) completeSides(path string) {
 	node, two := v.node, v.node.Compiled.TwoInputs
 	node.In.Timed = two.Timed
+	for _, text := range two.Warnings {
+		v.graph.Warnings = append(v.graph.Warnings, written.Fault{Path: path + "." + node.Verb, Message: text})
+	}
 	node.KeyMeans += ", matched with " + node.Sides[verb.Right].KeyMeans()
 	if node.Stored.Args != nil {
 		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()

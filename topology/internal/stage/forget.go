@@ -16,16 +16,15 @@ func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true})
 }
 
-// forget ends the step of a key and removes its row. A row that a backfill has yet to read stays.
+// forget ends the step of a key and removes its row. The readers of a backfill get the row first.
 func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
 	if s.pending = false; !change.Same(s.emitted, s.row) {
 		if err := h.emit(c, r, s); err != nil {
 			return err
 		}
 	}
-	if !s.unscanned {
-		return h.table.Delete(c.Group, c.Key)
+	if s.unscanned && h.scan != nil {
+		h.scan.emit(c.Group, c.Key, s)
 	}
-	h.buf = s.append(h.buf[:0])
-	return h.table.Put(c.Group, c.Key, h.buf)
+	return h.table.Delete(c.Group, c.Key)
 }

@@ -43,7 +43,7 @@ func Verb() verb.Verb {
 		{Name: "key", Doc: "Expression of the join key of a right stream; key: key uses the record's key. Without ttl, a table is joined on its own key. A null key matches nothing."},
 		{Name: "type", Enum: []string{innerJoin, leftJoin, fullJoin, rightJoin, semiJoin, antiJoin}, Doc: "inner (the default) emits matches only. left also emits left records without a match. right does so for the right side and full for both; they need between or ttl. semi emits each left row that has a match, and anti each that has none; they need ttl or broadcast."},
 		{Name: "on", Doc: "Further condition over left and right that a pair must meet to be a match. Null counts as false."},
-		{Name: "ttl", Form: verb.Strings, Doc: "Selects a regular join, which stores both sides, and tells how long a row stays after its last change: one value for both sides or one for each, such as 1h or [1h, forever]. Expiry emits nothing."},
+		{Name: "ttl", Form: verb.Strings, Doc: "Selects a regular join, which stores both sides, and tells how long a row stays: one value for both sides or one for each, such as 1h or [1h, forever]. A row of a table stays for as long as it can change. Expiry emits nothing."},
 		{Name: "broadcast", Enum: []string{"true", "false"}, Doc: "true joins without a key: each left row meets all rows of a small right side."},
 		{Name: "between", Form: verb.Strings, Doc: "For two streams: the least and the greatest difference of the right event time minus the left one, both included, such as [0s, 15m] or [-1m, 1m]."},
 		{Name: "at", Enum: []string{latest, asOf}, Doc: "For a stream and a table: latest (the default) waits until the table is loaded and then uses its current row. as_of uses the row that was valid at the record's event time."},

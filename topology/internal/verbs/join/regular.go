@@ -19,7 +19,7 @@ const scanBytes = 1 << 20
 type regularJoin struct {
 	results
 	store rowStore
-	// recounted are the rows of the other side whose counts the call has changed.
+	// recounted are the rows of the other side that the call has counted or marked as expired.
 	recounted []btree.Entry
 	id, tag   []byte
 	// old and row are the versions of the call's row, and other is the row that they meet.
@@ -55,7 +55,7 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	if e.nullKey {
 		h.cause.Key = nil
 	}
-	if err := h.loadVersions(c, r, name, &e); err != nil || h.old.Value == nil && h.row.Value == nil {
+	if err := h.loadVersions(c, r, name, &e); err != nil || h.old.expired || h.old.Value == nil && h.row.Value == nil {
 		return err
 	}
 	if done, err := h.meetAll(c); err != nil || !done {
@@ -69,9 +69,8 @@ func (h *regularJoin) finish(c *keyed.Call, r *record.Record) error {
 	if err := h.emitAlone(c, &h.row, h.old.Value != nil && h.standsAlone(r.Side, h.old.matches)); err != nil {
 		return err
 	}
-	if ttl := h.TTL[r.Side]; ttl > 0 && h.old.Value == nil {
-		h.tag = append(append(h.tag[:0], byte(h.row.tree)), h.row.id...)
-		if err := c.SetTimer(h.row.since+ttl, h.tag); err != nil {
+	if h.TTL[r.Side] > 0 && h.old.Value == nil {
+		if err := h.setExpiry(c, &h.row); err != nil {
 			return err
 		}
 	}
@@ -95,7 +94,7 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 		h.row.since = max(h.row.since, c.Estimate())
 	}
 	if h.old.Value != nil {
-		h.row.since = max(h.row.since, h.old.since)
+		h.row.since = h.old.since
 	}
 	return err
 }
@@ -119,6 +118,9 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 		return true, err
 	}
 	return h.scan(c, func(c *keyed.Call) error {
+		if skip, err := h.skipExpired(c); err != nil || skip {
+			return err
+		}
 		h.noteMatch()
 		return h.recount(c, uint64(flag(h.row.Value != nil, 1)))
 	})
@@ -157,6 +159,9 @@ func (h *regularJoin) scan(c *keyed.Call, visit func(*keyed.Call) error) (done b
 
 // meet revises the pair with h.other.
 func (h *regularJoin) meet(c *keyed.Call) error {
+	if skip, err := h.skipExpired(c); err != nil || skip {
+		return err
+	}
 	was := h.matched(&h.cause, h.old.with(h.other.half))
 	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))
 	switch {
@@ -189,36 +194,4 @@ func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
 		return nil
 	}
 	return h.emitAlone(c, other, had)
-}
-
-// Timer implements keyed.Handler. It removes an expired row, whose tree and identity are the tag.
-func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
-	if len(tag) == 0 {
-		return errCorrupt
-	}
-	name := treeName(tag[0])
-	h.row, err = h.store.load(c, name, tag[1:])
-	switch ttl := h.TTL[name.side()]; {
-	case err != nil || h.row.Value == nil || ttl == 0:
-		return err
-	case h.row.since+ttl > c.Time:
-		return c.Postpone(h.row.since + ttl)
-	}
-	if h.standsAlone(name.side(), h.row.matches) {
-		h.forget(c, &h.row, nil)
-	} else if h.makesTable() && !h.filters() {
-		h.cause = c.Blank()
-		if done, err := h.scan(c, h.forgetPair); err != nil || !done {
-			return err
-		}
-	}
-	h.row.Value = nil
-	return h.store.save(c, &h.row, true)
-}
-
-func (h *regularJoin) forgetPair(c *keyed.Call) error {
-	if h.matched(&h.cause, h.row.with(h.other.half)) {
-		h.forget(c, &h.row, &h.other)
-	}
-	return nil
 }

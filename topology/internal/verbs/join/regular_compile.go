@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -36,6 +37,42 @@ func (c *compiler) regular(two *verb.TwoInputs) {
 	// The readers of a table with event time would sort changes that were made in another order.
 	j.Ordered = c.In.Timed && (!j.arrival || !j.makesTable())
 	two.Timed, two.ByPair = j.Ordered, j.makesTable()
+	two.Warnings = j.outlastChanges()
+	two.FinalAfter = j.finalAfter()
+}
+
+// outlastChanges extends the TTL of a table to the time in which its rows can change. The join could
+// not take back the results of a row that has expired, so a changed row would count twice.
+func (j *join) outlastChanges() (warnings []string) {
+	for side, name := range sideNames {
+		ttl, final := j.TTL[side], j.sides[side].FinalAfter
+		if !j.OfTable[side] || ttl == 0 || final > 0 && ttl >= final.Milliseconds() {
+			continue
+		}
+		effect := "at any time, so the join keeps them until they are deleted"
+		if j.TTL[side] = final.Milliseconds(); final > 0 {
+			effect = fmt.Sprintf("for %v, so the join keeps them that long", final)
+		}
+		warnings = append(warnings, fmt.Sprintf("the TTL of the %s side has no effect: its rows can change %s", name, effect))
+	}
+	return warnings
+}
+
+// finalAfter returns verb.TwoInputs.FinalAfter. A pair is final once either row has expired. The
+// result that a row has alone is final once that row has.
+func (s *State) finalAfter() time.Duration {
+	left, right := s.TTL[verb.Left], s.TTL[verb.Right]
+	age := min(cmp.Or(left, right), cmp.Or(right, left))
+	for side := range uint8(len(sideNames)) {
+		switch {
+		case !s.counts(side):
+		case s.TTL[side] == 0:
+			return 0
+		default:
+			age = max(age, s.TTL[side])
+		}
+	}
+	return time.Duration(age) * time.Millisecond
 }
 
 // ttl returns milliseconds, and 0 for forever.
@@ -67,7 +104,7 @@ func (s *State) compareTTL(was *State) (c verb.Comparison) {
 		switch before, now := was.TTL[side], s.TTL[side]; {
 		case before == now:
 		case before == 0:
-			c.Warnings = append(c.Warnings, fmt.Sprintf("the %s side has gained a join.ttl, which does not apply to the rows that are already stored", name))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("the %s side has gained a join.ttl, but the rows that are already stored may stay", name))
 		case now != 0 && now < before:
 			c.Notes = append(c.Notes, fmt.Sprintf("the %s join.ttl is shorter; stored rows may stay until the old one ends", name))
 		default:

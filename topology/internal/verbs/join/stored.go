@@ -37,17 +37,24 @@ type storedRow struct {
 	since int64
 	// matches includes matches that have expired. It is kept only if State.counts is true.
 	matches uint64
+	// expired is true for a row that matches nothing more, and that its timer has yet to remove.
+	expired bool
 	wrapped []byte
 }
 
+// expiredFlag is added to the stored tree of a row for storedRow.expired.
+const expiredFlag = 4
+
 func (s *storedRow) append(dst []byte) []byte {
-	return append(appendUvarints(dst, uint64(s.tree), uint64(s.since), s.matches), s.wrapped...)
+	tree := uint64(s.tree) | uint64(flag(s.expired, expiredFlag))
+	return append(appendUvarints(dst, tree, uint64(s.since), s.matches), s.wrapped...)
 }
 
 // read sets s to views of an entry of the given join key.
 func (s *storedRow) read(e btree.Entry, joinKey []byte) error {
 	var v [3]uint64
 	rest, ok := cutUvarints(e.Value, v[:])
+	s.expired, v[0] = v[0]&expiredFlag != 0, v[0]&^expiredFlag
 	if !ok || v[0] > uint64(nullTree+verb.Right) {
 		return errCorrupt
 	}

@@ -1,0 +1,75 @@
+package join
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+)
+
+// setExpiry sets the timer of a row.
+func (h *regularJoin) setExpiry(c *keyed.Call, row *storedRow) error {
+	h.tag = append(append(h.tag[:0], byte(row.tree)), row.id...)
+	return c.SetTimer(row.since+h.TTL[row.tree.side()], h.tag)
+}
+
+// skipExpired reports whether h.other has expired. On arrival, a record can come before an overdue
+// timer, or between two calls of a timer. It must not revise a result that readers take as final.
+func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
+	if other := &h.other; !other.expired {
+		ttl, now := h.TTL[other.tree.side()], c.Time
+		if !h.Ordered || h.arrival {
+			now = min(now, c.Estimate())
+		}
+		if ttl == 0 || other.since+ttl >= now {
+			return false, nil
+		}
+		other.expired = true
+		h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(other.id), Value: other.append(nil)})
+		if err := h.setExpiry(c, other); err != nil { // the row may have been stored with another TTL
+			return false, err
+		}
+	}
+	if !h.filters() && h.matched(&h.cause, h.old.with(h.other.half)) { // the timer will not find h.old
+		h.forget(c, &h.old, &h.other)
+	}
+	return true, nil
+}
+
+// Timer implements keyed.Handler. It removes an expired row, whose tree and identity are the tag.
+func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
+	if len(tag) == 0 {
+		return errCorrupt
+	}
+	name := treeName(tag[0])
+	h.row, err = h.store.load(c, name, tag[1:])
+	switch ttl := h.TTL[name.side()]; {
+	case err != nil || h.row.Value == nil:
+		return err
+	case h.row.expired:
+	case ttl == 0:
+		return nil
+	case h.row.since+ttl > c.Time:
+		return c.Postpone(h.row.since + ttl)
+	}
+	if h.standsAlone(name.side(), h.row.matches) {
+		h.forget(c, &h.row, nil)
+	} else if h.makesTable() && !h.filters() {
+		h.cause = c.Blank()
+		if done, err := h.scan(c, h.forgetPair); err != nil {
+			return err
+		} else if !done {
+			h.row.expired = true
+			return h.store.save(c, &h.row, true)
+		}
+	}
+	h.row.Value = nil
+	return h.store.save(c, &h.row, true)
+}
+
+func (h *regularJoin) forgetPair(c *keyed.Call) error {
+	if h.matched(&h.cause, h.row.with(h.other.half)) {
+		h.forget(c, &h.row, &h.other)
+	}
+	return nil
+}
