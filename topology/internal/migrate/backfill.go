@@ -122,7 +122,7 @@ func (p *backfillPlanner) operator(o *dag.OperatorNode) error {
 		return fmt.Errorf("%s reads the changes of %s as a stream", o.Name, recomputed)
 	case !o.Keyed || intact:
 	case len(stored) > 0:
-		return p.compute(o, stored)
+		return p.computeOrLose(o, stored)
 	case o.Compiled.MakesTable:
 		p.tables[o.Name+stepname.Rows] = emptyTable
 	}

@@ -94,6 +94,9 @@ func (p *backfillPlanner) fill(in sinkInput) {
 		p.warn(in, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
 			in.Topic, former[0])
 	}
+	if p.lacksExpired(in.stream) {
+		p.warn(in, "the rows of %s that have expired are not written", in.stream)
+	}
 	if in.delivered {
 		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, remove deliver until the backfill has ended", in.stream)
 	}

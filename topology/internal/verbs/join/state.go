@@ -72,6 +72,9 @@ func (s *State) makesTable() bool {
 
 func (s *State) expires() bool { return s.TTL != [2]int64{} }
 
+// Forgets reports whether the stored table lacks the results of expired rows.
+func (s *State) Forgets() bool { return s.makesTable() && s.expires() }
+
 // Closes reports whether the join forgets records or rows once the watermark has passed them.
 func (s *State) Closes() bool {
 	return s.Kind == interval || s.Kind == asOf || s.Ordered && s.expires()
