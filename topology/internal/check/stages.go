@@ -24,7 +24,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}
 	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
-		node.Rows.Build = stage.NewForgettingRows
+		node.Rows.Build, node.Rows.State.Pairs = stage.NewForgettingRows, true
 	}
 	if o.Table == "false" && node.Out.Table {
 		node.Unpacks, node.Out.Table = true, false

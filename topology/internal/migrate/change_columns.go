@@ -56,7 +56,7 @@ func reshapings(before, now []keyed.Values) (inputs []*keyed.Reshaping) {
 
 // matchColumns gives the stored rows the columns that the inputs have now, if the state can do that.
 func (s *stateChange) matchColumns() {
-	if stage.IsKind(s.is.StateKind) && len(s.is.Mirrors) > 0 { // its rows must be computed again
+	if st, ok := s.state.(*stage.State); ok && !st.Pairs && len(s.is.Mirrors) > 0 { // its rows must be computed again
 		return
 	}
 	r, ok := s.stored.(keyed.Reshaper)

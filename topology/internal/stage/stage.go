@@ -34,6 +34,8 @@ type State struct {
 	Timed  bool         `json:"timed,omitempty"`
 	// Changes is true if each buffered value holds the old and the new row of a table.
 	Changes bool `json:"changes,omitempty"`
+	// Pairs is true for the results of a regular join, whose columns may change.
+	Pairs bool `json:"pairs,omitempty"`
 }
 
 // NewState describes the state of a stage that receives records of the given shape.

@@ -263,16 +263,20 @@ func (c *compiler) output() *verb.Output {
 	}
 	out := &verb.Output{Format: format.Row}
 	var described []string
+	sources := map[string]string{}
 	for _, field := range fields {
 		if e := c.Expression(field); e != nil {
 			c.join.columns, described = append(c.join.columns, e), append(described, fmt.Sprintf("%s: %s", field.Name, e.Source()))
+			sources[field.Name] = e.Source()
 			out.Columns = append(out.Columns, verb.Column{
 				Name: field.Name, Type: e.Type(), Origin: &verb.Origin{From: []verb.Expression{e}, Means: c.Meaning(e)},
 			})
 		}
 	}
 	if c.join.makesTable() {
-		c.join.Select = strings.Join(described, ", ")
+		if c.join.Select = strings.Join(described, ", "); c.join.Kind == regular {
+			c.join.Fields = sources
+		}
 	}
 	return out
 }

@@ -51,6 +51,8 @@ type State struct {
 	Values [2]keyed.Values `json:"values"`
 	// Select is join.select if the result is a table, whose stored rows were computed with it.
 	Select string `json:"select,omitempty"`
+	// Fields has the expressions of Select by name, for a regular join.
+	Fields map[string]string `json:"fields,omitempty"`
 	// File is true if the right side is the table of a file.
 	File bool `json:"file,omitempty"`
 	// On is join.on if the result is a table.
@@ -162,7 +164,7 @@ func (s *State) compareArguments(was *State) (c verb.Comparison) {
 		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:
 		c.Refusal = fmt.Sprintf("join.type was %s and is now %s", was.Type, s.Type)
-	case was.Select != s.Select:
+	case was.Select != s.Select && !s.keepsResults(was):
 		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, and the stored rows of its table would not change", was.Select, s.Select)
 	case was.On != s.On:
 		c.Refusal = fmt.Sprintf("join.on was {%s} and is now {%s}, and the stored rows of its table would not change", was.On, s.On)
@@ -172,6 +174,17 @@ func (s *State) compareArguments(was *State) (c verb.Comparison) {
 		return s.compareBetween(was)
 	}
 	return c
+}
+
+// keepsResults reports whether the stored results continue with another join.select, which may add,
+// remove and reorder fields. A join that can be computed again gets exact rows that way instead.
+func (s *State) keepsResults(was *State) bool {
+	for name, before := range was.Fields {
+		if now, ok := s.Fields[name]; ok && now != before {
+			return false
+		}
+	}
+	return was.Fields != nil && !was.Recomputable()
 }
 
 // compareBetween describes a change of join.between. The stored bytes stay valid: a waiting record
