@@ -81,9 +81,9 @@ func (s *storedRun) start(t *testing.T, input []storedRecord) *offline.Job {
 }
 
 // newStoredRun takes the checkpoint in one run, and the results from another one without a restore.
-func newStoredRun(t *testing.T, pipeline string, storedSinks []string) *storedRun {
+func newStoredRun(t *testing.T, pipeline string, sinks []string) *storedRun {
 	s, random := &storedRun{Pipeline: pipeline, Output: map[string]rows{}}, rand.New(rand.NewPCG(1, 28))
-	for _, name := range storedSinks {
+	for _, name := range sinks {
 		s.Pipeline += "  to_" + name + ": {from: " + name + ", topic: " + name + "}\n"
 	}
 	for i := range 48 {
