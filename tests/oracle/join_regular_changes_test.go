@@ -79,22 +79,26 @@ func TestRegularJoinSkipsAnOverdueRow(t *testing.T) {
 	expect(t, "rows", withoutKeys(output(t, job, "out").last()), rows{"": {`{"l":1,"r":null}`}})
 }
 
-// The right rows have 3 MiB, so they change between the calls in which the left row expires.
+// The right rows have 6 MiB, so a checkpoint lies between the calls in which the left row expires.
 func TestRegularJoinExpiresWithinAHotKey(t *testing.T) {
 	forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
 		job := start(t, countedJoin(regularSources(false, false, true),
 			"j: {"+regularCase{kind: "inner"}.operator("with: b, ttl: [1h, forever]")+"}"), 1, nil)
-		must(t, job.Restart(offline.Options{Graph: job.Options().Graph, Random: random}))
+		must(t, job.Restart(offline.Options{Graph: job.Options().Graph, Random: random, Unaligned: true}))
 		for i := range 24 {
-			send(t, job, joinEvent("b", fmt.Sprint(i), 0, map[string]any{"id": i, "g": 1, "pad": strings.Repeat("x", 128<<10)}))
+			send(t, job, joinEvent("b", fmt.Sprint(i), 0, map[string]any{"id": i, "g": 1, "pad": strings.Repeat("x", 256<<10)}))
 		}
 		sendOnDay(t, job, 0, "a", 1)
 		wait(t, job, 24*time.Hour)
-		for i := range 20 {
-			send(t, job, joinEvent("b", "0", 0, map[string]any{"id": 100 + i, "g": 1}))
-			must(t, job.Step(t.Context(), 1+random.IntN(2)))
+		send(t, job, joinEvent("b", "other", 0, map[string]any{"g": 2}))
+		must(t, job.Step(t.Context(), 1+random.IntN(3)))
+		must(t, job.Checkpoint(t.Context()))
+		must(t, job.Restart(job.Options()))
+		for _, key := range []string{"0", "9"} { // the timer visits these first and last
+			send(t, job, joinEvent("b", key, 0, map[string]any{"id": 100, "g": 1}))
 		}
-		must(t, job.Commit(t.Context()))
+		wait(t, job, 0)
+		wait(t, job, time.Hour)
 		expectJoinCount(t, job, 24)
 		expectNoState(t, job, "j.rows")
 	})
@@ -104,18 +108,13 @@ func expiringLeftJoin() string {
 	return countedJoin(regularSources(false, false, false), "j: {"+regularCase{kind: "left"}.operator("with: b, ttl: 1h")+"}")
 }
 
-func TestRegularJoinExpiresDuringABackfill(t *testing.T) {
-	job := start(t, expiringLeftJoin(), 1, nil)
-	for i := range 3000 {
-		send(t, job, joinEvent("a", "k", 0, map[string]any{"id": i, "g": i}))
+func TestRegularJoinRefusesARetypedTableOnTheLeft(t *testing.T) {
+	was := countedJoin(regularSources(false, false, false), `m: {from: a, map: {g: g, v: int(v)}, table: true}
+  j: {from: m, key: g, join: {with: b, key: g, ttl: forever, on: string(left.v) == right.v}}`)
+	losses := lossesOf(comparePipelines(t, was, strings.Replace(was, "int(v)", "float(v)", 1)))
+	if !strings.Contains(losses, "j: incompatible, its state is computed from fields of m.rows") {
+		t.Errorf("the losses are %q", losses)
 	}
-	must(t, job.Commit(t.Context()))
-	stopHalfway(t, job, expiringLeftJoin()+"  more: {from: j, topic: more}\n")
-	sendOnDay(t, job, 1, "b", -1)
-	if n := len(job.Output("more")); n != 3000 {
-		t.Errorf("the new sink has %d rows, want 3000", n)
-	}
-	expectNoState(t, job, "j.rows")
 }
 
 func TestRegularJoinReaderReportsTheLossOfExpiredRows(t *testing.T) {

@@ -108,6 +108,9 @@ func keepRetractionsExact(now *blueprint.Blueprint, list []Transition) {
 		}
 		for n, name := range is.Mirrors {
 			side := min(len(is.From)-len(is.Mirrors)+n, verb.Right) // the tables are the last inputs
+			if hasStreamOnTheRight(blueprint.GraphOf(now), t.To) {
+				side = verb.Left
+			}
 			retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
 			table := transitionTo(list, name)
 			if retyped || table.inputs != nil && seesReshaping(blueprint.GraphOf(now), t.To, side, table.inputs[0]) {
@@ -116,6 +119,14 @@ func keepRetractionsExact(now *blueprint.Blueprint, list []Transition) {
 			}
 		}
 	}
+}
+
+func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
+	if g == nil {
+		return false
+	}
+	sides := g.Operator(reader).Sides
+	return sides != nil && !sides[verb.Right].Shape.Table
 }
 
 // seesReshaping reports whether the state of a reader depends on a difference that in makes to the
