@@ -16,7 +16,6 @@ type construct struct {
 }
 
 const (
-	useJoin    = "join a subquery that has GROUP BY"
 	useTop     = "filter by ROW_NUMBER() OVER (...)"
 	useJSON    = "declare the column as STRING and read its parts with JSON_VALUE"
 	useProcess = "use the verb process or call in a pipeline file"
