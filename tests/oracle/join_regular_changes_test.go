@@ -79,25 +79,23 @@ func TestRegularJoinSkipsAnOverdueRow(t *testing.T) {
 	expect(t, "rows", withoutKeys(output(t, job, "out").last()), rows{"": {`{"l":1,"r":null}`}})
 }
 
-// The right rows have 6 MiB, so a checkpoint lies between the calls in which the left row expires.
+// The right rows have 6 MiB, so the left row needs several calls to expire. They change meanwhile.
 func TestRegularJoinExpiresWithinAHotKey(t *testing.T) {
 	forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
 		job := start(t, countedJoin(regularSources(false, false, true),
 			"j: {"+regularCase{kind: "inner"}.operator("with: b, ttl: [1h, forever]")+"}"), 1, nil)
-		must(t, job.Restart(offline.Options{Graph: job.Options().Graph, Random: random, Unaligned: true}))
+		must(t, job.Restart(offline.Options{Graph: job.Options().Graph, Random: random, Subtasks: 3}))
+		g := random.IntN(100)
 		for i := range 24 {
-			send(t, job, joinEvent("b", fmt.Sprint(i), 0, map[string]any{"id": i, "g": 1, "pad": strings.Repeat("x", 256<<10)}))
+			send(t, job, joinEvent("b", fmt.Sprint(i), 0, map[string]any{"id": i, "g": g, "pad": strings.Repeat("x", 256<<10)}))
 		}
-		sendOnDay(t, job, 0, "a", 1)
+		sendOnDay(t, job, 0, "a", g)
 		wait(t, job, 24*time.Hour)
-		send(t, job, joinEvent("b", "other", 0, map[string]any{"g": 2}))
-		must(t, job.Step(t.Context(), 1+random.IntN(3)))
-		must(t, job.Checkpoint(t.Context()))
-		must(t, job.Restart(job.Options()))
-		for _, key := range []string{"0", "9"} { // the timer visits these first and last
-			send(t, job, joinEvent("b", key, 0, map[string]any{"id": 100, "g": 1}))
+		send(t, job, event{source: "b", key: "5"})
+		for i := range 60 { // the timer visits the row 0 first and the row 9 last
+			send(t, job, joinEvent("b", []string{"0", "9"}[i%2], 0, map[string]any{"id": 100 + i, "g": g}))
+			must(t, job.Step(t.Context(), 1))
 		}
-		wait(t, job, 0)
 		wait(t, job, time.Hour)
 		expectJoinCount(t, job, 24)
 		expectNoState(t, job, "j.rows")
@@ -110,7 +108,7 @@ func expiringLeftJoin() string {
 
 func TestRegularJoinRefusesARetypedTableOnTheLeft(t *testing.T) {
 	was := countedJoin(regularSources(false, false, false), `m: {from: a, map: {g: g, v: int(v)}, table: true}
-  j: {from: m, key: g, join: {with: b, key: g, ttl: forever, on: string(left.v) == right.v}}`)
+  j: {from: m, key: g, join: {with: b, key: g, ttl: forever, on: string(left.v) == right.id, select: {g: left.g}}}`)
 	losses := lossesOf(comparePipelines(t, was, strings.Replace(was, "int(v)", "float(v)", 1)))
 	if !strings.Contains(losses, "j: incompatible, its state is computed from fields of m.rows") {
 		t.Errorf("the losses are %q", losses)
