@@ -32,9 +32,9 @@ func expectJoinCount(t *testing.T, job *offline.Job, n int) {
 }
 
 // sendOnDay commits a record with the join key g, whose Kafka timestamp is on the given day.
-func sendOnDay(t *testing.T, job *offline.Job, day time.Duration, source string, g int) {
+func sendOnDay(t *testing.T, job *offline.Job, day int, source string, g int) {
 	t.Helper()
-	job.SetClock(wallClock.Add(day * 24 * time.Hour))
+	job.SetClock(wallClock.Add(time.Duration(day) * 24 * time.Hour))
 	send(t, job, joinEvent(source, fmt.Sprint(g), 0, map[string]any{"id": g, "g": g, "v": 7}))
 	must(t, job.Commit(t.Context()))
 }

@@ -36,7 +36,8 @@ func randomRank(random *rand.Rand) (weir, sqlite string) {
 	const bounds = "window_start, window_end, a"
 	const groups = "a, SUM(b) AS b, MAX(t) AS t, COUNT(DISTINCT b) AS d FROM %s GROUP BY " + bounds
 	table := choose("events", "timed", "latest")
-	from, text := [2]string{table, table}, ""
+	from := [2]string{table, table}
+	var text string
 	switch random.IntN(7) {
 	case 0:
 		text = fmt.Sprintf("SELECT a, b, t, 0 AS d FROM %%s ORDER BY %s, t, a LIMIT %d OFFSET %d", order, 1+random.IntN(4), random.IntN(4))
