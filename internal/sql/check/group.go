@@ -68,7 +68,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	if in.Updating || group.Window != nil { // the input or the window bounds the state
 		group.TTL = connector.Forever
 	}
-	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed, Expires: group.TTL != "" && group.TTL != connector.Forever}
+	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed}
 	r.branches, r.loadable = in.branches, in.loadable
 	group.Key, r.Key = g.key(r, keys)
 	if w := group.Window; w != nil && w.Gap > 0 && in.names.bound == nil {
@@ -76,7 +76,6 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	}
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
-		c.requireOldRows(having.Pos, r.Facts, "HAVING")
 		r.Query.Having = g.rewrite(having)
 	}
 	if len(g.aggregates) == 0 { // the verb needs a field, and this one never changes

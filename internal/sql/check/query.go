@@ -222,7 +222,7 @@ func (c *checker) hints(s *syntax.Select) (ttl, previously string) {
 // requireOldRows refuses a step that would have to take back the rows of a table that expires.
 func (c *checker) requireOldRows(at syntax.Pos, in Facts, step string) {
 	if in.Expires {
-		c.Unsupported(at, step+" after GROUP BY, DISTINCT or a last row with a TTL",
+		c.Unsupported(at, step+" after a last row with a TTL",
 			"use a window, or keep that state forever with /*+ STATE_TTL('table' = '0') */")
 	}
 }

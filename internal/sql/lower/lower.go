@@ -84,7 +84,7 @@ type stream struct {
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
-	expireRanks(o.Outputs)
+	applyTTL(o.Outputs)
 	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
 	l.root.set("version", "1")
 	if o.Local == nil {

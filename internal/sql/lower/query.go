@@ -145,7 +145,11 @@ func (l *lowering) bound(r *check.Relation) string {
 		return "state is bounded by the rows of the input"
 	case r.Expires:
 		return "state expires after " + g.TTL
-	case g.TTL != connector.Forever && len(r.Key) > 0 && l.Local == nil:
+	case g.TTL == connector.Forever, len(r.Key) == 0, l.Local != nil:
+	case g.TTL != "":
+		l.report.Warnf(g.Pos, "the query keeps every key forever, because HAVING or a later step needs its old rows; "+
+			"use a window, or accept that with /*+ STATE_TTL('table' = '0') */")
+	default:
 		l.report.Warnf(g.Pos, "the query keeps every key forever; SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
 	}
 	return "state is kept forever"

@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/connector"
 )
 
-// expireRanks sets Expires for each top-N of a stream to which its TTL can apply. It cannot if a
-// later step must take rows back, because the table that stores those would outlive the TTL.
-func expireRanks(outputs []*check.Output) {
+// applyTTL sets Expires for each group and top-N of a stream to which its TTL can apply. It cannot if
+// a later step must take rows back, because the table that stores those would outlive the TTL.
+func applyTTL(outputs []*check.Output) {
 	var all, retracted []*check.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
@@ -23,11 +23,21 @@ func expireRanks(outputs []*check.Output) {
 		}
 	}
 	for _, r := range all {
-		if k := r.Rank; k != nil && k.Kind == check.Top && r.Updating && !k.Input.Updating {
-			r.Expires = k.TTL != "" && k.TTL != connector.Forever && len(k.Key.Args) > 0 &&
-				!slices.Contains(retracted, r)
+		if ttl := optionalTTL(r); ttl != "" && ttl != connector.Forever {
+			r.Expires = !slices.Contains(retracted, r)
 		}
 	}
+}
+
+// optionalTTL returns the TTL that r has unless a later relation takes its rows back.
+func optionalTTL(r *check.Relation) string {
+	switch k, q := r.Rank, r.Query; {
+	case k != nil && k.Kind == check.Top && r.Updating && !k.Input.Updating && len(k.Key.Args) > 0:
+		return k.TTL
+	case q != nil && q.Group != nil && q.Having == nil:
+		return q.Group.TTL
+	}
+	return ""
 }
 
 // readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.
