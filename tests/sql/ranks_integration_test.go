@@ -46,6 +46,9 @@ func randomRank(random *rand.Rand) (weir, sqlite string) {
 	case 3:
 		from, text = windowPairs[2], choose("SELECT "+groups, "SELECT a, b, t, id AS d FROM %s")
 	case 4:
+		if function == "ROW_NUMBER" { // only here, the rows of one partition differ in a
+			order += ", a"
+		}
 		from = windowPairs[random.IntN(len(windowPairs))]
 		text = ranked("", "window_start, window_end", "(SELECT window_start, window_end, "+groups+", t)")
 	case 5:
