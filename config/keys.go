@@ -2,7 +2,9 @@ package config
 
 import (
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -50,7 +52,16 @@ const envPrefix = "WEIR__"
 func (k *Key) FileTwin() string { return k.Path + "_file" }
 
 // Keys describes all settings, in the order of the Config struct.
-func Keys() []Key { return keysOf(reflect.TypeFor[Config](), "", nil) }
+func Keys() []Key {
+	keys := slices.Clone(allKeys())
+	for i := range keys {
+		keys[i].Enum = slices.Clone(keys[i].Enum)
+	}
+	return keys
+}
+
+// allKeys reads the struct tags once. Every command asks for the keys when it registers its flags.
+var allKeys = sync.OnceValue(func() []Key { return keysOf(reflect.TypeFor[Config](), "", nil) })
 
 func keysOf(t reflect.Type, prefix string, index []int) []Key {
 	var keys []Key

@@ -50,7 +50,7 @@ type Options struct {
 
 // AddFlags registers the flags of the settings that have one.
 func AddFlags(fs *pflag.FlagSet) {
-	for _, k := range Keys() {
+	for _, k := range allKeys() {
 		if k.Flag != "" {
 			fs.String(k.Flag, "", fmt.Sprintf("sets %s: %s", k.Path, firstSentence(k.Meaning)))
 		}
