@@ -13,6 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"github.com/weirstream/weir/internal/broker/socketio"
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
@@ -23,6 +24,7 @@ type stream struct {
 	// failed is why the stream could not start.
 	failed  error
 	conn    net.Conn
+	data    socketio.Conn
 	in      steady
 	src     *bufio.Reader
 	timeout time.Duration
@@ -52,6 +54,7 @@ type stream struct {
 // steady reads an answer as long as bytes keep coming: on a slow connection a large one may take longer than a broker may be silent.
 type steady struct {
 	conn    net.Conn
+	data    socketio.Conn
 	timeout time.Duration
 	// begun says that some of the answer is there. last is when the broker could turn to the next
 	// request: after the previous answer and its throttle time.
@@ -66,7 +69,7 @@ func (s *steady) Read(p []byte) (int, error) {
 			return 0, err
 		}
 	}
-	return s.conn.Read(p)
+	return s.data.Read(p)
 }
 
 // await sets the time for the first bytes of an answer. Answers come in order, so it counts from the one before.
@@ -242,7 +245,7 @@ func (s *stream) write(request net.Buffers) (err error) {
 		var piece net.Buffers
 		piece, request = cutAt(request, writePiece)
 		if err = s.setWriting(true); err == nil {
-			_, err = piece.WriteTo(s.conn)
+			err = s.data.WriteAll(piece)
 		}
 	}
 	// A deadline that passes while nothing is written would break TLS, which may answer while it reads.
@@ -289,13 +292,18 @@ func (c *Conn) open() error {
 		return err
 	}
 	s := &c.stream
-	s.conn, s.timeout = c.sock.secured(), c.config.Net.ReadTimeout
-	s.in = steady{conn: s.conn, timeout: s.timeout}
+	s.attach(c.sock.secured(), c.config.Net.ReadTimeout)
 	s.src = bufio.NewReaderSize(&s.in, readBuffer)
 	s.slots, s.pending = make(chan struct{}, MaxRequests), make(chan awaited, MaxRequests)
 	s.ended = make(chan struct{})
 	go c.receive()
 	return nil
+}
+
+// attach gives the stream its connection, which may be silent for timeout.
+func (s *stream) attach(conn net.Conn, timeout time.Duration) {
+	s.conn, s.data, s.timeout = conn, socketio.Of(conn), timeout
+	s.in = steady{conn: conn, data: s.data, timeout: timeout}
 }
 
 // receive reads the answers until the connection is cut or one cannot be read.

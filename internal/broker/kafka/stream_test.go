@@ -63,7 +63,8 @@ func writeSlowly(t *testing.T) {
 		b := bytes.Repeat([]byte{byte(len(request) + 1)}, size)
 		request, want = append(request, b), append(want, b...)
 	}
-	s := &stream{conn: here, timeout: 500 * time.Millisecond}
+	s := &stream{}
+	s.attach(here, 500*time.Millisecond)
 	if err := errors.Join(s.write(request), here.Close()); err != nil {
 		t.Error(err)
 	}

@@ -47,7 +47,7 @@ func pipeConn(conn net.Conn) *Conn {
 	c.sock.mu.conn = conn
 	s := &c.stream
 	s.start.Do(func() {})
-	s.conn, s.timeout, s.in = conn, time.Second, steady{conn: conn, timeout: time.Second}
+	s.attach(conn, time.Second)
 	s.src = bufio.NewReader(&s.in)
 	s.slots, s.pending, s.ended = make(chan struct{}, MaxRequests), make(chan awaited, MaxRequests), make(chan struct{})
 	go c.receive()
