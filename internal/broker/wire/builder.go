@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"math/bits"
 
+	"github.com/weirstream/weir/internal/base/prefetch"
 	"github.com/weirstream/weir/record"
 )
 
@@ -81,6 +82,7 @@ func (b *Builder) Add(r *record.Record) {
 		buf = appendField(buf, r.Headers[i].Key)
 		buf = appendField(buf, r.Headers[i].Value)
 	}
+	prefetch.Ahead(buf[len(buf):], size) // a reused buffer has left the CPU's caches
 	b.buf = buf
 	b.Count++
 }

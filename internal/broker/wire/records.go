@@ -56,6 +56,9 @@ func (r *Records) Append(dst []record.Record, template record.Record, n int) ([]
 	for i := at; i < len(dst); i++ {
 		into := &dst[i]
 		into.Partition, into.Source, into.Group = template.Partition, template.Source, template.Group
+		if r.nextPlain(into) {
+			continue
+		}
 		if err := r.next(into); err != nil {
 			return dst[:i], err
 		}
@@ -89,12 +92,59 @@ func (r *Records) next(into *record.Record) error {
 	if !ok1 || !ok2 || !ok3 {
 		return errDamaged
 	}
+	r.place(into, delta, stamp)
+	return nil
+}
+
+// place completes a record with its offset and timestamp, given relative to those of the batch.
+func (r *Records) place(into *record.Record, delta, stamp int64) {
 	into.Offset = r.batch.FirstOffset + delta
 	if into.Timestamp = r.batch.firstTimestamp + stamp; r.batch.attributes&appendTimeBit != 0 {
 		into.Timestamp = r.batch.maxTimestamp
 	}
 	r.left--
-	return nil
+}
+
+// nextPlain is next for the usual record: it has a value and no headers, and each of its numbers
+// takes at most two bytes. For any other record it changes nothing and returns false.
+func (r *Records) nextPlain(into *record.Record) bool {
+	data := r.data
+	if len(data) < 9 { // the attributes and four numbers
+		return false
+	}
+	size, start := shortVarint(data, 0)
+	stamp, at := shortVarint(data, start+1)
+	delta, at := shortVarint(data, at)
+	keySize, keyAt := shortVarint(data, at)
+	end, keyEnd := start+size>>1, keyAt+keySize>>1
+	if size|stamp|delta|keySize >= longVarint || size&1 != 0 || end > len(data) || keyEnd+2 > end {
+		return false
+	}
+	valueSize, valueAt := shortVarint(data, keyEnd)
+	last := end - 1 // the number of headers
+	if valueSize != (last-valueAt)<<1 || data[last] != 0 || keySize&1 != 0 && keySize != 1 {
+		return false
+	}
+	into.Key, into.Value, into.Headers = nil, data[valueAt:last:last], nil
+	if keySize != 1 { // which stands for -1
+		into.Key = data[keyAt:keyEnd:keyEnd]
+	}
+	r.data = data[end:]
+	prefetch.Ahead(r.data, end)
+	r.place(into, int64(delta>>1^-(delta&1)), int64(stamp>>1^-(stamp&1)))
+	return true
+}
+
+// longVarint is the least unsigned number that needs three bytes.
+const longVarint = 1 << 14
+
+// shortVarint reads an unsigned number of one or two bytes, and returns the position behind it. For
+// a longer number it returns longVarint or more.
+func shortVarint(data []byte, at int) (v, next int) {
+	if v = int(data[at]); v < 0x80 {
+		return v, at + 1
+	}
+	return v&0x7f | int(data[at+1])<<7, at + 2
 }
 
 // key reads the key of the next record alone.
