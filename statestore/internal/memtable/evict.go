@@ -38,7 +38,7 @@ func (c *Cache) Maintain() error {
 	}
 	for _, g := range c.grown {
 		sh := g.shard
-		if sh.garbage <= sh.arena.used()/3 || sh.arena.size < sh.rebuildAt {
+		if sh.garbage-sh.buried <= sh.arena.used()/3 || sh.arena.size < sh.rebuildAt {
 			continue
 		}
 		if err := c.rebuild(g.table, sh, keepAll(sh, c.flushed.Load())); err != nil {

@@ -16,6 +16,8 @@ import (
 const (
 	// prefetchAhead is the number of addresses whose loads overlap.
 	prefetchAhead = 32
+	// prefetchBytes is the most that is prefetched of one entry.
+	prefetchBytes = 192
 	// prefetchFrom is the memory of a store from where on warming pays: below that, the caches hold
 	// it.
 	prefetchFrom = 1 << 20
@@ -28,6 +30,11 @@ type prefetcher struct {
 	// places are where in their indexes the keys seem to be: so many are placed, and next is the one whose turn it is.
 	places       [prefetchAhead]int
 	placed, next int
+	// lastShard and lastPlace are the result of the last lookup.
+	lastShard *shard
+	lastPlace int
+	// entryBytes is the size of the newest entry, as a guess at that of the others.
+	entryBytes int
 	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
 	ahead    int
 	misses   int64
@@ -68,25 +75,46 @@ func (t *Table) touchAll(records []record.Record, group func(*record.Record) rec
 	w, n := &t.prefetcher, t.touchSlots(records, group)
 	for i, s := range w.shards[:n] {
 		w.places[i] = s.likely(w.hashes[i])
-		s.prefetchSlot(w.places[i])
+		s.prefetchFor(w.places[i], min(w.entryBytes, prefetchBytes))
 	}
 	w.next, w.placed = 0, n
 }
 
-// locate finds a key as shard.find does, and returns its hash too. Keys come in the order in which Warm has seen them, as a rule, so the next of its places is
-// tried first. Whatever has happened since, the key that lies there decides.
+// prefetchFor asks for n bytes of the entry at a place. If the place is free, it asks for the
+// memory that a new entry will take.
+func (s *shard) prefetchFor(place, n int) {
+	var b []byte
+	if ref := uint32(s.index[place]); ref != 0 {
+		b = s.arena.entry(ref)
+	} else if chunks := s.arena.chunks; len(chunks) > 0 {
+		b = chunks[len(chunks)-1][s.arena.next:]
+	}
+	switch {
+	case len(b) == 0:
+	case n <= 32:
+		prefetch.At(&b[0])
+	default:
+		prefetch.All(b[:min(len(b), n+32)]) // on average, an entry starts in the middle of a cache line
+	}
+}
+
+// locate finds a key as shard.find does, and returns its hash too. It first tries two places that
+// need no hashing: that of the next key that Warm has seen, and that of the previous call, because
+// operators read a key and then write it. The key that lies there decides, so stale places are safe.
 func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
-	if w := &t.prefetcher; w.next < w.placed {
-		place = w.places[w.next]
+	w := &t.prefetcher
+	if w.next < w.placed && w.shards[w.next] == s {
+		w.lastShard, w.lastPlace = s, w.places[w.next]
 		w.next++
-		if place < len(s.index) {
-			if slot := s.index[place]; slot != 0 && bytes.Equal(s.arena.entry(uint32(slot)).key(), key) {
-				return place, slotHash(slot), uint32(slot)
-			}
+	}
+	if place = w.lastPlace; w.lastShard == s && place < len(s.index) {
+		if slot := s.index[place]; slot != 0 && bytes.Equal(s.arena.entry(uint32(slot)).key(), key) {
+			return place, slotHash(slot), uint32(slot)
 		}
 	}
 	hash = t.hash(key)
 	place, ref = s.find(hash, key)
+	w.lastShard, w.lastPlace = s, place
 	return place, hash, ref
 }
 

@@ -17,6 +17,9 @@ type shard struct {
 	arena arena
 	// garbage estimates the bytes that a rebuild would free: replaced entries, and tombstones.
 	garbage int
+	// buried is the part of garbage that must stay until the next freeze: the keys of the tombstones
+	// of the current generation.
+	buried int
 	// rebuildAt is the arena size below which a rebuild is not worth its price again.
 	rebuildAt int
 	// dirty lists the entries of the current generation in the order in which they were first changed.
@@ -43,6 +46,8 @@ const (
 	hashBits = 31
 	hashMask = 1<<hashBits - 1
 	minIndex = 8
+	// An index doubles up to smallIndex slots, and then grows by that many or by a quarter.
+	smallIndex = 64
 )
 
 func slotHash(slot uint64) uint32 { return uint32(slot>>32) & hashMask }
@@ -99,7 +104,7 @@ func (s *shard) reserve() bool {
 		return false
 	}
 	old := s.index
-	s.index, s.walker = newIndex(len(old)+len(old)/4), 0
+	s.index, s.walker = newIndex(len(old)+max(len(old)/4, min(len(old), smallIndex))), 0
 	for _, slot := range old {
 		if slot != 0 {
 			s.index[s.free(slotHash(slot))] = slot
@@ -135,8 +140,12 @@ type keeper func(slot uint64, e entry, exists bool) bool
 // A value that outgrows its entry moves to the end of the dirty list. Only the last quarter of that
 // list keeps its spare capacity, and trimmed is the number of bytes that the rest has lost.
 func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) (trimmed int, err error) {
-	fresh := shard{index: newIndex(indexFor(s.used)), spare: s.spare, changed: s.changed, hasCold: s.hasCold}
+	fresh := shard{index: newIndex(indexFor(s.used)), buried: s.buried, spare: s.spare, changed: s.changed, hasCold: s.hasCold}
+	fresh.dirty = make([]uint32, 0, min(len(s.dirty), s.used))
 	for i, ref := range s.dirty {
+		if next := i + prefetchAhead/4; next < len(s.dirty) {
+			s.prefetchEntry(s.dirty[next])
+		}
 		e := s.arena.entry(ref)
 		if e.dead() {
 			continue
@@ -152,7 +161,11 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 		}
 		fresh.dirty = append(fresh.dirty, to)
 	}
-	for i, slot := range s.index {
+	older := s.index
+	if fresh.used == s.used { // all keys were on the dirty list
+		older = nil
+	}
+	for i, slot := range older {
 		if next := i + prefetchAhead; next < len(s.index) {
 			s.prefetchSlot(next)
 		}

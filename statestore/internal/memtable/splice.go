@@ -21,8 +21,7 @@ func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert [
 	if err != nil {
 		return err
 	}
-	hash := t.hash(key)
-	place, ref := s.find(hash, key)
+	place, hash, ref := t.locate(s, key)
 	if ref == 0 && s.incomplete {
 		if _, _, err := t.load(s, place, hash, group, key); err != nil {
 			return err

@@ -57,13 +57,17 @@ func (t *Table) Put(group record.KeyGroup, key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	hash := t.hash(key)
-	place, ref := s.find(hash, key)
+	place, hash, ref := t.locate(s, key)
 	var to []byte
 	if ref == 0 {
 		to, _, err = t.insert(s, place, hash, group, key, len(value), false)
 	} else {
 		t.cache.touch(s, place)
+		if e := s.arena.entry(ref); e.generation() == t.cache.generation && !e.tombstone() && len(value) <= e.room() {
+			e.resize(len(value)) // update would also clear what is overwritten here
+			copy(e.value(), value)
+			return nil
+		}
 		to, _, err = t.update(s, place, hash, ref, len(value))
 	}
 	copy(to, value)
@@ -76,8 +80,7 @@ func (t *Table) Get(group record.KeyGroup, key []byte) (value []byte, found bool
 	if err != nil {
 		return nil, false, err
 	}
-	hash := t.hash(key)
-	place, ref := s.find(hash, key)
+	place, hash, ref := t.locate(s, key)
 	if ref != 0 {
 		t.cache.touch(s, place)
 		if e := s.arena.entry(ref); !e.tombstone() {
@@ -97,8 +100,7 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 	if err != nil {
 		return err
 	}
-	hash := t.hash(key)
-	place, ref := s.find(hash, key)
+	place, hash, ref := t.locate(s, key)
 	if ref == 0 {
 		if !s.incomplete {
 			return nil
@@ -118,6 +120,7 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 	e.bury()
 	s.live--
 	s.garbage += e.size()
+	s.buried += entrySize(len(key), 0)
 	return nil
 }
 
@@ -196,6 +199,9 @@ func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, 
 func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value []byte, found bool, err error) {
 	e := s.arena.entry(ref)
 	found = !e.tombstone()
+	if !found && e.generation() == t.cache.generation {
+		s.buried -= entrySize(len(e.key()), 0)
+	}
 	keep := found && len(e.value()) == size
 	free := t.cache.mayChange(s, ref, e.generation())
 	if free && size <= e.room() {
@@ -275,6 +281,7 @@ func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, e
 		t.cache.bytes += s.arena.size - before
 		t.cache.grown = append(t.cache.grown, grownShard{s, t})
 	}
+	t.prefetcher.entryBytes = len(b)
 	entry(b).init(0, key, size)
 	return ref, entry(b), nil
 }

@@ -1,0 +1,33 @@
+package memtable
+
+import (
+	"errors"
+	"strconv"
+	"testing"
+
+	"github.com/weirstream/weir/record"
+)
+
+// A rebuild must keep the tombstones of the current generation, so they are no reason for one.
+func TestTombstonesCauseARebuildOnlyAfterTheirFreeze(t *testing.T) {
+	c := New(Config{Groups: 1, Owned: func(record.KeyGroup) bool { return true }})
+	table := c.addTable("values")
+	churn := func(from, to int) {
+		for i := from; i < to; i++ {
+			key := []byte(strconv.Itoa(i / 2)) // each key comes back once
+			if err := errors.Join(table.Put(0, key, nil), table.Delete(0, key), c.Maintain()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	churn(0, 2000)
+	s := table.shards[0]
+	if s.rebuildAt != 0 || s.buried != s.garbage {
+		t.Fatalf("rebuilt: %v; %d of %d bytes of garbage must stay, want all", s.rebuildAt != 0, s.buried, s.garbage)
+	}
+	c.Freeze(Changes).Release()
+	churn(2000, 3000)
+	if s.used != 500 {
+		t.Errorf("%d tombstones are left, want the 500 of the current generation", s.used)
+	}
+}
