@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -131,5 +132,12 @@ func TestDiffSeesLossAndRepetition(t *testing.T) {
 		if want.Diff(got) == nil {
 			t.Errorf("%v passed for %v", got, want)
 		}
+	}
+}
+
+func TestLongRowsDifferByTheirEnd(t *testing.T) {
+	long := strings.Repeat("x", 1000)
+	if a, b := rowOf([]any{long, 1}), rowOf([]any{long, 2}); a == b || len(a) > 2*shownBytes {
+		t.Errorf("the rows are %q and %q, want them short and different", a, b)
 	}
 }

@@ -3,23 +3,45 @@ package nexmark
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"slices"
+	"hash/maphash"
+	"strconv"
 	"strings"
 )
 
-// Rows counts how often each row occurs. A row is its values, separated by tabs.
+// Rows counts how often each row occurs. A row is its values, separated by tabs. Beyond shownBytes
+// it is replaced by its hash, so that the rows of ten million events fit in memory.
 type Rows map[string]int
 
+const shownBytes = 64
+
+var rowSeed = maphash.MakeSeed()
+
 func rowOf(values []any) string {
-	texts := make([]string, len(values))
+	row := make([]byte, 0, 2048)
 	for i, v := range values {
-		texts[i] = fmt.Sprint(v)
-		if _, number := v.(json.Number); number && strings.Contains(texts[i], ".") {
-			texts[i] = strings.TrimSuffix(strings.TrimRight(texts[i], "0"), ".")
+		if i > 0 {
+			row = append(row, '\t')
+		}
+		switch v := v.(type) {
+		case string:
+			row = append(row, v...)
+		case int64:
+			row = strconv.AppendInt(row, v, 10)
+		case json.Number:
+			if row = append(row, v...); strings.Contains(string(v), ".") {
+				row = bytes.TrimSuffix(bytes.TrimRight(row, "0"), []byte("."))
+			}
+		default:
+			row = append(row, fmt.Sprint(v)...)
 		}
 	}
-	return strings.Join(texts, "\t")
+	if len(row) > shownBytes {
+		hash := maphash.Bytes(rowSeed, row)
+		row = strconv.AppendUint(append(row[:shownBytes], "…"...), hash, 32)
+	}
+	return string(row)
 }
 
 // Diff returns an error that counts the missing and the unexpected rows, with an example of each.
@@ -48,50 +70,67 @@ func (want Rows) surplus(other Rows) (n int, least string) {
 // Result collects the committed output of a query.
 type Result struct {
 	columns []string
-	// values holds every value of an appending query, and last the last one of each key otherwise.
-	values [][]byte
-	last   map[string][]byte
+	// appended holds the rows of an appending query, and last the last value of each key otherwise.
+	appended Rows
+	last     map[string][]byte
+	// err is about the first value that is no JSON object.
+	err error
+
+	input   bytes.Reader
+	decoder *json.Decoder
 }
 
 // NewResult returns an empty result.
 func (q Query) NewResult() *Result {
-	r := &Result{columns: q.Columns()}
+	r := &Result{columns: q.Columns(), appended: Rows{}}
+	r.decoder = json.NewDecoder(&r.input)
+	r.decoder.UseNumber()
 	if q.Updates {
 		r.last = map[string][]byte{}
 	}
 	return r
 }
 
-// Add takes the next output record of its key. The result keeps value.
+// Add takes the next output record of its key.
 func (r *Result) Add(key, value []byte) {
 	switch {
 	case r.last == nil:
-		r.values = append(r.values, value)
+		r.count(r.appended, value)
 	case value == nil:
 		delete(r.last, string(key))
 	default:
-		r.last[string(key)] = value
+		r.last[string(key)] = append(r.last[string(key)][:0], value...)
 	}
 }
 
-// Rows decodes the output. A value with the list top stands for one row per element, with its rank.
+// Rows returns the rows so far. They are valid until the next Add.
 func (r *Result) Rows() (Rows, error) {
-	rows, values := Rows{}, slices.Clip(r.values)
+	if r.last == nil {
+		return r.appended, r.err
+	}
+	rows := Rows{}
 	for _, value := range r.last {
-		values = append(values, value)
+		r.count(rows, value)
 	}
-	for _, value := range values {
-		var fields map[string]any
-		d := json.NewDecoder(bytes.NewReader(value))
-		d.UseNumber()
-		if err := d.Decode(&fields); err != nil {
-			return nil, fmt.Errorf("result %q: %w", value, err)
-		}
-		for _, f := range unnest(fields) {
-			rows[r.row(f)]++
-		}
+	return rows, r.err
+}
+
+// count adds a value to rows. A value with the list top stands for one row per element, with its rank.
+func (r *Result) count(rows Rows, value []byte) {
+	if r.err != nil {
+		return
 	}
-	return rows, nil
+	r.input.Reset(value)
+	var decoded any // which needs no reflection, unlike a map
+	err := r.decoder.Decode(&decoded)
+	fields, ok := decoded.(map[string]any)
+	if err != nil || !ok {
+		r.err = errors.Join(fmt.Errorf("result %q is no JSON object", value), err)
+		return
+	}
+	for _, f := range unnest(fields) {
+		rows[r.row(f)]++
+	}
 }
 
 func (r *Result) row(fields map[string]any) string {
