@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -53,6 +54,7 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 			Name: o.Name + "." + a.Text, From: []string{o.Name}, Verb: "branch", Does: "take the branch " + a.Text,
 			In: shape, Out: shape, New: SelectSide(uint8(i + 1)),
 		}}
+		node.Op = logical.Filter
 		c.streams[node.Name] = &shape
 		c.graph.AddOperator(node)
 	}

@@ -137,7 +137,7 @@ func (b *planBuilder) keyBy(o *dag.OperatorNode, step string, key *dag.KeyChange
 
 func verbNode(o *dag.OperatorNode, inputs []*logical.Node) logical.Node {
 	c := &o.Compiled
-	n := logical.Node{Name: o.Name, Op: dag.OpOf(o), Inputs: inputs, Shape: o.Out, Behavior: logical.Behavior{
+	n := logical.Node{Name: o.Name, Op: o.Op, Inputs: inputs, Shape: o.Out, Behavior: logical.Behavior{
 		Passes: c.PassesValues, Whole: !c.OnlyExpressions && !o.Branch || o.Sides != nil,
 		Keyed: o.Keyed, Async: c.Async, ReportsLate: c.ReportsLate,
 	}}

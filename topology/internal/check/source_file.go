@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/filetable"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/written"
@@ -100,7 +101,7 @@ func (c *compilation) onlyJoined(source string) bool {
 	const message = "%s is a file, which only join.with can read; to run a pipeline on a file, use weir dev or weir produce"
 	faults := len(c.faults)
 	for _, o := range c.spec.Operators {
-		joins := verb.Arg{Items: o.Args}.Get("join").Given()
+		joins := slices.ContainsFunc(o.Args, func(a verb.Arg) bool { return dag.OpOf(a.Name) == logical.Join })
 		if slices.Contains(o.From, source) || !joins && slices.Contains(c.graph.Verbs.InputsOf(o), source) {
 			c.fault("operators."+o.Name+".from", message, source)
 		}

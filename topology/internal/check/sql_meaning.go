@@ -2,6 +2,7 @@ package check
 
 import (
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/logical"
 )
 
 // traceSQLRows gives each field of the rows that SQL unpacks a meaning of its own. The meaning of the
@@ -13,11 +14,11 @@ func (v *verbCompilation) traceSQLRows(made map[string]string) {
 		return
 	}
 	switch p, before := node.Expressions[0].Program, v.graph.Operator(node.From[0]); {
-	case node.Verb == "flat_map":
+	case node.Op == logical.Unnest:
 		for field, source := range node.Scope.UnnestSources(p) {
 			made[field] = field + " of UNNEST from " + node.MeaningOf(source)
 		}
-	case node.Verb == "map" && p.Source() == "top[0]" && before != nil && before.Verb == "top":
+	case node.Op == logical.Project && p.Source() == "top[0]" && before != nil && before.Op == logical.TopN:
 		for _, c := range before.In.Fields.Columns {
 			made[c.Name] = "top of " + dag.Meaning(&before.In, c.Name)
 		}

@@ -35,6 +35,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	}
 	given = c.dropForeignOptions(path, v.definition, given)
 	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
+	node.Op = dag.OpOf(node.Verb)
 	before := node.In
 	if node.Key = c.keyChange(path, o.Key, &node.In); node.Key != nil {
 		if v.definition.CarriesKey {

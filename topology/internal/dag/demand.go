@@ -2,7 +2,6 @@ package dag
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -105,7 +104,7 @@ func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (colum
 	}
 	for _, e := range o.Expressions {
 		// A field of a join's select may have the name of its condition.
-		if skip == nil || strings.HasSuffix(e.Arg.Path, ".join.on") || !skip(e.Arg.Name) {
+		if skip == nil || o.isCondition(e.Program) || !skip(e.Arg.Name) {
 			columns = columns.WithPaths(o.pathsInto(side, e.Program)...)
 		}
 	}
@@ -115,6 +114,12 @@ func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (colum
 		}
 	}
 	return columns
+}
+
+// isCondition reports whether p is an expression over two inputs that computes no result.
+func (o *OperatorNode) isCondition(p *expression.Program) bool {
+	computed := func(out OutputField) bool { return slices.Contains(out.Programs, p) }
+	return o.Sides != nil && !slices.ContainsFunc(o.Outputs, computed)
 }
 
 // pathsInto returns the paths into the values of one side that an expression of the verb reads.

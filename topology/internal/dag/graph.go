@@ -123,6 +123,8 @@ type OperatorNode struct {
 	Stream
 	// KeyValidation and VerbValidation tell what the key change and the verb validate.
 	KeyValidation, VerbValidation Validation
+	// Op is the kind of node that the verb is registered with.
+	Op logical.Op
 	// Spec has all arguments in Args. It is nil for a branch, and may hold secrets.
 	Spec *written.OperatorSpec
 	// Compiled is the verb's result, and Expressions are those that the verb compiled in Scope.

@@ -62,13 +62,10 @@ func builtIn(functions []invoke.Function) (verbs []verb.Verb) {
 	return verbs
 }
 
-// OpOf returns the kind of node that the verb of o is registered with.
-func OpOf(o *OperatorNode) logical.Op {
-	if o.Branch {
-		return logical.Filter
-	}
+// OpOf returns the kind of node that the verb with the given name is registered with.
+func OpOf(name string) logical.Op {
 	for _, r := range registrations(nil) {
-		if r.verb.Name == o.Verb {
+		if r.verb.Name == name {
 			return r.op
 		}
 	}
