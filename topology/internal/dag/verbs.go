@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/topology/aggregate"
@@ -127,12 +128,13 @@ func (r *Registry) Verbs() []verb.Verb {
 	return append(slices.DeleteFunc(all, func(v verb.Verb) bool { return r.Replaces(v.Name) }), r.added...)
 }
 
-// laterVerbs are the built-in verbs whose names programs could use before those verbs existed.
-var laterVerbs = []string{"match", "merge", "over"}
+// reservedVerbs are the verbs of release 049076b. The list must not grow, because programs could use
+// the name of any later verb before that verb existed.
+var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
 
 // Replaces reports whether an added verb uses the name of a built-in one, as its own or for an option.
 func (r *Registry) Replaces(name string) bool {
-	return r != nil && slices.Contains(laterVerbs, name) &&
+	return r != nil && !slices.Contains(reservedVerbs, name) &&
 		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), name) != nil })
 }
 
