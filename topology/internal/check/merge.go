@@ -4,34 +4,29 @@ import (
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-// checkMerge checks the inputs of the verb merge, and gives the node the shape of the tagged rows.
-// It reports whether the operator has that verb.
-func (v *verbCompilation) checkMerge(path string, o written.OperatorSpec) bool {
-	tags, merges := v.node.MergeTags()
-	switch {
-	case !merges:
+// checkMerge checks the inputs of a dag.Merger, and gives the node the shape of the rekeyed rows.
+// It reports whether the operator has such a verb.
+func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
+	m := v.node.Merger()
+	if m == nil {
 		return false
-	case len(o.From) < 2:
-		v.fault(path+".from", "merge needs at least two inputs, expected a list such as [a, b]")
-	case len(tags) != len(o.From):
-		v.fault(path+".merge", "expected %d tags, one for each input in from, and found %d", len(o.From), len(tags))
-	case o.Key != "":
-		v.fault(path+".key", "merge makes its own keys; remove key")
 	}
+	var tables []bool
 	for _, name := range o.From {
-		if in := v.streams[name]; in != nil && !in.Table {
-			v.node.MergeStream()
-		}
+		tables = append(tables, v.streams[name] == nil || v.streams[name].Table)
 	}
+	errorf := func(a verb.Arg, message string, values ...any) { v.fault(a.Path, message, values...) }
+	m.BindInputs(v.args, tables, o.Key != "", errorf)
 	v.node.In.Table, v.node.In.Key = false, row.Column{}
 	return true
 }
 
-// tagKey notes that the verb merge changes the keys. Checkpoints store the wording.
-func tagKey(o *dag.OperatorNode) {
-	if _, merges := o.MergeTags(); merges {
-		o.Compiled.KeyMeans = "a tag and " + dag.Meaning(&o.In, dag.RecordKey)
+// mergedKey notes that a dag.Merger changes the keys.
+func mergedKey(o *dag.OperatorNode) {
+	if m := o.Merger(); m != nil {
+		o.Compiled.KeyMeans = m.KeyMeans(dag.Meaning(&o.In, dag.RecordKey))
 	}
 }

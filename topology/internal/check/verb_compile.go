@@ -57,7 +57,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 		return false
 	}
 	node.Compiled = v.definition.Compile(compiler)
-	merges := v.checkMerge(path, o)
+	merges := v.checkMerge(o)
 	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !merges && !broadcasts(node) {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
@@ -80,7 +80,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	if node.Sides != nil {
 		v.completeSides(path)
 	}
-	tagKey(node)
+	mergedKey(node)
 	node.Out.Types = resultTypes(node)
 	if node.Compiled.UsesIDs {
 		for _, name := range id.Numberers {

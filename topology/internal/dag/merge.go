@@ -1,29 +1,24 @@
 package dag
 
 import (
-	"github.com/weirstream/weir/topology/internal/verbs/merge"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-// MergeTags returns the tag of each input, and reports whether the verb of o is merge.
-func (o *OperatorNode) MergeTags() (tags []string, merges bool) {
-	state, merges := o.Compiled.State.(*merge.State)
-	if !merges {
-		return nil, false
-	}
-	return state.Tags, true
+// Merger is the verb.State of a verb that makes one table of several inputs. A step behind each input
+// computes the keys, so the operator has no key of its own.
+type Merger interface {
+	// BindInputs tells which inputs are tables, and whether the operator has a key. It reports
+	// mistakes at the keys of operator.
+	BindInputs(operator verb.Arg, tables []bool, hasKey bool, errorf func(verb.Arg, string, ...any))
+	// InputStep describes the step behind input i, and returns its constructor.
+	InputStep(i int, table bool) (does string, build func() step.Func)
+	// KeyMeans returns the meaning of the new keys for that of the former keys.
+	KeyMeans(former string) string
 }
 
-// TagRows builds the step between the verb merge and one of its inputs.
-func TagRows(tag string, table bool) func(OperatorContext) (Operator, error) {
-	return func(ctx OperatorContext) (Operator, error) {
-		return step.NewEach(&merge.Tagger{Tag: tag, Table: table}, ctx.Reject), nil
-	}
-}
-
-// MergeStream notes that an input of o is a stream, if the verb of o is merge.
-func (o *OperatorNode) MergeStream() {
-	if state, merges := o.Compiled.State.(*merge.State); merges {
-		state.Streams = true
-	}
+// Merger returns the state of o if it is a Merger, or else nil.
+func (o *OperatorNode) Merger() Merger {
+	m, _ := o.Compiled.State.(Merger)
+	return m
 }

@@ -7,17 +7,18 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// tagInput gives the rows of input i their keys, if the verb of o is merge.
+// tagInput gives the rows of input i their keys, if o has a dag.Merger.
 func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
-	tags, merges := o.MergeTags()
-	if !merges {
+	m := o.Merger()
+	if m == nil {
 		return s
 	}
 	in := *s
 	in.shape.Table = p.streams[o.From[i]].shape.Table
+	does, build := m.InputStep(i, in.shape.Table)
 	out := p.append(&in, physical.Step{
-		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: "tag the keys with " + tags[i],
-		New: dag.TagRows(tags[i], in.shape.Table),
+		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: does,
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
 	})
 	out.shape.Table, out.route = false, unrouted
 	return out

@@ -139,7 +139,7 @@ func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) b
 		return use.Names() == nil || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.Has)
 	}
 	o := g.Operator(reader)
-	if _, merges := o.MergeTags(); merges { // it stores whole rows, and has no sides
+	if o.Merger() != nil { // it stores whole rows, and has no sides
 		return true
 	}
 	looksUp := o.Sides != nil && !o.Compiled.MakesTable // a lookup stores rows, and retracts nothing

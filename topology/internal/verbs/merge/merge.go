@@ -64,9 +64,30 @@ type State struct {
 	Tags []string `json:"tags"`
 	// Timed is true if rows wait for the watermark.
 	Timed bool `json:"timed,omitempty"`
-	// Streams is true if an input is a stream. The compiler sets it after Compile.
+	// Streams is true if an input is a stream. BindInputs sets it.
 	Streams bool `json:"streams,omitempty"`
 }
+
+// BindInputs implements dag.Merger.
+func (s *State) BindInputs(operator verb.Arg, tables []bool, hasKey bool, errorf func(verb.Arg, string, ...any)) {
+	switch n := len(tables); {
+	case n < 2:
+		errorf(operator.Get("from"), "merge needs at least two inputs, expected a list such as [a, b]")
+	case n != len(s.Tags):
+		errorf(operator.Get(Name), "expected %d tags, one for each input in from, and found %d", n, len(s.Tags))
+	case hasKey:
+		errorf(operator.Get("key"), "merge makes its own keys; remove key")
+	}
+	s.Streams = slices.Contains(tables, false)
+}
+
+// InputStep implements dag.Merger.
+func (s *State) InputStep(i int, table bool) (does string, build func() step.Func) {
+	return "tag the keys with " + s.Tags[i], func() step.Func { return &Tagger{Tag: s.Tags[i], Table: table} }
+}
+
+// KeyMeans implements dag.Merger. Checkpoints store the wording.
+func (*State) KeyMeans(former string) string { return "a tag and " + former }
 
 // Waiting tells whether records wait for the watermark.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
