@@ -23,6 +23,9 @@ func OnlySelects(o *blueprint.OperatorBlueprint) bool {
 	return name == "filter" || name == "route" || name == "deduplicate"
 }
 
+// Expands reports whether o has a result for each element of a list.
+func Expands(o *blueprint.OperatorBlueprint) bool { return strings.HasPrefix(o.Does, "flat_map ") }
+
 // Aggregates reports whether the results of o are aggregates, which contain no input records.
 func Aggregates(o *blueprint.OperatorBlueprint) bool {
 	name, _, _ := strings.Cut(o.StateKind, "/")

@@ -2,9 +2,12 @@ package described
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -37,18 +40,32 @@ type Fields struct {
 	Rest string
 	// OnlyEdits is true if the operator leaves all fields that Formulas lacks unchanged.
 	OnlyEdits bool
+	// oneForEach is true if the operator has one result for each record, with only the named fields.
+	oneForEach bool
 }
 
-// FieldsOf divides the description of a map, a set, an aggregate or a join. For any other description,
-// and for one that it cannot divide with certainty, Rest is the whole Computation.
-func FieldsOf(o *blueprint.OperatorBlueprint) Fields {
-	does := Computation(o)
+// PassesOn reports whether the operator has one result for each record, with a column unchanged. An
+// empty column asks only about the records.
+func (f *Fields) PassesOn(column string) bool {
+	if !f.oneForEach {
+		return f.OnlyEdits && f.Formulas[column] == ""
+	}
+	isField := dag.IsName(column) && !expression.Attribute(column)
+	return column == "" || isField && f.Formulas[column] == column+": "+column
+}
+
+// FieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other
+// description, and for one that it cannot divide with certainty, Rest is the whole Computation. That
+// includes an over if one of verbs has a program's own verb with that name.
+func FieldsOf(o *blueprint.OperatorBlueprint, verbs ...*dag.Registry) Fields {
+	ownOver := slices.ContainsFunc(verbs, func(r *dag.Registry) bool { return r.Replaces("over") })
+	does, over := Computation(o), o.StateKind == "over" && !ownOver
 	sections := splitOutside(does, "; ")
 	if sections == nil {
-		return Fields{Rest: does}
+		return Fields{Rest: does, oneForEach: over}
 	}
 	name, body, _ := strings.Cut(sections[0], " ")
-	f, ok := Fields{Formulas: map[string]string{}, Rest: name}, false
+	f, ok := Fields{Formulas: map[string]string{}, Rest: name, oneForEach: over}, false
 	entries, options := splitOutside(body, ", "), sections[1:]
 	switch name {
 	case "map":
@@ -58,11 +75,13 @@ func FieldsOf(o *blueprint.OperatorBlueprint) Fields {
 		options = nil
 	case "aggregate":
 		ok = f.addAggregates(entries)
+	case "over":
+		ok = over && f.addSelected(entries)
 	case "join":
 		ok = f.addSelected(entries)
 	}
 	if !ok {
-		return Fields{Rest: does}
+		return Fields{Rest: does, oneForEach: over}
 	}
 	f.Rest += "; " + strings.Join(options, "; ")
 	return f

@@ -2,9 +2,9 @@ package migrate
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/described"
 )
 
 // losesElements reports whether the topic of a sink may have keys that a scan cannot find, because
@@ -19,7 +19,7 @@ func (p *backfillPlanner) losesElements(in sinkInput, within string) bool {
 func expansions(b *blueprint.Blueprint, stream string) (n int) {
 	_, steps := tablePath(b, stream)
 	for _, o := range steps {
-		if strings.HasPrefix(o.Does, "flat_map ") {
+		if described.Expands(o) {
 			n++
 		}
 	}

@@ -75,6 +75,11 @@ func joinSides(o *blueprint.OperatorBlueprint) (left, right []string) {
 	return o.From[:last], o.From[last:]
 }
 
+// fieldsOf asks both pipelines for their verbs, because the stored one does not know a program's.
+func (p *paths) fieldsOf(o *blueprint.OperatorBlueprint) *described.Fields {
+	return new(described.FieldsOf(o, blueprint.VerbsOf(p.from), blueprint.VerbsOf(p.to)))
+}
+
 func (p *paths) sameOperator(a, b *blueprint.OperatorBlueprint) bool {
 	if described.Computation(a) == described.Computation(b) {
 		return true

@@ -58,7 +58,7 @@ func (c *columnPaths) sameInputs(a, b []string, use logical.Columns) bool {
 		return same
 	}
 	return !slices.ContainsFunc(use.With(noColumn).Names(), func(name string) bool {
-		editsOthers := func(o *blueprint.OperatorBlueprint) bool { return c.whole.passesOn(o, name) }
+		editsOthers := func(o *blueprint.OperatorBlueprint) bool { return c.whole.fieldsOf(o).PassesOn(name) }
 		were, are := blueprint.Skipping(c.whole.from, a, editsOthers), blueprint.Skipping(c.whole.to, b, editsOthers)
 		return !eachMatches(were, are, func(a, b string) bool { return c.sameStream(a, b, name) })
 	})
