@@ -3,27 +3,20 @@ package dag
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/prune"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// WithMarks returns ctx for a step that follows the rules' marks. in is the shape of its input.
-func WithMarks(ctx OperatorContext, marks logical.Marks, in *format.Shape) OperatorContext {
-	ctx.marks, ctx.in = marks, in
-	return ctx
-}
-
 // pruner returns verb.Context.Prune for a step with the frame f.
 func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
+	marks := &ctx.setup.Marks
 	// Within one instance, pruning pays only if it shortens a second scan.
-	pays := ctx.Remote || len(ctx.marks.Keep) > 0
-	if ctx.marks.Keep == nil || ctx.marks.IfAligned && !(ctx.Aligned && pays) {
+	pays := ctx.Remote || len(marks.Keep) > 0
+	if marks.Keep == nil || marks.IfAligned && !(ctx.Aligned && pays) {
 		return nil
 	}
-	return prune.New(ctx.in, ctx.marks.Keep, f)
+	return prune.New(ctx.setup.In, marks.Keep, f)
 }
 
 // pruning returns rekey, followed by the removal of unread columns if the step has that mark.

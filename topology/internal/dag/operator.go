@@ -6,8 +6,6 @@ import (
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/scanshare"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -76,38 +74,20 @@ type OperatorContext struct {
 	// Scans may be nil. It is not public API.
 	Scans *scanshare.Table
 
-	// marks and in are set by WithMarks.
-	marks logical.Marks
-	in    *format.Shape
-
+	// setup is set by Configure.
 	setup StepSetup
-	// stamps is verb.Context.Stamps.
-	stamps bool
-	// general is set by WithoutFastPath.
-	general bool
-	// lookupKeys is verb.Context.LookupKeys.
-	lookupKeys func() []string
-	// lookup is verb.Context.Lookup.
-	lookup func(key []byte) []byte
 }
 
 // Table is keyed state of one operator in one subtask.
 type Table = verb.Table
 
-// WithSetup returns ctx with the plan's setup of a step.
-func WithSetup(ctx OperatorContext, setup StepSetup) OperatorContext {
-	ctx.setup = setup
-	return ctx
-}
+// Builder builds the operator of a step for one subtask.
+type Builder = func(OperatorContext) (Operator, error)
 
-// WithoutFastPath returns ctx for a step that takes the general path for all records.
-func WithoutFastPath(ctx OperatorContext) OperatorContext {
-	ctx.general = true
-	return ctx
-}
-
-// WithStamps returns ctx with the given verb.Context.Stamps.
-func WithStamps(ctx OperatorContext, stamps bool) OperatorContext {
-	ctx.stamps = stamps
-	return ctx
+// Configure returns a builder that calls set on the setup of the step, and then build.
+func Configure(build Builder, set func(*StepSetup)) Builder {
+	return func(ctx OperatorContext) (Operator, error) {
+		set(&ctx.setup)
+		return build(ctx)
+	}
 }

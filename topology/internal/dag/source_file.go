@@ -21,9 +21,3 @@ func (g *Graph) File(name string) *filetable.Source {
 	}
 	return nil
 }
-
-// WithLookup returns ctx with a table for verb.Context.Lookup.
-func WithLookup(ctx OperatorContext, table *filetable.Table) OperatorContext {
-	ctx.lookup, ctx.lookupKeys = table.Row, table.Keys
-	return ctx
-}

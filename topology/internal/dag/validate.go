@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -70,6 +71,15 @@ type StepSetup struct {
 	Validation Validation
 	// Objects is true for each source whose values must be objects. It is nil if none must.
 	Objects []bool
+	// Marks are those of the rules. In is the shape of the input of a step with marks.
+	Marks logical.Marks
+	In    *format.Shape
+	// General makes the step take the general path for all records.
+	General bool
+	// Stamps, Lookup and LookupKeys are those of verb.Context.
+	Stamps     bool
+	Lookup     func(key []byte) []byte
+	LookupKeys func() []string
 }
 
 // validator returns the validator of a step that runs its expressions in f, or nil if it needs none.

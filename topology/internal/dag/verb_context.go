@@ -55,9 +55,10 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 // verbContext returns what a verb or a stage with the given tables is built with.
 func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
 	return &verb.Context{
-		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources, Stamps: ctx.stamps,
+		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources,
 		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer, Notices: ctx.Notices,
-		Presorted: ctx.marks.Presorted, Prune: ctx.pruner(f), Lookup: ctx.lookup, LookupKeys: ctx.lookupKeys,
+		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,
+		Lookup: ctx.setup.Lookup, LookupKeys: ctx.setup.LookupKeys,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.KeyRules.Program(ProgramOf(e)) },
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
@@ -167,7 +168,7 @@ func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 		}
 		return ctx.TopicName(source)
 	})
-	if ctx.general {
+	if ctx.setup.General {
 		fastpath.Of(f).TurnOff()
 	} else {
 		fastpath.Of(f).Share(ctx.Scans)

@@ -15,6 +15,6 @@ func (p *planner) lookUpIn(source string, st *physical.Step) {
 		if table == nil {
 			return nil, fmt.Errorf("the file of source %s is not loaded; set Plan.Files", source)
 		}
-		return build(dag.WithLookup(ctx, table))
+		return dag.Configure(build, func(s *dag.StepSetup) { s.Lookup, s.LookupKeys = table.Row, table.Keys })(ctx)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/physical"
 	"github.com/weirstream/weir/topology/verb"
@@ -213,8 +214,8 @@ func (p *planner) append(s *stream, st physical.Step) *stream {
 	if s.shape.Table {
 		st.Takes += " as a table"
 	}
-	if build := st.New; p.graph.Explanation.RulesOff {
-		st.New = func(ctx dag.OperatorContext) (dag.Operator, error) { return build(dag.WithoutFastPath(ctx)) }
+	if p.graph.Explanation.RulesOff {
+		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.General = true })
 	}
 	i := len(p.plan.Steps)
 	p.plan.Steps = append(p.plan.Steps, st)
@@ -280,9 +281,9 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
 	if o.ExpandsTable() {
-		st.New = expand(st.New)
+		st.New = overTable(change.Expand, st.New)
 	} else if o.PassesTable() {
-		st.New = lift(st.New)
+		st.New = overTable(change.Lift, st.New)
 	}
 	return st
 }
@@ -312,7 +313,7 @@ func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]
 func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
 	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
 	if in.shape.Table {
-		build = lift(build)
+		build = overTable(change.Lift, build)
 	}
 	s := p.append(in, physical.Step{Name: name + ".key", Role: dag.RoleKey, Does: "key " + k.String(), New: build})
 	if k.Carry != nil {

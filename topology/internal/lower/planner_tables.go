@@ -1,7 +1,6 @@
 package lower
 
 import (
-	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/physical"
 	"github.com/weirstream/weir/topology/step"
@@ -24,10 +23,13 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	return out
 }
 
-// expand is lift for a verb that has a list of results for each row.
-func expand(build func(dag.OperatorContext) (dag.Operator, error)) func(dag.OperatorContext) (dag.Operator, error) {
+// tableAdapter is change.Lift or change.Expand.
+type tableAdapter func(step.Reject, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
+
+// overTable returns build for the changes of a table.
+func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return change.Expand(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+		return adapt(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
 			ctx.Reject = reject
 			return build(ctx)
 		})

@@ -51,10 +51,8 @@ func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Vali
 	})
 }
 
-func withStamps(build func(dag.OperatorContext) (dag.Operator, error), stamps bool) func(dag.OperatorContext) (dag.Operator, error) {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return build(dag.WithStamps(ctx, stamps))
-	}
+func withStamps(build dag.Builder, stamps bool) dag.Builder {
+	return dag.Configure(build, func(s *dag.StepSetup) { s.Stamps = stamps })
 }
 
 // results adds the steps behind the verb of o.
@@ -86,16 +84,6 @@ func (p *planner) unpack(name string, table *stream) *stream {
 	s := p.append(&in, physical.Step{Name: name + ".changes", Role: dag.RoleChanges, Does: "take the new row or a tombstone", New: build})
 	s.shape.Table = false
 	return s
-}
-
-// lift returns build for the changes of a table.
-func lift(build func(dag.OperatorContext) (dag.Operator, error)) func(dag.OperatorContext) (dag.Operator, error) {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return change.Lift(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
-			ctx.Reject = reject
-			return build(ctx)
-		})
-	}
 }
 
 // nameInput puts the name of an input in front of the origins of its records, if o merges inputs

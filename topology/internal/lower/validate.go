@@ -8,16 +8,17 @@ import (
 )
 
 // setUp returns build with the plan's setup for a step that takes records of the given shape.
-func (p *planner) setUp(build func(dag.OperatorContext) (dag.Operator, error), v dag.Validation, in *format.Shape) func(dag.OperatorContext) (dag.Operator, error) {
-	setup := dag.StepSetup{KeyRules: p.plan.KeyRules(), Forms: p.plan.Forms(), Validation: v}
+func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
+	rules, forms := p.plan.KeyRules(), p.plan.Forms()
+	var objects []bool
 	if in.Made[dag.WholeValue] == "" { // values that an operator made still carry the index of their source
 		for _, s := range p.nodes {
-			setup.Objects = append(setup.Objects, len(s.Shape.Fields.Columns) > 0)
+			objects = append(objects, len(s.Shape.Fields.Columns) > 0)
 		}
 	}
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return build(dag.WithSetup(ctx, setup))
-	}
+	return dag.Configure(build, func(s *dag.StepSetup) {
+		s.KeyRules, s.Forms, s.Validation, s.Objects = rules, forms, v, objects
+	})
 }
 
 // sinkStream returns the stream called from as a sink takes it, with its key change. The values of
