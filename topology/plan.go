@@ -1,8 +1,11 @@
 package topology
 
 import (
+	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/lower"
 	"github.com/weirstream/weir/topology/internal/physical"
@@ -120,18 +123,41 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 // Meets returns the indexes of the other sources with event time that share a timed step with a
 // source. Such a step waits for the watermarks of both. The topics of one pattern meet each other.
 func (p *Plan) Meets(source int) (others []int) {
-	return p.inner().Meets(source)
+	own := p.TimedSteps(source)
+	for i := range p.Sources {
+		if i == source || !p.Sources[i].Time.IsEventTime() {
+			continue
+		}
+		if slices.ContainsFunc(p.TimedSteps(i), func(step int) bool { return slices.Contains(own, step) }) {
+			others = append(others, i)
+		}
+	}
+	return others
 }
 
 // TimedSteps returns the timed steps that the records of a source reach.
 func (p *Plan) TimedSteps(source int) []int {
-	return p.inner().TimedSteps(source)
+	return slices.DeleteFunc(p.Downstream(p.Sources[source].Out...), func(step int) bool { return !p.Steps[step].Timed })
 }
 
 // Downstream returns the indexes of the steps that targets lead to, directly or through other steps
 // and edges. Each step is listed once, in ascending order.
 func (p *Plan) Downstream(targets ...Target) []int {
-	return p.inner().Downstream(targets...)
+	var steps []int
+	var visit func([]Target)
+	visit = func(targets []Target) {
+		for _, t := range targets {
+			if t.Kind == ToEdge {
+				visit(p.Edges[t.Index].Out)
+			} else if t.Kind == ToStep && !slices.Contains(steps, t.Index) {
+				steps = append(steps, t.Index)
+				visit(p.Steps[t.Index].Out)
+			}
+		}
+	}
+	visit(targets)
+	slices.Sort(steps)
+	return steps
 }
 
 // NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
@@ -158,14 +184,12 @@ func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*P
 
 // CanonicalKeys names the operators that have key form 1, among those where the form matters. A
 // binary without key forms cannot run the plan unless the result is empty.
-func (p *Plan) CanonicalKeys() []string {
-	return p.inner().CanonicalKeys()
-}
+func (p *Plan) CanonicalKeys() []string { return slices.Clone(p.inner().KeyRules().Canonical) }
 
 // SetCanonicalKeys makes p compute keys like the plan whose CanonicalKeys are given. It must be
 // called before any step is built.
 func (p *Plan) SetCanonicalKeys(operators []string) {
-	p.inner().SetCanonicalKeys(operators)
+	p.inner().KeyRules().Choose(func(operator string) bool { return slices.Contains(operators, operator) })
 }
 
 // Blueprint is the blueprint of the plan's graph with the key form of each operator. Checkpoints
@@ -177,8 +201,22 @@ func (p *Plan) Blueprint() *Blueprint {
 // KeepSourceNames gives each source the name under which positions has its topic. The names differ
 // after a change between topic and topic_pattern, and buffered records have the stored name too.
 func (p *Plan) KeepSourceNames(positions []record.Position) {
-	p.inner().KeepSourceNames(positions)
+	stored := map[string]string{}
+	for _, at := range positions {
+		stored[subscription.Name(subscription.SourceOf(at.Source), at.Topic)] = at.Source
+	}
+	for i := range p.Sources {
+		s := &p.Sources[i]
+		if name, found := stored[subscription.Name(subscription.SourceOf(s.Name), s.Topic)]; found {
+			s.Name = name
+		}
+	}
 }
 
 // Place returns where a SQL script defines the owner of a step, as in job.sql:12, or "".
-func (p *Plan) Place(step string) string { return p.inner().Place(step) }
+func (p *Plan) Place(step string) string {
+	if rules := p.inner().KeyRules(); rules != nil {
+		return rules.Graph.Places[stepname.Owner(step)]
+	}
+	return ""
+}

@@ -275,12 +275,3 @@ func nodeID(name string) string {
 		return '_'
 	}, name)
 }
-
-// Place returns where a SQL script defines the owner of a step, or "".
-func (p *Plan) Place(step string) string {
-	if p.keyRules == nil {
-		return ""
-	}
-	owner, _, _ := strings.Cut(step, ".")
-	return p.keyRules.Graph.Places[owner]
-}

@@ -1,8 +1,6 @@
 package physical
 
 import (
-	"slices"
-
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 )
@@ -15,16 +13,6 @@ func (p *Plan) SetKeyRules(r *dag.KeyRules) { p.keyRules = r }
 
 // SetLacking makes the blueprint of p list the columns that stored rows lack.
 func (p *Plan) SetLacking(l blueprint.Lacking) { p.lacking = l }
-
-// CanonicalKeys names the operators that have key form 1, among those where the form matters. A
-// binary without key forms cannot run the plan unless the result is empty.
-func (p *Plan) CanonicalKeys() []string { return slices.Clone(p.keyRules.Canonical) }
-
-// SetCanonicalKeys makes p compute keys like the plan whose CanonicalKeys are given. It must be
-// called before any step is built.
-func (p *Plan) SetCanonicalKeys(operators []string) {
-	p.keyRules.Choose(func(operator string) bool { return slices.Contains(operators, operator) })
-}
 
 // Blueprint is the blueprint of the plan's graph with the key form and the state form of each
 // operator. Checkpoints store this one.

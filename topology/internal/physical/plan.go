@@ -1,9 +1,6 @@
 package physical
 
 import (
-	"slices"
-
-	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/blueprint"
@@ -205,43 +202,8 @@ type Target struct {
 	Index int
 }
 
-// Downstream returns the indexes of the steps that targets lead to, directly or through other steps
-// and edges. Each step is listed once, in ascending order.
-func (p *Plan) Downstream(targets ...Target) []int {
-	var steps []int
-	var visit func([]Target)
-	visit = func(targets []Target) {
-		for _, t := range targets {
-			if t.Kind == ToEdge {
-				visit(p.Edges[t.Index].Out)
-			} else if t.Kind == ToStep && !slices.Contains(steps, t.Index) {
-				steps = append(steps, t.Index)
-				visit(p.Steps[t.Index].Out)
-			}
-		}
-	}
-	visit(targets)
-	slices.Sort(steps)
-	return steps
-}
-
 // NoSource is that of results which no single record caused.
 const NoSource = -1
-
-// KeepSourceNames gives each source the name under which positions has its topic. The names differ
-// after a change between topic and topic_pattern, and buffered records have the stored name too.
-func (p *Plan) KeepSourceNames(positions []record.Position) {
-	stored := map[string]string{}
-	for _, at := range positions {
-		stored[subscription.Name(subscription.SourceOf(at.Source), at.Topic)] = at.Source
-	}
-	for i := range p.Sources {
-		s := &p.Sources[i]
-		if name, found := stored[subscription.Name(subscription.SourceOf(s.Name), s.Topic)]; found {
-			s.Name = name
-		}
-	}
-}
 
 // Forms returns the chosen state forms. The steps share them, and read them when they are built.
 func (p *Plan) Forms() *dag.StateForms { return &p.forms }
