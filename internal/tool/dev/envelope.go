@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/tool/embedded"
@@ -213,29 +213,9 @@ func bytesOf(value json.RawMessage) []byte {
 	case 'n':
 		return nil
 	case '"':
-		return unquote(value[1 : len(value)-1])
+		// Unlike encoding/json, this keeps the bytes that are not UTF-8. kcat writes binary data so.
+		text, _ := lazyjson.Unquote([]byte{}, value) // the string is valid
+		return text
 	}
 	return compact(value)
-}
-
-// unquote resolves the escapes in the content of a valid JSON string. It keeps bytes that are not
-// UTF-8, which kcat writes for binary data and encoding/json would replace.
-func unquote(content []byte) []byte {
-	out := []byte{}
-	for len(content) > 0 {
-		valid := 0
-		for valid < len(content) {
-			r, size := utf8.DecodeRune(content[valid:])
-			if r == utf8.RuneError && size == 1 {
-				break
-			}
-			valid += size
-		}
-		var text string
-		// Escapes are ASCII, so an invalid byte never splits one, and this cannot fail.
-		_ = json.Unmarshal(slices.Concat([]byte(`"`), content[:valid], []byte(`"`)), &text)
-		next := min(valid+1, len(content))
-		out, content = append(append(out, text...), content[valid:next]...), content[next:]
-	}
-	return out
 }
