@@ -1,32 +1,35 @@
 package lower
 
 import (
-	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/physical"
 	"github.com/weirstream/weir/topology/step"
 )
 
-// tagInput gives the rows of input i their keys, if the verb of o is merge.
+// tagInput gives the rows of input i their keys, if o has a dag.Merger.
 func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
-	tags, merges := o.MergeTags()
-	if !merges {
+	m := o.Merger()
+	if m == nil {
 		return s
 	}
 	in := *s
 	in.shape.Table = p.streams[o.From[i]].shape.Table
+	does, build := m.InputStep(i, in.shape.Table)
 	out := p.append(&in, physical.Step{
-		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: "tag the keys with " + tags[i],
-		New: dag.TagRows(tags[i], in.shape.Table),
+		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: does,
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
 	})
 	out.shape.Table, out.route = false, unrouted
 	return out
 }
 
-// expand is lift for a verb that has a list of results for each row.
-func expand(build func(dag.OperatorContext) (dag.Operator, error)) func(dag.OperatorContext) (dag.Operator, error) {
+// tableAdapter is change.Lift or change.Expand.
+type tableAdapter func(step.Reject, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
+
+// overTable returns build for the changes of a table.
+func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return change.Expand(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+		return adapt(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
 			ctx.Reject = reject
 			return build(ctx)
 		})
