@@ -199,7 +199,7 @@ func (c *checker) deduplicate(r *Relation, by Column, last bool) {
 		k.Kind, r.Updating, r.Key = First, false, nil
 		return
 	}
-	if r.Expires = k.TTL != "" && k.TTL != connector.Forever; !r.Expires && !k.OnArrival {
+	if r.Expires = connector.Expires(k.TTL); !r.Expires && !k.OnArrival {
 		r.versioned = true
 		c.preferLater(k)
 		return

@@ -27,7 +27,7 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 	}
 	r := &Relation{Name: name + "-set", Pos: all.Pos, Query: &Query{Input: all}, Columns: s.copies(all.Pos, all.Columns)}
 	keys, group := valuesOf(r.Columns), Group{Pos: all.Pos, TTL: s.script.Session.TTL}
-	if s.op != syntax.Union && group.TTL != connector.Forever && group.TTL != "" && !all.Updating {
+	if s.op != syntax.Union && connector.Expires(group.TTL) && !all.Updating {
 		s.Warnf(all.Pos, "no TTL applies to %s, which keeps each different row forever", s.op)
 		group.TTL = connector.Forever
 	}

@@ -74,7 +74,7 @@ func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *
 		return syntax.Hint{Name: syntax.Name{Text: name}, Args: []syntax.Option{{Pos: step.Pos, Key: key, Value: value}}}
 	}
 	step.From, step.Hints = c.checked.from(in), append(q.hints, hint("PREVIOUSLY", q.previously, ""))
-	if ttl, _ := c.hints(&step); ttl != "" && ttl != connector.Forever { // a join cannot read groups that expire
+	if ttl, _ := c.hints(&step); connector.Expires(ttl) { // a join cannot read groups that expire
 		step.Hints = append(step.Hints, hint("STATE_TTL", anyTable, "0"))
 		if !in.Updating && in.window == nil && (step.GroupBy != nil || step.Distinct || step.Qualify != nil) {
 			c.Warnf(s.expr.Pos, "the subquery keeps a result for every key forever, and no TTL applies to that; "+

@@ -27,6 +27,9 @@ type Session struct {
 // Forever is the result of Duration for zero.
 const Forever = "0s"
 
+// Expires reports whether a TTL is set and is not Forever.
+func Expires(ttl string) bool { return ttl != "" && ttl != Forever }
+
 // sessionTuning is like tuning, for SET.
 var sessionTuning = []string{
 	"table.exec.mini-batch.", "table.optimizer.", "table.dml-sync", "sql-client.", "state.", "execution.checkpointing.",

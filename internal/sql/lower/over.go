@@ -96,7 +96,7 @@ func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
 	switch {
 	case ends:
 		return "state ends with its RANGE", ""
-	case v.TTL != "" && v.TTL != connector.Forever:
+	case connector.Expires(v.TTL):
 		return "state expires after " + v.TTL, v.TTL
 	case v.TTL == "" && kept != "" && l.Local == nil:
 		l.report.Errorf(r.Pos, "OVER would keep every %s forever; "+

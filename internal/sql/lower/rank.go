@@ -30,7 +30,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 		l.topRows(&s, r)
 	case check.First:
 		within := k.TTL
-		if within == "" || within == connector.Forever {
+		if !connector.Expires(within) {
 			within = "forever"
 		}
 		o.sub("deduplicate").set("within", within)
@@ -127,7 +127,7 @@ func (l *lowering) rankBound(r *check.Relation) string {
 		return "state ends with its window"
 	case k.Input.Updating:
 		return "state is bounded by the rows of the input"
-	case r.Expires, k.Deduplicates && k.TTL != "" && k.TTL != connector.Forever:
+	case r.Expires, k.Deduplicates && connector.Expires(k.TTL):
 		return "state expires after " + k.TTL
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:

@@ -47,7 +47,7 @@ func (l *lowering) matchWithin(r *check.Relation) string {
 	switch k := r.Recognize; {
 	case k.Within > 0:
 		return duration(k.Within)
-	case k.TTL != "" && k.TTL != connector.Forever:
+	case connector.Expires(k.TTL):
 		return k.TTL
 	case k.TTL == "" && l.Local == nil:
 		l.report.Errorf(r.Pos, "MATCH_RECOGNIZE would keep partial matches forever; add WITHIN INTERVAL '1' HOUR "+
@@ -61,7 +61,7 @@ func (l *lowering) matchWithin(r *check.Relation) string {
 func (l *lowering) requireTimelyMatches(r *check.Relation) {
 	k := r.Recognize
 	varies := slices.ContainsFunc(k.Pattern, func(s rowpattern.Step) bool { return s.Min != s.Max })
-	if varies && k.Within == 0 && (k.TTL == "" || k.TTL == connector.Forever) {
+	if varies && k.Within == 0 && !connector.Expires(k.TTL) {
 		l.report.Errorf(r.Pos, "a match may wait until the input ends, which is too late for the next step in event time; "+
 			"add WITHIN INTERVAL '1' HOUR after PATTERN")
 	}

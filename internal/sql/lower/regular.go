@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-func expires(side *check.Side) bool { return side.TTL != "" && side.TTL != connector.Forever }
+func expires(side *check.Side) bool { return connector.Expires(side.TTL) }
 
 // sideTTL returns an entry of join.ttl.
 func sideTTL(side *check.Side) string {

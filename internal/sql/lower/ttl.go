@@ -23,7 +23,7 @@ func applyTTL(outputs []*check.Output) {
 		}
 	}
 	for _, r := range all {
-		if ttl := optionalTTL(r); ttl != "" && ttl != connector.Forever {
+		if ttl := optionalTTL(r); connector.Expires(ttl) {
 			r.Expires = !slices.Contains(retracted, r)
 		}
 	}
