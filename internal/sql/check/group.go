@@ -219,7 +219,7 @@ func (g *grouping) aggregate(field string, e *Expr) *Expr {
 
 func (g *grouping) store(field, function string, arg *Expr, t types.Type, at syntax.Pos) *Expr {
 	a := Aggregate{Field: field, Function: function, Argument: arg, Pos: at, OfNothing: cast(null(), t)}
-	if function == "count" || function == "count_distinct" {
+	if function == "count" || function == countDistinct {
 		a.OfNothing = intLiteral(0)
 	}
 	if function == "count" {

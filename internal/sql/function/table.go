@@ -1,6 +1,10 @@
 package function
 
-import "github.com/weirstream/weir/internal/sql/types"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
 
 // Group is a section of docs/reference/sql-functions.md.
 type Group struct {
@@ -34,7 +38,11 @@ var missing = map[string]string{
 
 func operators() Group {
 	const doc = "An operator gives null if an operand is null, unless the table says otherwise. `NOT IN`, `IS NOT NULL` and the like negate."
-	return Group{"Operators", doc, []Function{{
+	return Group{"Operators", doc, slices.Concat(arithmeticOperators(), comparisons(), predicates(), selectors())}
+}
+
+func arithmeticOperators() []Function {
+	return []Function{{
 		Name: "+", Params: "operand, [operand]", result: arithmetic('+'),
 		Doc: "The sum, or a later time", Example: "DATE '2026-01-31' + INTERVAL '1' MONTH", Gives: "2026-02-28",
 	}, {
@@ -49,7 +57,11 @@ func operators() Group {
 	}, {
 		Name: "%", Params: "number, number", result: arithmetic('%'),
 		Doc: "The remainder, with the sign of the dividend", Example: "-7 % 2", Gives: "-1",
-	}, {
+	}}
+}
+
+func comparisons() []Function {
+	return []Function{{
 		Name: "=", Params: "any, any", result: compare,
 		Doc: "Equal", Example: "1 = 1.0", Gives: "TRUE",
 	}, {
@@ -68,7 +80,11 @@ func operators() Group {
 	}, {
 		Name: ">=", Params: "any, any", result: compare,
 		Doc: "Greater or equal", Example: "2 >= 3", Gives: "FALSE",
-	}, {
+	}}
+}
+
+func predicates() []Function {
+	return []Function{{
 		Name: "AND", Params: "boolean, boolean", result: gives(types.Boolean),
 		Doc: "False if either side is false", Example: "NULL AND FALSE", Gives: "FALSE",
 	}, {
@@ -101,7 +117,11 @@ func operators() Group {
 	}, {
 		Name: "ILIKE", Params: "string, string, ['literal']", result: gives(types.Boolean),
 		Doc: "`LIKE` in any case", Example: "'Tea' ILIKE 't%'", Gives: "TRUE",
-	}, {
+	}}
+}
+
+func selectors() []Function {
+	return []Function{{
 		Name: "CASE", Params: "value...", result: choice(0, conditions),
 		Doc:     "The first branch whose condition is true. No other is computed",
 		Example: "CASE WHEN 1 > 2 THEN 1 / 0 ELSE 7 END", Gives: "7",
@@ -111,7 +131,7 @@ func operators() Group {
 	}, {
 		Name: "->>", Params: "string, string", result: gives(types.String),
 		Doc: "A member of a JSON object, or null", Example: `'{"a":{"b":1}}' ->> 'a' ->> 'b'`, Gives: "1",
-	}}}
+	}}
 }
 
 func choices() Group {

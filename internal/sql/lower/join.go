@@ -28,12 +28,12 @@ func (l *lowering) join(r *check.Relation) stream {
 	case check.Interval:
 		verb.setExpr("key", j.Right.Key)
 		verb.setList("between", duration(j.Between.Lower), duration(j.Between.Upper))
-		if l.dropLate(r); j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
+		if l.inEventTime(r); j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
 			o.set("order", "arrival")
 		}
 	case check.AsOf:
 		verb.set("at", "as_of")
-		l.dropLate(j.Left.Input)
+		l.inEventTime(j.Left.Input)
 	case check.Latest:
 		if !j.Broadcast {
 			verb.set("at", "latest")

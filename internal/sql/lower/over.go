@@ -35,7 +35,7 @@ func (l *lowering) over(r *check.Relation) (s stream) {
 	}
 	if !v.OnArrival {
 		o.key.HeadComment += "; results wait for the watermark"
-		l.dropLate(r)
+		l.inEventTime(r)
 	} else if l.timed[r] {
 		o.set("order", "arrival")
 	}
@@ -86,7 +86,7 @@ func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
 	v, ends, kept := r.Over, true, ""
 	for _, c := range v.Calls {
 		ends = ends && c.Range && c.Preceding != check.Unbounded
-		if strings.HasSuffix(c.Function, "_distinct") && c.Preceding == check.Unbounded {
+		if c.Distinct() && c.Preceding == check.Unbounded {
 			kept = "DISTINCT value"
 		}
 	}

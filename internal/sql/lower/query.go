@@ -105,7 +105,7 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	switch {
 	case g.Window != nil:
 		window(o.sub("window"), g.Window)
-		l.dropLate(r)
+		l.inEventTime(r)
 		return
 	case r.Expires: // the stored rows of a table would outlive the TTL
 		o.set("ttl", g.TTL)

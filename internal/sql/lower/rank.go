@@ -78,7 +78,7 @@ func (l *lowering) topOptions(r *check.Relation, o section) {
 		o.sub("top").set("output", "changes")
 	}
 	if k.Window != nil {
-		l.dropLate(r)
+		l.inEventTime(r)
 	} else if r.Expires {
 		o.set("ttl", k.TTL)
 	}

@@ -38,7 +38,7 @@ func (l *lowering) recognize(r *check.Relation) stream {
 		m.set("timeout", "timeout")
 		s.names = append(s.names, o.key.Value+".timeout")
 	}
-	l.dropLate(r)
+	l.inEventTime(r)
 	return s
 }
 

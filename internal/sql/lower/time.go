@@ -83,18 +83,22 @@ func (l *lowering) eventTime(s section, t *check.Table) {
 	}
 }
 
-// dropLate gives the sources of a window or a join a policy for late records, unless they have one.
-func (l *lowering) dropLate(window *check.Relation) {
-	for _, r := range upstream(nil, window) {
-		if r.Recognize != nil && r != window {
+// inEventTime prepares the relations before a step for which a record can be late.
+func (l *lowering) inEventTime(step *check.Relation) {
+	for _, r := range upstream(nil, step) {
+		switch {
+		case r.Recognize != nil && r != step:
 			l.requireTimelyMatches(r)
+		case r.Table != nil && !r.Updating && l.timed[r]:
+			l.dropLate(r)
 		}
-		if r.Table == nil || r.Updating || !l.timed[r] {
-			continue
-		}
-		if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
-			l.report.Warnf(r.Pos, "late records of %s are dropped and counted; "+
-				"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'", r.Name)
-		}
+	}
+}
+
+// dropLate gives the source of a table a policy for late records, unless it has one.
+func (l *lowering) dropLate(r *check.Relation) {
+	if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
+		l.report.Warnf(r.Pos, "late records of %s are dropped and counted; "+
+			"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'", r.Name)
 	}
 }
