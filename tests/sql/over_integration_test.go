@@ -3,12 +3,9 @@
 package sql
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -94,21 +91,11 @@ func (g overGenerator) query() string {
 }
 
 func TestRandomOverAgreesWithSQLite(t *testing.T) {
-	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	cases, dialects := make([]randomCase, cmp.Or(seeds, 60)), regexp.MustCompile(`«(.*?)¦(.*?)»`)
-	for i := range cases {
-		random := rand.New(rand.NewPCG(uint64(first+i), 1))
+	dialects := regexp.MustCompile(`«(.*?)¦(.*?)»`)
+	agreeWithSQLite(t, 60, func(random *rand.Rand) randomCase {
 		text := overGenerator{Rand: random, time: "ts", ties: ", seq"}.query()
 		onFiles := dialects.ReplaceAllString(text, "$2")
 		asJob := strings.ReplaceAll(onFiles, ", seq", ", id % 3, seq") // by partition and offset
-		cases[i] = randomCase{randomChanges(random), [2]string{onFiles, asJob}, dialects.ReplaceAllString(text, "$1"), random}
-	}
-	for i, want := range askSQLite(t, cases) {
-		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
-			t.Log(cases[i].script)
-			sameRows(t, "files", cases[i].onFiles(t), want[0])
-			sameRows(t, "a job", cases[i].asJob(t), want[1])
-		})
-	}
+		return randomCase{randomChanges(random), [2]string{onFiles, asJob}, dialects.ReplaceAllString(text, "$1"), random}
+	})
 }

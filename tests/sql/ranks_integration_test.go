@@ -8,7 +8,9 @@ import (
 	"testing"
 )
 
-func TestRandomRanksAndWindowsAgreeWithSQLite(t *testing.T) { agreeWithSQLite(t, randomRank) }
+func TestRandomRanksAndWindowsAgreeWithSQLite(t *testing.T) {
+	agreeWithSQLite(t, 200, casesOf(randomRank))
+}
 
 // windowPairs has windows as Weir and SQLite read them.
 var windowPairs = [][2]string{

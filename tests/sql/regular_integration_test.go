@@ -3,12 +3,9 @@
 package sql
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -89,29 +86,13 @@ func expandJoins(random *rand.Rand, form string, depth int) string {
 }
 
 func TestRandomJoinsAndSubqueriesAgreeWithSQLite(t *testing.T) {
-	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	cases := make([]randomCase, cmp.Or(seeds, 200))
-	for i := range cases {
-		random := rand.New(rand.NewPCG(uint64(first+i), 1))
+	agreeWithSQLite(t, 200, func(random *rand.Rand) randomCase {
 		both := expand(random, expandJoins(random, "SELECT a, b, t, «CAST(d * 100 AS BIGINT)¦d» AS d FROM (§Q)", 4), 0, 1)
 		weir, sqlite := dialects.ReplaceAllString(both, "$1"), dialects.ReplaceAllString(both, "$2")
 		if random.IntN(4) == 0 {
 			weir += "; SET 'weir.order' = 'time'"
 		}
 		changes := randomChanges(random)
-		cases[i] = randomCase{changes[:len(changes)/2], [2]string{sqlite, sqlite}, weir, random}
-	}
-	withRows := 0
-	for i, want := range askSQLite(t, cases) {
-		withRows += min(len(want[1]), 1)
-		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
-			t.Log(cases[i].script)
-			sameRows(t, "files", cases[i].onFiles(t), want[0])
-			sameRows(t, "a job", cases[i].asJob(t), want[1])
-		})
-	}
-	if withRows < len(cases)/2 {
-		t.Errorf("only %d of %d queries have rows", withRows, len(cases))
-	}
+		return randomCase{changes[:len(changes)/2], [2]string{sqlite, sqlite}, weir, random}
+	})
 }

@@ -3,11 +3,8 @@
 package sql
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -111,22 +108,7 @@ func (g setQueries) randomCase() randomCase {
 }
 
 func TestRandomSetsAgreeWithSQLite(t *testing.T) {
-	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	cases := make([]randomCase, cmp.Or(seeds, 100))
-	for i := range cases {
-		cases[i] = setQueries{rand.New(rand.NewPCG(uint64(first+i), 1))}.randomCase()
-	}
-	withRows := 0
-	for i, want := range askSQLite(t, cases) {
-		withRows += min(len(want[1]), 1)
-		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
-			t.Log(cases[i].script)
-			sameRows(t, "files", cases[i].onFiles(t), want[0])
-			sameRows(t, "a job", cases[i].asJob(t), want[1])
-		})
-	}
-	if withRows < len(cases)/2 {
-		t.Errorf("only %d of %d queries have rows", withRows, len(cases))
-	}
+	agreeWithSQLite(t, 100, func(random *rand.Rand) randomCase {
+		return setQueries{random}.randomCase()
+	})
 }

@@ -46,19 +46,27 @@ type randomCase struct {
 	random *rand.Rand
 }
 
-func TestRandomQueriesAgreeWithSQLite(t *testing.T) { agreeWithSQLite(t, randomQuery) }
+func TestRandomQueriesAgreeWithSQLite(t *testing.T) { agreeWithSQLite(t, 200, casesOf(randomQuery)) }
 
-func agreeWithSQLite(t *testing.T, generate func(*rand.Rand) (weir, sqlite string)) {
-	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	cases := make([]randomCase, cmp.Or(seeds, 200))
-	for i := range cases {
-		random := rand.New(rand.NewPCG(uint64(first+i), 0))
+// casesOf gives each generated query its input and its order.
+func casesOf(generate func(*rand.Rand) (weir, sqlite string)) func(*rand.Rand) randomCase {
+	return func(random *rand.Rand) randomCase {
 		weir, sqlite := generate(random)
 		if random.IntN(4) == 0 {
 			weir += "; SET 'weir.order' = 'time'"
 		}
-		cases[i] = randomCase{randomChanges(random), [2]string{sqlite, strings.ReplaceAll(sqlite, global, "AND COUNT(*) > 0")}, weir, random}
+		queries := [2]string{sqlite, strings.ReplaceAll(sqlite, global, "AND COUNT(*) > 0")}
+		return randomCase{randomChanges(random), queries, weir, random}
+	}
+}
+
+// agreeWithSQLite compares count cases, or as many as WEIR_SEEDS says.
+func agreeWithSQLite(t *testing.T, count int, generate func(*rand.Rand) randomCase) {
+	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
+	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
+	cases := make([]randomCase, cmp.Or(seeds, count))
+	for i := range cases {
+		cases[i] = generate(rand.New(rand.NewPCG(uint64(first+i), 0)))
 	}
 	withRows := 0
 	for i, want := range askSQLite(t, cases) {
