@@ -60,7 +60,13 @@ func (j *join) outlastChanges() (warnings []string) {
 
 // finalAfter returns verb.TwoInputs.FinalAfter. A pair is final once either row has expired. The
 // result that a row has alone is final once that row has.
+//
+// In the order of arrival, no age is safe. Each subtask then takes its clock from the records that it
+// has seen, so a reader's clock can be ahead by any amount.
 func (s *State) finalAfter() time.Duration {
+	if !s.Ordered {
+		return 0
+	}
 	left, right := s.TTL[verb.Left], s.TTL[verb.Right]
 	age := min(cmp.Or(left, right), cmp.Or(right, left))
 	for side := range uint8(len(sideNames)) {
