@@ -146,3 +146,16 @@ func TestRegularJoinGainsAColumn(t *testing.T) {
 	sendOnDay(t, job, 0, "b", 2)
 	expectJoinCount(t, job, 2)
 }
+
+func TestAJoinWithExpiredResultsKeepsATTL(t *testing.T) {
+	for _, c := range []struct {
+		kind, ttl string
+		refused   bool
+	}{{"left", "forever", true}, {"left", "36500d", false}, {"inner", "forever", false}} {
+		was := countedJoin(regularSources(false, false, false), "j: {"+regularCase{kind: c.kind}.operator("with: b, ttl: 1h")+"}")
+		losses := lossesOf(comparePipelines(t, was, strings.Replace(was, "ttl: 1h", "ttl: "+c.ttl, 1)))
+		if (losses != "") != c.refused || c.refused && !strings.Contains(losses, "36500d") {
+			t.Errorf("%+v gives the losses %q", c, losses)
+		}
+	}
+}

@@ -106,6 +106,11 @@ func (c *compiler) checkType() {
 
 // compareTTL describes a change of join.ttl. A stored row keeps its timer, or stays without one.
 func (s *State) compareTTL(was *State) (c verb.Comparison) {
+	if was.Forgets() && !s.Forgets() { // only the TTL tells a later change that the table is incomplete
+		c.Refusal = "it has no TTL any more, but its table lacks the rows that have expired; " +
+			"to keep all further rows, use a long TTL such as 36500d"
+		return c
+	}
 	for side, name := range sideNames {
 		switch before, now := was.TTL[side], s.TTL[side]; {
 		case before == now:
