@@ -61,6 +61,10 @@ func TestFlow(t *testing.T) {
 			name: "a formula over aggregates", operators: "a: {from: in, key: key, aggregate: {n: 1 / sum(x)}}", sinks: sinkA,
 			failed: "a", effect: inAState, preserved: true,
 		},
+		{
+			name: "a formula of over", operators: "a: {from: in, key: key, over: {select: {n: x - lag(x)}}}", sinks: sinkA,
+			failed: "a", effect: inAState, preserved: true,
+		},
 		{name: "behind a filter", operators: filterA + mapAfterA, sinks: sinkB, failed: "b", preserved: true},
 		{name: "a refusal behind a map", operators: filterA + mapAfterA, sinks: sinkB, failed: "other"},
 		{name: "one of two branches", operators: filterA + "," + filterB, sinks: twoSinks, failed: "a", effect: inOther, preserved: true},
