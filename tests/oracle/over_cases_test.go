@@ -188,3 +188,8 @@ func TestOverSlidesListsAndVariances(t *testing.T) {
 	overFinish(t, job, `{"x":[[5],[5],0]} {"x":[[1,5],[1,5],4]} {"x":[[1,1],[1,5],0]} {"x":[[1,3],[1,3],1]}`,
 		timedEvent("a", 1, 5), timedEvent("a", 2, 1), timedEvent("a", 3, 1), timedEvent("a", 4, 3))
 }
+
+func TestOverKeepsAKeyForever(t *testing.T) {
+	job := start(t, strings.Replace(overPipeline("n: count()"), "over: {", "over: {ttl: forever, ", 1), 1, nil)
+	overFinish(t, job, `{"n":1} {"n":2}`, timedEvent("a", 1, 5), timedEvent("a", 400*86_400_000, 7))
+}

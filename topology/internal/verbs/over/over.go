@@ -62,7 +62,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if complete && len(p.calls) == 0 {
 		c.Errorf(section.Get("select"), "has no call such as lag(x) or sum(x).rows(3); use map for fields of the record alone")
 	}
-	if ttl := section.Get("ttl"); ttl.Given() {
+	if ttl := section.Get("ttl"); ttl.Given() && ttl.Text != "forever" {
 		p.ttl = c.Duration(ttl, time.Millisecond).Milliseconds()
 	}
 	p.measure()
