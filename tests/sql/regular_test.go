@@ -91,3 +91,21 @@ INSERT INTO parts SELECT g, place, part FROM (SELECT * FROM sums WHERE n IN (SEL
 		t.Errorf("got %v, want one row with g and place as its key", got)
 	}
 }
+
+func TestAJobRefusesAScalarSubqueryWithATransientSecondRow(t *testing.T) {
+	for subquery, refused := range map[string]bool{
+		"id FROM result r WHERE r.n = e.n":                     true,
+		"g FROM events GROUP BY g HAVING SUM(n) = 1":           true,
+		"g FROM events WHERE n = (SELECT MAX(n) FROM events)":  true,
+		"MAX(id) FROM result r WHERE r.n = e.n":                false,
+		"id FROM result r WHERE r.n = e.n ORDER BY id LIMIT 1": false,
+		"n FROM result WHERE id = e.n":                         false,
+		"g FROM events x WHERE x.n = e.n":                      false,
+		"DISTINCT g FROM events":                               false,
+	} {
+		got := ask(t, eventTables+"EXPLAIN SELECT (SELECT "+subquery+") FROM events e", nil, query.Options{Warn: quiet})
+		if strings.Contains(got, "before the old one leaves") != refused || strings.Contains(got, "sinks:") == refused {
+			t.Errorf("%s:\n%.300s", subquery, got)
+		}
+	}
+}

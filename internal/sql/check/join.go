@@ -40,6 +40,9 @@ type Join struct {
 	Broadcast bool
 	// OnArrival is true for a regular join that does not wait for the watermark.
 	OnArrival bool
+	// CountsChangingRows is true for a scalar subquery whose second row, which is an error, may exist
+	// only between two changes.
+	CountsChangingRows bool
 
 	// equal has the parts of the keys of a regular join.
 	equal []comparison

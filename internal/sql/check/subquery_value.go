@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -49,7 +50,24 @@ func (s *subquery) scalar() *syntax.Expr {
 		s.outer.c.Unsupported(s.expr.Pos, "a subquery of type "+t.String()+" that may have several rows", "add ORDER BY and LIMIT 1")
 	}
 	count := s.call("COUNT", literalAt(s.expr.Pos, types.Int, "1"))
-	return s.call("ONLY_ROW", s.aggregated("-value", s.rows, s.call("MAX", value), count)...)
+	results := s.aggregated("-value", s.rows, s.call("MAX", value), count)
+	if !s.outer.failed() {
+		s.outer.in.Join.CountsChangingRows = !onlyGainsRows(s.rows.in.Relation)
+	}
+	return s.call("ONLY_ROW", results...)
+}
+
+// onlyGainsRows reports whether no row of r ever changes or leaves, as with DISTINCT over a stream.
+func onlyGainsRows(r *Relation) bool {
+	switch q := r.Query; {
+	case !r.Updating:
+		return true
+	case q == nil, q.Having != nil:
+		return false
+	case q.Group != nil && slices.ContainsFunc(r.Columns, func(c Column) bool { return c.fromKey == nil }):
+		return false
+	}
+	return onlyGainsRows(r.Query.Input)
 }
 
 // exists is true if a row meets the conditions. Unlike a count, MAX(1) does not change with each row.

@@ -9,6 +9,10 @@ import (
 func (l *lowering) join(r *check.Relation) stream {
 	j, role := r.Join, "join-"+itemName(r.Join.Alias)
 	s, right := l.side(r, role+"-left", j.Left), l.side(r, role+"-right", j.Right)
+	if j.CountsChangingRows && l.Local == nil {
+		l.report.Errorf(r.Pos, "the rows of this subquery change, so a new row may arrive before the old one leaves, "+
+			"which is an error; use an aggregate such as MAX, add ORDER BY with LIMIT 1, or select the row by its key")
+	}
 	about := "state ends with the time bounds"
 	if j.Kind == check.Regular {
 		about = l.regularBound(r)
