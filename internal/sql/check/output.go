@@ -127,6 +127,9 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column)
 	if r.Updating && !c.keysAgree(at, t, r, assigned) {
 		return nil
 	}
+	if t.Upsert && !r.Updating {
+		checkRepeatedHour(&c.binder, at, t, assigned)
+	}
 	return &Output{Relation: r, Target: t, Key: c.sinkKey(t, assigned, r.Updating), Metadata: attributes}
 }
 

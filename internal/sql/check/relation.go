@@ -111,6 +111,8 @@ type Column struct {
 	// fromKey reads it from their keys alone. It is nil unless the column is constant or in Facts.Key.
 	fromKey *Expr
 	timing  timing
+	// repeats is true if the column is computed from a local window bound that two windows can share.
+	repeats bool
 	// isProcTime is true for a copy of PROCTIME().
 	isProcTime bool
 	// over is set for ROW_NUMBER.

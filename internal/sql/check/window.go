@@ -120,6 +120,7 @@ func later(t *Expr, millis int64) *Expr {
 func (w *Window) columns(closed bool) []Column {
 	columns := w.columnsInUTC(closed)
 	w.localTimings(&columns[0].timing, &columns[1].timing, &columns[2].timing)
+	columns[0].repeats, columns[1].repeats = w.repeatedBounds()
 	return columns
 }
 
