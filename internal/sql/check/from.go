@@ -144,6 +144,7 @@ func (c *checker) align(branches []*Relation, i int) Column {
 			column.timing = timing{}
 		}
 		column.Field, column.Value = first.Field, c.zone.cast(column.Value, t)
+		merged.repeats = merged.repeats || column.repeats
 		if merged.isProcTime = merged.isProcTime && column.isProcTime; !column.timing.isTime() {
 			merged.timing = timing{}
 		}

@@ -89,6 +89,7 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	if !r.Updating && t.key != nil {
 		// An operator sets its new key first, and the columns of the query may read the old one.
 		r = c.selectAll(r, "-keyed")
+		c.project(r, r.Query.Input.Columns)
 	}
 	if r.Updating && r.keyForm == pairKey {
 		if r = byPrimaryKey(c, s, t, r); r == nil {

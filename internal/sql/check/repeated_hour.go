@@ -35,19 +35,25 @@ func includes(e, part *Expr) bool {
 // checkRepeatedHour reports a PRIMARY KEY with a local window bound and no instant. That is an error
 // for the plain bound of a group. Other keys may be unique anyway, or coarser on purpose.
 func checkRepeatedHour(b *binder, at syntax.Pos, t *Table, assigned []Column) {
-	repeats, report := false, b.Warnf
+	var repeats, certain, instant bool
 	for _, i := range t.key {
 		switch c := assigned[i]; {
 		case c.repeats:
 			repeats = true
 			if clocks := c.timing.local; clocks != nil && c.timing.lag.width() == 0 && clocks.keepChanging() {
-				report = b.Errorf
+				certain = true
 			}
-		case c.timing.known && c.Value.Type.Kind == types.TimestampLTZ && t.columns[i].Type.Kind == types.TimestampLTZ:
-			return
+		case c.Value.Type.Kind == types.TimestampLTZ && t.columns[i].Type.Kind == types.TimestampLTZ:
+			if instant = true; c.timing.known {
+				return
+			}
 		}
 	}
-	if repeats {
+	report := b.Warnf
+	if certain {
+		report = b.Errorf
+	}
+	if certain || repeats && !instant { // after a regular join, any instant may be window_time
 		report(at, "when the clocks in %s go back, two windows have the same local bounds, and the second may replace "+
 			"the first in %s; add window_time to the PRIMARY KEY, as a TIMESTAMP_LTZ(3)", string(b.zone), t.Name)
 	}
