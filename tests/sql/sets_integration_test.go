@@ -29,7 +29,8 @@ func either(weir, sqlite string) string {
 func (g setQueries) query(depth int, tables []string) string {
 	if depth == 0 {
 		return fmt.Sprintf("SELECT a %% 2 AS a, %s AS b, %s AS t, %s AS d FROM %s %s", g.oneOf("b % 2", "1", "1"),
-			g.oneOf("t", "'a'", "'a'"), g.oneOf("d", "«2.00¦200»", "«2.000¦200»"), g.oneOf(tables...), expand(g.Rand, "#w", 0, 0))
+			g.oneOf("t", "'a'", "'a'"), g.oneOf("d", "«2.00¦200»", "«2.000¦200»", "«2.0¦200»", "«CAST(2 AS DECIMAL(38,1))¦200»"),
+			g.oneOf(tables...), expand(g.Rand, "#w", 0, 0))
 	}
 	next := func() string { return "SELECT * FROM (" + g.query(g.IntN(depth), tables) + ")" }
 	switch g.IntN(8) {

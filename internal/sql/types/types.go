@@ -74,6 +74,12 @@ func DecimalOf(precision, scale int) Type {
 	return Type{Kind: Decimal, Precision: precision, Scale: scale}
 }
 
+// ExactDecimal returns a decimal type with the given scale, and as many of the whole digits as
+// MaxPrecision leaves. A value that needs more is an error, so no digit is lost silently.
+func ExactDecimal(whole, scale int) Type {
+	return Type{Kind: Decimal, Precision: min(whole+scale, MaxPrecision), Scale: scale}
+}
+
 // String returns the type as SQL.
 func (t Type) String() string {
 	switch {
@@ -130,9 +136,7 @@ func Common(a, b Type) (Type, bool) {
 	case b.IsNested():
 		return commonNested(a, b)
 	case a.IsNumber() && b.Kind == Decimal:
-		whole := max(a.WholeDigits(), b.WholeDigits())
-		scale := min(max(a.Scale, b.Scale), MaxPrecision-whole)
-		return DecimalOf(whole+scale, scale), true
+		return ExactDecimal(max(a.WholeDigits(), b.WholeDigits()), max(a.Scale, b.Scale)), true
 	case a.IsTime() && b.IsTime():
 		return Type{Kind: b.Kind, Precision: max(a.Precision, b.Precision)}, true
 	}
