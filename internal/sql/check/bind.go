@@ -189,7 +189,7 @@ func (b *binder) aggregate(names resolver, e *syntax.Expr) *Expr {
 		return b.fail(e.Pos, "%s takes one argument", e.Text)
 	}
 	name, arg := function.Find(e.Text).Aggregate, intLiteral(1)
-	if name != "count" || e.Args[0].Kind != syntax.Star || e.Distinct {
+	if !countsAllRows(e) {
 		arg = b.bind(names, e.Args[0])
 	}
 	if e.Filter != nil {
@@ -205,4 +205,9 @@ func (b *binder) aggregate(names resolver, e *syntax.Expr) *Expr {
 		})
 	}
 	return newExpr(aggregateCall, name, call.Type, call.Args...)
+}
+
+// countsAllRows reports whether a call with one argument is COUNT(*).
+func countsAllRows(e *syntax.Expr) bool {
+	return e.Text == "COUNT" && !e.Distinct && e.Args[0].Kind == syntax.Star && e.Args[0].Table.Text == ""
 }

@@ -192,7 +192,7 @@ func (o *overBinder) aggregate() *Expr {
 	if o.frame(); len(e.Args) != 1 {
 		return o.fail(e.Pos, "%s takes one argument", e.Text)
 	}
-	if e.Text != "COUNT" || e.Args[0].Kind != syntax.Star || e.Distinct {
+	if !countsAllRows(e) {
 		arg = o.value(e.Args[0])
 	}
 	if e.Filter != nil {

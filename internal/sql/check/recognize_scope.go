@@ -37,6 +37,9 @@ func (r *matchRow) resolve(b *binder, e *syntax.Expr) *Expr {
 		return b.refuse(e.Pos, e.Text+" inside FIRST, LAST, PREV or an aggregate", "use one call with an offset")
 	case e.Kind == syntax.Call && e.Text == "ROW":
 		return b.row(r, e)
+	case e.Kind == syntax.Star && e.Table.Text != "": // the argument of COUNT(A.*)
+		r.variables = append(r.variables, r.m.variable(e.Table))
+		return intLiteral(1)
 	case e.Kind != syntax.Column:
 		return nil
 	case e.Table.Text == "",

@@ -51,8 +51,10 @@ func (p *parser) afterCall(e *Expr) *Expr {
 }
 
 func (p *parser) arguments(function string) (args []*Expr) {
-	if at := p.pos(); p.accept("*") {
-		return []*Expr{{Kind: Star, Pos: at}}
+	if function == "COUNT" || p.is("*") {
+		if star := p.star(); star != nil {
+			return []*Expr{star}
+		}
 	}
 	if p.is(")") {
 		return nil

@@ -82,13 +82,21 @@ func (p *parser) hint() Hint {
 	return h
 }
 
-func (p *parser) item() Item {
+// star reads * or name.*, and returns nil if neither is next.
+func (p *parser) star() *Expr {
 	star := &Expr{Kind: Star, Pos: p.pos()}
 	if p.peek(1).key == "." && p.peek(2).key == "*" {
 		star.Table = p.name()
 		p.next()
 	}
-	if p.accept("*") {
+	if !p.accept("*") {
+		return nil
+	}
+	return star
+}
+
+func (p *parser) item() Item {
+	if star := p.star(); star != nil {
 		return Item{Expr: star}
 	}
 	return Item{Expr: p.expr(), Alias: p.alias()}
