@@ -102,7 +102,9 @@ func (t *derivedTable) input(r *Relation, alias string) *input {
 
 // withoutDerived returns the names that a script can use.
 func withoutDerived(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return strings.HasPrefix(name, derivedMark) })
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return strings.HasPrefix(name, derivedMark) || strings.HasPrefix(name, qualifyPrefix) || name == qualifyAlias
+	})
 }
 
 // try checks e without reporting an error.

@@ -169,6 +169,9 @@ func upperLimit(e, number *Expr) (most int, exact bool) {
 // qualifyAlias names a ROW_NUMBER that is written in QUALIFY.
 const qualifyAlias = "rank$"
 
+// qualifyPrefix begins the names of the other values that only QUALIFY reads.
+const qualifyPrefix = "qualify$"
+
 // qualify checks a query with QUALIFY as a subquery with WHERE around it.
 func (c *checker) qualify(name string, s *syntax.Select) *Relation {
 	inner := *s

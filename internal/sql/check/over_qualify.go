@@ -45,7 +45,7 @@ func selectOperands(e *syntax.Expr, s *syntax.Select, aliases []string) *syntax.
 		moves = e.Frame != nil || bound != "" || f != nil && f.Aggregate != ""
 	}
 	if moves {
-		alias := syntax.Name{Pos: e.Pos, Text: fmt.Sprint("qualify$", len(s.Items)-len(aliases))}
+		alias := syntax.Name{Pos: e.Pos, Text: fmt.Sprint(qualifyPrefix, len(s.Items)-len(aliases))}
 		s.Items = append(s.Items, syntax.Item{Expr: e, Alias: alias})
 		return &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: alias}
 	}
