@@ -27,7 +27,7 @@ func sourceProperties() []property {
 		onErrorProperty("Applies to everything downstream, unless an operator overrides it."),
 		deadLetterProperty(),
 		topology.TimeProperty(),
-		{Name: "on_late", Enum: topology.Policies(), Doc: "Policy for a record that is too late for a window or a join: fail, drop or dead_letter. There is no default: a source that feeds such an operator must choose."},
+		{Name: "on_late", Enum: topology.Policies(), Doc: "Policy for a record that is too late for a window, a join, over or match: fail, drop or dead_letter. There is no default: a source that feeds such an operator must choose."},
 		{Name: "late_topic", Doc: "Topic for the records that on_late: dead_letter rejects. The default is the source's dead_letter topic."},
 		{Name: "table", Enum: []string{"true", "false"}, Doc: "Reads the topic as a table with one row for each key, which a tombstone deletes."},
 	}, append(topology.DecodingProperties(), topology.FileProperties()...)...)
