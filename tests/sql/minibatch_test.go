@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/tool/offline"
@@ -26,5 +28,21 @@ func TestMiniBatchWritesOneRowPerCheckpointAndKeepsState(t *testing.T) {
 		if last := string(written[len(written)-1].Value); len(written) != step.rows || last != step.last {
 			t.Fatalf("%d rows end with %s, want %+v", len(written), last, step)
 		}
+	}
+}
+
+func TestMiniBatchWritesAKeyThatExpiresBeforeTheCheckpoint(t *testing.T) {
+	const week = 7 * 86_400_000
+	job, err := offline.Start(load(t, "job.sql", miniBatch+oneDay+strings.Replace(totals, " HAVING SUM(n) > 0", "", 1)))
+	must(t, err)
+	const shops = 300 // more than there are key groups, each of which has a clock
+	for i := range int64(shops) {
+		value := fmt.Appendf(nil, `{"shop":"%d","n":5}`, i)
+		_, err := job.Append("orders", record.Record{Value: value, Timestamp: (i + 1) * week})
+		must(t, err)
+	}
+	must(t, job.Commit(t.Context()))
+	if n := len(job.Output("result")); n != shops {
+		t.Errorf("%d of %d shops have a row", n, shops)
 	}
 }
