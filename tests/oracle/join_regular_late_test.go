@@ -1,7 +1,6 @@
 package oracle
 
 import (
-	"strings"
 	"testing"
 	"time"
 
