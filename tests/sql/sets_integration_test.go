@@ -3,11 +3,8 @@
 package sql
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -32,7 +29,8 @@ func either(weir, sqlite string) string {
 func (g setQueries) query(depth int, tables []string) string {
 	if depth == 0 {
 		return fmt.Sprintf("SELECT a %% 2 AS a, %s AS b, %s AS t, %s AS d FROM %s %s", g.oneOf("b % 2", "1", "1"),
-			g.oneOf("t", "'a'", "'a'"), g.oneOf("d", "«2.00¦200»", "«2.000¦200»"), g.oneOf(tables...), expand(g.Rand, "#w", 0, 0))
+			g.oneOf("t", "'a'", "'a'"), g.oneOf("d", "«2.00¦200»", "«2.000¦200»", "«2.0¦200»", "«CAST(2 AS DECIMAL(38,1))¦200»"),
+			g.oneOf(tables...), expand(g.Rand, "#w", 0, 0))
 	}
 	next := func() string { return "SELECT * FROM (" + g.query(g.IntN(depth), tables) + ")" }
 	switch g.IntN(8) {
@@ -111,22 +109,7 @@ func (g setQueries) randomCase() randomCase {
 }
 
 func TestRandomSetsAgreeWithSQLite(t *testing.T) {
-	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	cases := make([]randomCase, cmp.Or(seeds, 100))
-	for i := range cases {
-		cases[i] = setQueries{rand.New(rand.NewPCG(uint64(first+i), 1))}.randomCase()
-	}
-	withRows := 0
-	for i, want := range askSQLite(t, cases) {
-		withRows += min(len(want[1]), 1)
-		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
-			t.Log(cases[i].script)
-			sameRows(t, "files", cases[i].onFiles(t), want[0])
-			sameRows(t, "a job", cases[i].asJob(t), want[1])
-		})
-	}
-	if withRows < len(cases)/2 {
-		t.Errorf("only %d of %d queries have rows", withRows, len(cases))
-	}
+	agreeWithSQLite(t, 100, func(random *rand.Rand) randomCase {
+		return setQueries{random}.randomCase()
+	})
 }

@@ -89,6 +89,7 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	if !r.Updating && t.key != nil {
 		// An operator sets its new key first, and the columns of the query may read the old one.
 		r = c.selectAll(r, "-keyed")
+		c.project(r, r.Query.Input.Columns)
 	}
 	if r.Updating && r.keyForm == pairKey {
 		if r = byPrimaryKey(c, s, t, r); r == nil {
@@ -126,6 +127,9 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column)
 	}
 	if r.Updating && !c.keysAgree(at, t, r, assigned) {
 		return nil
+	}
+	if t.Upsert && !r.Updating {
+		checkRepeatedHour(&c.binder, at, t, assigned)
 	}
 	return &Output{Relation: r, Target: t, Key: c.sinkKey(t, assigned, r.Updating), Metadata: attributes}
 }

@@ -60,7 +60,13 @@ func (j *join) outlastChanges() (warnings []string) {
 
 // finalAfter returns verb.TwoInputs.FinalAfter. A pair is final once either row has expired. The
 // result that a row has alone is final once that row has.
+//
+// In the order of arrival, no age is safe. Each subtask then takes its clock from the records that it
+// has seen, so a reader's clock can be ahead by any amount.
 func (s *State) finalAfter() time.Duration {
+	if !s.Ordered {
+		return 0
+	}
 	left, right := s.TTL[verb.Left], s.TTL[verb.Right]
 	age := min(cmp.Or(left, right), cmp.Or(right, left))
 	for side := range uint8(len(sideNames)) {
@@ -100,6 +106,11 @@ func (c *compiler) checkType() {
 
 // compareTTL describes a change of join.ttl. A stored row keeps its timer, or stays without one.
 func (s *State) compareTTL(was *State) (c verb.Comparison) {
+	if was.Forgets() && !s.Forgets() { // only the TTL tells a later change that the table is incomplete
+		c.Refusal = "it has no TTL any more, but its table lacks the rows that have expired; " +
+			"to keep all further rows, use a long TTL such as 36500d"
+		return c
+	}
 	for side, name := range sideNames {
 		switch before, now := was.TTL[side], s.TTL[side]; {
 		case before == now:
