@@ -71,29 +71,6 @@ type process struct {
 	stopping bool
 }
 
-func (p *process) clone() *process {
-	c := *p
-	c.recovery = p.recovery.clone()
-	if p.coordinator != nil {
-		c.coordinator = p.coordinator.clone()
-		for i := range c.subs {
-			if p.subs[i].aligner != nil {
-				c.subs[i] = p.subs[i].clone()
-			}
-		}
-	}
-	return &c
-}
-
-func (c *Coordinator) clone() *Coordinator {
-	d := *c
-	d.slots, d.ready, d.flight = slices.Clone(c.slots), slices.Clone(c.ready), slices.Clone(c.flight)
-	for i := range d.flight {
-		d.flight[i].acked = slices.Clone(d.flight[i].acked)
-	}
-	return &d
-}
-
 // tell gives the coordinator an event and carries out what can be done at once.
 func (p *process) tell(w *world, e Event) {
 	if p.mode != running {

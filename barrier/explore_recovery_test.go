@@ -22,14 +22,6 @@ type recovery struct {
 	last       [maxSlots]ident
 }
 
-func (r recovery) clone() recovery {
-	if r.core != nil {
-		core := *r.core
-		r.core = &core
-	}
-	return r
-}
-
 // blocked says whether the next step would only be told to ask again.
 func (p *process) blocked(w *world) bool {
 	r := &p.recovery

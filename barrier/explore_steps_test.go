@@ -2,9 +2,8 @@ package barrier
 
 import "github.com/weirstream/weir/record"
 
-// enabled lists what can happen next.
-func (w *world) enabled() []step {
-	out := make([]step, 0, 24)
+// enabled appends what can happen next to out.
+func (w *world) enabled(out []step) []step {
 	for i, p := range w.processes {
 		if p == nil {
 			continue

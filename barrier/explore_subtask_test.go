@@ -49,14 +49,6 @@ type subtask struct {
 	writing uint8
 }
 
-func (s *subtask) clone() subtask {
-	c := *s
-	a := *s.aligner
-	a.last = slices.Clone(a.last)
-	c.aligner = &a
-	return c
-}
-
 func push[T any](s []T, v T) []T { return append(slices.Clip(s), v) }
 
 // poll reads the next record of subtask i's source into a channel.

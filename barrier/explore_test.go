@@ -15,6 +15,7 @@ type explorer struct {
 	seed    maphash.Seed
 	visited map[uint64]struct{}
 	path    []step
+	frames  []*frame
 	buffer  []byte
 	edges   int
 	ends    int
@@ -45,7 +46,12 @@ func (x *explorer) visit(w *world) error {
 	if len(x.visited) > x.limit {
 		return fmt.Errorf("%w than %d", errStates, x.limit)
 	}
-	steps := w.enabled()
+	if len(x.frames) == len(x.path) {
+		x.frames = append(x.frames, new(frame))
+	}
+	f := x.frames[len(x.path)]
+	f.steps = w.enabled(f.steps[:0])
+	steps := f.steps
 	if w.stuck(steps) {
 		return x.report(fmt.Errorf("stuck"))
 	}
@@ -55,7 +61,7 @@ func (x *explorer) visit(w *world) error {
 	for _, s := range steps {
 		x.edges++
 		x.path = append(x.path, s)
-		next := w.clone()
+		next := f.copyOf(w)
 		next.apply(s)
 		if next.violation != nil {
 			return x.report(next.violation)
@@ -232,8 +238,9 @@ func TestRandomWalks(t *testing.T) {
 // walk takes at most limit random steps. Faults, and stopping, are rarer than work.
 func walk(cfg *config, r *rand.Rand, limit int) (n int, ended bool, err error) {
 	x, w := newExplorer(0), newWorld(cfg)
+	var steps []step
 	for n = range limit {
-		steps := w.enabled()
+		steps = w.enabled(steps[:0])
 		if w.stuck(steps) {
 			return n, false, x.report(fmt.Errorf("stuck"))
 		}

@@ -144,16 +144,6 @@ func newWorld(cfg *config) *world {
 	return w
 }
 
-func (w *world) clone() *world {
-	c := *w
-	for i, p := range w.processes {
-		if p != nil {
-			c.processes[i] = p.clone()
-		}
-	}
-	return &c
-}
-
 func (w *world) newAligner() *Aligner {
 	channels, mode := w.cfg.subtasks, Aligned
 	if w.cfg.direct {
@@ -221,7 +211,7 @@ func (w *world) nextEager() (step, bool) {
 	if len(w.cfg.eager) == 0 {
 		return step{}, false
 	}
-	for _, s := range w.enabled() {
+	for _, s := range w.enabled(make([]step, 0, 24)) {
 		if !s.lost && slices.Contains(w.cfg.eager, s.kind) {
 			return s, true
 		}
