@@ -232,9 +232,13 @@ type collector struct {
 func (c *collector) Begin(record.Identity) { c.began = true }
 func (c *collector) Flush()                {}
 
+// Full wakes the subtask only after a refusal. Otherwise an idle subtask would never sleep.
 func (c *collector) Full() bool {
-	c.wake()
-	return c.rand.IntN(2) == 0
+	full := c.rand.IntN(2) == 0
+	if full {
+		c.wake()
+	}
+	return full
 }
 
 func (c *collector) Write(output int, rs []record.Record) error {
