@@ -39,8 +39,8 @@ func forSeeds(t *testing.T, n int, test func(t *testing.T, random *rand.Rand)) {
 }
 
 func must(t testing.TB, err error) {
-	t.Helper()
 	if err != nil {
+		t.Helper()
 		t.Fatal(err)
 	}
 }
@@ -56,7 +56,7 @@ func parse(pipeline string) (*topology.Graph, error) {
 
 func compile(t testing.TB, pipeline string) *topology.Graph {
 	t.Helper()
-	graph, err := parse(pipeline)
+	graph, err := recentGraphs.get(t, pipeline)
 	must(t, err)
 	return graph
 }
