@@ -16,11 +16,11 @@ import (
 
 // noise is a value that cannot be compressed.
 func noise(r *rand.Rand, size int) string {
-	b := make([]byte, size)
-	for i := range b {
-		b[i] = byte(r.Uint32())
+	b := make([]byte, 0, size+8)
+	for len(b) < size {
+		b = binary.LittleEndian.AppendUint64(b, r.Uint64())
 	}
-	return string(b)
+	return string(b[:size])
 }
 
 // valuesIn returns the number and the size of the files of values of a checkpoint.

@@ -3,6 +3,7 @@ package statestore_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/statestore/lookup"
 	"github.com/weirstream/weir/statestore/storetest"
 )
 
@@ -73,9 +75,17 @@ func (l *spilling) check(t *testing.T, h record.StateHandle) {
 // find looks some keys up in a checkpoint without restoring it.
 func (l *spilling) find(t *testing.T, h record.StateHandle) {
 	t.Helper()
+	cache := lookup.NewCache(t.Context(), l.files, 16<<20, slog.New(slog.DiscardHandler))
+	defer cache.Close()
+	state, err := cache.Open(lookup.Operator{Name: "count", Groups: 4}, []record.StateHandle{h})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer state.Close()
 	for n := 0; n < spillingKeys; n += spillingKeys / 50 {
 		key := fmt.Sprint("key-", n)
-		if got, found, err := find(h, l.files, key); err != nil || got != l.want[key] || found != (l.want[key] != "") {
+		got, found, err := state.Get(t.Context(), "values", record.GroupOf([]byte(key), 4), []byte(key))
+		if err != nil || string(got) != l.want[key] || found != (l.want[key] != "") {
 			t.Fatalf("%s is %.40q, %v, %v, want %.40q", key, got, found, err, l.want[key])
 		}
 	}
