@@ -42,7 +42,7 @@ func (e *Endpoint) open(opts ...kgo.Opt) *kgo.Client {
 		kgo.SeedBrokers(e.brokers...), kgo.DialTimeout(2 * time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
 		kgo.ProduceRequestTimeout(5 * time.Second),
 		kgo.RetryTimeout(Patience), kgo.MetadataMinAge(50 * time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.FetchMaxWait(100 * time.Millisecond),
+		kgo.FetchMaxWait(100 * time.Millisecond), kgo.DisableClientMetrics(),
 	}, opts...)...)
 	if err != nil {
 		e.t.Fatalf("kafka client: %v", err)
