@@ -286,6 +286,9 @@ func TestRecoverGoesOnAlone(t *testing.T) {
 	if err != nil || s.Attempt != begun {
 		t.Fatalf("attempt %d, %v, want %d", s.Attempt, err, begun)
 	}
+	// Raft names a snapshot by term, index and millisecond. Only the last differs the second time.
+	first := time.Now().UnixMilli()
+	c.eventually("the next millisecond", func() bool { return time.Now().UnixMilli() > first })
 	if _, err := Recover(RecoverOptions{Job: "job", Instance: id(0), Address: c.addresses[0], Dir: dir}); err != nil {
 		t.Fatalf("a second time: %v", err)
 	}
