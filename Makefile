@@ -44,14 +44,15 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors, and the linker would compete with their deadlines.
 LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./statestore ./checkpoint ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
-# has 2 GB free and lets programs run. "make race" and "make integration" use the disk.
+# lets programs run and has 6 GB free, which leaves room for the files of the build.
+# "make race" and "make integration" use the disk.
 TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
-	awk '{ fits = $$1 > 2e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
+	awk '{ fits = $$1 > 6e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
 .PHONY: test
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
 test: export GOGC ?= 400
 test: ## all tests that need nothing but Go
-	$(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(if $(TEST_TMPDIR),-exec 'env TMPDIR=$(TEST_TMPDIR)') $(LONGEST) ./...
+	$(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
