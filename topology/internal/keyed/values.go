@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -71,10 +72,15 @@ type Writer struct {
 	// rows is nil unless the values are rows.
 	rows   *format.Encoder
 	schema row.Schema
+	// objects is nil unless the values are JSON. It validates faster than the codec does.
+	objects *lazyjson.Finder
 }
 
 // Writer returns a Writer for the values.
 func (v Values) Writer() *Writer {
+	if v.Format == format.JSON.String() {
+		return &Writer{values: v, objects: lazyjson.NewFinder(nil)}
+	}
 	if _, ok := format.Parse(v.Format); ok {
 		return &Writer{values: v}
 	}
@@ -107,6 +113,9 @@ func (w *Writer) NullNonFinite(value []byte) ([]byte, error) {
 
 // AppendJSON does what Values.AppendJSON does.
 func (w *Writer) AppendJSON(dst, value []byte) ([]byte, error) {
+	if w.objects != nil && len(value) > 0 && value[0] == '{' && w.objects.Locate(value, nil) == nil {
+		return compact(dst, value)
+	}
 	if w.rows == nil || value == nil {
 		return w.values.AppendJSON(dst, value)
 	}
@@ -129,6 +138,10 @@ func compact(dst, text []byte) ([]byte, error) {
 
 // hasSpace reports whether valid JSON has white space outside its strings.
 func hasSpace(text []byte) bool {
+	lacks := func(b byte) bool { return bytes.IndexByte(text, b) < 0 }
+	if lacks(' ') && lacks('\n') && lacks('\t') && lacks('\r') {
+		return false
+	}
 	for i := 0; i < len(text); i++ {
 		if text[i] <= ' ' {
 			return true

@@ -18,3 +18,16 @@ func FuzzCompact(f *testing.F) {
 		}
 	})
 }
+
+func TestWriterAgreesWithValues(t *testing.T) {
+	v := Values{Format: "json"}
+	w := v.Writer()
+	for _, value := range []string{
+		``, `{}`, `{"a":"b c"}`, `{"a": 1}`, "{\t}", "{}\r", "{}\n", ` {}`, `{"a":}`, `{}x`, `[1, 2]`, "{\"a\":\"\xff\"}",
+	} {
+		want, _ := v.AppendJSON(nil, []byte(value))
+		if got, err := w.AppendJSON(nil, []byte(value)); err != nil || string(got) != string(want) {
+			t.Errorf("%q is written as %q, want %q; error %v", value, got, want, err)
+		}
+	}
+}
