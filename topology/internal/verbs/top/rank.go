@@ -88,6 +88,9 @@ func appendTerm(dst []byte, v row.Value, descending bool) ([]byte, error) {
 			dst[start] = trueTerm
 		}
 	case row.IsInt:
+		if n := v.Int(); n > 0 && n < wordLimit*wordLimit {
+			return appendPositive(dst, uint64(n), descending), nil
+		}
 		dst = appendInt(dst, v.Int())
 	case row.IsString:
 		dst = btree.AppendTerminated(append(dst, stringTerm), v.Text())

@@ -1,0 +1,41 @@
+package top
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// wordLimit is the least number with more digits than a word has bytes.
+const wordLimit = 100_000_000
+
+// appendPositive is appendTerm for an integer from 1 to below wordLimit squared, as most ranks are.
+func appendPositive(dst []byte, n uint64, descending bool) []byte {
+	const zeros, sign = 0x3030303030303030, 1 << 63
+	var flip, low uint64
+	if descending {
+		flip = ^flip
+	}
+	high, exponent := spreadDigits(n%wordLimit), 8
+	if n >= wordLimit {
+		high, low, exponent = spreadDigits(n/wordLimit), high, 16
+	}
+	shift := bits.LeadingZeros64(high) &^ 7
+	high, low = high<<shift|low>>(64-shift), low<<shift
+	unused := bits.TrailingZeros64(low) / 8
+	if low == 0 {
+		unused += bits.TrailingZeros64(high) / 8
+	}
+	dst = binary.BigEndian.AppendUint64(append(dst, positiveTerm^byte(flip)), uint64(exponent-shift/8)^sign^flip)
+	dst = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, high^zeros^flip), low^zeros^flip)
+	return append(dst[:len(dst)-unused], byte(flip))
+}
+
+// spreadDigits returns the eight decimal digits of n, one in each byte. It splits n into lanes of four,
+// two and one digit. Each multiplication and shift divides all lanes at once, by 100 and then by 10.
+func spreadDigits(n uint64) uint64 {
+	n = n/10_000<<32 | n%10_000
+	hundreds := n * 10486 >> 20 & 0x0000007f0000007f
+	n = hundreds<<16 | (n - 100*hundreds)
+	tens := n * 103 >> 10 & 0x000f000f000f000f
+	return tens<<8 | (n - 10*tens)
+}
