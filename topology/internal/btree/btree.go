@@ -42,6 +42,9 @@ func New(table verb.Table) *Tree {
 	return &Tree{table: table, splicer: tables.Optional[tables.Splicer](table)}
 }
 
+// Table returns the table of the trees.
+func (t *Tree) Table() verb.Table { return t.table }
+
 // Select chooses the tree that the following calls use. Its nodes are stored under prefix and a
 // uvarint, so no prefix may be the beginning of another one.
 func (t *Tree) Select(group record.KeyGroup, prefix []byte) *Tree {

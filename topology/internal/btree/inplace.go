@@ -3,6 +3,7 @@ package btree
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -77,13 +78,19 @@ func (t *Tree) removeInPlace(from, to []byte) (done bool, err error) {
 
 // splice replaces the entries between two positions of the leaf that descend has opened.
 func (t *Tree) splice(p *page, from, to int, entries []byte) error {
-	switch {
-	case p.corrupt:
+	if p.corrupt {
 		return p.err()
-	case t.splicer != nil:
-		return step.Fatal(t.splicer.Splice(t.group, t.key, from, to, entries))
+	}
+	return t.Splice(t.group, t.key, p.bytes, from, to, entries)
+}
+
+// Splice replaces the bytes [from, to) of value, which is what the table has for key. The entry need
+// not be a node.
+func (t *Tree) Splice(group record.KeyGroup, key, value []byte, from, to int, insert []byte) error {
+	if t.splicer != nil {
+		return step.Fatal(t.splicer.Splice(group, key, from, to, insert))
 	}
 	n := t.level(0)
-	n.bytes = append(append(append(n.bytes[:0], p.bytes[:from]...), entries...), p.bytes[to:]...)
-	return step.Fatal(t.table.Put(t.group, t.key, n.bytes))
+	n.bytes = append(append(append(n.bytes[:0], value[:from]...), insert...), value[to:]...)
+	return step.Fatal(t.table.Put(group, key, n.bytes))
 }

@@ -15,6 +15,7 @@ import (
 type running struct {
 	lists
 	cells verb.Table
+	short btree.Short
 }
 
 // Ahead implements step.Ahead.
@@ -43,18 +44,27 @@ func (h *running) apply(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 	p := window.Pane{Group: c.Group, Key: c.Key}
-	if h.changes {
-		if _, err := h.readList(&p); err != nil {
-			return err
-		}
+	done, listed, err := h.enterShort(&p, cell)
+	if err == nil && !done {
+		listed, err = h.enterLong(&p, cell)
 	}
-	if err := h.enter(&p, cell); err != nil || !h.admitted {
-		return err
-	}
-	if listed, err := h.readList(&p); err != nil || !listed {
+	if err != nil || !listed {
 		return err
 	}
 	return h.publish(c, r, func(value []byte) { c.Emit(value, c.Time) })
+}
+
+// enterLong offers a row that qualifies to any list. It reports whether the row is in the next result.
+func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error) {
+	if h.changes {
+		if _, err := h.readList(p); err != nil {
+			return false, err
+		}
+	}
+	if err := h.enter(p, cell); err != nil || !h.admitted {
+		return false, err
+	}
+	return h.readList(p)
 }
 
 // readList lists the stored rows, and reports whether the new row is among them. With ties, or after

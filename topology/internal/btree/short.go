@@ -1,0 +1,91 @@
+package btree
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/topology/step"
+)
+
+// shortBytes is the size up to which Short keeps a tree in one leaf. A leaf of any size is valid, and
+// Put splits one that exceeds pageBytes.
+const shortBytes = 4 * pageBytes
+
+// Short inserts an entry into a tree that is a single leaf, with one read and one write of the table.
+type Short struct {
+	// leaf is a copy. Copying overlaps the cache misses, which a walk would take one by one.
+	leaf []byte
+	// start is the position of the first entry, at that of the new one, and last that of the last one.
+	start, at, last int
+}
+
+// Open reads the selected tree, and finds the place of a key that the tree does not have. It reports
+// false if the tree is too large.
+func (s *Short) Open(t *Tree, key []byte) (ok bool, err error) {
+	var p page
+	if err := t.view(&p, 0, root); err != nil || p.inner || len(p.bytes) > shortBytes {
+		return false, err
+	}
+	s.leaf = append(s.leaf[:0], p.bytes...)
+	s.start, s.at, s.last = p.start, len(s.leaf), p.start
+	for at := p.start; at < len(p.bytes); {
+		k, _, next := p.entry(at)
+		if at < s.at && bytes.Compare(k, key) > 0 {
+			s.at = at
+		}
+		s.last, at = at, next
+	}
+	return !p.corrupt, p.err()
+}
+
+// Beyond returns the greatest key if it is above the key of Open, and otherwise nil.
+func (s *Short) Beyond() []byte {
+	if s.at == len(s.leaf) {
+		return nil
+	}
+	key, _, _ := Cut(s.leaf[s.last:])
+	return key
+}
+
+// Insert stores e, which has the key of Open. If displace is true, the entry of Beyond is removed.
+// The table reserves memory for further entries like e. t must not have been used since Open.
+func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
+	t.buf = AppendField(AppendField(t.buf[:0], e.Key), e.Value)
+	if len(s.leaf) == 0 {
+		s.leaf = appendNode(s.leaf, false, root+1, nil)
+		s.start, s.leaf = len(s.leaf), append(s.leaf, t.buf...)
+		return step.Fatal(t.table.Put(t.group, t.key, s.leaf))
+	}
+	to := s.at
+	if displace {
+		t.buf, to = append(t.buf, s.leaf[s.at:s.last]...), len(s.leaf)
+	}
+	if further == 0 || t.splicer == nil {
+		err := t.Splice(t.group, t.key, s.leaf, s.at, to, t.buf)
+		s.leaf = slices.Replace(s.leaf, s.at, to, t.buf...)
+		return err
+	}
+	s.leaf = slices.Replace(s.leaf, s.at, to, t.buf...)
+	return s.storeWithSpare(t, min(further*len(t.buf)+len(t.buf)/2, pageBytes))
+}
+
+// storeWithSpare stores the leaf with padding and removes that. A table keeps the memory of a value
+// that shrinks.
+func (s *Short) storeWithSpare(t *Tree, spare int) error {
+	size := len(s.leaf)
+	s.leaf = slices.Grow(s.leaf, spare)
+	if err := t.table.Put(t.group, t.key, s.leaf[:size+spare]); err != nil {
+		return step.Fatal(err)
+	}
+	return step.Fatal(t.splicer.Splice(t.group, t.key, size, size+spare, nil))
+}
+
+// Each calls f for the entries in ascending order.
+func (s *Short) Each(f func(key, value []byte)) {
+	for rest := s.leaf[s.start:]; len(rest) > 0; {
+		var key, value []byte
+		key, rest, _ = Cut(rest) // Open has checked the entries
+		value, rest, _ = Cut(rest)
+		f(key, value)
+	}
+}

@@ -1,0 +1,61 @@
+package top
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// shortRows is the greatest n for which a list is kept in one entry.
+const shortRows = 64
+
+// enterShort is enterLong for a list without ties that is one entry. It leaves the same rows and the
+// same cell. done is false for any other list, and nothing has changed then.
+func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, err error) {
+	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
+	if h.shared || h.n > shortRows || count > uint64(h.n) {
+		return false, false, nil
+	}
+	tree, size := h.treeOf(p), len(h.key)
+	h.key = binary.BigEndian.AppendUint64(h.key, added)
+	if ok, err := h.short.Open(tree, h.key); !ok {
+		h.key = h.key[:size]
+		return false, false, err
+	}
+	binary.BigEndian.PutUint64(cell[addedAt:], added+1)
+	full, cutoff := count == uint64(h.n), cell[cutoffAt:]
+	switch last := h.short.Beyond(); {
+	case !full:
+		count++
+		binary.BigEndian.PutUint64(cell, count)
+	case last == nil:
+		clear(cutoff[copy(cutoff, h.key):])
+		return true, false, nil
+	default:
+		clear(cutoff[copy(cutoff, last):])
+	}
+	if h.changes {
+		h.listShort()
+	}
+	if h.text, err = h.values.AppendJSON(h.text[:0], h.value); err == nil {
+		err = h.short.Insert(tree, btree.Entry{Key: h.key, Value: h.text}, full, h.reserve(int(count)))
+	}
+	h.listShort()
+	return true, true, step.Fatal(err)
+}
+
+// reserve returns the number of further rows for which a list gets memory when it reaches count rows.
+// A list of ten rows thus moves twice while it fills.
+func (h *running) reserve(count int) int {
+	if count != 2 && count != 5 {
+		return 0
+	}
+	return min(count, h.n-count)
+}
+
+func (h *running) listShort() {
+	h.beginList()
+	h.short.Each(func(key, text []byte) { h.addToList(key, text) })
+}
