@@ -15,8 +15,10 @@ type grid struct {
 	zone *time.Location
 	// origin is the wall time at which window 0 starts, unless the windows are months.
 	origin int64
-	// recent is the last result of windowsOf. Neighbouring records mostly share it.
-	recent span
+	// recent has the last results of windowsOf, of which newest is the index of the latest. Records
+	// that are out of order alternate between a few panes.
+	recent [4]span
+	newest uint
 }
 
 // span tells that the times from from up to but not including to are in the windows first to last.
@@ -105,14 +107,18 @@ func (g *grid) firstOpen(t int64) int64 {
 
 // windowsOf returns the windows that contain t. The result is valid until the next call.
 func (g *grid) windowsOf(t int64) *span {
-	if t < g.recent.from || t >= g.recent.to {
-		g.locate(t)
+	const n = uint(len(g.recent))
+	for age := range n {
+		if s := &g.recent[(g.newest-age)%n]; t >= s.from && t < s.to {
+			return s
+		}
 	}
-	return &g.recent
+	g.newest = (g.newest + 1) % n
+	g.locate(&g.recent[g.newest], t)
+	return &g.recent[g.newest]
 }
 
-func (g *grid) locate(t int64) {
-	s := &g.recent
+func (g *grid) locate(s *span, t int64) {
 	s.first, s.last = g.firstOpen(t), g.after(t, 0)-1
 	if g.Cumulative() {
 		s.last = g.lastStep(s.first)
