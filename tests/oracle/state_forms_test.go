@@ -87,14 +87,17 @@ func expectEqualForms(t *testing.T, events []event, secondFor int, versions ...s
 	expect(t, "dead letters", output(t, jobs[1], "dead"), output(t, jobs[0], "dead"))
 }
 
-// shownEntries returns the rows or the waiting records that "weir state" shows for the operator o.
+// shownEntries returns the rows, panes or waiting records that "weir state" shows for the operator o.
 func shownEntries(t *testing.T, job *offline.Job) (shown []string) {
 	state, err := job.Options().Graph.StoredState(job.Plan().Blueprint().Operator("o"))
 	must(t, err)
-	table := state.Tables()[0]
+	tables := state.Tables()[:1]
+	if tables[0].Render == nil { // the queue of a window, which its panes follow
+		tables = state.Tables()[1:3]
+	}
 	for _, e := range job.State()["o"] {
-		if e.Table == table.Name {
-			r, err := table.Render(e, nil)
+		if i := slices.IndexFunc(tables, func(s verb.TableSpec) bool { return s.Name == e.Table }); i >= 0 {
+			r, err := tables[i].Render(e, nil)
 			must(t, err)
 			if r.JSON != nil {
 				shown = append(shown, strings.Split(strings.Trim(string(r.JSON), "[{}]"), "}},{")...)
@@ -154,6 +157,7 @@ func TestDistinctFormsAgree(t *testing.T) {
 func TestSecondFormsStoreLess(t *testing.T) {
 	for operator, wanted := range map[string]func(verb.Entry) bool{
 		"join: {with: b, key: on, between: [-1h, 1h], select: {l: left.id}}":        func(e verb.Entry) bool { return e.Table == "queue" },
+		"window: {size: 10ms, every: 1ms}, aggregate: {n: count()}":                 func(e verb.Entry) bool { return e.Table == "queue" },
 		"aggregate: {a: count_distinct(id), b: 'count_distinct(v > 0 ? id : nil)'}": func(verb.Entry) bool { return true },
 	} {
 		var sizes [2]int

@@ -121,7 +121,8 @@ func TestStoredStateContinues(t *testing.T) {
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}
 	for _, path := range []string{
-		"testdata/state-1.json", "testdata/state-2.json", "testdata/state-3.json", "testdata/state-049076b.json",
+		"testdata/state-1.json", "testdata/state-2.json", "testdata/state-3.json", "testdata/state-4.json",
+		"testdata/state-049076b.json",
 	} {
 		text, err := os.ReadFile(path)
 		must(t, err)
@@ -132,7 +133,7 @@ func TestStoredStateContinues(t *testing.T) {
 			o := job.Options()
 			o.Subtasks, o.Groups = 2, groups
 			must(t, job.Restore(s.Checkpoint, o))
-			if second := job.Plan().SecondForms(); (len(second) > 0) != (path == "testdata/state-3.json") {
+			if second := job.Plan().SecondForms(); (len(second) > 0) != (path >= "testdata/state-3.json") {
 				t.Errorf("%s continues with form 2 in %v", path, second)
 			}
 			job.End()

@@ -17,19 +17,21 @@ import (
 const windowBenchGroups = 128
 
 // windowBenchOperator returns a count with the given keys, on a real state store.
-func windowBenchOperator(b *testing.B, keys string) (topology.Operator, *statestore.Store) {
+func windowBenchOperator(b *testing.B, keys string, secondForm bool) (topology.Operator, *statestore.Store) {
 	source := ", time: {disorder: 0s}, on_late: drop"
 	if keys == "" {
 		source = ""
 	}
-	steps := start(b, fmt.Sprintf(`
+	plan := start(b, fmt.Sprintf(`
 sources:
   a: {topic: a, format: raw%s}
 operators:
   w: {from: a, key: key, aggregate: {n: count()}%s}
 sinks:
   out: {from: w, topic: out}
-`, source, keys), 1, nil).Plan().Steps
+`, source, keys), 1, nil).Plan()
+	plan.ChooseStateForms(nil, secondForm)
+	steps := plan.Steps
 	store, err := statestore.Open(b.Context(), statestore.Options{Backend: statestore.Memory, Groups: windowBenchGroups, Operator: "w", Run: "bench"}, nil, nil, nil)
 	must(b, err)
 	b.Cleanup(func() { must(b, store.Close()) })
@@ -47,14 +49,23 @@ sinks:
 func BenchmarkWindow(b *testing.B) {
 	for _, keys := range []int{100, 10_000} {
 		for _, c := range [][2]string{{"running", ""}, {"tumbling", ", window: {size: 1s}"}, {"hopping", ", window: {size: 60s, every: 1s}"}} {
-			b.Run(fmt.Sprint(c[0], "/keys=", keys), func(b *testing.B) { windowBench(b, c[1], keys) })
+			b.Run(fmt.Sprint(c[0], "/keys=", keys), func(b *testing.B) { windowBench(b, c[1], keys, 100, true) })
 		}
 	}
 }
 
-func windowBench(b *testing.B, window string, keys int) {
+// BenchmarkSparseHopping compares the state forms, with two records for each key and pane.
+func BenchmarkSparseHopping(b *testing.B) {
+	for form := 1; form <= 2; form++ {
+		b.Run(fmt.Sprint("form=", form), func(b *testing.B) {
+			windowBench(b, ", window: {size: 60s, every: 1s}", 10_000, 2, form == 2)
+		})
+	}
+}
+
+func windowBench(b *testing.B, window string, keys, perSecond int, secondForm bool) {
 	const batchSize, checkpointEvery = 500, 500_000
-	operator, store := windowBenchOperator(b, window)
+	operator, store := windowBenchOperator(b, window, secondForm)
 	random, input := rand.New(rand.NewPCG(1, 2)), make([]record.Record, 100*batchSize)
 	for i := range input {
 		key := fmt.Append(nil, "user-", random.IntN(keys))
@@ -65,7 +76,7 @@ func windowBench(b *testing.B, window string, keys int) {
 	b.ReportAllocs()
 	b.ResetTimer()
 	for n := 0; n < b.N; n += batchSize {
-		now := wallClock.UnixMilli() + int64(n*10/keys)
+		now := wallClock.UnixMilli() + int64(n*1000/perSecond/keys)
 		batch.Reset()
 		batch.Records = append(batch.Records, input[n%len(input):][:batchSize]...)
 		for i := range batch.Records {

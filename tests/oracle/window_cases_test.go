@@ -279,7 +279,7 @@ func TestWindowDefinitionsAreValidated(t *testing.T) {
 func TestWindowStateIsShownWithItsWindow(t *testing.T) {
 	const first, second = `"window_start":"1969-12-31T23:59:59Z","window_end":"1970-01-01T00:00:01Z"`, `"window_start":"1970-01-01T00:00:00Z","window_end":"1970-01-01T00:00:02Z"`
 	for keys, want := range map[string][]string{
-		"window: {size: 2s, every: 1s}, aggregate: {n: sum(n)}": {`[{` + first + `,"windows":2,"contents":{"n":3}}]`, `{` + second + `,"windows":2,"contents":{"n":4}}`},
+		"window: {size: 2s, every: 1s}, aggregate: {n: sum(n)}": {`[{` + first + `,"windows":2,"contents":{"n":3}},{` + second + `,"windows":2,"contents":{"n":4}}]`},
 		"window: {gap: 2s}, aggregate: {n: sum(n)}":             {`{` + second + `}`, `{"contents":{"n":3}}`},
 		"window: {size: 2s}, top: {n: 1, by: n}":                {`{` + second + `,"contents":{"candidates":[{"k":"k","n":3,"t":0},`},
 		"top: {n: 1, by: n}":                                    {`{"candidates":[{"k":"k","n":3,"t":0}]}`},

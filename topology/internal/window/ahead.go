@@ -19,7 +19,18 @@ type lookahead struct {
 }
 
 // Ahead implements step.Ahead.
-func (h *fixed) Ahead(records []record.Record) int {
+func (h *fixed) Ahead(records []record.Record) int { return h.warm(h.cells, records, true) }
+
+// Ahead implements step.Ahead. The keys of the lookahead are those of the packs.
+func (h *packed) Ahead(records []record.Record) int {
+	if h.usedCells {
+		records, h.usedCells = records[:h.fixed.Ahead(records)], false
+	}
+	return h.warm(h.packs, records, false)
+}
+
+// warm prefetches the entries of the first records. If named is true, a key ends with a pane's name.
+func (h *fixed) warm(table verb.Table, records []record.Record, named bool) int {
 	a := &h.ahead
 	records = records[:min(len(records), warmAhead)]
 	keys := a.keys[:0]
@@ -32,11 +43,13 @@ func (h *fixed) Ahead(records []record.Record) int {
 		if shadow.Group = r.Group; r.Group == record.NoGroup {
 			shadow.Group = h.ctx.Group(r)
 		}
-		keys = verb.AppendKey(keys, r.Key, h.grid.windowsOf(r.Timestamp).name)
+		if keys = verb.AppendKey(keys, r.Key, nil); named {
+			keys = append(keys, h.grid.windowsOf(r.Timestamp).name...)
+		}
 		shadow.Key = keys[from:]
 	}
 	a.records, a.keys, a.next = records, keys, 0
-	return h.cells.Warm(a.shadows[:len(records)], func(r *record.Record) record.KeyGroup { return r.Group })
+	return table.Warm(a.shadows[:len(records)], func(r *record.Record) record.KeyGroup { return r.Group })
 }
 
 // keyOf returns the key of the cell of r, which is one of the records of the last Ahead.

@@ -65,15 +65,10 @@ func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
 	if c.Cursor != nil {
 		first = record.ReadTime(c.Cursor)
 	} else if c.Time >= s.closes {
-		open := h.grid.firstOpen(c.Time)
-		late := &lateError{
-			time: r.Timestamp, watermark: c.Time, start: h.grid.start(first), end: s.closes,
-			missed: min(open, last+1) - first, of: last + 1 - first,
+		var err error
+		if first, err = h.reportLate(c, r, s); err != nil || first > last {
+			return err
 		}
-		if err := h.ctx.Late(r, late); err != nil || open > last {
-			return step.Fatal(err)
-		}
-		first = open
 	}
 	if err := h.contents.Read(c, r); err != nil {
 		return err
@@ -85,11 +80,24 @@ func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
 	return h.addToPane(c, h.key)
 }
 
+// reportLate applies on_late to a record of the windows s, and returns the first window that is open.
+func (h *fixed) reportLate(c *keyed.Call, r *record.Record, s *span) (open int64, err error) {
+	open = h.grid.firstOpen(c.Time)
+	return open, step.Fatal(h.ctx.Late(r, &lateError{
+		time: r.Timestamp, watermark: c.Time, start: h.grid.start(s.first), end: s.closes,
+		missed: min(open, s.last+1) - s.first, of: s.last + 1 - s.first,
+	}))
+}
+
 // addToPane adds the record to the pane at work, whose cell has the given key.
 func (h *fixed) addToPane(c *keyed.Call, key []byte) error {
 	if created, err := h.add(key); err != nil || !created {
 		return err
 	}
+	return h.setPaneTimer(c)
+}
+
+func (h *fixed) setPaneTimer(c *keyed.Call) error {
 	p := &h.pane
 	h.buf = binary.AppendUvarint(append(record.AppendTime(h.buf[:0], p.First), paneTimer), uint64(p.Last-p.First))
 	return c.SetTimer(h.grid.end(p.First)-1, h.buf)
@@ -164,9 +172,22 @@ func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
 
 // mergeSealed emits a window that overlaps others. The state moves on even if the row cannot be made.
 func (h *fixed) mergeSealed(c *keyed.Call, window int64) error {
-	p, tree, more, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false, false
+	more, err := h.mergeTree(c, window)
+	if err == nil && more {
+		err = h.setWindowTimer(c, window+1)
+	}
+	if err != nil {
+		return err
+	}
+	return h.emitWindow(c, window)
+}
+
+// mergeTree merges the panes in the tree of the key, and drops those that end with the window. It
+// reports whether any is left.
+func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
+	p, tree, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
 	p.Group, p.Key = c.Group, c.Key
-	err := tree.Scan(nil, func(e btree.Entry) (bool, error) {
+	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		if !p.readSealedKey(e.Key) {
 			return false, errCorrupt
 		}
@@ -181,11 +202,5 @@ func (h *fixed) mergeSealed(c *keyed.Call, window int64) error {
 		h.buf = record.AppendTime(h.buf[:0], window+1)
 		err = tree.DeleteRange(nil, h.buf)
 	}
-	if err == nil && more {
-		err = h.setWindowTimer(c, window+1)
-	}
-	if err != nil {
-		return err
-	}
-	return h.emitWindow(c, window)
+	return more, err
 }

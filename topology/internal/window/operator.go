@@ -60,7 +60,7 @@ type Options struct {
 	Provisional bool `json:"provisional,omitempty"`
 }
 
-// Merges reports whether a result is made of several panes.
+// Merges reports whether a result is made of several panes. Only such windows have state form 2.
 func (o *Options) Merges() bool { return o.Hopping() && !o.Provisional }
 
 // Ordered reports whether the operator buffers its input records and processes them by due time.
@@ -80,6 +80,8 @@ func New(ctx *verb.Context, o Options, contents Contents) (verb.Operator, error)
 		h := &cumulative{}
 		h.fixed, err = newFixed(s, o)
 		handler = h
+	case ctx.SecondForm:
+		handler, err = newPacked(s, o)
 	default:
 		handler, err = newFixed(s, o)
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/weirstream/weir/record"
@@ -20,6 +21,7 @@ const (
 	// is Pane.AppendName.
 	cellsTable = "windows"
 	// sealedTable has a tree without a name for each key. It maps appendSealedKey to the cell.
+	// In form 2 it also has a pack for each key.
 	sealedTable = "panes"
 	// sessionsTable has the start and the end of each key's session, as two big-endian int64.
 	sessionsTable = "sessions"
@@ -94,6 +96,9 @@ func RewriteCells(e verb.Entry, rewrite func(dst, cell []byte) ([]byte, error)) 
 	case cellsTable:
 		return rewrite(nil, e.Value)
 	case sealedTable:
+		if isPack(e.Key) {
+			return pack(e.Value).rewrite(rewrite)
+		}
 		return btree.RewriteValues(e.Value, rewrite)
 	}
 	return e.Value, nil
@@ -145,8 +150,21 @@ func (r *renderer) named(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error
 	return verb.Rendered{JSON: text}, err
 }
 
+// panesOf returns the panes in an entry of sealedTable as those of a tree, the oldest first.
+func panesOf(e verb.Entry) (entries []btree.Entry, err error) {
+	if !isPack(e.Key) {
+		return btree.Leaf(e.Value)
+	}
+	err = pack(e.Value).each(func(p *Pane, cell []byte) error {
+		entries = append(entries, btree.Entry{Key: appendSealedKey(nil, p), Value: cell})
+		return nil
+	})
+	slices.Reverse(entries)
+	return entries, err
+}
+
 func (r *renderer) sealed(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
-	entries, err := btree.Leaf(e.Value)
+	entries, err := panesOf(e)
 	if err != nil || len(entries) == 0 {
 		return verb.Rendered{}, err
 	}

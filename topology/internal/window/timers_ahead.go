@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/tables"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the cells of the panes that close,
@@ -23,4 +24,17 @@ func (h *fixed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	if h.sealed != nil {
 		h.sealed.WarmRoots(timers, h.ctx.Group, nil)
 	}
+}
+
+// AheadOfTimers implements keyed.TimerPrefetcher.
+func (h *packed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
+	if h.usedTree {
+		h.usedTree = false
+		h.fixed.AheadOfTimers(timers, keys)
+	}
+	for i := range timers {
+		h.packKey = verb.AppendKey(h.packKey[:0], timers[i].Key, nil)
+		keys.Add(timers[i].Group, h.packKey)
+	}
+	keys.Warm(h.packs)
 }

@@ -71,6 +71,17 @@ const rowsTable, listsTable = "rows", "lists"
 
 var errCorrupt = step.Fatal(errors.New("a list of top in the state is corrupt"))
 
+// SecondForm describes the state with the panes of a key in one entry. It returns nil unless the
+// results are merged from panes.
+func (s *State) SecondForm() verb.State {
+	if s.Window == nil || !s.Window.Merges() {
+		return nil
+	}
+	second := *s
+	second.Form = 2
+	return &second
+}
+
 // Waiting tells whether records wait for the watermark.
 func (s *State) Waiting() ordering.Waiting {
 	if s.Window != nil || s.Table && s.Timed {

@@ -29,6 +29,9 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
 	same := *was
+	if !reflect.DeepEqual(was.Window, s.Window) { // other windows may lack form 2
+		same.Form = s.Form
+	}
 	switch same.Window, same.Expires = s.Window, s.Expires; {
 	case !reflect.DeepEqual(&same, s):
 		before, _ := json.Marshal(was) // nothing in a State can fail to be written

@@ -27,6 +27,17 @@ type State struct {
 	Input keyed.Values `json:"input,omitzero"`
 }
 
+// SecondForm describes the state with the panes of a key in one entry. It returns nil unless the
+// results are merged from panes.
+func (s *State) SecondForm() verb.State {
+	if !s.Window.Merges() {
+		return nil
+	}
+	second := *s
+	second.Form = 2
+	return &second
+}
+
 // Waiting tells whether results wait for the watermark, as those of open windows do.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
@@ -80,7 +91,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 func (s *State) CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool) {
 	was, ok := stored.(*State)
 	switch {
-	case !ok || was.Form != s.Form:
+	case !ok, was.Form != s.Form && was.Window == s.Window: // other windows may lack form 2
 		return verb.Comparison{Refusal: verb.UnknownFormat}, false
 	case was.Window.Spec != s.Window.Spec:
 		return verb.Comparison{Refusal: "its open windows do not fit the new definition"}, false
