@@ -58,7 +58,7 @@ func BenchmarkWindow(b *testing.B) {
 func BenchmarkSparseHopping(b *testing.B) {
 	for form := 1; form <= 2; form++ {
 		b.Run(fmt.Sprint("form=", form), func(b *testing.B) {
-			windowBench(b, ", window: {size: 60s, every: 1s}", 10_000, 2, form == 2)
+			windowBench(b, ", window: {size: 60s, every: 1s}", 3000, 2, form == 2)
 		})
 	}
 }
