@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/internal/digits"
 )
 
 // The functions of this file handle the common values between JSON text and rows without a general
@@ -23,7 +24,7 @@ func View(raw []byte, t Type) (Value, bool) {
 	case t == Decimal:
 		return OfDecimal(raw), decimal.IsPlain(raw)
 	}
-	n, ok := smallInt(raw)
+	n, ok := digits.Parse(raw)
 	return OfInt(n), ok && (t == Int || t == Any)
 }
 
@@ -51,7 +52,7 @@ func (s *Schema) AppendObject(dst, row []byte, names [][]byte) (_ []byte, ok boo
 			dst = append(dst, "null"...)
 			continue
 		case t == Int:
-			dst = appendInt(dst, int64(bits))
+			dst = digits.Append(dst, int64(bits))
 			continue
 		case t == String || t == Decimal || t == Any:
 			start, end := bits>>32, bits>>32+bits&math.MaxUint32

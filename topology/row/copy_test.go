@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/digits"
 )
 
 func TestIntsAgreeWithStrconv(t *testing.T) {
@@ -20,10 +21,10 @@ func TestIntsAgreeWithStrconv(t *testing.T) {
 	}
 	for _, n := range numbers {
 		want := strconv.AppendInt([]byte("x"), n, 10)
-		if got := appendInt([]byte("x"), n); !bytes.Equal(got, want) {
+		if got := digits.Append([]byte("x"), n); !bytes.Equal(got, want) {
 			t.Fatalf("%d is written as %s", n, got)
 		}
-		if got, ok := smallInt(want[1:]); ok != (n > -1e18 && n < 1e18) || ok && got != n {
+		if got, ok := digits.Parse(want[1:]); ok != (n > -1e18 && n < 1e18) || ok && got != n {
 			t.Fatalf("%d is read as %d, %t", n, got, ok)
 		}
 	}
@@ -35,8 +36,8 @@ func TestSmallIntRefusesEveryOtherByte(t *testing.T) {
 			for c := range 256 {
 				text := bytes.Repeat([]byte("9"), size)
 				text[at] = byte(c)
-				if _, ok := smallInt(text); ok != (c >= '0' && c <= '9' || c == '-' && at == 0 && size > 1) {
-					t.Fatalf("smallInt(%q) reports %t", text, ok)
+				if _, ok := digits.Parse(text); ok != (c >= '0' && c <= '9' || c == '-' && at == 0 && size > 1) {
+					t.Fatalf("digits.Parse(%q) reports %t", text, ok)
 				}
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/internal/digits"
 )
 
 // A float that is read from JSON keeps its source text unless formatting the float is certain to
@@ -17,7 +18,7 @@ import (
 
 // number reads a JSON number; the scanner that found raw has checked its form.
 func number(raw []byte) (Value, error) {
-	if n, ok := smallInt(raw); ok {
+	if n, ok := digits.Parse(raw); ok {
 		return OfInt(n), nil
 	}
 	s, whole := unsafe.String(unsafe.SliceData(raw), len(raw)), !bytes.ContainsAny(raw, ".eE")

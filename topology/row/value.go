@@ -12,6 +12,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/digits"
 )
 
 // Type is what is known of a value before any record is seen.
@@ -330,8 +331,8 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 	case IsBool:
 		return strconv.AppendBool(dst, v.Bool()), nil
 	case IsInt:
-		var digits [24]byte // appendInt would overwrite the spare capacity of dst
-		return append(dst, appendInt(digits[:0], v.Int())...), nil
+		var text [24]byte // digits.Append would overwrite the spare capacity of dst
+		return append(dst, digits.Append(text[:0], v.Int())...), nil
 	case IsFloat:
 		if v.view != "" {
 			return append(dst, v.Text()...), nil

@@ -1,4 +1,6 @@
-package row
+// Package digits converts ints eight digits at a time. A word holds eight digits with the first in
+// its lowest byte.
+package digits
 
 import (
 	"encoding/binary"
@@ -6,16 +8,13 @@ import (
 	"strconv"
 )
 
-// This file converts ints eight digits at a time. A word holds eight digits with the first in its
-// lowest byte.
-
 const ones, zeroDigits, eightDigits = 0x0101010101010101, ones * '0', 100_000_000
 
-// smallInt reads up to 18 digits after an optional minus sign, which cannot overflow.
-func smallInt(raw []byte) (int64, bool) {
+// Parse reads up to 18 digits after an optional minus sign, which cannot overflow.
+func Parse(raw []byte) (int64, bool) {
 	switch n := len(raw); {
 	case n < 4 || n > 16 || raw[0] == '-':
-		return smallIntByBytes(raw)
+		return parseBytes(raw)
 	case n <= 8:
 		// The two halves overlap. The shifts align the digits with the end of the word.
 		w := uint64(binary.LittleEndian.Uint32(raw)^zeroDigits>>32)<<(8*uint(8-n)&63) | uint64(binary.LittleEndian.Uint32(raw[n-4:])^zeroDigits>>32)<<32
@@ -26,7 +25,7 @@ func smallInt(raw []byte) (int64, bool) {
 	}
 }
 
-func smallIntByBytes(raw []byte) (int64, bool) {
+func parseBytes(raw []byte) (int64, bool) {
 	digits, sign := raw, int64(1)
 	if len(raw) > 0 && raw[0] == '-' {
 		digits, sign = raw[1:], -1
@@ -65,8 +64,8 @@ func digitsOf(n uint64) uint64 {
 	return high | (w-high*10)<<8
 }
 
-// appendInt is strconv.AppendInt in base 10. It may overwrite seven bytes of dst's spare capacity.
-func appendInt(dst []byte, n int64) []byte {
+// Append is strconv.AppendInt in base 10. It may overwrite seven bytes of dst's spare capacity.
+func Append(dst []byte, n int64) []byte {
 	switch u := uint64(n); {
 	case n <= 0 || n >= eightDigits*eightDigits:
 		return strconv.AppendInt(dst, n, 10)
