@@ -89,10 +89,11 @@ func viewOf(text []byte) string { return unsafe.String(unsafe.SliceData(text), l
 
 // OfBool returns the value b.
 func OfBool(b bool) Value {
-	if b {
-		return Value{kind: IsBool, bits: 1}
+	var bits uint64
+	if b { // this form compiles without a branch
+		bits = 1
 	}
-	return Value{kind: IsBool}
+	return Value{kind: IsBool, bits: bits}
 }
 
 // OfInt returns the value n.

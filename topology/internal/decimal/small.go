@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"math/bits"
+
+	"github.com/weirstream/weir/topology/internal/digits"
 )
 
 // Small is the decimal coefficient × 10^-scale, where the coefficient has at most smallDigits
@@ -67,23 +69,27 @@ func (s *Small) rescale(scale int) bool {
 
 func (s Small) magnitude() uint64 { return uint64(max(s.coefficient, -s.coefficient)) }
 
-// Append appends the plain form.
+// Append appends the plain form. It may overwrite the spare capacity of dst.
 func (s Small) Append(dst []byte) []byte {
-	var text [maxSmallScale + len("-0.")]byte
-	at, n := len(text), s.magnitude()
-	for place := -s.scale; n > 0 || place <= 0; place++ {
-		if place == 0 && s.scale > 0 {
-			at--
-			text[at] = '.'
-		}
-		at--
-		text[at], n = byte('0'+n%10), n/10
-	}
 	if s.coefficient < 0 {
-		at--
-		text[at] = '-'
+		dst = append(dst, '-')
 	}
-	return append(dst, text[at:]...)
+	start := len(dst)
+	if dst = digits.Append(dst, int64(s.magnitude())); s.scale == 0 {
+		return dst
+	}
+	if zeros := s.scale + 1 - (len(dst) - start); zeros > 0 {
+		dst = dst[:start]
+		for range zeros {
+			dst = append(dst, '0')
+		}
+		dst = digits.Append(dst, int64(s.magnitude()))
+	}
+	moved := byte('.')
+	for i := len(dst) - s.scale; i < len(dst); i++ {
+		dst[i], moved = moved, dst[i]
+	}
+	return append(dst, moved)
 }
 
 // Add returns s + t, and reports whether that is small.

@@ -81,3 +81,21 @@ func appendSignificant(dst []byte, w uint64) []byte {
 	zeros := bits.TrailingZeros64(w) / 8
 	return binary.LittleEndian.AppendUint64(dst, (w|zeroDigits)>>(8*uint(zeros)&63))[:len(dst)+8-zeros]
 }
+
+// MaxKnown is the most digits that Known reads.
+const MaxKnown = 16
+
+// Known returns the number in text[start:end], which must be 1 to MaxKnown digits. It reads whole
+// words of text, so that the length of a short number causes no branch.
+func Known(text []byte, start, end int) int64 {
+	if end < 8 {
+		n, _ := parseBytes(text[start:end])
+		return n
+	}
+	n, low := uint(end-start), binary.LittleEndian.Uint64(text[end-8:end])^zeroDigits
+	if n <= 8 {
+		return valueOf(low & (^uint64(0) << (8 * (8 - n) & 63)))
+	}
+	high := (binary.LittleEndian.Uint64(text[start:end]) ^ zeroDigits) << (8 * (16 - n) & 63)
+	return valueOf(high)*eightDigits + valueOf(low)
+}
