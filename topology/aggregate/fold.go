@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -34,7 +35,8 @@ type fold struct {
 	value value
 	// inPlace is nil if every record takes the general path.
 	inPlace *inPlace
-	// args, results and buf are scratch memory.
+	// pending, args, results and buf are scratch memory.
+	pending       []int
 	args, results []row.Value
 	buf           []byte
 	// emitting is the key group whose rows a barrier emits next.
@@ -71,7 +73,7 @@ func (f *fold) open() (err error) {
 	}
 	slices.SortStableFunc(f.order, func(a, b int) int { return f.opts.Columns[a].Function.rank() - f.opts.Columns[b].Function.rank() })
 	f.arguments = accumulate.NewArguments(columns, f.opts.Frame, f.opts.notices)
-	f.results = make([]row.Value, len(f.order))
+	f.results, f.pending = make([]row.Value, len(f.order)), make([]int, len(f.order))
 	return nil
 }
 
@@ -98,17 +100,7 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if f.args, err = f.arguments.Eval(r); err != nil {
 		return false, err
 	}
-	group := f.opts.Group(r)
-	stored, _, err := f.table.Upsert(group, r.Key, f.value.size)
-	if err != nil {
-		return false, step.Fatal(err)
-	}
-	if f.inPlace != nil && f.inPlace.add(stored, f.args) {
-		err = f.completeInPlace(group, r, stored)
-	} else {
-		err = f.update(group, r, stored)
-	}
-	if err != nil || f.opts.OnCheckpoint {
+	if err = f.addRecord(r); err != nil || f.opts.OnCheckpoint {
 		return false, err
 	}
 	result, err := f.row(b)
@@ -117,6 +109,36 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 	r.Value = result
 	return true, nil
+}
+
+// addRecord folds the arguments into the state of r's key.
+func (f *fold) addRecord(r *record.Record) error {
+	group, size := f.opts.Group(r), f.value.size
+	if f.inPlace != nil && f.opts.Lifetime == nil {
+		size += f.inPlace.textBytes(f.args)
+	}
+	switch stored, found, err := f.table.Upsert(group, r.Key, size); {
+	case err != nil:
+		return step.Fatal(err)
+	case !found && size > f.value.size:
+		return f.create(group, r, stored)
+	case f.inPlace != nil && f.inPlace.add(stored, f.args):
+		return f.completeInPlace(group, r, stored)
+	default:
+		return f.update(group, r, stored)
+	}
+}
+
+// create is update for a new value that already has room for its texts, and so need not move.
+func (f *fold) create(group record.KeyGroup, r *record.Record, stored []byte) error {
+	if err := f.value.load(stored[:f.value.size]); err != nil {
+		return step.Fatal(err)
+	}
+	if err := f.add(group, r); err != nil {
+		return cmp.Or(step.Fatal(f.table.Put(group, r.Key, make([]byte, f.value.size))), err)
+	}
+	f.value.grown = true
+	return step.Fatal(f.store(group, r.Key, stored))
 }
 
 // update folds the arguments into the stored value, which becomes the value at work.
@@ -132,13 +154,10 @@ func (f *fold) update(group record.KeyGroup, r *record.Record, stored []byte) er
 
 // completeInPlace does the part of update that inPlace.add leaves out.
 func (f *fold) completeInPlace(group record.KeyGroup, r *record.Record, stored []byte) error {
-	for _, i := range f.inPlace.distinct {
-		if f.args[i].IsNull() {
-			continue
-		}
-		if err := f.distinct(i, f.value.accumulator(stored, i), group, r.Key); err != nil {
+	if len(f.inPlace.distinct) > 0 {
+		if column, err := f.countDistinct(group, r.Key, stored); err != nil {
 			copy(stored, f.inPlace.before)
-			return fmt.Errorf("%s: %w", f.opts.Columns[i].Name, err)
+			return fmt.Errorf("%s: %w", f.opts.Columns[column].Name, err)
 		}
 	}
 	if f.opts.OnCheckpoint {

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 
@@ -52,7 +53,7 @@ func (p *inPlace) add(stored []byte, args []row.Value) bool {
 	}
 	copy(p.before, stored)
 	ok := p.addEdges(stored, args) && p.addSums(stored, args) &&
-		addExtremes(p.least, stored, args, false) && addExtremes(p.greatest, stored, args, true)
+		p.addExtremes(p.least, stored, args, false) && p.addExtremes(p.greatest, stored, args, true)
 	if !ok {
 		copy(stored, p.before)
 		return false
@@ -112,14 +113,21 @@ func (p *inPlace) addSums(stored []byte, args []row.Value) bool {
 	return true
 }
 
-// addExtremes folds the arguments of min or max. It handles ints and floats without text.
-func addExtremes(slots []slot, stored []byte, args []row.Value, greatest bool) bool {
+// addExtremes folds the arguments of min or max. It handles ints and floats without text, and
+// strings that change nothing.
+func (p *inPlace) addExtremes(slots []slot, stored []byte, args []row.Value, greatest bool) bool {
 	for _, s := range slots {
 		v, acc := args[s.column], stored[s.at:s.at+row.FixedSize]
 		switch kind, bits := row.Kind(acc[0]), binary.BigEndian.Uint64(acc[1:]); {
 		case kind == row.IsInt && v.Kind() == row.IsInt:
-			if v.Int() > int64(bits) == greatest {
-				binary.BigEndian.PutUint64(acc[1:], uint64(v.Int()))
+			n := min(v.Int(), int64(bits))
+			if greatest {
+				n = max(v.Int(), int64(bits))
+			}
+			binary.BigEndian.PutUint64(acc[1:], uint64(n))
+		case kind == row.IsString && v.Kind() == row.IsString:
+			if order := bytes.Compare(v.Text(), p.text(stored, s)); order != 0 && order > 0 == greatest {
+				return false
 			}
 		case v.IsNull():
 		case len(v.Text()) > 0 || row.TextSize(acc) > 0:
@@ -129,4 +137,21 @@ func addExtremes(slots []slot, stored []byte, args []row.Value, greatest bool) b
 		}
 	}
 	return true
+}
+
+// text returns the text of an element of p.sized in a whole value.
+func (p *inPlace) text(stored []byte, of slot) []byte {
+	rest := stored[p.size:]
+	for i := 0; p.sized[i] != of; i++ {
+		rest = rest[row.TextSize(stored[p.sized[i].at:]):]
+	}
+	return rest[:row.TextSize(stored[of.at:])]
+}
+
+// textBytes returns the likely size of the texts of a key whose first record has the given arguments.
+func (p *inPlace) textBytes(args []row.Value) (n int) {
+	for _, s := range p.sized {
+		n += len(args[s.column].Text())
+	}
+	return n
 }

@@ -41,6 +41,10 @@ func (c Column) usualKinds() (kinds uint32) {
 	if c.Function == First || c.Function == Last || c.Function == CountDistinct {
 		samples = append(samples, row.OfString("a"))
 	}
+	if c.Function == First || c.Function == Last {
+		object, _ := row.Verbatim([]byte("{}"))
+		samples = append(samples, object)
+	}
 	for _, v := range samples {
 		if same, err := v.As(c.Argument.Type()); err == nil && same == v && c.Function.check(v) == nil {
 			kinds |= 1 << v.Kind()
@@ -51,8 +55,9 @@ func (c Column) usualKinds() (kinds uint32) {
 
 // fromRegisters is Eval once the block has succeeded.
 func (a *Arguments) fromRegisters() ([]row.Value, error) {
+	values := a.values[:len(a.typed.arguments)]
 	for i, argument := range a.typed.arguments {
-		if a.values[i] = argument.Value; argument.usual>>argument.Value.Kind()&1 == 0 {
+		if values[i] = argument.Value; argument.usual>>(argument.Value.Kind()&31)&1 == 0 {
 			if err := a.accept(i, argument.Value, nil); err != nil {
 				return nil, err
 			}
