@@ -42,8 +42,8 @@ func oddPipeline(random *rand.Rand) string {
 		text += ", fields: " + each(func(f oddinput.Field) string { return f.Type })
 	}
 	text += "}\noperators:\n  side: {from: o0, map: {t: t, m: m}}\n"
-	verbs := []string{"map: " + each(column)}
-	for range random.IntN(4) {
+	var verbs []string
+	for range 1 + random.IntN(4) {
 		verb := []string{"map: " + each(column), "filter: " + expression("@C || @C")}[random.IntN(2)]
 		if random.IntN(3) == 0 {
 			verb += ", key: " + expression([]string{"@R", "[@I, @T]", "n", "t"}[random.IntN(4)])
@@ -52,7 +52,7 @@ func oddPipeline(random *rand.Rand) string {
 	}
 	if random.IntN(2) == 0 {
 		calls := []string{"count(@C)", "sum(@I)", "sum(m)", "avg(e)", "min(m)", "max(m)", "min(e)", "max(@N)", "first(@A)", "last(@N)",
-			"count_distinct(@A)", "count()", "first(t)"}
+			"count_distinct(@A)", "count()", "first(t)", "max(t)", "min(s)", "last(o)"}
 		fields := each(func(oddinput.Field) string { return expression(calls[random.IntN(len(calls))]) })
 		verbs = append(verbs, "key: string(yes), aggregate: "+fields)
 	}
@@ -93,7 +93,7 @@ func traceWithCrashes(t *testing.T, graph *topology.Graph, seed uint64) (trace r
 			for i, step := range job.Plan().Steps {
 				s := &job.Stats(subtask).Steps[i]
 				note("step "+step.Name, "%d in, %d out, %d rejected", s.RecordsIn.Load(), s.RecordsOut.Load(), s.Rejected.Load())
-				if step.Name == "o1" {
+				if step.Name == "o1" || step.Name == "o1.key" {
 					fused += s.Fused.Load()
 				}
 			}
@@ -154,6 +154,7 @@ operators:
       latest: last(e)
       small: sum(offset)
       large: 'sum(offset %% 5 == 0 ? 5000000000000000000 : 1)'
+      first: first(t)
       offsets: count_distinct(offset)
 sinks:
   out: {from: totals, topic: out}
@@ -165,6 +166,47 @@ sinks:
 		expect(t, "with emit: "+emit, got, want)
 		if !slices.ContainsFunc(got["state totals"], func(entry string) bool { return strings.HasPrefix(entry, "distinct ") }) {
 			t.Errorf("the state does not have form 2: %q", got["state totals"])
+		}
+	}
+}
+
+func TestChosenPipelinesGiveTheSameBytesOnTheFastPath(t *testing.T) {
+	const pipeline = `
+sources:
+  in:
+    {topic: in, format: json, on_error: dead_letter, dead_letter: dead,
+     fields: {n: int, m: any, t: string, s: any, d: decimal, o: any}}
+operators:%s
+sinks:
+  out: {from: last, topic: out}
+`
+	const join = `
+  last:
+    from: in
+    key: n
+    join:
+      with: rows
+      type: left
+      select: {n: left.n, t: left.t, d: left.d * 2, m: left.m, k: left.key, rn: right.n, rt: right.t, a: right.o.a}`
+	const table = `
+  kept: {from: in, key: m, table: true, aggregate: {n: last(n), t: last(t), o: last(o), all: last(value)}}`
+	for name, operators := range map[string]string{
+		"join with rows": table + "\n  rows: {from: kept, map: {n: n + 1, t: t, o: o}}" + join,
+		"join with JSON": table + "\n  rows: {from: kept, map: all}" + join,
+		"key before and after its change": `
+  some: {from: in, filter: key != "7" && n > 0}
+  last: {from: some, key: t, map: {k: key, n: n, d: d, s: s}}`,
+		"copied ints": `
+  copied: {from: in, map: {a: n, b: 'sql("m::BIGINT")', c: n}}
+  last: {from: copied, map: {a: a, b: 'sql("b::INT")', c: c, odd: c % 2}}`,
+		"new keys with texts": `
+  last: {from: in, key: offset, aggregate: {t: first(t), s: max(s), total: sum(m), least: min(value.e)}}`,
+	} {
+		text := fmt.Sprintf(pipeline, operators)
+		got, _ := traceWithCrashes(t, compile(t, optimizer(true, false)+text), 1)
+		want, _ := traceWithCrashes(t, compile(t, optimizer(false, false)+text), 1)
+		if expect(t, name, got, want); len(got["out"]) < 50 {
+			t.Errorf("%s: only %d results", name, len(got["out"]))
 		}
 	}
 }

@@ -35,6 +35,9 @@ func (s *Scope) setCode(p *Program, calls library, root ast.Node) {
 	for _, c := range columns {
 		s.addReader(c)
 	}
+	if c, ok := code.Root.(scalar.Column); ok && !code.Machine && c.Kind == scalar.Field && len(c.Path) == 1 {
+		code.Copies = &c
+	}
 	p.code = code
 	if _, isCall := code.Root.(scalar.Call); isCall || code.Machine {
 		s.programs++

@@ -1,11 +1,7 @@
 package expression
 
 import (
-	"slices"
-
-	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/scanshare"
 	"github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -20,6 +16,8 @@ type fastPath struct {
 	// scans and reader are nil unless the frame shares its scans.
 	scans  *scanshare.Table
 	reader *scanshare.Reader
+	// first is set only in the result of Behind.
+	first *Frame
 }
 
 // instructions compute one program. result is nil if a part of it has no instruction.
@@ -80,65 +78,6 @@ func (x *fastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
 		return out
 	}
 	return x.general(b, "", p.Eval)
-}
-
-// Verbatim returns nil unless p only copies a JSON member of type t, which is Any or Int. Like EvalAny,
-// the register may hold the text of the member in place of its value.
-func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
-	if p.code == nil || p.code.Machine || t != row.Any && t != row.Int {
-		return nil
-	}
-	c, _ := p.code.Root.(scalar.Column)
-	f, member := x.frame, x.memberOf(c)
-	if member < 0 || len(c.Path) > 1 || c.Type != t {
-		return nil
-	}
-	const intDigits = 18 // so many always fit into an int
-	return b.Emit("", func(out *typed.Register) typed.Instruction {
-		return func() (ok bool) {
-			if f.scan() != nil {
-				return false
-			}
-			at := f.spans[member]
-			raw := at.In(f.document)
-			if t == row.Any && at.Form != lazyjson.PlainString || at.Form == lazyjson.Digits && len(raw) <= intDigits {
-				out.Value, ok = row.Verbatim(raw)
-				out.JSON = raw
-			}
-			return ok || out.Decode(f.document, at, t)
-		}
-	})
-}
-
-// memberOf returns the index of the JSON member that c starts with, or -1.
-func (x *fastPath) memberOf(c scalar.Column) int {
-	if c.Kind != scalar.Field || x.Shape().Format != format.JSON {
-		return -1
-	}
-	return slices.Index(x.frame.scope.members, c.Name())
-}
-
-// Read implements typed.Input.
-func (x *fastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
-	f, name := x.frame, readerName(c)
-	read, member := f.scope.readers[name], x.memberOf(c)
-	if read == nil {
-		return nil
-	}
-	if c.Kind != scalar.Field {
-		return x.general(b, name, read)
-	}
-	t, shape := c.Type, &f.scope.shape
-	return b.Emit(name, func(out *typed.Register) typed.Instruction {
-		out.Type = t
-		if member >= 0 {
-			return func() bool { return f.scan() == nil && out.Decode(f.document, f.spans[member], t) }
-		}
-		if i := shape.Fields.Index(c.Name()); i >= 0 && shape.Format == format.Row && f.sides == nil { // Get fails for a tombstone
-			return func() bool { return out.Set(shape.Fields.Get(f.record.Value, i)) }
-		}
-		return func() bool { return out.Set(read(f)) }
-	})
 }
 
 func (x *fastPath) general(b *typed.Builder, name string, e evaluator) *typed.Register {

@@ -8,15 +8,16 @@ import (
 )
 
 // AlsoFind makes the frame's scan find further top-level JSON members, and returns the index of each
-// in the result of Found. It may be called once, before the first record.
+// in the result of Found. It must be called before the first record.
 func (f *Frame) AlsoFind(names []string) (indexes []int) {
-	members := slices.Clone(f.scope.members)
+	members := slices.Concat(f.scope.members, f.further)
 	for _, name := range names {
 		if !slices.Contains(members, name) {
 			members = append(members, name)
 		}
 		indexes = append(indexes, slices.Index(members, name))
 	}
+	f.further = members[len(f.scope.members):]
 	f.spans, f.finder = make([]lazyjson.Span, len(members)), lazyjson.NewFinder(members)
 	if f.fast.scans != nil {
 		f.fast.reader = scanshare.NewReader(f.fast.scans, members)

@@ -25,6 +25,8 @@ type Frame struct {
 	// spans locates the scope's members in document, the record's value; both are set on first use.
 	spans    []lazyjson.Span
 	document []byte
+	// further are the members that AlsoFind has added to those of the scope.
+	further []string
 	// found is the result of Found.
 	found   [][]byte
 	finder  *lazyjson.Finder

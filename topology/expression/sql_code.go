@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/check"
@@ -15,13 +16,16 @@ func (s *Scope) setSQLCode(p *Program, e *check.Expr) {
 	columns := map[*check.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)
 	p.code = &typed.Code{Foreign: func(b *typed.Builder, in typed.Input) *typed.Register {
-		return sqleval.Emitter{Builder: b, Input: func(input *check.Expr) *typed.Register {
+		return sqleval.Emitter{Builder: b, Record: fmt.Sprintf("%p", in), Input: func(input *check.Expr) *typed.Register {
 			if c, ok := columns[input]; ok {
 				return in.Read(b, c)
 			}
 			return nil
 		}}.Emit(e)
 	}}
+	if c, ok := columns[e]; ok && c.Kind == scalar.Field && e.Type.IsInteger() {
+		p.code.Copies = &c
+	}
 	switch {
 	case e.Op != check.Field:
 		s.programs++

@@ -47,7 +47,7 @@ func NewEach(f Func, reject Reject) *Each {
 
 // Unwrap returns the function of e without its Validator, and that Validator or nil.
 func (e *Each) Unwrap() (Func, *Validator) {
-	if v, ok := e.apply.(validated); ok {
+	if v, ok := e.apply.(*validated); ok {
 		return v.next, v.validator
 	}
 	return e.apply, nil

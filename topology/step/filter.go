@@ -7,6 +7,8 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/fastpath"
+	"github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -79,8 +81,11 @@ type Project struct {
 	Frame  *expression.Frame
 	Values []*expression.Program
 	Schema row.Schema
-	row    []row.Value
-	buf    []byte
+	// block computes all Values into registers. registers is nil if the fast path is off.
+	block     typed.Block
+	registers []*typed.Register
+	row       []row.Value
+	buf       []byte
 }
 
 // Apply implements Func.
@@ -90,9 +95,47 @@ func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 	p.Frame.Load(r)
 	if len(p.row) != len(p.Values) {
-		p.row = make([]row.Value, len(p.Values))
+		p.compile()
 	}
-	var err error
+	err := p.evaluate()
+	if err != nil {
+		return false, err
+	}
+	if p.buf, err = p.Schema.Append(p.buf[:0], p.row); err != nil {
+		return false, err
+	}
+	r.Value = format.Copy(b, p.buf)
+	return true, nil
+}
+
+func (p *Project) compile() {
+	p.row, p.registers = make([]row.Value, len(p.Values)), nil
+	fast := fastpath.Of(p.Frame)
+	if fast == nil {
+		return
+	}
+	var b typed.Builder
+	for i, e := range p.Values {
+		var x *typed.Register
+		if p.Schema.Columns[i].Type == row.Any {
+			x = fast.Verbatim(&b, e, row.Any)
+		}
+		if x == nil {
+			x = fast.Compile(&b, e)
+		}
+		p.registers = append(p.registers, x)
+	}
+	p.block = b.Take()
+}
+
+// evaluate fills p.row for the loaded record.
+func (p *Project) evaluate() (err error) {
+	if p.registers != nil && p.block.Run() {
+		for i, x := range p.registers {
+			p.row[i] = x.Value
+		}
+		return nil
+	}
 	for i, e := range p.Values {
 		if p.Schema.Columns[i].Type == row.Any {
 			p.row[i], err = e.EvalAny(p.Frame)
@@ -100,14 +143,10 @@ func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 			p.row[i], err = e.Eval(p.Frame)
 		}
 		if err != nil {
-			return false, fmt.Errorf("%s: %w", p.Schema.Columns[i].Name, err)
+			return fmt.Errorf("%s: %w", p.Schema.Columns[i].Name, err)
 		}
 	}
-	if p.buf, err = p.Schema.Append(p.buf[:0], p.row); err != nil {
-		return false, err
-	}
-	r.Value = format.Copy(b, p.buf)
-	return true, nil
+	return nil
 }
 
 // Replace sets the value of records to the result of one expression, in the given format. Null makes a tombstone, and one that has no result stays one.

@@ -45,9 +45,9 @@ func (v *Validator) Around(f Func) Func {
 		return f
 	}
 	if ahead, ok := f.(Ahead); ok {
-		return validatedAhead{validated{v, f}, ahead}
+		return &validatedAhead{validated{v, f}, ahead}
 	}
-	return validated{v, f}
+	return &validated{v, f}
 }
 
 type validated struct {
@@ -56,7 +56,7 @@ type validated struct {
 }
 
 // Apply implements Func.
-func (v validated) Apply(b *record.Batch, r *record.Record) (bool, error) {
+func (v *validated) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if !v.validator.DroppedOnly {
 		if err := v.validator.Validate(r); err != nil {
 			return false, err
@@ -77,7 +77,7 @@ type validatedAhead struct {
 }
 
 // Ahead implements Ahead.
-func (v validatedAhead) Ahead(records []record.Record) int { return v.ahead.Ahead(records) }
+func (v *validatedAhead) Ahead(records []record.Record) int { return v.ahead.Ahead(records) }
 
 // Keep passes every record on unchanged.
 type Keep struct{}

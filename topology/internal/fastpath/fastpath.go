@@ -10,8 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Frame connects a frame with typed instructions and shared scans. expression/fast.go describes the methods.
+// Frame connects a frame with typed instructions and shared scans. expression/fast.go and
+// expression/fast_fields.go describe the methods.
 type Frame interface {
+	typed.Input
+	// Behind returns a Frame.
+	Behind(b *typed.Builder, first *expression.Frame) any
 	TurnOff()
 	Share(scans *scanshare.Table)
 	Shape() *format.Shape

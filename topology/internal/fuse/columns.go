@@ -55,17 +55,19 @@ func storeAny(b *typed.Builder, x *typed.Register) *typed.Register {
 // read returns the register with the result of row.Schema.Get.
 func (c column) read(b *typed.Builder) *typed.Register {
 	if !c.unparsed {
+		c.value.Lazy = false
 		return c.value
 	}
 	return b.Emit("parse", func(out *typed.Register) typed.Instruction {
 		return func() bool {
 			out.Value, out.JSON = c.value.Value, c.value.JSON
-			return out.Value.Kind() != row.IsJSON || out.Set(row.FromJSON(out.Value.Text()))
+			kind := out.Value.Kind()
+			return kind != row.IsJSON && kind != row.IsDecimal || out.Set(row.FromJSON(out.Value.Text()))
 		}
 	}, c.value)
 }
 
-// input is the typed.Input of one step behind the first.
+// input is the typed.Input of one step behind the first map.
 type input struct {
 	run   *Run
 	shape *format.Shape
@@ -115,7 +117,8 @@ type writer struct {
 func newWriter(schema row.Schema, columns []column) writer {
 	w, lead := writer{schema: schema, columns: columns, values: make([]row.Value, len(columns))}, byte('{')
 	for _, c := range schema.Columns {
-		w.names, lead = append(w.names, append(lazyjson.AppendQuoted([]byte{lead}, []byte(c.Name)), ':')), ','
+		name := append(make([]byte, 0, typed.ShortText), lead)
+		w.names, lead = append(w.names, append(lazyjson.AppendQuoted(name, []byte(c.Name)), ':')), ','
 	}
 	return w
 }
@@ -123,8 +126,8 @@ func newWriter(schema row.Schema, columns []column) writer {
 func (w *writer) row() (_ []byte, err error) {
 	for i, c := range w.columns {
 		v := c.value.Value
-		if v.Kind() == row.IsJSON && w.schema.Columns[i].Type == row.Int {
-			v, _ = row.View(v.Text(), row.Int) // fastpath.Frame.Verbatim has checked the digits
+		if v.Kind() == row.IsDecimal && w.schema.Columns[i].Type == row.Int {
+			v, _ = row.View(v.Text(), row.Int) // the register is lazy
 		}
 		w.values[i] = v
 	}
@@ -136,9 +139,9 @@ func (w *writer) row() (_ []byte, err error) {
 func (w *writer) object() (_ []byte, err error) {
 	text := w.buf[:0]
 	for i, c := range w.columns {
-		if text = append(text, w.names[i]...); c.value.JSON != nil {
-			text = append(text, c.value.JSON...)
-		} else if text, err = c.value.Value.AppendJSON(text); err != nil {
+		if text = typed.AppendShort(text, w.names[i]); c.value.JSON != nil {
+			text = typed.AppendShort(text, c.value.JSON)
+		} else if text, err = c.value.AppendJSON(text); err != nil {
 			return nil, err
 		}
 	}

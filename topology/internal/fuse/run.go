@@ -2,6 +2,7 @@ package fuse
 
 import (
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/internal/typed"
@@ -17,9 +18,13 @@ import (
 // through one step. Records are therefore rejected in the same order as without a Run.
 type Run struct {
 	builder typed.Builder
-	project *step.Project
-	frame   fastpath.Frame
-	stages  []stage
+	// first, validator, source and frame belong to step 0. validator may be nil.
+	first     step.Func
+	validator *step.Validator
+	source    *expression.Frame
+	frame     fastpath.Frame
+	stages    []stage
+	// writer has no columns if the run has no map, and so leaves the values as they are.
 	writer
 	// encoder and isLocal are nil unless Encode has succeeded.
 	encoder verb.Operator
@@ -54,6 +59,11 @@ func (r *Run) Begin(b *record.Batch, encode bool) {
 	r.progress = progress{batch: b, encode: encode, unusual: r.unusual[:0]}
 	for i := range r.stages {
 		r.stages[i].dropped = 0
+	}
+	for _, c := range r.columns {
+		if r.encoder == nil && !c.unparsed { // a row needs the values of ints
+			c.value.Lazy = false
+		}
 	}
 }
 
@@ -90,11 +100,14 @@ func (r *Run) Split(others *record.Batch) {
 // Finish completes the step of the encoder.
 func (r *Run) Finish() error { return r.general(r.encoder) }
 
-// apply is the step.Func of step 0.
-func (r *Run) apply(b *record.Batch, in *record.Record) (keep bool, err error) {
+// Apply is the step.Func of step 0.
+func (r *Run) Apply(b *record.Batch, in *record.Record) (keep bool, err error) {
+	if err := r.validator.Validate(in); err != nil {
+		return false, err
+	}
 	var ok bool
 	if key, group := in.Key, in.Group; in.Value != nil {
-		r.project.Frame.Load(in)
+		r.source.Load(in)
 		if keep, ok = r.fast(in); !ok {
 			in.Key, in.Group = key, group
 			r.frame.KeepScan()
@@ -102,7 +115,7 @@ func (r *Run) apply(b *record.Batch, in *record.Record) (keep bool, err error) {
 	}
 	if ok {
 		r.fused++
-	} else if keep, err = r.project.Apply(b, in); keep {
+	} else if keep, err = r.first.Apply(b, in); keep {
 		r.unusual, r.mixed = append(r.unusual, r.kept), true
 	}
 	if keep {
@@ -122,6 +135,9 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 			s.dropped++
 			return false, true
 		}
+	}
+	if r.columns == nil {
+		return true, true
 	}
 	var value []byte
 	var err error

@@ -14,6 +14,8 @@ import (
 // general evaluator on registers, so a new function needs no code here.
 type Emitter struct {
 	Builder *fast.Builder
+	// Record is equal for the emitters of one Builder only if they have the same inputs.
+	Record string
 	// Input is Inputs for registers. It may return nil.
 	Input func(*check.Expr) *fast.Register
 }
@@ -30,6 +32,8 @@ func (m Emitter) Emit(e *check.Expr) *fast.Register {
 		return m.constant(e)
 	case isCall(e, "AND", "OR", "CASE", "CASE OF", "IF", "COALESCE"):
 		return m.lazy(e)
+	case isCall(e, "NOT") && m.countedIf(e.Args[0]) != nil:
+		return m.Emit(m.countedIf(e.Args[0]))
 	case isCall(e, "CARDINALITY") && isCall(e.Args[0], "SPLIT"):
 		return m.countParts(e.Args[0])
 	}
@@ -44,7 +48,7 @@ func (m Emitter) Emit(e *check.Expr) *fast.Register {
 			if t := Storage(e.Type); t != row.Float {
 				out.Type = t
 			}
-			return shortcut(site{e, out, operands, general})
+			return shortcut(site{m.Builder, e, out, operands, general})
 		}
 		return general
 	}, operands...)
@@ -82,36 +86,6 @@ func (m Emitter) constant(e *check.Expr) *fast.Register {
 	return nil
 }
 
-// lazy compiles a call that always needs its first argument, and the others only for some records.
-func (m Emitter) lazy(e *check.Expr) *fast.Register {
-	blocks, operands, args := make([]fast.Block, len(e.Args)), make([]*fast.Register, len(e.Args)), make([]Eval, len(e.Args))
-	for i, arg := range e.Args {
-		if i == 0 {
-			if isCall(e, "CASE", "IF") && isCall(arg, "IS TRUE") { // a null condition is not true anyway
-				arg = arg.Args[0]
-			}
-			operands[i] = m.Emit(arg)
-		} else {
-			blocks[i], operands[i] = m.Builder.Branch(func() *fast.Register { return m.Emit(arg) })
-		}
-		args[i] = valueOf(blocks[i], operands[i])
-	}
-	return m.Builder.Emit("", func(out *fast.Register) fast.Instruction {
-		if !isCall(e, "CASE", "IF") || len(args) != 3 {
-			return generalCall(e, args, out)
-		}
-		return func() bool {
-			chosen := 2
-			if isTrue(operands[0].Value) {
-				chosen = 1
-			}
-			ok := blocks[chosen].Run()
-			out.Value = operands[chosen].Value
-			return ok
-		}
-	}, operands...)
-}
-
 // KeepsValues reports whether every value of the type Storage(t) is read as t without a change.
 func KeepsValues(t types.Type) bool {
 	return t.IsInteger() || t.Kind == types.String || t.Kind == types.Boolean
@@ -130,10 +104,9 @@ func (m Emitter) read(e *check.Expr) *fast.Register {
 		if out.Type = t; keeps {
 			usual = map[row.Type]row.Kind{row.Int: row.IsInt, row.String: row.IsString, row.Bool: row.IsBool}[t]
 		}
-		ofStrings := e.Op == check.Field && e.Type.Kind == types.Array && e.Type.Element().Kind == types.String
-		isTime := e.Type.IsTimestamp() && isWhole
+		isValid := validatorOf(e)
 		return func() bool {
-			if x.Value.Kind() == usual || isTime && isMillis(x.Value) || ofStrings && isPlainArray(x.Value) {
+			if x.Value.Kind() == usual || isWhole && isValid(x) {
 				out.Value, out.JSON = x.Value, x.JSON
 				return true
 			}
@@ -141,4 +114,20 @@ func (m Emitter) read(e *check.Expr) *fast.Register {
 			return out.Set(general(frame))
 		}
 	}, x)
+}
+
+// validatorOf returns a test for times, decimals and arrays that the input e reads without a change.
+func validatorOf(e *check.Expr) func(*fast.Register) bool {
+	switch t := e.Type; {
+	case t.IsTimestamp():
+		return func(x *fast.Register) bool { return isMillis(x.Value) }
+	case t.Kind == types.Decimal:
+		return func(x *fast.Register) bool {
+			s, ok := x.Small()
+			return ok && x.Value.Kind() == row.IsDecimal && s.Fits(t.Precision, t.Scale)
+		}
+	case e.Op == check.Field && t.Kind == types.Array && t.Element().Kind == types.String:
+		return func(x *fast.Register) bool { return isPlainArray(x.Value) }
+	}
+	return func(*fast.Register) bool { return false }
 }

@@ -69,8 +69,7 @@ func extractOperands(e *check.Expr, args []Eval) []operand {
 }
 
 func regexpMatches(e *check.Expr, args []Eval) (Eval, error) {
-	pattern := function.Operand{Constant: operandsOf(e, args)[1].constant}
-	bound, err := function.Find("regexExtract").Bind([]function.Operand{{}, pattern, {}})
+	bound, err := bind("regexExtract", []operand{{}, operandsOf(e, args)[1], {}})
 	return call(args, true, func(v []row.Value) (row.Value, error) {
 		match, err := bound.Apply([]function.Arg{{Value: v[0]}, {Value: v[1]}, {Value: row.OfInt(0)}})
 		return row.OfBool(!match.IsNull()), err

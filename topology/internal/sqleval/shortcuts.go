@@ -15,6 +15,7 @@ import (
 
 // site is a call with its registers. general computes out for any arguments.
 type site struct {
+	builder *fast.Builder
 	e       *check.Expr
 	out     *fast.Register
 	args    []*fast.Register
@@ -32,7 +33,7 @@ var shortcuts = map[string]shortcut{
 	"+": calculateAs(intmath.Add, decimal.Small.Add), "-": calculateAs(intmath.Subtract, decimal.Small.Subtract),
 	"*": calculateAs(intmath.Multiply, decimal.Small.Multiply), "%": site.remainder,
 
-	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between,
+	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between, "IN": site.in,
 	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime,
 	"ROW": site.compose, "NAMED_ROW": site.compose, "SPLIT": site.split,
 	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract,
@@ -71,15 +72,31 @@ func (s site) between() fast.Instruction {
 	}
 }
 
+// in handles ints and strings, which are equal only if they are identical.
+func (s site) in() fast.Instruction {
+	x, elements := s.args[0], s.args[1:]
+	return func() bool {
+		kind, found := x.Value.Kind(), false
+		for _, element := range elements {
+			if element.Value.Kind() != kind {
+				return s.general()
+			}
+			found = found || element.Value == x.Value
+		}
+		s.out.Value = row.OfBool(found)
+		return kind == row.IsInt || kind == row.IsString || s.general()
+	}
+}
+
 // compareAs takes the results of a comparison for less, equal and greater.
 func compareAs(holds ...bool) shortcut {
 	return func(s site) fast.Instruction {
 		x, y := s.args[0], s.args[1]
-		return func() bool {
+		return fast.Compare(s.out, x, y, [3]bool(holds), func() bool {
 			order, ok := orderOf(x, y)
 			s.out.Value = row.OfBool(holds[order+1])
 			return ok || s.general()
-		}
+		})
 	}
 }
 
@@ -160,10 +177,13 @@ func (s site) regexpExtract() fast.Instruction {
 // among operands.
 func (s site) specialize(name string, operands []operand) fast.Instruction {
 	bound, err := bind(name, operands)
-	if err != nil || bound.Specialize() == nil {
+	if err != nil {
 		return s.general
 	}
 	special := bound.Specialize()
+	if special == nil {
+		return s.general
+	}
 	return func() (ok bool) {
 		s.out.Value, ok = special(s.args[0].Value)
 		return ok || s.general()
@@ -176,7 +196,7 @@ func (s site) compose() fast.Instruction {
 	if s.e.Name == "NAMED_ROW" {
 		brackets, separators = "{}", ":,"
 	}
-	return func() bool {
+	write := func() bool {
 		text := append((*buf)[:0], brackets[0])
 		for i, x := range s.args {
 			var err error
@@ -188,6 +208,10 @@ func (s site) compose() fast.Instruction {
 		text[len(text)-1], *buf = brackets[1], text
 		return s.out.Set(row.FromJSON(text))
 	}
+	if s.e.Name == "ROW" {
+		return fast.SimpleList(s.out, s.args, write)
+	}
+	return write
 }
 
 func textAs(set func(*fast.Register, row.Value) bool) shortcut {
@@ -199,7 +223,7 @@ func textAs(set func(*fast.Register, row.Value) bool) shortcut {
 // splitIndex leaves empty texts, empty separators and missing parts to the general evaluator.
 func (s site) splitIndex() fast.Instruction {
 	x, by, n := s.args[0], s.args[1], s.args[2]
-	return func() bool {
+	return s.builder.Split(x, by, n).Select(s.out, n.Value.Int(), func() bool {
 		text, separator := x.Value.Text(), by.Value.Text()
 		if len(text) == 0 || len(separator) == 0 || n.Value.IsNull() {
 			return s.general()
@@ -207,7 +231,7 @@ func (s site) splitIndex() fast.Instruction {
 		part, ok := fast.NthPart(text, separator, n.Value.Int())
 		s.out.Value = row.OfText(part)
 		return ok || s.general()
-	}
+	})
 }
 
 // maxSplit is a length of text whose array of parts is never too large.

@@ -13,7 +13,7 @@ var errUnusual = errors.New("no instruction handles this value")
 
 // Decode sets r to the value at a span of a valid document, as a value of type t.
 func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok bool) {
-	raw := document[at.Start:at.End]
+	raw := document[at.Start:at.End:len(document)]
 	switch {
 	case at.Form == lazyjson.PlainString && (t == row.String || t == row.Any):
 		r.Value, r.JSON = row.OfText(raw[1:len(raw)-1]), raw

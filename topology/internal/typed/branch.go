@@ -29,7 +29,7 @@ func (c *compiler) logic(n scalar.Call) *Register {
 		if right == nil {
 			return nil
 		}
-		return func() bool {
+		return c.Connect(out, left, decides, rest, right, func() bool {
 			x := left
 			if x.Value.Kind() == row.IsBool && x.Value.Bool() != decides {
 				if x = right; !rest.Run() {
@@ -38,7 +38,7 @@ func (c *compiler) logic(n scalar.Call) *Register {
 			}
 			out.Value = row.OfBool(x.Value.Bool())
 			return x.Value.Kind() == row.IsBool
-		}
+		})
 	}, left)
 }
 
@@ -59,13 +59,17 @@ func (c *compiler) conditional(n scalar.Call) *Register {
 		if yes == nil || no == nil {
 			return nil
 		}
-		return func() bool {
+		general := func() bool {
 			block, x := ifFalse, no
 			if condition.Value.Bool() {
 				block, x = ifTrue, yes
 			}
 			return condition.Value.Kind() == row.IsBool && block.Run() && out.take(x)
 		}
+		if len(ifTrue)+len(ifFalse) == 0 {
+			return Choose(out, condition, yes, no, general)
+		}
+		return general
 	}, condition)
 }
 

@@ -22,7 +22,15 @@ type Register struct {
 	Type row.Type
 	// Canonical is true if Value is a list whose text is known to be in canonical form.
 	Canonical bool
-	constant  bool
+	// Plain is true if Value is a string that is known to need no escape sequence.
+	Plain bool
+	// Lazy lets the Load of an Int or an Any skip parsing. Value may then hold the member's JSON text,
+	// as a decimal for a whole number and as the result of row.Verbatim otherwise.
+	Lazy     bool
+	constant bool
+	// test is set for a comparison with a constant int, and parts for the result of Builder.Split.
+	test  *intTest
+	parts *Parts
 	// small is the decimal in Value if hasSmall is true.
 	hasSmall bool
 	small    decimal.Small
@@ -59,6 +67,8 @@ type Builder struct {
 	// keys in the order of their instructions.
 	known map[string]*Register
 	keys  []string
+	// loads has the fields that block reads from each source.
+	loads map[any]*Loads
 	// inputs has every Input, and all every register.
 	inputs []Input
 	all    []*Register
@@ -108,7 +118,7 @@ func (b *Builder) remember(key string, r *Register) *Register {
 // must run in the order in which they were taken.
 func (b *Builder) Take() Block {
 	block := b.block
-	b.block = nil
+	b.block, b.loads = nil, nil
 	return block
 }
 
@@ -135,6 +145,6 @@ func (b *Builder) cut(m mark) Block {
 		delete(b.known, key)
 	}
 	block := append(Block(nil), b.block[m.instructions:]...)
-	b.block, b.keys = b.block[:m.instructions], b.keys[:m.keys]
+	b.block, b.keys, b.loads = b.block[:m.instructions], b.keys[:m.keys], nil
 	return block
 }

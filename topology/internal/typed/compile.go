@@ -24,8 +24,11 @@ type Code struct {
 	General func(fn string, n int) Operation
 	// Within defines x in least..most.
 	Within func(x, least, most row.Value) (row.Value, error)
-	// Foreign compiles an expression of another language. If it is set, the other fields are empty.
+	// Foreign compiles an expression of another language. If it is set, the fields above are empty.
 	Foreign func(*Builder, Input) *Register
+	// Copies is the field that the expression only reads, or nil. In SQL, it is set only for a field
+	// that is read as an integer.
+	Copies *scalar.Column
 }
 
 // Operation defines an operator or a function for all values. An absent argument is null.

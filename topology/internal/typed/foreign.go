@@ -14,9 +14,12 @@ const RecordPrefix = "record."
 // Branch returns the instructions that compile adds, for a caller that runs them only for some
 // records. No later instruction shares their registers.
 func (b *Builder) Branch(compile func() *Register) (Block, *Register) {
-	start := b.mark()
+	start, outer := b.mark(), b.loads
+	b.loads = nil
 	x := compile()
-	return b.cut(start), x
+	block := b.cut(start)
+	b.loads = outer
+	return block, x
 }
 
 // Buffer returns the memory for a computed text, which Release replaces.

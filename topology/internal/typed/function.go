@@ -135,10 +135,10 @@ func (c *compiler) split(n scalar.Node) (text, separator *Register) {
 
 // part compiles split(text, separator)[index]. It builds no list.
 func (c *compiler) part(text, separator *Register, index int64) *Register {
-	by := separator.Value.Text()
+	by, parts := separator.Value.Text(), c.Split(text, separator, c.Constant(row.OfInt(index)))
 	return c.Emit("part", func(out *Register) Instruction {
 		out.Type = row.String
-		return func() bool {
+		return parts.Select(out, index, func() bool {
 			rest, skip := text.Value.Text(), index
 			if skip < 0 {
 				skip += int64(bytes.Count(rest, by) + 1)
@@ -146,7 +146,7 @@ func (c *compiler) part(text, separator *Register, index int64) *Register {
 			part, ok := NthPart(rest, by, skip)
 			out.Value = row.OfText(part)
 			return ok && text.Value.Kind() == row.IsString
-		}
+		})
 	}, text, separator, c.Constant(row.OfInt(index)))
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/digits"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -15,7 +16,7 @@ import (
 // list compiles a list that is the result of an expression, such as a key of several fields.
 func (c *compiler) list(elements []*Register) *Register {
 	return c.Emit("list", func(out *Register) Instruction {
-		return func() bool {
+		return SimpleList(out, elements, func() bool {
 			text := append(out.buf[:0], '[')
 			out.Canonical = true
 			for i, x := range elements {
@@ -35,14 +36,80 @@ func (c *compiler) list(elements []*Register) *Register {
 			}
 			out.buf = append(text, ']')
 			return out.Set(row.FromJSON(out.buf))
-		}
+		})
 	}, elements...)
 }
 
-// AppendJSON is r.Value.AppendJSON.
+// SimpleList returns an instruction that writes a list of ints and of short strings without escape
+// sequences, which is canonical. It calls general for any other list.
+func SimpleList(out *Register, elements []*Register, general Instruction) Instruction {
+	const maxElements = 16
+	if len(elements) == 0 || len(elements) > maxElements {
+		return general
+	}
+	return func() bool {
+		text := append(out.buf[:0], '[')
+		for _, x := range elements {
+			switch kind := x.Value.Kind(); {
+			case kind == row.IsInt && x.JSON != nil:
+				text = append(AppendShort(text, x.JSON), ',')
+			case kind == row.IsInt:
+				text = append(digits.Append(text, x.Value.Int()), ',')
+			case kind == row.IsString && isSimple(x.Value.Text()):
+				text = append(append(append(text, '"'), x.Value.Text()...), '"', ',')
+			default:
+				out.Canonical = false
+				return general()
+			}
+		}
+		text[len(text)-1], out.buf, out.Canonical = ']', text, true
+		return out.Set(row.FromJSON(text))
+	}
+}
+
+// escaped has a 1 for each byte that encoding/json may not copy.
+var escaped = func() (table [256]byte) {
+	for c := range table {
+		table[c] = byte(oneIf(c < ' ' || c > '~' || bytes.IndexByte([]byte(`"\<>&`), byte(c)) >= 0))
+	}
+	return table
+}()
+
+// isSimple reports whether text is short, and no encoder escapes any of its bytes.
+func isSimple(text []byte) bool {
+	const maxBytes = 48
+	if len(text) > maxBytes {
+		return false
+	}
+	var found byte
+	for _, c := range text {
+		found |= escaped[c]
+	}
+	return found == 0
+}
+
+// ShortText is the most bytes that AppendShort copies without a call.
+const ShortText = 16
+
+// AppendShort is append. It may read the spare capacity of text, and overwrite that of dst.
+func AppendShort(dst, text []byte) []byte {
+	n := len(dst)
+	if len(text) > ShortText || cap(text) < ShortText || cap(dst)-n < ShortText {
+		return append(dst, text...)
+	}
+	*(*[ShortText]byte)(dst[n : n+ShortText]) = [ShortText]byte(text[:ShortText])
+	return dst[:n+len(text)]
+}
+
+// AppendJSON is r.Value.AppendJSON. It may overwrite the spare capacity of dst.
 func (r *Register) AppendJSON(dst []byte) ([]byte, error) {
-	if r.JSON != nil {
-		return append(dst, r.JSON...), nil
+	switch {
+	case r.JSON != nil:
+		return AppendShort(dst, r.JSON), nil
+	case r.Plain:
+		return append(append(append(dst, '"'), r.Value.Text()...), '"'), nil
+	case r.Value.Kind() == row.IsInt:
+		return digits.Append(dst, r.Value.Int()), nil
 	}
 	return r.Value.AppendJSON(dst)
 }

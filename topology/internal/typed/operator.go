@@ -38,7 +38,7 @@ func (c *compiler) operation(fn string, general Operation, x, y *Register) *Regi
 		o := &binary{out: out, x: x, y: y, general: general}
 		if holds, ok := outcomes[fn]; ok {
 			o.holds = holds
-			return o.compare
+			return Compare(out, x, y, holds, o.compare)
 		}
 		switch fn {
 		case "+":

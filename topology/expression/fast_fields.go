@@ -1,0 +1,105 @@
+package expression
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Behind returns the fast path for a step that sees the record of first, with the same value. Both
+// steps then share one scan and their registers. It must be called before first loads a record.
+func (x *fastPath) Behind(b *typed.Builder, first *Frame) any {
+	f, isJSON := x.frame, x.Shape().Format == format.JSON
+	b.Emit("", func(*typed.Register) typed.Instruction {
+		return func() bool {
+			f.Load(first.record)
+			return len(f.unseen) == 0 || !isJSON || f.scan() == nil // only its own scan notes the fields as seen
+		}
+	})
+	return &fastPath{frame: f, first: first}
+}
+
+// Verbatim returns a lazy register, or nil unless p only copies a JSON member of type t, which is Any
+// or Int.
+func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
+	if p.code == nil || p.code.Copies == nil || t != row.Any && t != row.Int {
+		return nil
+	}
+	c, l := p.code.Copies, typed.Load{Type: t}
+	if p.code.Foreign != nil && c.Type == row.Any && t == row.Int {
+		l.Convert = func() (row.Value, error) { return p.Eval(x.frame) }
+	}
+	if !x.frame.hasMember(c.Name()) || c.Type != t && l.Convert == nil {
+		return nil
+	}
+	out := cmp.Or(x.first, x.frame).loadMember(b, "", c.Name(), l)
+	out.Lazy = true
+	return out
+}
+
+// Read implements typed.Input.
+func (x *fastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
+	read := x.frame.scope.readers[readerName(c)]
+	if read == nil {
+		return nil
+	}
+	if f, field := x.frameOf(c); f != nil {
+		fields, t := &f.scope.shape.Fields, lowering{scope: f.scope}.fieldType(field)
+		name, l := readerName(c)+t.String(), typed.Load{Index: fields.Index(field), Type: t}
+		switch {
+		case f.hasMember(field):
+			return cmp.Or(x.first, f).loadMember(b, name, field, l)
+		case l.Index >= 0 && f.scope.shape.Format == format.Row:
+			return f.loadColumn(b, name, l)
+		}
+	}
+	return x.general(b, fmt.Sprintf("%p %s", x, readerName(c)), read)
+}
+
+// frameOf returns the frame whose value has the field that c starts with, and the name of that field.
+// The frame is nil if c may be something else.
+func (x *fastPath) frameOf(c scalar.Column) (*Frame, string) {
+	f := x.frame
+	if c.Kind == scalar.Field && f.sides == nil {
+		return f, c.Name()
+	}
+	m := f.scope.qualified[c.Name()]
+	if side := slices.Index(sideNames[:], m.object); side >= 0 && f.sides != nil && !Attribute(m.name) {
+		return f.sides[side], m.name
+	}
+	return nil, ""
+}
+
+func (f *Frame) hasMember(name string) bool {
+	return f.scope.shape.Format == format.JSON && slices.Contains(f.scope.members, name)
+}
+
+func (f *Frame) loadColumn(b *typed.Builder, name string, l typed.Load) *typed.Register {
+	return b.Load(name, l, f, func(all *typed.Loads) typed.Instruction {
+		return func() bool {
+			if f.record == nil {
+				return all.Nulls()
+			}
+			return all.Columns(&f.scope.shape.Fields, f.record.Value)
+		}
+	})
+}
+
+func (f *Frame) loadMember(b *typed.Builder, name, member string, l typed.Load) *typed.Register {
+	if l.Index = slices.Index(f.scope.members, member); l.Index < 0 { // only a later step reads it
+		l.Index = f.AlsoFind([]string{member})[0]
+	}
+	return b.Load(name, l, f, func(all *typed.Loads) typed.Instruction {
+		return func() bool {
+			if f.record == nil {
+				return all.Nulls()
+			}
+			return f.scan() == nil && all.Members(f.document, f.spans)
+		}
+	})
+}
