@@ -5,7 +5,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// maxFused limits the steps of a run. Each map starts a run of its own, because records may enter a
+// maxFused limits the steps of a run. Each step starts a run of its own, because records may enter a
 // chain at any step.
 const maxFused = 16
 
