@@ -83,6 +83,9 @@ func checkHints(t *testing.T, r *typed.Register) {
 	if want, _ := r.Value.AppendJSON(nil); r.JSON != nil && string(r.JSON) != string(want) {
 		t.Fatalf("the register of %s has the JSON %s", want, r.JSON)
 	}
+	if want, _ := r.Value.AppendJSON(nil); r.Plain && string(want) != `"`+string(r.Value.Text())+`"` {
+		t.Fatalf("%s is not plain", want)
+	}
 	if want, _ := r.Value.AppendCanonical(nil); r.Canonical && string(r.Value.Text()) != string(want) {
 		t.Fatalf("%s is not in the canonical form %s", r.Value.Text(), want)
 	}
@@ -179,6 +182,12 @@ func TestFastPathAgreesAtTheEdgesOfSQLFunctions(t *testing.T) {
 	}
 	for _, source := range []string{
 		"SPLIT_INDEX(s::STRING, '/', n::INT)", "SPLIT_INDEX(s::STRING, '', n::INT)", "LOWER(s::STRING)", "UPPER(s::STRING)",
+		"ROW(SPLIT_INDEX(s::STRING, '0', 1), SPLIT_INDEX(s::STRING, '0', 7), SPLIT_INDEX(s::STRING, '0', 8))",
+		"SPLIT_INDEX(s::STRING, ':', 2)", "SPLIT_INDEX(s::STRING, '/', 0)", "s::STRING IN ('', 'a/b c')",
+		"n::INT > 0 AND n::INT <= 3", "s::STRING = '' OR n::INT = 1", "n::INT < 0 OR n::INT >= 3",
+		"NOT (CASE WHEN (n::INT > 0) IS TRUE THEN 1 ELSE CAST(NULL AS BIGINT) END IS NULL)",
+		"NOT (CASE WHEN (n::INT > 0) IS TRUE THEN 1 ELSE 2 END IS NULL)",
+		"CASE WHEN n::INT = 0 THEN 'a' WHEN s::STRING <> '' THEN s::STRING WHEN n::INT = 3 THEN 'c' END",
 		"REGEXP_EXTRACT(s::STRING, '(/|^)b([^/]*)', 2)", "TO_TIMESTAMP(s::STRING)", "FLOOR(n::TIMESTAMP(3) TO WEEK)",
 		"DATE_FORMAT(n::TIMESTAMP_LTZ(3), 'dd HH XXX', 'Europe/Berlin')", "n::TIMESTAMP(3) < NOW() - INTERVAL '99' YEAR",
 	} {

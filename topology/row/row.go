@@ -92,11 +92,6 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 	tail := len(dst)
 	for i := range values {
 		v, t, at := &values[i], s.Columns[i].Type, len(dst)
-		if t == Int && v.kind == IsInt {
-			dst[start+int(uint(i)/8)] |= 1 << (uint(i) % 8)
-			binary.BigEndian.PutUint64(dst[slots+8*i:], v.bits)
-			continue
-		}
 		if t != Any && (v.kind != t.kind() || t == Float) {
 			converted, err := v.As(t)
 			if err != nil {

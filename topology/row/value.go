@@ -116,7 +116,7 @@ func (v Value) IsNull() bool { return v.kind == Null }
 
 // ContainsNull reports whether v is a list or an object with a null at any depth.
 func (v Value) ContainsNull() bool {
-	if v.kind != IsJSON {
+	if v.kind != IsJSON || bytes.IndexByte(v.Text(), 'n') < 0 {
 		return false
 	}
 	inString := false

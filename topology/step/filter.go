@@ -97,7 +97,14 @@ func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if len(p.row) != len(p.Values) {
 		p.compile()
 	}
-	err := p.evaluate()
+	computed := p.registers != nil && p.block.Run()
+	if computed {
+		if value := typed.Row(b, &p.Schema, p.registers); value != nil {
+			r.Value = value
+			return true, nil
+		}
+	}
+	err := p.evaluate(computed)
 	if err != nil {
 		return false, err
 	}
@@ -128,9 +135,9 @@ func (p *Project) compile() {
 	p.block = b.Take()
 }
 
-// evaluate fills p.row for the loaded record.
-func (p *Project) evaluate() (err error) {
-	if p.registers != nil && p.block.Run() {
+// evaluate fills p.row for the loaded record, from the registers if they are computed.
+func (p *Project) evaluate(computed bool) (err error) {
+	if computed {
 		for i, x := range p.registers {
 			p.row[i] = x.Value
 		}

@@ -108,6 +108,8 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 type writer struct {
 	schema  row.Schema
 	columns []column
+	// registers has the value of each column.
+	registers []*typed.Register
 	// names has the JSON text before each column.
 	names  [][]byte
 	values []row.Value
@@ -116,7 +118,8 @@ type writer struct {
 
 func newWriter(schema row.Schema, columns []column) writer {
 	w, lead := writer{schema: schema, columns: columns, values: make([]row.Value, len(columns))}, byte('{')
-	for _, c := range schema.Columns {
+	for i, c := range schema.Columns {
+		w.registers = append(w.registers, columns[i].value)
 		name := append(make([]byte, 0, typed.ShortText), lead)
 		w.names, lead = append(w.names, append(lazyjson.AppendQuoted(name, []byte(c.Name)), ':')), ','
 	}

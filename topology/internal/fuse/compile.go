@@ -44,11 +44,14 @@ func funcOf(op verb.Operator) step.Func {
 func (r *Run) Add(op verb.Operator) bool { return r.add(op, funcOf(op)) }
 
 func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
-	s := stage{operator: op}
+	s := &stage{operator: op}
 	switch f := apply.(type) {
 	case *step.Filter:
 		s.condition = r.compile(f.Condition, r.input(f.Frame))
 		ok = s.condition != nil
+		if s.condition == r.builder.Constant(row.OfBool(true)) {
+			s.condition = nil
+		}
 	case *step.Rekey:
 		ok = r.rekey(r.compile(f.Key, r.input(f.Frame)))
 	case *step.Project:
@@ -56,6 +59,9 @@ func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 	}
 	if s.block = r.builder.Take(); ok {
 		r.stages = append(r.stages, s)
+		if len(s.block) > 0 || s.condition != nil {
+			r.working = append(r.working, s)
+		}
 	}
 	return ok
 }

@@ -23,7 +23,9 @@ type Run struct {
 	validator *step.Validator
 	source    *expression.Frame
 	frame     fastpath.Frame
-	stages    []stage
+	stages    []*stage
+	// working are the stages that have an instruction or a condition.
+	working []*stage
 	// writer has no columns if the run has no map, and so leaves the values as they are.
 	writer
 	// encoder and isLocal are nil unless Encode has succeeded.
@@ -127,8 +129,8 @@ func (r *Run) Apply(b *record.Batch, in *record.Record) (keep bool, err error) {
 // fast takes a record through all steps. If ok is false, it has changed at most the key and the group.
 func (r *Run) fast(in *record.Record) (keep, ok bool) {
 	r.record = in
-	for i := range r.stages {
-		switch s := &r.stages[i]; {
+	for _, s := range r.working {
+		switch {
 		case !s.block.Run(), s.condition != nil && s.condition.Value.Kind() != row.IsBool:
 			return false, false
 		case s.condition != nil && !s.condition.Value.Bool():
@@ -144,8 +146,12 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 	if r.encode && r.isLocal(in) {
 		value, err = r.object()
 	} else {
-		value, err = r.row()
 		r.mixed = true
+		if value = typed.Row(r.batch, &r.schema, r.registers); value != nil {
+			in.Value = value
+			return true, true
+		}
+		value, err = r.row()
 	}
 	if err == nil {
 		in.Value = format.Copy(r.batch, value)

@@ -27,6 +27,9 @@ func (m Emitter) lazy(e *check.Expr) *fast.Register {
 			block, x := m.Builder.Branch(func() *fast.Register { return m.Emit(arg) })
 			b.blocks, b.values, args = append(b.blocks, block), append(b.values, x), append(args, valueOf(block, x))
 		}
+		if KeepsValues(e.Type) {
+			out.Type = Storage(e.Type)
+		}
 		switch isOr := e.Name == "OR"; {
 		case slices.Contains(b.values, nil):
 			return nil

@@ -42,6 +42,9 @@ func (m Emitter) Emit(e *check.Expr) *fast.Register {
 		operands[i] = m.Emit(arg)
 		args[i] = valueOf(nil, operands[i])
 	}
+	if isCall(e, "NOT") && operands[0] == m.Builder.Constant(row.OfBool(false)) { // such as the tombstone behind a map
+		return m.Builder.Constant(row.OfBool(true))
+	}
 	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
 		general := generalCall(e, args, out)
 		if shortcut := shortcuts[e.Name]; shortcut != nil && general != nil {

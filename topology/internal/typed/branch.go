@@ -59,6 +59,9 @@ func (c *compiler) conditional(n scalar.Call) *Register {
 		if yes == nil || no == nil {
 			return nil
 		}
+		if yes.Type == no.Type {
+			out.Type = yes.Type
+		}
 		general := func() bool {
 			block, x := ifFalse, no
 			if condition.Value.Bool() {
@@ -91,6 +94,6 @@ func (c *compiler) otherwise(n scalar.Call) *Register {
 
 // take gives r the value of x, and returns true.
 func (r *Register) take(x *Register) bool {
-	r.Value = x.Value
+	r.Value, r.JSON = x.Value, x.JSON
 	return true
 }

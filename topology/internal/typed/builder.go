@@ -103,7 +103,12 @@ func (b *Builder) Constant(v row.Value) *Register {
 	if r := b.known[key]; r != nil {
 		return r
 	}
-	return b.remember(key, &Register{Value: v, constant: true})
+	r := &Register{Value: v, constant: true}
+	if v.Kind() == row.IsString && isSimple(v.Text()) {
+		r.Type = row.String
+		r.JSON, _ = v.AppendJSON(make([]byte, 0, ShortText)) // a string cannot fail
+	}
+	return b.remember(key, r)
 }
 
 func (b *Builder) remember(key string, r *Register) *Register {

@@ -46,16 +46,6 @@ func (ls Loads) Nulls() bool {
 	return true
 }
 
-// Columns loads the columns of a row. It reports false for a tombstone and for a corrupt row.
-func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
-	for i := range ls {
-		if !ls[i].out.Set(schema.Get(value, ls[i].Index)) {
-			return false
-		}
-	}
-	return true
-}
-
 // Members loads the members of a valid document, and reports whether each has its type.
 func (ls Loads) Members(document []byte, spans []lazyjson.Span) bool {
 	for i := range ls {

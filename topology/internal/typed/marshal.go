@@ -139,6 +139,9 @@ func mayHaveMarkup(text []byte) bool {
 
 // marshalled compiles a part of the record that is the result of the machine.
 func (c *compiler) marshalled(x *Register) *Register {
+	if x != nil && x.Type == row.String {
+		return x
+	}
 	return c.Emit("marshal", func(out *Register) Instruction {
 		m := new(marshaller)
 		return func() bool {
@@ -146,6 +149,7 @@ func (c *compiler) marshalled(x *Register) *Register {
 				return out.take(x)
 			}
 			var err error
+			out.JSON = nil
 			out.buf, err = m.value(out.buf[:0], x.Value.Text())
 			return err == nil && out.Set(row.FromJSON(out.buf))
 		}

@@ -17,7 +17,7 @@ type Parts struct {
 	// Part i begins at starts[i], and ends one byte before starts[i+1].
 	starts        [maxParts + 1]int
 	wanted, found int
-	// plain is true if the parts that were found need no escape sequence.
+	// plain is true if the parts that were found are known to need no escape sequence.
 	plain bool
 }
 
@@ -55,7 +55,9 @@ func (p *Parts) find(separator byte) {
 			p.starts[n] = at + 1
 		}
 	}
-	p.found, p.plain = n, p.text.Value.Kind() == row.IsString && len(text) > 0 && lazyjson.IsPlain(text[:p.starts[n]-1])
+	const vector = 32 // IsPlain is faster for a text of this length
+	checked := text[:min(len(text), max(p.starts[n]-1, vector))]
+	p.found, p.plain = n, p.text.Value.Kind() == row.IsString && len(text) > 0 && lazyjson.IsPlain(checked)
 }
 
 // Select returns the instruction that stores part n in out. That instruction calls general unless the
