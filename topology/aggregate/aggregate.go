@@ -9,10 +9,8 @@
 package aggregate
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
-	"math"
 	"time"
 
 	"github.com/weirstream/weir/internal/report/notice"
@@ -118,19 +116,6 @@ func New(o Options) (*Operator, error) {
 		apply = &timed{Func: apply, clock: c}
 	}
 	return &Operator{Each: step.NewEach(o.Validator.Around(apply), o.Reject), fold: f, clock: c}, nil
-}
-
-// Process implements topology.Operator.
-func (o *Operator) Process(b *record.Batch) error {
-	_, err := o.Part(b, math.MaxInt)
-	return err
-}
-
-// Part is step.Each.Part. The state is complete when it returns.
-func (o *Operator) Part(b *record.Batch, bytes int) (rest []record.Record, err error) {
-	rest, err = o.Each.Part(b, bytes)
-	o.fold.finishLookups()
-	return rest, cmp.Or(err, o.fold.lookups.err)
 }
 
 // ProcessPart implements topology.Parted: a small record may bring a long text out of the state.

@@ -11,9 +11,7 @@ import (
 
 // Ahead implements step.Ahead.
 func (f *fold) Ahead(records []record.Record) int {
-	f.finishLookups()
 	n := f.table.Warm(records, f.opts.Group)
-	f.lookups.deferring = f.opts.OnCheckpoint && !tables.Fetching(f.table)
 	if slices.ContainsFunc(f.seen, func(t Table) bool { return t != nil }) && tables.Fetching(f.table) {
 		f.fetchDistinct(records[:n])
 	}

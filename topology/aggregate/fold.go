@@ -29,7 +29,6 @@ type fold struct {
 	seen []Table
 	// allSeen is the table behind those of seen in form 2, and nil in form 1.
 	allSeen Table
-	lookups lookups
 	// upcoming has the keys to prefetch in each table of seen.
 	upcoming []tables.Keys
 	// value is that of the key at work.
