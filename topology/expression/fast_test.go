@@ -184,6 +184,7 @@ func TestFastPathAgreesAtTheEdgesOfSQLFunctions(t *testing.T) {
 		"SPLIT_INDEX(s::STRING, '/', n::INT)", "SPLIT_INDEX(s::STRING, '', n::INT)", "LOWER(s::STRING)", "UPPER(s::STRING)",
 		"ROW(SPLIT_INDEX(s::STRING, '0', 1), SPLIT_INDEX(s::STRING, '0', 7), SPLIT_INDEX(s::STRING, '0', 8))",
 		"SPLIT_INDEX(s::STRING, ':', 2)", "SPLIT_INDEX(s::STRING, '/', 0)", "s::STRING IN ('', 'a/b c')",
+		"CAST(n::TIMESTAMP_LTZ(3) AS TIMESTAMP_LTZ(3))", "CAST(n::TIMESTAMP(0) AS TIMESTAMP(0))",
 		"n::INT > 0 AND n::INT <= 3", "s::STRING = '' OR n::INT = 1", "n::INT < 0 OR n::INT >= 3",
 		"NOT (CASE WHEN (n::INT > 0) IS TRUE THEN 1 ELSE CAST(NULL AS BIGINT) END IS NULL)",
 		"NOT (CASE WHEN (n::INT > 0) IS TRUE THEN 1 ELSE 2 END IS NULL)",

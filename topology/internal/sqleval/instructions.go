@@ -47,7 +47,7 @@ func (m Emitter) Emit(e *check.Expr) *fast.Register {
 	}
 	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
 		general := generalCall(e, args, out)
-		if shortcut := shortcuts[e.Name]; shortcut != nil && general != nil {
+		if shortcut := shortcutOf(e); shortcut != nil && general != nil {
 			if t := Storage(e.Type); t != row.Float {
 				out.Type = t
 			}

@@ -40,6 +40,14 @@ var shortcuts = map[string]shortcut{
 	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
 }
 
+// shortcutOf returns nil if e has no shortcut.
+func shortcutOf(e *check.Expr) shortcut {
+	if e.Op == check.Cast && e.Type.IsTimestamp() && e.Type.Precision >= 3 && e.Args[0].Type.IsTimestamp() {
+		return site.keepMillis
+	}
+	return shortcuts[e.Name]
+}
+
 func isTrue(v row.Value) bool { return v.Kind() == row.IsBool && v.Bool() }
 
 func bothAre(kind row.Kind, x, y *fast.Register) bool {
@@ -154,6 +162,10 @@ func (s site) fromMillis() fast.Instruction {
 	if len(s.args) != 2 || s.e.Args[1].Text != "3" {
 		return s.general
 	}
+	return s.keepMillis()
+}
+
+func (s site) keepMillis() fast.Instruction {
 	x := s.args[0]
 	return func() bool {
 		s.out.Value = x.Value
