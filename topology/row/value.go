@@ -12,6 +12,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/digits"
 )
 
 // Type is what is known of a value before any record is seen.
@@ -88,10 +89,11 @@ func viewOf(text []byte) string { return unsafe.String(unsafe.SliceData(text), l
 
 // OfBool returns the value b.
 func OfBool(b bool) Value {
-	if b {
-		return Value{kind: IsBool, bits: 1}
+	var bits uint64
+	if b { // this form compiles without a branch
+		bits = 1
 	}
-	return Value{kind: IsBool}
+	return Value{kind: IsBool, bits: bits}
 }
 
 // OfInt returns the value n.
@@ -114,7 +116,7 @@ func (v Value) IsNull() bool { return v.kind == Null }
 
 // ContainsNull reports whether v is a list or an object with a null at any depth.
 func (v Value) ContainsNull() bool {
-	if v.kind != IsJSON {
+	if v.kind != IsJSON || bytes.IndexByte(v.Text(), 'n') < 0 {
 		return false
 	}
 	inString := false
@@ -330,8 +332,8 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 	case IsBool:
 		return strconv.AppendBool(dst, v.Bool()), nil
 	case IsInt:
-		var digits [24]byte // appendInt would overwrite the spare capacity of dst
-		return append(dst, appendInt(digits[:0], v.Int())...), nil
+		var text [24]byte // digits.Append would overwrite the spare capacity of dst
+		return append(dst, digits.Append(text[:0], v.Int())...), nil
 	case IsFloat:
 		if v.view != "" {
 			return append(dst, v.Text()...), nil
