@@ -15,7 +15,7 @@ CREATE TABLE orders (shop STRING, item STRING, n INT) WITH ('connector' = 'kafka
 CREATE TABLE result (shop STRING, item STRING, n BIGINT, PRIMARY KEY (shop, item) NOT ENFORCED) WITH ('connector' = 'upsert-kafka',
   'topic' = 'result', 'key.format' = 'json', 'value.format' = 'json', 'value.fields-include' = 'EXCEPT_KEY');
 CREATE TABLE copies (n INT) WITH ('connector' = 'kafka', 'topic' = 'copies', 'format' = 'json');
-CREATE VIEW valid AS SELECT shop AS key, item, n FROM orders WHERE n > 0;
+CREATE VIEW valid AS SELECT shop AS key, n * 2 AS unread, item, n FROM orders WHERE n > 0;
 CREATE VIEW totals AS SELECT key, item, SUM(n) AS total, COUNT(*) AS c FROM valid GROUP BY key, item HAVING SUM(n) > 0;
 INSERT INTO result SELECT key, item, total FROM totals;
 `
@@ -56,6 +56,7 @@ func TestEditsThatKeepState(t *testing.T) {
 		"WHERE":          {"WHERE n > 0", "", "FROM valid", "FROM valid WHERE n < 9"},
 		"HAVING":         {"SUM(n) > 0", "COUNT(*) > 1"},
 		"new column":     {"item STRING, n INT", "item STRING, n INT, m INT", "item, n FROM", "item, n, m FROM"},
+		"unread column":  {"FROM valid", "FROM valid WHERE unread = 10"},
 		"new INSERT":     {"INSERT", "CREATE VIEW v AS SELECT n FROM valid; INSERT INTO copies SELECT * FROM v; INSERT"},
 		"new name":       {"totals AS SELECT", "sums AS SELECT /*+ PREVIOUSLY('totals') */", "FROM totals", "FROM sums"},
 	} {
@@ -66,7 +67,7 @@ func TestEditsThatKeepState(t *testing.T) {
 }
 
 func TestANewAggregateNeedsAcceptNulls(t *testing.T) {
-	changed := load(t, "job.sql", strings.Replace(totals, "AS c", "AS c, AVG(n) AS a", 1))
+	changed := load(t, "job.sql", strings.Replace(totals, "AS c", "AS c, AVG(n) AS a, MAX(unread) AS m", 1))
 	if continueWith(t, changed) == nil {
 		t.Error("the job starts, although the stored groups lack the aggregate")
 	}

@@ -223,10 +223,21 @@ func (g *grouping) store(field, function string, arg *Expr, t types.Type, at syn
 		a.OfNothing = intLiteral(0)
 	}
 	if function == "count" {
-		if a.Argument = nil; arg.Op != Literal || arg.Type.Kind == types.Null {
-			a.Argument = g.apply(at, "NOT", g.apply(at, "IS NULL", arg))
-		}
+		a.Argument = g.counted(arg, at)
 	}
 	g.aggregates[field] = a
 	return stored(&Expr{Type: t, weight: arg.weight, traits: arg.traits & hasError}, Field, field)
+}
+
+// counted returns the condition under which COUNT counts arg, or nil if it always does.
+func (g *grouping) counted(arg *Expr, at syntax.Pos) *Expr {
+	isValue := func(e *Expr) bool { return e.Op == Literal && e.Type.Kind != types.Null }
+	switch {
+	case isValue(arg):
+		return nil
+	case arg.Op == Call && arg.Name == "CASE" && len(arg.Args) == 3 && isValue(arg.Args[1]) &&
+		arg.Args[2].Text == cast(null(), arg.Type).Text: // as from COUNT(*) FILTER
+		return arg.Args[0]
+	}
+	return g.apply(at, "NOT", g.apply(at, "IS NULL", arg))
 }

@@ -70,7 +70,8 @@ type lowering struct {
 	// built has the streams of the relations that have been written.
 	built map[*check.Relation]stream
 	// timed has the relations with event time.
-	timed map[*check.Relation]bool
+	timed  map[*check.Relation]bool
+	demand demand
 }
 
 // stream is the output of some sources or operators.
@@ -86,6 +87,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
 	applyTTL(o.Outputs)
 	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
+	l.demand = newDemand(o.Outputs, l.timed)
 	l.root.set("version", "1")
 	if o.Local == nil {
 		l.root.apply(o.Script.Session.Job)

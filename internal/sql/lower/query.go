@@ -2,7 +2,6 @@ package lower
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
@@ -68,7 +67,7 @@ func (l *lowering) steps(r *check.Relation) (s stream) {
 
 func (l *lowering) project(s *stream, r *check.Relation) section {
 	o := l.operator(s, r, "select", r.Pos, describe(r.Facts))
-	o.setMap(slices.Concat(r.Columns, r.Hidden))
+	o.setMap(l.demand.columns(r))
 	return o
 }
 

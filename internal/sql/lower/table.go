@@ -112,7 +112,10 @@ const ResultTopic = "weir.result"
 func (l *lowering) output(out *check.Output) {
 	r := out.Relation
 	s := l.steps(r)
-	projection := l.project(&s, r)
+	var projection section
+	if out.Key != nil && !r.Updating || !copiesView(r) {
+		projection = l.project(&s, r)
+	}
 	l.dropTombstones(&s, r)
 	t := out.Target
 	if t != nil && t.Trial == connector.Blackhole {

@@ -1,0 +1,115 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+)
+
+// demand finds the columns of each query that its readers need. For example, a count by shop over
+// the view SELECT * FROM orders needs only shop.
+//
+// A query keeps all its columns if a later step may store its rows, because a changed script can
+// then read a further column without losing state.
+type demand struct {
+	readers map[*check.Relation][]*check.Relation
+	outputs map[*check.Relation]*check.Output
+	timed   map[*check.Relation]bool
+	known   map[*check.Relation][]check.Column
+}
+
+func newDemand(outputs []*check.Output, timed map[*check.Relation]bool) demand {
+	d := demand{
+		readers: map[*check.Relation][]*check.Relation{}, outputs: map[*check.Relation]*check.Output{},
+		timed: timed, known: map[*check.Relation][]check.Column{},
+	}
+	var all []*check.Relation
+	for _, out := range outputs {
+		all, d.outputs[out.Relation] = upstream(all, out.Relation), out
+	}
+	for _, r := range all {
+		for _, in := range r.Inputs() {
+			d.readers[in] = append(d.readers[in], r)
+		}
+	}
+	return d
+}
+
+// columns returns the columns that the query r must compute. There is at least one.
+func (d demand) columns(r *check.Relation) []check.Column {
+	all := slices.Concat(r.Columns, r.Hidden)
+	if r.Updating || d.outputs[r] != nil || slices.ContainsFunc(d.readers[r], d.mayStoreInput) {
+		return all
+	}
+	if d.known[r] == nil {
+		read := map[string]bool{}
+		for _, reader := range d.readers[r] {
+			addFields(read, d.overInput(reader))
+		}
+		if len(read) == 0 {
+			read[all[0].Field] = true
+		}
+		d.known[r] = slices.DeleteFunc(all, func(c check.Column) bool { return !read[c.Field] })
+	}
+	return d.known[r]
+}
+
+// mayStoreInput is false for a query that only evaluates expressions as each row arrives.
+func (d demand) mayStoreInput(r *check.Relation) bool {
+	switch q := r.Query; {
+	case q == nil:
+		return true
+	case q.Group == nil:
+		return false
+	case q.Group.Window != nil:
+		return q.Group.Window.Gap > 0
+	default:
+		return d.timed[q.Input]
+	}
+}
+
+// overInput returns the expressions of the query r that read its input. Some may be nil.
+func (d demand) overInput(r *check.Relation) []*check.Expr {
+	all := []*check.Expr{r.Query.Where}
+	var columns []check.Column
+	switch g := r.Query.Group; {
+	case g == nil:
+		columns, all = d.columns(r), append(all, r.Query.Having)
+		if out := d.outputs[r]; out != nil {
+			all = append(all, out.Key)
+		}
+	case g.Inputs != nil:
+		columns = g.Inputs
+	default:
+		all = append(all, g.Key)
+		for _, a := range g.Aggregates {
+			all = append(all, a.Argument)
+		}
+	}
+	for _, c := range columns {
+		all = append(all, c.Value)
+	}
+	return all
+}
+
+func addFields(fields map[string]bool, expressions []*check.Expr) {
+	for _, e := range expressions {
+		if e == nil {
+			continue
+		}
+		if e.Op == check.Field {
+			fields[e.Name] = true
+		}
+		addFields(fields, e.Args)
+	}
+}
+
+// copiesView reports whether the columns of r are exactly those that its input has just computed.
+func copiesView(r *check.Relation) bool {
+	in := r.Query.Input
+	copies := func(c, from check.Column) bool {
+		return c.Field == from.Field && c.Value.Op == check.Field && c.Value.Name == from.Field
+	}
+	return r.Query.Group == nil && in.Query != nil &&
+		slices.EqualFunc(slices.Concat(r.Columns, r.Hidden), slices.Concat(in.Columns, in.Hidden), copies)
+}
