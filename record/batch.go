@@ -54,6 +54,8 @@ type Batch struct {
 	// chunks are the memory of Alloc, of which the last may have room; headers are those of Keep.
 	chunks  [][]byte
 	headers []Header
+	// stamps is the newest block of LendStamp.
+	stamps *stampBlock
 }
 
 // SourcePartition names a partition of one source of the plan.
@@ -93,6 +95,7 @@ func (b *Batch) Keep(r *Record) {
 	b.Bytes += Overhead(1, len(r.Headers))
 	if r.Stamp != nil {
 		b.Bytes += int(unsafe.Sizeof(Stamp{})) + len(r.Stamp.Origin)
+		own.Stamp = b.keepStamp(r.Stamp)
 	}
 	if len(r.Headers) == 0 {
 		return
@@ -124,7 +127,7 @@ func (b *Batch) copyOf(view []byte) []byte {
 // Clone returns a batch with its own record headers that shares keys and values with b, for a second consumer. It is valid until b is reset.
 func (b *Batch) Clone() *Batch {
 	c := *b
-	c.chunks, c.headers = nil, nil
+	c.chunks, c.headers, c.stamps = nil, nil, nil
 	c.Records = append([]Record(nil), b.Records...)
 	return &c
 }
@@ -134,6 +137,7 @@ func (b *Batch) Reset() {
 	for _, c := range b.chunks {
 		reuse.GiveBack(c)
 	}
+	b.releaseStamps()
 	clear(b.Records)
 	clear(b.chunks)
 	clear(b.headers)

@@ -27,6 +27,9 @@ type Stamp struct {
 	// Origin orders records with the same due time. It is empty if the source, the partition and the
 	// offset of the record do that. The origin of a result contains that of the record that caused it.
 	Origin string
+
+	// lent is true for a stamp from Batch.LendStamp.
+	lent bool
 }
 
 // Due returns the time at which operators process r. It is greater than the event time, which is

@@ -1,0 +1,50 @@
+package record
+
+import (
+	"sync"
+	"unsafe"
+)
+
+// stampBlock holds stamps of one batch. It fits into 512 bytes.
+type stampBlock struct {
+	next   *stampBlock
+	used   int
+	stamps [15]Stamp
+}
+
+var stampBlocks = sync.Pool{New: func() any { return new(stampBlock) }}
+
+// LendStamp returns a stamp that is valid until Reset, like the memory of Alloc. The stamp refers to
+// origin, which must not change until then. Keep copies such a stamp.
+//
+// Only built-in operators lend stamps, and never to a verb of the application.
+func (b *Batch) LendStamp(due int64, origin []byte) *Stamp {
+	block := b.stamps
+	if block == nil || block.used == len(block.stamps) {
+		block, _ = stampBlocks.Get().(*stampBlock)
+		block.next, b.stamps = b.stamps, block
+	}
+	s := &block.stamps[block.used]
+	block.used++
+	s.Due, s.lent = due, true
+	s.Origin = unsafe.String(unsafe.SliceData(origin), len(origin)) //nolint:gosec // origin outlives the stamp
+	return s
+}
+
+// keepStamp returns a stamp that equals s, and is valid at least until Reset.
+func (b *Batch) keepStamp(s *Stamp) *Stamp {
+	if !s.lent {
+		return s
+	}
+	return b.LendStamp(s.Due, append(b.Alloc(len(s.Origin))[:0], s.Origin...))
+}
+
+// releaseStamps gives the memory of the lent stamps to other batches.
+func (b *Batch) releaseStamps() {
+	for b.stamps != nil {
+		block := b.stamps
+		b.stamps = block.next
+		*block = stampBlock{}
+		stampBlocks.Put(block)
+	}
+}
