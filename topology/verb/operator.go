@@ -87,6 +87,8 @@ type Context struct {
 	Timed, Stamps bool
 	// Presorted tells a built-in verb that its records arrive by due time, key and origin.
 	Presorted bool
+	// LendsStamps permits a built-in verb to use record.Batch.LendStamp for its results.
+	LendsStamps bool
 	// SecondForm tells a built-in verb to keep its state in form 2.
 	SecondForm bool
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be

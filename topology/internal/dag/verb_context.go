@@ -57,7 +57,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 	return &verb.Context{
 		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources, Stamps: ctx.stamps,
 		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer, Notices: ctx.Notices,
-		Presorted: ctx.marks.Presorted, Prune: ctx.pruner(f), Lookup: ctx.lookup, LookupKeys: ctx.lookupKeys,
+		Presorted: ctx.marks.Presorted, LendsStamps: ctx.marks.LendsStamps, Prune: ctx.pruner(f), Lookup: ctx.lookup, LookupKeys: ctx.lookupKeys,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.KeyRules.Program(ProgramOf(e)) },
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },

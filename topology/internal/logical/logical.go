@@ -89,6 +89,8 @@ type Behavior struct {
 type Marks struct {
 	// Presorted is true if the input of a node that Sorts arrives in order.
 	Presorted bool
+	// LendsStamps is true if the stamps of the results may end with their batch.
+	LendsStamps bool
 	// Keep lists the only columns that a KeyBy passes on, or that another node buffers. It is nil for all.
 	Keep []string
 	// IfAligned limits Keep to attempts whose checkpoints store no in-flight records.

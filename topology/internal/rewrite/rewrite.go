@@ -40,6 +40,7 @@ func Apply(p *logical.Plan, o Options) Explanation {
 	if o.NoRules {
 		return e
 	}
+	lendStamps(p)
 	for _, r := range rules {
 		r.apply(p, func(n *logical.Node, what string) { e.Rules = append(e.Rules, Note{r.name, n.Name, what}) })
 	}
