@@ -41,17 +41,25 @@ type chunk struct {
 
 // add stores copies of sort and value.
 func (a *arena) add(sort, value []byte) place {
-	size := headerBytes + len(sort) + len(value)
+	at, b := a.reserve(len(sort), len(value))
+	copy(b[copy(b, sort):], value)
+	return at
+}
+
+// reserve adds an item, and returns the memory for its sort key and its value.
+func (a *arena) reserve(sortSize, valueSize int) (place, []byte) {
+	size := headerBytes + sortSize + valueSize
 	if len(a.chunks) == 0 || size > cap(a.chunks[a.open].bytes)-len(a.chunks[a.open].bytes) {
 		a.openChunk(max(size, chunkBytes))
 	}
 	c := &a.chunks[a.open]
 	at := place{a.open, int32(len(c.bytes))}
-	b := binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(c.bytes, uint32(len(sort))), uint32(len(value)))
-	c.bytes = append(append(b, sort...), value...)
+	c.bytes = c.bytes[:len(c.bytes)+size]
+	b := c.bytes[at.offset:]
+	binary.LittleEndian.PutUint64(b, uint64(sortSize)|uint64(valueSize)<<32)
 	c.items++
 	a.live += int64(size)
-	return at
+	return at, b[headerBytes:]
 }
 
 func (a *arena) openChunk(size int) {

@@ -21,12 +21,12 @@ type Item struct {
 const timeSize = 8
 
 // Parts returns the record key and the order that the item was pushed with.
-func (it Item) Parts() (key, order []byte) {
+func (it *Item) Parts() (key, order []byte) {
 	key, order, _ = btree.Cut(it.sort[timeSize:]) // itemOf has checked it
 	return key, order
 }
 
-func (it Item) size() int64 { return int64(len(it.sort) + len(it.Value)) }
+func (it *Item) size() int64 { return int64(len(it.sort) + len(it.Value)) }
 
 func itemOf(group record.KeyGroup, e btree.Entry) (Item, error) {
 	if len(e.Key) < timeSize {
@@ -40,7 +40,7 @@ func itemOf(group record.KeyGroup, e btree.Entry) (Item, error) {
 
 // before orders items. Items of the same time leave key group by key group, so that only one page
 // at a time is in memory, however many of them there are.
-func (it Item) before(other Item) bool {
+func (it *Item) before(other Item) bool {
 	if it.Time != other.Time {
 		return it.Time < other.Time
 	}

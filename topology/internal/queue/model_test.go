@@ -58,7 +58,7 @@ func (m *model) prepare(limit int64) {
 	must(m.T, err)
 	rest := m.items
 	for i := range n {
-		at := slices.Index(rest, modelOf(m.queue.Upcoming(i)))
+		at := slices.Index(rest, modelOf(*m.queue.Upcoming(i)))
 		if at < 0 {
 			m.Fatalf("upcoming item %d is out of order or not in the queue", i)
 		}

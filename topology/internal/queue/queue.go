@@ -10,6 +10,7 @@ package queue
 import (
 	"bytes"
 	"cmp"
+	"math/bits"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
@@ -40,9 +41,8 @@ type Queue struct {
 	sequence uint64
 	// bytes is the size of all items.
 	bytes int64
-	// peeked and popped are the results of Peek and Pop, and sort is scratch memory.
+	// peeked and popped are the results of Peek or Upcoming, and of Pop.
 	peeked, popped Item
-	sort           []byte
 }
 
 // Open restores the queue in the table called name.
@@ -105,10 +105,18 @@ func (q *Queue) Sequence() uint64 {
 
 // Push adds an item with copies of key, order and value.
 func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte) error {
-	q.sort = append(btree.AppendField(record.AppendTime(q.sort[:0], time), key), order...)
-	it := Item{Time: time, Group: group, sort: q.sort, Value: value}
-	q.memory.push(it)
-	q.bytes += it.size()
+	return q.PushParts(time, group, key, order, value, nil)
+}
+
+// PushParts is Push for a value that consists of head and tail.
+func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, tail []byte) error {
+	lengthSize := (bits.Len(uint(len(key))|1) + 6) / 7
+	sortSize, valueSize := timeSize+lengthSize+len(key)+len(order), len(head)+len(tail)
+	at, b := q.memory.reserve(sortSize, valueSize)
+	copy(b[len(btree.AppendField(record.AppendTime(b[:0], time), key)):], order)
+	copy(b[sortSize+copy(b[sortSize:], head):], tail)
+	q.memory.add(slot{time, leadOf(key), group, at})
+	q.bytes += int64(len(b))
 	return q.shrink()
 }
 
@@ -170,7 +178,8 @@ func (q *Queue) Peek() (*Item, error) {
 	if err := q.loadFirst(); err != nil {
 		return nil, err
 	}
-	q.peeked = q.memory.first()
+	first, _ := q.memory.front()
+	q.memory.view(&q.peeked, first)
 	return &q.peeked, nil
 }
 
@@ -206,7 +215,8 @@ func (q *Queue) storedIsNext() bool {
 	if inMemory, stored := q.memory.next(), q.heads.next(); inMemory != stored {
 		return stored < inMemory
 	}
-	return !q.memory.first().before(q.heads.first())
+	first := q.memory.first()
+	return !first.before(q.heads.first())
 }
 
 // Pop removes the first item of a queue that is not empty. The pointer is valid until the next Pop.

@@ -3,7 +3,7 @@ package queue
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/record"
@@ -13,7 +13,7 @@ import (
 // the garbage collector does not scan it.
 type slot struct {
 	time int64
-	// lead is the eight bytes of the sort key that follow the time. They decide most ties.
+	// lead is the result of leadOf, which decides most ties between different keys.
 	lead  uint64
 	group record.KeyGroup
 	at    place
@@ -21,13 +21,17 @@ type slot struct {
 
 const slotBytes = 32
 
-func leadOf(sort []byte) uint64 {
-	if len(sort) >= timeSize+8 {
-		return binary.BigEndian.Uint64(sort[timeSize:])
+// leadOf returns a number that ascends with the stored form of a record key: its length and its first
+// seven bytes. All keys whose length takes several bytes have the same number.
+func leadOf(key []byte) uint64 {
+	if len(key) >= 0x80 {
+		return math.MaxUint64
 	}
-	var padded [8]byte
-	copy(padded[:], sort[timeSize:])
-	return binary.BigEndian.Uint64(padded[:])
+	var lead uint64
+	for _, b := range key[:min(len(key), 7)] {
+		lead = lead<<8 | uint64(b)
+	}
+	return uint64(len(key))<<56 | lead
 }
 
 // compare orders slots as Item.before orders their items.

@@ -45,10 +45,18 @@ func (m *sorter) next() int64 {
 
 // push adds a copy of it.
 func (m *sorter) push(it Item) {
+	at, b := m.reserve(len(it.sort), len(it.Value))
+	copy(b[copy(b, it.sort):], it.Value)
+	key, _ := it.Parts()
+	m.add(slot{it.Time, leadOf(key), it.Group, at})
+}
+
+// reserve returns the memory for an item. The caller fills it and then calls add.
+func (m *sorter) reserve(sortSize, valueSize int) (place, []byte) {
 	if m.arena.sparse() {
 		m.compact()
 	}
-	m.add(slot{it.Time, leadOf(it.sort), it.Group, m.arena.add(it.sort, it.Value)})
+	return m.arena.reserve(sortSize, valueSize)
 }
 
 func (m *sorter) add(s slot) {
@@ -102,9 +110,15 @@ func (m *sorter) first() Item {
 	return m.item(s)
 }
 
-func (m *sorter) item(s slot) Item {
-	sort, value := m.arena.get(s.at)
-	return Item{Time: s.time, Group: s.group, sort: sort, Value: value}
+func (m *sorter) item(s slot) (it Item) {
+	m.view(&it, s)
+	return it
+}
+
+// view sets it to the item of s. That is much cheaper than a copy of a new Item.
+func (m *sorter) view(it *Item, s slot) {
+	it.Time, it.Group = s.time, s.group
+	it.sort, it.Value = m.arena.get(s.at)
 }
 
 // pop moves the first item of a sorter that is not empty to it. It reports whether the next item
@@ -118,7 +132,7 @@ func (m *sorter) pop(it *Item) (repeated bool) {
 	}
 	if m.sorted() > 0 {
 		next, _ := m.front()
-		repeated = s.lead == next.lead && m.arena.compare(s, next) == 0
+		repeated = s.lead == next.lead && s.time == next.time && m.arena.compare(s, next) == 0
 	}
 	it.Time, it.Group = s.time, s.group
 	it.sort, it.Value = m.arena.release(s.at)

@@ -24,5 +24,8 @@ func (q *Queue) Prepare(limit int64) (int, error) {
 }
 
 // Upcoming returns item i of the last Prepare, after which the queue must not have changed. The items
-// are in order, but Pop may return others between them.
-func (q *Queue) Upcoming(i int) Item { return q.memory.item(q.memory.run[q.memory.read+i]) }
+// are in order, but Pop may return others between them. The pointer is valid until the next call.
+func (q *Queue) Upcoming(i int) *Item {
+	q.memory.view(&q.peeked, q.memory.run[q.memory.read+i])
+	return &q.peeked
+}

@@ -3,6 +3,8 @@ package queue
 import (
 	"math"
 	"math/bits"
+
+	"github.com/weirstream/weir/internal/base/prefetch"
 )
 
 const (
@@ -35,12 +37,21 @@ type wheel struct {
 type bucket struct {
 	head, tail *block
 	first      int64
+	// used repeats tail.used, so that adding a slot does not wait for the memory of the block.
+	used int
 }
 
 type block struct {
 	next  *block
 	used  int
 	slots [blockSlots]slot
+}
+
+// prefetch has the processor load the block.
+func (b *block) prefetch() {
+	for i := 1; i < blockSlots; i += 4 { // each of these slots lies in two cache lines
+		prefetch.At(&b.slots[i])
+	}
 }
 
 // unsigned maps times to unsigned numbers of the same order.
@@ -68,12 +79,14 @@ func (w *wheel) place(s slot) {
 		b.head = w.newBlock()
 		b.tail, b.first = b.head, s.time
 		w.occupied[level] |= 1 << digit
-	} else if b.tail.used == blockSlots {
+	} else if b.used == blockSlots {
 		b.tail.next = w.newBlock()
-		b.tail = b.tail.next
+		b.tail, b.used = b.tail.next, 0
 	}
-	b.tail.slots[b.tail.used], b.first = s, min(b.first, s.time)
-	b.tail.used++
+	tail := b.tail
+	tail.slots[b.used] = s
+	b.used++
+	tail.used, b.first = b.used, min(b.first, s.time)
 }
 
 func (w *wheel) newBlock() *block {
@@ -100,6 +113,9 @@ func (w *wheel) advance(dst []slot) []slot {
 	w.buckets[level][digit], w.position = bucket{}, unsigned(w.first)
 	w.occupied[level] &^= 1 << digit
 	for b != nil {
+		if b.next != nil {
+			b.next.prefetch()
+		}
 		for _, s := range b.slots[:b.used] {
 			if s.time == w.first {
 				dst = append(dst, s)
