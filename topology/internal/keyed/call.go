@@ -52,8 +52,11 @@ func (c *Call) Emit(value []byte, timestamp int64) {
 }
 
 // EmitRecord is Emit for a whole record. A record with another key needs Group set to record.NoGroup.
-func (c *Call) EmitRecord(r record.Record) {
-	c.emit(&r, r.Value, r.Timestamp, max(r.Timestamp, c.Time))
+func (c *Call) EmitRecord(r record.Record) { c.EmitLike(&r, r.Value) }
+
+// EmitLike is EmitRecord for a copy of r with another value.
+func (c *Call) EmitLike(r *record.Record, value []byte) {
+	c.emit(r, value, r.Timestamp, max(r.Timestamp, c.Time))
 }
 
 // EmitTo is EmitRecord for an operator with verb.Compiled.Branches.
@@ -79,12 +82,7 @@ func (c *Call) Pass(value []byte) { c.emit(c.cause, value, c.cause.Timestamp, c.
 // copy of a whole record stalls the processor if a field has just been written.
 func (c *Call) emit(like *record.Record, value []byte, timestamp, due int64) {
 	o := c.op
-	var stamp *record.Stamp
-	if o.ctx.Stamps {
-		stamp = o.stamps.New(due, c.resultOrigin())
-	} else if o.ctx.Timed && due > timestamp { // the verb behind an order stage may read the due time
-		stamp = o.stamps.New(due, nil)
-	}
+	stamp := c.stamp(timestamp, due)
 	c.emitted++
 	o.outBytes += len(like.Key) + len(value)
 	n := len(o.out)

@@ -50,6 +50,8 @@ type Options struct {
 	// SortKey, if set, appends bytes that order the records of one key and due time before their
 	// origins do. It requires Ordered, and a verb that is not an ordering.Sorter.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
+	// Passes declares that the handler calls Call.Pass with the value of each record, and does nothing else.
+	Passes bool
 	// Paused, if set, reports whether the handler takes nothing from the queue for now.
 	Paused func() bool
 }
@@ -160,6 +162,9 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 				return err
 			}
 		}
+		if o.bypass.active && o.opts.Passes {
+			o.passRun(b, in, done, bytes)
+		}
 		if err := o.arrive(b, &in[*done]); err != nil {
 			return err
 		}
@@ -200,8 +205,8 @@ func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
 		public := *r
 		public.Headers, r = record.PublicHeaders(r.Headers), &public
 	}
-	o.value = AppendRecord(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
-	return o.queue.Push(at, o.call.Group, r.Key, o.order, o.value)
+	o.value = appendRecordHead(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
+	return o.queue.PushParts(at, o.call.Group, r.Key, o.order, o.value, r.Value)
 }
 
 // reject discards the results of the failed call and applies on_error.

@@ -31,10 +31,47 @@ func (c *Call) Origin(dst []byte) []byte {
 	return append(dst, c.order[1:]...)
 }
 
-// resultOrigin returns the origin of the next result.
-func (c *Call) resultOrigin() []byte {
-	o := c.op
-	b := o.origin[:0]
+// stamp returns the stamp of the next result, or nil if the result needs none.
+func (c *Call) stamp(timestamp, due int64) *record.Stamp {
+	switch o := c.op; {
+	case o.ctx.Stamps && o.ctx.LendsStamps:
+		return c.Batch.LendStamp(due, c.appendResultOrigin(c.Batch.Alloc(c.resultOriginBound())[:0]))
+	case o.ctx.Stamps:
+		o.origin = c.appendResultOrigin(o.origin[:0])
+		return o.stamps.New(due, o.origin)
+	case o.ctx.Timed && due > timestamp: // the verb behind an order stage may read the due time
+		return o.stamps.New(due, nil)
+	}
+	return nil
+}
+
+// OriginSize returns the number of bytes that r.AppendOrigin adds.
+func OriginSize(r *record.Record, sources []string) int {
+	const position = 1 + 4 + 8
+	switch {
+	case r.Stamp != nil && r.Stamp.Origin != "":
+		return len(r.Stamp.Origin)
+	case r.Source >= 0:
+		return len(sources[r.Source]) + position
+	}
+	return position
+}
+
+// resultOriginBound returns the most bytes that appendResultOrigin adds.
+func (c *Call) resultOriginBound() int {
+	terminated := func(text []byte) int { return 2*len(text) + 2 }
+	size := 1 + terminated(c.Key) + 4
+	switch {
+	case c.cause == nil:
+		return size + max(len(c.setBy), 8+terminated(c.order))
+	case c.order == nil:
+		return size + OriginSize(c.cause, c.op.ctx.Sources)
+	}
+	return size + len(c.order)
+}
+
+// appendResultOrigin appends the origin of the next result.
+func (c *Call) appendResultOrigin(b []byte) []byte {
 	switch {
 	case c.cause != nil:
 		b = btree.AppendTerminated(c.Origin(append(b, byRecord)), c.Key)
@@ -44,6 +81,5 @@ func (c *Call) resultOrigin() []byte {
 		b = record.AppendTime(btree.AppendTerminated(append(b, byTimer), c.Key), c.Time)
 		b = btree.AppendTerminated(b, c.order)
 	}
-	o.origin = binary.BigEndian.AppendUint32(b, c.emitted)
-	return o.origin
+	return binary.BigEndian.AppendUint32(b, c.emitted)
 }

@@ -69,3 +69,21 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 	}
 	return o.buffer(r, c.Time, r.AppendOrigin(order, o.ctx.Sources))
 }
+
+// passRun does the work of a handler with Options.Passes for the records from *done on, of which the
+// first bypasses the queue. It stops at the last record that does so too, and leaves that one to arrive.
+func (o *Operator) passRun(b *record.Batch, in []record.Record, done *int, bytes int) {
+	if o.validator != nil || in[*done].Key == nil {
+		return
+	}
+	c, next := &o.call, o.queue.Next()
+	c.op, c.Batch, c.order = o, b, nil
+	for ; *done+2 < len(in) && o.outBytes < bytes; *done++ {
+		r := &in[*done]
+		if due := in[*done+1].Due(); due < o.watermark.Time || due >= next || in[*done+2].Key == nil {
+			return
+		}
+		c.cause, c.Key, c.emitted = r, r.Key, 0
+		c.Pass(r.Value)
+	}
+}

@@ -37,6 +37,11 @@ func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
 // them to topics if it found them among the headers. It takes that field for the name of a source
 // that is gone, and processes the record without them.
 func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
+	return append(appendRecordHead(dst, r, sources), r.Value...)
+}
+
+// appendRecordHead is AppendRecord without the bytes of the value, which come last.
+func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	var source string
 	if r.Source >= 0 {
 		source = sources[r.Source]
@@ -47,13 +52,16 @@ func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
 	} else {
 		dst = btree.AppendField(dst, appendInternal(append([]byte(source), endOfName), r.Headers))
 	}
-	for _, n := range [...]int64{r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(headers))} {
-		dst = binary.AppendVarint(dst, n)
-	}
+	numbers := &[...]int64{r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(headers))}
+	dst = slices.Grow(dst, len(numbers)*binary.MaxVarintLen64)
+	dst = dst[:len(dst)+putVarints(dst[len(dst):cap(dst)], numbers)]
 	for _, h := range headers {
 		dst = appendOptional(appendOptional(dst, h.Key), h.Value)
 	}
-	return appendOptional(dst, r.Value)
+	if r.Value == nil {
+		return append(dst, 0)
+	}
+	return binary.AppendUvarint(dst, uint64(len(r.Value))+1)
 }
 
 // endOfName is a byte that the name of no source has.
@@ -81,6 +89,24 @@ func ReadRecord(stored []byte, sources []string) (r record.Record, err error) {
 	r.Group = record.NoGroup
 	err = readRecord(&r, stored, sources)
 	return r, err
+}
+
+// ReadValue returns only the timestamp and the value of the result of ReadRecord.
+func ReadValue(stored []byte) (timestamp int64, value []byte, err error) {
+	_, rest, ok := btree.Cut(stored)
+	var numbers [6]int64
+	n := readVarints(&numbers, rest)
+	if !ok || n < 0 {
+		return 0, nil, step.Fatal(errCorrupt)
+	}
+	d := reader{rest: rest[n:]}
+	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
+		_, _ = d.optional(), d.optional()
+	}
+	if value = d.optional(); d.failed || len(d.rest) > 0 {
+		return 0, nil, step.Fatal(errCorrupt)
+	}
+	return numbers[0], value, nil
 }
 
 // readRecord is ReadRecord for an existing record. It sets all fields but Key and Group.
@@ -115,18 +141,6 @@ func readRecord(r *record.Record, stored []byte, sources []string) error {
 
 func indexOf(sources []string, name []byte) int32 {
 	return int32(slices.IndexFunc(sources, func(source string) bool { return source == string(name) }))
-}
-
-// readVarints reads the numbers of a stored record. It returns their size, or -1 if one is malformed.
-func readVarints(numbers *[6]int64, stored []byte) (size int) {
-	for i := range numbers {
-		v, n := binary.Uvarint(stored[size:])
-		if n <= 0 {
-			return -1
-		}
-		numbers[i], size = int64(v>>1)^-int64(v&1), size+n
-	}
-	return size
 }
 
 // reader decodes fields. After a field that is cut short, failed is true and all results are zero.

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"time"
@@ -43,9 +44,13 @@ func (s *storedRow) append(dst []byte) []byte {
 	return change.Append(append(dst, flags), nil, s.row)
 }
 
-// repeats reports whether an operator's result would leave the state as it is, and emit nothing.
-func (s *storedRow) repeats(row []byte) bool {
-	return row != nil && !s.pending && s.version == noVersion && change.Same(s.row, row)
+// settledResult begins the stored form of an operator's result that is not pending. The row follows.
+var settledResult = (&storedRow{version: noVersion, row: []byte{}}).append(nil)
+
+// repeats reports whether an operator's result would leave the stored row as it is, and emit nothing.
+func repeats(stored, row []byte) bool {
+	rest, ok := bytes.CutPrefix(stored, settledResult)
+	return ok && row != nil && bytes.Equal(rest, row)
 }
 
 var errCorrupt = step.Fatal(errors.New("a row of a table in the state is corrupt"))
@@ -141,27 +146,35 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	s, err := h.load(c.Group, c.Key)
-	if err != nil {
+	stored, found, err := h.table.Get(c.Group, c.Key)
+	if err != nil || !h.ofSource && r.Side != Forget && repeats(stored, r.Value) {
 		return err
 	}
+	s := storedRow{version: noVersion}
+	if found {
+		if s, err = readRow(stored); err != nil {
+			return err
+		}
+	}
+	return h.apply(c, r, &s, last)
+}
+
+// apply applies a change to the state s of its key. last is the result of keyed.Call.LastOfStep.
+func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) error {
 	switch {
 	case h.forgets && r.Side == Forget:
-		return h.forget(c, r, &s)
+		return h.forget(c, r, s)
 	case !h.ofSource:
-		if s.repeats(r.Value) {
-			return nil
-		}
 		s.row, s.version = r.Value, noVersion
 	case !h.byOffset:
-		h.applyUntimed(c, r, &s)
+		h.applyUntimed(c, r, s)
 	case c.Time == record.Beginning && s.offset < 0: // a preloaded change, and no later one so far
-		h.applyByTimestamp(r, &s)
-	case h.replaces(c, r, &s):
+		h.applyByTimestamp(r, s)
+	case h.replaces(c, r, s):
 		s.row, s.partition, s.offset, s.due = r.Value, int64(r.Partition), r.Offset, c.Time
 	}
 	if s.pending = !last; last && !change.Same(s.emitted, s.row) {
-		if err := h.emit(c, r, &s); err != nil {
+		if err := h.emit(c, r, s); err != nil {
 			return err
 		}
 	}

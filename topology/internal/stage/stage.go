@@ -102,7 +102,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 
 // NewOrder returns the operator of the stage Order.
 func NewOrder(ctx *verb.Context) (verb.Operator, error) {
-	return keyed.New(ctx, keyed.Options{Ordered: true}, pass{})
+	return keyed.New(ctx, keyed.Options{Ordered: true, Passes: true}, pass{})
 }
 
 // NewArrivalOrder returns the operator of the stage Order for order: arrival. It passes on the

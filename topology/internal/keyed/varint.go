@@ -1,0 +1,71 @@
+package keyed
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// A timestamp takes six bytes as a varint. These functions convert up to eight bytes at once, where
+// encoding/binary loops over them.
+
+// continuationBits has the highest bit of each byte.
+const continuationBits = 0x8080808080808080
+
+// putVarint is binary.PutVarint for a buffer of at least binary.MaxVarintLen64 bytes. It may
+// overwrite the bytes that follow the number.
+func putVarint(b []byte, n int64) int {
+	v := uint64(n<<1 ^ n>>63)
+	if v >= 1<<56 {
+		return binary.PutUvarint(b, v)
+	}
+	v = v&0x000000000fffffff | v&0x00fffffff0000000<<4
+	v = v&0x00003fff00003fff | v&0x0fffc0000fffc000<<2
+	v = v&0x007f007f007f007f | v&0x3f803f803f803f80<<1
+	last := (bits.Len64(v|1) - 1) & 56 // the first bit of the last byte
+	binary.LittleEndian.PutUint64(b, v|continuationBits&(1<<last-1))
+	return last>>3 + 1
+}
+
+// varint is binary.Varint.
+func varint(b []byte) (n int64, size int) {
+	if len(b) < 8 {
+		return binary.Varint(b)
+	}
+	v := binary.LittleEndian.Uint64(b)
+	ends := ^v & continuationBits
+	if ends == 0 {
+		return binary.Varint(b)
+	}
+	v &= ends ^ (ends - 1)
+	v = v&0x007f007f007f007f | v&0x7f007f007f007f00>>1
+	v = v&0x00003fff00003fff | v&0x3fff00003fff0000>>2
+	v = v&0x000000000fffffff | v&0x0fffffff00000000>>4
+	return int64(v>>1) ^ -int64(v&1), bits.TrailingZeros64(ends)>>3 + 1
+}
+
+// putVarints writes the numbers of a stored record, and returns their size. b has room for any numbers.
+func putVarints(b []byte, numbers *[6]int64) (size int) {
+	for _, n := range numbers {
+		if uint64(n) < 0x40 {
+			b[size] = byte(n << 1)
+			size++
+		} else {
+			size += putVarint(b[size:], n)
+		}
+	}
+	return size
+}
+
+// readVarints reads the numbers of a stored record. It returns their size, or -1 if one is malformed.
+func readVarints(numbers *[6]int64, stored []byte) (size int) {
+	for i := range numbers {
+		n := 1
+		if size < len(stored) && stored[size]&0x81 == 0 {
+			numbers[i] = int64(stored[size] >> 1)
+		} else if numbers[i], n = varint(stored[size:]); n <= 0 {
+			return -1
+		}
+		size += n
+	}
+	return size
+}
