@@ -1,6 +1,8 @@
 package join
 
 import (
+	"encoding/binary"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/verb"
@@ -42,6 +44,9 @@ func flag(set bool, bit byte) byte {
 	return 0
 }
 
+// sizeBound returns the most bytes that append adds.
+func (e *envelope) sizeBound() int { return 1 + binary.MaxVarintLen32 + len(e.key) + len(e.row) }
+
 // append appends the envelope for a record with the key joinKey.
 func (e *envelope) append(dst, joinKey []byte) []byte {
 	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.moved, movedFlag) | flag(e.nullPart, nullPartFlag)
@@ -57,25 +62,35 @@ func (e *envelope) append(dst, joinKey []byte) []byte {
 }
 
 // open returns the envelope of r, with views into r.
-func open(r *record.Record) (envelope, error) {
-	if len(r.Value) == 0 || r.Side > verb.Right {
-		return envelope{}, errCorrupt
+func open(r *record.Record) (e envelope, err error) {
+	if r.Side > verb.Right {
+		return e, errCorrupt
 	}
-	flags, rest := r.Value[0], r.Value[1:]
-	e := envelope{nullKey: flags&nullKeyFlag != 0, nullPart: flags&nullPartFlag != 0, moved: flags&movedFlag != 0}
+	err = e.read(r.Key, r.Value)
+	return e, err
+}
+
+// read sets e to views into the key and the value of a record.
+func (e *envelope) read(joinKey, value []byte) error {
+	if len(value) == 0 {
+		return errCorrupt
+	}
+	flags, rest := value[0], value[1:]
+	e.key, e.row = nil, nil
+	e.nullKey, e.nullPart, e.moved = flags&nullKeyFlag != 0, flags&nullPartFlag != 0, flags&movedFlag != 0
 	if flags&sameKeyFlag != 0 {
-		e.key = r.Key
+		e.key = joinKey
 	}
 	if flags&ownKeyFlag != 0 {
 		var ok bool
 		if e.key, rest, ok = btree.Cut(rest); !ok {
-			return envelope{}, errCorrupt
+			return errCorrupt
 		}
 	}
 	if flags&rowFlag != 0 {
 		e.row = rest
 	}
-	return e, nil
+	return nil
 }
 
 func wrappedRow(value []byte) ([]byte, error) {

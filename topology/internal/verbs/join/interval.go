@@ -39,6 +39,21 @@ func readWaiting(stored, key []byte, sources []string) (w waiting, err error) {
 	return w, err
 }
 
+// readWaiting sets h to waiting.own, and returns the event time of the record.
+func (h *half) readWaiting(stored, key []byte) (timestamp int64, err error) {
+	if len(stored) == 0 {
+		return 0, errCorrupt
+	}
+	timestamp, value, err := keyed.ReadValue(stored[1:])
+	if err != nil {
+		return 0, err
+	}
+	var e envelope
+	err = e.read(key, value)
+	h.Key, h.Value = e.key, e.row
+	return timestamp, err
+}
+
 // intervalJoin joins two streams. A record first meets the waiting records of the other side. It then
 // waits until the last time at which a record of the other side can match it.
 type intervalJoin struct {
@@ -72,7 +87,8 @@ func (h *intervalJoin) span(r *record.Record) (first, last int64) {
 
 // Record implements keyed.Handler.
 func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
-	e, err := h.open(r)
+	var e envelope
+	err := h.openInto(&e, r)
 	switch {
 	case err != nil:
 		return err
@@ -121,23 +137,23 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, n *counts, own hal
 		from = h.key
 	}
 	h.marked = h.marked[:0]
+	var pair [2]half
+	pair[r.Side] = own
+	result := *r
 	err = h.scan(c, n, other, from, func(e btree.Entry, inTree bool) (bool, error) {
-		w, err := readWaiting(e.Value, c.Key, nil)
-		if err != nil || w.record.Timestamp > last {
+		timestamp, err := pair[other].readWaiting(e.Value, c.Key)
+		if err != nil || timestamp > last {
 			return false, err
 		}
 		if matched && c.Full() {
 			next = bytes.Clone(e.Key)
 			return false, nil
 		}
-		var pair [2]half
-		pair[r.Side], pair[other] = own, w.own
-		result := *r
-		result.Timestamp = max(r.Timestamp, w.record.Timestamp)
+		result.Timestamp = max(r.Timestamp, timestamp)
 		if is, err := h.matchesOrReject(&result, pair); !is {
 			return true, err
 		}
-		if matched = true; inTree && !w.matched && h.tracksMatches(other) {
+		if matched = true; inTree && e.Value[0] != 1 && h.tracksMatches(other) {
 			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
 		}
 		return true, h.emit(c, &result, pair)
@@ -152,9 +168,7 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, n *counts, own hal
 func (h *intervalJoin) emit(c *keyed.Call, result *record.Record, pair [2]half) error {
 	value, err := h.rowOrReject(c, result, pair)
 	if value != nil {
-		out := *result
-		out.Value = value
-		c.EmitRecord(out)
+		c.EmitLike(result, value)
 	}
 	return err
 }

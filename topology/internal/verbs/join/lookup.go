@@ -25,7 +25,8 @@ func (h *lookupJoin) Ahead(records []record.Record) int { return h.rows.Warm(rec
 
 // Record implements keyed.Handler.
 func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
-	e, err := h.open(r)
+	var e envelope
+	err := h.openInto(&e, r)
 	switch {
 	case err != nil:
 		return err
@@ -34,25 +35,28 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	case h.Kind == asOf && c.Time > r.Timestamp:
 		return h.late(r)
 	}
-	result, pair := *r, [2]half{verb.Left: e.own()}
+	var pair [2]half
+	pair[verb.Left].Key, pair[verb.Left].Value = e.key, e.row
+	result := r
 	if e.nullKey {
-		result.Key = nil
+		keyless := *r
+		keyless.Key, result = nil, &keyless
 	} else if !e.nullPart {
 		if pair[verb.Right], err = h.current(c); err != nil {
 			return err
 		}
 	}
-	if matches, err := h.matches(&result, pair); err != nil {
+	if matches, err := h.matches(result, pair); err != nil {
 		return err
 	} else if !matches {
 		pair[verb.Right] = half{}
-		if h.countUnmatched(&result); h.Type == innerJoin {
+		if h.countUnmatched(result); h.Type == innerJoin {
 			return nil
 		}
 	}
-	value, err := h.row(c, &result, pair)
+	value, err := h.row(c, result, pair)
 	if err == nil {
-		passAs(c, r, &result, value)
+		passAs(c, r, result, value)
 	}
 	return err
 }

@@ -26,7 +26,6 @@ type sideStep struct {
 	prefix []byte
 	// replicas has the join keys of a broadcast, and is nil otherwise.
 	replicas [][]byte
-	stamps   keyed.Stamps
 	out      []record.Record
 	// row is a change with one of its rows as the value.
 	row record.Record
@@ -76,7 +75,7 @@ func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 	}
 	key, err := s.keyOf(b, r)
 	if err == nil {
-		s.send(b, r, key, envelope{row: r.Value})
+		s.send(b, r, key, &envelope{row: r.Value})
 	}
 	return err
 }
@@ -89,17 +88,17 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		return err
 	}
 	if s.key == nil {
-		s.send(b, r, joinKey{text: r.Key}, envelope{row: after})
+		s.send(b, r, joinKey{text: r.Key}, &envelope{row: after})
 		return nil
 	}
 	oldKey, was, _ := s.rowKey(b, r, before)
 	newKey, is, err := s.rowKey(b, r, after)
 	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
 	if was && (moved || !is) {
-		s.send(b, r, oldKey, envelope{moved: moved})
+		s.send(b, r, oldKey, &envelope{moved: moved})
 	}
 	if is {
-		s.send(b, r, newKey, envelope{row: after, moved: moved})
+		s.send(b, r, newKey, &envelope{row: after, moved: moved})
 	}
 	return err
 }
@@ -157,7 +156,7 @@ func (s *sideStep) pruned(b *record.Batch, value []byte) []byte {
 
 // send adds a result for r. A record with a null join key is routed by its own key or its partition,
 // so that such records do not all meet in one subtask.
-func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelope) {
+func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e *envelope) {
 	e.row = s.pruned(b, e.row)
 	s.out = append(s.out, *r)
 	out, key := &s.out[len(s.out)-1], by.text
@@ -170,13 +169,12 @@ func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelop
 		out.Key, out.Group = key, record.NoGroup
 	}
 	if out.Side = s.side; s.prefix != nil { // the side comes last, and only separates the two copies of a self-join
-		s.buf = append(r.AppendOrigin(append(s.buf[:0], s.prefix...), s.ctx.Sources), s.side)
-		out.Stamp = s.stamps.New(r.Due(), s.buf)
+		origin := append(b.Alloc(len(s.prefix) + keyed.OriginSize(r, s.ctx.Sources) + 1)[:0], s.prefix...)
+		out.Stamp = b.LendStamp(r.Due(), append(r.AppendOrigin(origin, s.ctx.Sources), s.side))
 	}
 	if s.replicas != nil {
-		s.spread(b, &e)
+		s.spread(b, e)
 		return
 	}
-	s.buf = e.append(s.buf[:0], key)
-	out.Value = format.Copy(b, s.buf)
+	out.Value = e.append(b.Alloc(e.sizeBound())[:0], key)
 }

@@ -10,16 +10,24 @@ import (
 
 // open returns the envelope of a record that a handler receives. Until the first match it counts the
 // records of each side and keeps a key, which serves to report a join that never matches.
-func (o *output) open(r *record.Record) (envelope, error) {
-	e, err := open(r)
-	if o.hasMatched || err != nil || e.row == nil {
-		return e, err
+func (o *output) open(r *record.Record) (e envelope, err error) {
+	err = o.openInto(&e, r)
+	return e, err
+}
+
+// openInto is open without the copies of the envelope, which cost more than reading it.
+func (o *output) openInto(e *envelope, r *record.Record) error {
+	if r.Side > verb.Right {
+		return errCorrupt
+	}
+	if err := e.read(r.Key, r.Value); o.hasMatched || err != nil || e.row == nil {
+		return err
 	}
 	cause := [...]notice.Cause{verb.Left: notice.LeftBeforeMatch, verb.Right: notice.RightBeforeMatch}[r.Side]
 	if o.ctx.Notices.Count(cause) {
 		o.ctx.Notices.Keep(cause, notice.Example{Source: notice.NoSource, Text: quoteKey(r.Key, e.nullKey)})
 	}
-	return e, nil
+	return nil
 }
 
 // watchPair notes the first pair that has both sides.
