@@ -29,7 +29,9 @@ func (m *model) compare(a, b modelItem) int {
 		cmp.Compare(a.key, b.key), cmp.Compare(a.order, b.order))
 }
 
-func (it modelItem) value() string { return strings.Repeat(it.key+it.order, 20) }
+func (it modelItem) value() string {
+	return strings.Repeat(fmt.Sprintf("%.11s%.11s", it.key, it.order), 20)
+}
 
 func modelOf(it Item) modelItem {
 	key, order := it.Parts()
@@ -73,7 +75,8 @@ func TestQueueAgreesWithASortedListAtEveryScaleOfTime(t *testing.T) {
 			m := &model{T: t, queue: open(t, table, 4), groups: 4}
 			spread := []int64{2, 70, 5000, 1 << 20, 1 << 40, 1 << 56}[seed%6]
 			now := -2 * spread
-			text := func() string { return []string{"", "\x00", "a", "b", "long text 1", "long text 2"}[random.IntN(6)] }
+			texts := []string{"", "\x00", "a", "b", "long text 1", "long text 2", strings.Repeat("z", 128), strings.Repeat("a", 129)}
+			text := func() string { return texts[random.IntN(len(texts))] }
 			for range 4000 {
 				switch n := random.IntN(500); {
 				case n < 3:

@@ -158,15 +158,21 @@ func (m *sorter) compact() {
 	})
 }
 
+// takeAhead is the number of items that take prefetches.
+const takeAhead = 8
+
 // take removes the items whose time is at least from. It passes them to f key group by key group,
 // each in order, and stops at an error. The slice that f receives is reused.
 func (m *sorter) take(from int64, f func([]Item) error) error {
 	var items []Item
 	for _, slots := range byGroup(m.cut(from)) {
 		m.arena.sortTies(slots)
-		items = slices.Grow(items[:0], len(slots))
-		for _, s := range slots {
-			items = append(items, m.item(s))
+		items = slices.Grow(items[:0], len(slots))[:len(slots)]
+		for i, s := range slots {
+			if i+takeAhead < len(slots) {
+				m.arena.prefetch(slots[i+takeAhead].at)
+			}
+			m.view(&items[i], s)
 			m.arena.release(s.at)
 		}
 		if err := f(items); err != nil {

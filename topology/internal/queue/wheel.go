@@ -95,6 +95,9 @@ func (w *wheel) newBlock() *block {
 		return new(block)
 	}
 	w.spare, b.next, b.used = b.next, nil, 0
+	if w.spare != nil {
+		w.spare.prefetch()
+	}
 	return b
 }
 
