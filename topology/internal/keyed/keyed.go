@@ -90,6 +90,9 @@ type Operator struct {
 	call   Call
 	stamps Stamps
 	bypass bypass
+	pace   pace
+	// lastDue is a time after which no buffered record is due.
+	lastDue int64
 	// out holds the results of the current batch, and outBytes is their size.
 	out      []record.Record
 	outBytes int
@@ -109,6 +112,9 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	var err error
 	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {
 		o.alarms, err = queue.Open(ctx, alarmTable)
+	}
+	if o.lastDue = record.NoTime; err == nil && o.queue.Sequenced() {
+		o.lastDue = record.EndOfTime // the times of restored records are unknown
 	}
 	if err == nil && opts.Arrival {
 		err = o.releaseBuffered()
@@ -130,6 +136,7 @@ var ErrPaused = errors.New("the operator waits for a retry")
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
 	o.out, o.outBytes = o.out[:0], 0
+	o.pace.pressed = o.pace.behind
 	done := 0
 	for done < len(in) && o.outBytes < bytes {
 		if cause := o.arriveAll(b, in, &done, bytes); errors.Is(cause, ErrPaused) {
@@ -201,6 +208,7 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 // buffer queues the record of the call, with the progress that the call has made.
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
 	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
+	o.lastDue = max(o.lastDue, at)
 	if o.opts.NewValues && len(r.Headers) > 0 {
 		public := *r
 		public.Headers, r = record.PublicHeaders(r.Headers), &public

@@ -56,3 +56,27 @@ func TestPresortedRecordsDoNotOvertakeRestoredOnes(t *testing.T) {
 	b.sendBatch(3, 20, 25, 40, 50)
 	b.expect("1 true@10", "2 false@20", "3 true@20", "4 true@25", "0 true@30", "5 true@40")
 }
+
+func TestAPassedRunHasTheResultsAndStampsOfSingleRecords(t *testing.T) {
+	var results [2]string
+	for i, fast := range []bool{false, true} {
+		b := &bench{t: t, opts: Options{Ordered: true, Passes: fast}, timed: true, handler: funcs{record: pass}}
+		b.restart()
+		b.op.ctx.Presorted, b.op.ctx.LendsStamps = true, fast
+		b.sendBatch(100, 5) // waits in the queue
+		b.advance(record.Watermark{Time: 1})
+		var batch record.Batch
+		for at := range int64(16) {
+			batch.Records = append(batch.Records, record.Record{Key: []byte{byte(at % 2)}, Timestamp: at + 1, Offset: at})
+		}
+		batch.Records[10].Key = nil
+		b.must(b.op.Process(&batch))
+		for _, r := range batch.Records {
+			results[i] += fmt.Sprintf("%d %x\n", r.Due(), r.Stamp.Origin)
+		}
+		results[i] += fmt.Sprint(b.rejected)
+	}
+	if results[0] != results[1] {
+		t.Errorf("got\n%s\nwant\n%s", results[1], results[0])
+	}
+}
