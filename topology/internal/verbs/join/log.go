@@ -66,8 +66,11 @@ func (h *intervalJoin) waitInLog(c *keyed.Call, l *logHead, r *record.Record, e 
 	return c.SetTimer(r.Timestamp+l.wait, []byte{r.Side})
 }
 
-// trimLog handles the timer of a log. It removes at most one segment, so the next timer may be due
-// at once.
+// maxDropped is the most segments that one timer removes.
+const maxDropped = 256
+
+// trimLog handles the timer of a log. It removes a short log that has expired as a whole, and otherwise
+// at most one segment, so the next timer may be due at once.
 func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	n, err := h.loadCounts(c.Group, c.Key)
 	if err != nil {
@@ -75,7 +78,15 @@ func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	}
 	l := &n.logs[side]
 	l.wait = max(l.wait, h.waitOf(side)) // join.between may have grown
-	h.key = record.AppendTime(h.key[:0], c.Time-l.wait+1)
+	expired := c.QuietUntil() - l.wait
+	if l.records > 0 && l.newest <= expired && l.End-l.First <= maxDropped {
+		if err := h.log(c.Group, c.Key, side).Drop(&l.Extent); err != nil {
+			return err
+		}
+		n.waiting[side], l.records = n.waiting[side]-l.records, 0
+		return h.storeCounts(c, n)
+	}
+	h.key = record.AppendTime(h.key[:0], expired+1)
 	removed, first, err := h.log(c.Group, c.Key, side).Trim(&l.Extent, h.key)
 	switch {
 	case err != nil:
