@@ -29,7 +29,7 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if p.More, err = o.fireAll(b, o.queue, o.limit(w), &p.Fired, w); err == nil && !p.More && o.alarms != nil {
 		err = o.ring(b, w, &p)
 	}
-	b.Records, o.out, o.pace = o.out, spare, pace{behind: p.More}
+	b.Records, o.out = o.out, spare
 	if p.Fired > 0 { // the caller then resets b, once it has passed the results on
 		if o.queue.Recycle(b); o.alarms != nil {
 			o.alarms.Recycle(b)
@@ -76,8 +76,8 @@ func (o *Operator) fireAll(b *record.Batch, q *queue.Queue, limit int64, fired *
 	c := &o.call
 	c.op, c.Batch = o, b
 	defer o.due.reset()
-	for most := o.partSize(); q.Next() < limit; *fired++ {
-		if *fired >= most || c.Full() || o.opts.Paused != nil && o.opts.Paused() {
+	for ; q.Next() < limit; *fired++ {
+		if *fired >= partItems || c.Full() || o.opts.Paused != nil && o.opts.Paused() {
 			return true, nil
 		}
 		it, err := o.due.pop(q, limit)

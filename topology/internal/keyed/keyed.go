@@ -90,7 +90,6 @@ type Operator struct {
 	call   Call
 	stamps Stamps
 	bypass bypass
-	pace   pace
 	// lastDue is a time after which no buffered record is due.
 	lastDue int64
 	// out holds the results of the current batch, and outBytes is their size.
@@ -136,7 +135,6 @@ var ErrPaused = errors.New("the operator waits for a retry")
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
 	o.out, o.outBytes = o.out[:0], 0
-	o.pace.pressed = o.pace.behind
 	done := 0
 	for done < len(in) && o.outBytes < bytes {
 		if cause := o.arriveAll(b, in, &done, bytes); errors.Is(cause, ErrPaused) {

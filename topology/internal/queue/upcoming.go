@@ -1,7 +1,7 @@
 package queue
 
 // One call of Prepare sorts about preparedItems items, and loads about preparedBytes from the state.
-const preparedItems, preparedBytes = 512, 1 << 20
+const preparedItems, preparedBytes = 1024, 1 << 20
 
 // Prepare sorts the next items whose time is before limit, which makes Pop cheaper. It returns the
 // number of items that Upcoming can show. That may be zero although an item is due.
