@@ -50,6 +50,8 @@ type Options struct {
 	// SortKey, if set, appends bytes that order the records of one key and due time before their
 	// origins do. It requires Ordered, and a verb that is not an ordering.Sorter.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
+	// Passes declares that the handler calls Call.Pass with the value of each record, and does nothing else.
+	Passes bool
 	// Paused, if set, reports whether the handler takes nothing from the queue for now.
 	Paused func() bool
 }
@@ -88,6 +90,8 @@ type Operator struct {
 	call   Call
 	stamps Stamps
 	bypass bypass
+	// lastDue is a time after which no buffered record is due.
+	lastDue int64
 	// out holds the results of the current batch, and outBytes is their size.
 	out      []record.Record
 	outBytes int
@@ -107,6 +111,9 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	var err error
 	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {
 		o.alarms, err = queue.Open(ctx, alarmTable)
+	}
+	if o.lastDue = record.NoTime; err == nil && o.queue.Sequenced() {
+		o.lastDue = record.EndOfTime // the times of restored records are unknown
 	}
 	if err == nil && opts.Arrival {
 		err = o.releaseBuffered()
@@ -160,6 +167,9 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 				return err
 			}
 		}
+		if o.bypass.active && o.opts.Passes {
+			o.passRun(b, in, done, bytes)
+		}
 		if err := o.arrive(b, &in[*done]); err != nil {
 			return err
 		}
@@ -196,12 +206,13 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 // buffer queues the record of the call, with the progress that the call has made.
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
 	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
+	o.lastDue = max(o.lastDue, at)
 	if o.opts.NewValues && len(r.Headers) > 0 {
 		public := *r
 		public.Headers, r = record.PublicHeaders(r.Headers), &public
 	}
-	o.value = AppendRecord(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
-	return o.queue.Push(at, o.call.Group, r.Key, o.order, o.value)
+	o.value = appendRecordHead(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
+	return o.queue.PushParts(at, o.call.Group, r.Key, o.order, o.value, r.Value)
 }
 
 // reject discards the results of the failed call and applies on_error.

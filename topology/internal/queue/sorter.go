@@ -45,10 +45,18 @@ func (m *sorter) next() int64 {
 
 // push adds a copy of it.
 func (m *sorter) push(it Item) {
+	at, b := m.reserve(len(it.sort), len(it.Value))
+	copy(b[copy(b, it.sort):], it.Value)
+	key, _ := it.Parts()
+	m.add(slot{it.Time, leadOf(key), it.Group, at})
+}
+
+// reserve returns the memory for an item. The caller fills it and then calls add.
+func (m *sorter) reserve(sortSize, valueSize int) (place, []byte) {
 	if m.arena.sparse() {
 		m.compact()
 	}
-	m.add(slot{it.Time, leadOf(it.sort), it.Group, m.arena.add(it.sort, it.Value)})
+	return m.arena.reserve(sortSize, valueSize)
 }
 
 func (m *sorter) add(s slot) {
@@ -102,9 +110,15 @@ func (m *sorter) first() Item {
 	return m.item(s)
 }
 
-func (m *sorter) item(s slot) Item {
-	sort, value := m.arena.get(s.at)
-	return Item{Time: s.time, Group: s.group, sort: sort, Value: value}
+func (m *sorter) item(s slot) (it Item) {
+	m.view(&it, s)
+	return it
+}
+
+// view sets it to the item of s. That is much cheaper than a copy of a new Item.
+func (m *sorter) view(it *Item, s slot) {
+	it.Time, it.Group = s.time, s.group
+	it.sort, it.Value = m.arena.get(s.at)
 }
 
 // pop moves the first item of a sorter that is not empty to it. It reports whether the next item
@@ -118,7 +132,7 @@ func (m *sorter) pop(it *Item) (repeated bool) {
 	}
 	if m.sorted() > 0 {
 		next, _ := m.front()
-		repeated = s.lead == next.lead && m.arena.compare(s, next) == 0
+		repeated = s.lead == next.lead && s.time == next.time && m.arena.compare(s, next) == 0
 	}
 	it.Time, it.Group = s.time, s.group
 	it.sort, it.Value = m.arena.release(s.at)
@@ -144,15 +158,21 @@ func (m *sorter) compact() {
 	})
 }
 
+// takeAhead is the number of items that take prefetches.
+const takeAhead = 8
+
 // take removes the items whose time is at least from. It passes them to f key group by key group,
 // each in order, and stops at an error. The slice that f receives is reused.
 func (m *sorter) take(from int64, f func([]Item) error) error {
 	var items []Item
 	for _, slots := range byGroup(m.cut(from)) {
 		m.arena.sortTies(slots)
-		items = slices.Grow(items[:0], len(slots))
-		for _, s := range slots {
-			items = append(items, m.item(s))
+		items = slices.Grow(items[:0], len(slots))[:len(slots)]
+		for i, s := range slots {
+			if i+takeAhead < len(slots) {
+				m.arena.prefetch(slots[i+takeAhead].at)
+			}
+			m.view(&items[i], s)
 			m.arena.release(s.at)
 		}
 		if err := f(items); err != nil {
