@@ -58,7 +58,11 @@ func (j *Join) byEqualities(b *binder, at syntax.Pos, on []*Expr, where func() [
 // neverNull returns a part of a key with a constant in place of null. Both sides compare as common.
 func neverNull(b *binder, e *Expr, common types.Type) *Expr {
 	if common.IsNumber() {
-		return b.apply(e.Pos, "COALESCE", e, newExpr(Literal, "0", types.Of(types.Int)))
+		zero := newExpr(Literal, "0", types.Of(types.Int))
+		if e.Type.Kind == types.Decimal { // room for an INT could cost places
+			zero = cast(zero, e.Type)
+		}
+		return b.apply(e.Pos, "COALESCE", e, zero)
 	}
 	return b.apply(e.Pos, "COALESCE", cast(cast(e, common), types.Of(types.String)), stringLiteral(""))
 }

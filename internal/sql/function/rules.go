@@ -110,24 +110,23 @@ func arithmetic(op byte) rule {
 	}
 }
 
-// productScale is the number of places that a product keeps if its type would exceed MaxPrecision.
-// Keeping all would leave two whole digits for a product of two DECIMAL(38,18).
-const productScale = 18
-
 func decimalResult(op byte, a, b types.Type) types.Type {
 	wholeA, wholeB := a.WholeDigits(), b.WholeDigits()
 	whole, scale := max(wholeA, wholeB)+1, max(a.Scale, b.Scale)
 	switch op {
 	case '*':
 		whole, scale = wholeA+wholeB+1, a.Scale+b.Scale
-		scale = max(types.DecimalOf(whole+scale, scale).Scale, min(scale, productScale))
 	case '/':
 		whole, scale = wholeA+b.Scale, max(6, a.Scale+wholeB+b.Scale+1)
 		return types.DecimalOf(whole+scale, scale)
 	case '%':
 		whole = min(wholeA, wholeB)
+	default:
+		if a.Scale == b.Scale { // a possible carry must not round a sum of like amounts
+			whole = min(whole, types.MaxPrecision-scale)
+		}
 	}
-	return types.ExactDecimal(whole, scale)
+	return types.FitDecimal(whole, scale)
 }
 
 func withInterval(op byte, a, b types.Type) (types.Type, error) {

@@ -74,9 +74,14 @@ func DecimalOf(precision, scale int) Type {
 	return Type{Kind: Decimal, Precision: precision, Scale: scale}
 }
 
-// ExactDecimal returns a decimal type with the given scale, and as many of the whole digits as
-// MaxPrecision leaves. A value that needs more is an error, so no digit is lost silently.
-func ExactDecimal(whole, scale int) Type {
+// keptScale is the number of places that FitDecimal never gives up. It leaves 20 whole digits, which
+// hold every BIGINT. A quotient can have 35 places, and keeping those would leave no room for 1,000.
+const keptScale = 18
+
+// FitDecimal returns a decimal type for the given whole digits and places. If they exceed
+// MaxPrecision, it first gives up the places after keptScale, and then whole digits.
+func FitDecimal(whole, scale int) Type {
+	scale = min(scale, max(keptScale, MaxPrecision-whole))
 	return Type{Kind: Decimal, Precision: min(whole+scale, MaxPrecision), Scale: scale}
 }
 
@@ -136,7 +141,7 @@ func Common(a, b Type) (Type, bool) {
 	case b.IsNested():
 		return commonNested(a, b)
 	case a.IsNumber() && b.Kind == Decimal:
-		return ExactDecimal(max(a.WholeDigits(), b.WholeDigits()), max(a.Scale, b.Scale)), true
+		return FitDecimal(max(a.WholeDigits(), b.WholeDigits()), max(a.Scale, b.Scale)), true
 	case a.IsTime() && b.IsTime():
 		return Type{Kind: b.Kind, Precision: max(a.Precision, b.Precision)}, true
 	}
