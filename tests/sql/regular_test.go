@@ -93,6 +93,7 @@ INSERT INTO parts SELECT g, place, part FROM (SELECT * FROM sums WHERE n IN (SEL
 }
 
 func TestAJobRefusesAScalarSubqueryWithATransientSecondRow(t *testing.T) {
+	const sums = "(SELECT k, g, SUM(n) AS s FROM events GROUP BY k, g)"
 	for subquery, refused := range map[string]bool{
 		"id FROM result r WHERE r.n = e.n":                     true,
 		"g FROM events GROUP BY g HAVING SUM(n) = 1":           true,
@@ -101,6 +102,17 @@ func TestAJobRefusesAScalarSubqueryWithATransientSecondRow(t *testing.T) {
 		"id FROM result r WHERE r.n = e.n ORDER BY id LIMIT 1": false,
 		"n FROM result WHERE id = e.n":                         false,
 		"g FROM events x WHERE x.n = e.n":                      false,
+		"n FROM result WHERE id = 1":                           false,
+		"n FROM (SELECT n FROM result WHERE 1 = id AND n > 0)": false,
+		"SUM(n) FROM events WHERE k = 'a' GROUP BY k":          false,
+		"n FROM result ORDER BY n LIMIT 1 OFFSET 1":            false,
+		"s FROM " + sums + " WHERE k = 'a' AND g = e.g":        false,
+		"s FROM " + sums + " WHERE k = 'a'":                    true,
+		"SUM(n) FROM events WHERE k = 'a' GROUP BY k, g":       true,
+		"SUM(n) FROM events WHERE k = 'a' GROUP BY ROLLUP(k)":  true,
+		"n FROM result WHERE id = 1 OR id = 2":                 true,
+		"n FROM result WHERE id = n":                           true,
+		"id FROM result WHERE n = 1":                           true,
 		"DISTINCT g FROM events":                               false,
 	} {
 		got := ask(t, eventTables+"EXPLAIN SELECT (SELECT "+subquery+") FROM events e", nil, query.Options{Warn: quiet})

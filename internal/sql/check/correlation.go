@@ -78,13 +78,16 @@ func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr)
 }
 
 // isUnique reports whether the links of rows cover their unique key.
-func (s *subquery) isUnique(rows correlation) bool {
+func (s *subquery) isUnique(rows correlation) bool { return len(s.openParts(rows)) == 0 }
+
+// openParts returns the parts of the unique key of rows that no link covers.
+func (s *subquery) openParts(rows correlation) []Column {
 	links, _ := s.links(rows)
 	var values []*Expr
 	for _, l := range links {
 		values = append(values, rows.in.names.try(l.inner))
 	}
-	return (&Side{Input: rows.in.Relation, columns: rows.in.names.columns}).isUniqueBy(values)
+	return (&Side{Input: rows.in.Relation, columns: rows.in.names.columns}).openParts(values)
 }
 
 // perOuterRow applies step to the rows of each enclosing row. It adds the inner values of the links

@@ -49,12 +49,57 @@ func (s *subquery) scalar() *syntax.Expr {
 	if t := s.bothScopes(s.rows).try(value).Type; t.IsNested() {
 		s.outer.c.Unsupported(s.expr.Pos, "a subquery of type "+t.String()+" that may have several rows", "add ORDER BY and LIMIT 1")
 	}
+	if s.selectsOneRow() { // the group keeps the subquery's key out of that of the result
+		return s.aggregated("-value", s.rows, s.call("MAX", value))[0]
+	}
 	count := s.call("COUNT", literalAt(s.expr.Pos, types.Int, "1"))
 	results := s.aggregated("-value", s.rows, s.call("MAX", value), count)
 	if !s.outer.failed() {
 		s.outer.in.Join.CountsChangingRows = !onlyGainsRows(s.rows.in.Relation)
 	}
 	return s.call("ONLY_ROW", results...)
+}
+
+// selectsOneRow reports whether LIMIT 1 or constants for the rest of the key rule out a second row.
+func (s *subquery) selectsOneRow() bool {
+	if order := s.expr.Query.Order; order != nil && order.Limit == 1 {
+		return true
+	}
+	return !slices.ContainsFunc(s.openParts(s.rows), func(part Column) bool {
+		return !isFixed(&s.outer.c.binder, s.rows.in.Relation, part)
+	})
+}
+
+// isFixed reports whether a WHERE equates a part of the unique key of r with a constant.
+func isFixed(b *binder, r *Relation, part Column) bool {
+	q := r.Query
+	i := slices.IndexFunc(r.Key, func(c Column) bool { return sameText(c.fromKey, part.fromKey) })
+	if q == nil || i < 0 {
+		return false
+	}
+	fixed := fixedValues(b, q.Where)
+	if g := q.Group; g != nil {
+		return g.sets == nil && !g.Key.has(hasError) &&
+			slices.ContainsFunc(fixed, func(e *Expr) bool { return sameText(e, g.Key.Args[i]) })
+	}
+	in := Side{columns: q.Input.Columns}
+	return slices.ContainsFunc(fixed, func(e *Expr) bool { return in.holds(e, part) }) || isFixed(b, q.Input, part)
+}
+
+// fixedValues returns the values that a condition, which may be nil, equates with constants.
+func fixedValues(b *binder, condition *Expr) (values []*Expr) {
+	if condition == nil {
+		return nil
+	}
+	for _, e := range b.conjuncts(condition) {
+		if e.Op != Call || e.Name != "=" {
+			continue
+		}
+		if i := slices.IndexFunc(e.Args, (*Expr).Constant); i >= 0 {
+			values = append(values, e.Args[1-i])
+		}
+	}
+	return values
 }
 
 // onlyGainsRows reports whether no row of r ever changes or leaves, as with DISTINCT over a stream.
