@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -343,6 +344,16 @@ func TestOtherJoinsReportWhatHasNoMatch(t *testing.T) {
 		j.finish()
 		j.expect(true, c.causes)
 	}
+}
+
+func TestAJoinWithoutAMatchCountsTheRowsOfItsFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("f.csv", []byte("id\nx\ny\n"), 0o600))
+	j := startTrial(t, "s: {topic: s, format: json}, f: {file: f.csv, key: id}", "op: {from: s, key: key, join: {with: f}}",
+		offline.Options{Subtasks: 2})
+	j.send("s", 0, "a", "{}")
+	j.finish()
+	j.expect(true, "unmatched=1 left_before_match=1", "2 right records", `the right key "x"`)
 }
 
 func TestNoticesAreLoggedAtABoundedRate(t *testing.T) {

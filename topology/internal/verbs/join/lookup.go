@@ -14,6 +14,7 @@ type lookupJoin struct {
 }
 
 func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error) {
+	out.watchFile()
 	if out.Broadcast {
 		return newBroadcastLookup(out, tables)
 	}

@@ -30,6 +30,18 @@ func (o *output) openInto(e *envelope, r *record.Record) error {
 	return nil
 }
 
+// watchFile counts the rows of a file as right records. Every subtask has them all, so one counts.
+func (o *output) watchFile() {
+	if !o.File || !o.ctx.Owns(0) {
+		return
+	}
+	for _, key := range o.ctx.LookupKeys() {
+		if o.ctx.Notices.Count(notice.RightBeforeMatch) {
+			o.ctx.Notices.Keep(notice.RightBeforeMatch, notice.Example{Source: notice.NoSource, Text: strconv.Quote(key)})
+		}
+	}
+}
+
 // watchPair notes the first pair that has both sides.
 func (o *output) watchPair(pair *[2]half) {
 	if pair[verb.Left].Value != nil && pair[verb.Right].Value != nil {
