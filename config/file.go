@@ -68,7 +68,7 @@ func parseDocument(name string, data []byte) *document {
 		d.fault(nil, "", "%v", err)
 		return d
 	}
-	if isScript(name) {
+	if textfile.IsSQL(name) {
 		d.root = d.lowerScript(name, syntax.Source(text), nil)
 		return d
 	}

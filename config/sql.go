@@ -26,8 +26,6 @@ type script struct {
 	warnings []Fault
 }
 
-func isScript(name string) bool { return strings.EqualFold(filepath.Ext(name), ".sql") }
-
 func (s *script) fault(e syntax.Error) Fault {
 	line, column := s.text.Position(e.Pos)
 	return Fault{Place: s.name, Line: line, Column: column, Message: e.Message, Excerpt: s.text.Excerpt(e.Pos)}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/tool/pipelinetest"
 )
 
@@ -33,8 +34,6 @@ var (
 	//go:embed starter_sql_tests.yaml
 	sqlStarterTests string
 )
-
-func isSQLFile(name string) bool { return strings.EqualFold(filepath.Ext(name), ".sql") }
 
 func newInit() *cobra.Command {
 	var lang, topic string
@@ -71,7 +70,7 @@ JSON records. No value of a record and no credential is written to the file.`,
 				return initFromTopic(cmd, topic, file, *output == "json")
 			}
 			text, tests := starter, starterTests
-			if isSQLFile(file) {
+			if textfile.IsSQL(file) {
 				text, tests = sqlStarter, sqlStarterTests
 			}
 			if err := writeNew(file, text); err != nil {

@@ -12,13 +12,14 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/cli/render"
+	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/tool/scaffold"
 	"github.com/weirstream/weir/sidecar"
 )
 
 // initFromTopic writes a pipeline for the records of a topic.
 func initFromTopic(cmd *cobra.Command, topic, file string, asJSON bool) error {
-	if isSQLFile(file) {
+	if textfile.IsSQL(file) {
 		return usageError{errors.New("--from-topic writes YAML; name a .yaml file, or see the topic's columns with DESCRIBE in weir sql")}
 	}
 	c, err := loadConnection(cmd, "")

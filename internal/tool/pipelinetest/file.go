@@ -107,6 +107,9 @@ type parser struct {
 func parse(path string, data []byte, load loader) (*File, error) {
 	p := &parser{document: document{path: path}}
 	f := &File{path: path, data: data, lines: p.lines(data)}
+	if textfile.IsSQL(path) {
+		p.fault(1, "this is a SQL script, expected a test file; write NAME_test.yaml with the keys pipeline and tests")
+	}
 	if err := p.err(); err != nil {
 		return nil, err
 	}

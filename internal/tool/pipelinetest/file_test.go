@@ -78,3 +78,9 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestAScriptIsNoTestFile(t *testing.T) {
+	if _, err := parse("job.sql", []byte("SELECT 1"), nil); err == nil || !strings.Contains(err.Error(), "NAME_test.yaml") {
+		t.Errorf("got %v, want the advice to write a test file", err)
+	}
+}
