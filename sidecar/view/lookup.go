@@ -167,8 +167,13 @@ func (l *keyLookup) scan(ctx context.Context, t *verb.TableSpec) (text []byte, e
 	if t.Keys == verb.CompositeKeys {
 		prefix = verb.AppendKey(nil, l.key, nil)
 	}
-	err = l.entries.Scan(ctx, t.Name, l.group, prefix, func(key, value []byte) error {
-		parts, err := l.parts(t, verb.Entry{Table: t.Name, Group: l.group, Key: key, Value: value}, l.values)
+	stored := func(table string, visit func(verb.Entry) error) error {
+		return l.entries.Scan(ctx, table, l.group, prefix, func(key, value []byte) error {
+			return visit(verb.Entry{Table: table, Group: l.group, Key: key, Value: value})
+		})
+	}
+	err = scanShown(t, stored, func(e verb.Entry) error {
+		parts, err := l.parts(t, e, l.values)
 		for i := 0; i < len(parts) && err == nil; i++ {
 			if bytes.Equal(parts[i].Key, l.key) {
 				text, err = l.appendPart(text, parts[i])

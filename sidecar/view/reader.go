@@ -56,16 +56,35 @@ func (r *reader) dump(ctx context.Context, s scan, visit func(*Row) error) error
 		}
 	}
 	for i := range r.shown {
-		for e, err := range s(ctx, r.shown[i].Name) {
+		t := &r.shown[i]
+		err := scanShown(t, s.within(ctx), func(e verb.Entry) error { return r.dumpEntry(t, e, values[e.Group], visit) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s scan) within(ctx context.Context) verb.Scan {
+	return func(table string, visit func(verb.Entry) error) error {
+		for e, err := range s(ctx, table) {
 			if err == nil {
-				err = r.dumpEntry(&r.shown[i], verb.Entry(e), values[e.Group], visit)
+				err = visit(verb.Entry(e))
 			}
 			if err != nil {
 				return err
 			}
 		}
+		return nil
 	}
-	return nil
+}
+
+// scanShown visits the entries that are rendered for a table.
+func scanShown(t *verb.TableSpec, stored verb.Scan, visit func(verb.Entry) error) error {
+	if t.Shown != nil {
+		return t.Shown(stored, visit)
+	}
+	return stored(t.Name, visit)
 }
 
 func (r *reader) dumpEntry(t *verb.TableSpec, e verb.Entry, values verb.GroupValues, visit func(*Row) error) error {

@@ -68,7 +68,14 @@ type TableSpec struct {
 	// key group, and no on_error policy applies to errors of the table. The operator must wrap the
 	// errors of an unchecked table with step.Fatal.
 	Unchecked bool
+	// Shown, if set, visits the entries that "weir state" renders in place of the stored ones. It lets
+	// a verb change its layout and keep its output. All tables involved must have CompositeKeys.
+	Shown func(stored Scan, visit func(Entry) error) error
 }
+
+// Scan visits the entries of a table by key group and key, until visit fails. For a lookup it visits
+// those of one record key. Scans may be nested.
+type Scan func(table string, visit func(Entry) error) error
 
 // Entry is one entry of stored state. Its slices are valid during the call that receives it.
 type Entry struct {
