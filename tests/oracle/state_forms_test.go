@@ -95,12 +95,10 @@ func shownEntries(t *testing.T, job *offline.Job) (shown []string) {
 	if tables[0].Render == nil { // the queue of a window, which its panes follow
 		tables = state.Tables()[1:3]
 	}
-	for _, e := range job.State()["o"] {
-		if i := slices.IndexFunc(tables, func(s verb.TableSpec) bool { return s.Name == e.Table }); i >= 0 {
-			r, err := tables[i].Render(e, nil)
-			must(t, err)
-			if r.JSON != nil {
-				shown = append(shown, strings.Split(strings.Trim(string(r.JSON), "[{}]"), "}},{")...)
+	for _, table := range tables {
+		for _, text := range renderTable(t, table, job.State()["o"]) {
+			for item := range strings.SplitSeq(strings.Trim(text, "[{}]"), "}},{") {
+				shown = append(shown, table.Name+" "+item)
 			}
 		}
 	}

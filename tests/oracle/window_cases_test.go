@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // windowPipeline returns a pipeline with the operator w, which has the given keys.
@@ -279,7 +280,7 @@ func TestWindowDefinitionsAreValidated(t *testing.T) {
 func TestWindowStateIsShownWithItsWindow(t *testing.T) {
 	const first, second = `"window_start":"1969-12-31T23:59:59Z","window_end":"1970-01-01T00:00:01Z"`, `"window_start":"1970-01-01T00:00:00Z","window_end":"1970-01-01T00:00:02Z"`
 	for keys, want := range map[string][]string{
-		"window: {size: 2s, every: 1s}, aggregate: {n: sum(n)}": {`[{` + first + `,"windows":2,"contents":{"n":3}},{` + second + `,"windows":2,"contents":{"n":4}}]`},
+		"window: {size: 2s, every: 1s}, aggregate: {n: sum(n)}": {`[{` + first + `,"windows":2,"contents":{"n":3}}]`, `{` + second + `,"windows":2,"contents":{"n":4}}`},
 		"window: {gap: 2s}, aggregate: {n: sum(n)}":             {`{` + second + `}`, `{"contents":{"n":3}}`},
 		"window: {size: 2s}, top: {n: 1, by: n}":                {`{` + second + `,"contents":{"candidates":[{"k":"k","n":3,"t":0},`},
 		"top: {n: 1, by: n}":                                    {`{"candidates":[{"k":"k","n":3,"t":0}]}`},
@@ -303,13 +304,35 @@ func windowShown(t *testing.T, job *offline.Job, g *topology.Graph) (shown strin
 	state, err := g.StoredState(&g.Blueprint().Operators[0])
 	must(t, err)
 	for _, table := range state.Tables() {
-		for _, e := range job.State()["w"] {
-			if e.Table == table.Name && table.Render != nil {
-				r, err := table.Render(e, nil)
-				must(t, err)
-				shown += string(r.JSON) + "\n"
-			}
+		for _, text := range renderTable(t, table, job.State()["w"]) {
+			shown += text + "\n"
 		}
 	}
 	return shown
+}
+
+// renderTable returns what "weir state" shows of one table of an operator.
+func renderTable(t *testing.T, table verb.TableSpec, entries []verb.Entry) (texts []string) {
+	t.Helper()
+	stored := func(name string, visit func(verb.Entry) error) (err error) {
+		for _, e := range entries {
+			if e.Table == name && err == nil {
+				err = visit(e)
+			}
+		}
+		return err
+	}
+	render := func(e verb.Entry) error {
+		r, err := table.Render(e, nil)
+		if r.JSON != nil {
+			texts = append(texts, string(r.JSON))
+		}
+		return err
+	}
+	if table.Shown != nil {
+		must(t, table.Shown(stored, render))
+	} else if table.Render != nil {
+		must(t, stored(table.Name, render))
+	}
+	return texts
 }

@@ -10,13 +10,13 @@ import (
 // pack is the entry with the panes of one key in state form 2. It is stored in sealedTable under the
 // record key and an empty suffix, which no node of a tree has.
 //
-// The header has two window numbers; see cellsUntil and treeUntil. The panes follow by falling First
-// and Last, so a record finds its pane near the start. Each has First (8 bytes), Last - First (2),
-// the length of its cell (4) and the cell. All numbers are big-endian.
+// The header has three window numbers; see cellsUntil, treeUntil and sealedUntil. The panes follow by
+// falling First and Last, so a record finds its pane near the start. Each has First (8 bytes),
+// Last - First (2), the length of its cell (4) and the cell. All numbers are big-endian.
 type pack []byte
 
 const (
-	packHeader = 2 * numberSize
+	packHeader = 3 * numberSize
 	paneHeader = numberSize + 2 + 4
 )
 
@@ -32,7 +32,14 @@ func (k pack) cellsUntil() int64 { return int64(binary.BigEndian.Uint64(k)) }
 // treeUntil returns the greatest Last of the key's panes outside the pack.
 func (k pack) treeUntil() int64 { return int64(binary.BigEndian.Uint64(k[numberSize:])) }
 
-// noWindow is in the header until a pane leaves the pack.
+// sealedUntil returns the greatest First of the panes that were sealed in the pack.
+func (k pack) sealedUntil() int64 { return int64(binary.BigEndian.Uint64(k[2*numberSize:])) }
+
+func (k pack) setSealedUntil(window int64) {
+	binary.BigEndian.PutUint64(k[2*numberSize:], uint64(window))
+}
+
+// noWindow is in the header until a pane is sealed or leaves the pack.
 const noWindow = math.MinInt64
 
 func (k pack) setHeader(cellsUntil, treeUntil int64) {

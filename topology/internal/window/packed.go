@@ -76,6 +76,7 @@ func (h *packed) addToPack(c *keyed.Call, key []byte) error {
 	k, p := pack(stored), &h.pane
 	if !found {
 		k.setHeader(noWindow, noWindow)
+		k.setSealedUntil(noWindow)
 		appendPaneHeader(k[:packHeader], p, h.emptySize)
 		if err := h.setWindowTimer(c, p.First); err != nil {
 			return err
@@ -155,7 +156,7 @@ func (h *packed) closeWindow(c *keyed.Call, window int64) error {
 	h.pane.Group, h.pane.Key = c.Group, c.Key
 	k, err := h.readPack(c)
 	if err == nil {
-		err = h.sealPack(k, window)
+		k, err = h.sealPack(k, window)
 	}
 	more := false
 	if err == nil && window <= k.treeUntil() {
@@ -213,20 +214,28 @@ func (h *packed) mergePack(k pack, window int64) (next int64, from int, err erro
 	return next, from, err
 }
 
-// sealPack seals the panes that begin with a window. It must precede every Merge of that window.
-func (h *packed) sealPack(k pack, window int64) (err error) {
-	p := &h.pane
+// sealPack seals the panes that begin with a window, and returns the pack, which may have moved. It
+// must precede every Merge of that window.
+func (h *packed) sealPack(k pack, window int64) (_ pack, err error) {
+	p, sealed := &h.pane, false
 	for at, end := packHeader, 0; at < len(k) && err == nil; at = end {
-		switch p.First, p.Last, end = k.pane(at); {
-		case end > len(k):
-			return errCorrupt
-		case p.First < window:
-			return nil
-		case p.First == window:
-			err = h.contents.Seal(p, k[at+paneHeader:end:end])
+		if p.First, p.Last, end = k.pane(at); end > len(k) {
+			return nil, errCorrupt
+		}
+		if p.First < window {
+			break
+		}
+		if p.First == window {
+			sealed, err = true, h.contents.Seal(p, k[at+paneHeader:end:end])
 		}
 	}
-	return err
+	if err != nil || !sealed {
+		return k, err
+	}
+	if k, _, err = h.packs.Upsert(p.Group, h.packKey, len(k)); err == nil {
+		k.setSealedUntil(window)
+	}
+	return k, err
 }
 
 // trim stores a pack without the panes that mergePack has dropped.

@@ -78,7 +78,10 @@ func (o *Options) Tables(input keyed.Values, render RenderFunc) []verb.TableSpec
 	case o.Sessions():
 		tables = append(tables, verb.TableSpec{Name: sessionsTable, Unchecked: true, Render: renderBounds})
 	case o.Merges():
-		tables = append(tables, verb.TableSpec{Name: sealedTable, Keys: verb.CompositeKeys, Unchecked: true, Render: r.sealed})
+		tables[1].Shown = shownCells
+		tables = append(tables, verb.TableSpec{
+			Name: sealedTable, Keys: verb.CompositeKeys, Unchecked: true, Render: r.sealed, Shown: shownSealed,
+		})
 	}
 	return tables
 }
