@@ -23,7 +23,7 @@ func Fields() []Field {
 		`"<a long text/with markup>"`, `"2026-01-31T08:00:00Z"`}
 	ints := []string{"1", "3", "200", "-5", "0", "86400000", "1774746000000"}
 	oddInts := []string{"-0", "3.0", "1e3", "9223372036854775807", "-9223372036854775808", "20000000000000000000",
-		"1000000000000000000", "9007199254740993", "9999999999999999999"}
+		"1000000000000000000", "9007199254740993", "9999999999999999999", "12345678901234567", "null"}
 	floats := []string{"12.5", "0.1", "19.90", "7", "-0.25"}
 	oddFloats := []string{"-0.0", "0.00", "1e308", "1e999", "1E-9", "0.0000001", "0.99999999999999999999", "999999999999999999"}
 	objects := []string{`{"a":1,"b":"x"}`, `{"b":{"a":2},"a":200}`, `{"a":3,"b":[1]}`}
@@ -58,6 +58,9 @@ func Document(random *rand.Rand) []byte {
 			value = pick(random, pick(random, fields).odd)
 		case n == 2:
 			members = append(members, fmt.Sprintf(`%q: null`, f.Name))
+		case n == 3:
+			members = append(members, fmt.Sprintf(`%q:%s,"\u%04x%s":%s`, f.Name, value, f.Name[0], f.Name[1:], pick(random, f.odd)))
+			continue
 		case n < 12:
 			value = pick(random, f.odd)
 		}
