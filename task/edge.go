@@ -25,7 +25,8 @@ type edge struct {
 	me     int32
 	// busy is true if the edge has sent records since the subtask was last idle.
 	busy bool
-	// opened is when the oldest open batch of out began at the earliest. It is zero if there is none.
+	// open is true if out may have an open batch. opened is when the oldest one began at the earliest.
+	open   bool
 	opened time.Time
 }
 

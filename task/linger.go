@@ -18,11 +18,10 @@ func (d *edge) send(now func() time.Time) {
 	for _, ch := range d.out {
 		open = ch != nil && ch.Linger() || open
 	}
-	if !open {
-		d.opened = time.Time{}
-	} else if d.opened.IsZero() {
+	if open && !d.open {
 		d.opened = now()
 	}
+	d.open = open
 }
 
 func (d *edge) flush() {
@@ -31,7 +30,7 @@ func (d *edge) flush() {
 			ch.Flush()
 		}
 	}
-	d.opened = time.Time{}
+	d.open = false
 }
 
 // flushEdges sends the open batches that are due, which all are if the subtask is idle. It reports
@@ -39,7 +38,7 @@ func (d *edge) flush() {
 func flushEdges(edges []edge, idle bool, now func() time.Time) (sent bool) {
 	for i := range edges {
 		d := &edges[i]
-		if !d.opened.IsZero() && (idle || now().Sub(d.opened).Abs() >= maxLinger) {
+		if d.open && (idle || now().Sub(d.opened).Abs() >= maxLinger) {
 			d.flush()
 			sent = true
 		}

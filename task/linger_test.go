@@ -12,7 +12,7 @@ import (
 func TestOnlyABusySubtaskKeepsBatchesOpen(t *testing.T) {
 	ch := exchange.NewChannel(1<<20, func() {}, func() {})
 	edges := []edge{{mesh: new(exchange.Mesh), groups: 2, route: []int32{0, 1}, out: []*exchange.Channel{nil, ch}}}
-	clock := time.Unix(1, 0)
+	var clock time.Time // a virtual clock may start at the zero time
 	now := func() time.Time { return clock }
 	for i, turn := range []struct {
 		idle  bool
