@@ -84,7 +84,8 @@ func (k pack) each(f func(p *Pane, cell []byte) error) error {
 		return errCorrupt
 	}
 	var p Pane
-	for at, end := packHeader, 0; at < len(k); at = end {
+	var end int
+	for at := packHeader; at < len(k); at = end {
 		if p.First, p.Last, end = k.pane(at); end > len(k) {
 			return errCorrupt
 		}

@@ -195,7 +195,8 @@ func (h *packed) readPack(c *keyed.Call) (pack, error) {
 func (h *packed) mergePack(k pack, window int64) (next int64, from int, err error) {
 	p := &h.pane
 	next, from, h.kept = math.MaxInt64, len(k), h.kept[:0]
-	for at, end := packHeader, 0; at < len(k) && err == nil; at = end {
+	var end int
+	for at := packHeader; at < len(k) && err == nil; at = end {
 		if p.First, p.Last, end = k.pane(at); end > len(k) {
 			return 0, 0, errCorrupt
 		}
@@ -218,7 +219,8 @@ func (h *packed) mergePack(k pack, window int64) (next int64, from int, err erro
 // must precede every Merge of that window.
 func (h *packed) sealPack(k pack, window int64) (_ pack, err error) {
 	p, sealed := &h.pane, false
-	for at, end := packHeader, 0; at < len(k) && err == nil; at = end {
+	var end int
+	for at := packHeader; at < len(k) && err == nil; at = end {
 		if p.First, p.Last, end = k.pane(at); end > len(k) {
 			return nil, errCorrupt
 		}
