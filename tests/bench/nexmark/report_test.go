@@ -139,7 +139,7 @@ func (all *results) plot() string {
 	text := func(x, y float64, anchor, s string) {
 		fmt.Fprintf(&b, `<text x="%.0f" y="%.0f" text-anchor="%s">%s</text>`+"\n", x, y, anchor, s)
 	}
-	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 780 255" font-family="sans-serif" font-size="12" fill="#24292f">` + "\n" +
+	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 810 255" font-family="sans-serif" font-size="12" fill="#24292f">` + "\n" +
 		`<rect width="100%" height="100%" fill="#fff"/>` + "\n")
 	text(left, 20, "start", "Nexmark: Weir's events per CPU second, as a multiple of Flink SQL's")
 	for i, p := range pairs {
@@ -151,7 +151,7 @@ func (all *results) plot() string {
 		text(x+11, bottom-max(h, height/most)-4, "middle", fmt.Sprintf("%.1f", p.ratio()))
 		text(x+11, bottom+15, "middle", p.query)
 	}
-	fmt.Fprintf(&b, `<path d="M%.0f %.1fH770" stroke="#24292f" stroke-dasharray="3"/>`+"\n", left-4, bottom-height/most)
+	fmt.Fprintf(&b, `<path d="M%.0f %.1fH800" stroke="#24292f" stroke-dasharray="3"/>`+"\n", left-4, bottom-height/most)
 	text(left-8, bottom-height/most+4, "end", "equal")
 	return b.String() + "</svg>\n"
 }
