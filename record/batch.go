@@ -95,7 +95,7 @@ func (b *Batch) Keep(r *Record) {
 	b.Bytes += Overhead(1, len(r.Headers))
 	if r.Stamp != nil {
 		b.Bytes += int(unsafe.Sizeof(Stamp{})) + len(r.Stamp.Origin)
-		own.Stamp = b.keepStamp(r.Stamp)
+		own.Stamp = r.Stamp.clone()
 	}
 	if len(r.Headers) == 0 {
 		return

@@ -27,9 +27,6 @@ type Stamp struct {
 	// Origin orders records with the same due time. It is empty if the source, the partition and the
 	// offset of the record do that. The origin of a result contains that of the record that caused it.
 	Origin string
-
-	// lent is true for a stamp from Batch.LendStamp.
-	lent bool
 }
 
 // Due returns the time at which operators process r. It is greater than the event time, which is
@@ -52,6 +49,18 @@ func (r *Record) AppendOrigin(dst []byte, sources []string) []byte {
 	}
 	dst = binary.BigEndian.AppendUint32(append(dst, 0), uint32(r.Partition))
 	return binary.BigEndian.AppendUint64(dst, uint64(r.Offset))
+}
+
+// OriginSize returns the number of bytes that AppendOrigin adds.
+func (r *Record) OriginSize(sources []string) int {
+	const position = 1 + 4 + 8
+	switch {
+	case r.Stamp != nil && r.Stamp.Origin != "":
+		return len(r.Stamp.Origin)
+	case r.Source >= 0:
+		return len(sources[r.Source]) + position
+	}
+	return position
 }
 
 // AppendTime appends eight bytes that sort as the times do.

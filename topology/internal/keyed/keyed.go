@@ -88,7 +88,7 @@ type Operator struct {
 	// newest is the greatest timestamp so far on a stream without event time.
 	newest int64
 	call   Call
-	stamps Stamps
+	stamps record.Stamps
 	bypass bypass
 	// lastDue is a time after which no buffered record is due.
 	lastDue int64

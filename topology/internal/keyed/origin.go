@@ -45,18 +45,6 @@ func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 	return nil
 }
 
-// OriginSize returns the number of bytes that r.AppendOrigin adds.
-func OriginSize(r *record.Record, sources []string) int {
-	const position = 1 + 4 + 8
-	switch {
-	case r.Stamp != nil && r.Stamp.Origin != "":
-		return len(r.Stamp.Origin)
-	case r.Source >= 0:
-		return len(sources[r.Source]) + position
-	}
-	return position
-}
-
 // resultOriginBound returns the most bytes that appendResultOrigin adds.
 func (c *Call) resultOriginBound() int {
 	terminated := func(text []byte) int { return 2*len(text) + 2 }
@@ -65,7 +53,7 @@ func (c *Call) resultOriginBound() int {
 	case c.cause == nil:
 		return size + max(len(c.setBy), 8+terminated(c.order))
 	case c.order == nil:
-		return size + OriginSize(c.cause, c.op.ctx.Sources)
+		return size + c.cause.OriginSize(c.op.ctx.Sources)
 	}
 	return size + len(c.order)
 }

@@ -42,7 +42,7 @@ type scan struct {
 	// recomputed is true if all readers start empty, and the table too. filling is true while such a
 	// table may still receive results of the scans upstream.
 	recomputed, filling bool
-	stamps              keyed.Stamps
+	stamps              record.Stamps
 	origin              []byte
 }
 

@@ -33,7 +33,7 @@ func renderLatest(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 type sequence struct {
 	table    verb.Table
 	group    func(*record.Record) record.KeyGroup
-	stamps   keyed.Stamps
+	stamps   record.Stamps
 	position []byte
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/change"
-	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -169,7 +168,7 @@ func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e *envelo
 		out.Key, out.Group = key, record.NoGroup
 	}
 	if out.Side = s.side; s.prefix != nil { // the side comes last, and only separates the two copies of a self-join
-		origin := append(b.Alloc(len(s.prefix) + keyed.OriginSize(r, s.ctx.Sources) + 1)[:0], s.prefix...)
+		origin := append(b.Alloc(len(s.prefix) + r.OriginSize(s.ctx.Sources) + 1)[:0], s.prefix...)
 		out.Stamp = b.LendStamp(r.Due(), append(r.AppendOrigin(origin, s.ctx.Sources), s.side))
 	}
 	if s.replicas != nil {

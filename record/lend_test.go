@@ -20,8 +20,15 @@ func TestAKeptStampOutlivesTheBatchThatLentIt(t *testing.T) {
 			t.Fatalf("record %d has the stamp %+v", i, r.Stamp)
 		}
 	}
-	lasting := &Stamp{Due: 1}
-	if keeper.Keep(&Record{Stamp: lasting}); keeper.Records[40].Stamp != lasting {
-		t.Error("Keep has replaced a stamp that is not lent")
+}
+
+func TestAKeptStampOutlivesTheBatchThatKeptIt(t *testing.T) {
+	var keeper Batch
+	keeper.Keep(&Record{Stamp: &Stamp{1, "origin"}}) // a literal without keys compiles with every release
+	kept := keeper.Records[0].Stamp
+	keeper.Reset()
+	keeper.Keep(&Record{Stamp: keeper.LendStamp(2, []byte("second"))})
+	if *kept != (Stamp{1, "origin"}) {
+		t.Errorf("the stamp has become %+v", kept)
 	}
 }

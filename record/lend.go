@@ -9,13 +9,13 @@ import (
 type stampBlock struct {
 	next   *stampBlock
 	used   int
-	stamps [15]Stamp
+	stamps [20]Stamp
 }
 
 var stampBlocks = sync.Pool{New: func() any { return new(stampBlock) }}
 
 // LendStamp returns a stamp that is valid until Reset, like the memory of Alloc. The stamp refers to
-// origin, which must not change until then. Keep copies such a stamp.
+// origin, which must not change until then. Keep copies the stamp.
 //
 // Only built-in operators lend stamps, and never to a verb of the application.
 func (b *Batch) LendStamp(due int64, origin []byte) *Stamp {
@@ -26,17 +26,9 @@ func (b *Batch) LendStamp(due int64, origin []byte) *Stamp {
 	}
 	s := &block.stamps[block.used]
 	block.used++
-	s.Due, s.lent = due, true
+	s.Due = due
 	s.Origin = unsafe.String(unsafe.SliceData(origin), len(origin)) //nolint:gosec // origin outlives the stamp
 	return s
-}
-
-// keepStamp returns a stamp that equals s, and is valid at least until Reset.
-func (b *Batch) keepStamp(s *Stamp) *Stamp {
-	if !s.lent {
-		return s
-	}
-	return b.LendStamp(s.Due, append(b.Alloc(len(s.Origin))[:0], s.Origin...))
 }
 
 // releaseStamps gives the memory of the lent stamps to other batches.
