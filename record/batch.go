@@ -56,6 +56,8 @@ type Batch struct {
 	headers []Header
 	// stamps is the newest block of LendStamp.
 	stamps *stampBlock
+	// kept makes the stamps of Keep.
+	kept Stamps
 }
 
 // SourcePartition names a partition of one source of the plan.
@@ -88,6 +90,7 @@ func Overhead(records, headers int) int {
 }
 
 // Keep appends a copy of r that refers to memory of b alone, and counts that in Bytes.
+// The stamp of the copy stays valid after Reset.
 func (b *Batch) Keep(r *Record) {
 	b.Records = append(b.Records, *r)
 	own := &b.Records[len(b.Records)-1]
@@ -95,7 +98,7 @@ func (b *Batch) Keep(r *Record) {
 	b.Bytes += Overhead(1, len(r.Headers))
 	if r.Stamp != nil {
 		b.Bytes += int(unsafe.Sizeof(Stamp{})) + len(r.Stamp.Origin)
-		own.Stamp = r.Stamp.clone()
+		own.Stamp = b.kept.copyOf(*r.Stamp)
 	}
 	if len(r.Headers) == 0 {
 		return
@@ -127,7 +130,7 @@ func (b *Batch) copyOf(view []byte) []byte {
 // Clone returns a batch with its own record headers that shares keys and values with b, for a second consumer. It is valid until b is reset.
 func (b *Batch) Clone() *Batch {
 	c := *b
-	c.chunks, c.headers, c.stamps = nil, nil, nil
+	c.chunks, c.headers, c.stamps, c.kept = nil, nil, nil, Stamps{}
 	c.Records = append([]Record(nil), b.Records...)
 	return &c
 }

@@ -1,9 +1,6 @@
 package record
 
-import (
-	"sync"
-	"unsafe"
-)
+import "sync"
 
 // stampBlock holds stamps of one batch. It fits into 512 bytes.
 type stampBlock struct {
@@ -26,8 +23,7 @@ func (b *Batch) LendStamp(due int64, origin []byte) *Stamp {
 	}
 	s := &block.stamps[block.used]
 	block.used++
-	s.Due = due
-	s.Origin = unsafe.String(unsafe.SliceData(origin), len(origin)) //nolint:gosec // origin outlives the stamp
+	s.Due, s.Origin = due, viewOf(origin)
 	return s
 }
 

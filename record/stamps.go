@@ -1,42 +1,37 @@
 package record
 
-import (
-	"strings"
-	"sync"
-	"unsafe"
-)
+import "unsafe"
 
-// One allocation holds so many stamps, or so many bytes of their origins.
+// The most stamps, and the most bytes of origins, that share one allocation.
 const stampsAtOnce, originBytesAtOnce = 64, 4 << 10
 
 // Stamps makes stamps with few allocations. It belongs to one goroutine.
+//
+// Each allocation is twice the one before, so a few stamps keep little memory alive.
 type Stamps struct {
-	unused  []Stamp
-	origins strings.Builder
+	stamps  []Stamp
+	origins []byte
 }
 
 // New returns a stamp with a copy of origin.
 func (s *Stamps) New(due int64, origin []byte) *Stamp {
-	if len(s.unused) == 0 {
-		s.unused = make([]Stamp, stampsAtOnce)
-	}
-	if len(origin) > s.origins.Cap()-s.origins.Len() {
-		s.origins.Reset() // earlier origins keep their memory
-		s.origins.Grow(max(len(origin), originBytesAtOnce))
-	}
-	start := s.origins.Len()
-	s.origins.Write(origin)
-	stamp := &s.unused[0]
-	*stamp, s.unused = Stamp{Due: due, Origin: s.origins.String()[start:]}, s.unused[1:]
-	return stamp
+	return s.copyOf(Stamp{Due: due, Origin: viewOf(origin)})
 }
 
-// stampCopiers serve all batches. A Stamps in each batch would outweigh a batch of a few records.
-var stampCopiers = sync.Pool{New: func() any { return new(Stamps) }}
+func (s *Stamps) copyOf(stamp Stamp) *Stamp {
+	if len(s.stamps) == cap(s.stamps) {
+		s.stamps = make([]Stamp, 0, min(2*cap(s.stamps)+2, stampsAtOnce))
+	}
+	if size := len(stamp.Origin); size > cap(s.origins)-len(s.origins) {
+		s.origins = make([]byte, 0, max(size, min(2*(cap(s.origins)+size), originBytesAtOnce)))
+	}
+	start := len(s.origins)
+	s.origins = append(s.origins, stamp.Origin...)
+	s.stamps = append(s.stamps, Stamp{Due: stamp.Due, Origin: viewOf(s.origins[start:])})
+	return &s.stamps[len(s.stamps)-1]
+}
 
-// clone returns a copy that stays valid when the batch that has lent s is reset.
-func (s *Stamp) clone() *Stamp {
-	copier, _ := stampCopiers.Get().(*Stamps)
-	defer stampCopiers.Put(copier)
-	return copier.New(s.Due, unsafe.Slice(unsafe.StringData(s.Origin), len(s.Origin))) //nolint:gosec // New only reads it
+// viewOf returns a string that is valid while b does not change.
+func viewOf(b []byte) string {
+	return unsafe.String(unsafe.SliceData(b), len(b)) //nolint:gosec // the callers leave b unchanged
 }
