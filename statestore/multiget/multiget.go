@@ -63,13 +63,15 @@ type Key struct {
 	ID int
 	// answered says that a table has a value for it, or its deletion.
 	answered bool
+	// hash is the result of filterHash.
+	hash uint32
 }
 
 // Get looks up keys that are in ascending order, in the database as it is at the call or later. It calls found once for each that has a value, in any order;
 // the value is valid during that call. After an error nothing is known of the other keys. The slice is overwritten.
 func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) error) (err error) {
 	for i := range keys {
-		keys[i].answered = false
+		keys[i].answered, keys[i].hash = false, filterHash(keys[i].Bytes)
 	}
 	for try := 0; try < tries && len(keys) > 0; try++ {
 		if keys, err = r.try(db, keys, found); !errors.Is(err, fs.ErrNotExist) {

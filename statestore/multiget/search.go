@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/sstable/block/blockkind"
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
@@ -44,23 +43,39 @@ func newSearch(r *Reader, found func(Key, []byte) error) *search {
 	return s
 }
 
+// prefetchAhead is the number of keys whose lines of a filter are loaded together.
+const prefetchAhead = 32
+
 // through looks in a table for those of some keys that no newer one has answered.
 func (s *search) through(t *table, keys []Key) (err error) {
-	filter := t.cachedFilter()
-	defer func() { filter.Release() }()
+	held := t.cachedFilter()
+	defer func() { held.Release() }()
+	f := filterIn(held)
 	for i := range keys {
+		if i%prefetchAhead == 0 {
+			f.prefetch(keys[i:min(len(keys), i+prefetchAhead)])
+		}
 		k := &keys[i]
-		if k.answered || filter.Valid() && !t.policy.MayContain(sstable.TableFilter, filter.BlockData(), k.Bytes) {
+		if k.answered || !f.mayContain(k.hash) {
 			continue
 		}
-		if k.answered, err = s.answer(t, *k); err == nil && !k.answered && !filter.Valid() {
-			filter, err = t.missed()
+		if k.answered, err = s.answer(t, *k); err == nil && !k.answered && !held.Valid() {
+			held, err = t.missed()
+			f = filterIn(held)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// filterIn returns a filter that is valid until held is released.
+func filterIn(held block.BufferHandle) filter {
+	if !held.Valid() {
+		return filter{}
+	}
+	return filterOf(held.BlockData())
 }
 
 // answer says whether a table has a value for a key, which it passes on, or its deletion.

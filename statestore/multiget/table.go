@@ -26,7 +26,7 @@ type table struct {
 	index     block.Handle
 	twoLevels bool
 	filter    block.Handle
-	policy    sstable.FilterPolicy // nil where there is no filter
+	hasFilter bool
 	// wasted is the number of blocks that were read in vain since the filter was last read.
 	wasted atomic.Uint64
 }
@@ -67,11 +67,7 @@ func (t *table) readLayout(from *readable) error {
 	if !t.twoLevels {
 		t.index = l.Index[0]
 	}
-	for name, policy := range t.options.Filters {
-		if at, ok := l.FilterByName("fullfilter." + name); ok {
-			t.filter, t.policy = at, policy
-		}
-	}
+	t.filter, t.hasFilter = l.FilterByName(filterName)
 	return nil
 }
 
@@ -80,7 +76,7 @@ const blockWorth = 32 << 10
 
 // cachedFilter returns the filter, which is not valid where the cache does not have it.
 func (t *table) cachedFilter() block.BufferHandle {
-	if t.policy == nil {
+	if !t.hasFilter {
 		return block.BufferHandle{}
 	}
 	return block.CacheBufferHandle(t.blocks.GetFromCache(t.filter))
@@ -89,7 +85,7 @@ func (t *table) cachedFilter() block.BufferHandle {
 // missed notes that a block was read in vain for want of the filter, and returns the filter once such blocks have cost as much as reading it does. So that
 // of a table which has all keys asked of it is never read, and filters for which the cache has no room cost at most as much again as having none.
 func (t *table) missed() (block.BufferHandle, error) {
-	if t.policy == nil || t.wasted.Add(1)*blockWorth < t.filter.Length {
+	if !t.hasFilter || t.wasted.Add(1)*blockWorth < t.filter.Length {
 		return block.BufferHandle{}, nil
 	}
 	t.wasted.Store(0)
