@@ -32,6 +32,7 @@ type Files interface {
 // Reader reads the tables of one database. Any goroutine may use it.
 type Reader struct {
 	files   Files
+	pins    *Pins
 	options sstable.ReaderOptions
 	schema  *colblk.KeySchema
 	mu      struct {
@@ -42,8 +43,11 @@ type Reader struct {
 
 // New returns a reader for the database that is about to be opened with o, which has its defaults and a cache, and orders keys by their bytes. It adds a
 // listener to o, to let go of tables that are deleted, and has all that is ingested go straight into a level.
-func New(o *pebble.Options, files Files) *Reader {
-	r := &Reader{files: files, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
+func New(o *pebble.Options, files Files) *Reader { return NewWithPins(o, files, NewPins(o.Cache)) }
+
+// NewWithPins is New for databases that share their cache, and therefore its pins.
+func NewWithPins(o *pebble.Options, files Files, pins *Pins) *Reader {
+	r := &Reader{files: files, pins: pins, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
 	r.mu.tables = map[uint64]*table{}
 	o.AddEventListener(pebble.EventListener{TableDeleted: func(info pebble.TableDeleteInfo) { r.forget(uint64(info.FileNum)) }})
@@ -144,7 +148,7 @@ func (r *Reader) table(info *pebble.SSTableInfo) *table {
 	defer r.mu.Unlock()
 	t := r.mu.tables[uint64(info.BackingSSTNum)]
 	if t == nil {
-		t = &table{options: r.options}
+		t = &table{options: r.options, pins: r.pins}
 		t.options.CacheOpts.FileNum = info.BackingSSTNum
 		r.mu.tables[uint64(info.BackingSSTNum)] = t
 	}

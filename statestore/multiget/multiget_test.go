@@ -226,6 +226,20 @@ func TestAKeyCostsOneBlock(t *testing.T) {
 	}
 }
 
+func TestAFilterLargerThanAShardOfTheCacheIsNotReadForEachLookup(t *testing.T) {
+	b := newBed(t, 32<<10, false) // four shards of 8 KiB
+	values := all(numbers(10_000), "stored")
+	b.ingest(values)
+	for range 3 {
+		b.reads.Store(0)
+		b.expect([]string{"500-absent"}, values)
+	}
+	if got := b.reads.Load(); got != 0 {
+		t.Errorf("the third lookup takes %d reads", got)
+	}
+	b.expect(numbers(10_000), values)
+}
+
 // TestTablesThatAreCompactedAway are closed, and a look-up that comes too late for one does not answer from those beneath.
 func TestTablesThatAreCompactedAway(t *testing.T) {
 	b, names := newBed(t, 4<<20, false), numbers(100)

@@ -48,9 +48,8 @@ const prefetchAhead = 32
 
 // through looks in a table for those of some keys that no newer one has answered.
 func (s *search) through(t *table, keys []Key) (err error) {
-	held := t.cachedFilter()
-	defer func() { held.Release() }()
-	f := filterIn(held)
+	f := t.cachedFilter()
+	defer func() { f.block.Release() }()
 	for i := range keys {
 		if i%prefetchAhead == 0 {
 			f.prefetch(keys[i:min(len(keys), i+prefetchAhead)])
@@ -59,23 +58,14 @@ func (s *search) through(t *table, keys []Key) (err error) {
 		if k.answered || !f.mayContain(k.hash) {
 			continue
 		}
-		if k.answered, err = s.answer(t, *k); err == nil && !k.answered && !held.Valid() {
-			held, err = t.missed()
-			f = filterIn(held)
+		if k.answered, err = s.answer(t, *k); err == nil && !k.answered && !f.found {
+			f, err = t.missed()
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// filterIn returns a filter that is valid until held is released.
-func filterIn(held block.BufferHandle) filter {
-	if !held.Valid() {
-		return filter{}
-	}
-	return filterOf(held.BlockData())
 }
 
 // answer says whether a table has a value for a key, which it passes on, or its deletion.

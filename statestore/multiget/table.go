@@ -18,6 +18,8 @@ var ErrUnsupported = errors.New("the SSTable contains records other than point s
 // table is a sorted table, and where its parts lie.
 type table struct {
 	options sstable.ReaderOptions
+	pins    *Pins
+	pin     pin
 	// opening lets one look-up open it while others wait. What follows does not change once file is set.
 	opening sync.Mutex
 	file    File
@@ -74,27 +76,52 @@ func (t *table) readLayout(from *readable) error {
 // blockWorth is how many bytes of a filter are read in the time that a search in a block of entries takes.
 const blockWorth = 32 << 10
 
-// cachedFilter returns the filter, which is not valid where the cache does not have it.
-func (t *table) cachedFilter() block.BufferHandle {
-	if !t.hasFilter {
-		return block.BufferHandle{}
+// heldFilter is a filter that is valid until its block is released.
+type heldFilter struct {
+	filter
+	// found is false if the filter is not in memory.
+	found bool
+	block block.BufferHandle
+}
+
+func hold(b block.BufferHandle) heldFilter {
+	if !b.Valid() {
+		return heldFilter{}
 	}
-	return block.CacheBufferHandle(t.blocks.GetFromCache(t.filter))
+	return heldFilter{filter: filterOf(b.BlockData()), found: true, block: b}
+}
+
+// cachedFilter returns the filter if it is in memory.
+func (t *table) cachedFilter() heldFilter {
+	if !t.hasFilter {
+		return heldFilter{}
+	}
+	if f := t.pins.use(&t.pin); f != nil {
+		return heldFilter{filter: *f, found: true}
+	}
+	return hold(block.CacheBufferHandle(t.blocks.GetFromCache(t.filter)))
 }
 
 // missed notes that a block was read in vain for want of the filter, and returns the filter once such blocks have cost as much as reading it does. So that
 // of a table which has all keys asked of it is never read, and filters for which the cache has no room cost at most as much again as having none.
-func (t *table) missed() (block.BufferHandle, error) {
+func (t *table) missed() (heldFilter, error) {
 	if !t.hasFilter || t.wasted.Add(1)*blockWorth < t.filter.Length {
-		return block.BufferHandle{}, nil
+		return heldFilter{}, nil
 	}
 	t.wasted.Store(0)
-	return t.blocks.Read(context.Background(), block.NoReadEnv, nil, t.filter, blockkind.Filter, func(*block.Metadata, []byte) error { return nil })
+	b, err := t.blocks.Read(context.Background(), block.NoReadEnv, nil, t.filter, blockkind.Filter, func(*block.Metadata, []byte) error { return nil })
+	if err != nil {
+		return heldFilter{}, err
+	}
+	f := hold(b)
+	t.pins.offer(&t.pin, f.filter)
+	return f, nil
 }
 
 func (t *table) close() error {
 	t.opening.Lock()
 	defer t.opening.Unlock()
+	t.pins.close(&t.pin)
 	t.options.CacheOpts.CacheHandle.EvictFile(t.options.CacheOpts.FileNum)
 	if t.file == nil {
 		return nil

@@ -101,7 +101,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.many = multiget.New(options, tableFiles{o.FS, dir, shared.files, damaged})
+	d.many = multiget.NewWithPins(options, tableFiles{o.FS, dir, shared.files, damaged}, shared.pins)
 	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
 	options.DisableTableStats = readOnly // only compactions need them
 	err = recovering(func() error {

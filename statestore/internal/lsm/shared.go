@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/multiget"
 )
 
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
@@ -29,6 +30,7 @@ const (
 // compaction slots. The busiest database gets the largest part. Any goroutine may use it.
 type Shared struct {
 	blocks *pebble.Cache
+	pins   *multiget.Pins
 	tables *pebble.FileCache
 	// files are the blob files, and the SSTables that multiget reads.
 	files *diskio.FileCache
@@ -42,8 +44,10 @@ const leastBlocks = 4 << 20
 // number of stores.
 func NewShared(blockBytes int64, stores int) *Shared {
 	stores = max(stores, 1)
+	blocks := pebble.NewCache(max(blockBytes, leastBlocks))
 	return &Shared{
-		blocks: pebble.NewCache(max(blockBytes, leastBlocks)),
+		blocks: blocks,
+		pins:   multiget.NewPins(blocks),
 		tables: pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
 		files:  diskio.NewFileCache(stores * (maxBlobFiles + maxTables)),
 		turns:  newTurns(max(1, runtime.GOMAXPROCS(0)/2)),

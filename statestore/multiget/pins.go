@@ -1,0 +1,88 @@
+package multiget
+
+import (
+	"bytes"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// Pins holds the Bloom filters that a block cache has evicted although lookups need them. Their
+// memory is reserved in that cache, up to three quarters of it. Any goroutine may use it.
+//
+// A filter is one block, which can have several megabytes, so a few filters overfill a shard of the
+// cache. Each batch of new keys would then read all filters of that shard again.
+type Pins struct {
+	cache *pebble.Cache
+	// clock counts the filters that were read from files.
+	clock atomic.Uint64
+
+	mu   sync.Mutex
+	free int64
+	// reserved has the function that ends the reservation of each pinned filter.
+	reserved map[*pin]func()
+}
+
+// pin is what Pins knows about the filter of one SSTable.
+type pin struct {
+	// filter is nil unless it is pinned. A lookup may go on using a filter that was unpinned.
+	filter atomic.Pointer[filter]
+	usedAt atomic.Uint64
+	// Pins.mu guards readAt and closed.
+	readAt uint64
+	closed bool
+}
+
+// NewPins returns the pins for all readers that share cache.
+func NewPins(cache *pebble.Cache) *Pins {
+	return &Pins{cache: cache, free: cache.MaxSize() / 4 * 3, reserved: map[*pin]func(){}}
+}
+
+// use returns a pinned filter, or nil.
+func (p *Pins) use(of *pin) *filter {
+	of.usedAt.Store(p.clock.Load())
+	return of.filter.Load()
+}
+
+// offer notes that f was read from its file, and pins a copy unless that was the first time. It
+// only displaces filters that nobody has used since f was last read. So if not all filters fit,
+// the same ones stay pinned.
+func (p *Pins) offer(of *pin, f filter) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	size, previous := int64(len(f.bytes)), of.readAt
+	of.readAt = p.clock.Add(1)
+	if previous == 0 || of.closed || of.filter.Load() != nil {
+		return
+	}
+	for other := range p.reserved {
+		if size > p.free && other.usedAt.Load() < previous {
+			p.unpin(other)
+		}
+	}
+	if size > p.free {
+		return
+	}
+	p.free -= size
+	p.reserved[of] = p.cache.Reserve(len(f.bytes))
+	f.bytes = bytes.Clone(f.bytes)
+	of.usedAt.Store(of.readAt)
+	of.filter.Store(&f)
+}
+
+// close releases the filter of an SSTable, and refuses the offers of lookups that still run.
+func (p *Pins) close(of *pin) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	of.closed = true
+	p.unpin(of)
+}
+
+func (p *Pins) unpin(of *pin) {
+	if f := of.filter.Swap(nil); f != nil {
+		p.free += int64(len(f.bytes))
+		p.reserved[of]()
+		delete(p.reserved, of)
+	}
+}

@@ -1,0 +1,52 @@
+package multiget
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// pinsForThree returns pins with room for three filters of readsOf.
+func pinsForThree(t *testing.T) *Pins {
+	cache := pebble.NewCache(4 * lineBytes)
+	t.Cleanup(cache.Unref)
+	return NewPins(cache)
+}
+
+// readsOf looks up five batches, and returns the number of filters that the last one had to read.
+func readsOf(p *Pins, tables []pin) (reads int) {
+	for range 5 {
+		reads = 0
+		for i := range tables {
+			if p.use(&tables[i]) == nil {
+				reads++
+				p.offer(&tables[i], filter{bytes: make([]byte, lineBytes), lines: 1})
+			}
+		}
+	}
+	return reads
+}
+
+func TestOnlyTheFiltersThatDoNotFitAreReadAgain(t *testing.T) {
+	if reads := readsOf(pinsForThree(t), make([]pin, 5)); reads != 2 {
+		t.Errorf("%d of 5 filters are read for each batch, want 2", reads)
+	}
+}
+
+func TestUnusedFiltersMakeRoom(t *testing.T) {
+	p := pinsForThree(t)
+	readsOf(p, make([]pin, 3))
+	if reads := readsOf(p, make([]pin, 3)); reads != 0 {
+		t.Errorf("%d filters are read for each batch", reads)
+	}
+}
+
+func TestAClosedTableHoldsNoMemory(t *testing.T) {
+	p, tables := pinsForThree(t), make([]pin, 1)
+	readsOf(p, tables)
+	p.close(&tables[0])
+	readsOf(p, tables) // a lookup that was still running
+	if p.free != 3*lineBytes || len(p.reserved) > 0 {
+		t.Errorf("%d bytes are free, and %d filters are pinned", p.free, len(p.reserved))
+	}
+}
