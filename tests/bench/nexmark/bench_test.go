@@ -71,6 +71,7 @@ func TestNexmark(t *testing.T) {
 	all := loadResults(t, r.setup)
 	for _, names := range rounds {
 		for _, q := range queries() {
+			want := q.Expected(r.events)
 			for _, name := range names {
 				if name == "flink-rocksdb" && stateless(q) {
 					continue
@@ -80,7 +81,7 @@ func TestNexmark(t *testing.T) {
 					if name == sqlSystem {
 						form = q.InSQL()
 					}
-					got := r.measure(t, systems[name], form)
+					got := r.measure(t, systems[name], form, want)
 					t.Logf("%.2f µs per event, %.0f MB of memory, a checkpoint of %.1f MB", got.Micros, got.PeakMB, got.CheckpointMB)
 					all.set(t, q.Name, name, got)
 				})
@@ -123,8 +124,7 @@ func newRig(t *testing.T, s setup) *rig {
 }
 
 // measure runs a query until the committed output is the expected one.
-func (r *rig) measure(t *testing.T, s system, q nexmark.Query) (got result) {
-	want := q.Expected(r.events)
+func (r *rig) measure(t *testing.T, s system, q nexmark.Query, want nexmark.Rows) (got result) {
 	j, name := r.start(t, s, q)
 	defer func() { got.CheckpointMB = float64(j.stop()) / 1e6 }()
 	r.awaitOffsets(t, j, name)
