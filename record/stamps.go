@@ -7,7 +7,7 @@ const stampsAtOnce, originBytesAtOnce = 64, 4 << 10
 
 // Stamps makes stamps with few allocations. It belongs to one goroutine.
 //
-// Each allocation is twice the one before, so a few stamps keep little memory alive.
+// Each allocation is twice the one before, up to a limit, so a few stamps keep little memory alive.
 type Stamps struct {
 	stamps  []Stamp
 	origins []byte

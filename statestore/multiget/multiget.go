@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -35,7 +36,9 @@ type Reader struct {
 	pins    *Pins
 	options sstable.ReaderOptions
 	schema  *colblk.KeySchema
-	mu      struct {
+	// memtable is the size that Pebble reserves in the cache for this database.
+	memtable int64
+	mu       struct {
 		sync.Mutex
 		tables map[uint64]*table // by the number of the file
 	}
@@ -49,6 +52,8 @@ func New(o *pebble.Options, files Files) *Reader { return NewWithPins(o, files, 
 func NewWithPins(o *pebble.Options, files Files, pins *Pins) *Reader {
 	r := &Reader{files: files, pins: pins, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
+	r.memtable = int64(o.MemTableSize)
+	pins.setAside(r.memtable)
 	r.mu.tables = map[uint64]*table{}
 	o.AddEventListener(pebble.EventListener{TableDeleted: func(info pebble.TableDeleteInfo) { r.forget(uint64(info.FileNum)) }})
 	o.Experimental.DisableIngestAsFlushable = func() bool { return true } // such a table is in no level yet
@@ -74,6 +79,7 @@ type Key struct {
 // Get looks up keys that are in ascending order, in the database as it is at the call or later. It calls found once for each that has a value, in any order;
 // the value is valid during that call. After an error nothing is known of the other keys. The slice is overwritten.
 func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) error) (err error) {
+	r.pins.expire(time.Now())
 	for i := range keys {
 		keys[i].answered, keys[i].hash = false, filterHash(keys[i].Bytes)
 	}
@@ -171,6 +177,7 @@ func (r *Reader) Close() (err error) {
 	for _, t := range r.mu.tables {
 		err = errors.Join(err, t.close())
 	}
+	r.pins.setAside(-r.memtable)
 	r.options.CacheOpts.CacheHandle.Close()
 	return err
 }

@@ -227,8 +227,8 @@ func TestAKeyCostsOneBlock(t *testing.T) {
 }
 
 func TestAFilterLargerThanAShardOfTheCacheIsNotReadForEachLookup(t *testing.T) {
-	b := newBed(t, 32<<10, false) // four shards of 8 KiB
-	values := all(numbers(10_000), "stored")
+	b := newBed(t, 128<<10, false) // the memtable leaves four shards of 16 KiB
+	values := all(numbers(20_000), "stored")
 	b.ingest(values)
 	for range 3 {
 		b.reads.Store(0)
@@ -237,7 +237,7 @@ func TestAFilterLargerThanAShardOfTheCacheIsNotReadForEachLookup(t *testing.T) {
 	if got := b.reads.Load(); got != 0 {
 		t.Errorf("the third lookup takes %d reads", got)
 	}
-	b.expect(numbers(10_000), values)
+	b.expect(numbers(20_000), values)
 }
 
 // TestTablesThatAreCompactedAway are closed, and a look-up that comes too late for one does not answer from those beneath.

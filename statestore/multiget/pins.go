@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// Pins holds the Bloom filters that a block cache has evicted although lookups need them. Their
-// memory is reserved in that cache, up to three quarters of it. Any goroutine may use it.
+// Pins holds the Bloom filters that a block cache has evicted although lookups need them. It
+// reserves the memory of those filters in that cache, and leaves a quarter of the cache to other
+// blocks. Any goroutine may use it.
 //
 // A filter is one block, which can have several megabytes, so a few filters overfill a shard of the
 // cache. Each batch of new keys would then read all filters of that shard again.
@@ -18,8 +20,10 @@ type Pins struct {
 	// clock counts the filters that were read from files.
 	clock atomic.Uint64
 
-	mu   sync.Mutex
-	free int64
+	// mu guards free, expiresAt and reserved.
+	mu        sync.Mutex
+	free      int64
+	expiresAt time.Time
 	// reserved has the function that ends the reservation of each pinned filter.
 	reserved map[*pin]func()
 }
@@ -39,29 +43,46 @@ func NewPins(cache *pebble.Cache) *Pins {
 	return &Pins{cache: cache, free: cache.MaxSize() / 4 * 3, reserved: map[*pin]func(){}}
 }
 
+// pinsLast is the time between two releases of all pins. Lookups then pin only the filters that they
+// still need.
+const pinsLast = time.Minute
+
+func (p *Pins) expire(now time.Time) {
+	if !p.mu.TryLock() {
+		return // a lookup should not wait while a filter is copied
+	}
+	defer p.mu.Unlock()
+	if now.Before(p.expiresAt) {
+		return
+	}
+	p.expiresAt = now.Add(pinsLast)
+	for of := range p.reserved {
+		p.unpin(of)
+	}
+}
+
+// setAside accounts for the bytes that Pebble itself reserves in the cache. A negative size returns them.
+func (p *Pins) setAside(size int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.free -= size
+}
+
 // use returns a pinned filter, or nil.
 func (p *Pins) use(of *pin) *filter {
 	of.usedAt.Store(p.clock.Load())
 	return of.filter.Load()
 }
 
-// offer notes that f was read from its file, and pins a copy unless that was the first time. It
-// only displaces filters that nobody has used since f was last read. So if not all filters fit,
-// the same ones stay pinned.
+// offer notes that f was read from its file, and pins a copy from the second read on. The copy only
+// displaces filters that nobody has used since the previous read. So if not all filters fit, the
+// same ones stay pinned.
 func (p *Pins) offer(of *pin, f filter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	size, previous := int64(len(f.bytes)), of.readAt
 	of.readAt = p.clock.Add(1)
-	if previous == 0 || of.closed || of.filter.Load() != nil {
-		return
-	}
-	for other := range p.reserved {
-		if size > p.free && other.usedAt.Load() < previous {
-			p.unpin(other)
-		}
-	}
-	if size > p.free {
+	if previous == 0 || of.closed || of.filter.Load() != nil || !p.makeRoom(size, previous) {
 		return
 	}
 	p.free -= size
@@ -69,6 +90,24 @@ func (p *Pins) offer(of *pin, f filter) {
 	f.bytes = bytes.Clone(f.bytes)
 	of.usedAt.Store(of.readAt)
 	of.filter.Store(&f)
+}
+
+// makeRoom reports whether size bytes are free. It unpins unused filters only if that is enough.
+func (p *Pins) makeRoom(size int64, unusedSince uint64) bool {
+	var unused []*pin
+	missing := size - p.free
+	for of := range p.reserved {
+		if missing > 0 && of.usedAt.Load() < unusedSince {
+			unused, missing = append(unused, of), missing-int64(len(of.filter.Load().bytes))
+		}
+	}
+	if missing > 0 {
+		return false
+	}
+	for _, of := range unused {
+		p.unpin(of)
+	}
+	return true
 }
 
 // close releases the filter of an SSTable, and refuses the offers of lookups that still run.

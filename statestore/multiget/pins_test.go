@@ -2,6 +2,7 @@ package multiget
 
 import (
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -48,5 +49,29 @@ func TestAClosedTableHoldsNoMemory(t *testing.T) {
 	readsOf(p, tables) // a lookup that was still running
 	if p.free != 3*lineBytes || len(p.reserved) > 0 {
 		t.Errorf("%d bytes are free, and %d filters are pinned", p.free, len(p.reserved))
+	}
+}
+
+func TestAFilterThatCannotFitDisplacesNone(t *testing.T) {
+	p, large := pinsForThree(t), new(pin)
+	p.setAside(lineBytes)
+	readsOf(p, make([]pin, 2))
+	for range 3 {
+		p.offer(large, filter{bytes: make([]byte, 3*lineBytes), lines: 3})
+	}
+	if len(p.reserved) != 2 {
+		t.Errorf("%d filters are pinned, want the 2 small ones", len(p.reserved))
+	}
+}
+
+func TestPinsExpire(t *testing.T) {
+	p, start := pinsForThree(t), time.Unix(0, 0)
+	p.expire(start)
+	readsOf(p, make([]pin, 3))
+	if p.expire(start.Add(pinsLast - 1)); len(p.reserved) != 3 {
+		t.Errorf("%d filters are pinned before the time is over", len(p.reserved))
+	}
+	if p.expire(start.Add(pinsLast)); len(p.reserved) != 0 {
+		t.Errorf("%d filters are still pinned", len(p.reserved))
 	}
 }
