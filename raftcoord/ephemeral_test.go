@@ -360,6 +360,41 @@ func TestReplacementsOfAMajorityDoNotWaitForReformAfter(t *testing.T) {
 	}
 }
 
+// The leader has not noticed yet that it has lost its majority, so it adds the replacement.
+func TestAReplacementThatTheOldLeaderHasAddedCounts(t *testing.T) {
+	p := newPods(t, 5, time.Hour, func(o *Options) {
+		o.Heartbeat, o.Election, o.Lease = time.Second, time.Second, time.Second
+	})
+	before := p.settled()
+	leader, in := p.leader()
+	for range 3 {
+		p.crash(p.other(leader))
+	}
+
+	added := p.instances[p.add(1)[0]]
+	p.eventually("the replacement joins, or a stall of the machine has outlasted the lease", func() bool {
+		return added.bound() || in.Status().Leader == ""
+	})
+	p.expire()
+	if p.settled() == before {
+		t.Error("the cluster has its old ID")
+	}
+}
+
+func TestAReplacementThatStartedBeforeTheLossCounts(t *testing.T) {
+	p := newPods(t, 3, time.Hour, func(o *Options) { o.MaxVoters = 3 })
+	before := p.settled()
+	added := p.instances[p.add(1)[0]]
+	p.eventually("a non-voter", func() bool { return len(added.servers()) == 4 })
+
+	p.crash(id(0))
+	p.crash(id(1))
+	p.expire()
+	if p.settled() == before {
+		t.Error("the cluster has its old ID")
+	}
+}
+
 // A listing without a process behind it is no replacement, so a voter can still return with its log.
 func TestFalseMetadataDoesNotEndTheWaitForVoters(t *testing.T) {
 	p := newPods(t, 2, time.Hour)
@@ -412,6 +447,8 @@ func TestWhenVotersCountAsReplaced(t *testing.T) {
 		"one makes a majority":               {"abc", []reply{fresh("x")}, true},
 		"half of the voters":                 {"ab", []reply{fresh("x")}, true},
 		"no replacement":                     {"abc", nil, false},
+		"the new one is a non-voter":         {"abc", []reply{{Server: "spare", Cluster: "1"}}, true},
+		"only the leader has added it":       {"abc", []reply{{Server: "x", Cluster: "1"}}, true},
 		"too few replacements":               {"abcde", []reply{fresh("x")}, false},
 		"a voter has lost only Kafka":        {"abc", []reply{{Server: "b", Cluster: "1"}, fresh("x")}, false},
 		"a voter knows a leader":             {"abcde", []reply{{Server: "b", Cluster: "1", Leader: "c:1"}, fresh("x")}, false},
@@ -422,7 +459,7 @@ func TestWhenVotersCountAsReplaced(t *testing.T) {
 		for _, id := range c.voters {
 			servers = append(servers, raft.Server{ID: raft.ServerID(id), Suffrage: raft.Voter})
 		}
-		if got := replaced(servers, roster{listings: []listing{{Server: "a"}, {Server: "spare"}}}, c.replies); got != c.want {
+		if got := replaced("1", servers, roster{listings: []listing{{Server: "a"}, {Server: "spare"}}}, c.replies); got != c.want {
 			t.Errorf("%s: replaced is %t", name, got)
 		}
 	}

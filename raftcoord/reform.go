@@ -34,31 +34,38 @@ func (d *discovery) knowsVoters(r roster) bool {
 	return member || !slices.ContainsFunc(r.listings, func(l listing) bool { return l.Cluster == own && d.isOther(l) })
 }
 
-// votersReplaced asks the new members of the group and the voters that it lacks, and reports whether
-// their replies show that the voters were replaced. The group's metadata alone proves nothing: it is
-// untrusted, and a voter that has lost only its Kafka connection is missing there too.
+// votersReplaced asks the members of the group that have no vote and the voters that the group
+// lacks. It reports whether their replies show that the voters were replaced. The group's metadata
+// alone proves nothing: it is untrusted, and a voter that has lost only its Kafka connection is
+// missing there too.
 func (d *discovery) votersReplaced(ctx context.Context, r roster) bool {
-	addresses := r.addresses(func(l listing) bool { return l.Cluster == "" && d.isOther(l) })
-	if len(addresses) == 0 {
+	servers := d.servers()
+	own := reply{Server: string(d.self().server()), Cluster: d.cluster()}
+	addresses := r.addresses(func(l listing) bool { return d.isOther(l) && !isVoter(servers, l.Server) })
+	if len(addresses) == 0 && isVoter(servers, own.Server) {
 		return false
 	}
-	servers := d.servers()
+
 	for _, s := range servers {
 		if s.Suffrage == raft.Voter && !r.lists(s.ID) {
 			addresses = append(addresses, d.addresses.find(s.ID, hostPortOf(s.Address)))
 		}
 	}
+
 	// A voter that needs longer for a reply could not take part in an election either.
 	asking, cancel := context.WithTimeout(ctx, d.opts.Heartbeat+d.opts.Election)
 	defer cancel()
 	replies, err := d.askEach(asking, addresses, d.inquiry())
 	_, leader := d.Leader()
-	return err == nil && leader == "" && replaced(servers, r, replies)
+	return err == nil && leader == "" && replaced(own.Cluster, servers, r, append(replies, own))
 }
 
 // replaced reports whether the voters that are left are no majority, but would be one together with
-// the instances that wait for a cluster. A voter is left if the group lists it or if it has replied.
-func replaced(servers []raft.Server, r roster, replies []reply) bool {
+// the instances that wait for a vote. A voter is left if the group lists it or if it has replied.
+//
+// A waiting instance may already belong to the cluster. A leader stays in office for one lease after
+// it has lost its majority, and it adds a replacement that arrives in that time as a non-voter.
+func replaced(cluster string, servers []raft.Server, r roster, replies []reply) bool {
 	left, waiting := 0, 0
 	for _, s := range servers {
 		replied := slices.ContainsFunc(replies, func(a reply) bool { return a.Server == string(s.ID) })
@@ -66,14 +73,22 @@ func replaced(servers []raft.Server, r roster, replies []reply) bool {
 			left++
 		}
 	}
+
 	for _, a := range replies {
 		if a.Leader != "" {
 			return false // survey joins that leader
 		}
-		if a.Cluster == "" {
+		if (a.Cluster == "" || a.Cluster == cluster) && !isVoter(servers, a.Server) {
 			waiting++
 		}
 	}
+
 	majority := voters(servers)/2 + 1
 	return left < majority && left+waiting >= majority
+}
+
+func isVoter(servers []raft.Server, id string) bool {
+	return slices.ContainsFunc(servers, func(s raft.Server) bool {
+		return s.Suffrage == raft.Voter && string(s.ID) == id
+	})
 }
