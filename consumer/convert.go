@@ -82,7 +82,9 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 			p.rest = before
 			break
 		}
-		if p.filter.Accept(b) {
+		accepted := p.filter.Accept(b)
+		p.noteCompacted(b, accepted)
+		if accepted {
 			if err = f.add(b, d); err != nil {
 				break
 			}

@@ -34,6 +34,9 @@ type Options struct {
 	Subtasks int
 	Owner    func(source, partition int32) int
 	Wake     func(subtask int)
+	// Compacted, unless it is nil, is called when a fetch for the lane of a subtask passes records that
+	// compaction has removed. They were at offset or after it. Several goroutines may call it at once.
+	Compacted func(subtask int, offset int64)
 	// Prefetch bounds the memory of the batches that wait in one lane, in bytes. One fetch may go beyond it.
 	Prefetch int
 	// FetchBytes is what one fetch asks of a partition at most. A record batch larger than that is fetched all the same.

@@ -45,7 +45,8 @@ func newTopicsCreate() *cobra.Command {
 		Use:   "create FILE",
 		Short: "Create the missing topics of a pipeline",
 		Long: `Creates the inputs, sinks, dead-letter topics and late topics that do not exist. Existing topics are never changed.
-A topic that holds only tables gets cleanup.policy=compact. The job creates its ledger itself.`,
+A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact.
+The job creates its ledger itself.`,
 		Example: `  weir topics create pipeline.yaml --dry-run
   weir topics create pipeline.yaml --partitions 12 --replication-factor 3 --config min.insync.replicas=2`,
 		Args: arguments(cobra.MaximumNArgs(1)),

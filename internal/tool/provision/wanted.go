@@ -14,6 +14,10 @@ const (
 	late       = "late"
 )
 
+// tombstoneRetention is a week in milliseconds. A database may then be behind for as long as Kafka's
+// default retention allows on a topic without compaction.
+const tombstoneRetention = "604800000"
+
 // wanted returns the topics that g names and those of existing that it matches, each once and Missing.
 func wanted(g *topology.Graph, existing []string) (topics []Topic) {
 	inputs := g.Inputs(existing)
@@ -25,6 +29,9 @@ func wanted(g *topology.Graph, existing []string) (topics []Topic) {
 		}
 		if holdsOnlyTables(g, name) {
 			t.Config["cleanup.policy"] = "compact"
+			if isUpserted(g, name) {
+				t.Config["delete.retention.ms"] = tombstoneRetention
+			}
 		}
 		topics = append(topics, t)
 	}
@@ -60,9 +67,18 @@ func holdsOnlyTables(g *topology.Graph, topic string) bool {
 	}
 	isStream := func(in topology.SinkInput) bool { return !in.Shape.Table }
 	for _, s := range g.Sinks {
-		if s.Writes(topic) && (s.Deliver != nil || slices.ContainsFunc(s.Inputs, isStream)) {
+		needsEveryRecord := s.Deliver != nil || slices.ContainsFunc(s.Inputs, isStream)
+		if s.Writes(topic) && needsEveryRecord && !isUpserted(g, topic) {
 			return false
 		}
 	}
 	return outputRole(g, topic) == sink
+}
+
+// isUpserted reports whether a database table holds the last record of each key of topic. Only a
+// compacted topic can fill that table again.
+func isUpserted(g *topology.Graph, topic string) bool {
+	return slices.ContainsFunc(g.Sinks, func(s topology.SinkNode) bool {
+		return s.Topic == topic && s.Postgres != nil && len(s.Postgres.Key) > 0
+	})
 }

@@ -18,8 +18,9 @@
 // # Goroutines
 //
 // A Group has one reader for each sink. A reader runs a consumer, one goroutine for each partition,
-// and one that measures the lag. It has its own connections to Kafka, because a broker answers the
-// requests of a connection in order and the sources must not wait for it.
+// one that measures the lag, and one that checks for compaction. It has its own connections to
+// Kafka, because a broker answers the requests of a connection in order and the sources must not
+// wait for it.
 //
 // # Failures
 //

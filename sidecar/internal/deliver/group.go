@@ -85,7 +85,9 @@ func NewGroup(
 func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) target {
 	switch logger := s.Logger.With("sink", sink.Name); {
 	case sink.Postgres != nil:
-		return target{to: pgsink.New(sink.Postgres, logger), kind: "postgres", batch: sink.Postgres.Batch}
+		to := pgsink.New(sink.Postgres, logger)
+		upserts := len(sink.Postgres.Key) > 0
+		return target{to: to, kind: "postgres", batch: sink.Postgres.Batch, keyed: upserts, needsAllKeys: upserts}
 	case sink.Files != nil:
 		scratch := func() (filesink.Scratch, error) { return statedir.NewScratch(s) }
 		to := filesink.New(filesink.Options{
@@ -94,7 +96,9 @@ func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink
 		})
 		return target{to: to, kind: "files", batch: filesBatch}
 	case sink.Destination != nil:
-		return target{to: &customDestination{target: sink.Destination, logger: logger}, kind: "destination", batch: customBatch}
+		to := &customDestination{target: sink.Destination, logger: logger}
+		hasStream := slices.ContainsFunc(sink.Inputs, func(in topology.SinkInput) bool { return !in.Shape.Table })
+		return target{to: to, kind: "destination", batch: customBatch, keyed: !hasStream}
 	}
 	to := newServiceDestination(s, sink)
 	return target{to: to, kind: "deliver", batch: sink.Deliver.Batch, calls: &to.stats, acknowledged: g.acknowledged}

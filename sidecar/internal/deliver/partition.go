@@ -26,6 +26,7 @@ type partition struct {
 	number int32
 	// fetched has an element when the lane may have records.
 	fetched chan struct{}
+	losses  losses
 	// halted belongs to the goroutine of the reader.
 	halted bool
 	// writer, decoder and delay belong to the goroutine of run, while there is one.

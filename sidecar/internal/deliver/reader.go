@@ -42,6 +42,10 @@ type target struct {
 	kind string
 	// batch is the number of waiting records that are collected for one write.
 	batch int
+	// keyed is true if the destination needs only the last record of each key.
+	keyed bool
+	// needsAllKeys is true if a fill halts when the topic has lost its beginning. Otherwise it warns.
+	needsAllKeys bool
 	// calls is nil unless the destination is a service.
 	calls *service.Stats
 	// acknowledged is that of the Group if checkpoints store the cursors, and nil otherwise.
@@ -58,6 +62,8 @@ type reader struct {
 	schemas    schemas
 	// flushing is set by Group.Flush.
 	flushing atomic.Bool
+	// compacted is true while the topic is compacted, although the destination needs every record.
+	compacted atomic.Bool
 	// width is the number of partitions on all instances. It is set only for a destination.Resumer.
 	width int
 	// problem is why reading cannot start or continue, or nil.
@@ -134,6 +140,7 @@ func (r *reader) read(ctx, calls context.Context) error {
 	if err := r.resume(ctx, cluster); err != nil {
 		return err
 	}
+	r.checkCompaction(ctx, cluster)
 	return r.consume(ctx, calls, cluster)
 }
 
@@ -152,6 +159,10 @@ func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) err
 	}
 	running.Go(func() error {
 		r.measureLag(ctx, cluster)
+		return nil
+	})
+	running.Go(func() error {
+		r.watchCompaction(ctx, cluster)
 		return nil
 	})
 	running.Go(func() error { return unreadable(c.Run(ctx)) })
@@ -175,6 +186,7 @@ func (r *reader) consumerOptions(active []*partition) consumer.Options {
 	return consumer.Options{
 		Sources:   []consumer.Source{{Name: r.sink.Name, Topic: r.sink.Topic, AcceptLoss: settings.AcceptsLoss(s, r.sink.Topic)}},
 		Positions: cursors, Subtasks: len(active), Wake: func(lane int) { signal(active[lane].fetched) },
+		Compacted: func(lane int, offset int64) { active[lane].noteCompacted(offset) },
 		Owner: func(_, number int32) int {
 			if lane := slices.IndexFunc(active, func(p *partition) bool { return p.number == number }); lane >= 0 {
 				return lane

@@ -31,7 +31,8 @@ func (p *problem) followedBy(cause error, refused string) *problem {
 
 func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuckAfter }
 
-// Fill adds the calls and the partitions to s, and a warning for each sink that is stuck.
+// Fill adds the calls and the partitions to s, and a warning for each sink that is stuck or may
+// lack records.
 func (g *Group) Fill(s *jobstatus.Status) {
 	for _, r := range g.readers {
 		if r.calls != nil {
@@ -52,6 +53,7 @@ func (g *Group) Fill(s *jobstatus.Status) {
 		if len(stuck) > 0 {
 			s.Warnings = append(s.Warnings, s.Describe(blocked(r.kind, stuck)))
 		}
+		s.Warnings = append(s.Warnings, r.lossWarnings()...)
 	}
 }
 

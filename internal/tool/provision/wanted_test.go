@@ -1,0 +1,34 @@
+package provision
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weirstream/weir/config"
+)
+
+func TestOnlyTheTopicOfAnUpsertedTableIsCompacted(t *testing.T) {
+	c, err := config.Parse("p.yaml", []byte(`version: 1
+job: j
+sources: {in: {topic: in, format: json, fields: {k: string}}}
+operators: {sums: {from: in, key: k, aggregate: {n: count()}}}
+sinks:
+  more: {from: sums, topic: upserted}
+  upserted: {from: sums, topic: upserted, postgres: {url: "postgres://127.0.0.1/db", table: a, key: [k]}}
+  appended: {from: sums, topic: appended, postgres: {url: "postgres://127.0.0.1/db", table: b}}
+  archived: {from: sums, topic: archived, files: {path: "file:///lake"}}
+`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := map[string]map[string]string{}
+	for _, topic := range wanted(c.Graph, nil) {
+		if len(topic.Config) > 0 {
+			got[topic.Name] = topic.Config
+		}
+	}
+	if fmt.Sprint(got) != "map[upserted:map[cleanup.policy:compact delete.retention.ms:604800000]]" {
+		t.Errorf("the settings are %v", got)
+	}
+}

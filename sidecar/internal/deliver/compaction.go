@@ -1,0 +1,76 @@
+package deliver
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+)
+
+const (
+	cleanupPolicy, tombstoneRetention = "cleanup.policy", "delete.retention.ms"
+	// defaultTombstoneRetention is Kafka's default, for a user without the DescribeConfigs ACL.
+	defaultTombstoneRetention = 24 * time.Hour
+	// compactionTimeout limits one check of the topic's settings.
+	compactionTimeout = 10 * time.Second
+)
+
+// watchCompaction repeats checkCompaction until ctx ends.
+func (r *reader) watchCompaction(ctx context.Context, cluster *kafka.Cluster) {
+	for sleep.For(ctx, cmp.Or(r.settings.Discovery, consumer.DefaultDiscovery)) == nil {
+		r.checkCompaction(ctx, cluster)
+	}
+}
+
+// checkCompaction finds out which records compaction can take from the destination.
+func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
+	ctx, cancel := context.WithTimeout(ctx, compactionTimeout)
+	defer cancel()
+
+	// Without the settings, removed records are still reported when the consumer passes them.
+	all, _ := cluster.TopicSettings(ctx, []string{r.sink.Topic}, cleanupPolicy, tombstoneRetention)
+	config, known := all[r.sink.Topic]
+	switch {
+	case r.keyed:
+		r.locateExpiry(ctx, cluster, tombstoneExpiry(config, time.Now()))
+	case !known:
+	case !strings.Contains(config[cleanupPolicy], "compact"):
+		r.compacted.Store(false)
+	case !r.compacted.Swap(true):
+		r.logger.Warn(r.compactionWarning())
+	}
+}
+
+func (r *reader) compactionWarning() string {
+	return "topic " + r.sink.Topic + " is compacted, so Kafka can remove records before " + r.kind +
+		" gets them; set its cleanup.policy to delete"
+}
+
+// tombstoneExpiry returns the time before which the tombstones of a topic may be gone.
+func tombstoneExpiry(config kafka.Settings, now time.Time) time.Time {
+	millis, err := strconv.ParseInt(config[tombstoneRetention], 10, 64)
+	if err != nil {
+		return now.Add(-defaultTombstoneRetention)
+	}
+	return time.UnixMilli(max(0, now.UnixMilli()-millis))
+}
+
+// locateExpiry gives each partition the offset from which it has all its tombstones. Transaction
+// markers carry the broker's time, so results with old timestamps do not make a log look old.
+func (r *reader) locateExpiry(ctx context.Context, cluster *kafka.Cluster, expiry time.Time) {
+	// After an error no offset is known, and every removed record is suspect.
+	offsets, _ := cluster.ListOffsets(ctx, r.topicPartitions(), expiry.UnixMilli(), kafka.ReadUncommitted)
+	for _, p := range r.partitions {
+		keptFrom, known := offsets[kafka.TopicPartition{Topic: r.sink.Topic, Partition: p.number}]
+		if !known || keptFrom < 0 {
+			keptFrom = math.MaxInt64
+		}
+		p.losses.setExpiry(expiry, keptFrom)
+	}
+}
