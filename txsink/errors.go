@@ -67,9 +67,6 @@ func (e *LedgerError) Unwrap() error { return e.Cause }
 // OperatorDecides marks errors that no restart can mend.
 func (e *LedgerError) OperatorDecides() bool { return true }
 
-var errLostMarker = errors.New("a transaction was ended without its marker here, which brokers of version 4.3 can do (KAFKA-20734); " +
-	"find out from the outputs whether it is committed, and end it so with kafka-transactions.sh")
-
 // ErrEmptied is the cause of a *LedgerError where records of the ledger are gone.
 var ErrEmptied = errors.New("its records were deleted, and with them what tells which checkpoint is committed; " +
 	"delete the topic, and the next start says how to resume from the newest checkpoint in the store")

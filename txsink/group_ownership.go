@@ -3,7 +3,6 @@ package txsink
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -201,28 +200,16 @@ func (t *Transactions) recentPositions(ctx context.Context) (recent [][]record.P
 		return nil, err
 	}
 	d := &wire.Decompressor{Limit: witnessBytes}
-	for from := max(starts[tp], ends[tp]-ledgerStep); from < ends[tp]; {
-		got, err := t.fetchLedger(ctx, from)
-		if err != nil {
-			return nil, err
+	tail := offsetRange{TopicPartition: tp, from: max(starts[tp], ends[tp]-ledgerStep), end: ends[tp]}
+	err = t.eachBatch(ctx, tail, func(b *wire.Batch, _ bool) error {
+		found, err := t.witnessesIn(b, d, tail)
+		for _, w := range found {
+			recent = append(recent, w.Positions)
 		}
-		for data := got.Records; len(data) > 0; {
-			var b wire.Batch
-			if b, data, err = wire.Next(data); errors.Is(err, wire.ErrCut) {
-				break
-			}
-			v := ledgerView{committed: map[record.Identity]bool{}}
-			if err == nil {
-				err = t.view(&v, &b, d, from, ends[tp])
-			}
-			if err != nil {
-				return nil, fmt.Errorf("record batch of %s at offset %d: %w", t.opts.Ledger, from, err)
-			}
-			if v.last != nil {
-				recent = append(recent, v.last.Positions)
-			}
-			from = max(from, b.LastOffset+1)
-		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
 	return recent, nil
 }

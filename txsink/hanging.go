@@ -12,9 +12,9 @@ var errUnverifiedWrite = errors.New("a write that arrived after its transaction 
 	"because a broker does not verify transactional writes (KIP-890); abort it with kafka-transactions.sh (find-hanging, then abort), " +
 	"and use Kafka 3.6 or newer with " + brokercheck.VerificationSetting + "=true")
 
-// hangingCause returns the explanation for a hanging transaction in the ledger that fits the
-// cluster's brokers.
-func (t *Transactions) hangingCause(ctx context.Context) error {
+// acceptsLateWrites reports whether a broker is known not to verify transactional writes. A hanging
+// witness may then have arrived after the end of its transaction, and even after newer witnesses.
+func (t *Transactions) acceptsLateWrites(ctx context.Context) bool {
 	for _, id := range t.cluster.BrokerIDs() {
 		release, err := t.cluster.Fingerprint(ctx, id)
 		if err != nil {
@@ -22,8 +22,8 @@ func (t *Transactions) hangingCause(ctx context.Context) error {
 		}
 		s, _ := t.cluster.BrokerSettings(ctx, id, brokercheck.VerificationSetting) // needs an optional ACL
 		if release.Verification == kafka.VerificationAbsent || s[brokercheck.VerificationSetting] == "false" {
-			return errUnverifiedWrite
+			return true
 		}
 	}
-	return errLostMarker
+	return false
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -75,15 +74,15 @@ func decodeWitness(value []byte) (Witness, error) {
 // that is an hour ahead of their own clock: a commit must not depend on this machine's.
 const noTimestamp = -1
 
-// ledgerBatch is the record batch of a witness, the first and only one of its identity in the ledger.
-func ledgerBatch(w Witness) ([]byte, error) {
+// ledgerBatch is the record batch of a witness, the only one of transaction id in the ledger.
+func ledgerBatch(id record.Identity, w Witness) ([]byte, error) {
 	value, err := encodeWitness(w)
 	if err != nil {
 		return nil, err
 	}
 	producer := wire.Anonymous()
-	if !w.Identity.IsZero() {
-		producer = wire.Producer{ID: w.Identity.ProducerID, Epoch: w.Identity.Epoch, Transactional: true}
+	if !id.IsZero() {
+		producer = wire.Producer{ID: id.ProducerID, Epoch: id.Epoch, Transactional: true}
 	}
 	var b wire.Builder
 	b.Reset(nil)
@@ -94,16 +93,22 @@ func ledgerBatch(w Witness) ([]byte, error) {
 // writeWitness produces the witness within its transaction and returns its offset. Repeating it is harmless: the sequence is
 // the same, so a broker that has it already says so by success.
 func (t *Transactions) writeWitness(ctx context.Context, w Witness) (int64, error) {
-	b, err := ledgerBatch(w)
+	return t.writeWitnessAs(ctx, w.Identity, w)
+}
+
+// writeWitnessAs is writeWitness within transaction id.
+func (t *Transactions) writeWitnessAs(ctx context.Context, id record.Identity, w Witness) (int64, error) {
+	b, err := ledgerBatch(id, w)
 	if err != nil {
 		return 0, err
 	}
 	req := &wire.ProduceRequest{
-		TransactionalID: w.Identity.TransactionalID, Timeout: int32(t.opts.RequestTimeout / time.Millisecond),
+		TransactionalID: id.TransactionalID, Timeout: int32(t.opts.RequestTimeout / time.Millisecond),
 		Batches: []wire.PartitionBatch{{Topic: t.opts.Ledger, Data: b}},
 	}
 	var offset int64
-	err = t.onLedger(ctx, kafka.ProduceBatch, fmt.Sprintf("write the witness of checkpoint %d", w.Checkpoint), func(c *kafka.Conn) (int16, error) {
+	op := fmt.Sprintf("write the witness of checkpoint %d", w.Checkpoint)
+	err = t.onLeader(ctx, t.ledgerPartition(), kafka.ProduceBatch, op, func(c *kafka.Conn) (int16, error) {
 		resp, err := c.ProduceAndWait(req)
 		if err != nil {
 			return 0, err
@@ -118,15 +123,17 @@ func (t *Transactions) writeWitness(ctx context.Context, w Witness) (int64, erro
 	return offset, err
 }
 
-// onLedger makes a request to the leader of the ledger partition, again and again while waiting or looking for the leader
+// onLeader makes a request to the leader of p, again and again while waiting or looking for the leader
 // can help. The request returns Kafka's error code.
-func (t *Transactions) onLedger(ctx context.Context, r kafka.Request, op string, request func(*kafka.Conn) (int16, error)) error {
+func (t *Transactions) onLeader(
+	ctx context.Context, p kafka.TopicPartition, r kafka.Request, op string, request func(*kafka.Conn) (int16, error),
+) error {
 	began := time.Now()
-	return kafka.Repeat(ctx, op, func() error { return t.onceOnLedger(ctx, op, request) }, func(err error) bool {
+	return kafka.Repeat(ctx, op, func() error { return t.onceOnLeader(ctx, p, op, request) }, func(err error) bool {
 		if kafka.Classify(r, err) == kafka.Retry && time.Since(began) >= refusedLong { // as for results: there may be another leader
-			_ = t.cluster.Refresh(ctx, t.opts.Ledger)
+			_ = t.cluster.Refresh(ctx, p.Topic)
 		}
-		return t.again(ctx, r, err, t.opts.Ledger)
+		return t.again(ctx, r, err, p.Topic)
 	})
 }
 
@@ -144,8 +151,10 @@ func (t *Transactions) again(ctx context.Context, r kafka.Request, err error, to
 	return true
 }
 
-func (t *Transactions) onceOnLedger(ctx context.Context, op string, request func(*kafka.Conn) (int16, error)) error {
-	addr, _, err := t.cluster.Leader(t.opts.Ledger, 0)
+func (t *Transactions) onceOnLeader(
+	ctx context.Context, p kafka.TopicPartition, op string, request func(*kafka.Conn) (int16, error),
+) error {
+	addr, _, err := t.cluster.Leader(p.Topic, p.Partition)
 	if err != nil {
 		return err
 	}
@@ -169,6 +178,30 @@ type ledgerView struct {
 	last *Witness
 	// committed are the identities of all witnesses read: the last one's, and those of before that are not compacted yet.
 	committed map[record.Identity]bool
+	// doubtful are the aborted witnesses after last whose abort marker may be that of an interrupted
+	// repair. A fence or a timeout aborts the repair's transaction, and with it the witness that the
+	// repair should have committed.
+	doubtful []Witness
+}
+
+// commit notes a committed witness. It also proves the earlier checkpoints of its attempt (rule 15).
+func (v *ledgerView) commit(w Witness) {
+	for _, earlier := range v.doubtful {
+		if earlier.Attempt == w.Attempt && earlier.Checkpoint < w.Checkpoint {
+			v.committed[earlier.Identity] = true
+		}
+	}
+	v.doubtful = nil
+	v.last = &w
+	v.committed[w.Identity] = true
+}
+
+// mark notes a marker. A transaction's own abort has its epoch, or the next one after a fence. A
+// repair starts with a new epoch, so its fence has a still later one.
+func (v *ledgerView) mark(b *wire.Batch) {
+	v.doubtful = slices.DeleteFunc(v.doubtful, func(w Witness) bool {
+		return w.Identity.ProducerID == b.ProducerID && b.ProducerEpoch-w.Identity.Epoch <= 1
+	})
 }
 
 // lastWitness reads the ledger below offset end, back to the last witness at least. advanced is called whenever it has got on. Compaction keeps the last witness
@@ -194,85 +227,55 @@ func (t *Transactions) lastWitness(ctx context.Context, end int64, advanced func
 // scan reads the ledger from one offset until its position reaches end. It waits for the last stable offset to get there.
 func (t *Transactions) scan(ctx context.Context, from, end int64, advanced func()) (ledgerView, error) {
 	v := ledgerView{committed: map[record.Identity]bool{}}
-	var filter wire.CommittedFilter
+	r := offsetRange{TopicPartition: t.ledgerPartition(), from: from, end: end}
 	d := &wire.Decompressor{Limit: witnessBytes}
-	for from < end {
-		got, err := t.fetchLedger(ctx, from)
-		if err != nil {
-			return ledgerView{}, err
+	err := t.eachBatch(ctx, r, func(b *wire.Batch, visible bool) error {
+		advanced()
+		if b.Control {
+			v.mark(b)
+			return nil
 		}
-		filter.Reset(got.Aborted)
-		for data := got.Records; len(data) > 0; {
-			var b wire.Batch
-			b, data, err = wire.Next(data)
-			if errors.Is(err, wire.ErrCut) {
-				break
-			}
-			if err == nil && filter.Accept(&b) {
-				err = t.view(&v, &b, d, from, end)
-			}
-			if err != nil {
-				return ledgerView{}, fmt.Errorf("record batch of %s at offset %d: %w", t.opts.Ledger, from, err)
-			}
-			if next := b.LastOffset + 1; next > from {
-				from = next
-				advanced()
-			}
+
+		found, err := t.witnessesIn(b, d, r)
+		if !visible {
+			v.doubtful = append(v.doubtful, found...)
+			return nil // an aborted record need not be readable
 		}
+		for _, w := range found {
+			v.commit(w)
+		}
+		return err
+	})
+	if err != nil {
+		return ledgerView{}, err
 	}
 	return v, nil
 }
 
-// view adds the job's witnesses among b's records from one offset on and below another.
-func (t *Transactions) view(v *ledgerView, b *wire.Batch, d *wire.Decompressor, from, end int64) error {
+// witnessesIn returns the job's witnesses among those records of b that are within the range.
+func (t *Transactions) witnessesIn(b *wire.Batch, d *wire.Decompressor, within offsetRange) ([]Witness, error) {
 	rs, err := b.Records(d)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	records, err := rs.Append(nil, record.Record{}, rs.Left())
 	if err != nil {
-		return err
+		return nil, err
 	}
+
+	var found []Witness
 	for _, r := range records {
-		if r.Offset < from || r.Offset >= end || string(r.Key) != t.opts.Job || r.Value == nil {
+		if r.Offset < within.from || r.Offset >= within.end || string(r.Key) != t.opts.Job || r.Value == nil {
 			continue
 		}
 		w, err := decodeWitness(r.Value)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		v.last = &w
-		v.committed[w.Identity] = true
+		found = append(found, w)
 	}
-	return nil
+	return found, nil
 }
 
-const (
-	ledgerFetchBytes = 256 << 10
-	ledgerFetchWait  = 100
-	// witnessBytes bounds a record batch of the ledger.
-	witnessBytes = 1 << 20
-)
-
-func (t *Transactions) fetchLedger(ctx context.Context, from int64) (got *wire.Fetched, err error) {
-	req := &wire.FetchRequest{MaxWait: ledgerFetchWait, MaxBytes: ledgerFetchBytes, Partitions: []wire.FetchPartition{
-		{Topic: t.opts.Ledger, Offset: from, LeaderEpoch: -1, MaxBytes: ledgerFetchBytes},
-	}}
-	err = t.onLedger(ctx, kafka.FetchBatch, "read the ledger", func(c *kafka.Conn) (int16, error) {
-		resp, err := c.Fetch(req)
-		if err != nil {
-			return 0, err
-		}
-		got = resp.Partition(t.opts.Ledger, 0)
-		switch {
-		case resp.Code != 0:
-			return resp.Code, nil
-		case got == nil && resp.Throttle > 0: // a throttled fetch returns no partitions
-			got = &wire.Fetched{}
-		case got == nil:
-			return 0, errNoAnswer
-		}
-		return got.Code, nil
-	})
-	return got, err
-}
+// witnessBytes bounds a record batch of the ledger.
+const witnessBytes = 1 << 20

@@ -42,7 +42,7 @@ func TestAWitnessOfAnotherFormIsRefused(t *testing.T) {
 
 // TestAWitnessTellsNoTime, since brokers refuse what is far ahead of their own.
 func TestAWitnessTellsNoTime(t *testing.T) {
-	data, err := ledgerBatch(sample())
+	data, err := ledgerBatch(sample().Identity, sample())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestAWitnessOfManyPartitionsFits(t *testing.T) {
 	for _, n := range []int{mostPositions, len(w.Positions)} {
 		one := w
 		one.Positions = w.Positions[:n]
-		b, err := ledgerBatch(one)
+		b, err := ledgerBatch(one.Identity, one)
 		if err != nil || len(b) > 1_000_000 {
 			t.Errorf("%d bytes for %d partitions, %v", len(b), n, err)
 		}

@@ -31,6 +31,14 @@ func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) e
 	if s.witness >= 0 {
 		written[kafka.TopicPartition{Topic: t.opts.Ledger}] = s.witness
 	}
+	return t.verifyMarkers(ctx, s, id, written)
+}
+
+// verifyMarkers gives s its next identity, and writes the markers that the committed transaction id
+// lacks. written has the transaction's last offset in each partition.
+func (t *Transactions) verifyMarkers(
+	ctx context.Context, s *slot, id record.Identity, written map[kafka.TopicPartition]int64,
+) error {
 	if id.Epoch >= lastEpoch {
 		if err := t.awaitMarkers(ctx, id, written); err != nil {
 			return err
@@ -42,6 +50,11 @@ func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) e
 	behind, err := t.behind(ctx, written)
 	if err != nil || len(behind) == 0 {
 		return err
+	}
+
+	// The ledger comes first, because finishRepairs needs the witness to complete the others.
+	if i := slices.Index(behind, t.ledgerPartition()); i > 0 {
+		behind[0], behind[i] = behind[i], behind[0]
 	}
 	return t.repair(ctx, []*slot{s}, behind, func(record.Identity) bool { return true })
 }
@@ -183,7 +196,7 @@ func (t *Transactions) repairOne(ctx context.Context, s *slot, p kafka.TopicPart
 }
 
 // finishRepairs ends the repairs that a process has left half done: a fence would abort their transactions, and what is stuck with them although its commit is
-// proved. Unlike all others they do not have the ledger.
+// proved. Unlike all others they do not have the ledger. restoreWitnesses covers a repair of the ledger.
 func (r *recovery) finishRepairs(ctx context.Context) error {
 	if len(r.committed) == 0 {
 		return nil // as at the first start, which need not ask about each id

@@ -37,6 +37,13 @@ func newLeaderless(t *testing.T, c *kafkatest.Cluster) *leaderless {
 		l.node = c.Leader(l.out, 0)
 		l.open()
 	}
+	l.start()
+	return l
+}
+
+// start runs the writer, and recovers the job for the first time.
+func (l *leaderless) start() {
+	t := l.t
 	l.acked = make(chan record.CheckpointID, 10)
 	l.writer = NewWriter(l.cluster, WriterOptions{
 		Outputs: l.outputs(), Subtasks: 1, Wake: func(int) {}, Transactional: true,
@@ -53,7 +60,6 @@ func newLeaderless(t *testing.T, c *kafkatest.Cluster) *leaderless {
 	t.Cleanup(func() { stop(); <-ended })
 	l.txns = l.transactions()
 	l.recover(nil)
-	return l
 }
 
 func (l *leaderless) outputs() []Output { return []Output{{Topic: l.out, Partitions: 1}} }
@@ -212,6 +218,7 @@ func (l *leaderless) wantCommitted(n int) {
 
 func TestRule16AMarkerThatAPartitionWithoutLeaderMissedIsWritten(t *testing.T) {
 	c := kafkatest.Start(t, kafkatest.Nodes(3))
+	t.Run("InTheLedger", func(t *testing.T) { testLostLedgerMarkers(t, c) })
 	t.Run("ReleaseRepairsACommit", func(t *testing.T) {
 		l, id := newStuck(t, c)
 		if err := l.txns.Release(t.Context(), 0, id); err != nil {

@@ -170,7 +170,7 @@ var errHeldBack = errors.New("the ledger's end is held back by an open transacti
 const heldBackAfter = 5 * time.Second
 
 // verdict reads the ledger to its end of now. Where that is held back, another recovery has fenced after this one and opened
-// a transaction; or, which only an operator can resolve, the ledger itself lacks a marker.
+// a transaction, or the ledger itself lacks a marker.
 func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 	tp := r.ledgerPartition()
 	high, err := r.cluster.ListOffsets(ctx, []kafka.TopicPartition{tp}, kafka.Latest, sarama.ReadUncommitted)
@@ -184,32 +184,20 @@ func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 	v, err := r.lastWitness(scanCtx, high[tp], func() { stands.Reset(heldBackAfter) })
 	if errors.Is(err, errHeldBack) {
 		r.opts.Logger.Info("the ledger is held back, by another recovery or by a lost marker")
-		return barrier.LedgerRead{HeldBack: true}, r.ledgerStuck(ctx)
+		return barrier.LedgerRead{HeldBack: true}, r.repairLedger(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
 	maps.Copy(r.committed, v.committed)
-	if r.last = v.last; r.last == nil {
+	r.last = v.last
+	if err := r.restoreWitnesses(ctx, v.doubtful); err != nil {
+		return nil, err
+	}
+	if r.last == nil {
 		return barrier.LedgerRead{}, nil
 	}
 	return barrier.LedgerRead{Last: r.last.Checkpoint}, nil
-}
-
-// ledgerStuck returns an error where a transaction of before the fence is still open in the ledger: it has ended without a
-// marker there, and whether by commit or abort only the witness could tell, which is what is stuck.
-func (t *Transactions) ledgerStuck(ctx context.Context) error {
-	open, err := t.openProducers(ctx, t.ledgerPartition())
-	if err != nil {
-		return err
-	}
-	for _, o := range open {
-		if s := slotOfProducer(t.all(), o.ProducerID); s != nil && o.Epoch < s.last.Epoch {
-			o.TransactionalID = s.id
-			return &LedgerError{t.opts.Ledger, fmt.Errorf("%w: %v", t.hangingCause(ctx), o)}
-		}
-	}
-	return nil
 }
 
 // settleMarkers repairs partitions in which a transaction of the job ended without its marker. What is stuck was committed

@@ -51,6 +51,7 @@ type Batch struct {
 	FirstOffset, LastOffset int64
 	LeaderEpoch             int32
 	ProducerID              int64
+	ProducerEpoch           int16
 	// Transactional and Control say that the batch belongs to a transaction, and that it ends one.
 	Transactional, Control bool
 	// Count is the number of records: fewer than the offsets, even none, where a topic is compacted.
@@ -94,6 +95,7 @@ func parse(data []byte) Batch {
 		FirstOffset: first, LastOffset: first + int64(int32(binary.BigEndian.Uint32(data[atLastDelta:]))),
 		LeaderEpoch:   int32(binary.BigEndian.Uint32(data[atLeaderEpoch:])),
 		ProducerID:    int64(binary.BigEndian.Uint64(data[atProducerID:])),
+		ProducerEpoch: int16(binary.BigEndian.Uint16(data[atProducerEpoch:])),
 		Transactional: attributes&transactionalBit != 0, Control: attributes&controlBit != 0,
 		Count:          int(int32(binary.BigEndian.Uint32(data[atCount:]))),
 		attributes:     attributes,
@@ -111,7 +113,8 @@ func (b *Batch) Aborts() bool {
 	if !b.Control {
 		return false
 	}
-	rs, err := b.Records(nil)
+	unread := *b // Records consumes its batch
+	rs, err := unread.Records(nil)
 	if err != nil {
 		return false
 	}

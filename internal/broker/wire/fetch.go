@@ -54,6 +54,8 @@ type FetchRequest struct {
 	Partitions []FetchPartition
 	// Rack is the client's rack. Versions before 11 do not carry it.
 	Rack string
+	// Uncommitted selects the isolation level read_uncommitted.
+	Uncommitted bool
 }
 
 // FetchPartition is one partition to read.
@@ -66,12 +68,15 @@ type FetchPartition struct {
 	MaxBytes    int32
 }
 
-// readCommitted is the isolation level, and sessionless the epoch of a fetch that opens no session on the broker: with 0 each
-// request would take a slot of its session cache (KIP-227).
+// The isolation levels.
 const (
-	readCommitted = 1
-	sessionless   = -1
+	readUncommitted = 0
+	readCommitted   = 1
 )
+
+// sessionless is the epoch of a fetch that opens no session on the broker. With 0, each request would
+// take a slot of the broker's session cache (KIP-227).
+const sessionless = -1
 
 // Append appends the request to dst, in a version from OldestFetch to NewestFetch.
 func (q *FetchRequest) Append(dst []byte, version int16, h Header) []byte {
@@ -82,7 +87,11 @@ func (q *FetchRequest) Append(dst []byte, version int16, h Header) []byte {
 	i32(q.MaxWait)
 	i32(1) // least bytes
 	i32(q.MaxBytes)
-	dst = append(dst, readCommitted)
+	if q.Uncommitted {
+		dst = append(dst, readUncommitted)
+	} else {
+		dst = append(dst, readCommitted)
+	}
 	if version >= fetchSessions {
 		i32(0)
 		i32(sessionless)

@@ -1,0 +1,105 @@
+package txsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+)
+
+// repairLedger writes the missing marker of each transaction from before the fence that is still
+// open in the ledger. The witness of such a transaction is hidden, so the outputs decide.
+func (r *recovery) repairLedger(ctx context.Context) error {
+	open, err := r.openProducers(ctx, r.ledgerPartition())
+	if err != nil {
+		return err
+	}
+
+	for _, id := range open {
+		s := slotOfProducer(r.all(), id.ProducerID)
+		if s == nil || id.Epoch >= s.last.Epoch {
+			continue // another producer, or a later recovery
+		}
+		id.TransactionalID = s.id
+		if r.acceptsLateWrites(ctx) {
+			return &LedgerError{r.opts.Ledger, fmt.Errorf("%w: %v", errUnverifiedWrite, id)}
+		}
+
+		commit, err := r.wasCommitted(ctx, id)
+		if errors.Is(err, errNoEvidence) {
+			return &LedgerError{r.opts.Ledger, fmt.Errorf(lostMarkerText, id, err)}
+		}
+		if err != nil {
+			return err
+		}
+		if err := r.repairOne(ctx, s, r.ledgerPartition(), commit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const lostMarkerText = "transaction %v ended without its marker here (KAFKA-20734), and %w. " +
+	"If this user lacks Read on the output topics, grant it and start the job again. " +
+	"Otherwise delete the ledger topic, and the next start says how to resume from the newest checkpoint"
+
+func (r *recovery) wasCommitted(ctx context.Context, id record.Identity) (bool, error) {
+	if r.committed[id] {
+		return true, nil
+	}
+	return r.committedInOutputs(ctx, id)
+}
+
+// restoreWitnesses writes those of the doubtful witnesses again whose transaction was committed.
+// See ledgerView.doubtful.
+func (r *recovery) restoreWitnesses(ctx context.Context, doubtful []Witness) error {
+	for _, w := range doubtful {
+		committed, err := r.wasCommitted(ctx, w.Identity)
+		if errors.Is(err, errNoEvidence) {
+			r.opts.Logger.Warn("a checkpoint is aborted in the ledger, and no output topic confirms that; "+
+				"its results are repeated if the job was killed while it repaired a marker of the ledger",
+				"checkpoint", w.Checkpoint)
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if !committed {
+			continue
+		}
+
+		if err := r.rewriteWitness(ctx, w); err != nil {
+			return fmt.Errorf("write the witness of checkpoint %d again: %w", w.Checkpoint, err)
+		}
+		r.committed[w.Identity] = true
+		r.last = &w
+	}
+	return nil
+}
+
+// rewriteWitness commits w in a transaction of its own, which a later recovery fences like any
+// other. The transaction includes no output, so that it decides no records that lack a marker.
+func (r *recovery) rewriteWitness(ctx context.Context, w Witness) error {
+	r.opts.Logger.Warn("an interrupted repair has aborted the witness of a committed checkpoint; writing it again",
+		"checkpoint", w.Checkpoint)
+	s := r.slotOf(w.Identity)
+	if s == nil {
+		s = &r.slots[0]
+	}
+
+	s.fresh = false
+	id := s.last
+	if err := r.addPartitions(ctx, s, []kafka.TopicPartition{r.ledgerPartition()}); err != nil {
+		return err
+	}
+	offset, err := r.writeWitnessAs(ctx, id, w)
+	if err != nil {
+		return fenced(kafka.ProduceBatch, err)
+	}
+	if err := r.end(ctx, s, id, true); err != nil {
+		return err
+	}
+	return r.verifyMarkers(ctx, s, id, map[kafka.TopicPartition]int64{r.ledgerPartition(): offset})
+}

@@ -1,0 +1,143 @@
+package txsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/record"
+)
+
+// evidence is what one output partition shows about the end of a transaction. Of several
+// partitions, the highest value counts.
+type evidence int
+
+const (
+	// neverUsed means that the producer has never written to the partition.
+	neverUsed evidence = iota
+	// noMarker means that the partition has certainly not received the transaction's marker.
+	noMarker
+	// unreadable means that the marker may have been deleted, or that an ACL hides it.
+	unreadable
+	abortMarker
+	commitMarker
+)
+
+// errNoEvidence means that no output shows how a transaction ended.
+var errNoEvidence = errors.New("no output topic shows whether it was committed")
+
+// committedInOutputs reports whether the ended transaction id, which has written a witness, counts
+// as committed. Every output partition belongs to every transaction, so each gets its marker.
+//
+// If all partitions have missed the marker, no reader has seen an outcome. The transaction then
+// counts as committed: a witness is written only when the checkpoint is ready for its commit.
+func (t *Transactions) committedInOutputs(ctx context.Context, id record.Identity) (bool, error) {
+	starts, err := t.cluster.ListOffsets(ctx, t.partitions, kafka.Earliest, sarama.ReadUncommitted)
+	if err != nil {
+		return false, err
+	}
+	ends, err := t.cluster.ListOffsets(ctx, t.partitions, kafka.Latest, sarama.ReadUncommitted)
+	if err != nil {
+		return false, err
+	}
+
+	strongest := neverUsed
+	for _, p := range t.partitions {
+		if p == t.ledgerPartition() || strongest == commitMarker {
+			continue
+		}
+		log := offsetRange{TopicPartition: p, from: starts[p], end: ends[p], uncommitted: true}
+		found, err := t.findMarker(ctx, log, id)
+		if err != nil {
+			return false, fmt.Errorf("look for the marker of %v: %w", id, err)
+		}
+		strongest = max(strongest, found)
+	}
+
+	if strongest == neverUsed || strongest == unreadable {
+		return false, errNoEvidence
+	}
+	return strongest != abortMarker, nil
+}
+
+// findMarker reads ever longer tails of log, until one begins before the end of transaction id.
+func (t *Transactions) findMarker(ctx context.Context, log offsetRange, id record.Identity) (evidence, error) {
+	for step := int64(ledgerStep); ; step *= 8 {
+		tail := log
+		tail.from = max(log.from, log.end-step)
+		search := markerSearch{id: id}
+		err := t.eachBatch(ctx, tail, func(b *wire.Batch, _ bool) error {
+			search.add(b, b.Aborts())
+			return nil
+		})
+		if errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
+			return unreadable, nil
+		}
+		if err != nil {
+			return unreadable, err
+		}
+
+		if search.anchored || tail.from == log.from {
+			return search.result(log.end), nil
+		}
+	}
+}
+
+// markerSearch looks for the marker of one transaction in consecutive batches of a partition.
+type markerSearch struct {
+	id record.Identity
+	// anchored is true once the search has seen a batch of the producer that precedes the marker.
+	anchored bool
+	// next is the offset after the last batch. gap is true if batches are missing since the last
+	// anchor, or else since offset 0.
+	next int64
+	gap  bool
+	// marker is the strongest marker so far, or neverUsed.
+	marker evidence
+}
+
+// add takes the next batch. aborts is true for an abort marker.
+func (s *markerSearch) add(b *wire.Batch, aborts bool) {
+	s.gap = s.gap || b.FirstOffset > s.next
+	s.next = b.LastOffset + 1
+	if b.ProducerID != s.id.ProducerID {
+		return
+	}
+
+	own := b.ProducerEpoch == s.id.Epoch
+	switch {
+	case b.ProducerEpoch < s.id.Epoch, own && !b.Control:
+		s.anchored = true
+		s.gap = false
+	case !b.Control: // records of a later transaction
+	case b.Count == 0: // compaction has emptied the marker
+		s.gap = true
+	case own && !aborts:
+		s.marker = commitMarker
+	case own:
+		s.marker = max(s.marker, abortMarker)
+	case s.marker == neverUsed && !s.gap:
+		// A fence, a timeout and a repair end the transaction under a later epoch.
+		s.marker = commitMarker
+		if aborts {
+			s.marker = abortMarker
+		}
+	}
+}
+
+// result returns the evidence of a partition whose high watermark is end.
+func (s *markerSearch) result(end int64) evidence {
+	switch {
+	case s.marker != neverUsed:
+		return s.marker
+	case s.gap || s.next < end:
+		return unreadable
+	case s.anchored:
+		return noMarker
+	}
+	return neverUsed
+}
