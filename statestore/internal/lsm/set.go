@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -247,7 +248,8 @@ func (s *Set) Create(path string) (vfs.File, error) {
 func (s *Set) CheckSpace() error {
 	usage, err := s.config.FS.GetDiskUsage(s.config.Dir)
 	if err != nil {
-		return fmt.Errorf("checking free disk space: %w", err)
+		// The path tells callers that state.dir has failed, and not the checkpoint store.
+		return &fs.PathError{Op: "checking free disk space of", Path: s.config.Dir, Err: err}
 	}
 	if usage.AvailBytes < Reserve {
 		return fmt.Errorf("%d MiB are free in %s, but a snapshot requires %d MiB: %w", usage.AvailBytes>>20, s.config.Dir, Reserve>>20, ErrNoSpace)
