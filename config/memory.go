@@ -1,7 +1,10 @@
 package config
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/topology"
 )
@@ -32,29 +35,55 @@ const (
 	usable = 3
 )
 
-// buffers is the memory that everything but state may take.
-func (c *Config) buffers() Size {
+// memoryUse is one part of the memory that an instance may take.
+type memoryUse struct {
+	size    Size
+	purpose string
+	// setting is the key that lowers size. It is empty if size is fixed.
+	setting string
+}
+
+// bufferUses lists the memory of everything but state.
+func (c *Config) bufferUses() []memoryUse {
 	subtasks := Size(c.Subtasks())
-	all := subtasks * (fetchOver*c.Kafka.Prefetch + sinkOver*c.Kafka.SinkBuffer)
+	fetch := subtasks * fetchOver * c.Kafka.Prefetch
 	if c.pausesPartitions() {
-		all += subtasks * c.Kafka.Prefetch
+		fetch += subtasks * c.Kafka.Prefetch
 	}
+
+	var exchange, destinations, savepoints Size
 	if c.Graph != nil { // records change their subtask at most before each keyed operator and each sink
 		edges := Size(c.keyedOperators() + c.sinkTopics())
-		all += edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
-		all += Size(len(c.Graph.ReadingBack())) * deliverOver * c.Kafka.Prefetch
+		exchange = edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
+		fetch += Size(len(c.Graph.ReadingBack())) * deliverOver * c.Kafka.Prefetch
 		for _, s := range c.Graph.Sinks {
 			if s.Postgres != nil {
-				all += postgresMemory
+				destinations += postgresMemory
 			} else if s.Files != nil {
-				all += filesMemory
+				destinations += filesMemory
 			}
 		}
 	}
 	if c.Savepoints.Every > 0 {
-		all += savepointMemory
+		savepoints = savepointMemory
 	}
-	return runtimeMemory + all
+
+	return []memoryUse{
+		{runtimeMemory, "the process itself", ""},
+		{fetch, "fetch buffers", "kafka.prefetch"},
+		{subtasks * sinkOver * c.Kafka.SinkBuffer, "produce buffers", "kafka.sink_buffer"},
+		{exchange, "exchange buffers", "exchange.buffer"},
+		{destinations, "PostgreSQL and file sinks", ""},
+		{savepoints, "scheduled savepoints", ""},
+	}
+}
+
+// buffers is the memory that everything but state may take.
+func (c *Config) buffers() (all Size) {
+	for _, use := range c.bufferUses() {
+		all += use.size
+	}
+	return all
 }
 
 // sinkTopics counts the topics of each sink. A pattern counts as one, because its matches are unknown.
@@ -105,11 +134,42 @@ func (c *Config) validateMemory(check checker) {
 	if c.Memory.Limit == 0 {
 		return
 	}
+
 	of := *c
+	state := memoryUse{purpose: "state", setting: "state.cache"}
 	if c.origins["state.cache"].Layer == "default" {
 		of.State.Cache = c.leastCache() // it takes what is left
+		state.setting = ""
 	}
-	need := (of.MemoryNeeded() + 1<<20 - 1) >> 20 << 20
-	check(c.Memory.Limit >= need, "memory.limit", "%s is too small for the other settings, expected at least %s: %s for state.cache and %s for "+
-		"the fetch, produce and exchange buffers of %d subtasks", c.Memory.Limit, need, of.State.Cache, of.buffers(), c.Subtasks())
+	state.size = of.State.Cache * stateParts / 8
+
+	need := wholeMiB(of.MemoryNeeded())
+	parts, settings := explainMemory(need, append(of.bufferUses(), state))
+	if c.Subtasks() > 1 {
+		settings = append(settings, "parallelism")
+	}
+	check(c.Memory.Limit >= need, "memory.limit",
+		"%s is too small for the other settings, expected at least %s: %s. Raise the limit, or lower one of %s",
+		c.Memory.Limit, need, strings.Join(parts, ", "), strings.Join(settings, ", "))
 }
+
+// explainMemory returns texts for parts that add up to need, and the settings that lower them. The
+// largest use comes first.
+func explainMemory(need Size, uses []memoryUse) (parts, settings []string) {
+	slices.SortStableFunc(uses, func(a, b memoryUse) int { return cmp.Compare(b.size, a.size) })
+	for _, use := range uses {
+		if use.size == 0 {
+			continue
+		}
+		size := wholeMiB(use.size)
+		need -= size
+		parts = append(parts, fmt.Sprintf("%s for %s", size, use.purpose))
+		if use.setting != "" {
+			settings = append(settings, use.setting)
+		}
+	}
+	return append(parts, fmt.Sprintf("%s for the garbage collector", need)), settings
+}
+
+// wholeMiB rounds s up.
+func wholeMiB(s Size) Size { return (s + 1<<20 - 1) >> 20 << 20 }
