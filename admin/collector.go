@@ -35,6 +35,10 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
 	status := jobstatus.Complete(c.job.Own())
+	if status.Peers != nil { // in a cluster, the verdict needs the other instances too
+		status.Verdict = jobstatus.Complete(c.job.Status()).Verdict
+	}
+
 	for i, s := range c.table {
 		if s.histograms != nil {
 			s.histograms(&status, func(h Histogram, labels ...string) { to <- histogramMetric(c.descs[i], h, labels) })

@@ -184,6 +184,7 @@ This page is generated from package admin: `+"`go test ./admin -run TestMetricsR
 	fmt.Fprintf(&b, "| `%s` | histogram | phase | %s |\n\n## Values of the labels\n\n", phaseMetric, phaseHelp)
 	fmt.Fprintf(&b, "| label | values |\n|---|---|\n| phase | %s |\n| state | %s |\n| cause | %s |\n| result | `found`, `failed`, %s |\n",
 		names(phases()), names(jobstatus.States()), names(jobstatus.Causes()), names(stateReasons()))
+	fmt.Fprintf(&b, "| verdict | %s |\n", names(jobstatus.VerdictKinds()))
 	return b.Bytes()
 }
 

@@ -24,7 +24,7 @@ type emit func(value float64, labels ...string)
 func table() []series {
 	return slices.Concat(jobSeries(), clusterSeries(), checkpointSeries(), sourceSeries(), inputSeries(), outputSeries(), subtaskSeries(), channelSeries(),
 		stateSeries(), operatorSeries(), clockSeries(), noticeSeries(), serviceSeries(), throttleSeries(), deliverySeries(), savepointSeries(), tracingSeries(),
-		credentialSeries())
+		credentialSeries(), verdictSeries(), diskSeries())
 }
 
 func jobSeries() []series {

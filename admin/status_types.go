@@ -26,6 +26,43 @@ type Delivery = jobstatus.Delivery
 // Diagnosis names the one thing that most holds a job back.
 type Diagnosis = jobstatus.Diagnosis
 
+// Verdict tells whether a job is healthy, and why not.
+type Verdict = jobstatus.Verdict
+
+// Finding is one reason why a job is not healthy.
+type Finding = jobstatus.Finding
+
+// VerdictKind classifies a Verdict or a Finding.
+type VerdictKind = jobstatus.VerdictKind
+
+// The kinds of verdicts.
+const (
+	VerdictHealthy            = jobstatus.VerdictHealthy
+	VerdictNotRunning         = jobstatus.VerdictNotRunning
+	VerdictServiceUnavailable = jobstatus.VerdictServiceUnavailable
+	VerdictSinkBlocked        = jobstatus.VerdictSinkBlocked
+	VerdictInputExpiring      = jobstatus.VerdictInputExpiring
+	VerdictSourceUnavailable  = jobstatus.VerdictSourceUnavailable
+	VerdictNotCommitting      = jobstatus.VerdictNotCommitting
+	VerdictWatermarkStalled   = jobstatus.VerdictWatermarkStalled
+	VerdictDropping           = jobstatus.VerdictDropping
+	VerdictDiskLow            = jobstatus.VerdictDiskLow
+	VerdictAwaitingCommit     = jobstatus.VerdictAwaitingCommit
+	VerdictWarning            = jobstatus.VerdictWarning
+)
+
+// Recent is what instances know from watching the job over time.
+type Recent = jobstatus.Recent
+
+// RecordCount counts the records of one node that had the same fate.
+type RecordCount = jobstatus.RecordCount
+
+// Stall is an operator whose watermark stands still although its input has moved on.
+type Stall = jobstatus.Stall
+
+// Disk is the file system of a directory, as one instance sees it.
+type Disk = jobstatus.Disk
+
 // Level tells how serious a Diagnosis is.
 type Level = jobstatus.Level
 

@@ -24,6 +24,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
+	"github.com/weirstream/weir/sidecar/internal/trend"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 )
 
@@ -44,8 +45,9 @@ type Job struct {
 	left *leftovers
 	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
-	// credentials are watched while Run runs.
+	// credentials and trends are watched while Run runs.
 	credentials observe.Credentials
+	trends      trend.Watcher
 }
 
 // services are the parts of an instance that outlive attempts.
@@ -196,6 +198,8 @@ func (j *Job) run(ctx context.Context) (err error) {
 	defer stopLogging()
 	stopWatching := j.credentials.Watch(j.settings.Credentials, j.settings.Instance, j.settings.Logger)
 	defer stopWatching()
+	stopTrends := j.trends.Watch(j.Status, volumes(j.settings))
+	defer stopTrends()
 	stopTracing := j.settings.Tracer.Start()
 	defer stopTracing()
 	if err := j.connect(ctx); err != nil {

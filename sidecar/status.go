@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/sidecar/internal/trend"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -58,6 +59,7 @@ func (j *Job) Own() admin.Status {
 	j.cleanup.Fill(&s)
 	j.credentials.Fill(&s)
 	j.backups.Fill(&s)
+	j.trends.Fill(&s)
 	s.Warnings = append(s.Warnings, j.rollback.Warnings()...)
 	s.Warnings = append(s.Warnings, j.status.Files.List()...)
 	if t := j.settings.Tracer; t != nil {
@@ -68,6 +70,18 @@ func (j *Job) Own() admin.Status {
 	s.Peers = j.peers().Peers(coordinates)
 	j.peers().FillOwnOutages(&s)
 	return s
+}
+
+// volumes returns the directories that hold the job's state. A bucket has no known capacity.
+func volumes(s *Settings) []*trend.Volume {
+	all := []*trend.Volume{trend.NewVolume("state.dir", s.State.Dir)}
+	if store := s.Checkpoint.Store; store.S3 == nil {
+		all = append(all, trend.NewVolume("checkpoint.store", store.Dir))
+	}
+	if store := s.Savepoints.Store; store != nil && store.S3 == nil {
+		all = append(all, trend.NewVolume("savepoints.store", store.Dir))
+	}
+	return all
 }
 
 // fillThrottles adds the waits that the brokers' quotas have imposed on this instance.

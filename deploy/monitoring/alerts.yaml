@@ -15,6 +15,24 @@ groups:
           summary: No instance of job {{ $labels.weir_job }} answers.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#runbook
 
+      # No instance has had a good verdict for ten minutes. A "for" clause would start again whenever
+      # the cause changes. A first commit that is overdue has the verdict not_committing.
+      - alert: WeirJobUnhealthy
+        expr: |
+          group by (namespace, job, weir_job, verdict) (
+            (weir_job_verdict{verdict!="awaiting_commit"} == 1)
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          )
+          and on (namespace, job, weir_job) (weir_info offset 10m)
+          unless on (namespace, job, weir_job) (
+            last_over_time(weir_info[10m])
+            and on (job, instance) (max_over_time(weir_job_verdict{verdict=~"healthy|warning"}[10m]) == 1)
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: Job {{ $labels.weir_job }} has the verdict {{ $labels.verdict }}.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#the-verdict
+
       # Only the coordinator has the age, from the first commit on.
       - alert: WeirNoCoordinator
         expr: |
@@ -120,6 +138,26 @@ groups:
         annotations:
           summary: Instance {{ $labels.instance }} of job {{ $labels.weir_job }} is near its memory limit.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/deploying.md#memory-and-open-files
+
+      - alert: WeirDiskLow
+        expr: |
+          (weir_disk_low == 1)
+          * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.setting }} of instance {{ $labels.instance }} of job {{ $labels.weir_job }} is filling up."
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#state-size-and-disk-space
+
+      # Less than 5% and less than 1 GiB are free.
+      - alert: WeirDiskAlmostFull
+        expr: |
+          (weir_disk_free_bytes < clamp_max(weir_disk_size_bytes / 20, 2 ^ 30))
+          * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.setting }} of instance {{ $labels.instance }} of job {{ $labels.weir_job }} is almost full."
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#state-size-and-disk-space
 
       # Partitions move between instances, so the lag is compared for the whole job.
       - alert: WeirLagGrowing

@@ -523,3 +523,67 @@ tests:
             exp_annotations:
               summary: Job orders has missed a scheduled savepoint.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints
+
+  - name: orders is unhealthy for two causes in turn and recovers, while views has a warning
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_job_verdict{job="pods", instance="a", verdict="healthy"}', values: 1x9 0x14 1x9}
+      - {series: 'weir_job_verdict{job="pods", instance="a", verdict="not_running"}', values: 0x9 1x7 0x16}
+      - {series: 'weir_job_verdict{job="pods", instance="a", verdict="dropping_records"}', values: 0x17 1x6 0x9}
+      - {series: 'weir_job_verdict{job="pods", instance="c", verdict="warning"}', values: 1x34}
+    alert_rule_test:
+      - {alertname: WeirJobUnhealthy, eval_time: 18m, exp_alerts: []}
+      - alertname: WeirJobUnhealthy
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, verdict: dropping_records, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Job orders has the verdict dropping_records.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#the-verdict
+      - {alertname: WeirJobUnhealthy, eval_time: 25m, exp_alerts: []}
+
+  - name: one instance of orders is cut off, and views starts with a long interval
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_job_verdict{job="pods", instance="a", verdict="healthy"}', values: 1x30}
+      - {series: 'weir_job_verdict{job="pods", instance="b", verdict="not_running"}', values: 1x30}
+      - {series: 'weir_job_verdict{job="pods", instance="c", verdict="not_running"}', values: 1x2 0x27}
+      - {series: 'weir_job_verdict{job="pods", instance="c", verdict="awaiting_commit"}', values: 0x2 1x27}
+    alert_rule_test:
+      - {alertname: WeirJobUnhealthy, eval_time: 1m, exp_alerts: []}
+      - {alertname: WeirJobUnhealthy, eval_time: 20m, exp_alerts: []}
+
+  - name: a disk of orders fills up, while a large one has 2% free
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_disk_low{job="pods", instance="a", setting="state.dir"}', values: 0x4 1x10}
+      - {series: 'weir_disk_size_bytes{job="pods", instance="a", setting="state.dir"}', values: 1000x15}
+      - {series: 'weir_disk_free_bytes{job="pods", instance="a", setting="state.dir"}', values: 140-10x14}
+      - {series: 'weir_disk_size_bytes{job="pods", instance="b", setting="state.dir"}', values: 1e13x15}
+      - {series: 'weir_disk_free_bytes{job="pods", instance="b", setting="state.dir"}', values: 2e11x15}
+    alert_rule_test:
+      - {alertname: WeirDiskLow, eval_time: 4m, exp_alerts: []}
+      - {alertname: WeirDiskAlmostFull, eval_time: 8m, exp_alerts: []}
+      - alertname: WeirDiskLow
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, setting: state.dir, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: state.dir of instance a of job orders is filling up.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#state-size-and-disk-space
+      - alertname: WeirDiskAlmostFull
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, setting: state.dir, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: state.dir of instance a of job orders is almost full.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#state-size-and-disk-space

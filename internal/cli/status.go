@@ -52,7 +52,7 @@ what to do. They answer why a window does not close.`,
 	}
 	addressFlags(cmd)
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "refresh the status until interrupted")
-	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "also show transactions, retries, steps, state and buffers")
+	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "also show transactions, retries, steps, caches and buffers")
 	cmd.Flags().Var(duration.NewFlag(&o.interval, time.Second), "interval", "time between refreshes with --watch")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {

@@ -81,7 +81,7 @@ func TestStatusForAPerson(t *testing.T) {
 		"views in 2 1,500 2.0 KiB 7",
 		"OUTPUT TOPIC RECORDS BYTES",
 		"counts out 700 1.0 MiB",
-		"per_page 21 0 B 0 B 0 B",
+		"per_page 21 0 B 0 B 0 B ? -",
 		"per_page 2 1 1.0 KiB 1.0 KiB subtask 0 to 0, 1.0 KiB",
 	} {
 		if !strings.Contains(squeezed(got), "\n"+want+"\n") && !strings.HasPrefix(squeezed(got), want+"\n") {

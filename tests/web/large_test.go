@@ -80,10 +80,10 @@ func TestLargeJobBehindAPathPrefix(t *testing.T) {
 	t.Parallel()
 	b := open(t, behindPrefix(t, &largeJob{started: time.Now()}))
 	literal := regexp.QuoteMeta
-	b.await(texts("#diagnosis"), literal(hostileError))
+	b.await(texts("#verdict"), literal(hostileError))
 	b.is(texts("#error-list .data"), hostileError+"|"+hostileKey+"|"+hostileShop)
 	b.await(texts("#savepoint-table td"), "^"+literal(hostileShop)+`\|.*\|scheduled\|7\|2\.0 KiB$`)
-	b.is(`window.hacked + " " + `+number("body script, main img, #diagnosis svg"), "undefined 0")
+	b.is(`window.hacked + " " + `+number("body script, main img, #verdict svg"), "undefined 0")
 	b.await(texts(".node .name"), `a_with…her_long_name`)
 	b.is(overlappingNodes, "0")
 	b.is(unlabelled, "0")

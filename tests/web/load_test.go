@@ -37,11 +37,11 @@ func recoversFromAnInterruptedLoad(b *browser, job *process) {
 		b.t.Cleanup(proxy.Close)
 		b.visit(proxy.URL + "/")
 		if strings.HasSuffix(lost, ".js") { // the scripts may have outrun a style sheet
-			b.await(texts("#diagnosis"), "^Loading")
+			b.await(texts("#verdict"), "^Loading")
 		}
 		b.awaitReload(func() { restarted.Store(true) })
 		b.await(texts("h1")+` + " " + getComputedStyle(`+element("main")+").display", "^orders grid$")
-		b.is(texts("#diagnosis")+`.includes("Loading")`, "false")
+		b.is(texts("#verdict")+`.includes("Loading")`, "false")
 	}
 }
 

@@ -27,6 +27,7 @@ func TestPageOfARunningJob(t *testing.T) {
 	b := open(t, job.url)
 
 	showsHealthyJob(b)
+	showsVerdictAndStorage(b)
 	asksForToken(b)
 	keepsRecordsText(b)
 	showsResults(b)
@@ -65,6 +66,12 @@ func showsHealthyJob(b *browser) {
 	b.is(number("#lag-table tbody tr"), "14")
 	b.await(texts("#instance-table td"), `^weir-0 .*\|coordinator\|0–1\|.*orders: 0–11.*\|[0-9a-f]{6,} \|.+$`)
 	b.await(texts("#savepoint-table"), "^No savepoints")
+}
+
+func showsVerdictAndStorage(b *browser) {
+	b.await(texts("#verdict .warning"), `orders is running with warnings\. Results are incomplete: `)
+	b.await(texts("#state-table td"), `per_shop\|[1-9][\d.]* \w*B\|\+[1-9][\d.]* \w*B in `)
+	b.await(texts("#disk-table td"), `state\.dir[^|]*\|weir-0\|[1-9].*\|checkpoint\.store`)
 }
 
 // asksForToken uses only the keyboard, as keepsRecordsText does.
@@ -124,7 +131,7 @@ func showsSlowService(b *browser) {
 }
 
 func showsOutage(b *browser) {
-	b.await(texts("#diagnosis"), `has been unavailable to weir-0 .* Records waiting in the job: [1-9]`)
+	b.await(texts("#verdict .error"), `has been unavailable to weir-0 .* Records waiting in the job: [1-9]`)
 	b.await(texts("#figures > div"), `\|Waiting in the job[1-9]`)
 	b.await(texts("#node dl > div"), `\|Retries[1-9]`)
 	b.screenshot("outage")
@@ -144,7 +151,7 @@ func survivesRestart(b *browser, job *process) {
 	if err := job.Kill(); err != nil {
 		b.t.Fatal(err)
 	}
-	b.await(texts("#state, #diagnosis"), `^unreachable\|.*The instance is unreachable\. The figures are from `)
+	b.await(texts("#state, #verdict"), `^unreachable\|.*The instance is unreachable\. The figures are from `)
 	b.is(number(".node"), "8")
 	b.inspect("unreachable")
 	if err := job.Start(); err != nil {

@@ -11,6 +11,7 @@ declare namespace Weir {
     attempt: number;
     attempt_reason?: string;
     started: string;
+    verdict?: Verdict;
     diagnosis: Diagnosis;
     graph?: Graph;
     loads?: Load[];
@@ -18,7 +19,8 @@ declare namespace Weir {
     members?: Member[];
     sources: Partition[];
     subtasks: { subtask: number; waiting: number; busy?: number; dropped: number; dead_letters: number }[];
-    states: { operator: string; entries: number; bytes: number }[];
+    states: State[];
+    disks?: Disk[];
     operators?: Step[];
     clocks?: Clock[];
     services?: Service[];
@@ -32,6 +34,26 @@ declare namespace Weir {
   }
 
   interface Diagnosis { level: "ok" | "warning" | "error"; text: string; advice?: string; node?: string }
+
+  interface Verdict { kind: string; level: Diagnosis["level"]; summary: string; findings: Diagnosis[] }
+
+  interface State {
+    operator: string;
+    bytes: number;
+    stored_bytes?: number;
+    growth_bytes?: number;
+    growth_seconds?: number;
+  }
+
+  interface Disk {
+    instance: string;
+    setting: string;
+    path: string;
+    free_bytes: number;
+    size_bytes: number;
+    full_in_seconds?: number;
+    low: boolean;
+  }
 
   interface Graph { nodes: Node[]; edges: Edge[] }
 

@@ -47,7 +47,7 @@ func Status(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status
 	line("restarts", "%s", countsText(s.Restarts))
 	problems(line, sc, s)
 	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), serviceRows(s),
-		outputRows(s, before), deliveryRows(s), stateRows(s), channelRows(s))
+		outputRows(s, before), deliveryRows(s), stateRows(s), diskRows(s.Disks), channelRows(s))
 	if err == nil {
 		_, err = io.WriteString(w, b.String())
 	}
@@ -327,21 +327,6 @@ func rates(head *[]string, s jobstatus.Status, before *jobstatus.Status, flows f
 		made := max(0, now[k].records-then[k].records) // a restart counts from 0 again
 		return []string{humanize.Comma(int64(float64(made) / took))}
 	}
-}
-
-func stateRows(s jobstatus.Status) [][]string {
-	rows := [][]string{{"STATE OF", "ENTRIES", "MEMORY", "CHANGED", "NOT DURABLE"}}
-	sums := map[string]jobstatus.OperatorState{}
-	for _, o := range s.States {
-		t := sums[o.Operator]
-		sums[o.Operator] = jobstatus.OperatorState{Entries: t.Entries + o.Entries, Bytes: t.Bytes + o.Bytes,
-			DirtyBytes: t.DirtyBytes + o.DirtyBytes, FrozenBytes: t.FrozenBytes + o.FrozenBytes}
-	}
-	for _, name := range slices.Sorted(maps.Keys(sums)) {
-		o := sums[name]
-		rows = append(rows, []string{name, humanize.Comma(o.Entries), Size(o.Bytes), Size(o.DirtyBytes), Size(o.FrozenBytes)})
-	}
-	return rows
 }
 
 // channelRows lists the edges, with how many of their channels are full: those hold the work before them back.

@@ -63,8 +63,12 @@ func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
 		{"has failed", "broker gone", func(s *jobstatus.Status) { s.State = jobstatus.Failed }},
 		{"is recovering", "broker gone", func(s *jobstatus.Status) { s.State = jobstatus.Recovering }},
 		{"is running", "none committed yet", func(s *jobstatus.Status) { s.Checkpoints.Committed = nil }},
-		{"needs attention", "why", func(s *jobstatus.Status) { s.Diagnosis.Level, s.Diagnosis.Text = jobstatus.Blocked, "why" }},
-		{warned, "why", func(s *jobstatus.Status) { s.Diagnosis.Level, s.Diagnosis.Text = jobstatus.Degraded, "why" }},
+		{"is running", "not committed a", func(s *jobstatus.Status) { s.Checkpoints.Committed.Restored = true }},
+		{"needs attention", "why", func(s *jobstatus.Status) { s.Deliveries = []jobstatus.Delivery{{Error: "why"}} }},
+		{"is as the server says", "why", func(s *jobstatus.Status) {
+			findings := []jobstatus.Finding{{Diagnosis: jobstatus.Diagnosis{Text: "why"}}}
+			s.Verdict = &jobstatus.Verdict{Summary: "is as the server says", Findings: findings}
+		}},
 		{warned, "broker gone", func(s *jobstatus.Status) { s.Failures[0].Time = s.Time }},
 		{warned, "why", func(s *jobstatus.Status) { s.Warnings = []string{"why"} }},
 		{warned, "why", func(s *jobstatus.Status) { s.Notices = []jobstatus.Notice{{Text: "why", Warning: true}} }},
@@ -77,5 +81,29 @@ func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
 		if !strings.HasPrefix(got, "orders "+c.verdict+".\n") || !strings.Contains(got, c.reason) {
 			t.Errorf("want %q and %q in:\n%s", c.verdict, c.reason, got)
 		}
+	}
+}
+
+func TestTheSummaryHasStoredStateAndTheFullestDisk(t *testing.T) {
+	got := summaryOf(t, func(s *jobstatus.Status) {
+		s.States = []jobstatus.OperatorState{
+			{Operator: "totals", StoredBytes: 20 << 20, GrowthBytes: 1 << 20, GrowthSeconds: 600},
+			{Operator: "totals", StoredBytes: 10 << 20, GrowthBytes: -3 << 20, GrowthSeconds: 600},
+		}
+		s.Disks = []jobstatus.Disk{
+			{Instance: "weir-0", Setting: "state.dir", FreeBytes: 40 << 30, SizeBytes: 50 << 30},
+			{Instance: "weir-1", Setting: "state.dir", FreeBytes: 30 << 30, SizeBytes: 50 << 30},
+		}
+	})
+
+	const want = `
+STATE OF   STORED   GROWTH
+totals     30 MiB   -2.0 MiB in 10m0s
+
+DISK OF     INSTANCE   SPACE
+state.dir   weir-1     30 GiB of 50 GiB free
+`
+	if !strings.HasSuffix(got, want) {
+		t.Errorf("got\n%s\nwant the ending\n%s", got, want)
 	}
 }

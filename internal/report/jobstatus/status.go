@@ -87,6 +87,10 @@ type Status struct {
 	Loads []Load `json:"loads,omitempty"`
 	// Diagnosis names what holds the job back. The server fills it in.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+	// Verdict tells whether the job is healthy. The server fills it in.
+	Verdict *Verdict `json:"verdict,omitempty"`
+	// Recent is absent under a coordinator whose version does not report it.
+	Recent *Recent `json:"recent,omitempty"`
 
 	// Deliveries are the partitions of the sinks that deliver.
 	Deliveries []Delivery `json:"deliveries,omitempty"`
@@ -104,6 +108,8 @@ type Status struct {
 	Memory Memory `json:"memory"`
 	// Store is the checkpoint store.
 	Store Store `json:"store"`
+	// Disks are those of the instances that run subtasks, and of this instance.
+	Disks []Disk `json:"disks,omitempty"`
 	// SavepointSchedule is absent without savepoints.every.
 	SavepointSchedule *SavepointSchedule `json:"savepoint_schedule,omitempty"`
 	// Tracing is that of this instance. It is absent if tracing is off.
@@ -212,6 +218,8 @@ func (s *Status) AddShare(of *Status) {
 	s.Deliveries = append(s.Deliveries, of.Deliveries...)
 	s.addWarnings(of.Warnings)
 	s.addRedactions(of.Redactions)
+	s.addRecent(of)
+	s.addDisks(of.Disks)
 	for _, o := range of.Operators {
 		s.AddOperator(o)
 	}
@@ -287,6 +295,7 @@ func (s *Status) Within(job *Status) Status {
 	}
 	all.addWarnings(s.Warnings)
 	all.addRedactions(s.Redactions)
+	all.addDisks(s.Disks)
 	if s.State != Running {
 		all.State, all.Reason = s.State, s.Reason
 	}
@@ -479,6 +488,11 @@ type OperatorState struct {
 	// ChangedBytes counts what checkpoints froze since the state was opened, UploadedBytes what the checkpoint store got for it.
 	ChangedBytes  int64 `json:"changed_bytes"`
 	UploadedBytes int64 `json:"uploaded_bytes"`
+	// StoredBytes is the size of the state in its latest checkpoint.
+	StoredBytes int64 `json:"stored_bytes"`
+	// GrowthBytes is the change of StoredBytes in the last GrowthSeconds, which are at most an hour.
+	GrowthBytes   int64   `json:"growth_bytes"`
+	GrowthSeconds float64 `json:"growth_seconds"`
 }
 
 // derive fills in what follows from the rest at a moment.
@@ -497,6 +511,7 @@ func (s *Status) derive(now time.Time) {
 	s.Notices = s.ExplainedNotices(false)
 	spreadBackpressure(s)
 	s.Diagnosis = diagnose(s)
+	s.Verdict = judge(s)
 	s.Checkpoints.InProgress, s.Transactions = OrEmpty(s.Checkpoints.InProgress), OrEmpty(s.Transactions)
 	s.Sources, s.Outputs, s.Subtasks = OrEmpty(s.Sources), OrEmpty(s.Outputs), OrEmpty(s.Subtasks)
 	s.Channels, s.States, s.Failures = OrEmpty(s.Channels), OrEmpty(s.States), OrEmpty(s.Failures)

@@ -2,11 +2,11 @@ package backup
 
 import (
 	"fmt"
-	"syscall"
 
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 )
 
 // checkSpace fails if an export of m is likely to fill the file system of dir, which would stop the
@@ -21,15 +21,9 @@ func checkSpace(dir string, m *checkpoint.Manifest) error {
 		}
 		need = max(need, 2*sizes[h.Operator])
 	}
-	if free, known := freeSpace(dir); known && free < need {
+	if free, _, known := osprocess.DiskSpace(dir); known && uint64(free) < need {
 		return fmt.Errorf("state.dir %s has %s free, and a savepoint may need %s there; enlarge the volume", dir,
-			humanize.IBytes(free), humanize.IBytes(need))
+			humanize.IBytes(uint64(free)), humanize.IBytes(need))
 	}
 	return nil
-}
-
-func freeSpace(dir string) (bytes uint64, known bool) {
-	var fs syscall.Statfs_t
-	err := syscall.Statfs(dir, &fs)
-	return fs.Bavail * uint64(fs.Bsize), err == nil && fs.Blocks > 0
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -90,6 +91,34 @@ type operatorState struct {
 	subtask  int
 	files    storeio.Files
 	writes   *storeio.Writes
+	// stored is the size of the state in the checkpoint that it was last written to or restored from.
+	stored atomic.Int64
+}
+
+// storedSize returns the bytes that the state of h takes in the checkpoint store.
+func storedSize(h record.StateHandle) int64 {
+	size := int64(len(h.Inline))
+	for _, b := range h.Blobs {
+		size += b.Size
+	}
+	return size
+}
+
+// restoredSize returns a subtask's part of the handles. After a rescale, it divides each handle
+// among the owners of its key groups.
+func (s *states) restoredSize(handles []record.StateHandle, subtask int) (size int64) {
+	for _, h := range handles {
+		var owned int64
+		for _, g := range h.KeyGroups {
+			if int(s.plan.Owners[g]) == subtask {
+				owned++
+			}
+		}
+		if owned > 0 {
+			size += storedSize(h) * owned / int64(len(h.KeyGroups))
+		}
+	}
+	return size
 }
 
 // store opens the state of a step in a subtask, restored from the checkpoint.
@@ -115,6 +144,7 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 		return nil, err
 	}
 	state := &operatorState{Store: store, operator: st.Name, subtask: subtask, files: s.files, writes: s.writes}
+	state.stored.Store(s.restoredSize(handles, subtask))
 	s.mu.Lock()
 	s.open = append(s.open, state)
 	s.mu.Unlock()
@@ -213,5 +243,8 @@ func (s *snapshot) Persist(ctx context.Context) (h record.StateHandle, err error
 		}
 		return err
 	})
+	if err == nil {
+		s.state.stored.Store(storedSize(h))
+	}
 	return h, err
 }

@@ -1,4 +1,4 @@
-// Shows which job this is, its state and the diagnosis, and whether the instance answers.
+// Shows which job this is, its state, the verdict and the diagnosis, and whether the instance answers.
 import { html, show } from "./dom.js";
 import { clock, duration, secondsBetween } from "./format.js";
 
@@ -18,10 +18,13 @@ let announced = "";
 export function showHeader(s) {
   if (last && last.instance === s.instance && last.started !== s.started) restarted = s.started;
   last = s;
-  document.title = `${s.diagnosis.level === "ok" ? "" : "⚠ "}${s.job} · Weir`;
+  // The page can outlive its instance, and an earlier release has no verdict.
+  const verdict = s.verdict ?? { kind: s.state, level: s.diagnosis.level, summary: `is ${s.state}`, findings: [] };
+  document.title = `${verdict.level === "ok" ? "" : "⚠ "}${s.job} · Weir`;
   show("job", s.job);
   showIdentity(s, s.state);
-  showDiagnosis(s.diagnosis, s.state);
+  showVerdict(s.job, verdict);
+  showDiagnosis(s.diagnosis, verdict);
   show("notices", ...notices(s).map((text) => html("p", { class: "notice" }, text)));
   document.body.classList.remove("stale");
 }
@@ -29,11 +32,14 @@ export function showHeader(s) {
 /** @param {string | undefined} answer is the error of a proxy, if one answered. */
 export function showUnreachable(answer) {
   if (last) showIdentity(last, "unreachable");
-  showDiagnosis({
+  const text = `${last ? `The figures are from ${clock(last.time)}. ` : ""}The page keeps trying.`;
+  showVerdict("The instance", {
+    kind: "unreachable",
     level: "error",
-    text: `The instance is unreachable${answer ? ` (${answer})` : ""}.`,
-    advice: `${last ? `The figures are from ${clock(last.time)}. ` : ""}The page keeps trying.`,
-  }, "unreachable");
+    summary: `is unreachable${answer ? ` (${answer})` : ""}`,
+    findings: [{ level: "error", text }],
+  });
+  show("diagnosis");
   document.body.classList.add("stale");
 }
 
@@ -48,15 +54,24 @@ function showIdentity(s, state) {
   show("identity", html("span", { id: "state", class: `badge ${level}` }, state), html("span", { class: "muted" }, facts.filter(Boolean).join(" · ")));
 }
 
-/** @param {Weir.Diagnosis} d @param {string} state */
-function showDiagnosis(d, state) {
-  show("diagnosis", html("p", { class: `diagnosis ${d.node ? "error" : d.level}` },
-    html("span", { class: "sign", "aria-hidden": "true" }, signs[d.level]),
-    html("span", {}, html("strong", {}, d.text), " ", d.advice)));
+/** @param {string} name @param {Weir.Verdict} v */
+function showVerdict(name, v) {
+  const headline = `${name} ${v.summary}.`;
+  const findings = v.findings.map((f) => html("p", {}, f.text, " ", f.advice));
+  show("verdict", html("div", { class: `verdict ${v.level}` },
+    html("span", { class: "sign", "aria-hidden": "true" }, signs[v.level]),
+    html("div", {}, html("strong", {}, headline), " ", ...findings)));
+
   // The figures in the text change every second, which is too often to read aloud.
-  const subject = [state, d.level, d.node].join();
-  if (subject !== announced) show("announcement", d.text);
+  const subject = [v.kind, v.summary].join();
+  if (subject !== announced) show("announcement", headline, " ", v.findings[0]?.text);
   announced = subject;
+}
+
+/** Names the bottleneck, unless the verdict has done so. @param {Weir.Diagnosis} d @param {Weir.Verdict} v */
+function showDiagnosis(d, v) {
+  const repeats = v.findings.some((f) => f.text.includes(d.text));
+  show("diagnosis", !repeats && html("p", { class: "notice" }, html("strong", {}, d.text), " ", d.advice));
 }
 
 /** @param {Weir.Status} s */

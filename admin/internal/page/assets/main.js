@@ -13,11 +13,12 @@ import { showLookup } from "./lookup.js";
 import { showPipeline } from "./pipeline.js";
 import { showResults } from "./results.js";
 import { showSavepoints } from "./savepoints.js";
+import { showStorage } from "./storage.js";
 
 const pollMillis = 1000;
 const views = [
   showHeader, showFigures, showPipeline, showLag, showCheckpoints, showInstances, showErrors, showSavepoints,
-  access.checkAccess, showLetters, showLookup, showResults,
+  showStorage, access.checkAccess, showLetters, showLookup, showResults,
 ];
 
 let paused = false;

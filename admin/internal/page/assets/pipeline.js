@@ -3,6 +3,7 @@ import { byId, html, note, show } from "./dom.js";
 import { bytes, count, dateTime, duration, exact, percent, sum } from "./format.js";
 import { drawGraph } from "./graph.js";
 import { kindOf, lagOf, loadOf, owns, watermarkOf } from "./node.js";
+import { storedBytes } from "./storage.js";
 
 const container = byId("graph", HTMLElement);
 
@@ -66,6 +67,7 @@ function stateFacts(s, n) {
   return [
     ["Defined at", (s.operators ?? []).find((o) => owns(n, o.operator))?.place],
     ["Watermark", watermark && dateTime(watermark)],
+    ["Stored state", states.length > 0 && bytes(storedBytes(states))],
     ["State in memory", states.length > 0 && bytes(sum(states.map((state) => state.bytes)))],
     ["Buffered", buffered && bytes(buffered)],
   ];

@@ -1,0 +1,134 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/notice"
+)
+
+// Recently is how long a dropped record, a failure or a throttled request affects the verdict.
+const Recently = 5 * time.Minute
+
+// Recent is what instances know from watching the job over time. It has durations and no times, so
+// the clocks of the instances need not agree.
+type Recent struct {
+	// RunningSeconds is how long the attempt has been running, without its restore.
+	RunningSeconds float64 `json:"running_seconds"`
+	// Records counts the notices and the rejected rows of the last five minutes, over all attempts.
+	Records []RecordCount `json:"records,omitempty"`
+	// Stalls lists the operators whose watermarks have stopped following the input.
+	Stalls []Stall `json:"stalls,omitempty"`
+}
+
+// RecordCount counts the records of one node that had the same fate.
+type RecordCount struct {
+	Node string `json:"node"`
+	// Cause is that of a Notice, or "rejected" for the rows that a destination has set aside.
+	Cause string `json:"cause"`
+	Count int64  `json:"count"`
+	// AgeSeconds is the time since the last of the records. It is absent if that is not known.
+	AgeSeconds float64 `json:"age_seconds,omitempty"`
+}
+
+const causeRejected = "rejected"
+
+func (c RecordCount) sameCounter(other RecordCount) bool {
+	return c.Node == other.Node && c.Cause == other.Cause
+}
+
+// addCount adds c to a list that the caller owns.
+func addCount(list []RecordCount, c RecordCount) []RecordCount {
+	i := slices.IndexFunc(list, c.sameCounter)
+	if i < 0 {
+		return append(list, c)
+	}
+
+	list[i].Count += c.Count
+	list[i].AgeSeconds = min(list[i].AgeSeconds, c.AgeSeconds)
+	return list
+}
+
+// RecordTotals returns the counts of the whole attempt.
+func RecordTotals(s *Status) (totals []RecordCount) {
+	for _, n := range s.Notices {
+		totals = append(totals, RecordCount{Node: n.Node, Cause: n.Cause, Count: n.Count})
+	}
+	for _, d := range s.Deliveries {
+		if d.Rejected > 0 {
+			totals = addCount(totals, RecordCount{Node: d.Sink, Cause: causeRejected, Count: d.Rejected})
+		}
+	}
+	return totals
+}
+
+// recentOf returns s.Recent. An earlier release does not tell when it counted a record, so all of
+// its records count as recent.
+func recentOf(s *Status) Recent {
+	if s.Recent == nil {
+		return Recent{Records: RecordTotals(s)}
+	}
+	return *s.Recent
+}
+
+// addRecent adds the recent records of another instance. It changes no memory that s shares.
+func (s *Status) addRecent(of *Status) {
+	if s.Recent == nil {
+		return
+	}
+
+	sum := *s.Recent
+	sum.Records = slices.Clone(sum.Records)
+	for _, c := range recentOf(of).Records {
+		sum.Records = addCount(sum.Records, c)
+	}
+	s.Recent = &sum
+}
+
+// dropFormats has the causes for which records are missing from the results, although the pipeline
+// asks for them. Each format takes the node and the number of records.
+var dropFormats = map[string]string{
+	notice.LateDropped.String():    "%s dropped %s that came late",
+	notice.Late.String():           "%s left out %s that came late",
+	notice.DelayedDropped.String(): "%s dropped %s that came too far out of order",
+	notice.Dropped.String():        "%s dropped %s with an error",
+	notice.DeadLetter.String():     "%s sent %s to the dead-letter topic",
+	notice.MatchCut.String():       "%s discarded the partial matches of %s",
+	causeRejected:                  "sink %s rejected %s",
+}
+
+// droppedRecords names the node that has recently lost the most records.
+func droppedRecords(s *Status) *Diagnosis {
+	drops := slices.DeleteFunc(slices.Clone(recentOf(s).Records), func(c RecordCount) bool {
+		return dropFormats[c.Cause] == ""
+	})
+	if len(drops) == 0 {
+		return nil
+	}
+
+	// The order of the causes prefers late_dropped to late, which counts the same records.
+	most := slices.MaxFunc(drops, func(a, b RecordCount) int {
+		return cmp.Or(cmp.Compare(a.Count, b.Count), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Node, b.Node))
+	})
+	text := fmt.Sprintf(dropFormats[most.Cause], most.Node, counted(most.Count, "record"))
+	if most.AgeSeconds >= 1 {
+		text += fmt.Sprintf(", most recently %v ago", rounded(most.AgeSeconds))
+	}
+	return &Diagnosis{Level: Degraded, Text: "Results are incomplete: " + text + ".", Advice: dropAdvice(s, most)}
+}
+
+// dropAdvice returns the remedy for late records, or "".
+func dropAdvice(s *Status, drop RecordCount) string {
+	if drop.Cause != notice.Late.String() && drop.Cause != notice.LateDropped.String() {
+		return ""
+	}
+
+	for _, source := range s.operator(drop.Node).Sources {
+		if c := s.clock(source); c != nil && c.Advice != "" {
+			return c.Advice
+		}
+	}
+	return ""
+}

@@ -1,0 +1,197 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Verdict tells whether a job is healthy, and why not. The status command, the web page and the
+// metrics all show this value. A Diagnosis answers another question: a job that works off a backlog
+// has a bottleneck, and is healthy.
+type Verdict struct {
+	// Kind and Level are those of the first finding.
+	Kind  VerdictKind `json:"kind"`
+	Level Level       `json:"level"`
+	// Summary completes a sentence that begins with the job's name, such as "is healthy".
+	Summary string `json:"summary"`
+	// Findings has the most serious finding first. It is empty for a healthy job.
+	Findings []Finding `json:"findings"`
+}
+
+// Finding is one reason why a job is not healthy.
+type Finding struct {
+	Kind VerdictKind `json:"kind"`
+	Diagnosis
+}
+
+// VerdictKind classifies a Verdict or a Finding. It is the value of a metric's label.
+type VerdictKind string
+
+// The kinds. docs/operate/monitoring.md gives the condition of each.
+const (
+	VerdictHealthy            VerdictKind = "healthy"
+	VerdictNotRunning         VerdictKind = "not_running"
+	VerdictServiceUnavailable VerdictKind = "service_unavailable"
+	VerdictSinkBlocked        VerdictKind = "sink_blocked"
+	VerdictInputExpiring      VerdictKind = "input_expiring"
+	VerdictSourceUnavailable  VerdictKind = "source_unavailable"
+	VerdictNotCommitting      VerdictKind = "not_committing"
+	VerdictWatermarkStalled   VerdictKind = "watermark_stalled"
+	VerdictDropping           VerdictKind = "dropping_records"
+	VerdictDiskLow            VerdictKind = "disk_low"
+	VerdictAwaitingCommit     VerdictKind = "awaiting_commit"
+	VerdictWarning            VerdictKind = "warning"
+)
+
+// healthCheck finds one kind of problem in a running job. find returns nil if there is none.
+type healthCheck struct {
+	kind VerdictKind
+	find func(*Status) *Diagnosis
+}
+
+// healthChecks lists the checks of level Blocked first, and causes before their symptoms.
+func healthChecks() []healthCheck {
+	return []healthCheck{
+		{VerdictServiceUnavailable, unavailableService},
+		{VerdictSinkBlocked, blockedDelivery},
+		{VerdictInputExpiring, expiringInput},
+		{VerdictSourceUnavailable, unavailableSource},
+		{VerdictNotCommitting, notCommitting},
+		{VerdictWatermarkStalled, stalledWatermark},
+		{VerdictDropping, droppedRecords},
+		{VerdictDiskLow, lowDisk},
+		{VerdictAwaitingCommit, awaitedCommit},
+	}
+}
+
+// VerdictKinds lists all kinds.
+func VerdictKinds() []VerdictKind {
+	kinds := []VerdictKind{VerdictHealthy, VerdictNotRunning}
+	for _, check := range healthChecks() {
+		kinds = append(kinds, check.kind)
+	}
+	return append(kinds, VerdictWarning)
+}
+
+// VerdictOf returns the verdict of a completed status. It computes the verdict if the status is from
+// a release that has none.
+func VerdictOf(s *Status) *Verdict {
+	if s.Verdict != nil {
+		return s.Verdict
+	}
+	return judge(s)
+}
+
+func judge(s *Status) *Verdict {
+	all := findings(s)
+	if len(all) == 0 {
+		return &Verdict{Kind: VerdictHealthy, Level: Healthy, Summary: "is healthy", Findings: []Finding{}}
+	}
+
+	v := &Verdict{Kind: all[0].Kind, Level: all[0].Level, Findings: all}
+	switch {
+	case s.State == Failed:
+		v.Summary = "has failed"
+	case v.Level == Blocked:
+		v.Summary = "needs attention"
+	case v.Kind == VerdictNotRunning, v.Kind == VerdictAwaitingCommit:
+		v.Summary = "is " + string(s.State)
+	default:
+		v.Summary = "is running with warnings"
+	}
+	return v
+}
+
+func findings(s *Status) (all []Finding) {
+	add := func(kind VerdictKind, d *Diagnosis) {
+		if d != nil {
+			all = append(all, Finding{kind, *d})
+		}
+	}
+
+	if s.State != Running {
+		if s.State == Recovering {
+			add(VerdictNotCommitting, failingAttempts(s))
+		}
+		add(VerdictNotRunning, notRunning(s))
+		add(VerdictDiskLow, lowDisk(s))
+		return all
+	}
+
+	for _, check := range healthChecks() {
+		add(check.kind, check.find(s))
+	}
+	if len(all) == 0 { // a warning often repeats another finding
+		add(VerdictWarning, firstWarning(s))
+	}
+	return all
+}
+
+const (
+	// A commit is overdue after commitIntervals checkpoint intervals plus commitGraceSeconds.
+	commitIntervals, commitGraceSeconds = 3, 30
+	// failureLoop is the number of failures without a commit from which a job needs attention.
+	failureLoop = 3
+)
+
+// hasCommitted reports whether the current attempt has committed a checkpoint.
+func hasCommitted(s *Status) bool {
+	c := s.Checkpoints.Committed
+	return c != nil && !c.Restored && !c.Time.Before(s.AttemptStarted)
+}
+
+func notCommitting(s *Status) *Diagnosis {
+	return cmp.Or(failingStore(s), failingAttempts(s), overdueCommit(s))
+}
+
+// overdueCommit does not count the time in which the job was stopped, restoring or idle.
+func overdueCommit(s *Status) *Diagnosis {
+	waited := recentOf(s).RunningSeconds
+	if hasCommitted(s) {
+		waited = s.Time.Sub(s.Checkpoints.Committed.CurrentAt()).Seconds()
+	}
+	if waited <= commitIntervals*s.Checkpoints.IntervalSeconds+commitGraceSeconds {
+		return nil
+	}
+
+	d := &Diagnosis{Level: Blocked}
+	d.Text = fmt.Sprintf("Attempt %d has committed nothing for %v.", s.Attempt, rounded(waited))
+	addOverdueCheckpoint(s, d)
+	return d
+}
+
+func awaitedCommit(s *Status) *Diagnosis {
+	if hasCommitted(s) || notCommitting(s) != nil {
+		return nil
+	}
+
+	d := &Diagnosis{Level: Degraded, Text: fmt.Sprintf("Attempt %d has not committed a checkpoint yet.", s.Attempt)}
+	addOverdueCheckpoint(s, d)
+	return d
+}
+
+// addOverdueCheckpoint names the checkpoint that hangs, if there is one.
+func addOverdueCheckpoint(s *Status, d *Diagnosis) {
+	if overdue := overdueCheckpoint(s); overdue != nil {
+		d.Text += " " + overdue.Text
+		d.Advice = overdue.Advice
+	}
+}
+
+// failingAttempts finds a job whose attempts end before any of them is overdue.
+func failingAttempts(s *Status) *Diagnosis {
+	var committed time.Time
+	if c := s.Checkpoints.Committed; c != nil {
+		committed = c.Time
+	}
+
+	failures := slices.DeleteFunc(slices.Clone(s.Failures), func(f Failure) bool {
+		return f.Time.Before(committed) || s.Time.Sub(f.Time) > Recently
+	})
+	if len(failures) < failureLoop {
+		return nil
+	}
+	return &Diagnosis{Level: Blocked, Text: "Attempts keep failing: " + quoted(failures[len(failures)-1].Error)}
+}

@@ -1,0 +1,95 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/report/notice"
+)
+
+// firstWarning finds what deserves a look in a job that passes all health checks.
+func firstWarning(s *Status) *Diagnosis {
+	if d := cmp.Or(overdueCheckpoint(s), openTransaction(s), serviceOfIdleMember(s)); d != nil {
+		return d
+	}
+
+	texts := slices.Concat(operationWarnings(s), noticeWarnings(s), s.Warnings)
+	if len(texts) == 0 {
+		return nil
+	}
+
+	d := &Diagnosis{Level: Degraded, Text: quoted(texts[0])}
+	if len(texts) > 1 {
+		d.Text += fmt.Sprintf(" The job has %s.", counted(int64(len(texts)-1), "more warning"))
+	}
+	return d
+}
+
+func operationWarnings(s *Status) (texts []string) {
+	for _, f := range slices.Backward(s.Failures) {
+		if age := s.Time.Sub(f.Time); age <= Recently {
+			texts = append(texts, fmt.Sprintf("An attempt failed %v ago: %s", rounded(age.Seconds()), f.Error))
+		}
+	}
+	for _, m := range s.Members {
+		if m.LeftOut != "" {
+			texts = append(texts, fmt.Sprintf("Instance %s is excluded: %s", m.Instance, m.LeftOut))
+		}
+	}
+	for _, r := range s.Inputs {
+		if r.Level != InputSafe {
+			texts = append(texts, retentionText(r))
+		}
+	}
+	if p := s.SavepointSchedule; p != nil && p.Error != "" {
+		texts = append(texts, "A scheduled savepoint has failed: "+p.Error)
+	}
+	for _, t := range s.Throttles {
+		if s.Time.Sub(t.Until) < Recently {
+			texts = append(texts, "Kafka has throttled "+t.Text(s.Time))
+		}
+	}
+	return texts
+}
+
+func retentionText(r InputRisk) string {
+	verb, reader := "may soon delete", "the job"
+	if r.Level == InputGone {
+		verb = "has deleted"
+	}
+	if r.Savepoint != "" {
+		reader = "savepoint " + r.Savepoint
+	}
+	return fmt.Sprintf("Retention %s records of %s that %s needs", verb, r.Topic, reader)
+}
+
+func noticeWarnings(s *Status) (texts []string) {
+	for _, n := range s.Notices {
+		if n.Warning && stillApplies(s, n) {
+			texts = append(texts, n.Text)
+		}
+	}
+	if s.Recent != nil {
+		return texts
+	}
+
+	for _, c := range s.Clocks { // a release without notices has only this advice
+		if c.Advice != "" {
+			texts = append(texts, c.Advice)
+		}
+	}
+	return texts
+}
+
+// stillApplies reports whether a notice describes the present.
+func stillApplies(s *Status, n Notice) bool {
+	cause, known := notice.Parse(n.Cause)
+	if !known || cause == notice.RankedAsText || cause.IsJoinProgress() {
+		return true // the notice describes the pipeline, and not single records
+	}
+	if c := s.clock(n.Node); cause.IsDelay() && c != nil && !c.ReadAsOf {
+		return false // a delay that does harm in a stream has a notice at the operator
+	}
+	return slices.ContainsFunc(recentOf(s).Records, RecordCount{Node: n.Node, Cause: n.Cause}.sameCounter)
+}

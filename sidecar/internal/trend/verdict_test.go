@@ -1,0 +1,246 @@
+package trend
+
+import (
+	"encoding/json"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+)
+
+// fakeJob is an instance with a window over two partitions. It runs on the clock of synctest.
+type fakeJob struct {
+	t       *testing.T
+	watcher Watcher
+	mu      sync.Mutex // guards raw
+	raw     jobstatus.Status
+}
+
+// A step changes the status of a fakeJob.
+type step func(*jobstatus.Status)
+
+func startJob(t *testing.T, volumes ...*Volume) *fakeJob {
+	j := &fakeJob{t: t, raw: jobstatus.Status{
+		State: jobstatus.Running, Attempt: 1, Checkpoints: jobstatus.Checkpoints{IntervalSeconds: 1},
+		Operators: []jobstatus.Operator{{Operator: "w", Sources: []string{"in"}}},
+		Sources:   []jobstatus.SourcePartition{{Source: "in"}, {Source: "in", Partition: 1}},
+		States:    []jobstatus.OperatorState{{Operator: "w"}},
+		Clocks: []jobstatus.SourceClock{{
+			Source: "in", PartitionCount: 2, Time: &jobstatus.SourceTime{DisorderSeconds: 1, IdleSeconds: 10},
+			Partitions: []jobstatus.PartitionClock{{CaughtUp: true}, {Partition: 1, CaughtUp: true}},
+		}},
+	}}
+	j.run(time.Second, commits, reads(0), reads(1))
+	t.Cleanup(j.watcher.Watch(j.status, volumes))
+	return j
+}
+
+func inBubble(t *testing.T, name string, test func(*fakeJob)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(startJob(t)) }) })
+}
+
+// sent returns a status as another instance receives it.
+func sent(t *testing.T, s jobstatus.Status) *jobstatus.Status {
+	received := new(jobstatus.Status)
+	text, err := json.Marshal(s)
+	if err == nil {
+		err = json.Unmarshal(text, received)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+	return received
+}
+
+func (j *fakeJob) status() jobstatus.Status {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	s := sent(j.t, j.raw)
+	j.watcher.Fill(s)
+	return *s
+}
+
+// run applies the steps once a second.
+func (j *fakeJob) run(d time.Duration, steps ...step) {
+	for range d / time.Second {
+		j.mu.Lock()
+		for _, apply := range steps {
+			apply(&j.raw)
+		}
+		j.mu.Unlock()
+
+		time.Sleep(time.Second)
+		synctest.Wait()
+	}
+}
+
+func (j *fakeJob) expect(kind jobstatus.VerdictKind, text string) {
+	j.t.Helper()
+	expectVerdict(j.t, j.status(), kind, text)
+}
+
+func expectVerdict(t *testing.T, s jobstatus.Status, kind jobstatus.VerdictKind, text string) {
+	t.Helper()
+	v := jobstatus.Complete(s).Verdict
+	if v.Kind != kind || text != "" && !strings.Contains(v.Findings[0].Text, text) {
+		t.Fatalf("the verdict is %+v, want %s with %q", *v, kind, text)
+	}
+}
+
+func commits(s *jobstatus.Status) { s.Checkpoints.Committed = &jobstatus.Committed{Time: time.Now()} }
+
+func idles(s *jobstatus.Status) { s.Checkpoints.Committed.IdleAt = time.Now() }
+
+func restarts(s *jobstatus.Status) {
+	s.Attempt++
+	s.Notices, s.Deliveries = nil, nil
+	s.Checkpoints.Committed.Restored = true
+}
+
+func enters(state jobstatus.State) step { return func(s *jobstatus.Status) { s.State = state } }
+
+func reads(partition int) step {
+	return func(s *jobstatus.Status) {
+		p := &s.Clocks[0].Partitions[partition]
+		p.Greatest = jobstatus.WatermarkOf(time.Now().UnixMilli())
+		p.Watermark = jobstatus.WatermarkOf(time.Now().UnixMilli() - 1000)
+	}
+}
+
+func counts(cause string, total int64) step {
+	return func(s *jobstatus.Status) { s.Notices = []jobstatus.Notice{{Node: "w", Cause: cause, Count: total}} }
+}
+
+func TestVerdictFollowsCommits(t *testing.T) {
+	inBubble(t, "an idle job restarts after a long restore", func(j *fakeJob) {
+		j.run(10*time.Minute, idles)
+		j.expect(jobstatus.VerdictHealthy, "")
+
+		j.run(time.Second, restarts, enters(jobstatus.Recovering))
+		j.run(10 * time.Minute)
+		j.expect(jobstatus.VerdictNotRunning, "recovering")
+
+		j.run(20*time.Second, enters(jobstatus.Running))
+		j.expect(jobstatus.VerdictAwaitingCommit, "Attempt 2")
+		j.run(20 * time.Second)
+		j.expect(jobstatus.VerdictNotCommitting, "Attempt 2")
+		j.run(time.Second, commits)
+		j.expect(jobstatus.VerdictHealthy, "")
+	})
+	inBubble(t, "a long interval", func(j *fakeJob) {
+		j.run(3*time.Minute, func(s *jobstatus.Status) { s.Checkpoints.IntervalSeconds = 60 })
+		j.expect(jobstatus.VerdictHealthy, "")
+		j.run(time.Minute)
+		j.expect(jobstatus.VerdictNotCommitting, "nothing for 4m")
+	})
+	inBubble(t, "attempts fail quickly", func(j *fakeJob) {
+		j.run(3*time.Second, restarts, enters(jobstatus.Recovering), func(s *jobstatus.Status) {
+			s.Failures = append(s.Failures, jobstatus.Failure{Time: time.Now(), Error: "no topic"})
+		})
+		j.expect(jobstatus.VerdictNotCommitting, "no topic")
+		j.run(time.Second, enters(jobstatus.Running), commits)
+		j.expect(jobstatus.VerdictWarning, "no topic")
+		j.run(jobstatus.Recently, commits)
+		j.expect(jobstatus.VerdictHealthy, "")
+	})
+}
+
+func TestDroppedRecordsCountForFiveMinutes(t *testing.T) {
+	drops := map[string]step{"rejected": func(s *jobstatus.Status) {
+		s.Deliveries = []jobstatus.Delivery{{Sink: "db", Rejected: 90}, {Sink: "db", Rejected: 9}}
+	}}
+	for _, cause := range []string{"late", "late_dropped", "delayed_dropped", "dropped", "dead_letter", "match_cut"} {
+		drops[cause] = counts(cause, 99)
+	}
+
+	for cause, drop := range drops {
+		inBubble(t, cause, func(j *fakeJob) {
+			j.run(time.Minute, commits, drop)
+			j.expect(jobstatus.VerdictDropping, "99 records")
+			j.run(time.Second, restarts, commits, drop)
+			j.expect(jobstatus.VerdictDropping, "198 records")
+			j.run(jobstatus.Recently-time.Second, commits)
+			j.expect(jobstatus.VerdictDropping, " 99 records")
+			j.run(time.Second, commits)
+			j.expect(jobstatus.VerdictHealthy, "")
+		})
+	}
+	inBubble(t, "an inner join drops on purpose", func(j *fakeJob) {
+		j.run(time.Second, counts("unmatched", 99))
+		j.expect(jobstatus.VerdictHealthy, "")
+	})
+}
+
+func TestVerdictCoversOtherInstances(t *testing.T) {
+	inBubble(t, "a worker drops", func(coordinator *fakeJob) {
+		t := coordinator.t
+		worker := startJob(t)
+		worker.run(time.Second, counts("dropped", 7))
+
+		current, earlier := sent(t, worker.status()), sent(t, worker.status())
+		earlier.Recent = nil
+		for _, share := range []*jobstatus.Status{current, earlier} {
+			job := coordinator.status()
+			job.AddShare(share)
+			expectVerdict(t, job, jobstatus.VerdictDropping, "dropped 7 records")
+
+			spare := startJob(t).status()
+			expectVerdict(t, spare.Within(sent(t, job)), jobstatus.VerdictDropping, "dropped 7 records")
+		}
+	})
+}
+
+func TestWatermarkMustFollowTheInput(t *testing.T) {
+	second := func(change func(*jobstatus.PartitionClock)) step {
+		return func(s *jobstatus.Status) { change(&s.Clocks[0].Partitions[1]) }
+	}
+	idle := func(seconds float64) step {
+		return func(s *jobstatus.Status) { s.Clocks[0].Time.IdleSeconds = seconds }
+	}
+	tombstones := func(s *jobstatus.Status) { s.Sources[1].Records++ }
+	lags := func(s *jobstatus.Status) {
+		s.Clocks[0].Partitions[1].CaughtUp = false
+		s.Sources[1].HighWatermark = 1e6
+		s.Graph = &jobstatus.Graph{Nodes: []jobstatus.GraphNode{{ID: "in", Name: "in", Kind: jobstatus.SourceNode}}}
+	}
+	backpressure := func(s *jobstatus.Status) { s.Loads = []jobstatus.Load{{Node: "in", Backpressured: 1}} }
+	empty := second(func(p *jobstatus.PartitionClock) { p.Watermark = jobstatus.Watermark{State: jobstatus.WatermarkNone} })
+	loading := second(func(p *jobstatus.PartitionClock) { p.Loading = true })
+	hidden := second(func(p *jobstatus.PartitionClock) { p.OpenTransaction = true })
+
+	for name, steps := range map[string][]step{
+		"a partition never becomes idle": {reads(0)},
+		"an empty partition":             {reads(0), empty, idle(0)},
+		"records without a time":         {reads(0), tombstones},
+		"an open transaction":            {reads(0), lags, hidden},
+		"a table that cannot load":       {loading, lags, hidden},
+	} {
+		inBubble(t, name, func(j *fakeJob) {
+			j.run(25*time.Second, append(steps, commits)...)
+			j.expect(jobstatus.VerdictHealthy, "")
+			j.run(35*time.Second, append(steps, commits)...)
+			j.expect(jobstatus.VerdictWatermarkStalled, "partition 1 of in")
+			j.run(sampleInterval, commits, reads(0), reads(1))
+			j.expect(jobstatus.VerdictHealthy, "")
+		})
+	}
+
+	for name, steps := range map[string][]step{
+		"steady input":           {reads(0), reads(1)},
+		"quiet without idleness": {idle(0)},
+		"a long idle period":     {reads(0), idle(600)},
+		"a backlog":              {reads(0), lags, tombstones},
+		"backpressure":           {reads(0), lags, backpressure},
+		"a table that loads":     {reads(0), lags, loading},
+	} {
+		inBubble(t, name, func(j *fakeJob) {
+			j.run(3*time.Second, reads(0))
+			j.run(5*time.Minute, append(steps, commits)...)
+			j.expect(jobstatus.VerdictHealthy, "")
+		})
+	}
+}

@@ -1,0 +1,123 @@
+// Package trend adds to the status what no single moment shows: which records were dropped lately,
+// whether a watermark has stopped, how state grows, and when a disk will be full.
+//
+// Each instance watches its own counters, state and disks, and the coordinator adds them up.
+// Watermarks depend on all partitions, so the status of the job has the coordinator's stalls.
+package trend
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+)
+
+// sampleInterval is the time between two samples of the job and of the disks.
+const sampleInterval = 5 * time.Second
+
+// Watcher remembers earlier statuses of one instance. The zero value is ready, and any goroutine may
+// use it.
+type Watcher struct {
+	mu      sync.Mutex // guards all fields
+	records recentRecords
+	states  stateSizes
+	disks   []jobstatus.Disk
+	attempt attempt
+}
+
+// attempt is what a Watcher forgets when another attempt begins.
+type attempt struct {
+	number int64
+	// running is when the attempt was first seen running.
+	running  time.Time
+	detector jobstatus.StallDetector
+	stalls   []jobstatus.Stall
+}
+
+// Watch takes samples until stop is called, so that trends do not depend on how often clients ask.
+// job returns the status of the whole job, and calls Fill for the part of this instance.
+func (w *Watcher) Watch(job func() jobstatus.Status, volumes []*Volume) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+
+	// statfs cannot be interrupted, and hangs on a network file system whose server is down. Neither
+	// the status nor stop waits for this goroutine.
+	go func() {
+		w.sampleDisks(volumes)
+		for sleep.For(ctx, sampleInterval) == nil {
+			w.sampleDisks(volumes)
+		}
+	}()
+
+	var running sync.WaitGroup
+	running.Go(func() {
+		for sleep.For(ctx, sampleInterval) == nil {
+			w.sampleWatermarks(jobstatus.Complete(job()))
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (w *Watcher) sampleDisks(volumes []*Volume) {
+	var disks []jobstatus.Disk
+	for _, v := range volumes {
+		if d, known := v.sample(time.Now()); known {
+			disks = append(disks, d)
+		}
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.disks = disks
+}
+
+func (w *Watcher) sampleWatermarks(job jobstatus.Status) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if job.Attempt == w.attempt.number && job.State == jobstatus.Running {
+		w.attempt.stalls = w.attempt.detector.Observe(&job)
+	}
+}
+
+// Fill takes note of the status of this instance, and adds the trends and the disks to it.
+func (w *Watcher) Fill(own *jobstatus.Status) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	now := time.Now()
+	if own.Attempt > w.attempt.number {
+		w.attempt = attempt{number: own.Attempt}
+		w.records.restart()
+	}
+
+	own.Recent = new(jobstatus.Recent)
+	if own.Attempt == w.attempt.number { // a slow caller may bring the status of an earlier attempt
+		w.records.observe(now, jobstatus.RecordTotals(own))
+		w.fillRunning(now, own)
+	}
+	own.Recent.Records = w.records.list(now)
+
+	for _, d := range w.disks {
+		d.Instance = own.Instance
+		own.Disks = append(own.Disks, d)
+	}
+}
+
+// fillRunning adds the trends that only a running attempt has.
+func (w *Watcher) fillRunning(now time.Time, own *jobstatus.Status) {
+	if own.State != jobstatus.Running {
+		return
+	}
+	if w.attempt.running.IsZero() {
+		w.attempt.running = now
+	}
+
+	own.Recent.RunningSeconds = now.Sub(w.attempt.running).Seconds()
+	own.Recent.Stalls = w.attempt.stalls
+	w.states.fillGrowth(now, own.States)
+}
