@@ -64,7 +64,28 @@ func TestPostgresLeavesOutFieldsOnlyIfAllSourcesDeclareTheirs(t *testing.T) {
 	}
 }
 
+func TestOnlyAComputedStringIsNeverAJSONKey(t *testing.T) {
+	for sink, want := range map[string]bool{
+		"from: in": false, "from: rows": false, `from: in, key: "string(id)"`: true, `from: open, key: nested`: false,
+	} {
+		got := parse(t, withSinks(postgresSink(sink, "table: t, key: k"))).Graph.ReadingBack()[0].Postgres
+		if got.TextKey != want {
+			t.Errorf("%s: got %t", sink, got.TextKey)
+		}
+	}
+}
+
+// numbered returns a list of n items in YAML, without its brackets.
+func numbered(format string, n int) string {
+	var items []string
+	for i := range n {
+		items = append(items, fmt.Sprintf(format, i))
+	}
+	return strings.Join(items, ", ")
+}
+
 func TestMistakesInAPostgresSink(t *testing.T) {
+	const rejectsToT = "\n  two: {from: in, topic: p, postgres: {" + postgresURL + ", table: u, rejects: t}}"
 	const deliver = `deliver: {url: "http://127.0.0.1:1"}`
 	for sinks, want := range map[string]string{
 		postgresSink("from: in", "batch: 5"):                                                    "postgres.table: is missing",
@@ -76,6 +97,16 @@ func TestMistakesInAPostgresSink(t *testing.T) {
 		postgresSink("from: in", "table: t, timeout: 2h"):                                       "at most 1h",
 		postgresSink("from: sums", "table: t, key: [id, total]"):                                "the key of sums has 1",
 		postgresSink("from: pairs", "table: t, key: [a, b, c]"):                                 "the key of pairs has 2",
+		postgresSink("from: in", "table: weir_clusters"):                                        "holds the offsets",
+		postgresSink("from: in", "table: pg_temp.t"):                                            "system schema",
+		postgresSink("from: in", "table: t, fields: {xmin: float}"):                             "system column",
+		postgresSink("from: in", "table: t, key: ctid"):                                         "system column",
+		postgresSink("from: in", "table: t, create: true, fields: {id: uuid}"):                  "fields.id: ",
+		postgresSink("from: in", "table: t, create: true, fields: {id: list(int)}"):             "fields.id: ",
+		postgresSink("from: pairs", "table: t, key: n"):                                         "the key of pairs has 2",
+		postgresSink("from: in", "table: t, key: ["+numbered("k%d", 33)+"]"):                    "at most 32",
+		postgresSink("from: in", "table: t, fields: {"+numbered("f%d: int", 1599)+"}"):          "at most 1600",
+		postgresSink("from: in", "table: t") + rejectsToT:                                       "rejects of the other",
 		postgresSink("from: nowhere", "table: t"):                                               "nowhere",
 		postgresSink("from: text", "table: t"):                                                  "expected JSON objects",
 		postgresSink("from: rows", "table: t"):                                                  "the sink writes a table",

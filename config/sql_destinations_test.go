@@ -26,7 +26,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 	}
 	sinks := c.Graph.Sinks
 	if db := sinks[0].Postgres; db.URL.Reveal() != "postgresql://127.0.0.1:1/shop?user=u&password=HUSH%20%26%40" ||
-		db.Key[0].Name != "s" || sinks[0].Topic != "own" {
+		db.Key[0].Name != "s" || !db.TextKey || sinks[0].Topic != "own" {
 		t.Errorf("the table is %+v at %s", db, db.URL.Reveal())
 	}
 	if f := sinks[1].Files; f.Path != "s3://lake/a" || f.RollSize != 2<<20 || f.RollEvery != time.Minute || f.PartitionBy[0] != "s" ||

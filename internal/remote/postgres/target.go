@@ -15,6 +15,9 @@ import (
 // OffsetsTable is the table that holds the offsets. It is in the schema of the sink's table.
 const OffsetsTable = "weir_offsets"
 
+// ClustersTable is the table that holds the Kafka cluster of each topic. It is beside OffsetsTable.
+const ClustersTable = "weir_clusters"
+
 // maxNameBytes is the length at which PostgreSQL silently cuts a name.
 const maxNameBytes = 63
 
@@ -28,6 +31,8 @@ type Target struct {
 	Key []schema.Field
 	// KeyFormat is json, int32 or int64. With any other, the keys arrive as text.
 	KeyFormat string
+	// TextKey is true if the pipeline computes the keys as strings, which only look like JSON by chance.
+	TextKey bool
 	// Fields are the known fields of the values. Open is true if a value may have others.
 	Fields []schema.Field
 	Open   bool
@@ -35,6 +40,9 @@ type Target struct {
 	Declared bool
 	// Create permits creating Table and adding columns to it.
 	Create bool
+	// SeveralClusters permits writing a table that has records of a topic of the same name in another
+	// Kafka cluster.
+	SeveralClusters bool
 	// Batch is the greatest number of records in a transaction, and Timeout limits its duration.
 	Batch   int
 	Timeout time.Duration
@@ -57,6 +65,9 @@ func ParseName(text string) (Name, error) {
 	if len(parts) == 1 {
 		return Name{Table: text}, nil
 	}
+	if strings.HasPrefix(parts[0], "pg_") {
+		return Name{}, errors.New("is in a system schema, expected a schema whose name does not start with pg_")
+	}
 	return Name{Schema: parts[0], Table: parts[1]}, nil
 }
 
@@ -66,6 +77,32 @@ func (n Name) String() string {
 		return Quote(n.Table)
 	}
 	return Quote(n.Schema) + "." + Quote(n.Table)
+}
+
+// Folded returns the table that n stands for in SQL without quotes.
+func (n Name) Folded() Name { return Name{Schema: Fold(n.Schema), Table: Fold(n.Table)} }
+
+// Fold returns the name that PostgreSQL stores for an identifier without quotes.
+func Fold(name string) string { return string(AppendFolded(nil, []byte(name))) }
+
+// AppendFolded appends name with its ASCII letters in lower case.
+func AppendFolded(dst, name []byte) []byte {
+	for _, c := range name {
+		if c >= 'A' && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		dst = append(dst, c)
+	}
+	return dst
+}
+
+// CheckColumn returns an error unless a table can have a column of that name.
+func CheckColumn(name string) error {
+	switch name {
+	case "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid":
+		return fmt.Errorf("%q is the name of a system column in PostgreSQL", name)
+	}
+	return CheckIdentifier(name)
 }
 
 // CheckIdentifier returns an error unless PostgreSQL can store name unchanged.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/url"
 	"regexp"
-	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -42,6 +42,7 @@ var (
 
 // ParseURL checks a connection URL. Its errors quote no part of the text. It refuses a URL in which
 // a part of the password could be taken for the host or the database, because errors name those.
+// It translates the parameters of the JDBC driver.
 func ParseURL(text string) (URL, error) {
 	text = strings.TrimSpace(text)
 	scheme, rest, found := strings.Cut(text, "://")
@@ -60,24 +61,25 @@ func ParseURL(text string) (URL, error) {
 	rest, query, _ := strings.Cut(rest, "?")
 	hosts, _, _ := strings.Cut(rest, "/")
 	for host := range strings.SplitSeq(hosts, ",") {
-		if !hostAndPort.MatchString(host) {
+		if !isHostAndPort(host) {
 			return URL{}, errors.New("has an invalid host or port, expected HOST:PORT after the @")
 		}
 	}
-	if err := checkParameters(query); err != nil {
+
+	translated, err := translateParameters(query)
+	if err != nil {
 		return URL{}, err
 	}
+	text = strings.TrimSuffix(text, query) + translated
 	return URL{func() string { return text }}, nil
 }
 
-func checkParameters(query string) error {
-	for parameter := range strings.SplitSeq(query, "&") {
-		switch name, value, found := strings.Cut(parameter, "="); {
-		case !found && parameter != "":
-			return errEscape
-		case name == "sslmode" && !slices.Contains(sslModes, value):
-			return errors.New("has an unknown sslmode, expected one of " + strings.Join(sslModes, ", "))
-		}
+func isHostAndPort(text string) bool {
+	match := hostAndPort.FindStringSubmatch(text)
+	if match == nil || match[2] == "" {
+		return match != nil
 	}
-	return nil
+
+	port, err := strconv.ParseUint(match[2][1:], 10, 16)
+	return err == nil && port > 0
 }

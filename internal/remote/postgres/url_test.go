@@ -8,6 +8,13 @@ import (
 )
 
 var urls = map[string]bool{
+	"postgres://db/shop?TimeZone=UTC&work_mem=1MB&app.tenant=a":      true,
+	"postgres://db/shop?password=a&HUSH=b":                           false,
+	"postgres://db/shop?socketFactory=HUSH":                          false,
+	"postgres://db/shop?connect_timeout=HUSH":                        false,
+	"postgres://db/shop?targetServerType=secondary":                  false,
+	"postgres://db/shop?target_session_attrs=standby":                false,
+	"postgres://db:65536/shop":                                       false,
 	"postgres://u:HUSH@db/shop\n":                                    true,
 	"postgresql://u:HUSH%40%2F@a:1,[::1]:2/shop?sslmode=verify-full": true,
 	"postgres:///shop?host=/run/db&password=HUSH":                    true,
@@ -25,7 +32,7 @@ var urls = map[string]bool{
 func TestAURLIsCheckedAndNeverPrinted(t *testing.T) {
 	for text, valid := range urls {
 		u, err := ParseURL(text)
-		if (err == nil) != valid {
+		if (err == nil) != valid || valid && u.Reveal() != strings.TrimSpace(text) {
 			t.Errorf("%q: %v", text, err)
 		}
 		target := Target{URL: u}
@@ -36,14 +43,37 @@ func TestAURLIsCheckedAndNeverPrinted(t *testing.T) {
 	}
 }
 
+func TestParametersOfJDBCAreTranslated(t *testing.T) {
+	const address = "postgresql://db/shop?"
+	for given, want := range map[string]string{
+		"currentSchema=a,b&stringtype=unspecified":            "search_path=a,b",
+		"ApplicationName=x&connectTimeout=5":                  "application_name=x&connect_timeout=5",
+		"reWriteBatchedInserts=true&targetServerType=primary": "",
+	} {
+		if u, err := ParseURL(address + given); err != nil || u.Reveal() != address+want {
+			t.Errorf("%s gives %s, %v", given, u.Reveal(), err)
+		}
+	}
+}
+
 func FuzzParseURL(f *testing.F) {
 	for text := range urls {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		u, err := ParseURL(text)
-		if err != nil && strings.Contains(err.Error(), "HUSH") || err == nil && u.Reveal() != strings.TrimSpace(text) {
-			t.Errorf("%q gives %q, %v", text, u.Reveal(), err)
+		if err != nil {
+			if strings.Contains(err.Error(), "HUSH") {
+				t.Errorf("%q gives %v", text, err)
+			}
+			return
+		}
+
+		address, _, _ := strings.Cut(strings.TrimSpace(text), "?")
+		kept, _, _ := strings.Cut(u.Reveal(), "?")
+		again, err := ParseURL(u.Reveal())
+		if kept != address || err != nil || again.Reveal() != strings.TrimSpace(u.Reveal()) {
+			t.Errorf("%q gives %q, and then %q, %v", text, u.Reveal(), again.Reveal(), err)
 		}
 	})
 }

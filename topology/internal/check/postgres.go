@@ -33,11 +33,17 @@ func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.Sink
 		return t
 	}
 	t.Fields, t.Open = c.readBackFields(sink)
+	written := t.Fields
 	t.Fields = withColumns(compiler, t.Fields, given.Get("fields"))
 	c.typePostgresColumns(t, sink, keyPartTypes(compiler, given.Get("key"), c.graph, sink))
+	t.TextKey = computesTextKeys(c.graph, sink)
+	checkCreatedTypes(compiler, given.Get("fields"), t, written)
+	checkSingleKeyColumn(compiler, given.Get("key"), t, c.graph, sink)
+	checkPostgresLimits(compiler, given, t)
+	checkOtherTables(compiler, given, t, c.graph)
 	t.Declared = declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
 	for _, f := range t.Fields {
-		if err := postgres.CheckIdentifier(f.Name); err != nil {
+		if err := postgres.CheckColumn(f.Name); err != nil {
 			compiler.Errorf(given, "the field %v; rename it with a map", err)
 		}
 	}
@@ -52,6 +58,7 @@ func parsePostgres(c *verb.Compiler, given verb.Arg) *postgres.Target {
 	t := &postgres.Target{
 		Table: parseTableName(c, given.Get("table")), Rejects: parseTableName(c, given.Get("rejects")),
 		Create: given.Get("create").Text == "true", Batch: defaultPostgresBatch, Timeout: defaultPostgresTimeout,
+		SeveralClusters: given.Get("several_clusters").Text == "true",
 	}
 	if url := given.Get("url"); url.Given() {
 		var err error
@@ -73,7 +80,7 @@ func parsePostgres(c *verb.Compiler, given verb.Arg) *postgres.Target {
 	}
 	key := given.Get("key")
 	for _, column := range key.Items {
-		if err := postgres.CheckIdentifier(column.Text); err != nil {
+		if err := postgres.CheckColumn(column.Text); err != nil {
 			c.Errorf(key, "%v", err)
 		} else if indexOfField(t.Key, column.Text) >= 0 {
 			c.Errorf(key, "has the column %s twice, expected once", column.Text)
@@ -87,7 +94,7 @@ func parseTableName(c *verb.Compiler, a verb.Arg) postgres.Name {
 	name, err := postgres.ParseName(a.Text)
 	if a.Given() && err != nil {
 		c.Errorf(a, "%v", err)
-	} else if name.Table == postgres.OffsetsTable {
+	} else if table := postgres.Fold(name.Table); table == postgres.OffsetsTable || table == postgres.ClustersTable {
 		c.Errorf(a, "%s holds the offsets of the sinks, expected another name", name.Table)
 	}
 	return name

@@ -45,3 +45,15 @@ func declaresFields(g *dag.Graph, stream *dag.Lineage, known []schema.Field) boo
 		return s.Decoding.HasSchema() || len(s.Shape.Fields.Columns) == 0 || slices.ContainsFunc(s.Shape.Fields.Columns, unknown)
 	})
 }
+
+// computesTextKeys reports whether the pipeline has set the keys of all records of a sink to strings.
+func computesTextKeys(g *dag.Graph, sink *dag.SinkNode) bool {
+	for i, from := range sink.From {
+		in := &sink.Inputs[i]
+		computed := in.Key != nil || g.Stream(from).Lineage.Rekeyed
+		if !computed || orAny(sinkKeyType(g, in, sink.From[i:i+1])).Kind != schema.String {
+			return false
+		}
+	}
+	return true
+}

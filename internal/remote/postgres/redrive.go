@@ -1,0 +1,24 @@
+package postgres
+
+// RedriveOptions controls how the records in a table of rejects are written again.
+type RedriveOptions struct {
+	// DryRun rolls back each write.
+	DryRun bool
+	// Overwrite also writes the records that would count as unverified.
+	Overwrite bool
+}
+
+// RedriveReport counts the records in a table of rejects by what a redrive has done with them. Only
+// the written ones leave that table.
+type RedriveReport struct {
+	// Written records are in the sink's table now.
+	Written int `json:"written"`
+	// Superseded records precede a newer record of their key.
+	Superseded int `json:"superseded"`
+	// Unverified records may be older than their row. The topic no longer has them in this form,
+	// other topics write the table too, or the sink has not reached their offset.
+	Unverified int `json:"unverified"`
+	// Refused records still do not fit the table. FirstRefusal names one of them, with the reason.
+	Refused      int    `json:"refused"`
+	FirstRefusal string `json:"first_refusal,omitempty"`
+}
