@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/duckdbtest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/postgrestest"
@@ -63,7 +66,27 @@ sinks:
 	b.awaitOrder("id + 1, who, amount, typeof(amount), ts, d + 1", "8|a/b|19.90|DECIMAL(12,2)|2026-01-31 08:00:00.12+00|2026-02-01")
 	b.e.Produce(b.in, kafkatest.Record{Key: []byte("ann")})
 	db.Await("SELECT count(*), (SELECT count(*) FROM r) FROM t", "0|1")
+	b.redriveOrder(db)
 	b.stop()
+}
+
+// redriveOrder has an order rejected. The redrive must decode the topic to find it there.
+func (b *filesBench) redriveOrder(db postgrestest.Database) {
+	db.Query("TRUNCATE r; ALTER TABLE t ADD CONSTRAINT never CHECK (false)")
+	b.e.Produce(b.in, kafkatest.Record{Key: []byte("ann"), Value: []byte(typedOrder)})
+	db.Await("SELECT count(*) FROM r", "1")
+	db.Query("ALTER TABLE t DROP CONSTRAINT never")
+
+	client, err := scan.Open(b.t.Context(), b.settings.Kafka)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	defer client.Close()
+
+	report, err := sidecar.RedriveRejects(b.t.Context(), client, b.settings.Graph.ReadingBack()[1], postgres.RedriveOptions{})
+	if err != nil || report.Written != 1 {
+		b.t.Errorf("got %+v, %v", report, err)
+	}
 }
 
 func (b *filesBench) fromScript(db postgrestest.Database) {

@@ -34,6 +34,9 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 	if err != nil {
 		return unreadable(err)
 	}
+	if err := r.tellOrigin(ctx, cluster); err != nil {
+		return unreadable(err)
+	}
 	for _, p := range r.active() {
 		first := firsts[p.number]
 		cursor, err := p.writer.(destination.Resumer).Resume(ctx, first, ends)
@@ -49,7 +52,8 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 			p.resumeAt(first, first)
 		default:
 			r.haltPartition(p.number, fmt.Errorf("the topic was recreated: the stored offset %d belongs to topic ID %s, not %s; "+
-				"restart with --accept-loss=%s to write the new topic from its beginning",
+				"restart with --accept-loss=%s to write the new topic from its beginning, "+
+				"unless a job on another Kafka cluster writes to this destination",
 				cursor.Offset, cursor.TopicID, first.TopicID, first.Topic))
 		}
 	}

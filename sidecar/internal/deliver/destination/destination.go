@@ -22,6 +22,23 @@ type Destination interface {
 	Close()
 }
 
+// OriginAware is a Destination that tells topics of the same name in different Kafka clusters apart.
+type OriginAware interface {
+	Destination
+	// SetOrigin precedes Resumer.Resume. No writer is in use meanwhile.
+	SetOrigin(Origin)
+}
+
+// Origin describes where a topic is.
+type Origin struct {
+	// Cluster is the ID of the Kafka cluster. Clusters that start from one image can share it.
+	Cluster string
+	// Ledger is the ID of the job's ledger topic, which differs also in such clusters. It may be zero.
+	Ledger record.TopicID
+	// AcceptsLoss is true if --accept-loss names the topic.
+	AcceptsLoss bool
+}
+
 // Writer receives the records of one partition in order. One goroutine uses it at a time.
 //
 // Checkpoints store the cursor of a plain Writer, which therefore gets a record at least once.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 )
@@ -26,6 +27,14 @@ var (
 type cell struct {
 	start, end uint32
 	state      cellState
+}
+
+// member is a field whose name differs in case from its column. A field with the exact name has
+// precedence.
+type member struct {
+	column int
+	name   string
+	value  []byte
 }
 
 type cellState uint8
@@ -49,6 +58,10 @@ type batch struct {
 	otherBytes int
 	// leftOut is the name of an undeclared field that has no column, or "".
 	leftOut string
+	// generated is the name of a generated column whose field was left out, or "".
+	generated string
+	// otherCase is the buffer of setFields.
+	otherCase []member
 	// written is the buffer of addToRun.
 	written []int
 }
@@ -117,27 +130,64 @@ func (b *batch) setFields(t *table, row []cell, value []byte) error {
 	if value = lazyjson.Trim(value); len(value) == 0 || value[0] != '{' {
 		return errNotObject
 	}
-	return lazyjson.Members(value, func(name, value []byte) error {
-		switch i, ok := t.byName[string(name)]; {
-		case ok && isNull(value):
-			row[i] = cell{state: hasNull}
-		case ok:
-			text, err := t.columns[i].appendValue(b.text, value)
-			if err != nil {
-				return t.columns[i].describe(err)
-			}
-			row[i] = b.keep(text)
-		case isNull(value):
-		case t.target.Declared:
-			if b.leftOut == "" {
-				b.leftOut = shorten(string(name))
-			}
-		default:
-			field := redact.Wrap(errors.New(shorten(string(name))))
-			return fmt.Errorf("%w: this field has no writable column in table %s; add the column", field, t.name)
+
+	b.otherCase = b.otherCase[:0]
+	err := lazyjson.Members(value, func(name, value []byte) error {
+		if i, ok := t.byName[string(name)]; ok {
+			return b.setCell(&t.columns[i], &row[i], value)
 		}
-		return nil
+
+		var folded [64]byte
+		if i, ok := t.byFolded[string(postgres.AppendFolded(folded[:0], name))]; ok {
+			b.otherCase = append(b.otherCase, member{column: i, name: string(name), value: value})
+			return nil
+		}
+		return b.leaveOut(t, name, value)
 	})
+	if err != nil {
+		return err
+	}
+
+	for _, m := range b.otherCase {
+		if row[m.column].state == absent {
+			err = b.setCell(&t.columns[m.column], &row[m.column], m.value)
+		} else {
+			err = b.leaveOut(t, []byte(m.name), m.value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b *batch) setCell(c *column, to *cell, value []byte) error {
+	switch {
+	case c.generated:
+		b.generated = c.name
+	case isNull(value):
+		*to = cell{state: hasNull}
+	default:
+		text, err := c.appendValue(b.text, value)
+		if err != nil {
+			return c.describe(err)
+		}
+		*to = b.keep(text)
+	}
+	return nil
+}
+
+// leaveOut handles a field without a column. It returns an error if the field needs one.
+func (b *batch) leaveOut(t *table, name, value []byte) error {
+	switch {
+	case isNull(value):
+	case !t.target.Declared:
+		field := redact.Wrap(errors.New(shorten(string(name))))
+		return fmt.Errorf("%w: this field has no writable column in table %s; add the column", field, t.name)
+	case b.leftOut == "":
+		b.leftOut = shorten(string(name))
+	}
+	return nil
 }
 
 // keep returns a cell for the text that was appended to b.text.
@@ -177,26 +227,4 @@ func (b *batch) addToRun(t *table, c change) error {
 	}
 	last.changes = append(last.changes, c)
 	return nil
-}
-
-// netEffect returns the rows to delete, and the rows to upsert after that. A statement can change a
-// row only once, so only the last value of each key remains. An earlier tombstone still deletes the
-// row, which resets the columns that the sink does not write.
-func (b *batch) netEffect(t *table, changes []change) (deletes, upserts []change) {
-	seen := make(map[string]bool, len(changes))
-	var key []byte
-	for _, c := range slices.Backward(changes) {
-		key = key[:0]
-		for _, i := range t.key {
-			key = append(append(key, b.textOf(b.cells[c.row+i])...), 0) // no text has a NUL
-		}
-		if c.tombstone {
-			deletes = append(deletes, c)
-		} else if !seen[string(key)] {
-			upserts = append(upserts, c)
-		}
-		seen[string(key)] = true
-	}
-	slices.Reverse(upserts)
-	return deletes, upserts
 }

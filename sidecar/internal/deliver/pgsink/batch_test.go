@@ -28,7 +28,7 @@ func tableOf(target *postgres.Target, types ...string) *table {
 		c.array = name[0] == '_'
 		t.add(c)
 	}
-	t.findKey()
+	t.matchFields()
 	return t
 }
 
@@ -37,6 +37,15 @@ func TestKeysBecomeColumns(t *testing.T) {
 		{"text", "", `"a"`, `{}`, "\"a\"\n"},
 		{"text", "json", `"a"`, `{"text":"a"}`, "a\n"},
 		{"int8", "json", `{"int8":7}`, `{}`, "7\n"},
+		{"int8", "", `{"int8":7}`, `{"int8":7}`, "7\n"},
+		{"text", "", `{"TEXT":"a"}`, `{}`, "a\n"},
+		{"int8", "", `{"schema":{},"payload":{"int8":7}}`, `{}`, "7\n"},
+		{"text", "", `{"other":1}`, `{}`, `{"other":1}` + "\n"},
+		{"jsonb", "", `{"jsonb":1}`, `{}`, `{"jsonb":1}` + "\n"},
+		{"jsonb", "json", `"[1]"`, `{}`, `"[1]"` + "\n"},
+		{"float8", "", "0.0001", `{"float8":1.0E-4}`, "0.0001\n"},
+		{"numeric", "", "1200", `{"numeric":1.2e3}`, "1200\n"},
+		{"int8", "", "9007199254740993", `{"int8":9007199254740992}`, errOtherKey.Error()},
 		{"int8", "int32", "\xff\xff\xff\xfe", `{}`, "-2\n"},
 		{"bytea", "", "\x00\xff", `{}`, `\\x00ff` + "\n"},
 		{"numeric", "", "1.5", `{"numeric":1.50}`, "1.5\n"},
@@ -58,6 +67,65 @@ func TestKeysBecomeColumns(t *testing.T) {
 			}
 		} else if got := b.appendCopyData(nil, b.runs[0]); string(got) != c.want {
 			t.Errorf("%q: got %q", c, got)
+		}
+	}
+}
+
+func TestFieldsFindTheirColumns(t *testing.T) {
+	for _, c := range []struct{ columns, known, value, want string }{
+		{"userid", "userId", `{"userId":"a"}`, "a\n"},
+		{"userid", "", `{"userId":"a"}`, "a\n"},
+		{"userId", "userid", `{"userid":"a"}`, "a\n"},
+		{"userid userId", "userId", `{"userId":"a"}`, "\\N\ta\n"},
+		{"userid", "userId", `{"userId":"a","userid":"b"}`, "add the column"},
+		{"userid", "", `{"userId":"a","userid":"b"}`, "add the column"},
+		{"userID userId", "", `{"userid":"a"}`, "add the column"},
+		{"jsonb", "jsonb", `{"jsonb":"7"}`, "7\n"},
+		{"jsonb", "", `{"jsonb":"7"}`, `"7"` + "\n"},
+		{"jsonb", "", `{"jsonb":"[7]"}`, "[7]\n"},
+	} {
+		target := &postgres.Target{Open: true, Fields: fields(schema.String, strings.Fields(c.known)...)}
+		var b batch
+		if err := b.fill(tableOf(target, strings.Fields(c.columns)...), []record.Record{{Value: []byte(c.value)}}); err != nil {
+			if !strings.HasSuffix(err.Error(), c.want) {
+				t.Errorf("%q: %v", c, err)
+			}
+		} else if got := b.appendCopyData(nil, b.runs[0]); string(got) != c.want {
+			t.Errorf("%q: got %q", c, got)
+		}
+	}
+}
+
+func TestAComputedKeyIsTakenLiterally(t *testing.T) {
+	to := tableOf(&postgres.Target{Key: fields(schema.String, "text"), TextKey: true}, "text")
+	if to.namesItsColumn([]byte(`{"text":"a"}`)) {
+		t.Error("the key would change the row of the key a")
+	}
+}
+
+func TestChangesShareStatements(t *testing.T) {
+	to := tableOf(&postgres.Target{Key: fields(schema.String, "text")}, "text")
+	var records []record.Record
+	for _, key := range []byte("abacb") {
+		records = append(records, record.Record{Key: []byte{key}, Value: []byte("{}")})
+	}
+	records = append(records, record.Record{Key: []byte("c")}, records[0])
+
+	var b batch
+	if err := b.fill(to, records); err != nil {
+		t.Fatal(err)
+	}
+
+	for g, want := range map[grouping]string{byKey: "c ba ", inOrder: "ab acb c a ", byRow: "a b a c b c a "} {
+		var got []byte
+		for group := range b.groups(to, g, b.runs[0].changes) {
+			for _, c := range group {
+				got = append(got, b.textOf(b.cells[c.row])...)
+			}
+			got = append(got, ' ')
+		}
+		if string(got) != want {
+			t.Errorf("grouping %d: got %q, want %q", g, got, want)
 		}
 	}
 }

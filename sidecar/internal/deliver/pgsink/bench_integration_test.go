@@ -14,13 +14,18 @@ import (
 )
 
 // BenchmarkAgainstCopy compares one partition's writer, which starts from JSON, with a single COPY
-// of the same rows as prepared text. Kafka takes no part. Only the table for upserts has an index.
+// of the same rows as prepared text. Kafka takes no part. Only the tables for upserts have indexes.
 func BenchmarkAgainstCopy(b *testing.B) {
 	db := postgrestest.Start(b)
 	for _, c := range []struct {
 		name, constraint string
 		key              []schema.Field
-	}{{"append", "", nil}, {"upsert", "PRIMARY KEY", fields(schema.Int, "id")}} {
+	}{
+		{"append", "", nil},
+		{"upsert", "PRIMARY KEY", fields(schema.Int, "id")},
+		{"in_order", "PRIMARY KEY, email text UNIQUE", fields(schema.Int, "id")},
+		{"by_row", "PRIMARY KEY, parent bigint REFERENCES t", fields(schema.Int, "id")},
+	} {
 		b.Run(c.name, func(b *testing.B) {
 			db.Query(`DROP TABLE IF EXISTS t, copied;
 				CREATE TABLE t (id bigint ` + c.constraint + `, customer text, amount numeric(12,2), at timestamptz, details jsonb);
@@ -35,7 +40,7 @@ func BenchmarkAgainstCopy(b *testing.B) {
 				d.add(fmt.Sprint(i), fmt.Sprintf(`{"id":%d,"customer":"customer-%d","amount":%d.99,"at":%q,"details":%s}`, row...))
 			}
 			began := time.Now()
-			if _, err := conn.CopyFrom(b.Context(), &text, "COPY copied FROM STDIN"); err != nil {
+			if _, err := conn.CopyFrom(b.Context(), &text, "COPY copied (id, customer, amount, at, details) FROM STDIN"); err != nil {
 				b.Fatal(err)
 			}
 			copying := time.Since(began)

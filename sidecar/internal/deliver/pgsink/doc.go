@@ -20,11 +20,17 @@
 // lower number, which rules out a cycle. The rule needs no history, so it also holds for a table that
 // is restored or filled again.
 //
+// # Order
+//
+// A table with a key ends as if each change had been a statement of its own. The catalog tells how
+// many changes can share a statement without altering that result (grouping).
+//
 // # Refused records
 //
 // PostgreSQL tells only in the words of a message which row it has refused. The writer therefore
 // halves the batch until the record is alone. Each half is a transaction of its own, so the search
-// also finds the violation of a deferred constraint.
+// also finds the violation of a deferred constraint. blame tells a bad row from a bad table, and
+// Sink.Redrive writes rejected records again.
 //
 // # Poolers
 //

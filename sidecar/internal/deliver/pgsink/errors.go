@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -22,11 +20,11 @@ const (
 	lockNotAvailable       = "55P03"
 	queryCanceled          = "57014"
 	invalidColumnReference = "42P10"
+	insufficientPrivilege  = "42501"
+	sequenceExhausted      = "2200H"
+	outOfRange             = "22003"
+	uniqueViolation        = "23505"
 )
-
-// refusalClasses are the SQLSTATE classes that the content of a row causes: cardinality violation,
-// data exception, constraint violation, exceeded limit, and an exception of a PL/pgSQL trigger.
-var refusalClasses = []string{"21", "22", "23", "54", "P0"}
 
 // sqlState returns the code of the server's error, or "".
 func sqlState(err error) string {
@@ -41,12 +39,16 @@ func timedOut(err error) bool {
 }
 
 // rowError is the server's response to a statement with rows, or to their commit.
-type rowError struct{ cause *pgconn.PgError }
+type rowError struct {
+	cause *pgconn.PgError
+	// unparsable is true if a value is known to be invalid for the type of its column.
+	unparsable bool
+}
 
 // ofRows turns an error of the server into a *rowError, and returns any other unchanged.
 func ofRows(err error) error {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return &rowError{e}
+		return &rowError{cause: e}
 	}
 	return err
 }
@@ -67,11 +69,5 @@ func (e *rowError) with(text string) string {
 }
 
 func (e *rowError) Unwrap() error { return e.cause }
-
-// isRefusal reports whether the server has refused one of the rows of a transaction.
-func isRefusal(err error) bool {
-	e, ok := errors.AsType[*rowError](err)
-	return ok && slices.ContainsFunc(refusalClasses, func(class string) bool { return strings.HasPrefix(e.cause.Code, class) })
-}
 
 func shorten(text string) string { return printable.Text(clip.Middle(text, maxMessageBytes)) }

@@ -43,7 +43,7 @@ func (o offsets) reached(ctx context.Context, ends []record.Position) error {
 func (o offsets) checkGrowth(ctx context.Context, p record.Position, partitions int) error {
 	rows, err := o.query(ctx, "SELECT partitions, quote_literal(table_name), quote_literal(topic) FROM "+o.name()+`
 		WHERE table_name = $1 AND relation = $2::regclass AND topic = $3 AND topic_id = $4 AND $5 % partitions <> 0 LIMIT 1`,
-		p.Topic, p.TopicID, partitions)
+		o.topic, p.TopicID, partitions)
 	if err != nil || len(rows) == 0 {
 		return err
 	}

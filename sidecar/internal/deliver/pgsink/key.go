@@ -2,8 +2,11 @@ package pgsink
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"math/big"
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/intkey"
@@ -15,7 +18,8 @@ var (
 	errNoKey   = errors.New("the record has no key; set the sink's key for later records, and skip this one or set rejects")
 	errNullKey = errors.New("this part of the record's key is null or missing; give it a default with ?? for later " +
 		"records, and skip this one or set rejects")
-	errOtherKey = errors.New("the record's key differs from the field of this name; set the sink's key to that field")
+	errOtherKey = errors.New("the record's key differs from the field of this name; give the records that field as their " +
+		"key, tombstones too, or name another column in postgres.key")
 )
 
 // setKey fills the key columns of a row that has the fields of its value.
@@ -31,7 +35,7 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 		}
 		key = strconv.AppendInt(nil, n, 10)
 	}
-	if c := &t.columns[t.key[0]]; len(t.key) == 1 && format != "json" && !c.array {
+	if c := &t.columns[t.key[0]]; len(t.key) == 1 && format != "json" && !c.array && !t.namesItsColumn(key) {
 		if c.class == bytesClass && t.target.Key[0].Type.Kind != schema.Bytes {
 			return c.describe(b.setKeyCell(c, &row[t.key[0]], appendBytes(b.text, key)))
 		}
@@ -42,6 +46,18 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 		return c.describe(err)
 	}
 	return b.setJSONKey(t, row, key)
+}
+
+// namesItsColumn reports whether the key for a single column is an object such as {"id":7}. A json or
+// bytea column takes the whole key, and so does any column if the pipeline computes keys as strings.
+func (t *table) namesItsColumn(key []byte) bool {
+	class := t.columns[t.key[0]].class
+	if t.target.TextKey || class == jsonClass || class == bytesClass || !bytes.HasPrefix(lazyjson.Trim(key), []byte("{")) {
+		return false
+	}
+
+	parts := keyParts(t, key)
+	return len(parts) == 1 && parts[0] != nil
 }
 
 func (b *batch) setJSONKey(t *table, row []cell, key []byte) error {
@@ -73,16 +89,9 @@ func keyParts(t *table, key []byte) (parts [][]byte) {
 	switch {
 	case err != nil:
 	case key[0] == '{':
-		parts = make([][]byte, len(t.key))
-		err = lazyjson.Members(key, func(name, value []byte) error {
-			for n, f := range t.target.Key {
-				if f.Name == string(name) {
-					parts[n] = value
-					return nil
-				}
-			}
-			return errOtherKey
-		})
+		if parts, err = namedParts(t, key); err != nil {
+			parts, err = connectParts(t, key)
+		}
 	case key[0] == '[' && len(t.key) > 1:
 		var elements [][]byte
 		err = lazyjson.Elements(key, func(element []byte) error {
@@ -101,6 +110,29 @@ func keyParts(t *table, key []byte) (parts [][]byte) {
 	return parts
 }
 
+func namedParts(t *table, object []byte) ([][]byte, error) {
+	parts := make([][]byte, len(t.key))
+	return parts, lazyjson.Members(object, func(name, value []byte) error {
+		i, found := t.find(string(name))
+		n := slices.Index(t.key, i)
+		if !found || n < 0 || parts[n] != nil {
+			return errOtherKey
+		}
+		parts[n] = value
+		return nil
+	})
+}
+
+// connectParts splits a key in the envelope that Kafka Connect writes with schemas.enable.
+func connectParts(t *table, object []byte) ([][]byte, error) {
+	members := make([][]byte, 2)
+	err := lazyjson.Fields(object, []string{"schema", "payload"}, members)
+	if err != nil || members[0] == nil || !bytes.HasPrefix(members[1], []byte("{")) {
+		return nil, errOtherKey
+	}
+	return namedParts(t, members[1])
+}
+
 // setKeyCell stores the part of a key that was appended to b.text. A field of the same name must
 // agree with it, because the row would otherwise lose that field. Keys are canonical, so 1.50 in a
 // field is 1.5 in the key.
@@ -110,8 +142,26 @@ func (b *batch) setKeyCell(c *column, to *cell, appended []byte) error {
 	if field.state != hasText || c.class == jsonClass {
 		return nil
 	}
-	if own, key := b.textOf(field), b.textOf(*to); !bytes.Equal(trimFraction(own), trimFraction(key)) {
+
+	own, key := b.textOf(field), b.textOf(*to)
+	if !bytes.Equal(trimFraction(own), trimFraction(key)) && !c.sameNumber(own, key) {
 		return errOtherKey
 	}
 	return nil
+}
+
+// sameNumber reports whether two texts are one number to the column, as 1.0E-4 and 0.0001 are.
+func (c *column) sameNumber(a, b []byte) bool {
+	x, errA := strconv.ParseFloat(string(a), 64)
+	y, errB := strconv.ParseFloat(string(b), 64)
+	switch {
+	case errA != nil || errB != nil || x != y || !json.Valid(a) || !json.Valid(b):
+		return false
+	case c.class == floatClass, x == 0: // the exponent of a zero can be too large for a fraction
+		return true
+	}
+
+	exactA, okA := new(big.Rat).SetString(string(a))
+	exactB, okB := new(big.Rat).SetString(string(b))
+	return okA && okB && exactA.Cmp(exactB) == 0
 }

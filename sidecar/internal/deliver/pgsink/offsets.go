@@ -24,6 +24,8 @@ const ofPartition = " WHERE table_name = $1 AND relation = $2::regclass AND topi
 type offsets struct {
 	conn *conn
 	of   postgres.Name
+	// topic is the stored name of the topic. Only the methods for partitions need it.
+	topic string
 }
 
 func offsetsName(of postgres.Name) postgres.Name {
@@ -47,7 +49,7 @@ func moved(from record.Position) error {
 
 // load returns the stored position of the partition of p, or destination.ErrMoved if there is none.
 func (o offsets) load(ctx context.Context, p record.Position) (record.Position, error) {
-	rows, err := o.query(ctx, "SELECT next_offset, leader_epoch, topic_id FROM "+o.name()+ofPartition, p.Topic, p.Partition)
+	rows, err := o.query(ctx, "SELECT next_offset, leader_epoch, topic_id FROM "+o.name()+ofPartition, o.topic, p.Partition)
 	if err != nil {
 		return p, err
 	}
@@ -64,16 +66,13 @@ func (o offsets) load(ctx context.Context, p record.Position) (record.Position, 
 	return stored, nil
 }
 
-// loadOrStart stores first unless the partition has a position. It reads before it inserts, because
-// an insert would wait for a writer that holds the row.
-func (o offsets) loadOrStart(ctx context.Context, first record.Position, partitions int) (record.Position, error) {
-	if stored, err := o.load(ctx, first); !errors.Is(err, destination.ErrMoved) {
-		return stored, err
-	}
+// start stores first unless the partition has a position, and returns the stored one. It waits for
+// a writer that holds the row, so try load first.
+func (o offsets) start(ctx context.Context, first record.Position, partitions int) (record.Position, error) {
 	_, err := o.query(ctx, "INSERT INTO "+o.name()+`
 		(table_name, relation, topic, partition, next_offset, leader_epoch, topic_id, partitions)
 		VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING`,
-		first.Topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID, partitions)
+		o.topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID, partitions)
 	if err != nil {
 		return first, err
 	}
@@ -93,7 +92,7 @@ func (o offsets) verify(ctx context.Context, want record.Position) error {
 func (o offsets) move(ctx context.Context, from, to record.Position, partitions int) error {
 	rows, err := o.query(ctx, "UPDATE "+o.name()+" SET next_offset = $7, topic_id = $8, leader_epoch = $9, partitions = $10"+
 		ofPartition+" AND next_offset = $5 AND topic_id = $6 RETURNING 1",
-		from.Topic, from.Partition, from.Offset, from.TopicID, to.Offset, to.TopicID, to.LeaderEpoch, partitions)
+		o.topic, from.Partition, from.Offset, from.TopicID, to.Offset, to.TopicID, to.LeaderEpoch, partitions)
 	if err == nil && len(rows) == 0 {
 		return moved(from)
 	}
@@ -113,24 +112,4 @@ func (o offsets) evictStalled(ctx context.Context) error {
 		AND a.wait_event_type = 'Client'
 		AND a.xact_start < clock_timestamp() - $3 * interval '1 millisecond'`, o.conn.timeout.Milliseconds())
 	return err
-}
-
-// checkIdentity handles a table that was replaced or renamed since its offsets were stored. An empty
-// table starts from scratch. Only an administrator knows which records any other table holds.
-func (o offsets) checkIdentity(ctx context.Context) error {
-	mismatched := " FROM " + o.name() + " WHERE (table_name = $1) <> (relation = $2::regclass)"
-	find := "SELECT quote_literal($1::text), quote_literal($2::regclass), quote_literal(table_name)" + mismatched + " LIMIT 1"
-	if rows, err := o.query(ctx, find); err != nil || len(rows) == 0 {
-		return err
-	}
-	if _, err := o.query(ctx, "DELETE"+mismatched+" AND NOT EXISTS (SELECT FROM "+o.of.String()+")"); err != nil {
-		return err
-	}
-	rows, err := o.query(ctx, find)
-	if err != nil || len(rows) == 0 {
-		return err
-	}
-	return fmt.Errorf("the table was replaced or renamed, and is not empty; empty it to have it filled again, "+
-		"or keep the offsets with: UPDATE %s SET table_name = %s, relation = %s WHERE table_name = %s",
-		o.name(), rows[0][0], rows[0][1], rows[0][2])
 }

@@ -48,7 +48,7 @@ func prepare(ctx context.Context, c *conn, target *postgres.Target, logger *slog
 	if err != nil {
 		return nil, err
 	}
-	return t, offsets{c, t.name}.checkIdentity(ctx)
+	return t, offsets{conn: c, of: t.name}.checkIdentity(ctx)
 }
 
 // definer creates tables and columns.
@@ -69,7 +69,7 @@ func (d definer) addColumns(ctx context.Context, t *table) error {
 	const add = " ADD COLUMN IF NOT EXISTS "
 	err := d.run(ctx, "ALTER TABLE "+t.name.String()+add+strings.Join(columnDefinitions(t.missing()), ","+add))
 	if sqlState(err) == lockNotAvailable { // a stalled writer locks the table too
-		return errors.Join(err, offsets{d.conn, t.name}.evictStalled(ctx))
+		return errors.Join(err, offsets{conn: d.conn, of: t.name}.evictStalled(ctx))
 	}
 	return err
 }
@@ -110,18 +110,22 @@ func fieldNames(fields []schema.Field) string {
 // record, and so must not reach the table of rejects.
 func (t *table) check() error {
 	var problems []string
-	known := knownFields(t.target)
-	for _, f := range known {
+	for _, f := range knownFields(t.target) {
 		if i, ok := t.byName[f.Name]; !ok {
 			problems = append(problems, fmt.Sprintf("there is no writable column %q: add it as %s, or change the pipeline",
 				f.Name, sqlType(f.Type)))
-		} else if c := &t.columns[i]; !c.takes(f.Type) {
+		} else if c := &t.columns[i]; !c.generated && !c.takes(f.Type) {
 			problems = append(problems, fmt.Sprintf("column %q is %s, expected a type such as %s", f.Name, c.declared, sqlType(f.Type)))
 		}
 	}
 	for _, c := range t.columns {
-		if c.notNull && !c.hasDefault && !t.hasTriggers && !t.target.Open && !hasField(known, c.name) {
+		if c.notNull && !c.hasDefault && !t.hasTriggers && !t.target.Open && !c.known {
 			problems = append(problems, fmt.Sprintf("column %q is NOT NULL, but no field has its name: give it a default", c.name))
+		}
+	}
+	for _, i := range t.key {
+		if c := &t.columns[i]; c.generated {
+			problems = append(problems, fmt.Sprintf("column %q is generated, so it cannot take the key: change postgres.key", c.name))
 		}
 	}
 	if len(problems) > 0 {
@@ -142,13 +146,15 @@ func checkStatements(ctx context.Context, c *conn, t *table) error {
 		}
 	}
 	var columns []int
-	for _, f := range knownFields(t.target) {
-		columns = append(columns, t.byName[f.Name])
+	for i, column := range t.columns {
+		if column.known && !column.generated {
+			columns = append(columns, i)
+		}
 	}
 	if len(columns) == 0 {
 		return nil
 	}
-	err := explain(t.insertStatement(columns), len(columns))
+	err := explain(t.insertStatement(columns).many, len(columns))
 	if sqlState(err) == invalidColumnReference {
 		return fmt.Errorf("there is no primary key or unique index on exactly (%s); add one, or change postgres.key", t.names(t.key))
 	}

@@ -24,9 +24,11 @@ type Sink struct {
 	// idle holds the connections that no writer uses.
 	idle chan *conn
 	// table is the latest description of the table, or nil.
-	table      atomic.Pointer[table]
-	rejecting  seldom.Log
-	leavingOut sync.Once
+	table     atomic.Pointer[table]
+	rejecting seldom.Log
+	origin    destination.Origin
+
+	leavingOut, skippingGenerated, lackingClusters sync.Once
 }
 
 // New returns a Sink. It does no I/O.

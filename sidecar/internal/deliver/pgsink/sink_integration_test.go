@@ -35,6 +35,9 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 		"stalled_pooled": func(t *testing.T, db database) { testStalledWriter(t, db.Pooled()) },
 		"replaced":       testReplacedTable, "pooled": testCompetingWriters, "password": testPassword, "deadlock": testDeadlock,
 		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable, "bystander": testOtherSessionsSurvive,
+		"in_order": testChangesApplyInOrder, "moved": testMovedTable, "clusters": testTwoClusters, "released": testReleasedOffsets,
+		"bad_rows": testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
+		"redrive": testRedrive, "redrive_appends": testRedriveOfAppends, "redrive_race": testRedriveBesideAWriter,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -53,6 +56,8 @@ type driver struct {
 	// partition is the index of the log in ends.
 	partition int32
 	ends      []int64
+	sink      *Sink
+	topicID   record.TopicID
 }
 
 var rejects = postgres.Name{Table: "rejects"}
@@ -68,7 +73,7 @@ func open(t testing.TB, url string, target postgres.Target) *driver {
 	target.Batch, target.Timeout = cmp.Or(target.Batch, 10_000), cmp.Or(target.Timeout, 5*time.Minute)
 	s := New(&target, slog.New(slog.DiscardHandler))
 	t.Cleanup(s.Close)
-	return &driver{t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}}
+	return &driver{t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}, sink: s, topicID: record.TopicID{1}}
 }
 
 // add appends records to the log. The value "-" is a tombstone.
@@ -87,7 +92,7 @@ func (d *driver) add(key string, values ...string) *driver {
 func (d *driver) try() error {
 	ctx := d.t.Context()
 	if d.at.Topic == "" {
-		first := record.Position{Topic: "out", TopicID: record.TopicID{1}, Partition: d.partition, LeaderEpoch: -1}
+		first := record.Position{Topic: "out", TopicID: d.topicID, Partition: d.partition, LeaderEpoch: -1}
 		at, err := d.writer.Resume(ctx, first, d.ends)
 		if err != nil {
 			return err
@@ -185,6 +190,10 @@ func testValues(t *testing.T, db database) {
 		{"int[]", "[[1],[[2]]]", refused},
 		{"jsonb[]", `[[1],"a"]`, `{[1],"\"a\""}`},
 		{"jsonb", `{"a":[0.10000000000000000001,"\n"]}`, `{"a": [0.10000000000000000001, "\n"]}`},
+		{"jsonb", `"{\"a\":1}"`, `{"a": 1}`},
+		{"jsonb", `"{a"`, `"{a"`},
+		{"jsonb", `"7"`, `"7"`},
+		{"jsonb[]", `[" [1]"]`, `{[1]}`},
 		{"jsonb", `"\u0000"`, refused},
 	}
 	db.Query(`CREATE DOMAIN cents numeric(9,2); CREATE DOMAIN code varchar(3); CREATE TYPE mood AS ENUM ('good');
@@ -512,7 +521,7 @@ func testPassword(t *testing.T, db database) {
 		CREATE USER writer PASSWORD 'HUSH@'; GRANT INSERT ON t TO writer;
 		GRANT SELECT, INSERT, UPDATE, DELETE ON weir_offsets TO writer`)
 	url, file := db.URLFor("writer:HUSH%40"), filepath.Join(t.TempDir(), "pgpass")
-	open(t, url+"&connect_timeout=HUSH", postgres.Target{}).fails("postgres.url is invalid")
+	open(t, url+"&port=HUSH", postgres.Target{}).fails("postgres.url is invalid")
 	open(t, url+"&sslmode=verify-ca&sslrootcert="+file, postgres.Target{}).fails(file)
 	open(t, db.URLFor("writer:HUSH"), postgres.Target{}).fails("28P01")
 	open(t, url, postgres.Target{}).add("", `{"n":1}`).succeeds()

@@ -21,28 +21,48 @@ const (
 
 // writeRows applies the runs of c.batch in order. No value is ever part of a statement's text.
 func writeRows(ctx context.Context, c *conn, t *table) error {
+	p := &pipeline{conn: c}
 	for _, r := range c.batch.runs {
-		if err := writeRun(ctx, c, t, r); err != nil {
+		var err error
+		switch {
+		case len(t.key) > 0:
+			err = queueChanges(ctx, p, t, r)
+		case t.rowSecurity: // which COPY does not support
+			err = p.add(ctx, t.insertStatement(r.columns), r.changes)
+		default:
+			c.wire = c.batch.appendCopyData(c.wire[:0], r)
+			sql := fmt.Sprintf("COPY %s (%s) FROM STDIN", t.name, t.names(r.columns))
+			_, err = c.pg.CopyFrom(ctx, bytes.NewReader(c.wire), sql)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	return nil
+	return p.flush(ctx)
 }
 
-func writeRun(ctx context.Context, c *conn, t *table, r run) error {
-	switch {
-	case len(t.key) == 0 && t.rowSecurity: // which COPY does not support
-		return sendArrays(ctx, c, t.insertStatement(r.columns), r)
-	case len(t.key) == 0:
-		c.wire = c.batch.appendCopyData(c.wire[:0], r)
-		_, err := c.pg.CopyFrom(ctx, bytes.NewReader(c.wire), fmt.Sprintf("COPY %s (%s) FROM STDIN", t.name, t.names(r.columns)))
-		return err
+// queueChanges adds the upserts and deletes of a run to p.
+func queueChanges(ctx context.Context, p *pipeline, t *table, r run) error {
+	deleting := []statement{t.deleteStatement()}
+	upserting := []statement{t.insertStatement(r.columns)}
+	grouping := t.grouping
+	if check, needed := t.identityCheck(r.columns); needed {
+		upserting = append(upserting, check)
+		grouping = max(grouping, inOrder)
 	}
-	deletes, upserts := c.batch.netEffect(t, r.changes)
-	if err := sendArrays(ctx, c, t.deleteStatement(), run{t.key, deletes}); err != nil {
-		return err
+
+	for group := range p.conn.batch.groups(t, grouping, r.changes) {
+		statements := upserting
+		if group[0].tombstone {
+			statements = deleting
+		}
+		for _, s := range statements {
+			if err := p.add(ctx, s, group); err != nil {
+				return err
+			}
+		}
 	}
-	return sendArrays(ctx, c, t.insertStatement(r.columns), run{r.columns, upserts})
+	return nil
 }
 
 // copyEscapes has the letter that follows a backslash, for the bytes that COPY would interpret.
@@ -67,22 +87,6 @@ func (b *batch) appendCopyData(dst []byte, r run) []byte {
 		dst[len(dst)-1] = '\n'
 	}
 	return dst
-}
-
-// sendArrays runs a statement that takes a text[] for each column of r.
-func sendArrays(ctx context.Context, c *conn, sql string, r run) error {
-	if len(r.changes) == 0 {
-		return nil
-	}
-	var params [][]byte
-	c.wire = c.wire[:0]
-	for _, i := range r.columns {
-		start := len(c.wire)
-		c.wire = c.batch.appendTextArray(c.wire, r.changes, i)
-		params = append(params, c.wire[start:])
-	}
-	_, err := c.pg.ExecParams(ctx, sql, params, nil, []int16{binaryFormat}, nil).Close()
-	return err
 }
 
 // appendTextArray appends one column in the binary format of a text[].
@@ -111,37 +115,75 @@ func (t *table) lockStatement() string {
 	return fmt.Sprintf("LOCK TABLE ONLY %s IN ROW EXCLUSIVE MODE; LOCK TABLE %s IN ROW EXCLUSIVE MODE NOWAIT", t.name, others)
 }
 
-// insertStatement returns the insert for sendArrays. It is an upsert if the sink has a key.
-func (t *table) insertStatement(columns []int) string {
-	insert := fmt.Sprintf("INSERT INTO %s AS target (%s) OVERRIDING SYSTEM VALUE %s", t.name, t.names(columns), t.selectArrays(columns))
-	if len(t.key) == 0 {
-		return insert
+// statement has one parameter for each of columns. That is a text in the form for one row, whose
+// plan the server can reuse, and a text[] in the form for many.
+type statement struct {
+	columns   []int
+	one, many string
+}
+
+// statement puts a query that turns the parameters into typed rows between before and after.
+func (t *table) statement(columns []int, before, after string) statement {
+	var values, casts, arrays []string
+	for n, i := range columns {
+		c := &t.columns[i]
+		values = append(values, fmt.Sprintf("$%d::text::%s", n+1, c.cast))
+		casts = append(casts, "batch."+postgres.Quote(c.name)+"::"+c.cast)
+		arrays = append(arrays, fmt.Sprintf("$%d::text[]", n+1))
 	}
+
+	return statement{
+		columns: columns,
+		one:     before + "SELECT " + strings.Join(values, ", ") + after,
+		many: fmt.Sprintf("%sSELECT %s FROM unnest(%s) AS batch(%s)%s",
+			before, strings.Join(casts, ", "), strings.Join(arrays, ", "), t.names(columns), after),
+	}
+}
+
+// insertStatement returns an upsert if the sink has a key.
+func (t *table) insertStatement(columns []int) statement {
+	insert := fmt.Sprintf("INSERT INTO %s AS target (%s) OVERRIDING SYSTEM VALUE ", t.name, t.names(columns))
+	if len(t.key) == 0 {
+		return t.statement(columns, insert, "")
+	}
+
 	var updates []string
 	for _, i := range columns {
-		if name := postgres.Quote(t.columns[i].name); !slices.Contains(t.key, i) {
+		if !slices.Contains(t.key, i) && !t.columns[i].fixedIdentity {
+			name := postgres.Quote(t.columns[i].name)
 			updates = append(updates, name+" = excluded."+name)
 		}
 	}
+
 	action := "NOTHING"
 	if len(updates) > 0 {
 		action = "UPDATE SET " + strings.Join(updates, ", ")
 	}
-	return fmt.Sprintf("%s ON CONFLICT (%s) DO %s", insert, t.names(t.key), action)
+	return t.statement(columns, insert, fmt.Sprintf(" ON CONFLICT (%s) DO %s", t.names(t.key), action))
 }
 
-func (t *table) deleteStatement() string {
-	return fmt.Sprintf("DELETE FROM %s WHERE (%s) IN (%s)", t.name, t.names(t.key), t.selectArrays(t.key))
+func (t *table) deleteStatement() statement {
+	return t.statement(t.key, fmt.Sprintf("DELETE FROM %s WHERE (%s) IN (", t.name, t.names(t.key)), ")")
 }
 
-// selectArrays returns a query that turns the parameters of sendArrays into typed rows.
-func (t *table) selectArrays(columns []int) string {
-	var casts, params []string
-	for n, i := range columns {
-		casts = append(casts, "batch."+postgres.Quote(t.columns[i].name)+"::"+t.columns[i].cast)
-		params = append(params, fmt.Sprintf("$%d::text[]", n+1))
+// identityCheck returns a query for a row whose identity column, which an upsert cannot update,
+// differs from its record.
+func (t *table) identityCheck(written []int) (_ statement, needed bool) {
+	columns := slices.Clone(t.key)
+	var differences []string
+	for _, i := range written {
+		if c := &t.columns[i]; c.fixedIdentity && !slices.Contains(t.key, i) {
+			columns = append(columns, i)
+			differences = append(differences, fmt.Sprintf("target.%s <> wanted.%[1]s", postgres.Quote(c.name)))
+		}
 	}
-	return fmt.Sprintf("SELECT %s FROM unnest(%s) AS batch(%s)", strings.Join(casts, ", "), strings.Join(params, ", "), t.names(columns))
+	if differences == nil {
+		return statement{}, false
+	}
+
+	join := fmt.Sprintf(") AS wanted(%s) JOIN %s AS target USING (%s) WHERE %s",
+		t.names(columns), t.name, t.names(t.key), strings.Join(differences, " OR "))
+	return t.statement(columns, "SELECT 1 FROM (", join), true
 }
 
 // names returns a list of columns in SQL.

@@ -18,30 +18,36 @@ type table struct {
 	name postgres.Name
 	// read is a time before the catalog was read.
 	read time.Time
-	// columns lacks the generated columns. byName and key hold indexes into it.
-	columns []column
-	byName  map[string]int
-	key     []int
+	// byName, byFolded and key hold indexes into columns. byName is by the exact name of a field.
+	columns  []column
+	byName   map[string]int
+	byFolded map[string]int
+	key      []int
 
 	rowSecurity, hasTriggers bool
+	grouping                 grouping
 }
 
 type column struct {
 	name string
 	columnType
 	notNull, hasDefault bool
+	// generated is true for a computed column, which cannot be written. fixedIdentity is true for
+	// GENERATED ALWAYS AS IDENTITY, which can be inserted but not updated.
+	generated, fixedIdentity bool
+	// known is true if a known field or a part of the key has this column.
+	known bool
 	// always is true if a record without the field writes NULL. Otherwise it leaves the column out.
 	always bool
 }
 
-const tableQuery = `SELECT n.nspname, c.relkind IN ('r', 'p') AND c.relpersistence = 'p', c.relrowsecurity,
-	EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal)
-FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1)`
+const tableQuery = `SELECT n.nspname, c.relkind IN ('r', 'p') AND c.relpersistence = 'p', c.relrowsecurity, c.relname
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = coalesce(to_regclass($1), to_regclass($2))`
 
 // columnsQuery follows the type of each column through domains and arrays to a scalar type.
 const columnsQuery = `WITH RECURSIVE step(num, type, modifier, array_type) AS (
 	SELECT attnum, atttypid, atttypmod, NULL::oid FROM pg_attribute
-	WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+	WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped
 	UNION ALL
 	SELECT num, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, greatest(modifier, typtypmod),
 		coalesce(array_type, CASE WHEN typtype <> 'd' THEN t.oid END)
@@ -49,7 +55,7 @@ const columnsQuery = `WITH RECURSIVE step(num, type, modifier, array_type) AS (
 )
 SELECT attname, attnotnull, atthasdef OR attidentity <> '' OR declared.typdefault IS NOT NULL,
 	format_type(atttypid, atttypmod), format_type(coalesce(array_type, type), -1), array_type IS NOT NULL,
-	t.typname, modifier
+	t.typname, modifier, attgenerated <> '', attidentity = 'a'
 FROM step JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = $1::regclass AND attnum = num
 	JOIN pg_type declared ON declared.oid = atttypid
 WHERE t.typtype <> 'd' AND t.typcategory <> 'A' ORDER BY num`
@@ -59,7 +65,7 @@ var errNoTable = errors.New("the table does not exist; create it, or set create:
 // readTable reads the catalog. It returns errNoTable if there is no such table.
 func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, error) {
 	t := &table{target: target, name: target.Table, read: time.Now(), byName: map[string]int{}}
-	rows, err := c.query(ctx, tableQuery, target.Table)
+	rows, err := c.query(ctx, tableQuery, target.Table, target.Table.Folded())
 	switch {
 	case err != nil:
 		return nil, err
@@ -69,30 +75,30 @@ func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, e
 		return nil, errors.New("a view, a foreign table or an unlogged table can lose rows whose offset is committed; " +
 			"expected an ordinary or a partitioned table")
 	}
-	t.name.Schema, t.rowSecurity, t.hasTriggers = rows[0][0], rows[0][2] == "t", rows[0][3] == "t"
+	t.name = postgres.Name{Schema: rows[0][0], Table: rows[0][3]}
+	t.rowSecurity = rows[0][2] == "t"
+
 	rows, err = c.query(ctx, columnsQuery, t.name)
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range rows {
 		modifier, _ := strconv.Atoi(r[7]) // an integer in the catalog
 		of := scalarType(r[6], modifier)
 		of.declared, of.cast, of.array = r[3], r[4], r[5] == "t"
-		t.add(column{name: r[0], notNull: r[1] == "t", hasDefault: r[2] == "t", columnType: of})
+		t.add(column{
+			name: r[0], notNull: r[1] == "t", hasDefault: r[2] == "t", columnType: of,
+			generated: r[8] == "t", fixedIdentity: r[9] == "t",
+		})
 	}
-	t.findKey()
-	return t, err
+
+	t.matchFields()
+	return t, t.readDependencies(ctx, c)
 }
 
 func (t *table) add(c column) {
 	t.byName[c.name] = len(t.columns)
 	t.columns = append(t.columns, c)
-	t.columns[len(t.columns)-1].always = !c.hasDefault && (t.target.Open || hasField(t.target.Fields, c.name))
-}
-
-func (t *table) findKey() {
-	for _, f := range t.target.Key {
-		if i, ok := t.byName[f.Name]; ok {
-			t.key = append(t.key, i)
-		}
-	}
 }
 
 // missing returns the known fields that have no column.

@@ -47,6 +47,8 @@ type columnType struct {
 	class class
 	// scale is the number of digits that the column keeps after the point.
 	scale int
+	// jsonText applies to jsonClass.
+	jsonText jsonText
 }
 
 // scalarType interprets the typname and the type modifier of the catalog.

@@ -94,7 +94,7 @@ func appendElement(dst, text []byte) []byte {
 func (t *columnType) appendScalar(dst, value []byte) ([]byte, error) {
 	switch {
 	case t.class == jsonClass:
-		return append(dst, value...), nil
+		return t.jsonText.appendDocument(dst, value), nil
 	case value[0] != '"' && t.class == bytesClass:
 		return nil, errNotBase64
 	case value[0] != '"':

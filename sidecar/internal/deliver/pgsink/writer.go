@@ -12,6 +12,8 @@ import (
 // writer writes one partition, with one transaction in flight.
 type writer struct {
 	sink *Sink
+	// topic is the name of the topic in weir_offsets and in the table of rejects.
+	topic string
 	// stored is the position that the writer expects in weir_offsets.
 	stored record.Position
 	// limit is the most records in the next transaction.
@@ -25,24 +27,8 @@ type writer struct {
 // errSplit means that a transaction is to be repeated at once with fewer records.
 var errSplit = &destination.Error{Cause: errors.New("PostgreSQL has refused one of several rows")}
 
-// Resume implements destination.Resumer.
-func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error) {
-	upserts := len(w.sink.target.Key) > 0
-	w.partitions, w.after = len(ends), nil
-	err := w.sink.use(ctx, ctx, func(ctx context.Context, c *conn) error {
-		t, err := w.sink.describe(ctx, c, time.Now().Add(-maxTableAge))
-		if err == nil && upserts {
-			err = offsets{c, t.name}.checkGrowth(ctx, first, w.partitions)
-		}
-		if err == nil {
-			w.stored, err = offsets{c, t.name}.loadOrStart(ctx, first, w.partitions)
-		}
-		return err
-	})
-	if upserts && (w.stored.Offset <= first.Offset || first.TopicID.Replaces(w.stored.TopicID)) {
-		w.after = predecessors(first, ends)
-	}
-	return w.stored, err
+func (w *writer) offsets(c *conn, t *table) offsets {
+	return offsets{conn: c, of: t.name, topic: w.topic}
 }
 
 // Write commits one transaction with the first records of b.
@@ -67,9 +53,9 @@ func (w *writer) write(ctx context.Context, c *conn, b destination.Batch, began 
 		return destination.Progress{}, err
 	}
 	if len(b.Records) == 0 && b.Next == w.stored {
-		return destination.Progress{Cursor: w.stored}, offsets{c, t.name}.verify(ctx, w.stored)
+		return destination.Progress{Cursor: w.stored}, w.offsets(c, t).verify(ctx, w.stored)
 	}
-	if err := (offsets{c, t.name}).reached(ctx, w.after); err != nil {
+	if err := w.offsets(c, t).reached(ctx, w.after); err != nil {
 		return destination.Progress{}, err
 	}
 	n, refusal := b.Decodable(w.limit)
@@ -105,7 +91,7 @@ func (w *writer) refuse(ctx context.Context, c *conn, t *table, b destination.Ba
 		return w.commit(ctx, c, t, b)
 	}
 	// An administrator may have skipped the record.
-	if err := (offsets{c, t.name}).verify(ctx, w.stored); err != nil {
+	if err := w.offsets(c, t).verify(ctx, w.stored); err != nil {
 		return destination.Progress{}, err
 	}
 	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
@@ -113,7 +99,7 @@ func (w *writer) refuse(ctx context.Context, c *conn, t *table, b destination.Ba
 
 // commit writes c.batch, which holds the first records of b, together with the offset after them.
 func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Batch) (destination.Progress, error) {
-	rows, stored, began := &c.batch, offsets{c, t.name}, time.Now()
+	rows, stored, began := &c.batch, w.offsets(c, t), time.Now()
 	next := b.After(rows.taken)
 	err := c.transact(ctx, t.lockStatement()+"; "+writerMark, func() error {
 		if err := stored.move(ctx, w.stored, next, w.partitions); err != nil {
@@ -125,7 +111,7 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 		if err := writeRows(ctx, c, t); err != nil {
 			return ofRows(err)
 		}
-		return writeRejects(ctx, c, t, next)
+		return writeRejects(ctx, c, t, w.topic, next.Partition)
 	})
 	switch {
 	case sqlState(err) == lockNotAvailable:
@@ -136,12 +122,17 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 		w.limit = min(2*w.limit, t.target.Batch)
 	}
 	if err != nil {
-		return destination.Progress{}, err
+		return destination.Progress{}, blame(ctx, c, t, err)
 	}
 	w.stored, w.after = next, nil
 	if rows.leftOut != "" {
 		w.sink.leavingOut.Do(func() {
 			w.sink.logger.Warn("fields without a column are left out; declare them in the source to write them", "first", rows.leftOut)
+		})
+	}
+	if rows.generated != "" {
+		w.sink.skippingGenerated.Do(func() {
+			w.sink.logger.Warn("a field is left out, because its column is generated", "column", rows.generated)
 		})
 	}
 	if len(rows.rejected) > 0 {

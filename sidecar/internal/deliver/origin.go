@@ -1,0 +1,33 @@
+package deliver
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+)
+
+// tellOrigin passes the origin of the topic to a destination that wants it.
+func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
+	aware, ok := r.to.(destination.OriginAware)
+	if !ok {
+		return nil
+	}
+
+	ctx, cancel := r.starting(ctx)
+	defer cancel()
+
+	s := r.settings
+	origin := destination.Origin{Cluster: cluster.ID(), AcceptsLoss: settings.AcceptsLoss(s, r.sink.Topic)}
+	if s.ExactlyOnce() {
+		ledger, err := cluster.Topic(ctx, s.Ledger)
+		if err != nil {
+			return err
+		}
+		origin.Ledger = ledger.ID
+	}
+
+	aware.SetOrigin(origin)
+	return nil
+}

@@ -1,0 +1,88 @@
+package pgsink
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// clustersColumns is a stored format. It tells a recreated topic from its namesake in another Kafka
+// cluster. The table is optional, so that a user without privileges for it can still write.
+const clustersColumns = `topic_id text NOT NULL, cluster_id text NOT NULL, ledger_id text NOT NULL,
+	PRIMARY KEY (topic_id, cluster_id, ledger_id)`
+
+func clustersName(of postgres.Name) postgres.Name {
+	return postgres.Name{Schema: of.Schema, Table: postgres.ClustersTable}
+}
+
+// SetOrigin implements destination.OriginAware.
+func (s *Sink) SetOrigin(o destination.Origin) { s.origin = o }
+
+// recordCluster stores the cluster of a topic. It reports whether the user may use weir_clusters.
+func (s *Sink) recordCluster(ctx context.Context, c *conn, t *table, topic record.TopicID) (bool, error) {
+	if s.origin.Cluster == "" || topic.IsZero() {
+		return false, nil
+	}
+
+	name := clustersName(t.name)
+	err := definer{c, s.logger}.ensureTable(ctx, name, clustersColumns)
+	if err == nil { // RETURNING checks the privilege to read
+		_, err = c.query(ctx, "INSERT INTO "+name.String()+` (topic_id, cluster_id, ledger_id)
+			VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING *`, topic, s.origin.Cluster, s.origin.Ledger)
+	}
+
+	switch {
+	case err == nil:
+		return true, nil
+	case sqlState(err) != insufficientPrivilege || s.target.SeveralClusters:
+		return false, fmt.Errorf("access %s: %w", name, err)
+	}
+
+	s.lackingClusters.Do(func() {
+		s.logger.Warn("a topic of the same name in another Kafka cluster would be taken for a recreated one; "+
+			"create the table, and grant SELECT and INSERT on it", "table", name.String(), "error", err)
+	})
+	return false, nil
+}
+
+// ofTopic selects the offsets of the topics called $3 in all clusters. Those of the first cluster
+// are stored under TOPIC, and the others under TOPIC@TOPIC_ID. No name in Kafka has an @.
+const ofTopic = " WHERE table_name = $1 AND relation = $2::regclass AND split_part(topic, '@', 1) = $3"
+
+// knownTopic returns the name under which the topic of p has offsets, or "".
+func (o offsets) knownTopic(ctx context.Context, p record.Position) (string, error) {
+	rows, err := o.query(ctx, "SELECT min(topic) FROM "+o.name()+ofTopic+" AND topic_id = $4", p.Topic, p.TopicID)
+	if err != nil {
+		return "", err
+	}
+	return rows[0][0], nil
+}
+
+// chooseTopic returns the name for the offsets of a topic whose ID the table has not seen. If the
+// name has offsets already, the caller of Resume reports a recreated topic.
+func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (string, error) {
+	rows, err := o.query(ctx, `SELECT topic, cluster_id, (cluster_id, ledger_id) = ($4, $5) AS own,
+		quote_literal(table_name), quote_literal(topic) FROM `+o.name()+" JOIN "+clustersName(o.of).String()+
+		" USING (topic_id)"+ofTopic+" ORDER BY own DESC, cluster_id = $4 DESC, topic LIMIT 1",
+		p.Topic, s.origin.Cluster, s.origin.Ledger)
+	if err != nil || len(rows) == 0 {
+		return p.Topic, err
+	}
+
+	name, cluster := rows[0][0], rows[0][1]
+	switch {
+	case rows[0][2] == "t":
+		return name, nil
+	case s.target.SeveralClusters:
+		return p.Topic + "@" + p.TopicID.String(), nil
+	case cluster == s.origin.Cluster && s.origin.AcceptsLoss: // the ledger was recreated too
+		return name, nil
+	}
+	return "", fmt.Errorf("table %s has the records of a topic %s of another job or Kafka cluster (cluster ID %s); "+
+		"if this topic has other records, set postgres.several_clusters: true to add them; "+
+		"if it is a copy, empty the table and run: DELETE FROM %s WHERE table_name = %s AND topic = %s",
+		o.of, p.Topic, cluster, o.name(), rows[0][3], rows[0][4])
+}

@@ -1,0 +1,103 @@
+//go:build integration
+
+package pgsink
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+func testMovedTable(t *testing.T, db database) {
+	db.Query("CREATE SCHEMA a; CREATE SCHEMA b; CREATE SCHEMA c")
+	in := func(s, table string) *driver {
+		name := postgres.Name{Schema: s, Table: table}
+		return open(t, db.URL(), postgres.Target{Table: name, Create: true, Fields: fields(schema.Int, "n"), Batch: 1})
+	}
+	values := []string{`{"n":1}`, `{"n":2}`, `{"n":3}`, `{"n":4}`}
+	in("a", "t").add("", values[:1]...).succeeds()
+
+	db.Query("ALTER TABLE a.t SET SCHEMA b")
+	in("b", "t").add("", values[:2]...).succeeds()
+	wantRows(t, db, "TABLE b.t; TABLE a.weir_offsets", "1", "2")
+
+	// The job creates a table in the old place before it is told about the move.
+	db.Query("ALTER TABLE b.t SET SCHEMA c")
+	in("b", "t").add("", values[:3]...).succeeds()
+	in("c", "t").add("", values[:3]...).succeeds()
+	wantRows(t, db, "TABLE c.t", "1", "2", "3")
+
+	db.Query("ALTER TABLE c.t RENAME TO u; ALTER TABLE c.u SET SCHEMA b")
+	renamed := in("b", "u").add("", values...)
+	renamed.fails("replaced or renamed")
+	_, statement, _ := strings.Cut(renamed.try().Error(), "with: ")
+	db.Query(statement)
+	renamed.succeeds()
+	wantRows(t, db, "TABLE b.u", "1", "2", "3", "4")
+
+	db.Query("CREATE TABLE a.copied AS TABLE b.u")
+	copied := in("a", "copied")
+	var log strings.Builder
+	copied.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
+	copied.succeeds()
+	if !strings.Contains(log.String(), "rows but no offsets") {
+		t.Errorf("the log is %q", log.String())
+	}
+}
+
+// from gives the topic of d an ID and an origin.
+func (d *driver) from(cluster string, ledger, topic byte) *driver {
+	d.topicID = record.TopicID{topic}
+	d.sink.SetOrigin(destination.Origin{Cluster: cluster, Ledger: record.TopicID{ledger}})
+	return d
+}
+
+func testTwoClusters(t *testing.T, db database) {
+	db.Query("CREATE TABLE t (n int)")
+	job := func(several bool) *driver { return open(t, db.URL(), postgres.Target{SeveralClusters: several}) }
+	const other = "another job or Kafka cluster"
+
+	eu := job(false).from("eu", 1, 1).add("", `{"n":1}`)
+	eu.succeeds()
+	job(false).from("eu", 2, 2).fails(other)
+	us := job(false).from("us", 2, 2)
+	us.sink.origin.AcceptsLoss = true
+	us.partition, us.ends = 1, []int64{0, 0}
+	us.fails(other)
+
+	job(true).from("us", 2, 2).add("", `{"n":2}`).succeeds()
+	job(false).from("us", 2, 2).add("", `{"n":2}`, `{"n":3}`).succeeds()
+	eu.add("", `{"n":4}`).succeeds()
+	wantRows(t, db, "TABLE t", "1", "2", "3", "4")
+
+	// A recreated topic gets the offset of its predecessor, by which the caller notices it.
+	reset := job(false).from("eu", 9, 9)
+	reset.sink.origin.AcceptsLoss = true
+	for want, d := range map[byte]*driver{1: reset, 2: job(true).from("us", 2, 3)} {
+		at, err := d.writer.Resume(t.Context(), record.Position{Topic: "out", TopicID: d.topicID}, d.ends)
+		if err != nil || at.TopicID != (record.TopicID{want}) {
+			t.Errorf("the successor of topic %d resumes at %+v, %v", want, at, err)
+		}
+	}
+}
+
+// The offsets are those of release 23b9540, and the user may not create weir_clusters.
+func testReleasedOffsets(t *testing.T, db database) {
+	const id = "01000000000000000000000000000000"
+	db.Query(`CREATE TABLE t (n int); INSERT INTO t VALUES (1);
+		CREATE TABLE weir_offsets (table_name text, topic text, partition integer, next_offset bigint, leader_epoch integer,
+			topic_id text, relation regclass, partitions integer, PRIMARY KEY (table_name, topic, partition));
+		INSERT INTO weir_offsets VALUES ('t', 'out', 0, 1, -1, '` + id + `', 't', 1);
+		CREATE USER limited PASSWORD 'p'; GRANT INSERT ON t TO limited;
+		GRANT SELECT, INSERT, UPDATE, DELETE ON weir_offsets TO limited`)
+
+	open(t, db.URLFor("limited:p"), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
+	open(t, db.URL(), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`, `{"n":3}`).succeeds()
+	wantRows(t, db, "TABLE t; TABLE weir_offsets", "1", "2", "3", "t|out|0|3|-1|"+id+"|t|1")
+	wantRows(t, db, "SELECT topic_id, cluster_id, ledger_id FROM weir_clusters", id+"|eu|"+id)
+}

@@ -1,0 +1,97 @@
+package pgsink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// Resume implements destination.Resumer.
+func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error) {
+	w.partitions, w.after = len(ends), nil
+	err := w.sink.use(ctx, ctx, func(ctx context.Context, c *conn) error { return w.resume(ctx, c, first) })
+
+	upserts := len(w.sink.target.Key) > 0
+	if upserts && (w.stored.Offset <= first.Offset || first.TopicID.Replaces(w.stored.TopicID)) {
+		w.after = predecessors(first, ends)
+	}
+	return w.stored, err
+}
+
+func (w *writer) resume(ctx context.Context, c *conn, first record.Position) error {
+	t, err := w.sink.describe(ctx, c, time.Now().Add(-maxTableAge))
+	if err != nil {
+		return err
+	}
+
+	knowsClusters, err := w.sink.recordCluster(ctx, c, t, first.TopicID)
+	if err != nil {
+		return err
+	}
+
+	if err := w.load(ctx, c, t, first, knowsClusters); !errors.Is(err, destination.ErrMoved) {
+		return err
+	}
+	w.warnOfUnknownRows(ctx, c, t)
+
+	// The lock keeps two clusters from choosing the same name.
+	return c.transact(ctx, definitionLock, func() error {
+		if err := w.load(ctx, c, t, first, knowsClusters); !errors.Is(err, destination.ErrMoved) {
+			return err
+		}
+
+		stored := w.offsets(c, t)
+		if w.stored, err = stored.start(ctx, first, w.partitions); err != nil {
+			return err
+		}
+		return retireRejects(ctx, c, t, stored.topic, first)
+	})
+}
+
+// load sets w.topic and w.stored. It returns destination.ErrMoved if the partition has no offset.
+func (w *writer) load(ctx context.Context, c *conn, t *table, first record.Position, knowsClusters bool) error {
+	topic, err := w.offsets(c, t).knownTopic(ctx, first)
+	if err == nil && topic == "" && knowsClusters {
+		topic, err = w.sink.chooseTopic(ctx, w.offsets(c, t), first)
+	}
+	if err != nil {
+		return err
+	}
+	w.topic = cmp.Or(topic, first.Topic)
+
+	if len(t.key) > 0 {
+		if err := w.offsets(c, t).checkGrowth(ctx, first, w.partitions); err != nil {
+			return err
+		}
+	}
+
+	w.stored, err = w.offsets(c, t).load(ctx, first)
+	return err
+}
+
+// warnOfUnknownRows reports the start of appends to a table that has rows but no offsets. It may be
+// a copy of the sink's earlier table. The size stands in for a query that the user may not run.
+func (w *writer) warnOfUnknownRows(ctx context.Context, c *conn, t *table) {
+	if len(t.key) > 0 {
+		return
+	}
+
+	stored := w.offsets(c, t)
+	if found, err := stored.areIn(ctx, offsetsName(t.name)); err != nil || found {
+		return
+	}
+
+	filled, err := stored.hasRows(ctx)
+	if err != nil {
+		rows, _ := c.query(ctx, "SELECT 1 WHERE pg_relation_size($1::regclass) > 0", t.name) // only for the warning
+		filled = len(rows) > 0
+	}
+	if filled {
+		w.sink.logger.Warn("appending the whole topic to a table that has rows but no offsets; "+
+			"rows that came from this topic will be there twice", "table", t.name.String(), "topic", w.topic)
+	}
+}
