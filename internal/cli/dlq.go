@@ -32,6 +32,7 @@ func newDLQ() *cobra.Command {
 // dlqCommand is what the subcommands of dlq share.
 type dlqCommand struct {
 	topics   []string
+	sink     string
 	output   *string
 	conf     *config.Config
 	progress *render.Progress
@@ -48,7 +49,7 @@ func (d *dlqCommand) bind(cmd *cobra.Command, check func() error, do func(contex
 		if d.conf, _, err = loadNamed(cmd, args); err != nil {
 			return err
 		}
-		if err := errors.Join(d.chooseTopics(), check()); err != nil {
+		if err := errors.Join(d.choose(cmd), check()); err != nil {
 			return usageError{err}
 		}
 		ctx, stop := interruptible(cmd.Context())
@@ -65,8 +66,20 @@ func (d *dlqCommand) bind(cmd *cobra.Command, check func() error, do func(contex
 	return cmd
 }
 
+// choose checks the flags that select the records.
+func (d *dlqCommand) choose(cmd *cobra.Command) error {
+	if cmd.Flags().Changed("sink") {
+		return d.checkSink(cmd)
+	}
+	return d.chooseTopics()
+}
+
 func (d *dlqCommand) chooseTopics() error {
 	all := dlq.Topics(d.conf.Graph)
+	if sinks := sinksWithRejects(d.conf.Graph); len(all) == 0 && len(sinks) > 0 {
+		return fmt.Errorf("the pipeline has no dead-letter topic; for a table of rejects, use weir dlq redrive --sink %s",
+			sinks[0])
+	}
 	if len(all) == 0 {
 		return errors.New("the pipeline has no dead-letter topic; on_error: dead_letter and on_late: dead_letter use one")
 	}
@@ -123,18 +136,26 @@ The command refuses, with exit status 3, unless --accept names each risk that ap
 
 --accept copies sends a dead letter in place of an input record that is gone, if the pipeline has not changed it.
 --again also writes the records that count as redriven. It needs --to, and starts over if it is repeated.
-The exit status is 1 if some selected dead letters could not be redriven.`,
+The exit status is 1 if some selected dead letters could not be redriven.
+
+With --sink, the command moves the records in postgres.rejects to the table of that sink instead. It leaves out a
+record if a newer one has its key. If the topic cannot tell that any more, the record needs --accept overwrites.`,
 		Example: `  weir dlq redrive pipeline.yaml --dry-run
   weir dlq redrive pipeline.yaml --cause 3f9a1c07e2
-  weir dlq redrive pipeline.yaml --to page-views-retry`,
+  weir dlq redrive pipeline.yaml --to page-views-retry
+  weir dlq redrive pipeline.yaml --sink totals`,
 	}
 	cmd.Flags().StringSliceVar(&o.Causes, "cause", nil, "only the dead letters with these causes, by their IDs in weir dlq list")
 	cmd.Flags().StringVar(&o.To, "to", "", "write the records to this topic instead; they then count as redriven")
+	cmd.Flags().StringVar(&d.sink, "sink", "", "redrive the table of rejects of this PostgreSQL sink instead")
 	cmd.Flags().BoolVar(&o.Again, "again", false, "also write the records that count as redriven; needs --to with a topic that the job does not read")
 	cmd.Flags().StringSliceVar(&o.Accept, "accept", nil, "risks to accept: "+strings.Join(dlq.Risks(), ", "))
 	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "report what would be written, and write nothing")
 	cmd.Flags().IntVar(&o.Batch, "batch", dlq.MaxBatch, "dead letters per transaction")
 	return d.bind(cmd, func() error { return checkRedrive(cmd, d.conf, &o) }, func(ctx context.Context, q *dlq.Queue) error {
+		if d.sink != "" {
+			return d.redriveRejects(ctx, q.Client, o)
+		}
 		report, err := q.Redrive(ctx, o)
 		if d.progress.End(); errors.As(err, new(*dlq.UnknownCauseError)) {
 			return usageError{err}
