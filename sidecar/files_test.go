@@ -194,3 +194,21 @@ func TestAChangedTopicOfADestinationIsReported(t *testing.T) {
 	}
 	run(false)
 }
+
+// The backlog has the field n, which the second pipeline no longer knows.
+func TestABacklogIsWrittenAfterItsFieldIsRenamed(t *testing.T) {
+	t.Parallel()
+	b := newFilesBench(t)
+	b.writeLines("json", "roll: {every: 24h}")
+	b.produce(20)
+	b.start()
+	b.awaitTaken(20)
+	b.crash()
+
+	b.load("p.yaml", `{version: 1, job: $JOB, sources: {src: {topic: $IN, format: string}},
+operators: {rows: {from: src, map: {m: int(value)}}}, sinks: {copies: {from: rows, topic: $OUT,
+files: {path: "file://$DIR", format: jsonl, partition_by: {odd: m % 2}, roll: {every: 1s}}}}}`)
+	b.start()
+	b.e.Until("the files", b.compare)
+	b.stop()
+}

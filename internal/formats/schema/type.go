@@ -56,6 +56,9 @@ type Type struct {
 	// types of the compiler have either.
 	Mixed    bool
 	Declared []string
+	// Quotient marks a Decimal that comes from a division of decimals without a precision. Only the
+	// static types of the compiler have it, and the Parquet columns that round such a value.
+	Quotient bool
 }
 
 // Field is a member of a record.

@@ -23,11 +23,19 @@ type Target struct {
 	Format string
 	// Fields are the columns of a Parquet file. Each decimal has a precision.
 	Fields []schema.Field
+	// Columns are Fields and the columns that InPath leaves out.
+	Columns []schema.Field
+	// Known are the known fields of the records.
+	Known []schema.Field
 	// Declared is true if a field without a column is left out. Otherwise its record is refused.
 	Declared bool
 	// PartitionBy has the name of each level of directories. NewPartitioner is nil without any.
 	PartitionBy    []string
 	NewPartitioner func() Partitioner
+	// Expressions has the text of each level.
+	Expressions []string
+	// CompileLevels returns the NewPartitioner of an earlier Layout.
+	CompileLevels func(names, expressions []string, known []schema.Field) (func() Partitioner, error)
 	// InPath has the levels that hold the field of their name. The files leave those fields out.
 	InPath []string
 	// RollEvery and RollSize limit the age and the bytes of the unwritten records of a Kafka partition.

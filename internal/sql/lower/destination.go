@@ -56,7 +56,7 @@ func fileColumns(files section, t *check.Table) {
 		files.sub("partition_by").at(name.Pos).set(name.Text, fmt.Sprintf("value[%q]", name.Text))
 	}
 	if t.Destination.Parquet {
-		declareColumns(files, t)
+		declareParquetColumns(files, t)
 	}
 }
 

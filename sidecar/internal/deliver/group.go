@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/filesink"
+	"github.com/weirstream/weir/sidecar/internal/deliver/layouts"
 	"github.com/weirstream/weir/sidecar/internal/deliver/pgsink"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
@@ -93,6 +94,7 @@ func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink
 		to := filesink.New(filesink.Options{
 			Target: sink.Files, S3: s.S3, NewScratch: scratch, Logger: logger,
 			Notes: catalog.Notes("files"), AcceptLoss: settings.AcceptsLoss(s, sink.Topic),
+			Periods: layouts.Of(catalog).Periods,
 		})
 		return target{to: to, kind: "files", batch: filesBatch}
 	case sink.Destination != nil:

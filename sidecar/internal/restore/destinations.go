@@ -34,5 +34,5 @@ func (a *attempt) noteDestinations(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("note the topics of the destinations: %w", err)
 	}
-	return nil
+	return a.noteLayouts(ctx)
 }

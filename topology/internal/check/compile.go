@@ -28,6 +28,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.sources()
 	c.operators()
 	c.sinks()
+	c.checkFilesFit()
 	c.loops()
 	c.patternLoops()
 	c.requireLatePolicies()

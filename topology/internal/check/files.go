@@ -56,7 +56,8 @@ func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNod
 	}
 	fields, _ := c.readBackFields(sink)
 	value := &schema.Type{Kind: schema.Record, Fields: fields}
-	c.partitionBy(compiler, given.Get("partition_by"), t, sink.Topic, value)
+	t.Known, t.CompileLevels = fields, levelCompiler(sink.Topic)
+	c.partitionBy(compiler, given.Get("partition_by"), t, sink.Topic)
 	if t.Format == files.Parquet {
 		c.parquetColumns(compiler, given.Get("fields"), t, sink, value)
 	} else if a := given.Get("fields"); a.Given() {
@@ -78,8 +79,8 @@ func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []sche
 			c.Errorf(a, "would hide the field of this name from readers; choose another name")
 		}
 	}
-	before := len(t.Fields)
-	if t.Fields = slices.DeleteFunc(t.Fields, inPath); before > 0 && len(t.Fields) == 0 {
+	t.SetColumns(t.Fields)
+	if len(t.Columns) > 0 && len(t.Fields) == 0 {
 		c.Errorf(given, "leaves no column for the files; partition by fewer fields")
 	}
 }
@@ -109,11 +110,7 @@ func parseRoll(c *verb.Compiler, roll verb.Arg) (every time.Duration, size int64
 
 // parquetColumns sets the fields of t to those of value, with the changes in given.
 func (c *compilation) parquetColumns(compiler *verb.Compiler, given verb.Arg, t *files.Target, sink *dag.SinkNode, value *schema.Type) {
-	static := sink.Inputs[0].Shape.Types
-	for _, in := range sink.Inputs {
-		static = static.Or(in.Shape.Types)
-	}
-	t.Fields = parquetType(value, static.Value).Fields
+	t.Fields = parquetFields(sink, value.Fields)
 	t.Declared = len(t.Fields) == 0 || declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
 	t.Fields = withColumns(compiler, t.Fields, given)
 	if len(value.Fields)+len(given.Items) == 0 && (c.schemas.Active() || !c.graph.UsesSchemas() && !sink.Encoding.HasSchema()) {
@@ -138,14 +135,13 @@ func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schem
 	return fields
 }
 
-func parseColumnType(text string) (*schema.Type, error) {
-	switch text {
-	case "any":
-		return &schema.Type{}, nil
-	case "local_timestamp":
-		return &schema.Type{Kind: schema.LocalTimestamp, Scale: 3}, nil
+// parquetFields returns the known fields of a sink's values with the types of their default columns.
+func parquetFields(sink *dag.SinkNode, known []schema.Field) []schema.Field {
+	static := sink.Inputs[0].Shape.Types
+	for _, in := range sink.Inputs {
+		static = static.Or(in.Shape.Types)
 	}
-	return schemas.ParseType(text)
+	return parquetType(&schema.Type{Kind: schema.Record, Fields: known}, static.Value).Fields
 }
 
 // parquetType completes t with the static type, which may be nil, and gives each decimal a precision.
@@ -158,7 +154,9 @@ func parquetType(t, static *schema.Type) *schema.Type {
 	case t.Kind != schema.Decimal || t.Precision > 0:
 		return mapChildren(t, known, parquetType)
 	case known.Kind != schema.Decimal || known.Precision == 0:
-		return &schema.Type{Kind: schema.Decimal, Precision: widestDecimal, Scale: defaultScale}
+		return &schema.Type{
+			Kind: schema.Decimal, Precision: widestDecimal, Scale: defaultScale, Quotient: known.Quotient,
+		}
 	case known.Scale > defaultScale:
 		return known
 	}
@@ -166,10 +164,8 @@ func parquetType(t, static *schema.Type) *schema.Type {
 }
 
 // partitionBy compiles the expressions of the directories. They see the records of the sink's topic.
-func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *files.Target, topic string, value *schema.Type) {
-	shape := format.Shape{Format: format.JSON}
-	schemas.Declare(&shape, value)
-	scope := expression.NewScope(shape)
+func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *files.Target, topic string) {
+	scope := levelScope(t.Known)
 	var programs []*expression.Program
 	for _, a := range given.Items {
 		if !partitionName.MatchString(a.Name) {
@@ -180,11 +176,40 @@ func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *fi
 			return
 		}
 		t.PartitionBy, programs = append(t.PartitionBy, a.Name), append(programs, p)
+		t.Expressions = append(t.Expressions, a.Text)
 	}
 	if programs != nil {
-		t.NewPartitioner = func() files.Partitioner {
-			return newPartitioner(scope.Frame(func(int32) string { return topic }), t.PartitionBy, programs)
+		t.NewPartitioner = partitioners(scope, topic, t.PartitionBy, programs)
+	}
+}
+
+func levelScope(known []schema.Field) *expression.Scope {
+	shape := format.Shape{Format: format.JSON}
+	schemas.Declare(&shape, &schema.Type{Kind: schema.Record, Fields: known})
+	return expression.NewScope(shape)
+}
+
+// levelCompiler returns Target.CompileLevels for the files of a topic.
+func levelCompiler(topic string) func(_, _ []string, _ []schema.Field) (func() files.Partitioner, error) {
+	return func(names, expressions []string, known []schema.Field) (func() files.Partitioner, error) {
+		scope := levelScope(known)
+		var programs []*expression.Program
+		for _, text := range expressions {
+			p, err := scope.Compile(text)
+			if err != nil {
+				return nil, err
+			}
+			programs = append(programs, p)
 		}
+		return partitioners(scope, topic, names, programs), nil
+	}
+}
+
+func partitioners(
+	scope *expression.Scope, topic string, names []string, programs []*expression.Program,
+) func() files.Partitioner {
+	return func() files.Partitioner {
+		return newPartitioner(scope.Frame(func(int32) string { return topic }), names, programs)
 	}
 }
 

@@ -29,13 +29,15 @@ func digitsOf(t *Type) digits {
 		return digits{known: true, whole: intDigits}
 	case t != nil && t.Kind == schema.Decimal && t.Precision > 0:
 		return digits{known: true, whole: max(t.Precision-t.Scale, 0), scale: max(t.Scale, 0), exact: true}
+	case t != nil && t.Quotient:
+		return digits{scale: decimal.QuotientScale}
 	}
 	return digits{}
 }
 
 func (d digits) decimal() *Type {
 	if !d.known {
-		return OfStorage(row.Decimal)
+		return &Type{Kind: schema.Decimal, Quotient: d.scale >= decimal.QuotientScale}
 	}
 	scale := min(d.scale, decimal.MaxScale)
 	return &Type{Kind: schema.Decimal, Precision: max(min(d.whole, decimal.MaxDigits)+scale, 1), Scale: scale}

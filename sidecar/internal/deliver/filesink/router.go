@@ -17,18 +17,18 @@ var errNotObject = errors.New("the value is not a JSON object")
 
 // router checks the records of one partition, and finds their directories.
 type router struct {
-	sink *Sink
+	*layout
 	// partitioner is nil without partition_by.
 	partitioner files.Partitioner
 	values      [][]byte
 	dir, object []byte
 }
 
-func newRouter(s *Sink) router {
-	if s.Target.NewPartitioner == nil {
-		return router{sink: s}
+func newRouter(l *layout) router {
+	if l.target.NewPartitioner == nil {
+		return router{layout: l}
 	}
-	return router{sink: s, partitioner: s.Target.NewPartitioner(), values: make([][]byte, len(s.Target.PartitionBy))}
+	return router{layout: l, partitioner: l.target.NewPartitioner(), values: make([][]byte, len(l.target.PartitionBy))}
 }
 
 // route returns the directory and the JSON object of r, or the reason to refuse r. Both are
@@ -38,18 +38,18 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 		return nil, nil, errNotObject
 	}
 	object = replaceLoneSurrogates(object)
-	if len(o.sink.Target.InPath) > 0 {
+	if len(o.target.InPath) > 0 {
 		object, err = o.withoutLevels(object)
 	}
-	if err == nil && o.sink.schema != nil {
-		err = o.sink.schema.Check(object)
+	if err == nil && o.schema != nil {
+		err = o.schema.Check(object)
 	}
 	if err == nil && o.partitioner != nil {
 		err = o.partitioner(r, o.values)
 	}
 	o.dir = o.dir[:0]
 	for i := 0; err == nil && i < len(o.values); i++ {
-		o.dir, err = appendLevel(o.dir, o.sink.Target.PartitionBy[i], o.values[i])
+		o.dir, err = appendLevel(o.dir, o.target.PartitionBy[i], o.values[i])
 	}
 	return o.dir, object, err
 }
@@ -58,7 +58,7 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 func (o *router) withoutLevels(object []byte) ([]byte, error) {
 	out := append(o.object[:0], '{')
 	err := lazyjson.Members(object, func(name, value []byte) error {
-		if slices.Contains(o.sink.Target.InPath, string(name)) {
+		if slices.Contains(o.target.InPath, string(name)) {
 			return nil
 		}
 		if len(out) > 1 {

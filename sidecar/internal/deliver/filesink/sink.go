@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
-	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
+	"github.com/weirstream/weir/sidecar/internal/deliver/layouts"
 )
 
 // maxStaging is the number of files that a Sink encodes and uploads at once.
@@ -34,6 +34,8 @@ type Options struct {
 	NewScratch func() (Scratch, error)
 	Logger     *slog.Logger
 	Notes      Notes
+	// Periods returns the layouts that the records of a topic were produced with, the oldest first.
+	Periods func(ctx context.Context, topic string) ([]layouts.Period, error)
 	// AcceptLoss lets the first Resume take another store than the one in Notes.
 	AcceptLoss bool
 }
@@ -41,9 +43,10 @@ type Options struct {
 // Sink is a destination.Destination whose writers are destination.Resumers and destination.Flushers.
 type Sink struct {
 	Options
-	// schema is nil unless the format is Parquet.
-	schema *parquetfile.Schema
-	// store, its id and scratch are set by the first Resume.
+	// current is the layout of Target.
+	current *layout
+	// periods, store, its id and scratch are set by the first Resume.
+	periods []period
 	store   store
 	id      string
 	scratch Scratch
@@ -58,13 +61,7 @@ type Sink struct {
 // New returns a Sink. It does no I/O.
 func New(o Options) *Sink {
 	s := &Sink{Options: o, staging: make(chan struct{}, maxStaging), now: time.Now}
-	var leftOut func([]byte)
-	if o.Target.Declared {
-		leftOut = s.noteLeftOut
-	}
-	if o.Target.Format == files.Parquet {
-		s.schema = parquetfile.NewSchema(o.Target.Fields, leftOut)
-	}
+	s.current = s.newLayout(o.Target)
 	return s
 }
 
@@ -77,7 +74,7 @@ func (s *Sink) noteLeftOut(field []byte) {
 
 // Writer implements destination.Destination.
 func (s *Sink) Writer(int32) destination.Writer {
-	w := &writer{sink: s, router: newRouter(s)}
+	w := &writer{sink: s}
 	s.writers = append(s.writers, w)
 	return w
 }

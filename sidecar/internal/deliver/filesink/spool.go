@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"os"
 	"slices"
+
+	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
 )
 
 const (
@@ -24,7 +26,7 @@ type spool struct {
 	file *os.File
 	dirs []*spooledDir
 	// byName has the elements of dirs.
-	byName map[string]*spooledDir
+	byName map[fileKey]*spooledDir
 	// end is the size of the file, and valueBytes that of all values.
 	end, valueBytes      int64
 	buffered, indexBytes int
@@ -33,8 +35,16 @@ type spool struct {
 // extent is a part of the file. It is zero for no chunk.
 type extent struct{ at, size int64 }
 
-type spooledDir struct {
+// fileKey tells the files of one roll apart.
+type fileKey struct {
+	// name is that of the directory.
 	name string
+	// schema is nil for JSON Lines.
+	schema *parquetfile.Schema
+}
+
+type spooledDir struct {
+	fileKey
 	// firstOffset is the Kafka offset of the first value.
 	firstOffset int64
 	last        extent
@@ -42,11 +52,11 @@ type spooledDir struct {
 	buffer []byte
 }
 
-func (s *spool) add(dir []byte, offset int64, value []byte) {
-	d := s.byName[string(dir)]
+func (s *spool) add(dir []byte, schema *parquetfile.Schema, offset int64, value []byte) {
+	d := s.byName[fileKey{string(dir), schema}]
 	if d == nil {
-		d = &spooledDir{name: string(dir), firstOffset: offset}
-		s.dirs, s.byName[d.name] = append(s.dirs, d), d
+		d = &spooledDir{fileKey: fileKey{string(dir), schema}, firstOffset: offset}
+		s.dirs, s.byName[d.fileKey] = append(s.dirs, d), d
 		s.indexBytes += len(dir) + dirCost
 	}
 	if d.buffer == nil {

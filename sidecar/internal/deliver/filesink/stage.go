@@ -33,15 +33,15 @@ func (e lineEncoder) Add(object []byte) error {
 // Close implements encoder.
 func (e lineEncoder) Close() error { return e.to.Flush() }
 
-// encoderFor returns the encoder and the extension of the files in dir.
-func (s *Sink) encoderFor(dir string, to io.Writer) (encoder, string) {
+// encoderFor returns the encoder and the extension of a file.
+func (s *Sink) encoderFor(file fileKey, to io.Writer) (encoder, string) {
 	switch {
-	case dir == rejectsDir:
+	case file.name == rejectsDir:
 		return lineEncoder{bufio.NewWriter(to)}, "rejected"
-	case s.schema == nil:
+	case file.schema == nil:
 		return lineEncoder{bufio.NewWriter(to)}, s.Target.Format
 	}
-	return s.schema.NewWriter(to), s.Target.Format
+	return file.schema.NewWriter(to), s.Target.Format
 }
 
 // stage encodes the values of one directory, and stores the file for the pending commit.
@@ -57,7 +57,7 @@ func (w *writer) stage(ctx context.Context, d *spooledDir) (staged stagedFile, e
 		return staged, err
 	}
 	defer f.Close()
-	e, extension := w.sink.encoderFor(d.name, f)
+	e, extension := w.sink.encoderFor(d.fileKey, f)
 	if err := w.spool.each(ctx, d, e.Add); err != nil {
 		return staged, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
 )
 
 // idleCommit is the time after which an offset is stored although it has passed no value, but only
@@ -15,9 +16,11 @@ const idleCommit = 10 * time.Minute
 
 // writer writes the files of one Kafka partition.
 type writer struct {
-	sink   *Sink
-	router router
-	log    commitLog
+	sink *Sink
+	// routers has one router for each layout of period, which is that of the last record.
+	period  *period
+	routers []router
+	log     commitLog
 	// number is that of the last commit, and stored is its position.
 	number int64
 	stored record.Position
@@ -40,6 +43,9 @@ func (w *writer) Resume(ctx context.Context, first record.Position, _ []int64) (
 		return first, err
 	}
 	if err := w.sink.identify(ctx, first.Topic); err != nil {
+		return first, err
+	}
+	if err := w.sink.loadPeriods(ctx, first.Topic); err != nil {
 		return first, err
 	}
 	w.log, w.number, w.stored = newLog(w.sink.store, first.Topic, first.Partition), 0, first
@@ -104,7 +110,7 @@ func (w *writer) makeRoom(ctx context.Context, forRecords bool) error {
 		if err != nil {
 			return err
 		}
-		w.spool = &spool{file: f, byName: map[string]*spooledDir{}}
+		w.spool = &spool{file: f, byName: map[fileKey]*spooledDir{}}
 	case w.spool.buffered >= spillBytes:
 		if err := w.spool.spill(); err != nil {
 			return fmt.Errorf("%w; free space in state.dir, or lower files.roll.size", err)
@@ -120,23 +126,19 @@ func (w *writer) take(r *record.Record, undecodable error) error {
 	} else if undecodable != nil {
 		return undecodable
 	}
-	dir, object, err := w.router.route(r)
-	if err == nil {
-		w.add(dir, r.Offset, object)
-	}
-	return err
+	return w.place(r)
 }
 
-func (w *writer) add(dir []byte, offset int64, object []byte) {
+func (w *writer) add(dir []byte, schema *parquetfile.Schema, offset int64, object []byte) {
 	if w.empty() {
 		w.due = w.sink.now().Add(w.sink.Target.RollEvery)
 		w.durable.Offset = offset // after an accepted loss, the stored offset may be higher
 	}
-	w.spool.add(dir, offset, object)
+	w.spool.add(dir, schema, offset, object)
 }
 
 func (w *writer) reject(r *record.Record, cause error) {
-	w.add([]byte(rejectsDir), r.Offset, rejection(w.next, r, cause))
+	w.add([]byte(rejectsDir), nil, r.Offset, rejection(w.next, r, cause))
 	w.sink.rejecting.Warn(w.sink.Logger, "a refused record goes to "+rejectsDir,
 		"topic", w.next.Topic, "partition", w.next.Partition, "offset", r.Offset, "error", cause)
 }

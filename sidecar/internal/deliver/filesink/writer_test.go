@@ -1,6 +1,7 @@
 package filesink
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +19,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/files"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+	"github.com/weirstream/weir/sidecar/internal/deliver/layouts"
 )
 
 type testScratch string
@@ -45,6 +47,7 @@ func newSink(dir string) *Sink {
 			Path: "file://" + dir, Format: files.JSONL, RollEvery: time.Minute, RollSize: 1 << 30,
 			PartitionBy: []string{"k"}, NewPartitioner: func() files.Partitioner { return byKey },
 		},
+		Periods:    func(context.Context, string) ([]layouts.Period, error) { return nil, nil },
 		Notes:      testNotes{},
 		NewScratch: func() (Scratch, error) { return testScratch(os.TempDir()), nil }, Logger: slog.New(slog.DiscardHandler),
 	})

@@ -1,9 +1,11 @@
 package parquetfile
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
+	"math/big"
 	"time"
 
 	"github.com/parquet-go/parquet-go"
@@ -15,6 +17,9 @@ import (
 
 // maxInt64Digits is the precision up to which a decimal is stored in an INT64.
 const maxInt64Digits = 18
+
+// takesMillis follows the name of a date or a timestamp in errors.
+const takesMillis = ", which takes text or epoch milliseconds up to the year 9999"
 
 // leaf is the type of one column.
 type leaf struct {
@@ -40,8 +45,11 @@ func newLeaf(t *schema.Type) *leaf {
 	case schema.UUID:
 		return &leaf{"uuid", parquet.UUID(), parseUUID}
 	case schema.Date:
-		return &leaf{"date", parquet.Date(), parseDate}
+		return &leaf{"date" + takesMillis, parquet.Date(), parseDate}
 	case schema.Decimal:
+		if t.Quotient {
+			return quotientLeaf(t.Precision, t.Scale)
+		}
 		return decimalLeaf(t.Precision, t.Scale)
 	case schema.Time:
 		return timeLeaf(max(t.Scale, 6))
@@ -81,8 +89,9 @@ func parseUUID(v []byte) (parquet.Value, bool) {
 }
 
 func parseDate(v []byte) (parquet.Value, bool) {
-	days, err := logical.ParseDate(timeText(v))
-	return parquet.Int32Value(days), err == nil
+	v, ok := timeText(v)
+	days, err := logical.ParseDate(v)
+	return parquet.Int32Value(days), ok && err == nil
 }
 
 func decimalLeaf(precision, scale int) *leaf {
@@ -102,6 +111,26 @@ func decimalLeaf(precision, scale int) *leaf {
 		return parquet.Int64Value(int64(binary.BigEndian.Uint64(unscaled))), true
 	}
 	return &leaf{fmt.Sprintf("decimal(%d,%d)", precision, scale), parquet.Decimal(scale, precision, physical), parse}
+}
+
+// quotientLeaf is a decimalLeaf that rounds to its scale, with a half away from zero.
+func quotientLeaf(precision, scale int) *leaf {
+	exact := decimalLeaf(precision, scale)
+	parse := func(v []byte) (parquet.Value, bool) {
+		if value, fits := exact.parse(v); fits {
+			return value, true
+		}
+		if _, err := logical.Scale(v); err != nil { // this also limits the exponent
+			return parquet.Value{}, false
+		}
+
+		number, ok := new(big.Rat).SetString(string(bytes.Trim(v, `"`)))
+		if !ok {
+			return parquet.Value{}, false
+		}
+		return exact.parse([]byte(number.FloatString(scale)))
+	}
+	return &leaf{exact.name, exact.node, parse}
 }
 
 // signExtend widens a big-endian two's complement in place. Its capacity must be at least size.
@@ -129,24 +158,25 @@ func timeLeaf(scale int) *leaf {
 
 func timestampLeaf(scale int, utc bool) *leaf {
 	parse := func(v []byte) (parquet.Value, bool) {
-		v = timeText(v)
+		v, ok := timeText(v)
 		n, err := logical.ParseLocalTimestamp(v, scale)
 		if err != nil {
 			n, err = logical.ParseTimestamp(respelled(v), scale)
 		}
-		return parquet.Int64Value(n), err == nil
+		return parquet.Int64Value(n), ok && err == nil
 	}
-	return &leaf{fmt.Sprintf("timestamp(%d)", scale), parquet.TimestampAdjusted(unitOf(scale), utc), parse}
+	return &leaf{fmt.Sprintf("timestamp(%d)", scale) + takesMillis, parquet.TimestampAdjusted(unitOf(scale), utc), parse}
 }
 
 // timeText replaces epoch milliseconds by RFC 3339, so that a number means the same in every column.
-func timeText(v []byte) []byte {
-	if logical.IsNumber(v) {
-		if millis, err := logical.ParseInt(v, 64); err == nil {
-			return logical.AppendTimestamp(nil, millis, 3)
-		}
+// It reports false for a number outside the years 1 to 9999, which has another unit.
+func timeText(v []byte) ([]byte, bool) {
+	if !logical.IsNumber(v) {
+		return v, true
 	}
-	return v
+	millis, err := logical.ParseInt(v, 64)
+	year := time.UnixMilli(millis).UTC().Year()
+	return logical.AppendTimestamp(nil, millis, 3), err == nil && year >= 1 && year <= 9999
 }
 
 // respelled replaces another spelling of a time by RFC 3339.

@@ -1,5 +1,5 @@
-// Package parquetfile turns JSON objects into the rows of a Parquet file. It never rounds a decimal
-// or a time.
+// Package parquetfile turns JSON objects into the rows of a Parquet file. It never rounds a time,
+// and a decimal only in a column for quotients.
 package parquetfile
 
 import (

@@ -19,6 +19,7 @@ const (
 type Writer struct {
 	shredder shredder
 	file     *parquet.GenericWriter[any]
+	out      *redirect
 	row      [1]parquet.Row
 	// flushed is the size of the file before the open row group.
 	flushed    int64
@@ -28,9 +29,12 @@ type Writer struct {
 // NewWriter starts a file. It uses Snappy, plain encoding and pages of version 1, which old readers
 // know too.
 func (s *Schema) NewWriter(to io.Writer) *Writer {
+	out := &redirect{to}
 	return &Writer{
+		out:      out,
 		shredder: shredder{schema: s, columns: make([][]parquet.Value, s.root.end)},
-		file: parquet.NewGenericWriter[any](to, s.file, parquet.Compression(&parquet.Snappy), parquet.DataPageVersion(1),
+		file: parquet.NewGenericWriter[any](out, s.file,
+			parquet.Compression(&parquet.Snappy), parquet.DataPageVersion(1),
 			parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain), parquet.DataPageStatistics(false),
 			parquet.PageBufferSize(min(max(pagesBytes/s.root.end, minPage), maxPage))),
 	}
@@ -59,6 +63,3 @@ func (w *Writer) Add(object []byte) error {
 	w.flushed = w.file.Size()
 	return err
 }
-
-// Close writes the last row group and the footer.
-func (w *Writer) Close() error { return w.file.Close() }

@@ -72,6 +72,9 @@ func TestValuesThatDoNotFit(t *testing.T) {
 		{`{"price":1e10}`, "decimal(12,2)"},
 		{`{"wall":"2026-01-31 08:00:00.0001"}`, "timestamp(3)"},
 		{`{"d":20000}`, "type date"},
+		{`{"ts":1790000000123456}`, "epoch milliseconds"},
+		{`{"wall":-1790000000123456}`, "epoch milliseconds"},
+		{`{"d":1728000000000000}`, "epoch milliseconds"},
 		{`{"t":"25:00:00"}`, "time(6)"},
 		{`{"items":{}}`, "not a list"},
 		{`{"items":[1]}`, "not an object"},
@@ -109,4 +112,27 @@ func FuzzACheckedObjectIsWritten(f *testing.F) {
 			write(t, string(object), samples[0])
 		}
 	})
+}
+
+func TestLongValuesAreNoStatistics(t *testing.T) {
+	_, file := write(t, `{"n":7,"s":"a"}`, `{"s":"`+strings.Repeat("z", maxBoundBytes+1)+`"}`)
+	columns := file.Metadata().RowGroups[0].Columns
+	number, text := columns[0].MetaData.Statistics, columns[1].MetaData.Statistics
+	if len(number.MaxValue) != 8 || text.MinValue != nil || text.MaxValue != nil {
+		t.Errorf("the statistics are %+v and %+v", number, text)
+	}
+}
+
+func TestAQuotientIsRounded(t *testing.T) {
+	column := newLeaf(&schema.Type{Kind: schema.Decimal, Precision: 4, Scale: 2, Quotient: true})
+	for text, want := range map[string]int64{"1.3333": 133, "-0.6667": -67, `"0.125"`: 13, "-1e-9": 0, "7": 700} {
+		if got, ok := column.parse([]byte(text)); !ok || got.Int64() != want {
+			t.Errorf("%s becomes %v, want %d", text, got, want)
+		}
+	}
+	for _, text := range []string{"99.999", `"1/3"`, "1e-999999999", "true"} {
+		if _, ok := column.parse([]byte(text)); ok {
+			t.Errorf("%s is accepted", text)
+		}
+	}
 }

@@ -1,0 +1,83 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/files"
+)
+
+func describeColumn(t *schema.Type) string {
+	var inner []string
+	if t.Element != nil {
+		inner = append(inner, describeColumn(t.Element))
+	}
+	for _, f := range t.Fields {
+		inner = append(inner, f.Name+":"+describeColumn(f.Type))
+	}
+	if inner == nil {
+		return files.KindName(t.Kind)
+	}
+	return files.KindName(t.Kind) + fmt.Sprint(inner)
+}
+
+func TestNestedSQLColumnsAreNestedInParquet(t *testing.T) {
+	const columns = "(a ARRAY<ROW<`x, \"y)` DECIMAL(9, 2), t TIMESTAMP(3)>>, m MAP<STRING, ARRAY<DATE>>, " +
+		"b BOOLEAN, f DOUBLE, z TIMESTAMP_LTZ(3))"
+	c, err := Parse("job.sql", []byte(`SET 'pipeline.name' = 'j';
+CREATE TABLE t `+columns+` WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');
+CREATE TABLE lake `+columns+` WITH ('connector' = 'filesystem', 'path' = '/lake', 'format' = 'parquet');
+INSERT INTO lake SELECT * FROM t;
+INSERT INTO lake (b) SELECT b FROM t;`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := describeColumn(&schema.Type{Kind: schema.Record, Fields: c.Graph.Sinks[0].Files.Fields})
+	if got != `record[a:list[record[x, "y):decimal t:local_timestamp]] m:map[list[date]] b:bool f:float z:timestamp]` {
+		t.Errorf("the columns are %s", got)
+	}
+}
+
+func TestOnlyTheColumnsOfQuotientsRound(t *testing.T) {
+	g := parse(t, `version: 1
+job: j
+sources: {in: {topic: a, format: json, fields: {id: int, x: decimal}}}
+operators:
+  sums: {from: in, key: id, aggregate: {mean: avg(x), total: sum(x)}}
+  rows: {from: sums, map: {mean: mean, twice: mean * 2, third: total / 3, total: total,
+    cents: "round(mean, 2)", own: mean}}
+sinks: {`+filesSink("rows", `fields: {own: "decimal(9,2)"}`)+`}`).Graph
+
+	var rounded []string
+	for _, f := range g.Sinks[0].Files.Fields {
+		if f.Type.Quotient {
+			rounded = append(rounded, f.Name)
+		}
+	}
+	if fmt.Sprint(rounded) != "[mean twice third]" {
+		t.Errorf("the rounded columns are %v", rounded)
+	}
+}
+
+func TestColumnsThatCanNeverBeWritten(t *testing.T) {
+	for _, c := range [][2]string{
+		{filesSink("in", "fields: {id: string}"), "type int does not fit a column of type string"},
+		{filesSink("sums", "fields: {total: list(int)}"), "type decimal does not fit a column of type list"},
+		{filesSink("sums", "fields: {total: 'decimal(200,150)'}"), "at most 100 places"},
+		{filesSink("sums", "") + "\n  more: {topic: o, from: pairs}", "sink more: the field has no column"},
+		{filesSink("open", "fields: {a: 'record(b int, b int)'}"), "occurs twice"},
+		{filesSink("open", "fields: {a: 'record(b)'}"), "a name, a space and a type"},
+		{filesSink("open", "fields: {a: 'list(int'}"), "a closing parenthesis"},
+		{filesSink("open", "fields: {a: 'list(int))'}"), "nothing more"},
+		{filesSink("open", "fields: {a: '"+strings.Repeat("list(", schema.MaxDepth+1)+"'}"), "levels deep"},
+	} {
+		if got := fmt.Sprint(faults(t, withSinks(c[0]))); !strings.Contains(got, c[1]) {
+			t.Errorf("%s\ngot %s, want %q", c[0], got, c[1])
+		}
+	}
+	parse(t, withSinks(filesSink("in", "fields: {id: string}, on_refused: reject")))
+	parse(t, withSinks(filesSink("in", "fields: {id: date, amount: string}")))
+}

@@ -1,0 +1,100 @@
+package filesink
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/layouts"
+	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
+)
+
+// layout is one way to put records into columns and directories.
+type layout struct {
+	target *files.Target
+	// schema is nil unless the format is Parquet.
+	schema *parquetfile.Schema
+}
+
+// period is a range of the topic with the layouts for its records, in the order of preference.
+type period struct {
+	// next is the period that follows, or nil.
+	next    *layouts.Period
+	choices []*layout
+}
+
+func (s *Sink) newLayout(t *files.Target) *layout {
+	var leftOut func([]byte)
+	if t.Declared {
+		leftOut = s.noteLeftOut
+	}
+	if t.Format != files.Parquet {
+		return &layout{target: t}
+	}
+	return &layout{target: t, schema: parquetfile.NewSchema(t.Fields, leftOut)}
+}
+
+// loadPeriods sets s.periods, unless they are set. They do not change during an attempt.
+func (s *Sink) loadPeriods(ctx context.Context, topic string) error {
+	if s.periods != nil {
+		return nil
+	}
+	stored, err := s.Periods(ctx, topic)
+	if err != nil {
+		return err
+	}
+
+	s.periods = make([]period, max(len(stored), 1))
+	s.periods[len(s.periods)-1].choices = []*layout{s.current}
+	for i := len(stored) - 2; i >= 0; i-- {
+		s.periods[i] = period{next: &stored[i+1], choices: s.choices(stored[i].Layout)}
+		if stored[i+1].Mixed {
+			s.periods[i+1].choices = append(s.periods[i+1].choices, s.periods[i].choices...)
+		}
+	}
+	return nil
+}
+
+func (s *Sink) choices(earlier files.Layout) (choices []*layout) {
+	for _, t := range s.Target.Choices(earlier) {
+		if t == s.Target {
+			choices = append(choices, s.current)
+		} else {
+			choices = append(choices, s.newLayout(t))
+		}
+	}
+	return choices
+}
+
+// routersAt returns the routers for the record at an offset.
+func (w *writer) routersAt(offset int64) []router {
+	i := len(w.sink.periods) - 1
+	for i > 0 && offset < w.sink.periods[i-1].next.Start(w.next.Partition) {
+		i--
+	}
+	if p := &w.sink.periods[i]; p != w.period {
+		w.period, w.routers = p, nil
+		for _, l := range p.choices {
+			w.routers = append(w.routers, newRouter(l))
+		}
+	}
+	return w.routers
+}
+
+// place adds r to the spool with the first layout that fits. Otherwise it returns the objection of
+// the current layout, because only that one can be changed.
+func (w *writer) place(r *record.Record) (refusal error) {
+	routers := w.routersAt(r.Offset)
+	for i := range routers {
+		o := &routers[i]
+		dir, object, err := o.route(r)
+		if err == nil {
+			w.add(dir, o.schema, r.Offset, object)
+			return nil
+		}
+		if o.layout == w.sink.current {
+			refusal = err
+		}
+	}
+	return refusal
+}
