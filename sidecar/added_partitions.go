@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/consumer"
@@ -57,9 +58,17 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 	}
 }
 
-// watchTopics drains the attempt when a pattern matches a topic that the plan lacks. The next attempt
-// reads that topic from its beginning.
+// watchTopics follows the topics that the patterns of the sources match.
 func (a *attempt) watchTopics(ctx context.Context) {
+	var watchers sync.WaitGroup
+	watchers.Go(func() { a.watchNewTopics(ctx) })
+	watchers.Go(func() { a.watchDeletions(ctx) })
+	watchers.Wait()
+}
+
+// watchNewTopics drains the attempt when a pattern matches a topic that the plan lacks. The next attempt
+// reads that topic from its beginning.
+func (a *attempt) watchNewTopics(ctx context.Context) {
 	s := a.settings
 	var failing seldom.Log
 	urgent := slices.ContainsFunc(s.Graph.Sources, func(n topology.SourceNode) bool {

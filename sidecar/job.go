@@ -61,6 +61,8 @@ type services struct {
 	rollback *rollbackwatch.Watcher
 	watchdog osprocess.Watchdog
 	shutdown osprocess.Shutdown
+	// jobStatus returns the status of all instances.
+	jobStatus func() admin.Status
 	// lease is held while Run runs.
 	lease *statedir.Lease
 	// kafka and catalog are set once connect has succeeded.
@@ -84,6 +86,7 @@ func New(s Settings) *Job {
 		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
+	j.jobStatus = j.Status
 	j.backups = backup.NewScheduler(&s, j.lastCommit)
 	j.setPeers(noPeers{})
 	return j

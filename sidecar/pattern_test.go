@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"
@@ -270,7 +271,40 @@ func TestPatternChanges(t *testing.T) {
 	r.checkCounts()
 }
 
-func TestAMatchingTopicIsDeleted(t *testing.T) {
+func TestAMatchingTopicIsDeletedWhileTheJobRuns(t *testing.T) {
+	t.Parallel()
+	for name, unread := range map[string]bool{"read to its end": false, "with an unread record": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := fakeRegions(t, allRegions)
+			r.settings.Timeouts.Missing = 6 * time.Second
+			for _, region := range []string{"a", "b"} {
+				r.create(region, 1)
+				r.send(region, 0, 1)
+			}
+			if unread { // an open transaction hides the record
+				r.e.Transactional("open").Begin().Write(r.in+".a", kafkatest.Record{Value: []byte("2")})
+			}
+			r.start()
+			r.await()
+			r.e.DeleteTopic(r.in + ".a")
+
+			if unread {
+				r.fails(new(*inputs.DeletedError))
+				return
+			}
+			(&deliverBench{bench: r.bench}).awaitWarning(r.in + ".a: the topic was deleted, and the job continues")
+			r.crash()
+			r.send("b", 0, 2)
+			r.start()
+			r.await()
+			r.stop()
+			r.checkCounts()
+		})
+	}
+}
+
+func TestAMatchingTopicIsDeletedWhileTheJobIsDown(t *testing.T) {
 	t.Parallel()
 	r := fakeRegions(t, allRegions)
 	for _, region := range []string{"a", "b"} {
@@ -279,7 +313,9 @@ func TestAMatchingTopicIsDeleted(t *testing.T) {
 	}
 	r.start()
 	r.await()
+	r.stop()
 	r.e.DeleteTopic(r.in + ".a")
+	r.start()
 	var loss interface{ Loss() string }
 	if err := <-r.done; !errors.As(err, &loss) || loss.Loss() != "src/"+r.in+".a" || !strings.Contains(err.Error(), "was deleted") {
 		t.Fatalf("Run returned %v", err)

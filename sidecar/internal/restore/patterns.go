@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sleep"
@@ -32,7 +33,7 @@ func (r *Resolver) inputTopics(ctx context.Context) ([]string, error) {
 }
 
 // adoptPositions fits the sources of the plan to the positions that the attempt continues from. It
-// fails if a pattern matches a topic that has positions and no longer exists.
+// fails if a pattern matches a topic that has positions, no longer exists, and may have unread records.
 func (a *attempt) adoptPositions(ctx context.Context, positions []record.Position) error {
 	a.plan.KeepSourceNames(positions)
 	a.point.deleted = map[string]bool{}
@@ -40,16 +41,41 @@ func (a *attempt) adoptPositions(ctx context.Context, positions []record.Positio
 		if a.partitions[p.Topic] > 0 || a.point.deleted[p.Source] || !inputs.Continues(a.Settings.Graph, p) {
 			continue
 		}
-		if err := a.confirmDeleted(ctx, p.Topic, len(a.point.deleted) == 0); err != nil {
+		if err := a.forgetDeleted(ctx, p, positions); err != nil {
 			return err
 		}
-		if !settings.AcceptsLoss(a.Settings, p.Source) {
-			return &inputs.DeletedError{Source: p.Source, Topic: p.Topic}
-		}
-		a.Settings.Logger.Warn("forgetting a deleted topic because of --accept-loss", "source", p.Source, "topic", p.Topic)
 		a.point.deleted[p.Source] = true
 	}
 	return inputs.CheckNames(a.Settings, a.plan.Sources, positions)
+}
+
+// forgetDeleted fails unless the job may continue without the topic of p, which the plan lacks.
+func (a *attempt) forgetDeleted(ctx context.Context, p record.Position, positions []record.Position) error {
+	seen, err := inputs.DeletionsOf(a.Catalog).Get(ctx, p.Source)
+	if err != nil {
+		return err
+	}
+	if seen != nil { // the previous attempt has done all or a part of the waiting
+		patience := inputs.ConfirmAfter(a.Settings.Timeouts.Missing)
+		if err := sleep.For(ctx, min(patience, patience-time.Since(seen.Since))); err != nil {
+			return err
+		}
+	}
+	if err := a.confirmDeleted(ctx, p.Topic, seen == nil && len(a.point.deleted) == 0); err != nil {
+		return err
+	}
+
+	switch {
+	case seen.ReadBy(positions):
+		a.Status.Warn(fmt.Sprintf("source %s: the topic was deleted, and the job continues without it; the job had "+
+			"read it to its end, so only records from after the last fetch can be lost", p.Source))
+	case settings.AcceptsLoss(a.Settings, p.Source):
+		a.Settings.Logger.Warn("forgetting a deleted topic because of --accept-loss",
+			"source", p.Source, "topic", p.Topic)
+	default:
+		return &inputs.DeletedError{Source: p.Source, Topic: p.Topic}
+	}
+	return nil
 }
 
 // confirmDeleted fails unless a topic is gone. The list of topics may have come from a broker that

@@ -1,0 +1,116 @@
+package sidecar
+
+import (
+	"context"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+)
+
+// deletionChecks is the number of checks for deleted topics in the time that a topic may be gone.
+const deletionChecks = 12
+
+// matchedTopic is a topic that a pattern has selected.
+type matchedTopic struct {
+	name     string
+	deletion inputs.Deletion
+	// noted is true while the topic is gone and deletion is stored.
+	noted bool
+}
+
+// watchDeletions drains the attempt when a topic of a pattern is deleted. It first notes where the
+// topic ended, so that the next attempt can tell whether records are lost.
+func (a *attempt) watchDeletions(ctx context.Context) {
+	s := a.settings
+	if !s.Graph.HasPatterns() {
+		return
+	}
+	topics, names := a.matchedTopics(ctx)
+	a.forgetOldDeletions(ctx)
+
+	var failing seldom.Log
+	for sleep.For(ctx, s.Timeouts.Missing/deletionChecks) == nil {
+		_ = a.kafka.Refresh(ctx, names...) // checkDeleted finds out which topics an error concerns
+		confirmed := ""
+		for _, t := range topics {
+			switch err := a.checkDeleted(ctx, t); {
+			case ctx.Err() != nil:
+				return
+			case err != nil:
+				failing.Warn(s.Logger, "cannot check for a deleted topic, trying again", "topic", t.name, "error", err)
+			case t.noted && time.Since(t.deletion.Since) >= inputs.ConfirmAfter(s.Timeouts.Missing):
+				confirmed = t.name
+			}
+		}
+
+		if confirmed != "" {
+			s.Logger.Info("taking a checkpoint to remove a deleted topic", "attempt", a.Number, "topic", confirmed)
+			a.status.NoteDrain(a.Number, "the matching topic "+confirmed+" was deleted")
+			a.drain()
+			return
+		}
+	}
+}
+
+func (a *attempt) matchedTopics(ctx context.Context) (topics []*matchedTopic, names []string) {
+	for _, source := range a.Plan.Sources {
+		if node := inputs.Node(a.settings.Graph, source.Name); node == nil || node.TopicPattern == "" {
+			continue
+		}
+
+		t := &matchedTopic{name: source.Topic, deletion: inputs.Deletion{Source: source.Name}}
+		if found, err := a.kafka.Topic(ctx, t.name); err == nil {
+			t.deletion.TopicID = record.TopicID(found.ID)
+		}
+		topics, names = append(topics, t), append(names, t.name)
+	}
+	return topics, names
+}
+
+// forgetOldDeletions keeps only the deletions that another attempt from the same checkpoint needs.
+func (a *attempt) forgetOldDeletions(ctx context.Context) {
+	var needed []string
+	for _, p := range a.Base.Positions {
+		if plans.SourceIndex(a.Plan, p.Source) < 0 {
+			needed = append(needed, p.Source)
+		}
+	}
+	if err := inputs.DeletionsOf(a.catalog).KeepOnly(ctx, needed); err != nil && ctx.Err() == nil {
+		a.settings.Logger.Warn("cannot remove the notes of deleted topics", "error", err)
+	}
+}
+
+// checkDeleted stores the deletion of t if the topic is gone, and removes it if the topic is back.
+func (a *attempt) checkDeleted(ctx context.Context, t *matchedTopic) error {
+	exists, err := a.kafka.Exists(ctx, t.name)
+	if err != nil {
+		return err
+	}
+
+	deletions := inputs.DeletionsOf(a.catalog)
+	switch {
+	case exists && t.noted:
+		t.noted = false
+		return deletions.Remove(ctx, t.deletion.Source)
+	case !exists && !t.noted:
+		t.deletion.Since, t.deletion.Ends = time.Now(), a.lastEnds(t.deletion.Source)
+		err = deletions.Put(ctx, t.deletion)
+		t.noted = err == nil
+	}
+	return err
+}
+
+// lastEnds returns the high watermarks that the instances have last seen in the partitions of a source.
+func (a *attempt) lastEnds(source string) map[int32]int64 {
+	ends := map[int32]int64{}
+	for _, p := range a.jobStatus().Sources {
+		if p.Source == source && p.HighWatermark >= p.Position {
+			ends[p.Partition] = p.HighWatermark
+		}
+	}
+	return ends
+}

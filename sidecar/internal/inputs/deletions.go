@@ -1,0 +1,100 @@
+package inputs
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+)
+
+const deletionVersion = 1
+
+// Deletion is what a running job has last seen of a matching topic that was then deleted. It is a
+// stored format.
+type Deletion struct {
+	Version int `json:"version"`
+	// Source is the name in the positions.
+	Source  string         `json:"source"`
+	TopicID record.TopicID `json:"topic_id"`
+	// Since is when the topic was first missed.
+	Since time.Time `json:"since"`
+	// Ends has the last high watermark of each partition.
+	Ends map[int32]int64 `json:"ends"`
+}
+
+// ReadBy reports whether positions have reached the end of every partition. d may be nil.
+func (d *Deletion) ReadBy(positions []record.Position) bool {
+	if d == nil {
+		return false
+	}
+
+	reached := 0
+	for _, p := range positions {
+		if p.Source != d.Source {
+			continue
+		}
+		end, known := d.Ends[p.Partition]
+		if !known || p.Offset < end || d.TopicID.Replaces(p.TopicID) {
+			return false
+		}
+		reached++
+	}
+	return reached == len(d.Ends)
+}
+
+// ConfirmAfter returns how long a topic that the job has read must be gone before the job believes
+// that. It is shorter than missing, after which the consumer would fail the attempt.
+func ConfirmAfter(missing time.Duration) time.Duration { return missing / 2 }
+
+// Deletions holds a Deletion in the checkpoint store until no checkpoint has its topic any more.
+type Deletions struct{ notes checkpoint.Notes }
+
+// DeletionsOf returns the deletions of a job.
+func DeletionsOf(c *checkpoint.Catalog) Deletions { return Deletions{c.Notes("deletions")} }
+
+// Put stores d in place of any other deletion of its source.
+func (all Deletions) Put(ctx context.Context, d Deletion) error {
+	d.Version = deletionVersion
+	text, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	if err := all.Remove(ctx, d.Source); err != nil {
+		return err
+	}
+	return all.notes.Create(ctx, d.Source, string(text))
+}
+
+// Get returns the deletion of a source, or nil.
+func (all Deletions) Get(ctx context.Context, source string) (*Deletion, error) {
+	text, err := all.notes.Get(ctx, source)
+	return parseDeletion(text), err
+}
+
+// Remove removes the deletion of a source, if there is one.
+func (all Deletions) Remove(ctx context.Context, source string) error {
+	return all.notes.Remove(ctx, source)
+}
+
+// KeepOnly removes the deletions of all other sources.
+func (all Deletions) KeepOnly(ctx context.Context, sources []string) error {
+	texts, err := all.notes.Texts(ctx)
+	for _, text := range texts {
+		if d := parseDeletion(text); err == nil && d != nil && !slices.Contains(sources, d.Source) {
+			err = all.Remove(ctx, d.Source)
+		}
+	}
+	return err
+}
+
+// parseDeletion returns nil for a text that it does not understand. The job then stops at the topic.
+func parseDeletion(text string) *Deletion {
+	var d Deletion
+	if json.Unmarshal([]byte(text), &d) != nil || d.Version != deletionVersion {
+		return nil
+	}
+	return &d
+}
