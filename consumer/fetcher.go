@@ -64,7 +64,7 @@ func (f *fetcher) leave(left map[*partition]bool) {
 		return
 	}
 	for p := range left {
-		p.progress.caughtUp.Store(nil)
+		p.loseSight()
 	}
 	f.mu.Lock()
 	var kept []*partition
@@ -200,9 +200,9 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		class, err := f.take(ctx, p, got)
 		switch class {
 		case kafka.OK:
-			p.noteCaughtUp(got, &sent)
+			p.noteProgress(got, sent)
 		case kafka.Retry:
-			p.noteCaughtUp(nil, nil)
+			p.loseSight()
 			pause = true
 		case kafka.Refresh:
 			left[p] = true

@@ -32,7 +32,7 @@ func (f *fetcher) respond(t *testing.T, p *partition, got *wire.Fetched) {
 	if _, err := f.take(t.Context(), p, got); err != nil {
 		t.Fatal(err)
 	}
-	p.noteCaughtUp(got, &sent)
+	p.noteProgress(got, sent)
 }
 
 func drain(l *Lane) {

@@ -10,12 +10,13 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/sight"
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 
 const (
-	// staleSlack is how long a fetch counts as recent, beyond the waits that the options allow.
+	// staleSlack is how long a response counts as recent after the next one was due.
 	staleSlack = 2 * time.Second
 	// leaderPoll is the time between two requests for the leader's high watermark of the partitions
 	// that are read from a follower.
@@ -24,9 +25,12 @@ const (
 
 // progress tells the subtask how far a partition is from its end.
 type progress struct {
-	// caughtUp is the send time of the last request that proved the end to be reached, or nil. The
+	// caughtUp is the last request that proved the end to be reached, or nil. The
 	// holder stores it after it has pushed the records, so readers load it before unpolled.
-	caughtUp atomic.Pointer[time.Time]
+	caughtUp atomic.Pointer[proof]
+	// sight belongs to the holder, and seen is its total for the subtask.
+	sight sight.Meter
+	seen  atomic.Int64
 	// unpolled counts the fetches that are in the lane or set aside.
 	unpolled atomic.Int64
 	// end is the last stable offset. It is valid once endKnown is true.
@@ -38,6 +42,9 @@ type progress struct {
 	atFollower atomic.Bool
 	leaderEnd  atomic.Pointer[leaderEnd]
 }
+
+// proof is a request that found the end of a partition. It counts as recent until expires.
+type proof struct{ sent, expires time.Time }
 
 // leaderEnd is the high watermark of a leader, and the send time of the request for it.
 type leaderEnd struct {
@@ -62,12 +69,22 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 	if p.flow.stopped() || p.deposed.Load() || l.damaged || l.Full() {
 		return time.Time{}
 	}
-	o := &l.consumer.opts
-	sent := p.progress.caughtUp.Load()
-	if sent == nil || p.progress.unpolled.Load() > 0 || time.Since(*sent) > 2*o.MaxWait+o.Linger+staleSlack {
+	last := p.progress.caughtUp.Load()
+	if last == nil || p.progress.unpolled.Load() > 0 || time.Now().After(last.expires) {
 		return time.Time{}
 	}
-	return *sent
+	return last.sent
+}
+
+// Seen returns for how long the consumer could see a partition in total. That leaves out failed
+// and hanging fetches, open transactions, and pauses. It belongs to the goroutine of the lane's
+// subtask.
+func (l *Lane) Seen(at record.SourcePartition) time.Duration {
+	p := l.partition(at)
+	if p == nil {
+		return 0
+	}
+	return time.Duration(p.progress.seen.Load())
 }
 
 // End returns the last stable offset of a partition. It is known before the first record is polled.
@@ -123,21 +140,57 @@ func (p *partition) noteEnd(got *wire.Fetched) {
 	p.progress.endKnown.Store(true)
 }
 
-// noteCaughtUp stores whether a response has reached the end, after its records are pushed. An open
-// transaction keeps the fetch offset below the high watermark.
-func (p *partition) noteCaughtUp(got *wire.Fetched, sent *time.Time) {
+// noteProgress stores whether a response had a clear view of the partition and has reached its end,
+// after its records are pushed. An open transaction keeps the fetch offset below the high watermark.
+func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 	p.progress.atFollower.Store(p.replica.following)
-	if got == nil || got.Code != 0 || got.HighWatermark < 0 || p.next < got.HighWatermark {
-		sent = nil
-	} else if p.replica.following {
-		sent = nil
-		if end := p.progress.leaderEnd.Load(); end != nil && p.next >= end.offset {
-			sent = &end.sent
-		}
+	if got == nil || got.Code != 0 || got.HighWatermark < 0 {
+		p.loseSight()
+		return
 	}
-	if before := p.progress.caughtUp.Swap(sent); before == nil && sent != nil && p.progress.watched.Load() {
+
+	if p.replica.following {
+		end := p.progress.leaderEnd.Load()
+		if end == nil || p.next < end.offset {
+			p.progress.caughtUp.Store(nil)
+			return
+		}
+		sent = end.sent
+	}
+
+	switch {
+	case p.next >= got.HighWatermark:
+		p.progress.sight.See(sent)
+		p.noteCaughtUp(sent)
+	case got.LastStable < got.HighWatermark:
+		p.loseSight()
+	default:
+		p.progress.sight.See(sent)
+		p.progress.caughtUp.Store(nil)
+	}
+}
+
+// noteCaughtUp publishes that the request of the given time has found the end of the partition.
+func (p *partition) noteCaughtUp(sent time.Time) {
+	before := p.progress.caughtUp.Load()
+	if before != nil && p.replica.following && before.sent.Equal(sent) {
+		return // the leader has not responded again
+	}
+
+	now := time.Now()
+	nextResponse := 2*now.Sub(sent) + p.progress.sight.Wait
+	p.progress.caughtUp.Store(&proof{sent: sent, expires: now.Add(nextResponse + staleSlack)})
+	p.progress.seen.Store(int64(p.progress.sight.Seen()))
+
+	if before == nil && p.progress.watched.Load() {
 		p.lane.consumer.opts.Wake(p.lane.subtask)
 	}
+}
+
+// loseSight notes that the holder cannot tell what the partition has.
+func (p *partition) loseSight() {
+	p.progress.sight.Lose()
+	p.progress.caughtUp.Store(nil)
 }
 
 // pollLeaders asks the leaders for the ends of the watched partitions that followers serve, until

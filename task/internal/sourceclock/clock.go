@@ -40,6 +40,8 @@ type Options struct {
 	// Start are the positions at which the subtask's partitions start.
 	Start map[record.SourcePartition]record.Position
 	Input Input
+	// Observer may be nil.
+	Observer Observer
 	// Now is the wall clock. Stopwatch measures periods, and is Now if it is nil.
 	Now, Stopwatch func() time.Time
 	// Budget is the number of bytes that a partition may read ahead of the others.
@@ -145,7 +147,10 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock) *partition {
 	if start, ok := c.opts.Start[at]; ok {
 		p.offset = start.Offset
 	}
-	p.quiet = quiet{since: watch, offer: offer{time: record.NoTime}}
+	p.quiet = quiet{silence: silence{since: watch, checked: watch}, offer: offer{time: record.NoTime}}
+	if p.source.time != nil {
+		p.quiet.idle = p.source.time.Idle
+	}
 	for _, g := range p.source.meets {
 		p.quiet.trails = append(p.quiet.trails, newTrail(g.idle, watch, p.offset, clock.Greatest))
 	}
@@ -178,11 +183,13 @@ func (c *Clock) Read(b *record.Batch) error {
 		p = c.add(b.At, record.Clock{Watermark: record.NoTime, Greatest: record.NoTime, Measured: true})
 	}
 	c.measure(p)
-	if c.current, p.offset, p.first = p, b.Next, record.NoTime; len(b.Records) == 0 {
-		return nil
-	}
-	if wall, watch := c.now(); !p.source.estimated() || p.estimate(b.Records, wall) {
-		p.quiet.since, p.gap = watch, watch.Sub(p.quiet.since)
+	c.current, p.offset, p.first = p, b.Next, record.NoTime
+
+	if p.source.estimated() {
+		wall, watch := c.now()
+		if p.estimate(b.Records, wall) {
+			p.quiet.interrupt(watch)
+		}
 	}
 	return nil
 }
@@ -198,10 +205,12 @@ func (c *Clock) Done(bytes int) {
 		c.noteEnd(p, p.offset)
 	}
 	for i := range p.quiet.trails {
-		t := &p.quiet.trails[i]
-		if t.read(p.offset, p.clock.Greatest); p.gap >= t.age && p.first != record.NoTime {
-			t.resumed = p.first - t.age.Milliseconds()
-		}
+		p.quiet.trails[i].read(p.offset, p.clock.Greatest)
+	}
+
+	if p.source.timed() && p.first != record.NoTime {
+		_, watch := c.now()
+		p.endSilence(watch)
 	}
 }
 
@@ -270,16 +279,33 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 		return
 	}
 	c.measure(p)
-	if p.idle, p.caughtUp = false, c.opts.Input.CaughtUp(p.at); p.caughtUp.IsZero() {
+
+	seen := c.seen(p) // before CaughtUp, so that it covers no later fetch
+	p.idle = false
+	p.caughtUp = c.opts.Input.CaughtUp(p.at)
+	if p.caughtUp.IsZero() {
 		return
 	}
 	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the topic was recreated, or never had a record
-	p.fetched = watch.Add(p.caughtUp.Sub(wall))
+	fetched := watch.Add(p.caughtUp.Sub(wall))
+	if fetched.After(p.quiet.checked) {
+		p.quiet.extend(fetched, seen)
+		p.counted += seen
+	}
+
 	if c.bounded {
 		p.finished = true
 	} else if t != nil && t.Idle > 0 {
-		p.idle = p.fetched.Sub(p.quiet.since) >= max(t.Idle, p.quiet.lag)
+		p.idle = p.quiet.length >= max(t.Idle, p.quiet.lag)
 	}
+}
+
+// seen returns the time in sight that the silence of p does not include yet.
+func (c *Clock) seen(p *partition) time.Duration {
+	if c.opts.Observer == nil {
+		return forever
+	}
+	return c.opts.Observer.Seen(p.at) - p.counted
 }
 
 func (c *Clock) update(p *partition, watch time.Time) {

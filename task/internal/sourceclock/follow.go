@@ -8,21 +8,22 @@ import (
 
 // This file raises the watermarks of idle partitions, and keeps this promise: a record that is in
 // order in its partition becomes late only if it reaches Kafka more than the idle period after a
-// later record reached a partition that it meets.
+// later record reached a partition that it meets. Only time in which the partition was in sight
+// counts towards that period (silence).
 //
 // An idle partition rises to the event time X, less its disorder, only after these three events:
 //
 //  1. A record with an event time of at least X has been in Kafka for the idle period (trail).
 //  2. This subtask has learned that, from its own partitions or from another subtask (updateGroups).
-//  3. A fetch that was sent after that has found the partition at its end (confirm).
+//  3. A fetch that was sent after that has found the partition at its end (confirm). If the
+//     partition was out of sight during the period, the fetch must be later by as much.
 //
 // Whatever the partition delivers later has reached Kafka after that fetch was sent. Each step
 // compares times of one process, so the clocks of the instances need not agree.
 
 // quiet is the part of a partition that serves idleness. Its times are those of the stopwatch.
 type quiet struct {
-	// since is when the partition last had records, or when the attempt began.
-	since time.Time
+	silence
 	// trails has one element for each of source.meets.
 	trails []trail
 	offer  offer
@@ -32,14 +33,28 @@ type quiet struct {
 	until time.Time
 }
 
-// offer is an event time that an idle partition may follow once a fetch sent at or after made finds its end.
+// offer is an event time that was in Kafka at the time arrived. An idle partition may follow it
+// once it has been in sight for the idle period since then.
 type offer struct {
-	time int64
-	made time.Time
+	time    int64
+	arrived time.Time
+}
+
+// endSilence notes that the last batch had an event time.
+func (p *partition) endSilence(now time.Time) {
+	gap := now.Sub(p.quiet.since)
+	p.quiet.interrupt(now)
+
+	for i := range p.quiet.trails {
+		if t := &p.quiet.trails[i]; gap >= t.age {
+			t.resumed = p.first - t.age.Milliseconds()
+		}
+	}
 }
 
 // lead returns how far the partition has got, for the group to which t belongs. The partition is
-// active if it has unread records, or has delivered some within the group's idle period.
+// active if it has delivered an event time within the group's idle period. Unread records keep it
+// active, but do not end a silence of that length, because they may have no event time.
 //
 // A partition that has just resumed has no record of that age but its old ones. If those counted
 // alone, a topic with many sparse partitions would always have one that holds the others far back.
@@ -50,7 +65,7 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 		lead.Watermark = p.watermark()
 	}
 	unread := p.caughtUp.IsZero() && (p.end < 0 || p.offset < p.end)
-	if unread || now.Sub(p.quiet.since) < t.age {
+	if unread && p.quiet.length < t.age || now.Sub(p.quiet.since) < t.age {
 		lead.Slowest = max(t.greatest, t.resumed)
 	}
 	return lead
@@ -59,10 +74,13 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 // follow raises the watermark of an idle partition.
 func (p *partition) follow(now time.Time) {
 	s := p.source
-	reached := p.caughtUp.Add(-s.time.Idle).UnixMilli() // a record from the future raises no partition beyond this
+
+	// This is the horizon on the wall clock. A record from the future raises no partition beyond it.
+	reached := p.caughtUp.Add(p.quiet.horizon().Sub(p.quiet.checked)).UnixMilli()
 	if !s.time.FollowClock {
 		// Going beyond the slowest active partition would close no window, and could make records late.
-		reached = min(reached, p.confirm(offer{min(s.group.job.Slowest, s.group.job.Furthest), now}))
+		latest := offer{time: min(s.group.job.Slowest, s.group.job.Furthest), arrived: now.Add(-s.time.Idle)}
+		reached = min(reached, p.confirm(latest))
 	}
 	if reached != record.NoTime {
 		p.clock.Watermark = max(p.clock.Watermark, reached-s.disorder)
@@ -72,10 +90,12 @@ func (p *partition) follow(now time.Time) {
 // confirm returns the event time of the newest offer that the last fetch confirms, or record.NoTime.
 // An offer stays until then: if each update replaced it, no fetch would ever be recent enough.
 func (p *partition) confirm(latest offer) (confirmed int64) {
+	horizon := p.quiet.horizon()
+
 	switch waiting := p.quiet.offer; {
-	case !p.fetched.Before(latest.made):
+	case !horizon.Before(latest.arrived):
 		confirmed = latest.time
-	case !p.fetched.Before(waiting.made):
+	case !horizon.Before(waiting.arrived):
 		confirmed = min(waiting.time, latest.time)
 	default:
 		return record.NoTime
@@ -85,7 +105,8 @@ func (p *partition) confirm(latest offer) (confirmed int64) {
 }
 
 // Continue takes over the idleness of the partitions that previous has too. That clock must be of a
-// plan with the same sources, and is of no further use.
+// plan with the same sources, and is of no further use. The time between the two clocks counts as
+// an outage, because the new Observer has not seen it.
 func (c *Clock) Continue(previous *Clock) {
 	for _, old := range previous.partitions {
 		if p := c.byAt[old.at]; p != nil {

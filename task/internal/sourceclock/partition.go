@@ -18,11 +18,12 @@ type partition struct {
 	// until the consumer knows the end.
 	end, startEnd int64
 	quiet         quiet
-	// first is the first event time in the last batch, and gap is the quiet period before that batch.
+	// counted is the part of Observer.Seen that quiet includes.
+	counted time.Duration
+	// first is the first event time in the last batch, or record.NoTime.
 	first int64
-	gap   time.Duration
-	// caughtUp is the last result of Input.CaughtUp, and fetched is the same time on the stopwatch.
-	caughtUp, fetched time.Time
+	// caughtUp is the last result of Input.CaughtUp.
+	caughtUp time.Time
 	// finished is true once a bounded input is read to its end.
 	idle, paused, finished bool
 	// ahead lists what was read beyond the watermark of the source's group, and aheadBytes is its size.

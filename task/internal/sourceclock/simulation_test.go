@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/sight"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -24,7 +25,7 @@ const (
 	recordBytes, simBudget = 100, 20_000
 )
 
-// logged is a record in Kafka.
+// logged is a record in Kafka. Its time may also be tombstone, dropped or aborted.
 type logged struct{ time, arrived int64 }
 
 // simPartition is a partition in Kafka, and the consumer's view of it.
@@ -40,10 +41,18 @@ type simPartition struct {
 	request  *simFetch
 	// greatest is the greatest event time that was polled.
 	greatest int64
+	meter    sight.Meter
+	// faults are in the order of time. stable is the offset of the last transaction.
+	faults []fault
+	stable int64
 }
 
 // simFetch is sent, then served by the broker, and then answered. end is -1 until it is served.
-type simFetch struct{ sent, served, answered, end int64 }
+type simFetch struct {
+	sent, served, answered, end int64
+	// met is the fault at the time served.
+	met faultKind
+}
 
 // simMessage is the watermark of a subtask on its way to another one.
 type simMessage struct {
@@ -77,6 +86,10 @@ type simulation struct {
 	rough bool
 	// late counts the records that were in order in their partitions, and late.
 	late int
+	// latency is added to each direction of a fetch.
+	latency int64
+	// moves makes a restart continue the idleness of the previous attempt.
+	moves bool
 }
 
 // simPlan has the sources a, b and c. Only a and b share an operator.
@@ -137,7 +150,9 @@ func (s *simulation) restart() {
 			stored = append(stored, position)
 		}
 		p.fetched, p.end, p.caughtUp, p.paused, p.request = p.polled, -1, -1, false, nil
+		p.meter = sight.Meter{}
 	}
+	previous := s.subtasks
 	s.subtasks = nil
 	for i := range s.plan.Subtasks {
 		sub := &simSubtask{sim: s, inbox: make([][]simMessage, s.plan.Subtasks)}
@@ -148,9 +163,12 @@ func (s *simulation) restart() {
 			sub.others = append(sub.others, new(record.NoWatermark()))
 		}
 		sub.clock = New(Options{
-			Plan: s.plan, Subtask: i, Stored: stored, Start: start, Input: sub, Budget: simBudget,
+			Plan: s.plan, Subtask: i, Stored: stored, Start: start, Input: sub, Observer: sub, Budget: simBudget,
 			Now: func() time.Time { return sub.wall(s.now) },
 		})
+		if s.moves {
+			sub.clock.Continue(previous[i].clock)
+		}
 		s.subtasks = append(s.subtasks, sub)
 	}
 }
@@ -166,6 +184,10 @@ func (sub *simSubtask) CaughtUp(at record.SourcePartition) time.Time {
 		return sub.wall(p.caughtUp)
 	}
 	return time.Time{}
+}
+
+func (sub *simSubtask) Seen(at record.SourcePartition) time.Duration {
+	return sub.sim.partition(at).meter.Seen()
 }
 
 func (sub *simSubtask) End(at record.SourcePartition) (int64, bool) {
@@ -188,17 +210,40 @@ func (s *simulation) delay() int64 {
 // fetch advances the request of a partition. A response has at most 500 records.
 func (s *simulation) fetch(p *simPartition) {
 	if p.request == nil && !p.paused && p.fetched-p.polled < 500 {
-		served := s.now + s.delay()
-		p.request = &simFetch{sent: s.now, served: served, answered: served + s.delay(), end: -1}
+		served := s.now + s.latency + s.delay()
+		p.request = &simFetch{sent: s.now, served: served, answered: served + s.latency + s.delay(), end: -1}
 	}
 	r := p.request
-	if r != nil && r.end < 0 && s.now >= r.served {
-		r.end = int64(len(p.log))
+	if r == nil || p.faultAt(s.now) == hang {
+		return
 	}
-	if r != nil && s.now >= r.answered {
-		if p.request, p.end, p.fetched, p.caughtUp = nil, r.end, min(r.end, p.fetched+500), -1; p.fetched == r.end {
-			p.caughtUp = r.sent
+
+	if r.end < 0 && s.now >= r.served {
+		r.end = int64(len(p.log))
+		r.met = p.faultAt(s.now)
+		if r.met == committing || r.met == aborting {
+			r.end = p.stable
 		}
+	}
+	if s.now >= r.answered {
+		p.receive(r)
+	}
+}
+
+// receive handles a response as the consumer does.
+func (p *simPartition) receive(r *simFetch) {
+	p.request, p.caughtUp = nil, -1
+	if r.met != outage {
+		p.end, p.fetched = r.end, min(r.end, p.fetched+500)
+	}
+	if r.met != healthy {
+		p.meter.Lose()
+		return
+	}
+
+	p.meter.See(time.UnixMilli(r.sent))
+	if p.fetched == r.end {
+		p.caughtUp = r.sent
 	}
 }
 
@@ -216,7 +261,10 @@ func (s *simulation) poll(p *simPartition) {
 	for i := range b.Records {
 		r, written := &b.Records[i], p.log[p.polled]
 		r.Timestamp, r.Offset = written.time, p.polled
-		if clock.Stamp(r, true); r.Due() > written.time && written.time+simDisorder >= p.greatest {
+		if written.time >= tombstone {
+			clock.Stamp(r, written.time != tombstone)
+		}
+		if written.time > tombstone && r.Due() > written.time && written.time+simDisorder >= p.greatest {
 			s.late++
 			s.checkPromise(p, written, r.Due())
 		}
@@ -230,7 +278,9 @@ func meets(p, q *simPartition) bool { return (p.at.Source == 2) == (q.at.Source 
 
 // checkPromise looks in Kafka for the record that justifies the due time of a late one.
 func (s *simulation) checkPromise(p *simPartition, late logged, due int64) {
-	justifies := func(r logged) bool { return r.time-simDisorder >= due && r.arrived+simIdle <= late.arrived }
+	justifies := func(r logged) bool {
+		return r.time-simDisorder >= due && r.arrived+simIdle+s.hidden(p, r.arrived, late.arrived) <= late.arrived
+	}
 	for _, q := range s.partitions {
 		if meets(p, q) && slices.ContainsFunc(q.log, justifies) {
 			return
@@ -341,6 +391,9 @@ func (p *producer) produce() {
 
 func (p *producer) deliver() {
 	for to, waiting := range p.sent {
+		if !to.accepts(p.sim.now) {
+			continue
+		}
 		for ; len(waiting) > 0 && waiting[0].arrived <= p.sim.now; waiting = waiting[1:] {
 			p.sim.write(to, waiting[0].time)
 		}

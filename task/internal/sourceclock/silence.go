@@ -1,0 +1,102 @@
+package sourceclock
+
+import (
+	"math"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/fifo"
+	"github.com/weirstream/weir/record"
+)
+
+// Observer is implemented by an Input that can lose sight of a partition. Any other Input is taken
+// to see its partitions all the time.
+type Observer interface {
+	// Seen returns for how long the partition has been in sight in total; see package sight.
+	Seen(at record.SourcePartition) time.Duration
+}
+
+// silence measures for how long a partition was seen to deliver no event time. It runs only while
+// the partition is in sight. An outage suspends it rather than resets it, so that frequent short
+// interruptions cannot stop a watermark. Its times are those of the stopwatch.
+type silence struct {
+	// idle is the idle period of the source.
+	idle time.Duration
+	// since is when the partition last had an event time, or when the attempt began. length is the
+	// time in sight from then until checked.
+	since  time.Time
+	length time.Duration
+	// checked is the send time of the last fetch that found the partition at its end.
+	checked time.Time
+	// views are the latest periods in sight, oldest first. viewed is their sum, at most idle.
+	views  fifo.Queue[view]
+	viewed time.Duration
+}
+
+// view is a period in which a partition was in sight.
+type view struct {
+	from   time.Time
+	length time.Duration
+}
+
+const (
+	// viewsPerIdle bounds the length of silence.views, to twice this number.
+	viewsPerIdle = 64
+	// forever is the longest period that is counted. The sum of two does not overflow.
+	forever = time.Duration(math.MaxInt64 / 2)
+)
+
+// interrupt notes a record with an event time.
+func (s *silence) interrupt(now time.Time) {
+	s.since = now
+	s.length = 0
+}
+
+// extend notes a later fetch that found the partition at its end. seen is the time in sight since
+// the previous one. That time is taken to have come first, which can only delay a watermark.
+func (s *silence) extend(fetched time.Time, seen time.Duration) {
+	v := view{from: s.checked, length: min(seen, fetched.Sub(s.checked))}
+	s.checked = fetched
+
+	beforeRecord := max(s.since.Sub(v.from), 0)
+	s.length = min(s.length+max(v.length-beforeRecord, 0), forever)
+
+	s.remember(v)
+	s.forget()
+}
+
+// remember adds a view. It joins two short ones by moving the second back in time.
+func (s *silence) remember(v view) {
+	s.viewed += v.length
+
+	if views := s.views.All(); len(views) > 0 {
+		last := &views[len(views)-1]
+		if last.from.Add(last.length).Equal(v.from) || last.length+v.length <= s.idle/viewsPerIdle {
+			last.length += v.length
+			return
+		}
+	}
+
+	s.views.Push(v)
+}
+
+// forget cuts the views down to the idle period.
+func (s *silence) forget() {
+	for s.viewed > s.idle {
+		first := &s.views.All()[0]
+		excess := min(s.viewed-s.idle, first.length)
+		first.from = first.from.Add(excess)
+		first.length -= excess
+		s.viewed -= excess
+
+		if first.length == 0 {
+			s.views.Pop()
+		}
+	}
+}
+
+// horizon returns the time since which an idle partition has been in sight for the idle period.
+// Without an outage, that is the idle period before the last fetch.
+func (s *silence) horizon() time.Time {
+	first, _ := s.views.First()
+	return first.from
+}
