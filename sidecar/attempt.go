@@ -89,6 +89,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors,
 		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(), TableFiles: a.tables.Stored(),
 		Backfill:           a.Plan.Backfill,
+		Cutoffs:            a.Cutoffs,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}
 	if a.Base.Savepoint != nil {

@@ -51,6 +51,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	blueprint, states := a.Plan.CheckpointBlueprint(done.States)
+	blueprint.Cutoffs = a.Cutoffs
 	m := &checkpoint.Manifest{
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
 		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: blueprint.Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,

@@ -153,6 +153,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Aligned:    s.opts.Alignment.never(),
 		Remote:     len(s.leaving) > 0,
 		Scans:      &s.scans,
+		Cutoffs:    s.opts.Cutoffs,
 		Stamp:      s.stats.clock.Stamp,
 		Early:      s.stats.clock.Early,
 		Notices:    s.steps[i].notices,

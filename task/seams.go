@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/clip"
@@ -232,6 +233,8 @@ type Options struct {
 	// StartingWatermarks is the result of topology.StartingWatermarks. If it is nil, an added
 	// source starts at the highest watermark in JobPositions.
 	StartingWatermarks map[string]int64
+	// Cutoffs is the result of topology.Graph.Cutoffs. It may be nil.
+	Cutoffs cutoff.ByOperator
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
 	// Bounded declares that no record will be added to the input. The watermark of a partition then

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -59,6 +60,8 @@ type Deploy struct {
 	SecondForms []string `json:"second_forms,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
+	// Cutoffs is task.Options.Cutoffs. An instance that does not know this field writes all windows.
+	Cutoffs cutoff.ByOperator `json:"cutoffs,omitempty"`
 	// Backfill is topology.Plan.Backfill. Plan covers it, so a worker that ignores it refuses to run.
 	Backfill *topology.Backfill `json:"backfill,omitempty"`
 	// Checkpoint is the one to go on from, 0 at the beginning, and Manifest where it is; Positions and States are what it holds.

@@ -3,6 +3,7 @@ package verb
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
@@ -91,6 +92,8 @@ type Context struct {
 	LendsStamps bool
 	// SecondForm tells a built-in verb to keep its state in form 2.
 	SecondForm bool
+	// Cutoff tells a built-in verb with windows where its input is incomplete. It may be nil.
+	Cutoff *cutoff.Cutoff
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be
 	// nil, and is nil for all but the built-in verbs.
 	Prune func(b *record.Batch, value []byte) []byte

@@ -49,6 +49,10 @@ const (
 	TopCut
 	// MatchCut counts the partial matches that were discarded at the limits of their key.
 	MatchCut
+	// WindowSkipped counts the rows that were not written because a source starts inside their window.
+	// WindowPartial counts those that were written although their window may lack records.
+	WindowSkipped
+	WindowPartial
 	// Epoch counts the event times in 1970 that are recent times in a larger unit.
 	Epoch
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
@@ -73,6 +77,7 @@ var names = [causes]string{
 	Late: "late", LateDropped: "late_dropped", DelayedDropped: "delayed_dropped", DelayedPassed: "delayed_passed",
 	Disorder: "disorder", FastClock: "fast_clock", Idleness: "idleness", Added: "added", Restored: "restored",
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
+	WindowSkipped: "window_skipped", WindowPartial: "window_partial",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut",

@@ -97,13 +97,18 @@ func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, e
 
 // PositionsSince returns the positions of the first records of s from a time on.
 func (r *Reader) PositionsSince(ctx context.Context, s *Source, since time.Time) ([]record.Position, error) {
+	r.Logger.Info("starting at a relative time", "source", s.Name, "start", s.Start.String(), "time", since)
+	return r.PositionsFrom(ctx, s, max(since.UnixMilli(), 0))
+}
+
+// PositionsFrom returns the positions of s at kafka.Latest, or at a time in milliseconds.
+func (r *Reader) PositionsFrom(ctx context.Context, s *Source, at int64) ([]record.Position, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, r.Timeout, failure.ErrStartTimeout)
 	defer cancel()
-	offsets, err := r.Kafka.StartOffsets(ctx, s.partitions(), max(since.UnixMilli(), 0))
+	offsets, err := r.Kafka.StartOffsets(ctx, s.partitions(), at)
 	if err != nil {
 		return nil, fmt.Errorf("source %s: %w", s.Name, err)
 	}
-	r.Logger.Info("starting at a relative time", "source", s.Name, "start", s.Start.String(), "time", since)
 	return r.positionsAt(ctx, s, offsets)
 }
 

@@ -48,16 +48,16 @@ func ForConsumer(s *settings.Settings, planned []topology.Source, positions []re
 			source.Start = topology.Start{}
 		}
 		list = append(list, consumer.Source{
-			Name: source.Name, Topic: source.Topic, Start: startOf(source.Start), AcceptLoss: settings.AcceptsLoss(s, source.Name),
+			Name: source.Name, Topic: source.Topic, Start: StartOf(source.Start), AcceptLoss: settings.AcceptsLoss(s, source.Name),
 			Discovered: node.TopicPattern != "",
 		})
 	}
 	return list
 }
 
-// startOf returns the earliest offset for a group and for a relative start, whose offsets arrive
+// StartOf returns the earliest offset for a group and for a relative start, whose offsets arrive
 // as positions.
-func startOf(s topology.Start) int64 {
+func StartOf(s topology.Start) int64 {
 	switch {
 	case s.Latest:
 		return consumer.StartLatest

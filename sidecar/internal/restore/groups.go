@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/groupstart"
@@ -53,15 +54,21 @@ func (a *attempt) startOf(ctx context.Context, reader *groupstart.Reader, s *gro
 	if s.Start.Ago > 0 {
 		return reader.PositionsSince(ctx, s, a.firstBegan.Add(-s.Start.Ago))
 	}
+	if s.Start.Group == "" {
+		return reader.PositionsFrom(ctx, s, inputs.StartOf(s.Start))
+	}
 	return reader.Positions(ctx, s)
 }
 
 // newGroupSources returns the sources that start at a group or at a relative time, and have no positions
-// in the base.
+// in the base. Any other later start counts too if it feeds new windows, because their cutoff must
+// be that of the offsets at which the workers start.
 func (a *attempt) newGroupSources() (list []groupstart.Source) {
 	resuming := inputs.Resuming(a.Settings.Graph, a.point.Base.Positions)
+	windowed := a.newWindowSources()
 	for _, s := range a.Settings.Graph.Sources {
-		if s.Start.Group == "" && s.Start.Ago <= 0 || resuming[s.Name] {
+		cuts := windowed[s.Name] && inputs.StartOf(s.Start) != consumer.StartEarliest
+		if s.Start.Group == "" && s.Start.Ago <= 0 && !cuts || resuming[s.Name] {
 			continue
 		}
 		topics := slices.DeleteFunc(slices.Clone(a.plan.Sources), func(t topology.Source) bool { return subscription.SourceOf(t.Name) != s.Name })

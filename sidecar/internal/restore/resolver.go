@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/osprocess"
@@ -77,8 +78,10 @@ type Point struct {
 	Run  string
 	Base Base
 	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets, or
-	// at a relative time.
+	// at a relative time. They include those of any later start that Cutoffs depends on.
 	GroupOffsets []record.Position
+	// Cutoffs tells which windows have an incomplete input.
+	Cutoffs cutoff.ByOperator
 	// Bound is nil in a job without --until. Ends has its offsets for the sources of the plan.
 	Bound *checkpoint.Bound
 	Ends  map[string][]int64
@@ -163,6 +166,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		err = a.placeBound(ctx)
+	}
+	if err == nil {
+		err = a.placeCutoffs(ctx)
 	}
 	if err == nil {
 		err = a.noteDestinations(ctx)

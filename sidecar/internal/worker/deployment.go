@@ -240,7 +240,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger, Tracer: dep.env.Settings.Tracer,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
 		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
-		Finite: dep.env.Settings.Until != "",
+		Finite: dep.env.Settings.Until != "", Cutoffs: dep.deploy.Cutoffs,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return dep.keepInFlight(ctx, i, n, overtaken)
 		},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/dag"
@@ -32,6 +33,8 @@ type Blueprint struct {
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
 	// windows must not get a type that a value may fail. Compare gives that state up.
 	Unconverted []string `json:"-"`
+	// Cutoffs is stored with the operators; see cutoffsEntry.
+	Cutoffs cutoff.ByOperator `json:"-"`
 
 	// graph is nil in a parsed blueprint.
 	graph *dag.Graph
@@ -198,7 +201,7 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 
 // Text is the form in which a blueprint is kept.
 func (b *Blueprint) Text() string {
-	text, _ := json.Marshal(b.packLacking()) // nothing in it can fail to be written
+	text, _ := json.Marshal(b.packCutoffs().packLacking()) // nothing in it can fail to be written
 	return string(text)
 }
 
@@ -214,7 +217,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	if err := d.Decode(b); err != nil {
 		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
 	}
-	if err := errors.Join(b.checkSQLRules(), b.unpackLacking()); err != nil {
+	if err := errors.Join(b.checkSQLRules(), b.unpackLacking(), b.unpackCutoffs()); err != nil {
 		return nil, err
 	}
 	if w := b.Backfill; w != nil && w.Version != backfill.Version {

@@ -3,6 +3,7 @@ package dag
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
@@ -73,6 +74,8 @@ type OperatorContext struct {
 	Remote bool
 	// Scans may be nil. It is not public API.
 	Scans *scanshare.Table
+	// Cutoffs may be nil. It is not public API.
+	Cutoffs cutoff.ByOperator
 
 	// setup is set by Configure.
 	setup StepSetup

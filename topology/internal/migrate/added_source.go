@@ -45,10 +45,11 @@ func StartingWatermarks(b *blueprint.Blueprint, transitions []Transition, positi
 	return starting
 }
 
-// noteStoredSources sets Transition.storedSources.
+// noteStoredSources sets Transition.storedSources and Transition.cutoff.
 func noteStoredSources(before *blueprint.Blueprint, list []Transition) {
 	for _, t := range continuing(list) {
 		t.storedSources = sourcesOf(before, t.From)
+		t.cutoff = before.Cutoffs[t.From]
 	}
 }
 

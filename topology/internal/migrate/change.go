@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/blueprint"
@@ -71,6 +72,8 @@ type Transition struct {
 	secondForm bool
 	// storedSources are the sources whose records had reached the stored state.
 	storedSources []string
+	// cutoff is stored with the state of an operator whose first windows are incomplete.
+	cutoff *cutoff.Cutoff
 	// backfill is set for the tables of a backfill, and computedAs for the readers of one that starts.
 	backfill   *backfill.Work
 	computedAs readerKind

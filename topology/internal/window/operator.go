@@ -97,6 +97,11 @@ type store struct {
 	contents  Contents
 	cells     verb.Table
 	emptySize int
+	// gap is that of sessions, and otherwise 0.
+	gap int64
+	// longestWait is the longest time so far from a record to an end that it has named; see NewUntil.
+	// It stands for the unknown length of such windows, and serves only to report them.
+	longestWait int64
 	// pane is the pane at work, and key is its key in cells.
 	pane Pane
 	key  []byte
@@ -166,7 +171,9 @@ func (s *store) emit(c *keyed.Call, start, end, at int64) error {
 	if err != nil {
 		return fmt.Errorf("key %q, window %s: %w", c.Key, describe(start, end), err)
 	}
-	c.Emit(value, at)
+	if s.admit(c, start, end) {
+		c.Emit(value, at)
+	}
 	return nil
 }
 

@@ -15,14 +15,14 @@ import (
 type sessions struct {
 	store
 	bounds      verb.Table
-	gap         int64
 	provisional bool
 	upcoming    tables.Keys
 }
 
 func newSessions(s store, o Options) (*sessions, error) {
+	s.gap = o.Gap
 	bounds, err := s.ctx.Table(sessionsTable)
-	return &sessions{store: s, bounds: bounds, gap: o.Gap, provisional: o.Provisional}, err
+	return &sessions{store: s, bounds: bounds, provisional: o.Provisional}, err
 }
 
 // Ahead implements step.Ahead.

@@ -53,6 +53,7 @@ func (h *until) Record(c *keyed.Call, r *record.Record) error {
 	if end.Kind() != row.IsInt || end.Int() < -record.MaxTime || end.Int() > record.MaxTime {
 		return fmt.Errorf("until %s is not a time, expected an integer of epoch milliseconds", h.end.Source())
 	}
+	h.windows.longestWait = max(h.windows.longestWait, end.Int()-1-r.Timestamp)
 	return h.windows.addToOpen(c, r, h.windows.grid.windowsOf(end.Int()-1))
 }
 

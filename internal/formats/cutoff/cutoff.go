@@ -1,0 +1,52 @@
+// Package cutoff describes the event times at which the input of a window is incomplete, because
+// the job reads only a part of a topic. Checkpoints store this description.
+package cutoff
+
+import "math"
+
+// Cutoff has the bounds of the complete input, as event times in milliseconds.
+type Cutoff struct {
+	// Skipped is the latest time of a record before the start of its source. A window that could
+	// hold such a record is not written, because an earlier run may have written it whole.
+	Skipped int64 `json:"skipped"`
+	// Missed is the latest time at which a record may be missing for another reason: retention has
+	// deleted it, or the job read it before it had the operator. Such a window is only reported.
+	Missed int64 `json:"missed"`
+	// Beyond is the earliest time of a record after the end of a bounded run. A window that could
+	// hold such a record is only reported too.
+	Beyond int64 `json:"beyond"`
+}
+
+// ByOperator has an entry for each operator with windows whose input is incomplete.
+type ByOperator map[string]*Cutoff
+
+// None returns the cutoff of a complete input.
+func None() Cutoff {
+	return Cutoff{Skipped: math.MinInt64, Missed: math.MinInt64, Beyond: math.MaxInt64}
+}
+
+// Merge returns the cutoff of two inputs together.
+func (c Cutoff) Merge(other Cutoff) Cutoff {
+	return Cutoff{
+		Skipped: max(c.Skipped, other.Skipped),
+		Missed:  max(c.Missed, other.Missed),
+		Beyond:  min(c.Beyond, other.Beyond),
+	}
+}
+
+// Delayer is implemented by the state of a verb whose results can be later than their records.
+type Delayer interface {
+	// LastResult returns the latest event time of a result that depends on a record of the time t.
+	LastResult(t int64) int64
+}
+
+// Through returns the cutoff of the results of an operator whose input has c.
+func (c Cutoff) Through(d Delayer) Cutoff {
+	if c.Skipped != None().Skipped {
+		c.Skipped = d.LastResult(c.Skipped)
+	}
+	if c.Missed != None().Missed {
+		c.Missed = d.LastResult(c.Missed)
+	}
+	return c
+}

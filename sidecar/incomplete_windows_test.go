@@ -1,0 +1,207 @@
+package sidecar_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// salesBench has sales whose event times are seconds since 1970. Their Kafka timestamps are decades
+// later, as in a topic that was loaded with history.
+type salesBench struct {
+	*bench
+	fake *kafkatest.FakeCluster
+	// startTime is after the Kafka timestamps of the records that skip writes, and before all others.
+	startTime time.Time
+	log       bytes.Buffer
+}
+
+func newSalesBench(t *testing.T) *salesBench {
+	t.Helper()
+	b := &salesBench{fake: kafkatest.Fake(t), startTime: time.Now().Add(-time.Hour).UTC()}
+	b.bench = newBench(t, b.fake.Endpoint, statestore.Memory)
+	b.in = b.e.CreateTopic("sales", 1)
+	b.settings.Logger = slog.New(slog.NewTextHandler(&b.log, nil))
+	return b
+}
+
+// use sets a pipeline that writes the end and the field n of each row of the operator called last.
+func (b *salesBench) use(start, last, operators string) {
+	b.t.Helper()
+	b.settings.Graph = b.graphOf(`
+sources:
+  s: {topic: %s, format: json, start: %s, time: {from: at, unit: s, disorder: 5s}, on_late: fail}
+operators: {%s, shown: {from: %s, map: {end: int(window_end / 1000), n: n}}}
+sinks: {out: {from: shown, topic: %s}}`, b.in, start, operators, last, b.copies)
+}
+
+func salesCount(name, options string) string {
+	return fmt.Sprintf(`%s: {from: s, key: key, aggregate: {n: count()}, %s}`, name, options)
+}
+
+func (b *salesBench) write(timestamp time.Time, seconds []int) {
+	for _, s := range seconds {
+		b.e.Produce(b.in, kafkatest.Record{Key: []byte("k"), Value: fmt.Appendf(nil, `{"at":%d}`, s), Time: timestamp})
+	}
+}
+
+func (b *salesBench) skip(seconds ...int) { b.write(b.startTime.Add(-time.Hour), seconds) }
+func (b *salesBench) sell(seconds ...int) { b.write(time.Now(), seconds) }
+
+// runUntil runs the job until it has committed a checkpoint, and so many rows in all.
+func (b *salesBench) runUntil(rows int) {
+	b.t.Helper()
+	b.start()
+	b.e.Until("a checkpoint", func(context.Context) error {
+		if b.job.Status().Checkpoints.Committed == nil {
+			return errors.New("none is committed")
+		}
+		return nil
+	})
+
+	b.produced = rows
+	b.awaitCopies()
+	b.stop()
+}
+
+// want compares the rows, as END:N, and the warning of a job that has ended.
+func (b *salesBench) want(rows, warning string) {
+	b.t.Helper()
+	var values []string
+	for row := range strings.FieldsSeq(rows) {
+		end, n, _ := strings.Cut(row, ":")
+		values = append(values, fmt.Sprintf(`{"end":%s,"n":%s}`, end, n))
+	}
+	b.wantCopies(values...)
+
+	for _, cause := range []string{"window_skipped", "window_partial"} {
+		if strings.Contains(b.log.String(), "cause="+cause) != (cause == warning) {
+			b.t.Errorf("want the warning %q, and the log is:\n%s", warning, &b.log)
+		}
+	}
+}
+
+func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
+	t.Parallel()
+	const hopping = "window: {size: 20s, every: 10s}"
+
+	for name, c := range map[string]struct{ operators, want string }{
+		"tumbling":    {salesCount("w", "window: {size: 10s}"), "40:2 50:1"},
+		"hopping":     {salesCount("w", hopping), "50:3 60:1"},
+		"cumulative":  {salesCount("w", "window: {size: 20s, step: 10s}"), "50:1 60:1"},
+		"session":     {salesCount("w", "window: {gap: 5s}"), "50:1"},
+		"provisional": {salesCount("w", "window: {size: 10s}, emit: every_update"), "40:1 40:2 50:1"},
+		"top": {`t: {from: s, key: key, window: {size: 10s}, top: {n: 5, by: at}},
+  w: {from: t, map: {window_end: window_end, n: len(top)}}`, "40:2 50:1"},
+		"behind a window": {salesCount("h", hopping) + `,
+  w: {from: h, key: key, window: {size: 25s}, aggregate: {n: sum(n)}}`, "75:1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newSalesBench(t)
+			b.skip(11, 20, 18)
+			b.sell(25, 30, 33, 45)
+			b.use(b.startTime.Format(time.RFC3339), "w", c.operators)
+
+			b.settings.Until = "end"
+			b.finishes()
+			b.want(c.want, "window_skipped")
+			b.finishes()
+		})
+	}
+}
+
+func TestEveryLaterStartSkipsItsFirstWindowAfterARestart(t *testing.T) {
+	t.Parallel()
+	for _, start := range []string{"latest", "-1h", "{group: old}"} {
+		t.Run(start, func(t *testing.T) {
+			t.Parallel()
+			b := newSalesBench(t)
+			b.skip(21)
+			b.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: b.in, Offset: 1})
+			b.use(start, "w", salesCount("w", "window: {size: 10s}"))
+			b.runUntil(0)
+
+			b.use("earliest", "renamed", salesCount("renamed", "window: {size: 10s}, previously: w"))
+			b.settings.Subtasks = 3
+			b.runUntil(0)
+			if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "now", func(string, int64) {}); err != nil {
+				t.Fatal(err)
+			}
+
+			b.sell(25, 30)
+			s := &b.settings
+			s.Restore.Savepoint = s.Job + "/now"
+			s.Job, s.Group, s.Ledger, s.Until = "fork", "fork", "fork-ledger", "end"
+			b.finishes()
+			b.want("40:1", "window_skipped")
+		})
+	}
+}
+
+func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
+	t.Parallel()
+	tumbling := salesCount("w", "window: {size: 10s}")
+
+	for name, c := range map[string]struct {
+		prepare       func(*salesBench)
+		want, warning string
+	}{
+		"start between windows": {func(b *salesBench) { b.skip(19); b.sell(20, 30) }, "30:1 40:1", ""},
+		"nothing is skipped":    {func(b *salesBench) { b.sell(25) }, "30:1", ""},
+		"invalid records before the start": {func(b *salesBench) {
+			b.skip(21)
+			invalid := make([]kafkatest.Record, 1500)
+			for i := range invalid {
+				invalid[i] = kafkatest.Record{Key: []byte("k"), Value: []byte("{"), Time: b.startTime.Add(-time.Hour)}
+			}
+			b.e.Produce(b.in, invalid...)
+			b.sell(25, 30)
+		}, "40:1", "window_skipped"},
+		"retention": {func(b *salesBench) {
+			b.sell(21, 25)
+			if err := b.fake.DeleteRecords(b.in, 0, 1); err != nil {
+				b.t.Fatal(err)
+			}
+		}, "30:1", "window_partial"},
+		"bound": {func(b *salesBench) {
+			b.skip(21)
+			b.sell(25)
+			b.use("earliest", "w", tumbling)
+			b.settings.Until = b.startTime.Format(time.RFC3339)
+		}, "30:1", "window_partial"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newSalesBench(t)
+			b.use("-1h", "w", tumbling)
+			b.settings.Until = "end"
+			c.prepare(b)
+
+			b.finishes()
+			b.want(c.want, c.warning)
+		})
+	}
+}
+
+func TestAnAddedWindowReportsItsFirstRows(t *testing.T) {
+	t.Parallel()
+	b := newSalesBench(t)
+	b.sell(21)
+	b.use("earliest", "plain", `plain: {from: s, map: {window_end: "0", n: at}}`)
+	b.runUntil(1)
+
+	b.sell(25, 40)
+	b.use("earliest", "w", salesCount("w", "window: {size: 10s}"))
+	b.runUntil(2)
+	b.want("0:21 30:1", "window_partial")
+}

@@ -1,0 +1,133 @@
+// Package unread finds the event times at the edges of the part of a topic that a job reads.
+//
+// A start is an offset or a Kafka timestamp, and neither tells an event time: a topic may have been
+// loaded with last year's events a minute ago. So the records beside each edge are read and decoded.
+package unread
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// A sample has the firstSample offsets beside an edge. It grows while it has no event time, up to
+// lastSample offsets.
+const firstSample, sampleGrowth, lastSample = 1000, 16, 256_000
+
+// Input is a source of a plan, with the part of its topic that the job reads.
+type Input struct {
+	Plan   *topology.Plan
+	Source int
+	// Starts are the first positions of the job. A partition without one starts at its beginning.
+	Starts []record.Position
+	// Ends has the end offset of each partition in a bounded run.
+	Ends []int64
+}
+
+// Cutoff returns the event times at which the input is incomplete.
+func Cutoff(ctx context.Context, client *scan.Client, in Input) (cutoff.Cutoff, error) {
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+
+	c := cutoff.None()
+	topic, err := client.Describe(ctx, in.Plan.Sources[in.Source].Topic)
+	if err != nil {
+		return c, err
+	}
+
+	s := sampler{client: client, topic: topic}
+	if s.times, err = newTimeReader(in.Plan, in.Source); err != nil {
+		return c, err
+	}
+
+	before, within, after := in.split(topic)
+	err = s.sample(ctx, before, tail, func(partition int32, t int64) {
+		c.Skipped = max(c.Skipped, t)
+		within[partition] = scan.Span{}
+	})
+	if err != nil {
+		return c, err
+	}
+
+	// Where earlier records exist or existed and none tells its time, the first one read is the bound.
+	seen := map[int32]bool{}
+	err = s.sample(ctx, within, head, func(partition int32, t int64) {
+		if !seen[partition] {
+			seen[partition] = true
+			c.Missed = max(c.Missed, t)
+		}
+	})
+	if err != nil {
+		return c, err
+	}
+
+	err = s.sample(ctx, after, head, func(_ int32, t int64) { c.Beyond = min(c.Beyond, t) })
+	return c, err
+}
+
+// split returns, by partition, the offsets before the start, from the start on, and after the end.
+// The second span is empty unless earlier records are deleted, or too many to be sampled.
+func (in Input) split(topic *scan.Topic) (before, within, after []scan.Span) {
+	starts := map[int]int64{}
+	for _, p := range in.Starts {
+		if p.Source == in.Plan.Sources[in.Source].Name && p.Topic == topic.Name && !topic.ID.Replaces(p.TopicID) {
+			starts[int(p.Partition)] = p.Offset
+		}
+	}
+
+	n := len(topic.Spans)
+	before, within, after = make([]scan.Span, n), make([]scan.Span, n), make([]scan.Span, n)
+	for p, log := range topic.Spans {
+		start := min(max(starts[p], log.From), log.To)
+		before[p] = scan.Span{From: log.From, To: start}
+		if log.From > 0 || start > lastSample {
+			within[p] = scan.Span{From: start, To: log.To}
+		}
+		if p < len(in.Ends) && in.Ends[p] < log.To {
+			after[p] = scan.Span{From: max(in.Ends[p], log.From), To: log.To}
+		}
+	}
+	return before, within, after
+}
+
+// edge returns up to n offsets at one end of a span.
+type edge func(s scan.Span, n int64) scan.Span
+
+func head(s scan.Span, n int64) scan.Span { return scan.Span{From: s.From, To: min(s.To, s.From+n)} }
+func tail(s scan.Span, n int64) scan.Span { return scan.Span{From: max(s.From, s.To-n), To: s.To} }
+
+// sampler reads the event times of a topic.
+type sampler struct {
+	client *scan.Client
+	topic  *scan.Topic
+	times  *timeReader
+}
+
+// sample calls visit with the event times at one edge of each span, in the order of their offsets.
+func (s *sampler) sample(ctx context.Context, spans []scan.Span, at edge, visit func(partition int32, t int64)) error {
+	open := slices.Clone(spans)
+
+	for size := int64(firstSample); size <= lastSample; size *= sampleGrowth {
+		samples := make([]scan.Span, len(open))
+		for p, span := range open {
+			samples[p] = at(span, size)
+		}
+
+		err := s.client.Each(ctx, s.topic, samples, func(r *scan.Record) error {
+			t, err := s.times.read(ctx, r)
+			if t != record.NoTime {
+				open[r.Partition] = scan.Span{}
+				visit(r.Partition, t)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

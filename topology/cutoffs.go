@@ -1,0 +1,13 @@
+package topology
+
+import (
+	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/topology/internal/migrate"
+)
+
+// Cutoffs returns where the input of each operator with windows is incomplete. transitions is the
+// result of Compare, or nil for a new job. ofSource is called once for each source that feeds such an
+// operator without stored state.
+func (g *Graph) Cutoffs(transitions []Transition, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
+	return migrate.Cutoffs(g.inner(), transitions, ofSource)
+}

@@ -1,0 +1,7 @@
+package windowed
+
+// HasWindows reports whether the operator needs verb.Context.Cutoff.
+func (*State) HasWindows() bool { return true }
+
+// LastResult implements cutoff.Delayer.
+func (s *State) LastResult(t int64) int64 { return s.Window.LastResult(t) }
