@@ -20,7 +20,7 @@
 //
 // # Event time
 //
-// A Lane implements task.ClockedSource. CaughtUp and End read atomics that the holder writes after
+// A Lane implements task.ClockedSource. CaughtUp, Seen and End read atomics that the holder writes after
 // and before it pushes a response. Pause sets fetched records aside up to a limit. Beyond the limit
 // the subtask discards them and asks the holder to rewind the partition.
 //

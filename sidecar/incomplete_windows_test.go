@@ -102,6 +102,9 @@ func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
 		"provisional": {salesCount("w", "window: {size: 10s}, emit: every_update"), "40:1 40:2 50:1"},
 		"top": {`t: {from: s, key: key, window: {size: 10s}, top: {n: 5, by: at}},
   w: {from: t, map: {window_end: window_end, n: len(top)}}`, "40:2 50:1"},
+		"behind a join": {`other: {from: s, filter: "true"},
+  j: {from: s, key: key, join: {with: other, between: [0s, 10s], select: {at: left.at}}},
+  w: {from: j, key: key, window: {size: 10s}, aggregate: {n: count()}}`, "50:1"},
 		"behind a window": {salesCount("h", hopping) + `,
   w: {from: h, key: key, window: {size: 25s}, aggregate: {n: sum(n)}}`, "75:1"},
 	} {
@@ -173,6 +176,12 @@ func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
 				b.t.Fatal(err)
 			}
 		}, "30:1", "window_partial"},
+		"top with until": {func(b *salesBench) {
+			b.skip(21)
+			b.sell(25, 30)
+			b.use("-1h", "w", `t: {from: s, key: key, top: {n: 5, by: at, until: "(at - at % 10 + 10) * 1000"}},
+  w: {from: t, map: {window_end: timestamp + 1, n: len(top)}}`)
+		}, "30:1 40:1", "window_partial"},
 		"bound": {func(b *salesBench) {
 			b.skip(21)
 			b.sell(25)

@@ -185,6 +185,15 @@ func (f *feed) CaughtUp(at record.SourcePartition) time.Time {
 	}
 }
 
+// Seen returns the time that counts towards the idleness of a partition, as consumer.Lane.Seen does.
+// An input that has ended is always in sight.
+func (f *feed) Seen(at record.SourcePartition) time.Duration {
+	if l := f.lane(at); !l.ended {
+		return l.sight.Seen()
+	}
+	return f.now.Sub(time.Unix(0, 0))
+}
+
 // End implements task.ClockedSource.
 func (f *feed) End(at record.SourcePartition) (offset int64, known bool) {
 	l := f.lane(at)

@@ -3,6 +3,7 @@ package query
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/sight"
 	"github.com/weirstream/weir/record"
 )
 
@@ -13,6 +14,8 @@ type lane struct {
 	polled, next, end int64
 	// atEnd is the time before the last fetch if that fetch found the end, and otherwise zero.
 	atEnd time.Time
+	// sight measures the time between such fetches.
+	sight sight.Meter
 	// ended is true if no record follows the queue.
 	ended, paused bool
 	// offered is true until the job has taken its chunk of the round.

@@ -74,8 +74,10 @@ func (r *topicReader) fill(ctx context.Context, now time.Time) error {
 			l.next, l.ended = got.Next, got.Next >= l.end
 		case got.AtEnd:
 			l.next, l.end, l.atEnd = got.Next, got.Next, now
+			l.sight.See(now)
 		default:
 			l.next, l.end, l.atEnd = got.Next, max(l.end, got.Stable), time.Time{}
+			l.sight.Lose()
 		}
 	}
 	if err := r.enqueue(ctx, records); err != nil {

@@ -68,7 +68,7 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 		r.Stamp = &record.Stamp{Due: max(p.clock.Watermark, record.Beginning+1)}
 	case r.Timestamp < p.clock.Watermark:
 		r.Stamp = &record.Stamp{Due: p.clock.Watermark}
-		if p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder {
+		if hasTime && (p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder) {
 			s.raised++
 		}
 		if hasTime && s.report.counters != nil {

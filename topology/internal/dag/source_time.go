@@ -19,7 +19,7 @@ func TimeProperty() verb.Property {
 			{Name: "unit", Enum: eventtime.Units(), Doc: "Unit of a numeric time.from; ms by default."},
 			{Name: "disorder", Required: true, Doc: "How far a record may lie behind the greatest event time of its partition without being late, such as 5s. Results wait that long."},
 			{Name: "ahead", Doc: "A record goes to on_error if its event time is more than this after its Kafka timestamp, or, without time.from, after the wall clock; 1h by default."},
-			{Name: "idle", Doc: "A partition that is read to its end and has delivered nothing for this long no longer holds the watermark back; 10s by default, or never."},
+			{Name: "idle", Doc: "A partition that is read to its end and has delivered no event time for this long no longer holds the watermark back; 10s by default, or never. Outages and open transactions do not count."},
 			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) follows the partitions with which it shares an operator with state, and counts only records that have been in Kafka for time.idle. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
 		},
 	}
