@@ -72,7 +72,8 @@ func TestASlowLinkStaysCaughtUpAndInSight(t *testing.T) {
 			time.Sleep(roundTrip)
 
 			if lane.CaughtUp(p.at).IsZero() || lane.Seen(p.at) < 7*roundTrip {
-				t.Errorf("round trips of %v: caught up at %v, seen for %v", roundTrip, lane.CaughtUp(p.at), lane.Seen(p.at))
+				t.Errorf("round trips of %v: caught up at %v, seen for %v",
+					roundTrip, lane.CaughtUp(p.at), lane.Seen(p.at))
 			}
 		})
 	}

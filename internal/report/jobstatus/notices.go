@@ -99,11 +99,13 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
 			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", n.Node, records)
 	case notice.WindowSkipped:
-		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be partial. "+
-			"To get them, run a new job that starts before those windows.", n.Node, counted(n.Count, "row"))
+		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, "+
+			"and would be partial. To get them, run a new job that starts before those windows.",
+			n.Node, counted(n.Count, "row"))
 	case notice.WindowPartial:
-		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, skipped, read "+
-			"before the operator was added, or lie after --until. Do not rely on those rows.", n.Node, counted(n.Count, "row"))
+		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
+			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
+			n.Node, counted(n.Count, "row"))
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)

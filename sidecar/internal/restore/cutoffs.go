@@ -38,7 +38,7 @@ func (a *attempt) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
 
 	c, err := a.sampleCutoff(ctx, source)
 	if err != nil && ctx.Err() == nil {
-		a.Settings.Logger.Warn("cannot read the records around the start of a source, so its first windows may be partial",
+		a.Settings.Logger.Warn("cannot read the records at the start of a source; its first windows may be partial",
 			"source", source, "error", err)
 		c.Missed = max(c.Missed, time.Now().UnixMilli())
 	}

@@ -150,7 +150,8 @@ func TestRecordsWithoutEventTimeCountAsSilence(t *testing.T) {
 			})
 
 			if got > silent+s.roundTrip() {
-				t.Errorf("seed %d, every %d ms: the watermark is %d ms behind, and %d in silence", seed, every, got, silent)
+				t.Errorf("seed %d, every %d ms: the watermark is %d ms behind, and %d in silence",
+					seed, every, got, silent)
 			}
 			for _, sub := range s.subtasks {
 				if n := sub.clock.sources[0].raised; n > 0 {

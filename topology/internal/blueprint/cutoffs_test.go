@@ -21,7 +21,8 @@ func TestStoredCutoffsAreReadAndWrittenAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := b.Cutoffs["daily"]; got == nil || *got != want || len(b.Operators) > 0 || len(b.lacking) != 1 {
-			t.Fatalf("%s gives the cutoff %+v, the operators %v and the added fields %v", text, got, b.Operators, b.lacking)
+			t.Fatalf("%s gives the cutoff %+v, the operators %v and the added fields %v",
+				text, got, b.Operators, b.lacking)
 		}
 		text = []byte(b.Text())
 	}
