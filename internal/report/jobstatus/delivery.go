@@ -20,6 +20,8 @@ type Delivery struct {
 	// Error tells why the cursor does not advance, and BlockedSeconds for how long.
 	Error          string  `json:"error,omitempty"`
 	BlockedSeconds float64 `json:"blocked_seconds,omitempty"`
+	// WaitSeconds is how long the next record has waited for the destination, with or without an error.
+	WaitSeconds float64 `json:"wait_seconds,omitempty"`
 	// Refused is the ID of the record on which the destination fails, if one record blocks the partition.
 	Refused string `json:"refused,omitempty"`
 }

@@ -55,7 +55,7 @@ type healthCheck struct {
 func healthChecks() []healthCheck {
 	return []healthCheck{
 		{VerdictServiceUnavailable, unavailableService},
-		{VerdictSinkBlocked, blockedDelivery},
+		{VerdictSinkBlocked, blockedSink},
 		{VerdictInputExpiring, expiringInput},
 		{VerdictSourceUnavailable, unavailableSource},
 		{VerdictNotCommitting, notCommitting},
@@ -127,6 +127,27 @@ func findings(s *Status) (all []Finding) {
 		add(VerdictWarning, firstWarning(s))
 	}
 	return all
+}
+
+// hangingSinkSeconds is how long a sink may take no record. The default timeouts of the destinations
+// are shorter, so their errors come first.
+const hangingSinkSeconds = 120
+
+func blockedSink(s *Status) *Diagnosis {
+	if failing := blockedDelivery(s); failing != nil {
+		return failing
+	}
+
+	for _, d := range s.Deliveries {
+		// Every request to PostgreSQL has a timeout, and an added partition waits there on purpose
+		// until the backlog of the older ones is written.
+		if d.WaitSeconds >= hangingSinkSeconds && d.Destination != "postgres" {
+			text := fmt.Sprintf("Sink %s has delivered nothing of partition %d for %v, and is %d offsets behind.",
+				d.Sink, d.Partition, rounded(d.WaitSeconds), d.Lag)
+			return &Diagnosis{Level: Blocked, Node: sinkID(s, d.Sink), Text: text, Advice: "Check its destination."}
+		}
+	}
+	return nil
 }
 
 const (

@@ -72,7 +72,13 @@ type timedInput struct {
 
 // inputOf returns false if the operator waits for no partition, or only for work in progress.
 func inputOf(s *Status, o Operator) (in timedInput, waits bool) {
-	if o.Wait == nil || o.Wait.Reason == WaitQuiet || o.Wait.Reason == WaitLag && sourceBackpressure(s) >= waitShare {
+	if o.Wait == nil || o.Wait.Reason == WaitQuiet {
+		return in, false
+	}
+
+	// Idle and paused partitions wait for those that lag, and backpressure stops those.
+	waitsForReads := slices.Contains([]WaitReason{WaitLag, WaitIdle, WaitPaused}, o.Wait.Reason)
+	if waitsForReads && sourceBackpressure(s) >= waitShare {
 		return in, false
 	}
 

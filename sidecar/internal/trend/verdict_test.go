@@ -2,6 +2,7 @@ package trend
 
 import (
 	"encoding/json"
+	"math"
 	"strings"
 	"sync"
 	"testing"
@@ -175,6 +176,23 @@ func TestDroppedRecordsCountForFiveMinutes(t *testing.T) {
 	})
 }
 
+func TestASinkThatHangsIsBlocked(t *testing.T) {
+	inBubble(t, "files", func(j *fakeJob) {
+		buffers := func(s *jobstatus.Status) { s.Deliveries = []jobstatus.Delivery{{Sink: "lake", Lag: 5, Buffered: 5}} }
+		receives := func(s *jobstatus.Status) { s.Deliveries[0].Lag += 2 }
+		takes := func(s *jobstatus.Status) { s.Deliveries[0].Buffered++ }
+
+		j.run(3*time.Minute, commits, buffers)
+		j.expect(jobstatus.VerdictHealthy, "")
+		j.run(3*time.Minute, commits, receives)
+		j.expect(jobstatus.VerdictSinkBlocked, "Sink lake has delivered nothing")
+		j.run(3*time.Minute, commits, receives, takes)
+		j.expect(jobstatus.VerdictHealthy, "")
+		j.run(3*time.Minute, commits, func(s *jobstatus.Status) { s.Deliveries[0].Destination = "postgres" })
+		j.expect(jobstatus.VerdictHealthy, "")
+	})
+}
+
 func TestVerdictCoversOtherInstances(t *testing.T) {
 	inBubble(t, "a worker drops", func(coordinator *fakeJob) {
 		t := coordinator.t
@@ -208,7 +226,8 @@ func TestWatermarkMustFollowTheInput(t *testing.T) {
 		s.Graph = &jobstatus.Graph{Nodes: []jobstatus.GraphNode{{ID: "in", Name: "in", Kind: jobstatus.SourceNode}}}
 	}
 	backpressure := func(s *jobstatus.Status) { s.Loads = []jobstatus.Load{{Node: "in", Backpressured: 1}} }
-	empty := second(func(p *jobstatus.PartitionClock) { p.Watermark = jobstatus.Watermark{State: jobstatus.WatermarkNone} })
+	empty := second(func(p *jobstatus.PartitionClock) { p.Watermark = jobstatus.WatermarkOf(math.MinInt64) })
+	follows := second(func(p *jobstatus.PartitionClock) { p.Idle, p.CaughtUp = true, true })
 	loading := second(func(p *jobstatus.PartitionClock) { p.Loading = true })
 	hidden := second(func(p *jobstatus.PartitionClock) { p.OpenTransaction = true })
 
@@ -235,6 +254,7 @@ func TestWatermarkMustFollowTheInput(t *testing.T) {
 		"a long idle period":     {reads(0), idle(600)},
 		"a backlog":              {reads(0), lags, tombstones},
 		"backpressure":           {reads(0), lags, backpressure},
+		"idle and backpressure":  {reads(0), lags, follows, backpressure},
 		"a table that loads":     {reads(0), lags, loading},
 	} {
 		inBubble(t, name, func(j *fakeJob) {

@@ -1,5 +1,5 @@
 // Package trend adds to the status what no single moment shows: which records were dropped lately,
-// whether a watermark has stopped, how state grows, and when a disk will be full.
+// whether a watermark or a sink has stopped, how state grows, and when a disk will be full.
 //
 // Each instance watches its own counters, state and disks, and the coordinator adds them up.
 // Watermarks depend on all partitions, so the status of the job has the coordinator's stalls.
@@ -34,6 +34,7 @@ type attempt struct {
 	running  time.Time
 	detector jobstatus.StallDetector
 	stalls   []jobstatus.Stall
+	sinks    deliveryWaits
 }
 
 // Watch takes samples until stop is called, so that trends do not depend on how often clients ask.
@@ -119,5 +120,6 @@ func (w *Watcher) fillRunning(now time.Time, own *jobstatus.Status) {
 
 	own.Recent.RunningSeconds = now.Sub(w.attempt.running).Seconds()
 	own.Recent.Stalls = w.attempt.stalls
+	w.attempt.sinks.fill(now, own.Deliveries)
 	w.states.fillGrowth(now, own.States)
 }
