@@ -25,10 +25,11 @@ func describeColumn(t *schema.Type) string {
 
 func TestNestedSQLColumnsAreNestedInParquet(t *testing.T) {
 	const columns = "(a ARRAY<ROW<`x, \"y)` DECIMAL(9, 2), t TIMESTAMP(3)>>, m MAP<STRING, ARRAY<DATE>>, " +
-		"b BOOLEAN, f DOUBLE, z TIMESTAMP_LTZ(3))"
+		"j ARRAY<INT>, b BOOLEAN, f DOUBLE, z TIMESTAMP_LTZ(3))"
 	c, err := Parse("job.sql", []byte(`SET 'pipeline.name' = 'j';
 CREATE TABLE t `+columns+` WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');
-CREATE TABLE lake `+columns+` WITH ('connector' = 'filesystem', 'path' = '/lake', 'format' = 'parquet');
+CREATE TABLE lake `+columns+` WITH ('connector' = 'filesystem', 'path' = '/lake', 'format' = 'parquet',
+  'weir.files.fields.j' = 'any');
 INSERT INTO lake SELECT * FROM t;
 INSERT INTO lake (b) SELECT b FROM t;`), nil)
 	if err != nil {
@@ -36,7 +37,9 @@ INSERT INTO lake (b) SELECT b FROM t;`), nil)
 	}
 
 	got := describeColumn(&schema.Type{Kind: schema.Record, Fields: c.Graph.Sinks[0].Files.Fields})
-	if got != `record[a:list[record[x, "y):decimal t:local_timestamp]] m:map[list[date]] b:bool f:float z:timestamp]` {
+	want := `record[a:list[record[x, "y):decimal t:local_timestamp]] m:map[list[date]] ` +
+		`j:any b:bool f:float z:timestamp]`
+	if got != want {
 		t.Errorf("the columns are %s", got)
 	}
 }
