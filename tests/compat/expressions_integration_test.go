@@ -21,7 +21,7 @@ func TestReleasedExpressionsKeepTheirResults(t *testing.T) {
 	forEach(t, laterReleases, func(t *testing.T, r *release) {
 		released, current := r.trees(t)
 		expressions := slices.DeleteFunc(lines(readFile(t, "testdata/expressions.txt")), func(line string) bool { return line[0] == '#' })
-		reference, key := readFile(t, released.dir, "docs", "functions.md"), filepath.Join(t.TempDir(), "key")
+		reference, key := readFile(t, released.dir, r.reference, "functions.md"), filepath.Join(t.TempDir(), "key")
 		examples := functionExample.FindAllStringSubmatch(reference, -1)
 		if rows := strings.Count(reference, "\n| `"); rows == 0 || len(examples) != rows {
 			t.Fatalf("found %d examples for %d functions", len(examples), rows)
@@ -32,6 +32,28 @@ func TestReleasedExpressionsKeepTheirResults(t *testing.T) {
 		writeFile(t, key, "key\n")
 		expressions = append(expressions, fmt.Sprintf("hmacSHA256(1, secretFile(%q))", key))
 		r.reject(t, evaluate(t, released, expressions).missingFrom(evaluate(t, current, expressions)))
+	})
+}
+
+// sqlExample matches a row of a release's page on SQL functions, and captures the example.
+var sqlExample = regexp.MustCompile("(?m)^\\| `.* \\| `(.*)` is `.*` \\|$")
+
+// TestReleasedSQLFunctionsKeepTheirResults does the same for the operators and functions of SQL.
+func TestReleasedSQLFunctionsKeepTheirResults(t *testing.T) {
+	t.Parallel()
+	forEach(t, sqlReleases, func(t *testing.T, r *release) {
+		released, current := r.trees(t)
+		reference := readFile(t, released.dir, r.reference, "sql-functions.md")
+
+		var examples []string
+		for _, m := range sqlExample.FindAllStringSubmatch(reference, -1) {
+			examples = append(examples, fmt.Sprintf("sql(%q)", strings.ReplaceAll(m[1], `\|`, "|")))
+		}
+		if rows := strings.Count(reference, "` |\n"); rows == 0 || len(examples) != rows {
+			t.Fatalf("found %d of %d examples", len(examples), rows)
+		}
+
+		r.reject(t, evaluate(t, released, examples).missingFrom(evaluate(t, current, examples)))
 	})
 }
 

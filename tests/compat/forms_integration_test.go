@@ -39,7 +39,7 @@ sinks:
 // a savepoint, with a TTL that returns the aggregate to form 1. Both must agree with the release.
 func TestSecondStateForms(t *testing.T) {
 	t.Parallel()
-	released, current := laterReleases[0].trees(t)
+	released, current := second.trees(t)
 	kafka, store := kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, t.TempDir()
 	formsJob := func(ttl string) *job {
 		j := jobOf(t, kafka, formsPipeline, map[string]string{"STORE": store, "TTL": ttl}, "results")

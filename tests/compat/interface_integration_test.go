@@ -24,7 +24,7 @@ func testInterface(t *testing.T, r *release) {
 	r.reject(t, want.missingFrom(r.observe(t, current)))
 
 	t.Run("the probe sees every documented metric", func(t *testing.T) {
-		rows := regexp.MustCompile("(?m)^\\| `(weir_\\w+)` \\| (\\w+) ").FindAllStringSubmatch(readFile(t, released.dir, "docs", "metrics.md"), -1)
+		rows := regexp.MustCompile("(?m)^\\| `(weir_\\w+)` \\| (\\w+) ").FindAllStringSubmatch(readFile(t, released.dir, r.reference, "metrics.md"), -1)
 		if len(rows) == 0 {
 			t.Fatal("the released reference lists no metric")
 		}
@@ -61,6 +61,11 @@ var secondRemovals = []removal{
 	{"admin/handover.go", `json:"outcome"`, `json:"result"`, "field POST /api/v1/handover .outcome: removed"},
 	{"func.go", ") Header(", ") HeaderOf(", "(*Context[S, R]).Header: removed"},
 	{"topology/internal/verbs/join/join.go", `Name: "max_per_key"`, `Name: "limit"`, "key .operators.*.join.max_per_key: removed"},
+}
+
+var thirdRemovals = []removal{
+	{"admin/sink_records.go", `json:"position"`, `json:"place"`, "/records .records[].position: removed"},
+	{"internal/cli/produce.go", `"repartition", false`, `"spread", false`, "flag weir produce --repartition: removed"},
 }
 
 // testRemovals checks the checks. It edits the released source, whose layout never changes.
@@ -104,6 +109,9 @@ func testPipelines(t *testing.T, r *release) {
 	queries, err := filepath.Glob(filepath.Join(released.dir, "examples/nexmark/q*.yaml"))
 	must(t, err)
 	files := slices.Concat(examples, queries, []string{"testdata/every_key.yaml", filepath.Join(released.dir, r.commands, "starter.yaml")})
+	if r.hasSQL() {
+		files = append(files, filepath.Join(released.dir, r.commands, "starter.sql"))
+	}
 	validate := append([]string{"validate"}, files...)
 	if r != first {
 		validate = append(validate, "--offline") // an example names a schema registry

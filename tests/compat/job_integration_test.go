@@ -63,6 +63,10 @@ type process struct {
 	t       *testing.T
 	version *tree
 	listen  string
+	// manifests has the checkpoints that lastCommitted has read, by their IDs.
+	manifests map[int64]manifest
+	// polls paces the requests for the status, which take a large job longer than its records do.
+	polls <-chan time.Time
 }
 
 // start runs the job with the binary of version. env is added to the environment.
@@ -79,7 +83,7 @@ func (j *job) start(version *tree, listen string, env []string, flags ...string)
 		}
 		i.Close()
 	})
-	return &process{i, j.t, version, listen}
+	return &process{i, j.t, version, listen, map[int64]manifest{}, time.Tick(250 * time.Millisecond)}
 }
 
 // status fails the test if the process has exited.
@@ -87,7 +91,7 @@ func (p *process) status(ctx context.Context) (admin.Status, error) {
 	select {
 	case err := <-p.Exited():
 		p.t.Fatal(p.Ended(err))
-	default:
+	case <-p.polls:
 	}
 	return admin.Fetch(ctx, &http.Client{Timeout: 5 * time.Second}, p.listen)
 }
@@ -146,6 +150,9 @@ func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
 	if s.State != admin.Running || s.Checkpoints.Committed == nil {
 		return manifest{}, fmt.Errorf("the job is %s (%s) and has no commit", s.State, s.Reason)
 	}
+	if m, ok := p.manifests[s.Checkpoints.Committed.ID]; ok {
+		return m, nil
+	}
 	out, err := output("", p.version.weir, "checkpoint", "inspect", j.file, fmt.Sprint(s.Checkpoints.Committed.ID), "--output", "json")
 	if err != nil {
 		return manifest{}, err // the job may have deleted the checkpoint meanwhile
@@ -154,7 +161,9 @@ func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
 	if len(found) == 0 {
 		return manifest{}, fmt.Errorf("checkpoint %d is no longer stored", s.Checkpoints.Committed.ID)
 	}
-	return found[len(found)-1].Manifest, nil
+	m := found[len(found)-1].Manifest
+	p.manifests[s.Checkpoints.Committed.ID] = m
+	return m, nil
 }
 
 // awaitCommit waits for a commit beyond those that can be in progress now. It calls feed while it

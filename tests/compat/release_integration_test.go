@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +19,10 @@ type release struct {
 	commit string
 	// commands is the directory of the release's commands and of its starter.yaml.
 	commands string
+	// reference is the directory of the release's pages on metrics and functions.
+	reference string
+	// operators lists the files of testdata whose operators the release adds to verbs.yaml.
+	operators []string
 	// probe lists the files of testdata/probe that compile with the release.
 	probe []string
 	// removals check that the tests notice a removal from this release.
@@ -30,12 +35,26 @@ type release struct {
 
 var (
 	// first has no event time, no verb with state other than aggregate, no revisions, no SDK and no chart.
-	first = &release{commit: "3763dbf", commands: "cmd/sidecar", probe: []string{"probe/main.go"}, removals: firstRemovals}
-
-	// laterReleases are the releases after first, oldest first. Add a new release here.
-	laterReleases = []*release{
-		{commit: "049076b", commands: "internal/cli", probe: []string{"probe/main.go", "probe/second.go"}, removals: secondRemovals},
+	first = &release{
+		commit: "3763dbf", commands: "cmd/sidecar", reference: "docs", removals: firstRemovals,
+		probe: []string{"probe/main.go"},
 	}
+	// second has no SQL, no state in form 2, and no sinks for PostgreSQL and files.
+	second = &release{
+		commit: "049076b", commands: "internal/cli", reference: "docs", removals: secondRemovals,
+		probe: []string{"probe/main.go", "probe/second.go"},
+	}
+
+	// sqlReleases are the releases after second, oldest first. Add a new release here.
+	sqlReleases = []*release{{
+		commit: "23b9540", commands: "internal/cli", reference: "docs/reference", removals: thirdRemovals,
+		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go"},
+		operators: []string{"verbs_third.yaml"},
+	}}
+	newest = sqlReleases[len(sqlReleases)-1]
+
+	// laterReleases are the releases after first.
+	laterReleases = append([]*release{second}, sqlReleases...)
 
 	releases = append([]*release{first}, laterReleases...)
 )
@@ -49,6 +68,8 @@ func forEach(t *testing.T, list []*release, test func(*testing.T, *release)) {
 		})
 	}
 }
+
+func (r *release) hasSQL() bool { return slices.Contains(sqlReleases, r) }
 
 // source returns the directory of the release's source code.
 func (r *release) source() string {

@@ -127,6 +127,7 @@ var (
 	secondCommands = []string{
 		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates -o json", "topics create FILE --dry-run -o json",
 	}
+	thirdCommands = []string{"plan FILE --against FILE -o json"}
 )
 
 // compareCommandOutput runs the commands of both binaries on a stopped job of the released one.
@@ -136,6 +137,9 @@ func compareCommandOutput(j *job, r *release) {
 	commands := slices.Clone(firstCommands)
 	if r != first {
 		commands = append(commands, secondCommands...)
+	}
+	if r.hasSQL() {
+		commands = append(commands, thirdCommands...)
 	}
 	writeFile(t, records, string(newWorkload().idle(0)[0].Value)+"\n"+`{"amount":"free"}`+"\n")
 	observe := func(version *tree) surface {

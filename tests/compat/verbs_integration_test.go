@@ -14,9 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/tests/kafkatest"
-	"github.com/weirstream/weir/topology"
 )
 
 // TestStateOfEveryVerbContinues passes the job of testdata/verbs.yaml back and forth:
@@ -38,7 +36,7 @@ func testVerbs(t *testing.T, r *release) {
 	kafka, store := kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, t.TempDir()
 	input, service := newVerbInput(kafka), startService(t)
 	delivered := kafka.CreateTopic("delivered", verbPartitions)
-	j := newVerbJob(t, kafka, store, delivered, service)
+	j := r.newVerbJob(t, kafka, store, delivered, service)
 
 	input.produce()
 	p := j.start(released, j.listen, nil)
@@ -46,7 +44,10 @@ func testVerbs(t *testing.T, r *release) {
 	released.run(t, "stop", j.file, "--savepoint", "released")
 	_ = p.Ended(<-p.Exited()) // weir stop has reported how the job ended
 	saved, savedEnds := j.read("results"), kafka.Offsets(delivered)
-	r.reject(t, j.uncoveredState(released, "released"))
+	stored := j.storedKinds(released, "released")
+	if r == newest {
+		r.reject(t, uncoveredState(stateKinds(), stored, "testdata/verbs.yaml"))
+	}
 	r.reject(t, j.observeState(released, "released").missingFrom(j.observeState(current, "released")))
 
 	service.down.Store(true)
@@ -64,8 +65,8 @@ func testVerbs(t *testing.T, r *release) {
 	input.produce()
 	input.end()
 	forkService := startService(t)
-	fork := newVerbJob(t, kafka, store, delivered, forkService)
-	whole := newVerbJob(t, kafka, store, kafka.CreateTopic("unchecked", 1), service)
+	fork := r.newVerbJob(t, kafka, store, delivered, forkService)
+	whole := r.newVerbJob(t, kafka, store, kafka.CreateTopic("unchecked", 1), service)
 	runs := map[*job]*process{
 		j:     j.start(released, j.listen, nil),
 		whole: whole.start(released, whole.listen, nil, "--state-backend=memory"),
@@ -76,7 +77,7 @@ func testVerbs(t *testing.T, r *release) {
 		return errors.Join(
 			want.compare("from the checkpoints", resultsOf(j.read("results"))),
 			want.compare("from the savepoint", resultsOf(slices.Concat(saved, fork.read("results")))),
-			want.complete(t),
+			want.complete(r.branches(t)),
 		)
 	}
 	for job, p := range runs {
@@ -102,17 +103,26 @@ func (r *release) programs(t *testing.T) (released, current *tree) {
 	return released, current
 }
 
+// verbs returns testdata/verbs.yaml with the further operators of the release.
+func (r *release) verbs(t *testing.T) string {
+	pipeline := readFile(t, "testdata/verbs.yaml")
+	for _, file := range r.operators {
+		pipeline = strings.Replace(pipeline, "\nsinks:\n", readFile(t, "testdata", file)+"\nsinks:\n", 1)
+	}
+	return pipeline
+}
+
 // branches returns the operators of testdata/verbs.yaml whose results are compared.
-func branches(t *testing.T) []string {
+func (r *release) branches(t *testing.T) []string {
 	var pipeline struct{ Operators map[string]any }
-	must(t, yaml.Unmarshal([]byte(readFile(t, "testdata/verbs.yaml")), &pipeline))
+	must(t, yaml.Unmarshal([]byte(r.verbs(t)), &pipeline))
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(pipeline.Operators)), func(name string) bool { return name[0] == '_' })
 }
 
 // newVerbJob returns testdata/verbs.yaml. All branches write to one topic, with their name in a header.
-func newVerbJob(t *testing.T, kafka *kafkatest.Endpoint, store, delivered string, s *service) *job {
-	pipeline := readFile(t, "testdata/verbs.yaml")
-	for _, name := range branches(t) {
+func (r *release) newVerbJob(t *testing.T, kafka *kafkatest.Endpoint, store, delivered string, s *service) *job {
+	pipeline := r.verbs(t)
+	for _, name := range r.branches(t) {
 		pipeline += fmt.Sprintf("  to_%s: {from: %[1]s, topic: $JOB-results, headers: {branch: '%[1]q'}}\n", name)
 	}
 	j := jobOf(t, kafka, pipeline, map[string]string{"STORE": store, "DELIVERED": delivered, "SERVICE": s.url}, "results")
@@ -129,48 +139,6 @@ func (j *job) awaitInFlight(p *process) {
 		}
 		return nil
 	})
-}
-
-// uncoveredState returns a finding for each kind of state that the current verbs register, but of
-// which a savepoint has no entry. It fails the test if an operator of the job has no entry.
-func (j *job) uncoveredState(version *tree, name string) (findings []string) {
-	type inspection struct{ Savepoint checkpoint.Savepoint }
-	savepoint := decode[inspection](j.t, version.run(j.t, "savepoint", "inspect", j.file, name, "--output", "json")).Savepoint
-	entries, stored := map[string]int64{}, map[string]bool{}
-	for _, state := range savepoint.States {
-		entries[state.Operator] += state.Entries
-	}
-	for _, o := range decode[topology.Blueprint](j.t, savepoint.Plan).Operators {
-		switch {
-		case !o.HasState():
-		case entries[o.Name] == 0:
-			j.t.Errorf("the savepoint has no state of %s, so its restore is not tested", o.Name)
-		case o.State != nil:
-			stored["aggregate"] = true
-		default:
-			stored[o.StateKind] = true
-		}
-	}
-	for _, kind := range stateKinds() {
-		if !stored[kind] {
-			findings = append(findings, "state of "+kind+": not in testdata/verbs.yaml")
-		}
-	}
-	return findings
-}
-
-// stateKinds returns the kinds of state of the built-in verbs and stages, as a blueprint names them.
-func stateKinds() []string {
-	kinds := []string{"stage.order", "stage.rows", "stage.merge"}
-	for _, v := range (*topology.Registry)(nil).Verbs() {
-		if v.NewState != nil {
-			kinds = append(kinds, v.Name)
-		}
-		for kind := range v.StateKinds {
-			kinds = append(kinds, v.Name+"/"+kind)
-		}
-	}
-	return kinds
 }
 
 // observeState collects the fields that weir state dump shows for each operator of a savepoint.
@@ -226,8 +194,8 @@ func (want results) compare(run string, got results) (err error) {
 }
 
 // complete returns an error if a branch has no results, or if a timer on the wall clock has not fired.
-func (want results) complete(t *testing.T) error {
-	for _, branch := range branches(t) {
+func (want results) complete(branches []string) error {
+	for _, branch := range branches {
 		if len(want[branch]) == 0 {
 			return fmt.Errorf("the uninterrupted run has no result of %s", branch)
 		}

@@ -1,0 +1,77 @@
+//go:build integration
+
+package compat
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/topology"
+)
+
+// passesOn is the stored description of an order stage with order: arrival, which buffers nothing.
+const passesOn = "pass records on as they arrive"
+
+// storedKinds returns the kinds of state in a savepoint. It fails the test if an operator with
+// state has no entry.
+func (j *job) storedKinds(version *tree, name string) surface {
+	out := version.run(j.t, "savepoint", "inspect", j.file, name, "--output", "json")
+	savepoint := decode[struct{ Savepoint checkpoint.Savepoint }](j.t, out).Savepoint
+
+	entries := map[string]int64{}
+	for _, state := range savepoint.States {
+		entries[state.Operator] += state.Entries
+	}
+
+	kinds := surface{}
+	for _, o := range decode[topology.Blueprint](j.t, savepoint.Plan).Operators {
+		if !o.HasState() || o.Does == passesOn {
+			continue
+		}
+		if entries[o.Name] == 0 {
+			j.t.Errorf("the savepoint has no state of %s, so its restore is not tested", o.Name)
+			continue
+		}
+
+		kind := cmp.Or(o.StateKind, "aggregate")
+		kinds[kind] = true
+		if o.StateForm != 0 {
+			kinds.add("%s in form %d", kind, o.StateForm)
+		}
+		if kind == "join" {
+			join := decode[struct{ Kind, Type string }](j.t, o.StateSpec)
+			kinds.add("%s join", join.Kind)
+			kinds.add("%s join", join.Type)
+		}
+	}
+	return kinds
+}
+
+// uncoveredState returns a finding for each of the kinds that the job in file has not stored.
+func uncoveredState(kinds []string, stored surface, file string) (findings []string) {
+	for _, kind := range kinds {
+		if !stored[kind] {
+			findings = append(findings, "state of "+kind+": not in "+file)
+		}
+	}
+	return findings
+}
+
+// stateKinds returns the kinds of state of the current verbs and stages, as storedKinds names them.
+func stateKinds() []string {
+	kinds := []string{
+		"stage.order", "stage.rows", "stage.merge", "stage.sequence",
+		"aggregate in form 2", "aggregate/window in form 2", "top in form 2", "join in form 2",
+		"interval join", "latest join", "as_of join", "primary key join", "foreign key join", "regular join",
+		"inner join", "left join", "full join", "semi join", "anti join",
+	}
+	for _, v := range (*topology.Registry)(nil).Verbs() {
+		if v.NewState != nil {
+			kinds = append(kinds, v.Name)
+		}
+		for kind := range v.StateKinds {
+			kinds = append(kinds, v.Name+"/"+kind)
+		}
+	}
+	return kinds
+}

@@ -1,0 +1,172 @@
+//go:build integration
+
+package compat
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+// queryScripts are the scripts of testdata/sql that write only to topics.
+var queryScripts = []string{"defaults", "settings"}
+
+// sqlStateKinds returns the kinds of state that a script must have.
+func sqlStateKinds(script string) []string {
+	bySettings := []string{"stage.order"}
+	if script == "settings" {
+		return bySettings
+	}
+
+	notInSQL := []string{"process", "call", "top in form 2", "primary key join"}
+	return slices.DeleteFunc(stateKinds(), func(kind string) bool {
+		return slices.Contains(bySettings, kind) || slices.Contains(notInSQL, kind)
+	})
+}
+
+// TestSQLJobsContinue passes running SQL jobs from the release to the current binary and back. The
+// results must be those of a run of the release that was never interrupted.
+func TestSQLJobsContinue(t *testing.T) {
+	t.Parallel()
+	forEach(t, sqlReleases, func(t *testing.T, r *release) {
+		for _, script := range queryScripts {
+			t.Run(script, func(t *testing.T) {
+				t.Parallel()
+				testSQL(t, r, script)
+			})
+		}
+	})
+}
+
+// sqlTest has what the runs of one script share.
+type sqlTest struct {
+	t                 *testing.T
+	released, current *tree
+	script, registry  string
+	parts             []sqlPart
+	// whole is the uninterrupted run.
+	whole *sqlJob
+}
+
+func testSQL(t *testing.T, r *release, script string) {
+	s := &sqlTest{t: t, script: script, registry: startRegistry(t), parts: newSQLInput().all()}
+	s.released, s.current = r.trees(t)
+	s.whole = s.newJob()
+	s.whole.process(s.released, s.parts...)
+
+	j := s.newJob()
+	early := s.restart("the script", j)
+	s.requireUseOfState(early)
+	stored := j.storedKinds(s.released, "released")
+	if r == newest {
+		r.reject(t, uncoveredState(sqlStateKinds(script), stored, "testdata/sql"))
+	}
+
+	s.restart("the file of EXPLAIN", s.newExplainedJob())
+	if script == "settings" || testrun.Long() {
+		s.roll("the script", s.newJob())
+	}
+	if testrun.Long() {
+		s.roll("the file of EXPLAIN", s.newExplainedJob())
+	}
+}
+
+func (s *sqlTest) newJob() *sqlJob {
+	return newSQLJob(s.t, s.released, s.script, map[string]string{"REGISTRY": s.registry})
+}
+
+func (s *sqlTest) newExplainedJob() *sqlJob {
+	j := s.newJob()
+	j.file = j.explained
+	return j
+}
+
+// restart runs one instance: the release until it is killed, the current binary, and the release
+// again. It returns the results of the first part, whose state is in the savepoint "released".
+func (s *sqlTest) restart(what string, j *sqlJob) (early sqlPart) {
+	s.t.Logf("restarting %s", what)
+	p := j.process(s.released, s.parts[0])
+	s.released.run(s.t, "savepoint", "create", j.file, "released")
+	early = j.written()
+	must(s.t, p.Kill())
+
+	last := len(s.parts) - 1
+	j.process(s.current, s.parts[1:last]...).stop()
+
+	p = j.process(s.released, s.parts[last])
+	s.awaitResults("restarts of "+what, j)
+	must(s.t, p.Kill())
+	return early
+}
+
+const instances, majority = 3, 2
+
+// rebalanced reports whether no instance waits for subtasks. An instance may be a spare, because two
+// versions may lower a script differently.
+func rebalanced(s admin.Status) bool {
+	waits := func(m admin.Member) bool { return len(m.Subtasks) == 0 && m.Revision == s.Revision }
+	return len(s.Members) == instances && !slices.ContainsFunc(s.Members, waits)
+}
+
+// roll replaces a majority of the instances one at a time, and then rolls back. Each step gets a
+// part of the input.
+func (s *sqlTest) roll(what string, j *sqlJob) {
+	c := &cluster{job: j.job, members: make([]*process, instances)}
+	for range instances {
+		c.peers = append(c.peers, ports.Free(s.t))
+	}
+
+	j.produce(s.parts[0])
+	for i := range instances {
+		c.startMember(i, s.released)
+	}
+	c.awaitInput(c.members[c.awaitProgress()])
+
+	for step, part := range s.parts[1:] {
+		s.t.Logf("rolling %s, step %d", what, step+1)
+		i, version := step%majority, s.current
+		if step >= majority {
+			version = s.released
+		}
+
+		c.members[i].stop()
+		c.startMember(i, version)
+		c.awaitStatus(i, "the replaced instance", rebalanced)
+		j.produce(part)
+		c.awaitInput(c.members[i])
+	}
+
+	s.awaitResults("roll of "+what, j)
+	for _, m := range c.members {
+		must(s.t, m.Kill())
+	}
+}
+
+// awaitResults waits until a running job has the results of the uninterrupted run.
+func (s *sqlTest) awaitResults(run string, j *sqlJob) {
+	s.t.Helper()
+	j.kafka.Until("the results of the uninterrupted run", func(context.Context) error {
+		want := s.whole.results(nil)
+		return errors.Join(want.complete(slices.Sorted(maps.Keys(j.outputs))), want.compare(run, j.results(nil)))
+	})
+}
+
+// requireUseOfState checks the queries and the input. A job that loses its state after the first
+// part must have a wrong result in every output. early has the results of that part.
+func (s *sqlTest) requireUseOfState(early sqlPart) {
+	j := s.newJob()
+	j.process(s.released, s.parts[1:]...).stop()
+
+	got := j.results(early)
+	for topic, want := range s.whole.results(nil) {
+		if maps.EqualFunc(want, got[topic], slices.Equal) {
+			s.t.Errorf("the results in %s do not depend on the stored state", topic)
+		}
+	}
+}

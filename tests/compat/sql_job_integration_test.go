@@ -1,0 +1,137 @@
+//go:build integration
+
+package compat
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+// createTable matches a statement of testdata/sql, and captures the name of the table.
+var createTable = regexp.MustCompile(`(?m)^CREATE TABLE (\w+) [^;]*`)
+
+// sqlScript returns a complete script of testdata/sql. value replaces each $NAME.
+func sqlScript(t *testing.T, name string, value func(string) string) string {
+	text := readFile(t, "testdata/sql/inputs.sql") + readFile(t, "testdata/sql", name+".sql")
+	text = os.Expand(strings.ReplaceAll(text, "$COLUMNS", sqlColumns), value)
+
+	return createTable.ReplaceAllStringFunc(text, func(statement string) string {
+		if strings.Contains(statement, "WITH (") {
+			return statement
+		}
+		connector := "'kafka'"
+		if strings.Contains(statement, "PRIMARY KEY") {
+			connector = "'upsert-kafka', 'key.format' = 'json'"
+		}
+		return fmt.Sprintf("%s WITH ('connector' = %s, 'topic' = '%s', 'value.format' = 'json')",
+			statement, connector, createTable.FindStringSubmatch(statement)[1])
+	})
+}
+
+// sqlJob is a script of testdata/sql with a broker of its own.
+type sqlJob struct {
+	*job
+	// explained is the file that EXPLAIN of the release has printed.
+	explained string
+	// outputs has the CREATE TABLE statement of each output topic.
+	outputs map[string]string
+}
+
+// newSQLJob writes a script and creates its topics. values replace each further $NAME.
+func newSQLJob(t *testing.T, released *tree, name string, values map[string]string) *sqlJob {
+	kafka, dir := kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, t.TempDir()
+	j := &sqlJob{
+		job:       &job{t: t, kafka: kafka, dir: dir, file: filepath.Join(dir, "job.sql"), listen: ports.Free(t)},
+		explained: filepath.Join(dir, "explained.yaml"),
+		outputs:   map[string]string{},
+	}
+
+	own := map[string]string{"BROKERS": kafka.Brokers()[0], "DIR": dir}
+	script := sqlScript(t, name, func(name string) string { return cmp.Or(own[name], values[name]) })
+	writeFile(t, j.file, script)
+	explained := released.run(t, "sql", "-f", j.file, "EXPLAIN")
+	writeFile(t, j.explained, string(explained))
+
+	var pipeline struct {
+		Sources, Sinks map[string]struct{ Topic string }
+	}
+	must(t, yaml.Unmarshal(explained, &pipeline))
+	for _, source := range pipeline.Sources {
+		if !slices.Contains(j.inputs, source.Topic) {
+			j.inputs = append(j.inputs, source.Topic)
+			kafka.CreateExactTopic(source.Topic, sqlPartitions)
+		}
+	}
+	for _, m := range createTable.FindAllStringSubmatch(script, -1) {
+		if sink, ok := pipeline.Sinks[m[1]]; ok {
+			j.outputs[sink.Topic] = m[0]
+			kafka.CreateExactTopic(sink.Topic, sqlPartitions)
+		}
+	}
+	return j
+}
+
+func (j *sqlJob) produce(parts ...sqlPart) {
+	for _, part := range parts {
+		for _, topic := range j.inputs {
+			j.kafka.Produce(topic, part[topic]...)
+		}
+	}
+}
+
+// process starts a version, and waits until it has committed the given parts.
+func (j *sqlJob) process(version *tree, parts ...sqlPart) *process {
+	j.t.Helper()
+	j.produce(parts...)
+	p := j.start(version, j.listen, nil)
+	j.awaitInput(p)
+	return p
+}
+
+// written returns the committed records of all outputs.
+func (j *sqlJob) written() sqlPart {
+	records := sqlPart{}
+	for topic := range j.outputs {
+		records[topic] = j.kafka.ReadCommitted(topic)
+	}
+	return records
+}
+
+// results returns the rows of each output, after those of earlier: the last row of each key of a
+// table, and the sorted rows of a stream. The key of a sink without key columns is no result.
+func (j *sqlJob) results(earlier sqlPart) results {
+	all := results{}
+	for topic, records := range j.written() {
+		rows := map[string][]string{}
+		for _, r := range slices.Concat(earlier[topic], records) {
+			key, value := string(r.Key), string(r.Value)
+			switch statement := j.outputs[topic]; {
+			case strings.Contains(statement, "key.fields"):
+				rows[key] = append(rows[key], fmt.Sprintf("%s at %d with %s", value, r.Time.UnixMilli(), r.Headers))
+			case !strings.Contains(statement, "PRIMARY KEY"):
+				rows[""] = append(rows[""], value)
+			case r.Value == nil:
+				delete(rows, key)
+			default:
+				rows[key] = []string{value}
+			}
+		}
+		for _, list := range rows {
+			slices.Sort(list)
+		}
+		all[topic] = rows
+	}
+	return all
+}
