@@ -77,7 +77,7 @@ func (in *verbInput) produce() {
 			part[topic] = append(part[topic], in.record(key, in.now.Add(-delay)))
 		}
 		part["plain"] = append(part["plain"], in.record(in.random.IntN(6), in.now))
-		part["accounts"] = append(part["accounts"], in.change(in.random.IntN(12)))
+		part["accounts"] = append(part["accounts"], backdateDelete(in.change(in.random.IntN(12))))
 		// Most rows of stock outlast a part, so its last results depend on the rows of all parts.
 		part["stock"] = append(part["stock"], in.change(in.random.IntN(4*stepsPerPart)), in.change(4*stepsPerPart+step%2))
 		in.now = in.now.Add(stepLength)
@@ -87,6 +87,15 @@ func (in *verbInput) produce() {
 	for topic, records := range part {
 		in.kafka.Produce(topic, records...)
 	}
+}
+
+// backdateDelete makes a tombstone count from the greatest event time of its partition in every
+// version. The releases ignore its Kafka timestamp in a join with at: as_of.
+func backdateDelete(r kafkatest.Record) kafkatest.Record {
+	if r.Value == nil {
+		r.Time = time.UnixMilli(0)
+	}
+	return r
 }
 
 // change returns a new row of a table, or sometimes a tombstone.

@@ -74,7 +74,8 @@ func (s *storedRun) start(t *testing.T, input []storedRecord) *offline.Job {
 	job, err := offline.Start(offline.Options{Graph: compile(t, s.Pipeline), Groups: 2, Start: wallClock, Partitions: topology.Partitions{}})
 	must(t, err)
 	for _, r := range input {
-		_, err := job.Append(r.Topic, record.Record{Key: []byte(r.Key), Value: r.Value, Timestamp: wallClock.UnixMilli()})
+		written := kafkaTimestamp(job, r.Topic, r.Value)
+		_, err := job.Append(r.Topic, record.Record{Key: []byte(r.Key), Value: r.Value, Timestamp: written})
 		must(t, err)
 	}
 	return job

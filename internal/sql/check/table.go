@@ -58,6 +58,14 @@ func (t *Table) ReadsTopic() bool {
 	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" })
 }
 
+// KeyNames returns the names of the columns in the key of a record.
+func (t *Table) KeyNames() (names []string) {
+	for _, i := range t.key {
+		names = append(names, t.columns[i].Name.Text)
+	}
+	return names
+}
+
 // onLines reports whether the records are the lines of a file, which have no keys.
 func (t *Table) onLines() bool { return t.File != "" || t.Format == "" }
 

@@ -38,6 +38,7 @@ func (l *lowering) join(r *check.Relation) stream {
 	case check.AsOf:
 		verb.set("at", "as_of")
 		l.inEventTime(j.Left.Input)
+		l.versionsByTime(j.Right.Input)
 	case check.Latest:
 		if !j.Broadcast {
 			verb.set("at", "latest")

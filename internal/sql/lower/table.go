@@ -28,6 +28,9 @@ func (l *lowering) source(r *check.Relation) stream {
 		l.requireOptions(t)
 	}
 	s.apply(slices.DeleteFunc(slices.Clone(t.Source), func(option connector.Setting) bool {
+		if isPrimaryKey(option) {
+			return true
+		}
 		key := option.Path[0]
 		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
 	}))
@@ -35,6 +38,7 @@ func (l *lowering) source(r *check.Relation) stream {
 	if l.decoding(s, t); t.KeyType != "" {
 		s.set("key_type", t.KeyType)
 	}
+	l.primaryKey(s, t)
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)
 	}

@@ -72,7 +72,8 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		o.tell()
 		return redact.Wrap(converter.Convert(verb.Entry(e), add))
 	})
-	if value := (*topology.MigrationError)(nil); errors.As(err, &value) {
+	var advised interface{ OperatorDecides() bool } // such a cause names its own fix
+	if value := (*topology.MigrationError)(nil); errors.As(err, &value) && !errors.As(err, &advised) {
 		err = &failure.StateValueError{Cause: redact.Wrap(value.Cause)}
 	}
 	if err == nil {

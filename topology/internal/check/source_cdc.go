@@ -17,7 +17,12 @@ func followChangeEvents(g *dag.Graph) {
 			continue
 		}
 		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
+		s.Decoding.DatesDeletes = s.DatesDeletes()
+
 		used := s.Demand.Columns
+		for _, column := range s.Decoding.PrimaryKey() {
+			used = used.WithPaths([]string{column})
+		}
 		if p := s.Extraction.Program; p != nil {
 			used = used.WithPaths(p.Paths()...)
 		}
@@ -29,6 +34,10 @@ func followChangeEvents(g *dag.Graph) {
 func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 	if !s.Decoding.IsTable() || s.Rows != nil {
 		return
+	}
+	if s.Decoding.PrimaryKey() != nil {
+		l.warn("sources."+s.Name+".primary_key", "if the Kafka key of a row changes, its delete may follow its "+
+			"insert in this stream; read the source as a table, and put table: false on an operator")
 	}
 	// rekeyers has an entry for each stream that the deletes reach. It names the last operator on each
 	// path that takes the key from the value.
@@ -47,7 +56,7 @@ func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 			default:
 				for _, name := range names {
 					l.warn("operators."+name+".key", "a delete from %s has no fields, so it gets no key here and its row stays in the table %s; "+
-						"set the key with message.key.columns of the connector, and read the source as a table", s.Name, o.Name)
+						"name the columns in primary_key of the source, and read it as a table", s.Name, o.Name)
 				}
 			}
 		}

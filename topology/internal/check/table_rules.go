@@ -36,8 +36,15 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	}
 	graph, name := c.graph, node.Name
 	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
-		return stage.NewSourceRows(ctx, disorder, !graph.Source(name).Demand.History)
+		source := graph.Source(name)
+		return stage.NewSourceRows(ctx, stage.SourceOptions{
+			Disorder: disorder, Arrival: !source.Demand.History,
+			Versions: source.Versions, DatedDeletes: source.DatesDeletes(),
+		})
 	})
+	if key := node.Decoding.PrimaryKey(); key != nil {
+		node.Rows.Does += " " + key.String()
+	}
 	node.Shape.Table = true
 }
 

@@ -20,6 +20,9 @@ type Demand struct {
 	// History is false for a table that serves only joins with at: latest. These joins want the
 	// current rows, so nothing waits for its watermark.
 	History bool
+	// AsOf is true if the rows of a table reach a join with at: as_of. Current is true if they reach
+	// any other result.
+	AsOf, Current bool
 	// TableDeletes and SinkDeletes are true if the tombstones are meant for a table or for a sink. A
 	// condition on the value drops those for a sink on purpose.
 	TableDeletes, SinkDeletes bool
@@ -34,7 +37,9 @@ type Demand struct {
 func (g *Graph) Complete() {
 	for _, sink := range g.Sinks {
 		for _, name := range sink.From {
-			g.Stream(name).Demand = Demand{Columns: logical.All(), History: true, SinkDeletes: true, read: true}
+			g.Stream(name).Demand = Demand{
+				Columns: logical.All(), History: true, Current: true, SinkDeletes: true, read: true,
+			}
 		}
 	}
 	for i := range slices.Backward(g.Operators) {
@@ -55,6 +60,7 @@ func (d *Demand) addReader(o *OperatorNode, side int) {
 	d.Stamps = d.Stamps || o.In.Timed && (o.Keyed || o.NeedsStamps())
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
 	d.History = d.History || o.needsHistory(side)
+	d.addVersionReader(o, side)
 	if o.PassesTombstones() {
 		d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
 		d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(c.Traits.Filters && o.Scope.ReadsValue())

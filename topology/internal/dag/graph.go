@@ -85,6 +85,8 @@ type SourceNode struct {
 	PreloadSetBy string
 	// Awaited is physical.Source.Awaited.
 	Awaited bool
+	// Versions is true for time.versions: event_time.
+	Versions bool
 }
 
 // OperatorView is one operator of the logical graph.

@@ -21,6 +21,11 @@ func TimeProperty() verb.Property {
 			{Name: "ahead", Doc: "A record goes to on_error if its event time is more than this after its Kafka timestamp, or, without time.from, after the wall clock; 1h by default."},
 			{Name: "idle", Doc: "A partition that is read to its end and has delivered no event time for this long no longer holds the watermark back; 10s by default, or never. Outages and open transactions do not count."},
 			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) follows the partitions with which it shares an operator with state, and counts only records that have been in Kafka for time.idle. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
+			{
+				Name: "versions", Enum: []string{"offset", "event_time"},
+				Doc: "Which of two rows of a table a join with at: as_of keeps if they arrive out of order: " +
+					"that with the higher offset (the default), or that with the later event_time.",
+			},
 		},
 	}
 }
@@ -97,6 +102,9 @@ func (s *SourceNode) DescribeTime() string {
 	if t.Preload {
 		idle += ", preloaded"
 	}
+	if s.Versions {
+		idle += ", versions by event time"
+	}
 	return fmt.Sprintf("event time from %s, disorder %v, at most %v ahead, %s", from, t.Disorder, t.Ahead, idle)
 }
 
@@ -105,6 +113,6 @@ func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(s.Extraction.Scope, ctx)
 	return ctx.each(&eventtime.Assigner{
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
-		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices,
+		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
 	}, f), nil
 }

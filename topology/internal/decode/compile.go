@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/csvtext"
+	"github.com/weirstream/weir/topology/internal/rowkey"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/sqleval"
@@ -39,6 +40,10 @@ func Properties() []verb.Property {
 			Name: "envelope", Enum: envelope.Kinds(),
 			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
 		},
+		{
+			Name: "primary_key", Form: verb.Strings,
+			Doc: "Columns that identify a row, with envelope: debezium. The default is the Kafka key.",
+		},
 		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
 		csvtext.SourceProperty(),
 	}
@@ -58,7 +63,10 @@ type Source struct {
 	// KeepsRows makes every change event without a key a record error. NeedsDeletes does so only for
 	// an event that deletes a row.
 	KeepsRows, NeedsDeletes bool
+	// DatesDeletes gives the tombstone of a change event the time of the change as its timestamp.
+	DatesDeletes bool
 
+	primaryKey rowkey.Columns
 	// typedKey is nil without key_type.
 	typedKey *sqleval.KeyReader
 
@@ -108,6 +116,7 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
 	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
 	s.compileEnvelope(r, spec, get)
+	s.compilePrimaryKey(r, get("primary_key"))
 	s.csv = compileCSV(r, spec)
 	s.declare(spec.Declared)
 	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil {
@@ -201,6 +210,9 @@ func (s *Source) DecodesValues() bool {
 
 // DecodesKeys reports whether the keys change. It is false for a nil Source.
 func (s *Source) DecodesKeys() bool {
+	if s.PrimaryKey() != nil {
+		return true
+	}
 	return s != nil && (s.typedKey != nil || s.key.format != "" && s.key.format != "raw" && s.key.format != "string")
 }
 
@@ -257,6 +269,9 @@ func (s *Source) Does() string {
 		parts = append(parts, Describe(s.declared.Fields...))
 	}
 	does := "decode " + strings.Join(parts, " and ")
+	if s.primaryKey != nil {
+		does += ", keyed by " + s.primaryKey.String()
+	}
 	if s.Fields != nil {
 		does += ", only the fields [" + strings.Join(s.Fields, ", ") + "]"
 	}

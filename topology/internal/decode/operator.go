@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/csvtext"
+	"github.com/weirstream/weir/topology/internal/rowkey"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -38,6 +39,8 @@ type Operator struct {
 	originals []record.Header
 	// csv is set by csvValue.
 	csv *csvtext.Decoder
+	// rekeyer is nil without primary_key.
+	rekeyer *rekeyer
 }
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
@@ -46,7 +49,10 @@ func (s *Source) New(reject step.Reject, wake func()) (o *Operator, err error) {
 	o.Each = step.NewEach(o, reject)
 	fields := s.Fields
 	if s.Envelope != "" {
-		fields = envelope.Fields(s.Envelope)
+		fields = s.envelopeFields()
+	}
+	if s.primaryKey != nil {
+		o.rekeyer = &rekeyer{keys: newRowKeys(s.primaryKey)}
 	}
 	if o.values, err = s.value.decoder(fields, wake); err != nil {
 		return nil, err
@@ -109,10 +115,18 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 			return false, err
 		}
 	}
+	unconverted := value
 	if value != nil && o.source.declared.Fields != nil {
 		if value, err = o.convertDeclared(b, value); err != nil {
 			return false, err
 		}
+	}
+	if o.rekeyer != nil {
+		keep, err = o.rekeyer.apply(o, b, r, unconverted)
+		if keep {
+			r.Value = value
+		}
+		return keep, err
 	}
 	if key != nil && o.source.DecodesKeys() {
 		if key, err = o.key(b, r); err != nil {
@@ -124,6 +138,9 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 		if err := o.source.checkKeyless(r.Value != nil && value == nil); err != nil {
 			return false, err
 		}
+	}
+	if value == nil {
+		o.dateDelete(r)
 	}
 	r.Key, r.Value = key, value
 	o.setHeaders(r)
@@ -203,18 +220,10 @@ func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 	if o.keys != nil {
 		o.keepOriginal(o.keys, b, r)
 	}
-	if o.canonical, err = appendKeyText(o.canonical[:0], v); err != nil {
+	if o.canonical, err = rowkey.AppendValue(o.canonical[:0], v); err != nil {
 		return nil, err
 	}
 	return format.Copy(b, o.canonical), nil
-}
-
-// appendKeyText appends the text of a key that is not null: a string itself, or canonical JSON.
-func appendKeyText(dst []byte, v row.Value) ([]byte, error) {
-	if v.Kind() == row.IsString {
-		return append(dst, v.Text()...), nil
-	}
-	return v.AppendCanonical(dst)
 }
 
 func (o *Operator) keyValue(r *record.Record) (row.Value, error) {

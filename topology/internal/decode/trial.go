@@ -4,6 +4,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/intkey"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/rowkey"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -29,5 +30,5 @@ func KeyText(json []byte) ([]byte, error) {
 	if err != nil || v.IsNull() {
 		return nil, err
 	}
-	return appendKeyText([]byte{}, v)
+	return rowkey.AppendValue([]byte{}, v)
 }

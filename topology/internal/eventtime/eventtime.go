@@ -37,6 +37,8 @@ type Assigner struct {
 	Early     func(r *record.Record, eventTime int64)
 	Tolerance time.Duration
 	Notices   *notice.Counters
+	// DatesDeletes makes a tombstone without an event time due at its timestamp.
+	DatesDeletes bool
 	// now caches the wall clock, which is read again before it refuses a record.
 	now int64
 }
@@ -52,7 +54,7 @@ func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err erro
 	switch {
 	case a.From != nil:
 		if t, err = a.evaluate(r); err != nil && r.Value == nil {
-			a.Stamp(r, false)
+			a.stampDelete(r)
 			return true, nil
 		}
 	case t < 0:
@@ -70,6 +72,24 @@ func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err erro
 	r.Timestamp = t
 	a.Stamp(r, true)
 	return true, nil
+}
+
+// stampDelete stamps a tombstone without an event time. Its timestamp comes from another clock, so
+// it moves no watermark, and never puts the delete before the earlier records of its partition.
+func (a *Assigner) stampDelete(r *record.Record) {
+	own := r.Timestamp
+	a.Stamp(r, false)
+
+	due := r.Due()
+	if !a.DatesDeletes || due == record.Beginning || own <= max(due, 0) {
+		return
+	}
+	if own-a.Ahead.Milliseconds() > a.Now().UnixMilli() { // a wrong clock must not keep the row forever
+		return
+	}
+
+	r.Timestamp = max(due, record.MinTime)
+	r.Stamp = &record.Stamp{Due: own}
 }
 
 func (a *Assigner) evaluate(r *record.Record) (t int64, err error) {

@@ -293,6 +293,9 @@ func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
 	for i, from := range o.From {
 		s := *p.streams[from]
+		if !o.ForwardsChanges() {
+			s = *p.read(o.Name, from, o.ReadsVersions(verb.Left))
+		}
 		s.shape = o.In
 		if o.OnError != nil {
 			s.policies = override(s.policies, *o.OnError)

@@ -41,7 +41,8 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 
 // side adds the step through which the stream called from enters o.
 func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
-	node, s := &o.Sides[side], *p.streams[from]
+	node := &o.Sides[side]
+	s := *p.read(o.Name+"."+dag.SideNames[side], from, o.ReadsVersions(side))
 	s.shape = node.Shape
 	if o.OnError != nil {
 		s.policies = override(s.policies, *o.OnError)

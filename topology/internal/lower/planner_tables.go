@@ -3,6 +3,7 @@ package lower
 import (
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/physical"
+	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -21,6 +22,24 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	})
 	out.shape.Table, out.route = false, unrouted
 	return out
+}
+
+// read returns the stream called from for a reader of its versions, or else of its current rows.
+// name begins the name of the step that selects those changes.
+func (p *planner) read(name, from string, versions bool) *stream {
+	s := p.streams[from]
+	if !p.graph.HasVersions(from) {
+		return s
+	}
+
+	kind := stage.OfCurrentRows
+	if versions {
+		kind = stage.OfVersions
+	}
+	return p.append(s, physical.Step{
+		Name: name + ".read." + from, Role: dag.RoleInput, Does: "take the " + string(kind),
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(kind, ctx.Reject), nil },
+	})
 }
 
 // tableAdapter is change.Lift or change.Expand.

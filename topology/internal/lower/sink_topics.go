@@ -60,8 +60,12 @@ func (p *planner) routedSink(k *dag.SinkNode) {
 
 // chooseTopic adds the step that evaluates topic_from. It needs the old rows of a table.
 func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, shared topicroute.Options) *stream {
-	name, s := inputName(k, from), p.streams[from]
-	if !in.Shape.Table {
+	name := inputName(k, from)
+
+	var s *stream
+	if in.Shape.Table {
+		s = p.read("sink."+name, from, false)
+	} else {
 		s = p.sinkStream(name, from, nil)
 	}
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {

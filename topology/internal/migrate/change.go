@@ -148,6 +148,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	}
 	refusePrunedRecords(before, now, list)
 	refuseOtherTimeForms(before, now, list)
+	checkPrimaryKeys(before, now, list)
 	refuseOtherTables(before, now, list)
 	keepRetractionsExact(now, list)
 	keepTimeClosed(before, now, list)

@@ -154,6 +154,9 @@ func read(e *check.Expr, input Eval) Eval {
 			for _, selector := range e.Args {
 				input = then(input, keyPart(selector))
 			}
+			if e.Type.IsTime() {
+				input = then(input, numberInKey)
+			}
 		}
 	}
 	return func(f *Frame) (row.Value, error) {

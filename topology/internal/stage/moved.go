@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -41,8 +40,8 @@ func topicTags(ctx *verb.Context) []int64 {
 	return tags
 }
 
-// applyByTimestamp makes r the row, unless the key has a later timestamp in another partition.
-func (h *rows) applyByTimestamp(r *record.Record, s *storedRow) {
+// advanceByTimestamp is advance. r is newer unless the key has a later timestamp in another partition.
+func (h *rows) advanceByTimestamp(r *record.Record, s *version) bool {
 	v := version{partition: int64(r.Partition), offset: onlyTopic, due: r.Timestamp}
 	if r.Source >= 0 && int(r.Source) < len(h.topicTags) {
 		v.offset = h.topicTags[r.Source]
@@ -53,13 +52,14 @@ func (h *rows) applyByTimestamp(r *record.Record, s *storedRow) {
 		v.due = max(v.due, s.due) // so the winner does not depend on how the partitions interleave
 	default:
 		if !h.timed && h.notices.Count(notice.KeyMoved) {
-			h.notices.Keep(notice.KeyMoved, movedExample(r, v, s.version))
+			h.notices.Keep(notice.KeyMoved, movedExample(r, v, *s))
 		}
 		if v.due < s.due || v.due == s.due && h.arrival && place < 0 {
-			return
+			return false
 		}
 	}
-	s.row, s.version = r.Value, v
+	*s = v
+	return true
 }
 
 // movedExample describes the change r, which has the version v.
@@ -72,14 +72,4 @@ func movedExample(r *record.Record, v, stored version) notice.Example {
 		text += ", with a later timestamp, so this record is ignored"
 	}
 	return notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text}
-}
-
-// applyUntimed applies a change of a source without event time.
-func (h *rows) applyUntimed(c *keyed.Call, r *record.Record, s *storedRow) {
-	if s.row == nil {
-		s.version = h.deleted.find(c.Key)
-	}
-	if h.applyByTimestamp(r, s); s.row == nil {
-		h.deleted.add(c.Key, s.version)
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/rowkey"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -28,15 +29,19 @@ type storedRow struct {
 	// unscanned is true until the readers of a backfill have the row. It occurs only in checkpoints
 	// whose blueprint has that backfill.
 	unscanned bool
+	extension
 }
 
-const pendingFlag, unscannedFlag = 1, 2
+const pendingFlag, unscannedFlag, extendedFlag = 1, 2, 4
 
 func (s *storedRow) append(dst []byte) []byte {
 	dst = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(dst, s.partition), s.offset), s.due)
 	var flags byte
 	if s.unscanned {
 		flags = unscannedFlag
+	}
+	if len(s.claims) > 0 || s.overtaken != nil || s.pending && s.diverges() {
+		return s.appendExtended(dst, flags)
 	}
 	if s.pending {
 		return change.Append(append(dst, flags|pendingFlag), s.emitted, s.row)
@@ -64,8 +69,12 @@ func readRow(stored []byte) (s storedRow, err error) {
 		stored = stored[n:]
 	}
 	s.pending, s.unscanned = stored[0]&pendingFlag != 0, stored[0]&unscannedFlag != 0
-	if s.emitted, s.row, err = change.Rows(stored[1:]); !s.pending {
-		s.emitted = s.row
+	s.emitted, s.row, err = change.Rows(stored[1:])
+	if err == nil && stored[0]&extendedFlag != 0 {
+		err = s.readExtension()
+	}
+	if !s.pending {
+		s.emitted, s.emittedOvertaken = s.row, s.overtaken
 	}
 	return s, err
 }
@@ -92,10 +101,16 @@ type rows struct {
 	timed    bool
 	// arrival is true if the changes of a source with event time are not buffered.
 	arrival bool
+	// versions and datedDeletes are those of SourceOptions.
+	versions, datedDeletes bool
+	// claims and encodedClaims are scratch memory.
+	claims        claims
+	encodedClaims []byte
 	// forgets enables Forget.
 	forgets bool
 	// ofSource is false behind an operator.
 	ofSource  bool
+	reject    step.Reject
 	notices   *notice.Counters
 	topicTags []int64
 	deleted   deletions
@@ -107,13 +122,27 @@ type rows struct {
 // NewRows returns the operator of the stage Rows behind an operator.
 func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
 
-// NewSourceRows returns the operator of the stage Rows behind a source. With arrival, the changes of
-// a source with event time do not wait for the watermark. The rows end up the same.
-func NewSourceRows(ctx *verb.Context, disorder time.Duration, arrival bool) (verb.Operator, error) {
-	h := &rows{byOffset: ctx.Timed, arrival: ctx.Timed && arrival, ofSource: true, topicTags: topicTags(ctx)}
+// SourceOptions describe the table of a source with event time.
+type SourceOptions struct {
+	Disorder time.Duration
+	// Arrival keeps the changes from waiting for the watermark. The rows end up the same.
+	Arrival bool
+	// Versions makes the table emit changes for both kinds of Readers.
+	Versions bool
+	// DatedDeletes declares that a tombstone may be due long after the changes that follow it. Its
+	// timestamp then tells how far its partition had got.
+	DatedDeletes bool
+}
+
+// NewSourceRows returns the operator of the stage Rows behind a source.
+func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
+	h := &rows{
+		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
+		versions: o.Versions, datedDeletes: o.DatedDeletes,
+	}
 	if h.byOffset {
 		var err error
-		if h.disorder, err = greatestDisorder(ctx, disorder.Milliseconds()); err != nil {
+		if h.disorder, err = greatestDisorder(ctx, o.Disorder.Milliseconds()); err != nil {
 			return nil, err
 		}
 	}
@@ -128,6 +157,7 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 		return nil, err
 	}
 	h.timed, h.notices, h.group = ctx.Timed, ctx.Notices, ctx.Group
+	h.reject = ctx.Reject
 	o, err := keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
 	return &rowsOperator{Operator: o, ctx: ctx, handler: h, floor: record.NoTime}, err
 }
@@ -166,14 +196,17 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 		return h.forget(c, r, s)
 	case !h.ofSource:
 		s.row, s.version = r.Value, noVersion
-	case !h.byOffset:
-		h.applyUntimed(c, r, s)
-	case c.Time == record.Beginning && s.offset < 0: // a preloaded change, and no later one so far
-		h.applyByTimestamp(r, s)
-	case h.replaces(c, r, s):
-		s.row, s.partition, s.offset, s.due = r.Value, int64(r.Partition), r.Offset, c.Time
+	default:
+		// A rejected change may be the last of a step, which must still end.
+		if cause := h.applyFromSource(c, r, s); cause != nil {
+			if err := step.Refuse(h.reject, r, cause); err != nil {
+				return step.Fatal(err)
+			}
+		}
 	}
-	if s.pending = !last; last && !change.Same(s.emitted, s.row) {
+
+	s.pending = !last
+	if last && (!change.Same(s.emitted, s.row) || h.versions && s.diverges()) {
 		if err := h.emit(c, r, s); err != nil {
 			return err
 		}
@@ -190,10 +223,48 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 	return h.table.Put(c.Group, c.Key, h.buf)
 }
 
+// applyFromSource makes r the row of its key, unless the key has a newer one.
+func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if e, ok := rowkey.Detach(r); ok {
+		return h.applyClaimed(c, r, s, e)
+	}
+
+	if !h.byOffset && s.row == nil {
+		s.version = h.deleted.find(c.Key)
+	}
+
+	newer := h.advance(c, r, &s.version)
+	if newer {
+		s.row, s.claims = r.Value, nil
+	}
+	h.noteOvertaken(c, r, s, newer)
+
+	if !h.byOffset && s.row == nil {
+		h.deleted.add(c.Key, s.version)
+	}
+	return nil
+}
+
+// advance reports whether the change r is newer than the version v, and then sets v to that of r.
+func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
+	preloaded := c.Time == record.Beginning && v.offset < 0 // and the key has no later change so far
+	if !h.byOffset || preloaded {
+		return h.advanceByTimestamp(r, v)
+	}
+	if !h.replaces(c, r, v) {
+		return false
+	}
+
+	*v = version{partition: int64(r.Partition), offset: r.Offset, due: c.Time}
+	return true
+}
+
 // replaces reports whether a change of a source with event time is newer than the stored row.
-func (h *rows) replaces(c *keyed.Call, r *record.Record, s *storedRow) bool {
+func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
 	partition := int64(r.Partition)
 	switch {
+	case s.partition == partition && h.datedDeletes && r.Value == nil:
+		return s.offset < r.Offset || r.Timestamp > s.due+h.disorder
 	case s.partition == partition:
 		return s.offset < r.Offset || c.Time > s.due+h.disorder
 	case h.arrival && s.offset >= 0: // the key has moved, and its former partition may be read last
@@ -202,18 +273,28 @@ func (h *rows) replaces(c *keyed.Call, r *record.Record, s *storedRow) bool {
 	return true
 }
 
-// emit passes a change on. Its event time is its due time, so no change is ever late.
+// emit gives the readers the result of a step.
 func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) error {
 	if emits, err := h.scan.admit(c, s); !emits {
 		return err
 	}
-	value := change.Pack(c.Batch, s.emitted, s.row)
+
+	if h.versions && s.diverges() {
+		h.emitDiverging(c, r, s)
+	} else {
+		h.pass(c, r, s.emitted, s.row)
+	}
+	return nil
+}
+
+// pass emits a change. Its event time is its due time, so no change is ever late.
+func (h *rows) pass(c *keyed.Call, r *record.Record, before, after []byte) {
+	value := change.Pack(c.Batch, before, after)
 	if h.timed && c.Time > r.Timestamp {
 		c.Emit(value, c.Time)
 	} else {
 		c.Pass(value)
 	}
-	return nil
 }
 
 // Timer implements keyed.Handler. It forgets a deleted key once no older change of it can come.

@@ -32,6 +32,8 @@ type converter struct {
 	scale int
 	// finite keeps the counts that stand for infinity as ordinary times; see schema.DecodeOptions.Key.
 	finite bool
+	// guessed marks a struct that only a dot in a name suggests. Any other value is copied.
+	guessed bool
 	// fields has only the fields that need a conversion.
 	fields       map[string]*converter
 	key, element *converter
@@ -57,6 +59,8 @@ func (c *converter) convert(dst, value []byte) ([]byte, error) {
 		return c.array(dst, value)
 	case c.kind == convertDecimal || c.kind == convertUnscaled:
 		return c.appendDecimal(dst, value)
+	case value[0] != '{' && c.guessed:
+		return append(dst, value...), nil
 	case value[0] != '{' || c.kind == convertArray:
 		return dst, fmt.Errorf("%s does not fit the schema", logical.Show(value))
 	}

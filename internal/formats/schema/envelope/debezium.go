@@ -19,14 +19,15 @@ var (
 		"to keep the rows instead, skip the event with on_error or with skipped.operations=t in the connector")
 )
 
-// rowOf returns the row of a change event if the action is Keep. An update of the primary key needs
-// nothing special: Debezium sends a delete for the old key and a create for the new one.
-func rowOf(event []byte) (row []byte, what Action, err error) {
-	var members [2][]byte
-	if err := lazyjson.Fields(event, []string{"op", "after"}, members[:]); err != nil {
+// read sets e to a change event, and returns its new row if the action is Keep.
+func (e *Event) read(event []byte) (row []byte, what Action, err error) {
+	var members [5][]byte
+	if err := lazyjson.Fields(event, []string{"op", "after", "before", "source", "ts_ms"}, members[:]); err != nil {
 		return nil, Skip, err
 	}
 	op, row := members[0], members[1]
+	*e = Event{op: op, before: members[2], source: members[3], processed: members[4]}
+
 	switch string(op) {
 	case `"r"`, `"c"`, `"u"`:
 		if isNull(row) || row[0] != '{' {

@@ -35,10 +35,12 @@ func configuredConverter(o Options) (*converter, error) {
 func (c *converter) put(path string, leaf *converter) {
 	c.fields[path] = leaf
 	if name, rest, nested := strings.Cut(path, "."); nested {
-		if c.fields[name] == nil || c.fields[name].kind != convertStruct {
-			c.fields[name] = &converter{fields: map[string]*converter{}}
+		if c.fields[name] == nil {
+			c.fields[name] = &converter{fields: map[string]*converter{}, guessed: true}
 		}
-		c.fields[name].put(rest, leaf)
+		if c.fields[name].kind == convertStruct {
+			c.fields[name].put(rest, leaf)
+		}
 	}
 }
 

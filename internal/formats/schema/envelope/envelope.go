@@ -65,6 +65,7 @@ type Unwrapper struct {
 	// configured converts the rows and keys that have no schema.
 	configured   *converter
 	keys, values connectReader
+	event        Event
 }
 
 // New returns an Unwrapper for one of Kinds.
@@ -82,6 +83,7 @@ func New(kind string, o Options) (*Unwrapper, error) {
 // Value validates a value that is not a tombstone. It appends the row to dst if the action is Keep,
 // and returns dst unchanged otherwise. Any error is the fault of the record.
 func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error) {
+	u.event = Event{}
 	c, err := u.values.read(value)
 	switch {
 	case err != nil:
@@ -92,7 +94,8 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 	case isNull(c.payload):
 		return dst, Tombstone, nil
 	case u.kind == Debezium:
-		if c.payload, what, err = rowOf(c.payload); what != Keep {
+		c.payload, what, err = u.event.read(c.payload)
+		if what == Skip {
 			return dst, what, err
 		}
 		c.converter = c.converter.field("after")
@@ -102,6 +105,11 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 	} else if c.converter != u.described && u.options.Described != nil {
 		u.described = c.converter
 		u.options.Described(c.converter.timeFields())
+	}
+
+	u.event.converter = c.converter
+	if what == Tombstone {
+		return dst, Tombstone, nil
 	}
 	if out, err = u.appendRow(dst, c.payload, c.converter); err != nil {
 		return dst, Skip, err

@@ -1,0 +1,69 @@
+package envelope
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+)
+
+// Event has the parts of a change event beside its new row. They are views into the record's value.
+type Event struct {
+	op, before, source, processed []byte
+	// converter converts a row.
+	converter *converter
+}
+
+// Event returns the change event of the last call of Value. It is valid until the next call.
+func (u *Unwrapper) Event() *Event { return &u.event }
+
+// Inserts reports whether the event is an insert. The read of a snapshot is none.
+func (e *Event) Inserts() bool { return string(e.op) == `"c"` }
+
+// Updates reports whether the event is an update.
+func (e *Event) Updates() bool { return string(e.op) == `"u"` }
+
+// Deletes reports whether the event is a delete.
+func (e *Event) Deletes() bool { return string(e.op) == `"d"` }
+
+// Before sets values to some columns of the old row, converted like those of a new row. A column
+// that the event lacks is nil.
+func (e *Event) Before(columns []string, values [][]byte) error {
+	clear(values)
+	if isNull(e.before) {
+		return nil
+	}
+	if err := lazyjson.Fields(e.before, columns, values); err != nil {
+		return err
+	}
+
+	for i, name := range columns {
+		c := e.converter.field(name)
+		switch {
+		case values[i] == nil || isPlaceholder(values[i]):
+			values[i] = nil
+		case c != nil:
+			converted, err := c.convert(nil, values[i])
+			if err != nil {
+				return within("before."+name, err)
+			}
+			values[i] = converted
+		}
+	}
+	return nil
+}
+
+// Time returns when the database made the change, or else when the connector read it, in
+// milliseconds. It returns otherwise if the event has neither time.
+func (e *Event) Time(otherwise int64) int64 {
+	var changed [1][]byte
+	if !isNull(e.source) {
+		_ = lazyjson.Fields(e.source, []string{"ts_ms"}, changed[:]) // the event is valid JSON
+	}
+
+	for _, text := range [...][]byte{changed[0], e.processed} {
+		if t, err := strconv.ParseInt(string(text), 10, 64); err == nil && t > 0 {
+			return t
+		}
+	}
+	return otherwise
+}

@@ -1,0 +1,40 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ForwardsChanges reports whether o turns the changes of a table into changes without storing them.
+func (o *OperatorNode) ForwardsChanges() bool { return o.PassesTable() && o.Out.Table && o.Rows == nil }
+
+// joinsAsOf reports whether one side of o is the table of a join with at: as_of.
+func (o *OperatorNode) joinsAsOf(side int) bool {
+	return o.Sides != nil && side == verb.Right && o.Compiled.ReportsLate && o.Sides[side].Shape.Table
+}
+
+// ReadsVersions reports whether one side of o serves only as the table of joins with at: as_of.
+func (o *OperatorNode) ReadsVersions(side int) bool {
+	return o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf && !o.Demand.Current
+}
+
+// addVersionReader is the part of addReader for AsOf and Current.
+func (d *Demand) addVersionReader(o *OperatorNode, side int) {
+	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
+	d.Current = d.Current || !o.ReadsVersions(side)
+}
+
+// HasVersions reports whether a stream has the changes for both kinds of stage.Readers.
+func (g *Graph) HasVersions(stream string) bool {
+	return slices.ContainsFunc(g.Stream(stream).Lineage.Stores, func(store string) bool {
+		s := g.Source(stepname.Owner(store))
+		return s != nil && s.Versions
+	})
+}
+
+// DatesDeletes reports whether a delete, for which time.from has no result, counts from its own time.
+func (s *SourceNode) DatesDeletes() bool {
+	return s.Rows != nil && s.Demand.AsOf && s.Extraction.Program != nil
+}
