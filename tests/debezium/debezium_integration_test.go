@@ -114,12 +114,16 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 	for _, topic := range []string{"public.accounts", "public.shelves", "public.notes", "public.tiers", "per_tier", "plans", "times", "stock", "notes", "dead"} {
 		r.kafka.CreateExactTopic(r.name+"."+topic, 2)
 	}
-	r.db.Script(tables + insertAccounts(0))
-	capture(t, r.db, strings.Join(r.kafka.Brokers(), ","), r.name, "message.key.columns=public.shelves:code\n")
+	for _, topic := range rekeyedTopics {
+		r.kafka.CreateExactTopic(r.name+"."+topic, 3)
+	}
+	r.db.Script(tables + insertAccounts(0) + rekeyedTables)
+	keys := "message.key.columns=public.shelves:code;public.orders:customer\n"
+	capture(t, r.db, strings.Join(r.kafka.Brokers(), ","), r.name, keys)
 	if text, err := build(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	r.start(weir, dir)
+	r.start(weir, filepath.Join(dir, "pipeline.yaml"), pipeline)
 	r.awaitTables()
 
 	// The snapshot is complete, so these changes come from the write-ahead log.
@@ -147,6 +151,9 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 	r.db.Script("TRUNCATE shelves; INSERT INTO shelves VALUES ('e', 'low');")
 	r.awaitRows("stock", []string{`low|{"n":1}`, `top|{"n":2}`})
 	check(t, r.job.Stop(kafkatest.Patience))
+
+	// A second job shares the servers, which take long to start.
+	followRekeyedTables(&run{t: t, name: r.name, db: r.db, kafka: r.kafka}, weir, seed)
 }
 
 // run holds the servers and the job. name is the name of the job, and begins that of each topic.
@@ -158,9 +165,9 @@ type run struct {
 	job   *instance.Instance
 }
 
-func (r *run) start(weir, dir string) {
-	file := filepath.Join(dir, "pipeline.yaml")
-	err := os.WriteFile(file, []byte(pipeline), 0o600)
+func (r *run) start(weir, file, text string) {
+	dir := filepath.Dir(file)
+	err := os.WriteFile(file, []byte(text), 0o600)
 	check(r.t, err)
 	env := []string{"JOB=" + r.name, "DIR=" + dir, "REPORTS=" + r.reports().URL(), "BROKERS=" + strings.Join(r.kafka.Brokers(), ",")}
 	r.job, err = instance.New(file+".log", env, weir, "run", file)
