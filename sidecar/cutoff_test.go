@@ -103,7 +103,7 @@ func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
 		"top": {`t: {from: s, key: key, window: {size: 10s}, top: {n: 5, by: at}},
   w: {from: t, map: {window_end: window_end, n: len(top)}}`, "40:2 50:1"},
 		"behind a join": {`other: {from: s, filter: "true"},
-  j: {from: s, key: key, join: {with: other, between: [0s, 10s], select: {at: left.at}}},
+  j: {from: s, key: key, join: {with: other, key: key, between: [0s, 10s], select: {at: left.at}}},
   w: {from: j, key: key, window: {size: 10s}, aggregate: {n: count()}}`, "50:1"},
 		"behind a window": {salesCount("h", hopping) + `,
   w: {from: h, key: key, window: {size: 25s}, aggregate: {n: sum(n)}}`, "75:1"},
