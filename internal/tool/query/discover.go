@@ -115,7 +115,11 @@ func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader
 		for _, c := range table.Fields {
 			declared = append(declared, c.Name.Text)
 		}
-		return newFileReader(file, declared)
+		r, err := newFileReader(file, declared)
+		if table.Inferred {
+			r.notation = file.inferredNotation()
+		}
+		return r, err
 	}
 	t, err := in.topicOf(ctx, table)
 	if err != nil {

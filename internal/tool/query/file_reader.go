@@ -18,8 +18,9 @@ const maxJumps = 1 << 18
 // fileReader delivers an Input as one partition, whose offsets count the rows.
 type fileReader struct {
 	pass
-	in   *Input
-	lane lane
+	in       *Input
+	lane     lane
+	notation notation
 	// jumps has the last rows that do not start one line after their predecessor. line is that of
 	// the last row.
 	jumps []jump
@@ -31,7 +32,7 @@ type jump struct {
 	line   int
 }
 
-func newFileReader(in *Input, declared []string) (reader, error) {
+func newFileReader(in *Input, declared []string) (*fileReader, error) {
 	p, err := in.start(declared)
 	// The end lies beyond all rows, so that the whole file is the initial content of a table.
 	r := &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1}
@@ -53,6 +54,9 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 		return InputError{err}
 	}
 	for _, r := range chunk {
+		if r.Value, err = f.notation.rewrite(r.Value); err != nil {
+			return InputError{fmt.Errorf("%s:%d: %w", f.in.name, r.Line, err)}
+		}
 		f.noteLine(r.Line)
 		l.queue = append(l.queue, record.Record{Value: r.Value, Offset: l.next, Timestamp: now.UnixMilli()})
 		l.next++

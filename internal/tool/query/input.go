@@ -26,6 +26,9 @@ type Input struct {
 	// Either content or pipe is set. content returns the bytes from their beginning, and their count.
 	content func() (io.ReadCloser, int64, error)
 	pipe    *pipe
+	// notation belongs to the last result of columns. warned is true once its warnings were given.
+	notation notation
+	warned   bool
 }
 
 // ReadFile returns the input for a JSON or CSV file, which each query reads as it goes. stream
@@ -116,6 +119,17 @@ func (p *filePass) header() []string { return p.rows.Header() }
 func (p *filePass) share() float64   { return float64(math.MaxInt64-p.counter.N+1) / float64(p.size+1) }
 func (p *filePass) close()           { _ = p.file.Close() } // nothing was written
 
+// inferredNotation returns the notation for a table with inferred columns, and gives its warnings once.
+func (in *Input) inferredNotation() notation {
+	if !in.warned {
+		for _, text := range in.notation.warnings {
+			in.warn(in.name + ": " + text)
+		}
+	}
+	in.warned = true
+	return in.notation
+}
+
 // samplePatience is how long a query that prints changes samples a stream after its first row.
 const samplePatience = 100 * time.Millisecond
 
@@ -127,6 +141,7 @@ func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef,
 	}
 	defer p.close()
 	var s sample
+	defer func() { in.notation = s.notation }()
 	for first := time.Now(); ctx.Err() == nil; {
 		chunk, err := p.chunk()
 		if s.rows == 0 {

@@ -25,6 +25,9 @@ type sample struct {
 	columns    []syntax.ColumnDef
 	numbers    []digits
 	index      map[string]int
+	// cells is used for CSV only. result derives notation from it.
+	cells    []cells
+	notation notation
 }
 
 func (s *sample) full() bool { return s.rows >= sampleRows || s.size >= sampleBytes }
@@ -35,9 +38,10 @@ func (s *sample) add(text []byte, untyped bool) {
 	if object, err := lazyjson.Value(text); err == nil && object[0] == '{' {
 		_ = lazyjson.Members(object, func(name, value []byte) error { // the object is valid
 			if untyped {
-				value = typedCell(value)
+				s.noteCell(name, value)
+			} else {
+				s.note(name, value)
 			}
-			s.note(name, value)
 			return nil
 		})
 	}
@@ -45,7 +49,16 @@ func (s *sample) add(text []byte, untyped bool) {
 
 // cellLiteral matches the CSV cells that are no strings. Identifiers such as 007, 12e45 and long
 // rows of digits stay strings.
-var cellLiteral = regexp.MustCompile(`^"(?i:true|false|-?(0|[1-9]\d{0,17})(\.\d+)?(e[-+]\d\d?)?)"$`)
+var cellLiteral = regexp.MustCompile(`^"(?i:true|false|` + numberPattern + `)"$`)
+
+const numberPattern = `-?(0|[1-9]\d{0,17})(\.\d+)?([eE][-+]\d\d?)?`
+
+func (s *sample) noteCell(name, value []byte) {
+	s.note(name, typedCell(value))
+	if i, known := s.index[string(name)]; known {
+		s.cells[i].note(value)
+	}
+}
 
 func typedCell(value []byte) []byte {
 	if cellLiteral.Match(value) {
@@ -67,6 +80,7 @@ func (s *sample) note(name, value []byte) {
 			s.index = map[string]int{}
 		}
 		s.index[string(name)], s.numbers = i, append(s.numbers, digits{})
+		s.cells = append(s.cells, cells{})
 		s.columns = append(s.columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}, Type: typeOf(value)})
 	default:
 		return
@@ -75,10 +89,13 @@ func (s *sample) note(name, value []byte) {
 }
 
 func (s *sample) result() []syntax.ColumnDef {
+	s.notation = notation{marks: map[string]byte{}}
 	for i, c := range s.columns {
 		switch c.Type.Kind {
 		case types.Null:
 			s.columns[i].Type = types.Of(types.String)
+		case types.String:
+			s.columns[i].Type = s.notation.decide(c.Name.Text, &s.cells[i])
 		case types.Double:
 			s.columns[i].Type = s.numbers[i].mixedType()
 		}

@@ -59,20 +59,13 @@ func appendBool(dst, text []byte) ([]byte, error) {
 	return nil, fmt.Errorf("%.40q is not a bool, expected true, false, yes, no, 1 or 0", text)
 }
 
-// groupMarks separate thousands, and are never decimal marks.
-const groupMarks = " '\u2019\u00a0\u202f"
-
-var (
-	grouped   = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([.,` + groupMarks + `]\d{3})+$`)
-	groupMark = regexp.MustCompile(`[.,` + groupMarks + `]`)
-	// ambiguous matches a number whose only mark may separate thousands or decimals.
-	ambiguous = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}[.,]\d{3}$`)
-)
+// ambiguous matches a number whose only mark may separate thousands or decimals.
+var ambiguous = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}[.,]\d{3}$`)
 
 // withPoint returns a number with a decimal point and without the marks between thousands.
 func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 	mark := v.Decimal
-	if mark == 0 && !v.Detect || !bytes.ContainsAny(text, ".,"+groupMarks) {
+	if mark == 0 && !v.Detect || !bytes.ContainsAny(text, numbertext.Marks) {
 		return text, nil
 	}
 	if mark == 0 {
@@ -80,17 +73,12 @@ func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 			return nil, err
 		}
 	}
-	whole, fraction, found := bytes.Cut(text, []byte{mark})
-	if bytes.ContainsAny(whole, ".,"+groupMarks) {
-		if !grouped.Match(whole) {
-			return nil, fmt.Errorf("%.40q is not a number with the decimal mark %q; correct it, or set csv.decimal", text, mark)
-		}
-		whole = groupMark.ReplaceAll(whole, nil)
+	plain, ok := numbertext.WithPoint(text, mark)
+	if !ok {
+		return nil, fmt.Errorf("%.40q is not a number with the decimal mark %q; correct it, or set csv.decimal",
+			text, mark)
 	}
-	if !found {
-		return whole, nil
-	}
-	return bytes.Join([][]byte{whole, fraction}, []byte(".")), nil
+	return plain, nil
 }
 
 // detect returns the decimal mark of a number. Spreadsheets that separate columns by commas write

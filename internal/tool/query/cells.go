@@ -1,0 +1,168 @@
+package query
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/numbertext"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+var (
+	// placeholder matches what spreadsheets and exports write for a missing number.
+	placeholder = regexp.MustCompile(`^(?i:#?n/a|n\.a\.|na|nan|null|none|[-–—]|\\\\N)$`)
+	plainNumber = regexp.MustCompile(`^` + numberPattern + `$`)
+	// amount matches a number with any marks, and with a currency, a percent sign or parentheses.
+	amount = regexp.MustCompile(`^[-+(]?([A-Z]{3} |\p{Sc}\p{Zs}?)?-?(0?[.,]\d+|0|[1-9]\d{0,17}` +
+		`([` + numbertext.Marks + `]\d{3})*([.,]\d+)?)(\p{Zs}?[\p{Sc}%]| [A-Z]{3})?\)?$`)
+)
+
+// decimalMarks are the indexes of cells.byMark.
+const decimalMarks = ".,"
+
+// cells finds out whether a CSV column that has more than plain numbers is still numeric.
+type cells struct {
+	byMark [len(decimalMarks)]reading
+	// filled counts the cells that are no placeholders, and amounts those that look like numbers.
+	filled, amounts int
+	// odd is the first filled cell that is no plain number, and missing is the first placeholder.
+	odd, missing string
+}
+
+// reading describes the cells of a column under one decimal mark.
+type reading struct {
+	digits
+	// failed is true if a cell is no number. fraction is true if a number is no integer.
+	failed, fraction bool
+}
+
+// cellText returns the text of a JSON string with its escapes, or nil for null.
+func cellText(value []byte) []byte {
+	if value[0] != '"' {
+		return nil
+	}
+	return value[1 : len(value)-1]
+}
+
+// asNumber returns a cell with a decimal point, and reports whether it is a number.
+func asNumber(text []byte, mark byte) ([]byte, bool) {
+	plain, ok := numbertext.WithPoint(text, mark)
+	return plain, ok && plainNumber.Match(plain)
+}
+
+func (c *cells) note(value []byte) {
+	text := cellText(value)
+	if text == nil {
+		return
+	}
+	if placeholder.Match(text) {
+		c.missing = cmp.Or(c.missing, string(text))
+		return
+	}
+
+	c.filled++
+	if amount.Match(text) {
+		c.amounts++
+	}
+	if c.odd == "" && !plainNumber.Match(text) {
+		c.odd = string(text)
+	}
+	for i := range c.byMark {
+		c.byMark[i].add(text, decimalMarks[i])
+	}
+}
+
+func (r *reading) add(text []byte, mark byte) {
+	if r.failed {
+		return
+	}
+
+	plain, ok := asNumber(text, mark)
+	r.failed = !ok
+	if ok {
+		r.fraction = r.fraction || bytes.ContainsAny(plain, ".eE")
+		r.note(plain)
+	}
+}
+
+// numeric returns the type and the decimal mark of the column. The mark is 0 unless the cells have
+// one reading as numbers: 1,234 has two, and 192.168.100.200 or 555 123 456 may be no number at all.
+func (c *cells) numeric() (t types.Type, mark byte) {
+	point, comma := &c.byMark[0], &c.byMark[1]
+	switch usesPoint := !point.failed && (comma.failed || c.odd == ""); {
+	case c.filled == 0:
+	case usesPoint && point.fraction:
+		return point.mixedType(), '.'
+	case usesPoint:
+		return types.Of(types.BigInt), '.'
+	case point.failed && !comma.failed && comma.fraction:
+		return comma.mixedType(), ','
+	}
+	return types.Of(types.String), 0
+}
+
+// notation tells how a CSV file writes the numbers of its inferred columns.
+type notation struct {
+	// marks has the decimal mark of each column that needs rewriting.
+	marks    map[string]byte
+	warnings []string
+}
+
+// decide returns the type of a column that does not consist of plain numbers.
+func (n *notation) decide(name string, c *cells) types.Type {
+	warn := func(format string, args ...any) {
+		n.warnings = append(n.warnings, "the column "+name+" "+fmt.Sprintf(format, args...))
+	}
+
+	t, mark := c.numeric()
+	if !t.IsNumber() {
+		if c.amounts > 0 && 2*c.amounts >= c.filled {
+			warn("is a STRING because of cells such as %.40q, so it compares as text; "+
+				"to get numbers, use REPLACE and TRY_CAST", cmp.Or(c.odd, c.missing))
+		}
+		return t
+	}
+
+	n.marks[name] = mark
+	if c.missing != "" {
+		warn("has numbers, so cells such as %q are NULL; to keep them, declare it as STRING", c.missing)
+	}
+	return t
+}
+
+// rewrite returns a row with plain numbers and nulls. A cell that is neither stays as it is, unless
+// it would be read as another number: with decimal commas, 1.5 is an error.
+func (n *notation) rewrite(row []byte) ([]byte, error) {
+	if len(n.marks) == 0 {
+		return row, nil
+	}
+
+	var out []byte
+	err := lazyjson.Members(row, func(name, value []byte) error {
+		mark, text := n.marks[string(name)], cellText(value)
+		if mark != 0 && text != nil {
+			switch plain, isNumber := asNumber(text, mark); {
+			case isNumber:
+				value = lazyjson.AppendQuoted(nil, plain)
+			case placeholder.Match(text):
+				value = []byte("null")
+			case plainNumber.Match(text):
+				return fmt.Errorf("%s is %s, and the first rows have decimal commas; "+
+					"correct it, or declare the column as STRING", name, text)
+			}
+		}
+
+		out = lazyjson.AppendQuoted(append(out, ','), name)
+		out = append(append(out, ':'), value...)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	out[0] = '{'
+	return append(out, '}'), nil
+}
