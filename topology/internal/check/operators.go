@@ -106,7 +106,7 @@ func (c *compilation) keyChange(path, source string, in *format.Shape) *dag.KeyC
 	if program == nil {
 		return nil
 	}
-	return &dag.KeyChange{Scope: scope, Program: program}
+	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program)}
 }
 
 // compile compiles one expression, nil with a fault.

@@ -8,10 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// watchKey counts a record whose key is a JSON list or object with a null in it. A missing field
-// makes unrelated records duplicates of each other.
+// watchKey counts a record whose key is empty, or is a JSON list or object with a null in it. A missing
+// field or header makes unrelated records duplicates of each other.
 func (h *handler) watchKey(r *record.Record) {
-	if len(r.Key) > 0 && (r.Key[0] == '[' || r.Key[0] == '{') && hasNull(r.Key) && h.ctx.Notices.Count(notice.NullKeyPart) {
+	incomplete := len(r.Key) == 0 || (r.Key[0] == '[' || r.Key[0] == '{') && hasNull(r.Key)
+	if incomplete && h.ctx.Notices.Count(notice.NullKeyPart) {
 		h.ctx.Notices.Keep(notice.NullKeyPart, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key)})
 	}
 }

@@ -1,0 +1,111 @@
+package expression
+
+import (
+	"slices"
+
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// AsKey returns p as the expression of a key. It is for Weir's compiler.
+//
+// Elsewhere a missing header is "", which would give all records without it one key. In a key it is
+// null, as a missing field is. It stays "" if a condition of the expression reads it.
+func (s *Scope) AsKey(p *Program) *Program {
+	tree, err := parser.Parse(p.source)
+	if err != nil {
+		return p
+	}
+	names := untestedHeaders(tree.Node)
+	if len(names) == 0 {
+		return p
+	}
+
+	ast.Walk(&tree.Node, names)
+	nullable, err := s.Compile(tree.Node.String())
+	if err != nil { // the expression takes no null in that place
+		nullable = &Program{native: func(*Frame) (row.Value, error) { return row.Value{}, nil }}
+	}
+
+	key := names.choose(p, nullable)
+	if p.legacy != nil {
+		key.legacy = names.choose(p.legacy, nullable.Legacy())
+	}
+	return key
+}
+
+// headerNames lists the headers that a key needs.
+type headerNames []string
+
+// headersIn returns the names of the headers that an expression reads.
+func headersIn(root ast.Node) (names headerNames) {
+	ast.Find(root, func(n ast.Node) bool {
+		if name, isHeader := headerName(n); isHeader {
+			names = append(names, name)
+		}
+		return false
+	})
+	return names
+}
+
+// headerName returns the name in headers["name"], and reports whether n has that form.
+func headerName(n ast.Node) (name string, isHeader bool) {
+	member, isMember := n.(*ast.MemberNode)
+	if !isMember {
+		return "", false
+	}
+
+	base, isName := member.Node.(*ast.IdentifierNode)
+	property, isLiteral := member.Property.(*ast.StringNode)
+	if !isName || !isLiteral || base.Value != "headers" {
+		return "", false
+	}
+	return property.Value, true
+}
+
+// untestedHeaders leaves out the headers whose absence the expression may handle itself.
+func untestedHeaders(root ast.Node) headerNames {
+	var tested headerNames
+	ast.Find(root, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.ConditionalNode:
+			tested = append(tested, headersIn(n.Cond)...)
+		case *ast.VariableDeclaratorNode:
+			tested = append(tested, headersIn(n.Value)...)
+		case *ast.BinaryNode:
+			if n.Operator != "+" && n.Operator != "??" {
+				tested = append(tested, headersIn(n)...)
+			}
+		}
+		return false
+	})
+	return slices.DeleteFunc(headersIn(root), func(name string) bool { return slices.Contains(tested, name) })
+}
+
+// Visit implements ast.Visitor. It makes each of the headers null if it is empty.
+func (names headerNames) Visit(node *ast.Node) {
+	if name, isHeader := headerName(*node); isHeader && slices.Contains(names, name) {
+		read := (*node).String()
+		*node = &ast.IdentifierNode{Value: "(" + read + ` == "" ? nil : ` + read + ")"} // the tree is only printed
+	}
+}
+
+// choose returns a program that is described like p. It runs nullable for a record that lacks one of
+// the headers, and p for any other.
+func (names headerNames) choose(p, nullable *Program) *Program {
+	key := *p
+	key.code, key.number = nil, 0
+	key.native = func(f *Frame) (row.Value, error) {
+		for _, name := range names {
+			sets := func(h record.Header) bool { return string(h.Key) == name && h.Value != nil }
+			if !slices.ContainsFunc(f.record.Headers, sets) {
+				return nullable.Eval(f)
+			}
+		}
+		return p.Eval(f)
+	}
+	return &key
+}
