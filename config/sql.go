@@ -43,6 +43,21 @@ func (s *script) places() map[string]string {
 	return places
 }
 
+// ScriptTable returns the SQL table that a source reads, or nil without a script. It is for Weir's
+// commands.
+func (c *Config) ScriptTable(source string) *check.Table {
+	if c.doc == nil || c.doc.script == nil {
+		return nil
+	}
+
+	for _, s := range c.doc.script.pipeline.Sources {
+		if s.Name == source {
+			return s.Table
+		}
+	}
+	return nil
+}
+
 // lowerScript returns the top-level mapping for a script, or nil after an error. file is the
 // mapping that names the script, or nil.
 func (d *document) lowerScript(name string, text syntax.Source, file *yaml.Node) *yaml.Node {

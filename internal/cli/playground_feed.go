@@ -36,7 +36,7 @@ func newFeed(c *config.Config, o dev.Options, rate int, messages io.Writer) *gen
 		}
 		i := slices.IndexFunc(c.Graph.Sources, func(s topology.SourceNode) bool { return s.Reads(topic) })
 		name := c.Graph.Sources[i].Name
-		source, err := generate.New(&c.Spec, i, o.Schemas.Encoder(name))
+		source, err := generate.New(&c.Spec, i, c.ScriptTable(name), o.Schemas.Encoder(name))
 		if err != nil {
 			f.warn(name, err)
 			continue

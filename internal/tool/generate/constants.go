@@ -2,11 +2,10 @@ package generate
 
 import (
 	"regexp"
-	"slices"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // constants holds, by field name, values that satisfy the comparisons in a pipeline. Without them,
@@ -16,6 +15,12 @@ import (
 type constants struct {
 	texts   map[string][]string
 	numbers map[string][]float64
+	// parsedAs has the type to which SQL converts a string, and epochUnits the unit of a number that it
+	// converts to a time.
+	parsedAs   map[string]*schema.Type
+	epochUnits map[string]string
+	// origins has the first name of each field that SQL has renamed.
+	origins map[string]string
 }
 
 var (
@@ -26,38 +31,41 @@ var (
 )
 
 func constantsOf(spec *topology.Spec) constants {
-	c := constants{map[string][]string{}, map[string][]float64{}}
+	c := constants{
+		texts: map[string][]string{}, numbers: map[string][]float64{}, parsedAs: map[string]*schema.Type{},
+		epochUnits: map[string]string{}, origins: map[string]string{},
+	}
+	for _, s := range spec.Sources {
+		c.addSQL(s.Time.Get("from").Text)
+	}
 	for _, o := range spec.Operators {
-		c.add(o.Filter)
-		for _, named := range slices.Concat(o.Map, o.Aggregate) {
-			c.add(named.Text)
+		for _, text := range expressionsOf(&o) {
+			c.add(text)
+			c.addSQL(text)
 		}
-		c.addArgs(o.Args)
+		c.addCopies(o.Map)
 	}
 	return c
 }
 
-func (c constants) addArgs(args []verb.Arg) {
-	for _, a := range args {
-		c.add(a.Text)
-		c.addArgs(a.Items)
+func (c constants) add(expression string) {
+	for _, m := range comparison.FindAllStringSubmatch(expression, -1) {
+		c.addLiterals(m[1], m[2], m[3])
 	}
 }
 
-func (c constants) add(expression string) {
-	for _, m := range comparison.FindAllStringSubmatch(expression, -1) {
-		field, operator := m[1], m[2]
-		for _, text := range literal.FindAllString(m[3], -1) {
-			switch n, err := strconv.ParseFloat(text, 64); {
-			case err != nil:
-				c.texts[field] = append(c.texts[field], text[1:len(text)-1])
-			case operator[0] == '>':
-				c.numbers[field] = append(c.numbers[field], n+1, n+2, n+5)
-			case operator[0] == '<':
-				c.numbers[field] = append(c.numbers[field], n-1, n-2, n-5)
-			default:
-				c.numbers[field] = append(c.numbers[field], n)
-			}
+// addLiterals notes the strings and the numbers in the operand of a comparison.
+func (c constants) addLiterals(field, operator, operand string) {
+	for _, text := range literal.FindAllString(operand, -1) {
+		switch n, err := strconv.ParseFloat(text, 64); {
+		case err != nil:
+			c.texts[field] = append(c.texts[field], text[1:len(text)-1])
+		case operator[0] == '>':
+			c.numbers[field] = append(c.numbers[field], n+1, n+2, n+5)
+		case operator[0] == '<':
+			c.numbers[field] = append(c.numbers[field], n-1, n-2, n-5)
+		default:
+			c.numbers[field] = append(c.numbers[field], n)
 		}
 	}
 }

@@ -1,12 +1,11 @@
 // Package generate makes up records for the sources of a pipeline, for weir playground.
 //
-// Values follow the declared fields or the schema of a source. Keys and strings come from one
-// small set of words, so that keys repeat and joins match.
+// Values follow the declared fields, the SQL columns or the schema of a source. Keys and strings come
+// from one small set of words, so that keys repeat and joins match.
 package generate
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/internal/tool/trialschema"
@@ -28,26 +28,33 @@ type Source struct {
 	typ     *schema.Type
 	encoder *trialschema.Encoder
 	values  values
+	columns columns
+	// options has the keys of the source that tell how it is decoded.
+	options verb.Arg
 }
 
 // New returns the generator of spec.Sources[index]. Its error tells why the source cannot have one.
-func New(spec *topology.Spec, index int, encoder *trialschema.Encoder) (*Source, error) {
+// table is nil unless the source comes from a script.
+func New(spec *topology.Spec, index int, table *check.Table, encoder *trialschema.Encoder) (*Source, error) {
 	source := &spec.Sources[index]
-	if envelope := (verb.Arg{Items: source.Decoding}).Get("envelope").Text; envelope != "" {
-		return nil, fmt.Errorf("it has envelope: %s", envelope)
+	options := verb.Arg{Items: source.Decoding}
+	if envelope := options.Get("envelope").Text; envelope != "" && source.Format != "json" {
+		return nil, fmt.Errorf("it has envelope: %s and format: %s", envelope, source.Format)
 	}
-	if source.Format == "csv" {
-		return nil, errors.New("it has format: csv")
-	}
+
 	s := &Source{format: source.Format, typ: encoder.ValueType(), encoder: encoder, values: values{
 		random: rand.New(rand.NewPCG(1, uint64(index))), constants: constantsOf(spec),
 		timeFields: identifier.FindAllString(source.Time.Get("from").Text, -1), timeUnit: source.Time.Get("unit").Text,
 	}}
-	if source.Format == "json" {
+	s.options = options
+	s.columns = columnsOf(spec, source, table)
+
+	if source.Format == "json" || source.Format == "csv" {
 		if len(source.Fields) == 0 {
 			return nil, errors.New("it declares no fields")
 		}
 		s.typ = declaredType(source.Fields)
+		s.columns.refine(s.typ)
 	}
 	return s, nil
 }
@@ -83,19 +90,20 @@ func (s *Source) Next(n int, now time.Time, partitions int32) ([]embedded.Record
 	return records, nil
 }
 
-// fill sets the key and the value. Keys take turns, so that a table soon has a row for each word.
+// fill sets the key and the value.
 func (s *Source) fill(r *embedded.Record) (err error) {
-	turn := s.values.serial % len(words)
 	s.values.serial++
-	if r.Key = []byte(words[turn]); dev.Encode(s.encoder, r, trialschema.Raw{}) != nil {
-		r.Key = []byte(strconv.Itoa(turn + 1)) // the key format may take numbers only
-		if err := dev.Encode(s.encoder, r, trialschema.Raw{}); err != nil {
-			return err
-		}
+	var value any
+	if s.typ != nil {
+		value = s.values.of("value", s.typ, 0)
 	}
+	if err := s.fillKey(r, value); err != nil {
+		return err
+	}
+
 	switch {
 	case s.typ != nil:
-		if r.Value, err = json.Marshal(s.values.of("value", s.typ, 0)); err != nil {
+		if r.Value, err = s.marshal(value); err != nil {
 			return err
 		}
 	case s.format == "int64":
@@ -104,4 +112,21 @@ func (s *Source) fill(r *embedded.Record) (err error) {
 		r.Value = []byte(s.values.text("value"))
 	}
 	return dev.Encode(s.encoder, r, trialschema.Raw{Key: true})
+}
+
+// fillKey sets the encoded key. Keys take turns, so that a table soon has a row for each word.
+func (s *Source) fillKey(r *embedded.Record, value any) (err error) {
+	if len(s.columns.key) > 0 {
+		row, _ := value.(map[string]any)
+		r.Key, err = s.columns.keyOf(row, &s.values)
+		return err
+	}
+
+	turn := s.values.turn(0)
+	r.Key = []byte(words[turn])
+	if dev.Encode(s.encoder, r, trialschema.Raw{}) == nil {
+		return nil
+	}
+	r.Key = []byte(strconv.Itoa(turn + 1)) // the key format may take numbers only
+	return dev.Encode(s.encoder, r, trialschema.Raw{})
 }

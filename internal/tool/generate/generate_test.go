@@ -29,7 +29,7 @@ func orders(t *testing.T, filter string) []order {
 		},
 	}
 	spec := &topology.Spec{Sources: []topology.SourceSpec{source}, Operators: []topology.OperatorSpec{{Filter: filter}}}
-	s, err := New(spec, 0, new(trialschema.Encoder))
+	s, err := New(spec, 0, nil, new(trialschema.Encoder))
 	if err != nil {
 		t.Fatal(err)
 	}

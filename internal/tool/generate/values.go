@@ -1,11 +1,13 @@
 package generate
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
@@ -71,13 +73,44 @@ func (v *values) scalar(name string, t *schema.Type) any {
 	case schema.Float:
 		return v.number(name, 1)
 	case schema.Decimal:
-		return v.number(name, min(max(t.Scale, 0), 2))
+		return fitted(v.number(name, min(max(t.Scale, 0), 2)), t)
 	case schema.Bytes:
 		return []byte(v.word())
 	case schema.UUID:
 		return fmt.Sprintf("00000000-0000-4000-8000-%012d", v.small())
 	}
 	return v.text(name)
+}
+
+// fitted cuts the first digits off a number that is too large for the decimal type t.
+func fitted(n json.Number, t *schema.Type) json.Number {
+	digits := strings.TrimPrefix(string(n), "-")
+	whole, _, _ := strings.Cut(digits, ".")
+	excess := len(whole) - max(t.Precision-t.Scale, 0)
+	if t.Precision == 0 || excess <= 0 {
+		return n
+	}
+	return json.Number(cmp.Or(strings.TrimLeft(whole[excess:], "0"), "0") + digits[len(whole):])
+}
+
+// turn returns the index of the word for a part of the current key. The first part changes fastest.
+func (v *values) turn(part int) int {
+	n := v.serial - 1
+	for range part {
+		n /= len(words)
+	}
+	return n % len(words)
+}
+
+// keyPart returns a value for a part of the current key.
+func (v *values) keyPart(name string, t *schema.Type, part int) any {
+	switch {
+	case t.Kind == schema.Int:
+		return v.turn(part) + 1
+	case t.Kind == schema.String && v.constants.parsedAs[name] == nil:
+		return words[v.turn(part)]
+	}
+	return v.of(name, t, 1)
 }
 
 func (v *values) small() int   { return 1 + v.random.IntN(len(words)) }
@@ -87,7 +120,12 @@ func (v *values) word() string { return words[v.small()-1] }
 func (v *values) mostly() bool { return v.random.IntN(4) > 0 }
 
 func (v *values) text(name string) string {
+	parsedAs := v.constants.parsedAs[name]
 	switch known := v.constants.texts[name]; {
+	case parsedAs != nil && parsedAs.Kind == schema.LocalTimestamp:
+		return v.now.Format(time.DateTime)
+	case parsedAs != nil:
+		return fmt.Sprint(v.scalar(name, parsedAs))
 	case slices.Contains(v.timeFields, name):
 		return v.now.Format(time.RFC3339)
 	case len(known) > 0 && v.mostly():
@@ -102,8 +140,8 @@ func (v *values) text(name string) string {
 func (v *values) number(name string, scale int) json.Number {
 	n := float64(v.small())
 	switch known := v.constants.numbers[name]; {
-	case slices.Contains(v.timeFields, name):
-		return json.Number(strconv.FormatInt(v.epoch(), 10))
+	case slices.Contains(v.timeFields, name), v.constants.epochUnits[name] != "":
+		return json.Number(strconv.FormatInt(v.epoch(name), 10))
 	case len(known) > 0 && v.mostly():
 		n = known[v.random.IntN(len(known))]
 	case name == "id":
@@ -114,8 +152,8 @@ func (v *values) number(name string, scale int) json.Number {
 	return json.Number(strconv.FormatFloat(n, 'f', scale, 64))
 }
 
-func (v *values) epoch() int64 {
-	switch v.timeUnit {
+func (v *values) epoch(name string) int64 {
+	switch cmp.Or(v.constants.epochUnits[name], v.timeUnit) {
 	case "s":
 		return v.now.Unix()
 	case "us":

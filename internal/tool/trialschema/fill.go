@@ -19,6 +19,12 @@ import (
 func (s *Schemas) fill(ctx context.Context, parts []part, o Options) error {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return !p.registered() })
 	copied := slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return len(o.Files[p.name]) > 0 })
+	if o.Offline {
+		var err error
+		if copied, err = s.deriveFromColumns(ctx, copied); err != nil {
+			return err
+		}
+	}
 	if err := s.copyAll(ctx, copied, o); err != nil {
 		return err
 	}

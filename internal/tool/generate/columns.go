@@ -1,0 +1,84 @@
+package generate
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// columns has the SQL types of a source, which declares its fields as any.
+type columns struct {
+	// fields are in the value of a record, and key has the members of its key.
+	fields, key map[string]types.Type
+	// rawKey is true if the key is the text of its only member. unique is true for a table.
+	rawKey, unique bool
+}
+
+// columnsOf takes the columns from the table of a script. If table is nil, as for the file of an
+// EXPLAIN, it takes them from the expressions.
+func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *check.Table) columns {
+	c := columns{unique: source.Table == "true"}
+	c.fields, c.key = statedTypes(spec, source)
+	if table != nil {
+		for _, def := range table.Fields {
+			c.fields[def.Name.Text] = def.Type
+		}
+		for _, def := range table.KeyColumns() {
+			c.key[def.Name.Text] = def.Type
+		}
+		c.rawKey = table.KeyFormat == connector.Raw
+		return c
+	}
+
+	options := verb.Arg{Items: source.Decoding}
+	if t := parseType(options.Get("key_type").Text); t.Kind == types.Struct {
+		for _, m := range t.Members() {
+			c.key[m.Name] = m.Type
+		}
+	}
+	for _, name := range options.Get("primary_key").Items {
+		c.key[name.Text] = c.fields[name.Text]
+	}
+	return c
+}
+
+// refine gives the untyped fields of a record their SQL types.
+func (c columns) refine(record *schema.Type) {
+	for i, f := range record.Fields {
+		t, known := c.fields[f.Name]
+		if known && (f.Type.Kind == schema.Any || f.Type.Kind == schema.Decimal && f.Type.Precision == 0) {
+			record.Fields[i].Type = sqlcolumns.SchemaType(t)
+		}
+	}
+}
+
+// keyOf returns the key for a row, which may be nil. In a table it sets the key columns of the row,
+// so that they take turns among the values that other fields have.
+func (c columns) keyOf(row map[string]any, v *values) ([]byte, error) {
+	key := map[string]any{}
+	for i, name := range slices.Sorted(maps.Keys(c.key)) {
+		value, inRow := row[name]
+		t := sqlcolumns.SchemaType(c.key[name])
+		if !inRow || c.unique && t.Kind != schema.Any {
+			value = v.keyPart(name, t, i)
+		}
+		if inRow {
+			row[name] = value
+		}
+
+		if c.rawKey {
+			return fmt.Append(nil, value), nil
+		}
+		key[name] = value
+	}
+	return json.Marshal(key)
+}

@@ -1,0 +1,140 @@
+package generate
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+var sqlForm = regexp.MustCompile(`\bsql\(("(?:[^"\\]|\\.)*")`)
+
+// sqlParts returns all parts of each sql("...") in text, outermost first. It leaves out an expression
+// that does not state the types of its fields.
+func sqlParts(text string) (parts []*check.Expr) {
+	untyped := func(string) (types.Type, error) { return types.Type{}, nil }
+	for _, found := range sqlForm.FindAllStringSubmatch(text, -1) {
+		inner, _ := strconv.Unquote(found[1]) // an empty text does not parse
+		if e, err := check.Standalone(syntax.Source(inner), untyped); err == nil {
+			parts = append(parts, e)
+		}
+	}
+
+	for i := 0; i < len(parts); i++ { // parts grows
+		parts = append(parts, parts[i].Args...)
+	}
+	return parts
+}
+
+// expressionsOf returns the texts of an operator that may be expressions.
+func expressionsOf(o *topology.OperatorSpec) []string {
+	texts := []string{o.Key, o.Filter, o.FlatMap}
+	for _, named := range slices.Concat(o.Map, o.Aggregate) {
+		texts = append(texts, named.Text)
+	}
+	return appendTexts(texts, o.Args)
+}
+
+func appendTexts(texts []string, args []verb.Arg) []string {
+	for _, a := range args {
+		texts = appendTexts(append(texts, a.Text), a.Items)
+	}
+	return texts
+}
+
+// statedTypes returns the SQL types as which a pipeline reads the fields of a source, and the named
+// parts of its key.
+func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key map[string]types.Type) {
+	texts := []string{source.Time.Get("from").Text}
+	unchanged := map[string]bool{source.Name: true}
+	for i := range spec.Operators {
+		o := &spec.Operators[i]
+		if slices.ContainsFunc(o.From, func(name string) bool { return unchanged[name] }) {
+			texts = append(texts, expressionsOf(o)...)
+			unchanged[o.Name] = o.Filter != ""
+		}
+	}
+
+	fields, key = map[string]types.Type{}, map[string]types.Type{}
+	for _, text := range texts {
+		for _, e := range sqlParts(text) {
+			switch {
+			case e.Op == check.Field:
+				fields[e.Name] = e.Type
+			case e.Op == check.Part && e.Name == "KEY" && len(e.Args) == 1:
+				key[e.Args[0].Name] = e.Type
+			}
+		}
+	}
+	return fields, key
+}
+
+// parseType reads a SQL type. The result has the kind types.Invalid if text is none.
+func parseType(text string) types.Type {
+	e, err := syntax.ParseExpr(syntax.Source("x::" + text))
+	if err != nil {
+		return types.Type{}
+	}
+	return e.Type
+}
+
+// addSQL notes what the SQL in an expression expects of fields.
+func (c constants) addSQL(expression string) {
+	for _, e := range sqlParts(expression) {
+		if len(e.Args) == 0 {
+			continue
+		}
+
+		field := c.fieldOf(e.Args[0])
+		switch e.Name {
+		case "=", "IN", "<", "<=", ">", ">=", "BETWEEN":
+			for _, arg := range e.Args[1:] {
+				if value := uncast(arg); value.Op == check.Literal {
+					c.addLiterals(field, e.Name, value.Text)
+				}
+			}
+		case "CAST", "TRY_CAST", "TO_TIMESTAMP", "TO_DATE":
+			if e.Type.IsNumber() || e.Type.IsTime() || e.Type.Kind == types.Boolean {
+				c.parsedAs[field] = sqlcolumns.SchemaType(e.Type)
+			}
+		case "FROM_UNIXTIME":
+			c.epochUnits[field] = "s"
+		case "TO_TIMESTAMP_LTZ":
+			c.epochUnits[field] = "ms"
+			if e.Args[len(e.Args)-1].Text == "0" {
+				c.epochUnits[field] = "s"
+			}
+		}
+	}
+}
+
+// fieldOf returns the name that the field e has in its source, or "" for another expression.
+func (c constants) fieldOf(e *check.Expr) string {
+	if field := uncast(e); field.Op == check.Field {
+		return cmp.Or(c.origins[field.Name], field.Name)
+	}
+	return ""
+}
+
+func uncast(e *check.Expr) *check.Expr {
+	for e.Op == check.Cast {
+		e = e.Args[0]
+	}
+	return e
+}
+
+// addCopies notes the fields of a map that only rename a field.
+func (c constants) addCopies(fields []topology.NamedText) {
+	for _, f := range fields {
+		if parts := sqlParts(f.Text); len(parts) > 0 {
+			c.origins[f.Name] = c.fieldOf(parts[0])
+		}
+	}
+}
