@@ -80,7 +80,7 @@ func (l *linter) Visit(node *ast.Node) {
 	case *ast.BuiltinNode:
 		l.usage.Clock = l.usage.Clock || n.Name == "now"
 	case *ast.CallNode:
-		if text := sqlText(n); text != nil {
+		for _, text := range sqlTexts(n) {
 			e, err := syntax.ParseExpr(syntax.Source(text.Value))
 			l.usage.Clock = l.usage.Clock || err == nil && e.ReadsClock()
 		}

@@ -100,6 +100,7 @@ type Program struct {
 	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
 	legacy                 *Program
 	isLegacy, sameAsLegacy bool
+	sqlForm
 }
 
 // ReadsValue reports whether an expression of the scope scans JSON values.
@@ -122,7 +123,7 @@ func (p *Program) StaticType() *scalar.Type {
 // Composed says that the result is a list or a map, whatever the record: as a value it is JSON.
 func (p *Program) Composed() bool { return p.composed }
 
-// Source is the text that was compiled.
+// Source is the text that was compiled, without the guards of sql("...").
 func (p *Program) Source() string { return p.source }
 
 // Names are those of the record that the expression uses.
@@ -201,6 +202,9 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	tree, err := parser.Parse(source)
 	if err != nil {
 		return nil, s.fault(err)
+	}
+	if texts := sqlTexts(tree.Node); len(texts) > 1 {
+		return s.compileGuarded(source, texts)
 	}
 	if text := sqlText(tree.Node); text != nil {
 		return s.compileSQL(source, text)

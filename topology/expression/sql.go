@@ -18,11 +18,21 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// sqlForm is the part of a Program that only the form sql("...") has.
+type sqlForm struct {
+	checked *check.Expr
+	// unguarded and written are set if the expression has guards.
+	unguarded *Program
+	written   string
+}
+
+// SQL returns the expression inside sql("..."), or nil. It is for Weir's compiler.
+func (p *Program) SQL() *check.Expr { return p.checked }
+
 // sqlText returns the argument of an expression of the form sql("..."), and nil for any other.
 func sqlText(root ast.Node) *ast.StringNode {
-	if name, arguments := callee(root); name == "sql" && len(arguments) == 1 {
-		text, _ := arguments[0].(*ast.StringNode)
-		return text
+	if texts := sqlTexts(root); len(texts) == 1 {
+		return texts[0]
 	}
 	return nil
 }
@@ -32,7 +42,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 	e, err := s.checkSQL(text)
 	var eval sqleval.Eval
 	if err == nil {
-		eval, err = sqleval.Compile(e, s.sqlInput)
+		eval, err = sqleval.Compiler{Inputs: s.sqlInput, SkipSecrets: s.skipsSecrets}.Compile(e)
 	}
 	if err != nil {
 		line, column := syntax.Source(text.Value).Position(err.Pos)
@@ -49,13 +59,21 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 			return eval(&f.sql)
 		},
 	}
-	p.inputs = s.inputs(p.Scalar().Columns())
-	for _, name := range s.identifiers(p.Scalar().Columns()) {
-		p.names = append(p.names, binding{name: name, reads: s.recordName(name)})
-	}
+	p.checked = e
+	s.lacksSecrets = s.lacksSecrets || s.skipsSecrets && sqleval.HasSecret(e)
+	s.bindSQLNames(p)
 	s.watch(p.Scalar().Columns())
 	s.setSQLCode(p, e)
 	return p, nil
+}
+
+// bindSQLNames derives the inputs and the names of p from its tree.
+func (s *Scope) bindSQLNames(p *Program) {
+	p.inputs = s.inputs(p.Scalar().Columns())
+	p.names = nil
+	for _, name := range s.identifiers(p.Scalar().Columns()) {
+		p.names = append(p.names, binding{name: name, reads: s.recordName(name)})
+	}
 }
 
 func (s *Scope) checkSQL(text *ast.StringNode) (*check.Expr, *syntax.Error) {

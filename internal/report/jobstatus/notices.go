@@ -110,8 +110,12 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)
 	case notice.NullKeyPart:
-		return fmt.Sprintf("%s received %s with a null part in the key. deduplicate takes nulls as equal, so it may drop unrelated records. "+
+		return fmt.Sprintf("%s received %s with a null part in the key, or an empty key. "+
+			"deduplicate takes nulls as equal, so it may drop unrelated records. "+
 			"Check the names of the fields in key, or route such records around the operator.", n.Node, records)
+	case notice.FieldNulled:
+		return fmt.Sprintf("%s read %s with a field that does not fit its type, and made that field null. Check the "+
+			"types of the fields, and the producer.", stepname.Owner(n.Node), records)
 	case notice.RankedAsText:
 		return fmt.Sprintf(`%s ranks numbers as text, so "9" is greater than "10". Keys and quoted numbers are strings; `+
 			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", n.Node)

@@ -62,6 +62,8 @@ const (
 	// KeyMoved counts the changes of a table without event time whose key has its row or its
 	// tombstone from another partition.
 	KeyMoved
+	// FieldNulled counts the records in which a source replaced a field by null.
+	FieldNulled
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -80,7 +82,7 @@ var names = [causes]string{
 	WindowSkipped: "window_skipped", WindowPartial: "window_partial",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
-	KeyMoved: "key_moved", MatchCut: "match_cut",
+	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled",
 }
 
 // String returns the published name.

@@ -68,6 +68,7 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 	switch {
 	case bound != nil:
 	case e.Kind == syntax.Literal:
+		b.warnOfVariable(e)
 		bound = newExpr(Literal, e.Text, e.Type)
 	case e.Kind == syntax.Cast:
 		bound = b.explicitCast(e, b.bind(names, e.Args[0]))

@@ -19,11 +19,15 @@ type enclosing struct {
 	replaced map[*syntax.Select]*syntax.Expr
 	// earlier counts the errors before the query.
 	earlier int
+	// readIf is the entry of branches for the subquery that is being joined.
+	readIf   []*syntax.Expr
+	branches branchConditions
 }
 
 // withSubqueries is checker.block for such a query, once its WITH is declared.
 func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 	o := &enclosing{c: c, q: q, replaced: map[*syntax.Select]*syntax.Expr{}, earlier: len(c.Errors)}
+	o.branches = branchConditions{}
 	if joinsBeforeGroups(s) { // a join needs a row for each window of HOP
 		q.grouped = false
 	}
@@ -126,14 +130,18 @@ func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
 
 // replace is the syntax.Rewriter that joins each subquery.
 func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
+	o.branches.note(e, nil)
 	if !isSubquery(e) {
 		return nil
 	}
 	if o.replaced[e.Query] == nil {
 		o.replaced[e.Query] = literalAt(e.Pos, types.Null, "NULL")
+		around := o.readIf
+		o.readIf = o.branches[e.Query]
 		if s := openSubquery(o, e); s != nil {
 			o.replaced[e.Query] = s.value()
 		}
+		o.readIf = around
 	}
 	return o.replaced[e.Query]
 }
@@ -148,6 +156,7 @@ func (o *enclosing) join(joinType string, rows correlation) {
 		alias := o.in.alias
 		if o.in = o.joined(o.q, o.in, joinType, rows); o.in != nil {
 			o.in.alias = alias // its STATE_TTL applies to the next join too
+			o.guardJoin()
 		}
 	}
 }

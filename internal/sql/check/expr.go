@@ -56,6 +56,8 @@ const (
 	// readsHop marks the bounds of a hopping window or a session, which have no value before GROUP BY.
 	readsHop
 	hasError
+	// fromClock marks a value that depends on the wall clock, also through the column of a view.
+	fromClock
 )
 
 func (e *Expr) has(t traits) bool { return e.traits&t != 0 }
@@ -81,7 +83,11 @@ func newExpr(op Op, name string, t types.Type, args ...*Expr) *Expr {
 	case Cast:
 		e.Text = fmt.Sprintf("%s(%s AS %s)", name, texts[0], t)
 	case Call:
-		if e.Text = callText(name, texts); name == "NOW" { // it differs from one record to the next
+		e.Text = callText(name, texts)
+		if isClock(e) { // it differs from one record to the next
+			e.traits = readsRecord | fromClock
+		}
+		if e.calls("secretEnv", "secretFile") { // a pipeline may be compiled without its secrets
 			e.traits = readsRecord
 		}
 	case aggregateCall:
@@ -111,6 +117,7 @@ func stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 	}
 	read := newExpr(op, name, e.Type, args...)
 	read.weight += e.weight
+	read.traits |= e.traits & fromClock
 	return read
 }
 

@@ -46,6 +46,8 @@ type Join struct {
 
 	// equal has the parts of the keys of a regular join.
 	equal []comparison
+	// readIf has conditions on the left side. The value of a subquery is read only if they all hold.
+	readIf []*Expr
 }
 
 // join checks a join. It returns nil after an error.

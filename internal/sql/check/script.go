@@ -93,6 +93,9 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	if c.script.Explain && c.script.Last == nil {
 		c.script.Last = c.script.Inserts
 	}
+	if !c.runsOnce {
+		c.warnOfAgingRows(slices.Concat(c.script.Inserts, c.script.Last))
+	}
 	c.script.named = c.visible
 	return &c.script
 }

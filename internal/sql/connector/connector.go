@@ -41,6 +41,8 @@ type Table struct {
 	KeyFields         []string
 	// ExceptKey is true if the value lacks the columns of the key.
 	ExceptKey bool
+	// IgnoresParseErrors is true if a field that does not fit its type is null.
+	IgnoresParseErrors bool
 	// ISOKey and ISOValue are true if timestamps are written with a T.
 	ISOKey, ISOValue bool
 	// Source and Sink are below the source and the sink, and Job is at the top of the file.
@@ -166,9 +168,10 @@ func (t *Table) formats(o *options) {
 	o.choose(prefix+"fail-on-missing-field", "false")
 	o.choose(prefix+"encode.decimal-as-plain-number", "true")
 	o.choose(prefix+"schema-include", "true", "false") // the envelope recognizes both
-	if o.choose(prefix+"ignore-parse-errors", "true", "false") == "true" {
-		o.report.Warnf(o.at, "'%signore-parse-errors' drops the whole record, also if an expression fails for it", prefix)
-		t.Source = append(t.Source, Setting{o.at, []string{"on_error"}, "drop"})
+	t.IgnoresParseErrors = o.choose(prefix+"ignore-parse-errors", "true", "false") == "true"
+	if t.IgnoresParseErrors && !o.has("weir.on_error") {
+		o.report.Warnf(o.at, "'%signore-parse-errors' also drops a record for which an expression fails; "+
+			"choose 'weir.on_error' = 'drop', 'dead_letter' or 'fail'", prefix)
 	}
 	if subject, ok := o.take(prefix + "subject"); ok {
 		s := setting(subject, "schema.subject")

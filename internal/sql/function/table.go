@@ -259,6 +259,18 @@ func texts() Group {
 	}, {
 		Name: "SHA256", Params: "string", result: gives(types.String),
 		Doc: "64 hexadecimal digits", Example: "LEFT(SHA256('abc'), 8)", Gives: "ba7816bf",
+	}, {
+		Name: "hmacSHA256", Params: "string, string", result: gives(types.String),
+		Doc:     "HMAC-SHA-256 with a [secret key](sql.md#variables-and-secrets). Here the key is `key`",
+		Example: "LEFT(hmacSHA256('abc', secretEnv('MASK_KEY')), 8)", Gives: "9c196e32",
+	}, {
+		Name: "secretEnv", Params: "'literal'", result: gives(types.String),
+		Doc:     "The key of `hmacSHA256`, from an environment variable",
+		Example: "CHAR_LENGTH(hmacSHA256('abc', secretEnv('MASK_KEY')))", Gives: "64",
+	}, {
+		Name: "secretFile", Params: "'literal'", result: gives(types.String),
+		Doc:     "The key of `hmacSHA256`, from a file",
+		Example: "LEFT(hmacSHA256('abc', secretFile('mask.key')), 8)", Gives: "9c196e32",
 	}}}
 }
 

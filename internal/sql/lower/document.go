@@ -116,7 +116,9 @@ func (s section) setDefault(name, value string) bool {
 	return absent
 }
 
-func (s section) setExpr(name string, e *check.Expr) { s.at(e.Pos).set(name, expression(e.Text)) }
+func (s section) setExpr(name string, e *check.Expr, guards ...*check.Expr) {
+	s.at(e.Pos).set(name, expression(e.Text, guards...))
+}
 
 func (s section) setFrom(streams []string) {
 	if len(streams) == 1 {
@@ -154,6 +156,10 @@ func (s section) apply(settings []connector.Setting) {
 }
 
 // expression returns the form sql("..."). It escapes ${, which would refer to the environment.
-func expression(text string) string {
-	return "sql(" + strings.ReplaceAll(strconv.Quote(text), "${", `\x24{`) + ")"
+func expression(text string, guards ...*check.Expr) string {
+	arguments := strconv.Quote(text)
+	for _, guard := range guards {
+		arguments += ", " + strconv.Quote(guard.Text)
+	}
+	return "sql(" + strings.ReplaceAll(arguments, "${", `\x24{`) + ")"
 }

@@ -23,14 +23,14 @@ func (l *lowering) join(r *check.Relation) stream {
 	}
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+about)
 	if !j.Broadcast {
-		o.setExpr("key", j.Left.Key)
+		o.setExpr("key", j.Left.Key, l.guards.OfKey(r, j.Left)...)
 	}
 	verb := o.sub("join")
 	verb.set("with", right.names[0])
 	verb.set("type", j.Type)
 	switch j.Kind {
 	case check.Interval:
-		verb.setExpr("key", j.Right.Key)
+		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
 		verb.setList("between", duration(j.Between.Lower), duration(j.Between.Upper))
 		if l.inEventTime(r); j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
 			o.set("order", "arrival")
@@ -46,20 +46,26 @@ func (l *lowering) join(r *check.Relation) stream {
 	case check.Regular:
 		l.regular(o, r)
 	}
-	pairs(verb, j)
+	l.pairs(verb, r)
 	if s.tombstones = false; j.Filter != nil {
-		l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts)).setExpr("filter", j.Filter)
+		filter := l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts))
+		filter.setExpr("filter", j.Filter, l.guards.OfCondition(r, j.Filter)...)
 	}
 	return s
 }
 
 // pairs sets the keys of the verb that tell which rows are compared, and what a match gives.
-func pairs(verb section, j *check.Join) {
+func (l *lowering) pairs(verb section, r *check.Relation) {
+	j := r.Join
 	if j.Broadcast {
 		verb.set("broadcast", "true")
 	}
 	if j.On != nil {
-		verb.setExpr("on", j.OfSides(j.On))
+		var guards []*check.Expr
+		for _, guard := range l.guards.OfCondition(r, j.On) {
+			guards = append(guards, j.OfSides(guard))
+		}
+		verb.setExpr("on", j.OfSides(j.On), guards...)
 	}
 	for _, c := range j.Left.Carried() {
 		verb.sub("select").set(c.Field, "left."+c.Field)
@@ -75,7 +81,10 @@ func pairs(verb section, j *check.Join) {
 // side writes the columns of an input that the join stores.
 func (l *lowering) side(r *check.Relation, role string, side *check.Side) stream {
 	s := l.relation(side.Input)
-	l.operator(&s, r, role, r.Pos, describe(side.Input.Facts)).setMap(side.Carried())
+	fields := l.operator(&s, r, role, r.Pos, describe(side.Input.Facts)).sub("map")
+	for _, c := range side.Carried() {
+		fields.setExpr(c.Field, c.Value, l.guards.OfCarried(r, side, c)...)
+	}
 	return s
 }
 

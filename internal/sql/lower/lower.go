@@ -72,6 +72,7 @@ type lowering struct {
 	// timed has the relations with event time.
 	timed  map[*check.Relation]bool
 	demand demand
+	guards *check.Guards
 }
 
 // stream is the output of some sources or operators.
@@ -88,6 +89,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	applyTTL(o.Outputs)
 	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
 	l.demand = newDemand(o.Outputs, l.timed)
+	l.guards = check.NewGuards(l.demand.readers)
 	l.root.set("version", "1")
 	if o.Local == nil {
 		l.root.apply(o.Script.Session.Job)

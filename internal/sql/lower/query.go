@@ -67,7 +67,9 @@ func (l *lowering) steps(r *check.Relation) (s stream) {
 
 func (l *lowering) project(s *stream, r *check.Relation) section {
 	o := l.operator(s, r, "select", r.Pos, describe(r.Facts))
-	o.setMap(l.demand.columns(r))
+	for _, c := range l.demand.columns(r) {
+		o.sub("map").setExpr(c.Field, c.Value, l.guards.OfColumn(r, c)...)
+	}
 	return o
 }
 

@@ -41,7 +41,7 @@ func (l *lowering) regularBound(r *check.Relation) string {
 func (l *lowering) regular(o section, r *check.Relation) {
 	j, verb := r.Join, o.sub("join")
 	if !j.Broadcast {
-		verb.setExpr("key", j.Right.Key)
+		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
 	}
 	verb.setList("ttl", sideTTL(j.Left), sideTTL(j.Right))
 	if j.OnArrival && l.timed[j.Left.Input] && l.timed[j.Right.Input] {

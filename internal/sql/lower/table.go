@@ -34,6 +34,7 @@ func (l *lowering) source(r *check.Relation) stream {
 		key := option.Path[0]
 		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
 	}))
+	ignoreParseErrors(s, r)
 	l.refuseNestedCSV(t)
 	if l.decoding(s, t); t.KeyType != "" {
 		s.set("key_type", t.KeyType)
@@ -148,6 +149,7 @@ func (l *lowering) output(out *check.Output) {
 	}
 	switch {
 	case out.Key == nil:
+		omitInternalKey(sink, out)
 	case !r.Updating:
 		projection.setExpr("key", out.Key)
 	default:

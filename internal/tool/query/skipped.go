@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 )
 
-// skipped describes the records that a query leaves out.
+// skipped describes the records that a query leaves out or reads in part.
 type skipped struct {
 	// examples has the first example of each step and cause.
 	examples map[string]string
@@ -14,10 +14,11 @@ type skipped struct {
 
 // describe returns a line for each step and cause, with the count and an example.
 func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
-	const failed = "records with an error"
+	const failed = "records with an error are left out"
 	kinds := map[notice.Cause]string{
-		notice.Late: "late records", notice.Dropped: failed, notice.DeadLetter: failed,
-		notice.MatchCut: "partial matches beyond LIMIT ... PARTIAL MATCHES or 4MiB",
+		notice.Late: "late records are left out", notice.Dropped: failed, notice.DeadLetter: failed,
+		notice.MatchCut:    "partial matches beyond LIMIT ... PARTIAL MATCHES or 4MiB are left out",
+		notice.FieldNulled: "records have NULL for a field that does not fit its type",
 	}
 	if s.examples == nil {
 		s.examples = map[string]string{}
@@ -34,7 +35,7 @@ func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 			}
 			text += ": " + e.Text
 		}
-		s.examples[key], lines = text, append(lines, fmt.Sprintf("%s are left out: %d%s", kinds[n.Cause], n.Count, text))
+		s.examples[key], lines = text, append(lines, fmt.Sprintf("%s: %d%s", kinds[n.Cause], n.Count, text))
 	}
 	return lines
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology/expression"
@@ -26,9 +25,10 @@ func (c *compilation) sinks() {
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
 		node.Route = c.sinkTopics(path, s)
 		f, known := c.format(path, s.Format)
-		for _, in := range c.eachInput(path, s.From) {
+		for i, in := range c.eachInput(path, s.From) {
 			if in != nil && known {
 				c.sinkInput(path, s, f, in, &node)
+				c.checkTableKey(path, s.From[i], &node)
 			}
 		}
 		valid := len(c.faults) == faults && len(node.Inputs) == len(s.From)
@@ -48,13 +48,6 @@ func (c *compilation) sinks() {
 	}
 }
 
-// encodesKey reports whether k has the form that SQL gives the PRIMARY KEY of a sink. It reads only
-// the record's key, which a tombstone has too. The checker of SQL ensures that keys stay distinct.
-func encodesKey(k *dag.KeyChange) bool {
-	other := func(name string) bool { return name != dag.RecordKey }
-	return k != nil && strings.HasPrefix(k.Program.Source(), "sql(") && !slices.ContainsFunc(k.Program.Names(), other)
-}
-
 func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format, in *format.Shape, node *dag.SinkNode) {
 	if s.Format == "" {
 		f = in.Format
@@ -63,9 +56,6 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 		}
 	}
 	key := c.keyChange(path, s.Key, in)
-	if in.Table && s.Key != "" && s.Key != dag.RecordKey && !encodesKey(key) {
-		c.fault(path+".key", "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
-	}
 	if in.Table && !node.Encoding.KeepsKeysTogether() {
 		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
 	}

@@ -81,7 +81,7 @@ func (c *compilation) checkRowExpression(path string, p *expression.Program) {
 	names := slices.DeleteFunc(p.Names(), func(name string) bool {
 		return !expression.Attribute(name) || name == dag.RecordKey || name == dag.WholeValue
 	})
-	if expression.Lint(p.Source()).Clock {
+	if expression.Lint(p.Written()).Clock {
 		names = append(names, "now()")
 	}
 	if len(names) > 0 {

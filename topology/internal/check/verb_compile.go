@@ -195,7 +195,13 @@ func (v *verbCompilation) complete(o written.OperatorSpec) error {
 
 // describe returns the verb with those of its arguments that may be printed and stored.
 func (v *verbCompilation) describe() string {
-	return args.Describe(v.node.Verb, args.WithoutSecrets(v.args, v.definition.Properties()))
+	does := args.Describe(v.node.Verb, args.WithoutSecrets(v.args, v.definition.Properties()))
+	for _, p := range v.node.Programs() {
+		if p != nil && p != p.Unguarded() {
+			does = strings.ReplaceAll(does, p.Written(), p.Source())
+		}
+	}
+	return does
 }
 
 // output sets the shape and the lineage of the values that the operator makes.

@@ -15,6 +15,9 @@ import (
 // Decoder turns the values of a topic into JSON objects. One goroutine uses it. An unused Decoder
 // may be copied.
 type Decoder struct {
+	// AcceptsShortRows lets a row lack its last columns. The object then lacks them too.
+	AcceptsShortRows bool
+
 	values  Converter
 	columns []row.Column
 	cells   []Cell
@@ -47,13 +50,13 @@ func (d *Decoder) Decode(value []byte) (object []byte, err error) {
 		return nil, fmt.Errorf("column %d: %w", len(d.cells), err)
 	case s.More():
 		return nil, errSeveralRows
-	case len(d.cells) != len(d.columns):
+	case len(d.cells) > len(d.columns), len(d.cells) < len(d.columns) && (!d.AcceptsShortRows || len(value) == 0):
 		return nil, fmt.Errorf("the number of columns is %d, and fields has %d; csv.separator is %q", len(d.cells), len(d.columns), s.Separator)
 	case d.values.Header == "true" && slices.EqualFunc(d.cells, d.columns, isName):
 		return nil, nil
 	}
 	d.object = append(d.object[:0], '{')
-	for i, column := range d.columns {
+	for i, column := range d.columns[:len(d.cells)] {
 		if d.object, err = d.values.Append(AppendName(d.object, column.Name), d.cells[i], column.Type); err == nil {
 			continue
 		}
@@ -64,6 +67,14 @@ func (d *Decoder) Decode(value []byte) (object []byte, err error) {
 	}
 	d.object = append(d.object, '}')
 	return d.object, nil
+}
+
+// Shortfall describes the columns that the last row lacked, and is nil if it had them all.
+func (d *Decoder) Shortfall() error {
+	if len(d.cells) >= len(d.columns) {
+		return nil
+	}
+	return fmt.Errorf("the row ends before the column %s", d.columns[len(d.cells)].Name)
 }
 
 // Encoder turns JSON objects into rows. One goroutine uses it.

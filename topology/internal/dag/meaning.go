@@ -39,6 +39,7 @@ const asDecimal = " as decimal"
 
 // MeaningOf is what an expression over a stream stands for.
 func MeaningOf(in *format.Shape, p *expression.Program) string {
+	p = p.Unguarded()
 	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
 	if p.UsesDecimals() && !strings.Contains(m, asDecimal) {
 		m += asDecimal

@@ -45,6 +45,7 @@ func Properties() []verb.Property {
 			Doc: "Columns that identify a row, with envelope: debezium. The default is the Kafka key.",
 		},
 		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
+		nullUnlessProperty(),
 		csvtext.SourceProperty(),
 	}
 }
@@ -74,6 +75,8 @@ type Source struct {
 	unwrapping envelope.Options
 	// csv is nil for other formats. Each operator uses a copy.
 	csv *csvtext.Decoder
+	// nulling is nil without null_unless.
+	nulling *nulling
 	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
 	declared schema.Type
 	// times has the time fields of the latest schema inside a JSON value.
@@ -118,8 +121,9 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.compileEnvelope(r, spec, get)
 	s.compilePrimaryKey(r, get("primary_key"))
 	s.csv = compileCSV(r, spec)
+	s.compileNulling(r, get("null_unless"))
 	s.declare(spec.Declared)
-	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil {
+	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil && s.nulling == nil {
 		return nil
 	}
 	return s
@@ -267,6 +271,9 @@ func (s *Source) Does() string {
 	}
 	if s.declared.Fields != nil {
 		parts = append(parts, Describe(s.declared.Fields...))
+	}
+	if s.nulling != nil {
+		parts = append(parts, "null unless "+s.nulling.fields.String())
 	}
 	does := "decode " + strings.Join(parts, " and ")
 	if s.primaryKey != nil {

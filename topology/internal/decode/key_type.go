@@ -1,10 +1,19 @@
 package decode
 
 import (
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/sqleval"
 	"github.com/weirstream/weir/topology/verb"
 )
+
+// DeclaredKey returns key_type, or the zero type without one. s may be nil.
+func (s *Source) DeclaredKey() types.Type {
+	if s == nil || s.typedKey == nil {
+		return types.Type{}
+	}
+	return s.typedKey.Type
+}
 
 // compileKeyType sets s.typedKey if the source has key_type.
 func (s *Source) compileKeyType(r *schemas.Resolver, a verb.Arg) {

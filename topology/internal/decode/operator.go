@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/csvtext"
@@ -23,7 +24,8 @@ import (
 // Operator decodes the records of one subtask. It implements topology.Gated.
 type Operator struct {
 	*step.Each
-	source *Source
+	source  *Source
+	notices *notice.Counters
 	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
 	values, keys *serde.Decoder
 	envelope     *envelope.Unwrapper
@@ -44,8 +46,8 @@ type Operator struct {
 }
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
-func (s *Source) New(reject step.Reject, wake func()) (o *Operator, err error) {
-	o = &Operator{source: s}
+func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
+	o = &Operator{source: s, notices: notices}
 	o.Each = step.NewEach(o, reject)
 	fields := s.Fields
 	if s.Envelope != "" {
@@ -116,6 +118,9 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 		}
 	}
 	unconverted := value
+	if value, err = o.nullUnfit(r, value); err != nil {
+		return false, err
+	}
 	if value != nil && o.source.declared.Fields != nil {
 		if value, err = o.convertDeclared(b, value); err != nil {
 			return false, err

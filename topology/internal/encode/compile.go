@@ -28,6 +28,10 @@ func Properties() []verb.Property {
 		{Name: "headers", Form: verb.Map, Doc: "Expression of each header to set. It replaces the record's headers of that name, and null removes them."},
 		{Name: "headers_from", Doc: "Expression of an object with up to 1000 members, each of which sets a header. The key headers applies afterwards."},
 		{Name: "omit", Form: verb.Strings, Doc: "Fields of a map or an aggregate that the sink's expressions may read, but that are left out of the value."},
+		{
+			Name: "omit_key", Enum: []string{"true", "false"},
+			Doc: "true writes records without a key. The key still chooses the partition.",
+		},
 		{Name: "timestamp", Doc: "Expression of the Kafka timestamp: milliseconds since the Unix epoch, or an RFC 3339 string. The default is the record's timestamp."},
 		{
 			Name: "partitioner", Enum: []string{murmur2, crc32Partitioner, roundRobin},
@@ -41,6 +45,8 @@ func Properties() []verb.Property {
 type Sink struct {
 	// KeyFormat and Partitioner are empty for the defaults.
 	KeyFormat, Partitioner string
+	// OmitsKey is true with omit_key.
+	OmitsKey bool
 
 	value, key part
 	leftOut    atomic.Pointer[string]
@@ -65,6 +71,7 @@ type part struct {
 func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	get := func(name string) verb.Arg { return schemas.Get(given, name) }
 	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
+	s.OmitsKey = r.Enum(get("omit_key"), Properties()) == "true"
 	if s.KeyFormat == "raw" || s.KeyFormat == "string" {
 		s.KeyFormat = ""
 	}

@@ -56,6 +56,9 @@ func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *s
 	} else if in.Encode {
 		s = p.append(s, encodeStep(name+stepname.Encode, in.Shape, in.Format))
 	}
+	if k.Encoding.OmitsKey {
+		s = p.append(s, omitKeyStep(name))
+	}
 	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
 	p.refusable(k.Name, output, s)
 }

@@ -15,7 +15,7 @@ import (
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 	d := node.Decoding
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return d.New(ctx.Reject, ctx.Wake)
+		return d.New(ctx.Reject, ctx.Wake, ctx.Notices)
 	}
 	s = p.append(s, physical.Step{
 		Name: node.Name + stepname.Decode, Role: dag.RoleDecode, Does: d.Does(), Gated: d.HasSchema(), New: build,

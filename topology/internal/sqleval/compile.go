@@ -59,13 +59,33 @@ func Storage(t types.Type) row.Type {
 
 // Compile returns the evaluator of e, which several goroutines may use.
 func Compile(e *check.Expr, inputs Inputs) (Eval, *syntax.Error) {
-	if e.Op == check.Field || e.Op == check.Part {
-		return read(e, inputs(e)), nil
+	return Compiler{Inputs: inputs}.Compile(e)
+}
+
+// Compiler holds the options of a compilation.
+type Compiler struct {
+	Inputs Inputs
+	// SkipSecrets leaves secrets unread. An evaluator that needs one must then not be called.
+	SkipSecrets bool
+}
+
+// Compile is the function Compile with options.
+func (c Compiler) Compile(e *check.Expr) (Eval, *syntax.Error) {
+	switch {
+	case e.Op == check.Field || e.Op == check.Part:
+		return read(e, c.Inputs(e)), nil
+	case isCall(e, keyedHash):
+		return c.keyedHash(e)
+	case isCall(e, "IS TRUE") && isCall(e.Args[0], "AND") && !e.Constant():
+		return c.Compile(bothTrue(e))
+	case isSecret(e):
+		return nil, syntax.Errorf(e.Pos, "%v", function.ErrMisplacedSecret)
 	}
+
 	args := make([]Eval, len(e.Args))
 	for i, arg := range e.Args {
 		var err *syntax.Error
-		if args[i], err = Compile(arg, inputs); err != nil {
+		if args[i], err = c.Compile(arg); err != nil {
 			return nil, err
 		}
 	}

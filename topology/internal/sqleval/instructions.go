@@ -28,6 +28,8 @@ func (m Emitter) Emit(e *check.Expr) *fast.Register {
 	switch {
 	case e.Op == check.Field || e.Op == check.Part:
 		return m.read(e)
+	case isCall(e, keyedHash): // only the general evaluator has the key
+		return nil
 	case e.Constant():
 		return m.constant(e)
 	case isCall(e, "AND", "OR", "CASE", "CASE OF", "IF", "COALESCE"):

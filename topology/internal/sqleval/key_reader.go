@@ -21,11 +21,11 @@ type KeyReader struct {
 
 // NewKeyReader takes a type such as ROW<id INT>.
 func NewKeyReader(rowType string) (*KeyReader, error) {
-	e, err := syntax.ParseExpr(syntax.Source("k::" + rowType))
-	if err != nil || e.Kind != syntax.Cast || e.Args[0].Kind != syntax.Column || e.Type.Kind != types.Struct {
+	t, err := ParseType(rowType)
+	if err != nil || t.Kind != types.Struct {
 		return nil, errors.New("expected a SQL type such as ROW<shop STRING, id BIGINT>")
 	}
-	k := &KeyReader{Type: e.Type, members: e.Type.Members()}
+	k := &KeyReader{Type: t, members: t.Members()}
 	for _, m := range k.members {
 		k.parts = append(k.parts, keyPart(&check.Expr{Name: m.Name, Text: syntax.QuoteString(m.Name)}))
 	}

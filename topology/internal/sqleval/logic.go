@@ -71,6 +71,16 @@ func connective(deciding bool) builder {
 	}
 }
 
+// bothTrue turns (a AND b) IS TRUE into a IS TRUE AND b IS TRUE. A null in a then protects b from an
+// error, as false does. The result serves only for evaluation.
+func bothTrue(e *check.Expr) *check.Expr {
+	both := *e.Args[0]
+	left, right := *e, *e
+	left.Args, right.Args = both.Args[:1], both.Args[1:]
+	both.Args = []*check.Expr{&left, &right}
+	return &both
+}
+
 // unlessNull returns b, or null if one of the values is null.
 func unlessNull(values []row.Value, b bool) row.Value {
 	if slices.ContainsFunc(values, row.Value.IsNull) {

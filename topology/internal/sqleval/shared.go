@@ -12,9 +12,12 @@ import (
 type operand struct {
 	eval     Eval
 	constant row.Value
+	secret   *function.Secret
 }
 
-func fixed(v row.Value) operand { return operand{func(*Frame) (row.Value, error) { return v, nil }, v} }
+func fixed(v row.Value) operand {
+	return operand{eval: func(*Frame) (row.Value, error) { return v, nil }, constant: v}
+}
 
 // operandsOf passes a time as epoch milliseconds.
 func operandsOf(e *check.Expr, args []Eval) (list []operand) {
@@ -38,7 +41,7 @@ func shared(name string) builder {
 func bind(name string, operands []operand) (*function.Call, error) {
 	known := make([]function.Operand, len(operands))
 	for i, o := range operands {
-		known[i].Constant = o.constant
+		known[i] = function.Operand{Constant: o.constant, Secret: o.secret}
 	}
 	return function.Find(name).Bind(known)
 }

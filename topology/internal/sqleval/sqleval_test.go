@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	_ "time/tzdata" // for the examples with zones
@@ -158,7 +159,17 @@ const referenceHead = "<!-- Generated from internal/sql/function/table.go: go te
 
 // TestReference also runs the examples.
 func TestReference(t *testing.T) {
-	const page = "../../../docs/reference/sql-functions.md"
+	page, err := filepath.Abs("../../../docs/reference/sql-functions.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	t.Setenv("MASK_KEY", "key")
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("mask.key", []byte("key\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	want := referenceHead
 	for i, g := range function.All() {
 		want += "\n" + strings.TrimSpace("## "+g.Title+"\n\n"+g.Doc) + "\n\n| Name | Result | Example |\n|---|---|---|\n"

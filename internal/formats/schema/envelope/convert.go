@@ -34,6 +34,8 @@ type converter struct {
 	finite bool
 	// guessed marks a struct that only a dot in a name suggests. Any other value is copied.
 	guessed bool
+	// lenient marks a field of Options.Lenient.
+	lenient bool
 	// fields has only the fields that need a conversion.
 	fields       map[string]*converter
 	key, element *converter
@@ -57,6 +59,8 @@ func (c *converter) convert(dst, value []byte) ([]byte, error) {
 		return logical.AppendZoned(dst, value), nil
 	case value[0] == '[':
 		return c.array(dst, value)
+	case c.lenient:
+		return c.appendDecimalOrCopy(dst, value)
 	case c.kind == convertDecimal || c.kind == convertUnscaled:
 		return c.appendDecimal(dst, value)
 	case value[0] != '{' && c.guessed:

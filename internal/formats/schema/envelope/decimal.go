@@ -15,7 +15,7 @@ import (
 func configuredConverter(o Options) (*converter, error) {
 	root := &converter{fields: map[string]*converter{}}
 	for _, path := range o.Declared {
-		root.put(path, &converter{kind: convertUnscaled})
+		root.put(path, &converter{kind: convertUnscaled, lenient: slices.Contains(o.Lenient, path)})
 	}
 	for _, path := range slices.Sorted(maps.Keys(o.Decimals)) {
 		scale := o.Decimals[path]
@@ -23,7 +23,7 @@ func configuredConverter(o Options) (*converter, error) {
 			return nil, fmt.Errorf("the scale of %s is %d, but a decimal has at most %d digits on each side of the point",
 				path, scale, logical.MaxDigits)
 		}
-		root.put(path, &converter{kind: convertDecimal, scale: scale})
+		root.put(path, &converter{kind: convertDecimal, scale: scale, lenient: slices.Contains(o.Lenient, path)})
 	}
 	if len(root.fields) == 0 {
 		return nil, nil
@@ -67,6 +67,16 @@ func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 		return dst, err
 	}
 	return logical.AppendDecimal(dst, unscaled, max(scale, c.scale))
+}
+
+// appendDecimalOrCopy leaves an invalid value to a later step. Base64 without a scale stays an error,
+// because it shows a missing setting.
+func (c *converter) appendDecimalOrCopy(dst, value []byte) ([]byte, error) {
+	converted, err := c.appendDecimal(dst, value)
+	if err == nil || value[0] == '"' && isBase64(value) {
+		return converted, err
+	}
+	return append(dst, value...), nil
 }
 
 // isBase64 reports whether a JSON string is base64 of at least one byte.

@@ -46,6 +46,8 @@ type Options struct {
 	// without a schema, Debezium's object of scale and value becomes a number. A string that may be
 	// base64 is an error unless Decimals gives its scale.
 	Declared []string
+	// Lenient lists the decimal fields whose value is copied if it is neither a decimal nor base64.
+	Lenient []string
 	// Unused reports whether a column has no effect on any result. Debezium's placeholder stays in such
 	// a column, and is an error in any other. Unused may be nil.
 	Unused func(column string) bool

@@ -91,6 +91,9 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		return nil
 	}
 	oldKey, was, _ := s.rowKey(b, r, before)
+	if before != nil && s.key.SQL() != nil {
+		was = true // a guard that has since been removed may have given the row a null key
+	}
 	newKey, is, err := s.rowKey(b, r, after)
 	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
 	if was && (moved || !is) {

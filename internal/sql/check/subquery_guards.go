@@ -1,0 +1,76 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// branchConditions has, for each subquery, the conditions under which its value is read. For
+// n = 0 OR 7 / n IN (SELECT ...), that is the condition that n = 0 is not true.
+type branchConditions map[*syntax.Select][]*syntax.Expr
+
+// note adds the subqueries of e, which is computed only under the given conditions. It keeps the
+// entry of a subquery that it has seen as part of a larger expression.
+func (all branchConditions) note(e *syntax.Expr, conditions []*syntax.Expr) {
+	isNew := func(e *syntax.Expr) bool {
+		_, seen := all[e.Query]
+		return isSubquery(e) && !seen
+	}
+	if isNew(e) {
+		all[e.Query] = conditions
+	}
+	if isGroupAggregate(e) || isWindowFunction(e) { // the arguments are computed for every row
+		conditions = nil
+	}
+
+	for i, arg := range e.Args {
+		if arg.Contains(isNew) {
+			own := slices.Concat(toReach(e, i), conditions)
+			all.note(arg, own[:min(len(own), maxGuards)])
+		}
+	}
+}
+
+// toReach returns the conditions under which e computes its argument i. The nearest come first.
+func toReach(e *syntax.Expr, i int) (conditions []*syntax.Expr) {
+	isNot := func(test string, x *syntax.Expr) *syntax.Expr { return callAt(x.Pos, "NOT", callAt(x.Pos, test, x)) }
+	for k, earlier := range slices.Backward(e.Args[:i]) {
+		switch when := whenCondition(e, k); {
+		case isCallOf(e, "AND"):
+			conditions = append(conditions, isNot("IS FALSE", earlier))
+		case isCallOf(e, "OR"):
+			conditions = append(conditions, isNot("IS TRUE", earlier))
+		case isCallOf(e, "COALESCE"), isCallOf(e, "IFNULL"):
+			conditions = append(conditions, callAt(e.Pos, "IS NULL", earlier))
+		case when != nil && k == i-1:
+			conditions = append(conditions, when)
+		case when != nil:
+			conditions = append(conditions, isNot("IS TRUE", when))
+		}
+	}
+	return conditions
+}
+
+// whenCondition returns the condition that argument k of a CASE or an IF stands for, or nil.
+func whenCondition(e *syntax.Expr, k int) *syntax.Expr {
+	switch {
+	case (isCallOf(e, "CASE") || isCallOf(e, "IF")) && k%2 == 0:
+		return e.Args[k]
+	case isCallOf(e, "CASE OF") && k%2 == 1:
+		return callAt(e.Pos, "=", e.Args[0], e.Args[k])
+	}
+	return nil
+}
+
+// guardJoin tells the last join under which conditions the current subquery is read.
+func (o *enclosing) guardJoin() {
+	j := o.in.Join
+	for _, e := range o.readIf {
+		trial := binder{Report: &syntax.Report{}, zone: o.c.zone}
+		bound := trial.bind(o.in.names, e)
+		if !bound.has(hasError|hasAggregate|hasOver|readsHop) && j.Left.has(bound) {
+			j.readIf = append(j.readIf, operandsOfAnd(bound)...)
+		}
+	}
+}

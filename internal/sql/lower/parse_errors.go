@@ -1,0 +1,30 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+)
+
+// ignoreParseErrors sets the keys of a source for the option ignore-parse-errors. The columns of a
+// PRIMARY KEY are left out, because a null there would merge different rows.
+func ignoreParseErrors(s section, r *check.Relation) {
+	t := r.Table
+	if !t.IgnoresParseErrors {
+		return
+	}
+
+	s.setDefault("on_error", "drop")
+	if t.Format == connector.Raw || t.Format == connector.Avro {
+		return
+	}
+
+	inKey := map[string]bool{}
+	for _, part := range r.Key {
+		inKey[part.Name] = true
+	}
+	for _, c := range t.Fields {
+		if !inKey[c.Name.Text] {
+			s.sub("null_unless").at(c.Name.Pos).set(c.Name.Text, c.Type.String())
+		}
+	}
+}

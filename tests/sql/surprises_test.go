@@ -1,0 +1,46 @@
+package sql
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/tool/query"
+)
+
+func TestAComparisonWithTheClockWarnsIfRowsLast(t *testing.T) {
+	const recent = "ts > NOW() - INTERVAL '10' SECOND"
+	for text, warns := range map[string]bool{
+		"SELECT COUNT(*) FROM t WHERE " + recent:                                             true,
+		"SELECT COUNT(*) FILTER (WHERE " + recent + ") FROM t":                               true,
+		"SELECT COUNT(*) FROM t WHERE CAST(ts AS DATE) = CURRENT_DATE":                       true,
+		"SELECT COUNT(*) FROM (SELECT TIMESTAMPDIFF(DAY, ts, NOW()) d FROM t) WHERE d < 7":   true,
+		"SELECT n FROM t WHERE " + recent + " ORDER BY n LIMIT 3":                            true,
+		"SELECT COUNT(*) FROM t WHERE " + recent + " GROUP BY TUMBLE(ts, INTERVAL '1' HOUR)": false,
+		"SELECT n FROM t WHERE " + recent:                                                    false,
+		"SELECT MAX(seen) FROM (SELECT n, NOW() seen FROM t) WHERE n > 0":                    false,
+	} {
+		script := "CREATE TABLE t (n INT, ts TIMESTAMP_LTZ(3), WATERMARK FOR ts AS ts);" + text
+		for _, final := range []bool{false, true} {
+			got := ask(t, script, map[string]string{"t": ""}, query.Options{Final: final})
+			if strings.Contains(got, "HOP") != (warns && !final) || strings.Contains(got, "Error") {
+				t.Errorf("%s, final %t: %s", text, final, got)
+			}
+		}
+	}
+}
+
+func TestSecretsInQueries(t *testing.T) {
+	t.Setenv("SALT", "key")
+	for value, want := range map[string]string{
+		"SHA256('${SALT}' || s)":             "does not expand ${SALT}",
+		"hmacSHA256(s, secretEnv('SALT'))":   "9c196e32dc0175f8",
+		"hmacSHA256(s, 'key')":               "the key must be secretEnv",
+		"hmacSHA256(s, secretEnv('NO_KEY'))": "is not set",
+		"secretEnv('SALT')":                  "a secret can only be the key",
+	} {
+		got := ask(t, "SELECT "+value+" FROM t", map[string]string{"t": `{"s":"abc"}`}, query.Options{JSON: true})
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", value, got, want)
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package sqleval
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// ParseType reads a SQL type such as DECIMAL(10,2).
+func ParseType(text string) (types.Type, error) {
+	e, err := syntax.ParseExpr(syntax.Source("x::" + text))
+	if err != nil || e.Kind != syntax.Cast || e.Args[0].Kind != syntax.Column {
+		return types.Type{}, errors.New("expected a SQL type such as INT, DECIMAL(10,2) or ARRAY<STRING>")
+	}
+	return e.Type, nil
+}
+
+// Repairer replaces each part of a JSON value that does not fit its SQL type by null. It is safe for
+// concurrent use.
+type Repairer struct {
+	typ types.Type
+	// members is set for a ROW, and element for an ARRAY or a MAP.
+	members map[string]*Repairer
+	element *Repairer
+}
+
+// NewRepairer returns the Repairer for values of type t.
+func NewRepairer(t types.Type) *Repairer {
+	r := &Repairer{typ: t}
+	switch {
+	case t.Kind == types.Struct:
+		r.members = map[string]*Repairer{}
+		for _, m := range t.Members() {
+			r.members[m.Name] = NewRepairer(m.Type)
+		}
+	case t.IsNested():
+		r.element = NewRepairer(t.Element())
+	}
+	return r
+}
+
+// Repair takes valid JSON without surrounding space. If everything fits, it returns that text and
+// nil. Otherwise it returns a new text, and the reason for the first null.
+func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
+	switch kind := r.typ.Kind; {
+	case kind == types.String:
+		return text, nil
+	case kind == types.Array && text[0] == '[', (kind == types.Map || kind == types.Struct) && text[0] == '{':
+		return r.repairEntries(text)
+	}
+
+	if _, err := parse(text, r.typ); err != nil {
+		return []byte("null"), err
+	}
+	return text, nil
+}
+
+func (r *Repairer) repairEntries(text []byte) (repaired []byte, reason error) {
+	copied := 0
+	visit := func(name, entry []byte) error {
+		inner := cmp.Or(r.element, r.members[string(name)])
+		if inner == nil {
+			return nil
+		}
+
+		if fixed, cause := inner.Repair(entry); cause != nil {
+			at := cap(text) - cap(entry) // entry is a view into text
+			repaired = append(append(repaired, text[copied:at]...), fixed...)
+			copied = at + len(entry)
+			reason = cmp.Or(reason, fmt.Errorf("%s: %w", name, cause))
+		}
+		return nil
+	}
+
+	// The text is valid and visit never fails, so there is no error.
+	if text[0] == '{' {
+		_ = lazyjson.Members(text, visit)
+	} else {
+		_ = lazyjson.Elements(text, func(entry []byte) error { return visit([]byte("an element"), entry) })
+	}
+
+	if reason == nil {
+		return text, nil
+	}
+	return append(repaired, text[copied:]...), reason
+}
