@@ -83,7 +83,8 @@ func (b *filesBench) redriveOrder(db postgrestest.Database) {
 	}
 	defer client.Close()
 
-	report, err := sidecar.RedriveRejects(b.t.Context(), client, b.settings.Graph.ReadingBack()[1], postgres.RedriveOptions{})
+	report, err := sidecar.RedriveRejects(b.t.Context(), client, b.settings.Graph.ReadingBack()[1],
+		postgres.RedriveOptions{})
 	if err != nil || report.Written != 1 {
 		b.t.Errorf("got %+v, %v", report, err)
 	}

@@ -77,8 +77,8 @@ func (d *dlqCommand) choose(cmd *cobra.Command) error {
 func (d *dlqCommand) chooseTopics() error {
 	all := dlq.Topics(d.conf.Graph)
 	if sinks := sinksWithRejects(d.conf.Graph); len(all) == 0 && len(sinks) > 0 {
-		return fmt.Errorf("the pipeline has no dead-letter topic; for a table of rejects, use weir dlq redrive --sink %s",
-			sinks[0])
+		return fmt.Errorf("the pipeline has no dead-letter topic; "+
+			"for a table of rejects, use weir dlq redrive --sink %s", sinks[0])
 	}
 	if len(all) == 0 {
 		return errors.New("the pipeline has no dead-letter topic; on_error: dead_letter and on_late: dead_letter use one")

@@ -41,7 +41,8 @@ func (d *dlqCommand) checkSink(cmd *cobra.Command) error {
 	case len(names) == 0:
 		return errors.New("--sink needs a sink with postgres.rejects, and the pipeline has none")
 	case !slices.Contains(names, d.sink):
-		return fmt.Errorf("--sink %q is not a sink with postgres.rejects, expected %s", d.sink, strings.Join(names, ", "))
+		return fmt.Errorf("--sink %q is not a sink with postgres.rejects, expected %s",
+			d.sink, strings.Join(names, ", "))
 	}
 	return nil
 }
@@ -81,7 +82,8 @@ func rejectsOutcome(r postgres.RedriveReport, err error) error {
 	case err != nil:
 		return fmt.Errorf("%w; running the command again continues without repeating a record", err)
 	case r.Unverified > 0:
-		return refuse("the topic does not tell whether %s would replace or repeat a row; add --accept %s to write anyway",
+		return refuse("the topic does not tell whether %s would replace or repeat a row; "+
+			"add --accept %s to write anyway",
 			render.Count(r.Unverified, "record"), dlq.Overwrites)
 	case r.Refused > 0:
 		return fmt.Errorf("the table still refuses %s, such as %s", render.Count(r.Refused, "record"), r.FirstRefusal)

@@ -17,7 +17,8 @@ var (
 
 	// needless has the parameters that tune another driver, or that ask for what the sink does anyway.
 	// An entry with a value applies only to that value.
-	needless = strings.Fields(`stringtype reWriteBatchedInserts rewriteBatchedStatements prepareThreshold preferQueryMode
+	needless = strings.Fields(`stringtype reWriteBatchedInserts rewriteBatchedStatements
+		prepareThreshold preferQueryMode
 		preparedStatementCacheQueries preparedStatementCacheSizeMiB defaultRowFetchSize binaryTransfer autosave
 		socketTimeout tcpKeepAlive tcpNoDelay loadBalanceHosts hostRecheckSeconds assumeMinServerVersion loggerLevel
 		useUnicode characterEncoding keepalives keepalives_idle keepalives_interval keepalives_count
@@ -59,7 +60,8 @@ func translateParameters(query string) (string, error) {
 }
 
 func isParameter(name string) bool {
-	return strings.ContainsAny(name, "_.%") || slices.Contains(driverWords, name) || slices.Contains(serverWords, Fold(name))
+	return strings.ContainsAny(name, "_.%") || slices.Contains(driverWords, name) ||
+		slices.Contains(serverWords, Fold(name))
 }
 
 func checkParameter(name, value string) error {

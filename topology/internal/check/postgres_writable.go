@@ -38,8 +38,8 @@ func checkCreatedTypes(c *verb.Compiler, fields verb.Arg, t *postgres.Target, wr
 	for _, a := range fields.Items {
 		i := indexOfField(written, a.Name)
 		if i >= 0 && !fitsCreatedColumn(written[i].Type.Kind, t.Fields[i].Type) {
-			c.Errorf(a, "no value of this field fits a column of type %s; change the type, or convert the field with a map",
-				a.Text)
+			c.Errorf(a, "no value of this field fits a column of type %s; "+
+				"change the type, or convert the field with a map", a.Text)
 		}
 	}
 }

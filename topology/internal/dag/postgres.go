@@ -12,7 +12,8 @@ func PostgresProperty() verb.Property {
 				Doc: "The URL of the database, `postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
 			{Name: "username", Changeable: true, Secret: true, Doc: "The user, in place of the one in url. It needs no percent-encoding."},
 			{Name: "password", Changeable: true, Secret: true, Doc: "The password, in place of the one in url. It needs no percent-encoding."},
-			{Name: "table", Required: true, Doc: "The table to write, as `TABLE` or `SCHEMA.TABLE`. If there is no table of exactly this name, one in lower case is used."},
+			{Name: "table", Required: true, Doc: "The table to write, as `TABLE` or `SCHEMA.TABLE`. " +
+				"If there is no table of exactly this name, one in lower case is used."},
 			{Name: "key", Form: verb.Strings,
 				Doc: "The columns that take the record's key. With them the sink upserts and deletes; without them it appends."},
 			{Name: "create", Enum: []string{"true", "false"},

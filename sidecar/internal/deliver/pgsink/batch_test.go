@@ -86,7 +86,8 @@ func TestFieldsFindTheirColumns(t *testing.T) {
 	} {
 		target := &postgres.Target{Open: true, Fields: fields(schema.String, strings.Fields(c.known)...)}
 		var b batch
-		if err := b.fill(tableOf(target, strings.Fields(c.columns)...), []record.Record{{Value: []byte(c.value)}}); err != nil {
+		to := tableOf(target, strings.Fields(c.columns)...)
+		if err := b.fill(to, []record.Record{{Value: []byte(c.value)}}); err != nil {
 			if !strings.HasSuffix(err.Error(), c.want) {
 				t.Errorf("%q: %v", c, err)
 			}

@@ -40,7 +40,8 @@ func BenchmarkAgainstCopy(b *testing.B) {
 				d.add(fmt.Sprint(i), fmt.Sprintf(`{"id":%d,"customer":"customer-%d","amount":%d.99,"at":%q,"details":%s}`, row...))
 			}
 			began := time.Now()
-			if _, err := conn.CopyFrom(b.Context(), &text, "COPY copied (id, customer, amount, at, details) FROM STDIN"); err != nil {
+			_, err := conn.CopyFrom(b.Context(), &text, "COPY copied (id, customer, amount, at, details) FROM STDIN")
+			if err != nil {
 				b.Fatal(err)
 			}
 			copying := time.Since(began)

@@ -19,7 +19,8 @@ func testBadRows(t *testing.T, db database) {
 			CREATE TABLE t (id serial PRIMARY KEY, code text, q tsquery, n smallint UNIQUE);
 			CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()`)
 		d := open(t, db.URL(), postgres.Target{Key: key, Rejects: rejects}).add("1", `{"n":1}`)
-		d.add("2", `{"q":"a b"}`, `{"code":"45000"}`, `{"code":"42501"}`, `{"n":1}`, `{"n":99999}`, `{"n":2}`).succeeds()
+		d.add("2", `{"q":"a b"}`, `{"code":"45000"}`, `{"code":"42501"}`)
+		d.add("2", `{"n":1}`, `{"n":99999}`, `{"n":2}`).succeeds()
 		wantRows(t, db, "SELECT n FROM t ORDER BY n; SELECT count(*) FROM rejects", "1", "2", "5")
 		d.add("3", `{"code":"40001"}`).fails("40001")
 	}
@@ -52,8 +53,8 @@ func testBadTables(t *testing.T, db database) {
 }
 
 func testSpecialColumns(t *testing.T, db database) {
-	db.Query(`CREATE TABLE myItems (id bigint GENERATED ALWAYS AS IDENTITY, itemCode text PRIMARY KEY, inStock int NOT NULL,
-		twice int GENERATED ALWAYS AS (2 * inStock) STORED)`)
+	db.Query(`CREATE TABLE myItems (id bigint GENERATED ALWAYS AS IDENTITY, itemCode text PRIMARY KEY,
+		inStock int NOT NULL, twice int GENERATED ALWAYS AS (2 * inStock) STORED)`)
 	d := open(t, db.Pooled().URL(), postgres.Target{
 		Table: postgres.Name{Table: "myItems"}, Create: true, Rejects: rejects,
 		Key: fields(schema.String, "itemCode"), Fields: fields(schema.Int, "id", "inStock", "twice"),

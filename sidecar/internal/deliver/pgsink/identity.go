@@ -50,7 +50,9 @@ func (o offsets) resetIfEmpty(ctx context.Context) error {
 	if filled, err := o.hasRows(ctx); err != nil || filled {
 		return err
 	}
-	if _, err := o.query(ctx, "DELETE FROM "+o.name()+" WHERE table_name <> $1 AND relation = $2::regclass"); err != nil {
+
+	_, err := o.query(ctx, "DELETE FROM "+o.name()+" WHERE table_name <> $1 AND relation = $2::regclass")
+	if err != nil {
 		return err
 	}
 	return o.freeName(ctx)

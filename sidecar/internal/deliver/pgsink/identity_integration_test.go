@@ -90,7 +90,8 @@ func testTwoClusters(t *testing.T, db database) {
 func testReleasedOffsets(t *testing.T, db database) {
 	const id = "01000000000000000000000000000000"
 	db.Query(`CREATE TABLE t (n int); INSERT INTO t VALUES (1);
-		CREATE TABLE weir_offsets (table_name text, topic text, partition integer, next_offset bigint, leader_epoch integer,
+		CREATE TABLE weir_offsets (table_name text, topic text, partition integer,
+		next_offset bigint, leader_epoch integer,
 			topic_id text, relation regclass, partitions integer, PRIMARY KEY (table_name, topic, partition));
 		INSERT INTO weir_offsets VALUES ('t', 'out', 0, 1, -1, '` + id + `', 't', 1);
 		CREATE USER limited PASSWORD 'p'; GRANT INSERT ON t TO limited;

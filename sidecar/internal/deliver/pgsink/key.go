@@ -18,8 +18,8 @@ var (
 	errNoKey   = errors.New("the record has no key; set the sink's key for later records, and skip this one or set rejects")
 	errNullKey = errors.New("this part of the record's key is null or missing; give it a default with ?? for later " +
 		"records, and skip this one or set rejects")
-	errOtherKey = errors.New("the record's key differs from the field of this name; give the records that field as their " +
-		"key, tombstones too, or name another column in postgres.key")
+	errOtherKey = errors.New("the record's key differs from the field of this name; give the records that " +
+		"field as their key, tombstones too, or name another column in postgres.key")
 )
 
 // setKey fills the key columns of a row that has the fields of its value.
@@ -52,7 +52,10 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 // bytea column takes the whole key, and so does any column if the pipeline computes keys as strings.
 func (t *table) namesItsColumn(key []byte) bool {
 	class := t.columns[t.key[0]].class
-	if t.target.TextKey || class == jsonClass || class == bytesClass || !bytes.HasPrefix(lazyjson.Trim(key), []byte("{")) {
+	if t.target.TextKey || class == jsonClass || class == bytesClass {
+		return false
+	}
+	if !bytes.HasPrefix(lazyjson.Trim(key), []byte("{")) {
 		return false
 	}
 

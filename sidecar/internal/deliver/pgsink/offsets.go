@@ -49,7 +49,8 @@ func moved(from record.Position) error {
 
 // load returns the stored position of the partition of p, or destination.ErrMoved if there is none.
 func (o offsets) load(ctx context.Context, p record.Position) (record.Position, error) {
-	rows, err := o.query(ctx, "SELECT next_offset, leader_epoch, topic_id FROM "+o.name()+ofPartition, o.topic, p.Partition)
+	rows, err := o.query(ctx, "SELECT next_offset, leader_epoch, topic_id FROM "+o.name()+ofPartition,
+		o.topic, p.Partition)
 	if err != nil {
 		return p, err
 	}

@@ -44,7 +44,8 @@ func testChangesApplyInOrder(t *testing.T, db database) {
 	for name, definition := range dependentTables {
 		written, model := name+"_written", name+"_model"
 		for _, s := range []string{written, model} {
-			db.Query(fmt.Sprintf("CREATE SCHEMA %s; SET search_path = %[1]s; CREATE TABLE other (n int); %s", s, definition))
+			db.Query(fmt.Sprintf("CREATE SCHEMA %s; SET search_path = %[1]s; CREATE TABLE other (n int); %s",
+				s, definition))
 		}
 		d := open(t, db.URL(), postgres.Target{
 			Table: postgres.Name{Schema: written}, Key: fields(schema.Int, "id"), Rejects: rejects,
@@ -62,13 +63,17 @@ func testChangesApplyInOrder(t *testing.T, db database) {
 
 		random := rand.New(rand.NewPCG(7, 11))
 		for round := range 80 {
+			refusals := []int{0, 1, 1, 10}[round%4] // each splits the batch, which can hide a wrong order
 			for range 2 + random.IntN(8) {
 				key, value, sql := randomChange(random, model)
 				err := session.Exec(t.Context(), sql).Close()
 				if err != nil && !strings.HasPrefix(sqlState(err), "23") {
 					t.Fatal(err)
 				}
-				if err == nil || round%2 == 0 { // without a refusal, the batch is not split
+				if err != nil {
+					refusals--
+				}
+				if err == nil || refusals >= 0 {
 					d.add(key, value)
 				}
 			}
@@ -84,6 +89,13 @@ func testChangesApplyInOrder(t *testing.T, db database) {
 		d.sink.Close()
 		_ = session.Close(t.Context())
 	}
+}
+
+// Row 3 moves from parent 1 to parent 2 before 1 is deleted, so its child 4 stays.
+func testCascadeSparesMovedRows(t *testing.T, db database) {
+	db.Query(dependentTables["cascade"] + "; INSERT INTO t VALUES (1, NULL), (2, NULL), (3, 1), (4, 3)")
+	open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")}).add("3", `{"n":2}`).add("1", "-").succeeds()
+	wantRows(t, db, "TABLE t ORDER BY id", "2|NULL", "3|2", "4|3")
 }
 
 // randomChange returns a record, and the same change in SQL for the table t of a schema.

@@ -125,7 +125,8 @@ func (t *table) check() error {
 	}
 	for _, i := range t.key {
 		if c := &t.columns[i]; c.generated {
-			problems = append(problems, fmt.Sprintf("column %q is generated, so it cannot take the key: change postgres.key", c.name))
+			problems = append(problems,
+				fmt.Sprintf("column %q is generated, so it cannot take the key: change postgres.key", c.name))
 		}
 	}
 	if len(problems) > 0 {

@@ -56,7 +56,8 @@ func (s *Sink) Redrive(
 		}
 
 		for _, r := range page {
-			if err := s.use(ctx, ctx, func(ctx context.Context, c *conn) error { return d.try(ctx, c, r) }); err != nil {
+			err := s.use(ctx, ctx, func(ctx context.Context, c *conn) error { return d.try(ctx, c, r) })
+			if err != nil {
 				return d.report, fmt.Errorf("record %s: %w", d.name(r.place), err)
 			}
 			after = r.place
@@ -117,7 +118,8 @@ func (d *redrive) catchUp(ctx context.Context) error {
 func (d *redrive) lockProgress(ctx context.Context, c *conn) (progress, error) {
 	o := offsets{conn: c, of: d.table.name}
 	rows, err := o.query(ctx, "SELECT partition, next_offset, topic = $3 AND topic_id = $4 FROM "+o.name()+
-		" WHERE table_name = $1 AND relation = $2::regclass ORDER BY topic, partition FOR UPDATE", d.store.topic, d.topicID)
+		" WHERE table_name = $1 AND relation = $2::regclass ORDER BY topic, partition FOR UPDATE",
+		d.store.topic, d.topicID)
 
 	now := progress{next: map[int32]int64{}}
 	for _, row := range rows {

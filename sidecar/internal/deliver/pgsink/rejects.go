@@ -61,7 +61,8 @@ func retireRejects(ctx context.Context, c *conn, t *table, topic string, first r
 		return nil
 	}
 
-	allowed, err := c.query(ctx, "SELECT 1 WHERE has_table_privilege($1, 'SELECT') AND has_table_privilege($1, 'UPDATE')",
+	allowed, err := c.query(ctx,
+		"SELECT 1 WHERE has_table_privilege($1, 'SELECT') AND has_table_privilege($1, 'UPDATE')",
 		t.target.Rejects)
 	if err != nil || len(allowed) == 0 {
 		return err

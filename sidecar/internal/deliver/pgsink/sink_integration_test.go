@@ -35,7 +35,8 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 		"stalled_pooled": func(t *testing.T, db database) { testStalledWriter(t, db.Pooled()) },
 		"replaced":       testReplacedTable, "pooled": testCompetingWriters, "password": testPassword, "deadlock": testDeadlock,
 		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable, "bystander": testOtherSessionsSurvive,
-		"in_order": testChangesApplyInOrder, "moved": testMovedTable, "clusters": testTwoClusters, "released": testReleasedOffsets,
+		"in_order": testChangesApplyInOrder, "moved": testMovedTable, "clusters": testTwoClusters,
+		"cascade": testCascadeSparesMovedRows, "released": testReleasedOffsets,
 		"bad_rows": testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
 		"redrive": testRedrive, "redrive_appends": testRedriveOfAppends, "redrive_race": testRedriveBesideAWriter,
 	} {
@@ -73,7 +74,9 @@ func open(t testing.TB, url string, target postgres.Target) *driver {
 	target.Batch, target.Timeout = cmp.Or(target.Batch, 10_000), cmp.Or(target.Timeout, 5*time.Minute)
 	s := New(&target, slog.New(slog.DiscardHandler))
 	t.Cleanup(s.Close)
-	return &driver{t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}, sink: s, topicID: record.TopicID{1}}
+	return &driver{
+		t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}, sink: s, topicID: record.TopicID{1},
+	}
 }
 
 // add appends records to the log. The value "-" is a tombstone.
