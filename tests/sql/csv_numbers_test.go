@@ -16,6 +16,9 @@ func TestCSVNumbersAreNotComparedAsTextInSilence(t *testing.T) {
 		{"9|1,219,000", "1219000", ""},
 		{"N/A|4.50|1219.99", "1219.99", "are NULL"},
 		{`9|10|\N|-`, "10", "are NULL"},
+		{"9;4,50|1.219", "1219", "of the other columns"},
+		{"9;4.50|1,219", "1219", "of the other columns"},
+		{"1;4.50|1.219", "1.219", ""},
 		{"9|1,219", `"9"`, "compares as text"},
 		{"4,50|12.5", `"4,50"`, "compares as text"},
 		{"$4.50|$12.00", `"$4.50"`, "compares as text"},
@@ -26,7 +29,7 @@ func TestCSVNumbersAreNotComparedAsTextInSilence(t *testing.T) {
 	} {
 		var out, warnings strings.Builder
 		warn := func(text string) { warnings.WriteString(text) }
-		file := "sku;price\nA;" + strings.ReplaceAll(c.cells, "|", "\nA;")
+		file := "sku;price;fee\nA;" + strings.ReplaceAll(c.cells, "|", ";\nA;") + ";"
 		in, err := query.ReadFile("t.csv", strings.NewReader(file), warn)
 		must(t, err)
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/numbertext"
@@ -88,20 +89,29 @@ func (r *reading) add(text []byte, mark byte) {
 	}
 }
 
-// numeric returns the type and the decimal mark of the column. The mark is 0 unless the cells have
-// one reading as numbers: 1,234 has two, and 192.168.100.200 or 555 123 456 may be no number at all.
-func (c *cells) numeric() (t types.Type, mark byte) {
+// ambiguous reports whether the cells are different numbers under the two marks, as 1,200 is.
+func (c *cells) ambiguous() bool {
 	point, comma := &c.byMark[0], &c.byMark[1]
-	switch usesPoint := !point.failed && (comma.failed || c.odd == ""); {
-	case c.filled == 0:
-	case usesPoint && point.fraction:
-		return point.mixedType(), '.'
-	case usesPoint:
-		return types.Of(types.BigInt), '.'
+	return !point.failed && !comma.failed && point.fraction != comma.fraction
+}
+
+// provenMark returns the only decimal mark that fits the cells, or 0. Points between groups prove no
+// comma, because 192.168.100.200 may be no number at all.
+func (c *cells) provenMark() byte {
+	switch point, comma := &c.byMark[0], &c.byMark[1]; {
+	case !point.failed && comma.failed:
+		return '.'
 	case point.failed && !comma.failed && comma.fraction:
-		return comma.mixedType(), ','
+		return ','
 	}
-	return types.Of(types.String), 0
+	return 0
+}
+
+func (c *cells) typeWith(mark byte) types.Type {
+	if r := &c.byMark[strings.IndexByte(decimalMarks, mark)]; r.fraction {
+		return r.mixedType()
+	}
+	return types.Of(types.BigInt)
 }
 
 // notation tells how a CSV file writes the numbers of its inferred columns.
@@ -109,28 +119,57 @@ type notation struct {
 	// marks has the decimal mark of each column that needs rewriting.
 	marks    map[string]byte
 	warnings []string
+	// common is the decimal mark on which the columns agree, or 0.
+	common byte
 }
 
-// decide returns the type of a column that does not consist of plain numbers.
-func (n *notation) decide(name string, c *cells) types.Type {
-	warn := func(format string, args ...any) {
-		n.warnings = append(n.warnings, "the column "+name+" "+fmt.Sprintf(format, args...))
+func newNotation(columns []cells) notation {
+	n := notation{marks: map[string]byte{}}
+	proven := map[byte]bool{}
+	for i := range columns {
+		if mark := columns[i].provenMark(); mark != 0 {
+			proven[mark] = true
+			n.common = mark
+		}
 	}
 
-	t, mark := c.numeric()
-	if !t.IsNumber() {
-		if c.amounts > 0 && 2*c.amounts >= c.filled {
-			warn("is a STRING because of cells such as %.40q, so it compares as text; "+
+	if len(proven) > 1 {
+		n.common = 0
+	}
+	return n
+}
+
+func (n *notation) warn(column, format string, args ...any) {
+	n.warnings = append(n.warnings, "the column "+column+" "+fmt.Sprintf(format, args...))
+}
+
+// decide returns the type of a column. plain is the type that its cells have as they are.
+func (n *notation) decide(name string, c *cells, plain types.Type) types.Type {
+	mark := c.provenMark()
+	switch {
+	case c.ambiguous() && (n.common == ',' || n.common == '.' && c.odd != ""):
+		mark = n.common
+		n.warn(name, "is read with the decimal mark %q of the other columns; "+
+			"if that is wrong, declare it as STRING", mark)
+	case plain.Kind != types.String || c.filled == 0:
+		return plain
+	case c.odd == "":
+		mark = '.'
+	}
+
+	if mark == 0 || !c.typeWith(mark).IsNumber() {
+		if 2*c.amounts >= c.filled {
+			n.warn(name, "is a STRING because of cells such as %.40q, so it compares as text; "+
 				"to get numbers, use REPLACE and TRY_CAST", cmp.Or(c.odd, c.missing))
 		}
-		return t
+		return plain
 	}
 
 	n.marks[name] = mark
 	if c.missing != "" {
-		warn("has numbers, so cells such as %q are NULL; to keep them, declare it as STRING", c.missing)
+		n.warn(name, "has numbers, so cells such as %q are NULL; to keep them, declare it as STRING", c.missing)
 	}
-	return t
+	return c.typeWith(mark)
 }
 
 // rewrite returns a row with plain numbers and nulls. A cell that is neither stays as it is, unless

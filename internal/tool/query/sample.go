@@ -89,16 +89,15 @@ func (s *sample) note(name, value []byte) {
 }
 
 func (s *sample) result() []syntax.ColumnDef {
-	s.notation = notation{marks: map[string]byte{}}
+	s.notation = newNotation(s.cells)
 	for i, c := range s.columns {
 		switch c.Type.Kind {
 		case types.Null:
 			s.columns[i].Type = types.Of(types.String)
-		case types.String:
-			s.columns[i].Type = s.notation.decide(c.Name.Text, &s.cells[i])
 		case types.Double:
 			s.columns[i].Type = s.numbers[i].mixedType()
 		}
+		s.columns[i].Type = s.notation.decide(c.Name.Text, &s.cells[i], s.columns[i].Type)
 	}
 	return s.columns
 }
