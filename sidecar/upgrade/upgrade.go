@@ -66,7 +66,8 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	if err := j.noRollback(ctx, u.last); err != nil {
 		return nil, err
 	}
-	if u.Comparison, err = ops.CompareCheckpoint(&j.Settings, u.last); err != nil || len(u.Comparison.Refusals) > 0 {
+	u.Comparison, err = ops.CompareUpgrade(ctx, &j.Settings, j.Catalog, u.last)
+	if err != nil || len(u.Comparison.Refusals) > 0 {
 		return u, err
 	}
 	if u.To.Revision, err = revision.Of(&j.Settings); err != nil {

@@ -38,7 +38,11 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 		if err != nil {
 			return nil, err
 		}
-		return compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
+		c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
+		if err != nil {
+			return nil, err
+		}
+		return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
 	}
 	if against != "checkpoint" {
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
@@ -54,7 +58,30 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 	if saved != nil {
 		return CompareRollback(ctx, &s, saved, last)
 	}
-	return CompareCheckpoint(&s, last)
+	return CompareUpgrade(ctx, &s, catalog, last)
+}
+
+// CompareUpgrade is CompareCheckpoint, and also warns of changed starts.
+func CompareUpgrade(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
+) (*Comparison, error) {
+	c, err := CompareCheckpoint(s, m)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.compareStarts(ctx, s, catalog, m.Positions)
+}
+
+// compareStarts adds a warning for each source that continues from the positions with a changed start.
+func (c *Comparison) compareStarts(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, positions []record.Position,
+) error {
+	before, err := inputs.ReadStarts(ctx, catalog)
+	if err != nil {
+		return err
+	}
+	c.Changes = append(c.Changes, before.Ignored(s.Graph, positions)...)
+	return nil
 }
 
 // CompareCheckpoint compares the pipeline with a checkpoint.

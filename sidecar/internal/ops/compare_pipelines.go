@@ -39,6 +39,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 			c.Changes = append(c.Changes, stored.AbandonedTopic(topic))
 		}
 	}
+	c.Changes = append(c.Changes, inputs.StartsOf(before).Ignored(now, from.positions)...)
 	c.refuse(inputs.CheckAssumedNames(s, from.positions))
 	c.Assumptions = assumptions(before, now, name)
 	return c, nil

@@ -41,6 +41,8 @@ type Resolver struct {
 	Options
 	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
 	kafkaVerified bool
+	// startsNoted is true once the checkpoint store has the starts of the sources.
+	startsNoted bool
 	// firstBegan is when the first attempt began.
 	firstBegan time.Time
 }
@@ -172,6 +174,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		err = a.noteDestinations(ctx)
+	}
+	if err == nil {
+		a.noteStarts(ctx)
 	}
 	l.Plan = a.plan
 	a.point.Layout = l
