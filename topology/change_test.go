@@ -62,7 +62,7 @@ func TestCompare(t *testing.T) {
 		"nothing": {nil, "quick:kept per_page:kept"},
 		"another filter, and an expression": {func(s *Spec) {
 			s.Operators[0].Filter, s.Operators[1].Aggregate[1].Text = "ms < 20", "sum(ms + 1)"
-		}, "quick:kept per_page:kept per_page.ms:kept"},
+		}, "quick:kept per_page:kept per_page.ms:kept per_page.ms:kept!"},
 		"the key is set upstream": {func(s *Spec) { s.Operators[0].Key = "page" }, "quick:kept per_page:kept"},
 		"another order": {func(s *Spec) {
 			a := s.Operators[1].Aggregate
@@ -71,7 +71,7 @@ func TestCompare(t *testing.T) {
 		"emitted at checkpoints": {func(s *Spec) { s.Operators[1].Emit = "on_checkpoint" }, "quick:kept per_page:migrated"},
 		"keys with a ttl":        {func(s *Spec) { s.Operators[1].TTL = "24h" }, "quick:kept per_page:migrated"},
 		"a field more and one less": {func(s *Spec) { s.Operators[1].Aggregate[1] = NamedText{Name: "slowest", Text: "max(ms)"} },
-			"quick:kept per_page:migrated per_page.slowest:new per_page.ms:dropped*"},
+			"quick:kept per_page:migrated per_page.slowest:new per_page.slowest:new! per_page.ms:dropped*"},
 		"another function": {func(s *Spec) { s.Operators[1].Aggregate[1].Text = "avg(ms)" }, "quick:kept per_page:migrated per_page.ms:incompatible*"},
 		"another key":      {func(s *Spec) { s.Operators[1].Key = "ms" }, "quick:kept per_page:incompatible*"},
 		"renamed": {func(s *Spec) {
@@ -89,6 +89,9 @@ func TestCompare(t *testing.T) {
 				text := fmt.Sprintf("%s.%s:%s", change.Operator, change.Field, change.Fate)
 				if change.Loses {
 					text += "*"
+				}
+				if change.Warning {
+					text += "!"
 				}
 				got = append(got, strings.Replace(text, ".:", ":", 1))
 			}

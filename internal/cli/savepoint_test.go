@@ -75,7 +75,7 @@ func TestPlanAgainstSaysWhatIsLost(t *testing.T) {
 	r.file("count: count()", "seen: count()")
 	status, out, _ = weir(t, "plan", file, "--against=savepoint:v1", "-o", "json")
 	var c sidecar.Comparison
-	if err := json.Unmarshal([]byte(out), &c); err != nil || status != exitDecide || len(c.Changes) != 3 {
+	if err := json.Unmarshal([]byte(out), &c); err != nil || status != exitDecide || len(c.Changes) != 4 {
 		t.Errorf("as JSON: status %d, %v\n%s", status, err, out)
 	}
 }

@@ -131,6 +131,9 @@ func (e *randomEdit) check(t *testing.T) bool {
 	for _, transition := range topology.Compare(job.Plan().Blueprint(), o.Graph.Blueprint(), func(string) bool { return false }) {
 		for _, c := range transition.Changes {
 			t.Log(c)
+			if c.Warning && c.Field == "w" && slices.Contains([]editKind{addColumn, readColumn, retypeColumn}, e.kind) {
+				continue // these edits add the aggregate w or change its argument
+			}
 			refused = refused || c.Loses && (c.Field != "w" || c.Fate != topology.Dropped)
 			refused = refused || c.Fate == topology.Computed // see TestRandomEditsOfTableReaders
 			o.DropState, o.AcceptNulls, warns = o.DropState || c.Loses, o.AcceptNulls || c.Nulls, warns || c.Warning

@@ -67,15 +67,20 @@ func compareFields(before, now []Field, sources []int) (changes []verb.FieldChan
 	add := func(f Field, fate verb.Fate, reason string, args ...any) {
 		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
 	}
+	warn := func(warning string) { changes[len(changes)-1].Warning = warning }
+	const where = "for the stored keys"
+
 	for at, is := range now {
 		i := sources[at]
 		if i < 0 {
 			add(is, verb.New, "%s starts with empty state", is)
+			warn(accumulate.Field(is).Incomplete(where))
 			continue
 		}
 		switch was, fit := before[i], before[i].Fits(is); {
 		case fit == Never:
 			add(is, verb.Incompatible, "it was %s%s and is now %s%s", was, typed(was), is, typed(is))
+			continue
 		case fit == Checked && is.Type == row.Decimal.String():
 			add(is, verb.Migrated, "its values become decimals; a float keeps its rounding error, and the restore "+
 				"fails if a value is not a number")
@@ -83,6 +88,9 @@ func compareFields(before, now []Field, sources []int) (changes []verb.FieldChan
 			add(is, verb.Migrated, "its values must be of type %s; the restore fails if one is not", is.Type)
 		case was.Argument != is.Argument:
 			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", was, is)
+		}
+		if was := before[i]; was.Argument != is.Argument {
+			warn(accumulate.Field(is).Mixed(accumulate.Field(was), where))
 		}
 	}
 	for i, was := range before {

@@ -47,6 +47,8 @@ type FieldChange struct {
 	Reason string
 	// Nulls is true if a New part is null in some results, which requires --accept-nulls.
 	Nulls bool
+	// Warning, unless it is empty, tells how the part is incomplete or mixed in the stored entries.
+	Warning string
 }
 
 // Migration rewrites stored state. One goroutine uses it.

@@ -31,11 +31,16 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	return list, nil
 }
 
-// compare is topology.Compare, without the losses and nulls of operators that have no entries.
+// compare is topology.Compare, without the losses, the nulls and the warnings about fields of
+// operators that have no entries.
 func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
 	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
-	for _, t := range list {
+	for at := range list {
+		t := &list[at]
+		t.Changes = slices.DeleteFunc(t.Changes, func(c topology.Change) bool {
+			return c.Warning && c.Field != "" && !from.Holds(t.From)
+		})
 		for i := range t.Changes {
 			if t.Changes[i].Loses && t.From != "" && !from.Holds(t.From) {
 				t.Changes[i].Loses = false

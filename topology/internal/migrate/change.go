@@ -26,7 +26,8 @@ type Change struct {
 	Reason   string    `json:"reason"`
 	// Loses says that state is given up by it.
 	Loses bool `json:"loses_state"`
-	// Warning is true if records will be late, missed or repeated, although the job starts.
+	// Warning is true if records will be late, missed or repeated, although the job starts. A warning
+	// with a Field is about the stored entries of the operator.
 	Warning bool `json:"warning,omitempty"`
 	// Nulls is true if the pipeline reads Field from stored rows that lack it. The start then needs
 	// --accept-nulls.
@@ -120,6 +121,10 @@ func (t *Transition) add(field string, fate verb.Fate, loses bool, reason string
 	})
 }
 
+func (t *Transition) warn(field string, fate verb.Fate, reason string) {
+	t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: fate, Reason: reason, Warning: true})
+}
+
 // Compare says for each operator what becomes of it, those of the pipeline first and then those that are gone. sameKeys tells of which
 // operators somebody has said that a new key expression yields the same keys.
 //
@@ -156,6 +161,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	refuseStaleRecords(before, now, list)
 	reconcileTables(before, now, list)
 	announceNulls(before, now, list)
+	warnOfMixedPeriods(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {
@@ -251,8 +257,11 @@ func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, key
 	for _, f := range c.Fields {
 		t.add(f.Field, f.Fate, f.Fate == verb.Dropped || f.Fate == verb.Incompatible, "%s", f.Reason)
 		t.Changes[len(t.Changes)-1].Nulls = f.Nulls
+		if f.Warning != "" {
+			t.warn(f.Field, f.Fate, f.Warning)
+		}
 	}
 	for _, warning := range c.Warnings {
-		t.Changes = append(t.Changes, Change{Operator: t.To, Fate: fate, Reason: warning, Warning: true})
+		t.warn("", fate, warning)
 	}
 }

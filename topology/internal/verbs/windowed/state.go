@@ -123,12 +123,16 @@ func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int,
 	add := func(f accumulate.Field, fate verb.Fate, reason string, args ...any) {
 		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
 	}
+	warn := func(warning string) { changes[len(changes)-1].Warning = warning }
+	const where = "in the open windows"
+
 	matches := now.Match(before)
 	for at, is := range now {
 		i := matches[at]
 		switch {
 		case i < 0:
 			add(is, verb.New, "%s starts with empty state, so in the open windows it covers only the records from now on", is)
+			warn(is.Incomplete(where))
 		case fit(before[i], is) == aggregate.Never, !mayCheck && fit(before[i], is) == aggregate.Checked:
 			add(is, verb.Incompatible, "it was %s and is now %s", typed(before[i]), typed(is))
 			i = -1
@@ -139,6 +143,9 @@ func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int,
 			add(is, verb.Kept, "it was %s and is now %s, also for the earlier records of the open windows", before[i], is)
 		case before[i].Argument != is.Argument:
 			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", before[i], is)
+		}
+		if i >= 0 && before[i].Argument != is.Argument {
+			warn(is.Mixed(before[i], where))
 		}
 		sources = append(sources, i)
 	}

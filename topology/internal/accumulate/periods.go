@@ -1,0 +1,29 @@
+package accumulate
+
+import "fmt"
+
+// Incomplete returns the warning for an accumulator that starts empty in stored groups. where names
+// those groups, as in "in the open windows".
+func (f Field) Incomplete(where string) string {
+	return fmt.Sprintf("%s, %s covers only the records from now on, so a value that combines it with an older "+
+		"aggregate mixes two periods%s", where, f.label(), reprocess)
+}
+
+// Mixed returns the warning for an accumulator that continues was with another argument. It returns
+// "" if only the spaces differ.
+func (f Field) Mixed(was Field, where string) string {
+	if f.SameCall(was) {
+		return ""
+	}
+	return fmt.Sprintf("%s, %s also includes %s of the earlier records%s", where, f.label(), was, reprocess)
+}
+
+const reprocess = "; to avoid that, reprocess the input in a new job"
+
+// label names the call and the field that has it.
+func (f Field) label() string {
+	if f.UsedBy != "" {
+		return fmt.Sprintf("%s in %s", f, f.UsedBy)
+	}
+	return fmt.Sprintf("%s = %s", f.Name, f)
+}
