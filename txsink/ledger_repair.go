@@ -1,9 +1,11 @@
 package txsink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
@@ -52,10 +54,22 @@ func (r *recovery) wasCommitted(ctx context.Context, id record.Identity) (bool, 
 	return r.committedInOutputs(ctx, id)
 }
 
-// restoreWitnesses writes those of the doubtful witnesses again whose transaction was committed.
-// See ledgerView.doubtful.
-func (r *recovery) restoreWitnesses(ctx context.Context, doubtful []Witness) error {
-	for _, w := range doubtful {
+// restorable returns the doubtful witnesses that are newer than the last one, the newest first.
+func (v *ledgerView) restorable() []Witness {
+	newer := slices.DeleteFunc(slices.Clone(v.doubtful), func(w Witness) bool {
+		return v.last != nil && w.Checkpoint <= v.last.Checkpoint
+	})
+	slices.SortStableFunc(newer, func(a, b Witness) int {
+		return cmp.Or(cmp.Compare(b.Checkpoint, a.Checkpoint), cmp.Compare(b.Attempt, a.Attempt))
+	})
+	return newer
+}
+
+// restoreWitness writes the newest doubtful witness again whose transaction was committed, and adds
+// it to v. That witness proves the earlier ones. Writing one of those first would hide the newest
+// from the next recovery, if this one is killed in between.
+func (r *recovery) restoreWitness(ctx context.Context, v *ledgerView) error {
+	for _, w := range v.restorable() {
 		committed, err := r.wasCommitted(ctx, w.Identity)
 		if errors.Is(err, errNoEvidence) {
 			r.opts.Logger.Warn("a checkpoint is aborted in the ledger, and no output topic confirms that; "+
@@ -73,8 +87,8 @@ func (r *recovery) restoreWitnesses(ctx context.Context, doubtful []Witness) err
 		if err := r.rewriteWitness(ctx, w); err != nil {
 			return fmt.Errorf("write the witness of checkpoint %d again: %w", w.Checkpoint, err)
 		}
-		r.committed[w.Identity] = true
-		r.last = &w
+		v.commit(w)
+		return nil
 	}
 	return nil
 }

@@ -196,7 +196,7 @@ func (t *Transactions) repairOne(ctx context.Context, s *slot, p kafka.TopicPart
 }
 
 // finishRepairs ends the repairs that a process has left half done: a fence would abort their transactions, and what is stuck with them although its commit is
-// proved. Unlike all others they do not have the ledger. restoreWitnesses covers a repair of the ledger.
+// proved. Unlike all others they do not have the ledger. restoreWitness covers a repair of the ledger.
 func (r *recovery) finishRepairs(ctx context.Context) error {
 	if len(r.committed) == 0 {
 		return nil // as at the first start, which need not ask about each id

@@ -21,7 +21,8 @@ const (
 	neverUsed evidence = iota
 	// noMarker means that the partition has certainly not received the transaction's marker.
 	noMarker
-	// unreadable means that the marker may have been deleted, or that an ACL hides it.
+	// unreadable means that the marker may have been deleted, that an ACL hides it, or that a later
+	// transaction has taken its place.
 	unreadable
 	abortMarker
 	commitMarker
@@ -92,6 +93,8 @@ type markerSearch struct {
 	id record.Identity
 	// anchored is true once the search has seen a batch of the producer that precedes the marker.
 	anchored bool
+	// hasRecords is true if that batch belongs to the transaction.
+	hasRecords bool
 	// next is the offset after the last batch. gap is true if batches are missing since the last
 	// anchor, or else since offset 0.
 	next int64
@@ -112,6 +115,7 @@ func (s *markerSearch) add(b *wire.Batch, aborts bool) {
 	switch {
 	case b.ProducerEpoch < s.id.Epoch, own && !b.Control:
 		s.anchored = true
+		s.hasRecords = own
 		s.gap = false
 	case !b.Control: // records of a later transaction
 	case b.Count == 0: // compaction has emptied the marker
@@ -120,12 +124,13 @@ func (s *markerSearch) add(b *wire.Batch, aborts bool) {
 		s.marker = commitMarker
 	case own:
 		s.marker = max(s.marker, abortMarker)
-	case s.marker == neverUsed && !s.gap:
-		// A fence, a timeout and a repair end the transaction under a later epoch.
+	case s.marker != neverUsed || s.gap: // the transaction has ended earlier, or may have
+	case aborts: // a fence, a timeout and a repair end the transaction under a later epoch
+		s.marker = abortMarker
+	case s.hasRecords:
 		s.marker = commitMarker
-		if aborts {
-			s.marker = abortMarker
-		}
+	default: // only records need a repair, so this is the commit of another transaction
+		s.marker = unreadable
 	}
 }
 

@@ -1,6 +1,7 @@
 package txsink
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,6 +28,8 @@ func TestWhatAPartitionShowsAboutATransaction(t *testing.T) {
 		"- a6":        unreadable,
 		"d5 - x5":     unreadable,
 		"d5 - c6":     unreadable,
+		"c4 d7 c7":    unreadable,
+		"c7 a8":       unreadable,
 		"c4 e5":       unreadable,
 	} {
 		search := markerSearch{id: record.Identity{ProducerID: 1, Epoch: 5}}
@@ -61,5 +64,21 @@ func TestALaterCheckpointOfItsAttemptProvesADoubtfulWitness(t *testing.T) {
 		if v.committed[doubtful.Identity] != want || len(v.doubtful) > 0 {
 			t.Errorf("after a witness of attempt %d: %+v", attempt, v)
 		}
+	}
+}
+
+// Each interrupted rewrite leaves another aborted copy of its witness at the end of the ledger.
+func TestOnlyNewerWitnessesAreRestoredAndTheNewestFirst(t *testing.T) {
+	v := ledgerView{last: &Witness{Checkpoint: 4}}
+	for _, n := range []record.CheckpointID{5, 6, 5, 4, 3} {
+		v.doubtful = append(v.doubtful, Witness{Checkpoint: n})
+	}
+
+	var got []record.CheckpointID
+	for _, w := range v.restorable() {
+		got = append(got, w.Checkpoint)
+	}
+	if !slices.Equal(got, []record.CheckpointID{6, 5, 5}) {
+		t.Errorf("restores checkpoints %v", got)
 	}
 }

@@ -189,11 +189,12 @@ func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(r.committed, v.committed)
-	r.last = v.last
-	if err := r.restoreWitnesses(ctx, v.doubtful); err != nil {
+	if err := r.restoreWitness(ctx, &v); err != nil {
 		return nil, err
 	}
+
+	maps.Copy(r.committed, v.committed)
+	r.last = v.last
 	if r.last == nil {
 		return barrier.LedgerRead{}, nil
 	}
