@@ -46,6 +46,7 @@ const (
 	VerdictNotCommitting      = jobstatus.VerdictNotCommitting
 	VerdictWatermarkStalled   = jobstatus.VerdictWatermarkStalled
 	VerdictDropping           = jobstatus.VerdictDropping
+	VerdictWatermarkBehind    = jobstatus.VerdictWatermarkBehind
 	VerdictDiskLow            = jobstatus.VerdictDiskLow
 	VerdictAwaitingCommit     = jobstatus.VerdictAwaitingCommit
 	VerdictWarning            = jobstatus.VerdictWarning
@@ -59,6 +60,9 @@ type RecordCount = jobstatus.RecordCount
 
 // Stall is an operator whose watermark stands still although its input has moved on.
 type Stall = jobstatus.Stall
+
+// Drift is an operator whose watermark falls ever further behind its input.
+type Drift = jobstatus.Drift
 
 // Disk is the file system of a directory, as one instance sees it.
 type Disk = jobstatus.Disk

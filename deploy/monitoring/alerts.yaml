@@ -81,7 +81,7 @@ groups:
           * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
         labels: {severity: critical}
         annotations:
-          summary: Instance {{ $labels.instance }} of job {{ $labels.weir_job }} cannot write to the checkpoint store.
+          summary: Instance {{ $labels.instance }} of job {{ $labels.weir_job }} cannot write to the checkpoint store or to state.dir.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#checkpoints-do-not-complete
 
       - alert: WeirCheckpointsQueued

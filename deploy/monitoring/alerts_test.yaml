@@ -181,7 +181,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: pods, weir_job: orders, instance: b}
             exp_annotations:
-              summary: Instance b of job orders cannot write to the checkpoint store.
+              summary: Instance b of job orders cannot write to the checkpoint store or to state.dir.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#checkpoints-do-not-complete
 
   - name: checkpoints queue up briefly, and later for good

@@ -29,7 +29,7 @@ declare namespace Weir {
     notices?: Notice[];
     failures: { time: string; attempt: number; cause: string; error: string }[];
     last_retry?: { time: string; code: string; error: string };
-    store: { failing_since?: string; error?: string };
+    store: { failing_since?: string; error?: string; in_state_dir?: boolean };
     memory: { bytes: number; limit_bytes?: number };
   }
 

@@ -218,7 +218,11 @@ func transactionsText(s jobstatus.Status) string {
 func storeText(s jobstatus.Status) string {
 	text := fmt.Sprintf("%s, %s repeated", cmp.Or(s.Store.Path, "?"), Count(int(s.Store.Retries), "write"))
 	if s.Store.Error != "" {
-		text += fmt.Sprintf("; failing for %s: %s", age(s, s.Store.FailingSince), s.Store.Error)
+		failing := "failing"
+		if s.Store.InStateDir {
+			failing = "state.dir failing"
+		}
+		text += fmt.Sprintf("; %s for %s: %s", failing, age(s, s.Store.FailingSince), s.Store.Error)
 	}
 	return text
 }

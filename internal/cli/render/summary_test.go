@@ -107,3 +107,12 @@ state.dir   weir-1     30 GiB of 50 GiB free
 		t.Errorf("got\n%s\nwant the ending\n%s", got, want)
 	}
 }
+
+func TestAJobWhoseCheckpointHangsIsNotCalledIdle(t *testing.T) {
+	s := jobstatus.Status{State: jobstatus.Running, Time: time.Now()}
+	s.Checkpoints.Committed = &jobstatus.Committed{ID: 8, Time: s.Time.Add(-time.Hour), IdleAt: s.Time.Add(-time.Minute)}
+	s.Checkpoints.InProgress = []jobstatus.InProgress{{ID: 9}}
+	if got := committedText(s); strings.Contains(got, "no input") {
+		t.Errorf("the checkpoint line is %q", got)
+	}
+}

@@ -17,6 +17,8 @@ type Delivery struct {
 	Records int64 `json:"records"`
 	// Rejected counts the records that the destination has set aside.
 	Rejected int64 `json:"rejected,omitempty"`
+	// Incomplete is true if Kafka has removed records that the destination may need.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Error tells why the cursor does not advance, and BlockedSeconds for how long.
 	Error          string  `json:"error,omitempty"`
 	BlockedSeconds float64 `json:"blocked_seconds,omitempty"`

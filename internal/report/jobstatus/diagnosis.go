@@ -85,14 +85,6 @@ func notRunning(s *Status) *Diagnosis {
 	return d
 }
 
-func failingStore(s *Status) *Diagnosis {
-	if s.Store.FailingSince.IsZero() {
-		return nil
-	}
-	return &Diagnosis{Level: Blocked, Text: "The checkpoint store is failing: " + quoted(s.Store.Error),
-		Advice: "No results are committed until it accepts writes."}
-}
-
 func unavailableService(s *Status) *Diagnosis {
 	for _, service := range s.Services {
 		if !slices.ContainsFunc(service.Outages, func(o Outage) bool { return !hasNoSubtasks(s, o.Instance) }) {

@@ -21,19 +21,22 @@ type Recent struct {
 	Records []RecordCount `json:"records,omitempty"`
 	// Stalls lists the operators whose watermarks have stopped following the input.
 	Stalls []Stall `json:"stalls,omitempty"`
+	// Drifts lists the operators whose watermarks fall ever further behind the input.
+	Drifts []Drift `json:"drifts,omitempty"`
 }
 
 // RecordCount counts the records of one node that had the same fate.
 type RecordCount struct {
 	Node string `json:"node"`
-	// Cause is that of a Notice, or "rejected" for the rows that a destination has set aside.
+	// Cause is that of a Notice, or "rejected" for the rows that a destination has set aside. The
+	// cause "removed" counts the partitions whose Delivery is incomplete.
 	Cause string `json:"cause"`
 	Count int64  `json:"count"`
 	// AgeSeconds is the time since the last of the records. It is absent if that is not known.
 	AgeSeconds float64 `json:"age_seconds,omitempty"`
 }
 
-const causeRejected = "rejected"
+const causeRejected, causeRemoved = "rejected", "removed"
 
 func (c RecordCount) sameCounter(other RecordCount) bool {
 	return c.Node == other.Node && c.Cause == other.Cause
@@ -59,6 +62,9 @@ func RecordTotals(s *Status) (totals []RecordCount) {
 	for _, d := range s.Deliveries {
 		if d.Rejected > 0 {
 			totals = addCount(totals, RecordCount{Node: d.Sink, Cause: causeRejected, Count: d.Rejected})
+		}
+		if d.Incomplete {
+			totals = addCount(totals, RecordCount{Node: d.Sink, Cause: causeRemoved, Count: 1})
 		}
 	}
 	return totals
@@ -87,8 +93,23 @@ func (s *Status) addRecent(of *Status) {
 	s.Recent = &sum
 }
 
-// dropFormats has the causes for which records are missing from the results, although the pipeline
-// asks for them. Each format takes the node and the number of records.
+// isLoss reports whether the records are missing from the results.
+func (c RecordCount) isLoss() bool {
+	if cause, known := notice.Parse(c.Cause); known {
+		return cause.Effect() == notice.Loss
+	}
+	return c.Cause == causeRejected || c.Cause == causeRemoved
+}
+
+func (c RecordCount) lossText() string {
+	if c.Cause == causeRemoved {
+		return fmt.Sprintf("Kafka has removed records of %s before sink %s read them",
+			counted(c.Count, "partition"), c.Node)
+	}
+	return fmt.Sprintf(cmp.Or(dropFormats[c.Cause], "%s dropped %s"), c.Node, counted(c.Count, "record"))
+}
+
+// dropFormats words the losses. Each format takes the node and the number of records.
 var dropFormats = map[string]string{
 	notice.LateDropped.String():    "%s dropped %s that came late",
 	notice.Late.String():           "%s left out %s that came late",
@@ -101,9 +122,7 @@ var dropFormats = map[string]string{
 
 // droppedRecords names the node that has recently lost the most records.
 func droppedRecords(s *Status) *Diagnosis {
-	drops := slices.DeleteFunc(slices.Clone(recentOf(s).Records), func(c RecordCount) bool {
-		return dropFormats[c.Cause] == ""
-	})
+	drops := slices.DeleteFunc(slices.Clone(recentOf(s).Records), func(c RecordCount) bool { return !c.isLoss() })
 	if len(drops) == 0 {
 		return nil
 	}
@@ -112,7 +131,7 @@ func droppedRecords(s *Status) *Diagnosis {
 	most := slices.MaxFunc(drops, func(a, b RecordCount) int {
 		return cmp.Or(cmp.Compare(a.Count, b.Count), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Node, b.Node))
 	})
-	text := fmt.Sprintf(dropFormats[most.Cause], most.Node, counted(most.Count, "record"))
+	text := most.lossText()
 	if most.AgeSeconds >= 1 {
 		text += fmt.Sprintf(", most recently %v ago", rounded(most.AgeSeconds))
 	}

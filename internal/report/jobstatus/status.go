@@ -108,6 +108,8 @@ type Status struct {
 	Memory Memory `json:"memory"`
 	// Store is the checkpoint store.
 	Store Store `json:"store"`
+	// FailingStores has the Store of the other instances that cannot write, by their names.
+	FailingStores map[string]Store `json:"failing_stores,omitempty"`
 	// Disks are those of the instances that run subtasks, and of this instance.
 	Disks []Disk `json:"disks,omitempty"`
 	// SavepointSchedule is absent without savepoints.every.
@@ -220,6 +222,7 @@ func (s *Status) AddShare(of *Status) {
 	s.addRedactions(of.Redactions)
 	s.addRecent(of)
 	s.addDisks(of.Disks)
+	s.addFailingStore(of)
 	for _, o := range of.Operators {
 		s.AddOperator(o)
 	}
@@ -296,6 +299,7 @@ func (s *Status) Within(job *Status) Status {
 	all.addWarnings(s.Warnings)
 	all.addRedactions(s.Redactions)
 	all.addDisks(s.Disks)
+	all.addFailingStore(job)
 	if s.State != Running {
 		all.State, all.Reason = s.State, s.Reason
 	}
@@ -329,6 +333,8 @@ type Store struct {
 	// are absent while the store takes everything.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Error        string    `json:"error,omitempty"`
+	// InStateDir is true if that write fails in state.dir, before it reaches the store.
+	InStateDir bool `json:"in_state_dir,omitempty"`
 	// CleanupFailingSince is when the removal of old files began to fail, and CleanupError is its last
 	// error. Only the coordinator removes files; all instances show its warning.
 	CleanupFailingSince time.Time `json:"cleanup_failing_since,omitzero"`

@@ -40,6 +40,7 @@ const (
 	VerdictNotCommitting      VerdictKind = "not_committing"
 	VerdictWatermarkStalled   VerdictKind = "watermark_stalled"
 	VerdictDropping           VerdictKind = "dropping_records"
+	VerdictWatermarkBehind    VerdictKind = "watermark_behind"
 	VerdictDiskLow            VerdictKind = "disk_low"
 	VerdictAwaitingCommit     VerdictKind = "awaiting_commit"
 	VerdictWarning            VerdictKind = "warning"
@@ -61,6 +62,7 @@ func healthChecks() []healthCheck {
 		{VerdictNotCommitting, notCommitting},
 		{VerdictWatermarkStalled, stalledWatermark},
 		{VerdictDropping, droppedRecords},
+		{VerdictWatermarkBehind, driftingWatermark},
 		{VerdictDiskLow, lowDisk},
 		{VerdictAwaitingCommit, awaitedCommit},
 	}

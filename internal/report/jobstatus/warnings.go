@@ -85,7 +85,7 @@ func noticeWarnings(s *Status) (texts []string) {
 // stillApplies reports whether a notice describes the present.
 func stillApplies(s *Status, n Notice) bool {
 	cause, known := notice.Parse(n.Cause)
-	if !known || cause == notice.RankedAsText || cause.IsJoinProgress() {
+	if !known || cause.Effect() == notice.Mistake {
 		return true // the notice describes the pipeline, and not single records
 	}
 	if c := s.clock(n.Node); cause.IsDelay() && c != nil && !c.ReadAsOf {

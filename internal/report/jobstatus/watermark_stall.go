@@ -40,7 +40,7 @@ func (d *StallDetector) Observe(s *Status) (stalls []Stall) {
 
 	for _, o := range s.Operators {
 		in, waits := inputOf(s, o)
-		if !waits || !in.isAhead(0) {
+		if !waits || heldByBackpressure(s, o) || !in.isAhead(0) {
 			continue
 		}
 
@@ -52,8 +52,7 @@ func (d *StallDetector) Observe(s *Status) (stalls []Stall) {
 		}
 		d.holds[o.Operator] = now
 
-		// A quiet partition needs one idle period to become idle, and follows the others after another.
-		if held := s.Time.Sub(now.since); held >= stallGrace+2*in.idle && in.isAhead(stallGrace) {
+		if held := s.Time.Sub(now.since); held >= in.patience() && in.isAhead(stallGrace) {
 			stalls = append(stalls, Stall{Operator: o.Operator, Seconds: held.Seconds()})
 		}
 	}
@@ -70,15 +69,9 @@ type timedInput struct {
 	disorder, idle time.Duration
 }
 
-// inputOf returns false if the operator waits for no partition, or only for work in progress.
+// inputOf returns false if the operator waits for no partition.
 func inputOf(s *Status, o Operator) (in timedInput, waits bool) {
 	if o.Wait == nil || o.Wait.Reason == WaitQuiet {
-		return in, false
-	}
-
-	// Idle and paused partitions wait for those that lag, and backpressure stops those.
-	waitsForReads := slices.Contains([]WaitReason{WaitLag, WaitIdle, WaitPaused}, o.Wait.Reason)
-	if waitsForReads && sourceBackpressure(s) >= waitShare {
 		return in, false
 	}
 
@@ -95,6 +88,17 @@ func inputOf(s *Status, o Operator) (in timedInput, waits bool) {
 	}
 	return in, waits
 }
+
+// heldByBackpressure reports whether an operator that waits does so only for work in progress. Idle
+// and paused partitions wait for those that lag, and backpressure stops those.
+func heldByBackpressure(s *Status, o Operator) bool {
+	waitsForReads := slices.Contains([]WaitReason{WaitLag, WaitIdle, WaitPaused}, o.Wait.Reason)
+	return waitsForReads && sourceBackpressure(s) >= waitShare
+}
+
+// patience is how long a healthy watermark can stand still. A quiet partition needs one idle period
+// to become idle, and follows the others after another.
+func (in *timedInput) patience() time.Duration { return stallGrace + 2*in.idle }
 
 func (in *timedInput) add(c *SourceClock) {
 	if c.Time == nil {

@@ -69,6 +69,9 @@ func wantReport(t *testing.T, f *kafkatest.FakeCluster, to target, want string, 
 	if !strings.Contains(got, want) || want == "" && got != "" {
 		t.Errorf("%s at %v reports %q, want %q", to.kind, to.to, got, want)
 	}
+	if incomplete := status.Deliveries[0].Incomplete; incomplete != strings.Contains(got, "may lack records") {
+		t.Errorf("Incomplete is %t beside the report %q", incomplete, got)
+	}
 }
 
 // topicWith creates the topic out. Each letter is a key, and a capital one is its tombstone. Spaces

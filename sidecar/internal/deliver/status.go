@@ -42,6 +42,7 @@ func (g *Group) Fill(s *jobstatus.Status) {
 		for _, p := range r.partitions {
 			now := p.progress()
 			d := now.status(s)
+			d.Incomplete = p.losses.first() != nil
 			if r.calls == nil {
 				d.Destination = r.kind
 			}

@@ -186,6 +186,7 @@ func (s *Writes) Fill(to *jobstatus.Status) {
 	to.Store = jobstatus.Store{Path: s.path}
 	if f := s.Failure(); f != nil {
 		to.Store.FailingSince, to.Store.Error = f.Since, f.Error()
+		to.Store.InStateDir = f.State != ""
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

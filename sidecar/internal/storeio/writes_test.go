@@ -145,3 +145,29 @@ func TestTheEndOfAnAttemptEndsTheTries(t *testing.T) {
 		t.Errorf("what failed is not known any more: %v", f)
 	}
 }
+
+func TestEveryInstanceNamesTheDirectoryThatFails(t *testing.T) {
+	for path, want := range map[string]string{"/state/x": "The state directory", "/checkpoints/x": "The checkpoint store"} {
+		running := func(instance string) *jobstatus.Status {
+			return &jobstatus.Status{Identity: jobstatus.Identity{Instance: instance}, State: jobstatus.Running}
+		}
+		expect := func(s jobstatus.Status, rest string) {
+			t.Helper()
+			if got := jobstatus.Complete(s).Verdict.Findings[0].Text; !strings.HasPrefix(got, want+rest) {
+				t.Errorf("%s fails, and instance %s says: %s", path, s.Instance, got)
+			}
+		}
+
+		w, _ := newStoreWrites()
+		w.failed(&failingWrite{since: time.Now()}, &fs.PathError{Op: "write", Path: path, Err: syscall.ENOSPC})
+		failing := running("a")
+		w.Fill(failing)
+		expect(*failing, " is failing:")
+		expect(running("worker").Within(failing), " is failing at instance a:")
+
+		coordinator := running("coordinator")
+		coordinator.AddShare(failing)
+		expect(*coordinator, " is failing at instance a:")
+		expect(running("worker").Within(coordinator), " is failing at instance a:")
+	}
+}

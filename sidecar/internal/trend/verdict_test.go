@@ -1,6 +1,7 @@
 package trend
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"strings"
@@ -170,6 +171,10 @@ func TestDroppedRecordsCountForFiveMinutes(t *testing.T) {
 			j.expect(jobstatus.VerdictHealthy, "")
 		})
 	}
+	inBubble(t, "the start cuts a window", func(j *fakeJob) {
+		j.run(time.Second, counts("window_skipped", 99))
+		j.expect(jobstatus.VerdictWarning, "99 rows")
+	})
 	inBubble(t, "an inner join drops on purpose", func(j *fakeJob) {
 		j.run(time.Second, counts("unmatched", 99))
 		j.expect(jobstatus.VerdictHealthy, "")
@@ -263,4 +268,66 @@ func TestWatermarkMustFollowTheInput(t *testing.T) {
 			j.expect(jobstatus.VerdictHealthy, "")
 		})
 	}
+}
+
+func TestWatermarkMustNotFallBehind(t *testing.T) {
+	// advances moves the event time of a partition by d in each second.
+	advances := func(partition int, d time.Duration) step {
+		return func(s *jobstatus.Status) {
+			p := &s.Clocks[0].Partitions[partition]
+			p.Greatest = jobstatus.WatermarkOf(p.Greatest.Time.Add(d).UnixMilli())
+			p.Watermark = jobstatus.WatermarkOf(p.Watermark.Time.Add(d).UnixMilli())
+		}
+	}
+	backlog := func(growth int64) step {
+		return func(s *jobstatus.Status) {
+			s.Clocks[0].Partitions[1].CaughtUp = false
+			s.Sources[1].HighWatermark = cmp.Or(s.Sources[1].HighWatermark, 1e6) + growth
+		}
+	}
+	seldom := func(s *jobstatus.Status) {
+		if time.Now().Unix()%45 == 0 {
+			reads(1)(s)
+		}
+	}
+	const slow = time.Second / 2
+
+	for name, steps := range map[string][]step{
+		"a producer falls behind": {reads(0), advances(1, slow)},
+		"the job is too slow":     {advances(0, slow), advances(1, slow), backlog(50)},
+	} {
+		inBubble(t, name, func(j *fakeJob) {
+			j.run(time.Minute, append(steps, commits)...)
+			j.expect(jobstatus.VerdictHealthy, "")
+			j.run(3*time.Minute, append(steps, commits)...)
+			j.expect(jobstatus.VerdictWatermarkBehind, "partition 1 of in")
+			j.run(sampleInterval, commits, reads(0), reads(1))
+			j.expect(jobstatus.VerdictHealthy, "")
+		})
+	}
+
+	for name, steps := range map[string][]step{
+		"a constant distance":      {reads(0), advances(1, time.Second)},
+		"a sparse partition":       {reads(0), seldom},
+		"all input is slow":        {advances(0, slow), advances(1, slow)},
+		"a backlog shrinks":        {reads(0), advances(1, slow), backlog(-50)},
+		"history is being written": {advances(0, time.Hour), advances(1, time.Minute), backlog(50)},
+	} {
+		inBubble(t, name, func(j *fakeJob) {
+			j.run(70*time.Second, commits, reads(0), advances(1, slow))
+			for range 30 {
+				j.run(20*time.Second, append(steps, commits)...)
+				j.expect(jobstatus.VerdictHealthy, "")
+			}
+		})
+	}
+}
+
+func TestRecordsThatASinkHasMissedCountAsDropped(t *testing.T) {
+	inBubble(t, "compaction", func(j *fakeJob) {
+		j.run(time.Second, func(s *jobstatus.Status) {
+			s.Deliveries = []jobstatus.Delivery{{Sink: "lake", Incomplete: true}, {Sink: "lake", Partition: 1}}
+		})
+		j.expect(jobstatus.VerdictDropping, "Kafka has removed records of 1 partition before sink lake")
+	})
 }

@@ -31,10 +31,12 @@ type Watcher struct {
 type attempt struct {
 	number int64
 	// running is when the attempt was first seen running.
-	running  time.Time
-	detector jobstatus.StallDetector
-	stalls   []jobstatus.Stall
-	sinks    deliveryWaits
+	running       time.Time
+	stallDetector jobstatus.StallDetector
+	driftDetector jobstatus.DriftDetector
+	stalls        []jobstatus.Stall
+	drifts        []jobstatus.Drift
+	sinks         deliveryWaits
 }
 
 // Watch takes samples until stop is called, so that trends do not depend on how often clients ask.
@@ -81,7 +83,8 @@ func (w *Watcher) sampleWatermarks(job jobstatus.Status) {
 	defer w.mu.Unlock()
 
 	if job.Attempt == w.attempt.number && job.State == jobstatus.Running {
-		w.attempt.stalls = w.attempt.detector.Observe(&job)
+		w.attempt.stalls = w.attempt.stallDetector.Observe(&job)
+		w.attempt.drifts = w.attempt.driftDetector.Observe(&job)
 	}
 }
 
@@ -120,6 +123,7 @@ func (w *Watcher) fillRunning(now time.Time, own *jobstatus.Status) {
 
 	own.Recent.RunningSeconds = now.Sub(w.attempt.running).Seconds()
 	own.Recent.Stalls = w.attempt.stalls
+	own.Recent.Drifts = w.attempt.drifts
 	w.attempt.sinks.fill(now, own.Deliveries)
 	w.states.fillGrowth(now, own.States)
 }

@@ -9,8 +9,9 @@ const lateCauses = ["late", "disorder", "fast_clock", "idleness", "added", "rest
 
 /** @param {Weir.Status} s */
 export function showErrors(s) {
+  const failing = s.store.in_state_dir ? "State directory" : "Checkpoint store";
   const entries = [
-    ...(s.store.error ? [entry("error", "Checkpoint store", s.store.error, s.store.failing_since)] : []),
+    ...(s.store.error ? [entry("error", failing, s.store.error, s.store.failing_since)] : []),
     ...(s.services ?? []).flatMap(({ operator, outages = [] }) => outages.map((o) => entry("error", `Service of ${operator}, at ${o.instance}`, o.error))),
     ...(s.deliveries ?? []).flatMap((d) => (d.error ? entry("error", `Delivery of ${d.sink}, partition ${d.partition}`, d.error) : [])),
     ...s.failures.toReversed().map((f) => entry("error", `Attempt ${f.attempt} failed (${f.cause})`, f.error, f.time)),

@@ -1,0 +1,132 @@
+package jobstatus
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// driftPeriods is the number of successive periods in which a watermark must lose ground. A single
+	// pause or burst affects at most two.
+	driftPeriods = 3
+	// driftOffsets is the least growth of the lag in one period that counts as a growing backlog.
+	driftOffsets = 100
+)
+
+// Drift is an operator whose watermark falls ever further behind its input.
+type Drift struct {
+	Operator string `json:"operator"`
+	// LostSeconds is how much less than the wall clock the watermark has advanced within Seconds.
+	LostSeconds float64 `json:"lost_seconds"`
+	Seconds     float64 `json:"seconds"`
+}
+
+// DriftDetector finds drifts in successive statuses of a whole job. Watermarks advance in steps, so
+// it compares the least distances of whole periods.
+//
+// The zero value is ready for one attempt. It is not safe for concurrent use.
+type DriftDetector struct {
+	trails map[string]*trail
+}
+
+// Observe takes a completed status, and returns the drifts at s.Time.
+func (d *DriftDetector) Observe(s *Status) (drifts []Drift) {
+	before := d.trails
+	d.trails = map[string]*trail{}
+
+	for _, o := range s.Operators {
+		in, waits := inputOf(s, o)
+		if !waits || in.holder.Loading || in.holder.Watermark.Time == nil || in.greatest.Time == nil {
+			continue
+		}
+
+		now := distanceOf(s, o, in)
+		t := before[o.Operator]
+		if t == nil {
+			t = &trail{current: now, previous: now, first: now}
+		}
+		t.add(now, in.patience())
+		d.trails[o.Operator] = t
+
+		lost := now.delay - t.first.delay
+		if t.losses >= driftPeriods && t.current.delay-t.first.delay > stallGrace {
+			within := now.at.Sub(t.first.at)
+			drifts = append(drifts, Drift{Operator: o.Operator, LostSeconds: lost.Seconds(), Seconds: within.Seconds()})
+		}
+	}
+	return drifts
+}
+
+// distance tells how far a watermark is behind, at one moment or at least during a period.
+type distance struct {
+	at time.Time
+	// delay is the distance from the wall clock, and skew that from the greatest event time read.
+	delay, skew time.Duration
+	// lag counts the unread offsets of the operator's sources.
+	lag int64
+	// starved is true if the watermark has waited for a producer, and not for the job.
+	starved bool
+}
+
+func distanceOf(s *Status, o Operator, in timedInput) distance {
+	watermark := *in.holder.Watermark.Time
+	d := distance{
+		at: s.Time, delay: s.Time.Sub(watermark), skew: in.greatest.Time.Sub(watermark),
+		starved: in.holder.CaughtUp && in.isAhead(0) && !heldByBackpressure(s, o),
+	}
+	for _, p := range s.Sources {
+		if slices.Contains(o.Sources, p.Source) {
+			d.lag += p.Lag
+		}
+	}
+	return d
+}
+
+// exceeds reports whether the watermark has lost ground. The delay alone also grows if the input is
+// quiet, and the skew alone while the job works off a backlog.
+func (d distance) exceeds(earlier distance) bool {
+	backlogGrows := d.lag-earlier.lag >= driftOffsets
+	producerTrails := d.starved && d.skew > earlier.skew
+	return d.delay > earlier.delay && (backlogGrows || producerTrails)
+}
+
+// trail follows the distance of one watermark from period to period.
+type trail struct {
+	current, previous distance
+	// losses counts the periods since first. Each of them has exceeded the one before.
+	first  distance
+	losses int
+}
+
+func (t *trail) add(now distance, period time.Duration) {
+	if c := &t.current; now.at.Sub(c.at) < period {
+		c.delay = min(c.delay, now.delay)
+		c.skew = min(c.skew, now.skew)
+		c.lag = min(c.lag, now.lag)
+		c.starved = c.starved || now.starved
+		return
+	}
+
+	if t.current.exceeds(t.previous) {
+		t.losses++
+	} else {
+		t.first, t.losses = t.current, 0
+	}
+	t.previous, t.current = t.current, now
+}
+
+func driftingWatermark(s *Status) *Diagnosis {
+	if stalledWatermark(s) != nil {
+		return nil
+	}
+
+	for _, drift := range recentOf(s).Drifts {
+		if w := s.operator(drift.Operator).Wait; w != nil && w.Partition >= 0 {
+			return &Diagnosis{Level: Degraded, Advice: w.Text, Text: fmt.Sprintf(
+				"The watermark of %s is falling behind the input, by %v in the last %v: it waits for partition %d of %s.",
+				drift.Operator, rounded(drift.LostSeconds), rounded(drift.Seconds), w.Partition, w.Source)}
+		}
+	}
+	return nil
+}

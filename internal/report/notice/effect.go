@@ -1,0 +1,32 @@
+package notice
+
+// Effect tells what a Cause means for the results. The verdict of a job depends on it.
+type Effect uint8
+
+// The effects. Zero is no effect, so that a test finds a Cause that was left out.
+const (
+	// Intended is for what a correct pipeline also does.
+	Intended Effect = iota + 1
+	// Suspect is for records whose results may not be what the user expects.
+	Suspect
+	// Mistake is for a likely mistake in the pipeline, which lasts although its count stops growing.
+	Mistake
+	// Loss is for records that are missing from the results, although the pipeline asks for them.
+	Loss
+)
+
+var effects = [causes]Effect{
+	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended,
+
+	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
+	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
+	// These follow from a start, an end or a limit that the user has chosen.
+	WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
+
+	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
+
+	Late: Loss, LateDropped: Loss, DelayedDropped: Loss, Dropped: Loss, DeadLetter: Loss, MatchCut: Loss,
+}
+
+// Effect returns what c means for the results.
+func (c Cause) Effect() Effect { return effects[c] }
