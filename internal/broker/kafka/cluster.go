@@ -204,6 +204,7 @@ func (c *Cluster) Brokers() []string {
 
 // Refresh asks a broker for the metadata of every topic known so far and of those named. Calls at the same time share one
 // request, and a call right after another waits a little, so any error may call it.
+// If topics are named, the errors of other topics are left out.
 func (c *Cluster) Refresh(ctx context.Context, topics ...string) error {
 	return c.askEach(ctx, refreshGap, topics)
 }
@@ -224,7 +225,7 @@ func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) e
 		if running == nil {
 			c.mu.refreshing = make(chan struct{})
 			c.mu.Unlock()
-			return c.refresh(ctx, gap)
+			return concerning(topics, c.refresh(ctx, gap))
 		}
 		c.mu.Unlock()
 		select {
@@ -236,7 +237,7 @@ func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) e
 			c.mu.Lock()
 			err := c.mu.lastErr
 			c.mu.Unlock()
-			return err
+			return concerning(topics, err)
 		}
 	}
 }
@@ -320,7 +321,7 @@ func (c *Cluster) store(r *sarama.MetadataResponse) error {
 	for _, b := range r.Brokers {
 		c.mu.brokers[b.ID()] = b.Addr()
 	}
-	var errs []error
+	errs := topicErrors{}
 	for _, t := range r.Topics {
 		known, wanted := c.mu.topics[t.Name]
 		if !wanted {
@@ -332,7 +333,7 @@ func (c *Cluster) store(r *sarama.MetadataResponse) error {
 		}
 		if code != sarama.ErrNoError {
 			delete(c.mu.topics, t.Name)
-			errs = append(errs, &Error{Op: "look up topic " + t.Name, Code: code})
+			errs[t.Name] = &Error{Op: "look up topic " + t.Name, Code: code}
 			continue
 		}
 		if r.Version < metadataLeaderEpochs {
@@ -342,7 +343,10 @@ func (c *Cluster) store(r *sarama.MetadataResponse) error {
 		}
 		c.mu.topics[t.Name] = topicOf(t, known)
 	}
-	return errors.Join(errs...)
+	if len(errs) == 0 {
+		return nil
+	}
+	return errs
 }
 
 // topicOf takes over what the metadata says. Brokers learn of changes one after the other: where the answer knows a

@@ -204,3 +204,14 @@ func TestAnAnswerThatIsBehind(t *testing.T) {
 		t.Errorf("a topic that was created again has %+v", got.Partitions)
 	}
 }
+
+func TestAMissingTopicFailsOnlyThoseWhoNameIt(t *testing.T) {
+	_, c := open(t, 1)
+	c.mu.topics["gone"] = nil // another caller has named it, and shares the next request
+	if exists, err := c.Exists(t.Context(), "t"); !exists {
+		t.Errorf("the topic t is not found: %v", err)
+	}
+	if err := c.Look(t.Context(), "t", "gone"); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
+		t.Errorf("a lookup of both topics returns %v", err)
+	}
+}
