@@ -67,7 +67,7 @@ sinks: {`+filesSink("rows", `fields: {own: "decimal(9,2)"}`)+`}`).Graph
 
 func TestColumnsThatCanNeverBeWritten(t *testing.T) {
 	for _, c := range [][2]string{
-		{filesSink("in", "fields: {id: string}"), "type int does not fit a column of type string"},
+		{filesSink("pairs", "fields: {n: string}"), "type int does not fit a column of type string"},
 		{filesSink("sums", "fields: {total: list(int)}"), "type decimal does not fit a column of type list"},
 		{filesSink("sums", "fields: {total: 'decimal(200,150)'}"), "at most 100 places"},
 		{filesSink("sums", "") + "\n  more: {topic: o, from: pairs}", "sink more: the field has no column"},
@@ -81,6 +81,26 @@ func TestColumnsThatCanNeverBeWritten(t *testing.T) {
 			t.Errorf("%s\ngot %s, want %q", c[0], got, c[1])
 		}
 	}
-	parse(t, withSinks(filesSink("in", "fields: {id: string}, on_refused: reject")))
+	parse(t, withSinks(filesSink("pairs", "fields: {n: string}, on_refused: reject")))
 	parse(t, withSinks(filesSink("in", "fields: {id: date, amount: string}")))
+}
+
+func TestColumnsThatSomeValuesFitGetAWarning(t *testing.T) {
+	for _, sinks := range []string{
+		filesSink("in", "fields: {id: string}"),
+		filesSink("ids", "") + ", more: {topic: o, from: in}",
+		filesSink("ids", "") + ", more: {topic: o, from: padded}",
+	} {
+		c := parse(t, `version: 1
+job: j
+sources: {in: {topic: a, format: json, fields: {id: int, note: string}}}
+operators:
+  ids: {from: in, map: {id: id}}
+  padded: {from: in, map: {id: id, note: nil}}
+sinks: {rest: {from: [ids, padded], topic: rest}, `+sinks+`}`)
+
+		if got := fmt.Sprint(c.Warnings); !strings.Contains(got, "may refuse the values") {
+			t.Errorf("%s\nhas the warnings %s", sinks, got)
+		}
+	}
 }

@@ -29,13 +29,14 @@ func (c *compilation) checkFilesFit() {
 
 // checkFilesTake checks the results of writer against the files t of the sink called reader.
 func (c *compilation) checkFilesTake(reader string, t *files.Target, writer *dag.SinkNode) {
-	refuse := func(path, message string) {
-		if t.Reject { // such a job does not block
-			c.graph.Warnings = append(c.graph.Warnings, written.Fault{Path: path, Message: message})
-		} else {
-			c.fault(path, "%s", message)
-		}
+	warn := func(path, message string) {
+		c.graph.Warnings = append(c.graph.Warnings, written.Fault{Path: path, Message: message})
 	}
+	refuse := func(path, message string) { c.fault(path, "%s", message) }
+	if t.Reject { // such a job does not block
+		refuse = warn
+	}
+
 	if slices.ContainsFunc(writer.Inputs, func(in dag.SinkInput) bool { return in.Format == format.Int64 }) {
 		refuse("sinks."+writer.Name, "writes int64 values to the files of sink "+reader+", expected JSON objects")
 	}
@@ -50,11 +51,14 @@ func (c *compilation) checkFilesTake(reader string, t *files.Target, writer *dag
 		path, column := "sinks."+reader+".files.fields."+f.Name, columns.Field(f.Name)
 		switch problem := fit.problem(f.Type, column); {
 		case slices.Contains(t.InPath, f.Name):
+		case problem != "" && (open || fit.someCanFit(f.Type, column)):
+			// Nothing checks unchanged values against the declared fields.
+			warn(path, fmt.Sprintf("may refuse the values of sink %s: %s", writer.Name, problem))
 		case problem != "":
 			refuse(path, fmt.Sprintf("can never take the values of sink %s: %s", writer.Name, problem))
 		case column != nil && hasMorePlaces(f.Type, column):
-			c.graph.Warnings = append(c.graph.Warnings, written.Fault{Path: path, Message: fmt.Sprintf(
-				"takes a quotient, so most records would be refused; round it to %d places first", column.Scale)})
+			warn(path, fmt.Sprintf(
+				"takes a quotient, so most records would be refused; round it to %d places first", column.Scale))
 		}
 	}
 }
@@ -105,6 +109,18 @@ func (p parquetFit) problem(value, column *schema.Type) string {
 		}
 	}
 	return ""
+}
+
+// someCanFit reports whether a field with a problem can have values that fit. A problem in a member
+// spares the values without that member, and a field without a type may be the constant null.
+func (p parquetFit) someCanFit(value, column *schema.Type) bool {
+	value = orAny(value)
+	if column == nil {
+		return value.Kind == schema.Any
+	}
+
+	isNested := value.Element != nil || len(value.Fields) > 0
+	return isNested && slices.Contains(p.columnKinds(value.Kind), column.Kind)
 }
 
 // columnKinds returns the kinds of the columns that take some values of kind k.

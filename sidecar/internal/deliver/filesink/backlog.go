@@ -31,7 +31,10 @@ func (s *Sink) newLayout(t *files.Target) *layout {
 	if t.Format != files.Parquet {
 		return &layout{target: t}
 	}
-	return &layout{target: t, schema: parquetfile.NewSchema(t.Fields, leftOut)}
+
+	columns := parquetfile.NewSchema(t.Fields, leftOut)
+	columns.Rounded = s.noteRounded
+	return &layout{target: t, schema: columns}
 }
 
 // loadPeriods sets s.periods, unless they are set. They do not change during an attempt.

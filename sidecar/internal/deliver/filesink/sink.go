@@ -56,6 +56,8 @@ type Sink struct {
 	now        func() time.Time
 	rejecting  seldom.Log
 	leavingOut sync.Once
+	// rounded has the names of the columns whose rounding is logged.
+	rounded sync.Map
 }
 
 // New returns a Sink. It does no I/O.
@@ -70,6 +72,13 @@ func (s *Sink) noteLeftOut(field []byte) {
 		s.Logger.Warn("an undeclared field is left out of the files; add it to files.fields to keep it",
 			"field", clip.Middle(string(field), maxLevelBytes))
 	})
+}
+
+func (s *Sink) noteRounded(column string, places int) {
+	if _, logged := s.rounded.LoadOrStore(column, true); !logged {
+		s.Logger.Warn("quotients are rounded in the files; use round() in the pipeline to choose the places",
+			"column", column, "places", places)
+	}
 }
 
 // Writer implements destination.Destination.

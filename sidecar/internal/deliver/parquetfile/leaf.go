@@ -47,9 +47,6 @@ func newLeaf(t *schema.Type) *leaf {
 	case schema.Date:
 		return &leaf{"date" + takesMillis, parquet.Date(), parseDate}
 	case schema.Decimal:
-		if t.Quotient {
-			return quotientLeaf(t.Precision, t.Scale)
-		}
 		return decimalLeaf(t.Precision, t.Scale)
 	case schema.Time:
 		return timeLeaf(max(t.Scale, 6))
@@ -113,24 +110,18 @@ func decimalLeaf(precision, scale int) *leaf {
 	return &leaf{fmt.Sprintf("decimal(%d,%d)", precision, scale), parquet.Decimal(scale, precision, physical), parse}
 }
 
-// quotientLeaf is a decimalLeaf that rounds to its scale, with a half away from zero.
-func quotientLeaf(precision, scale int) *leaf {
-	exact := decimalLeaf(precision, scale)
-	parse := func(v []byte) (parquet.Value, bool) {
-		if value, fits := exact.parse(v); fits {
-			return value, true
-		}
-		if _, err := logical.Scale(v); err != nil { // this also limits the exponent
-			return parquet.Value{}, false
-		}
-
-		number, ok := new(big.Rat).SetString(string(bytes.Trim(v, `"`)))
-		if !ok {
-			return parquet.Value{}, false
-		}
-		return exact.parse([]byte(number.FloatString(scale)))
+// roundDecimal returns v with scale places, with a half away from zero. It returns any other value
+// than a decimal as it is.
+func roundDecimal(v []byte, scale int) []byte {
+	if _, err := logical.Scale(v); err != nil { // this also limits the exponent
+		return v
 	}
-	return &leaf{exact.name, exact.node, parse}
+
+	number, ok := new(big.Rat).SetString(string(bytes.Trim(v, `"`)))
+	if !ok {
+		return v
+	}
+	return []byte(number.FloatString(scale))
 }
 
 // signExtend widens a big-endian two's complement in place. Its capacity must be at least size.

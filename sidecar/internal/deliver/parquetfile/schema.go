@@ -12,6 +12,9 @@ import (
 
 // Schema describes the columns of a file. All are optional. Any goroutine may use it.
 type Schema struct {
+	// Rounded, unless it is nil, is called for each rounded quotient. Set it before the first use.
+	Rounded func(column string, places int)
+
 	root    *node
 	file    *parquet.Schema
 	leftOut func(field []byte)
@@ -25,6 +28,9 @@ type node struct {
 	first, end int
 	// leaf is nil for a record, a list and a map.
 	leaf *leaf
+	// rounds is true for a column of quotients, which keeps scale places.
+	rounds bool
+	scale  int
 	// children are the fields of a record, or the one element of a list or a map.
 	children []*node
 	byName   map[string]int
@@ -56,6 +62,7 @@ func newNode(t *schema.Type, first int) (*node, parquet.Node) {
 		return n, parquet.Map(parquet.String(), n.add("", t.Element))
 	}
 	n.leaf, n.end = newLeaf(t), first+1
+	n.rounds, n.scale = t.Quotient, t.Scale
 	return n, n.leaf.node
 }
 

@@ -72,7 +72,7 @@ func (s *shredder) value(n *node, value []byte, parent levels) error {
 		s.putNulls(n, parent)
 		return nil
 	case n.leaf != nil:
-		v, ok := n.leaf.parse(value)
+		v, ok := s.parseLeaf(n, value)
 		if !ok {
 			return fmt.Errorf("the value does not fit the type %s; set another type in files.fields", n.leaf.name)
 		}
@@ -82,6 +82,20 @@ func (s *shredder) value(n *node, value []byte, parent levels) error {
 		return s.record(n, value, at)
 	}
 	return s.repeated(n, value, at)
+}
+
+// parseLeaf converts the value of a column, and reports whether it fits.
+func (s *shredder) parseLeaf(n *node, value []byte) (parquet.Value, bool) {
+	v, fits := n.leaf.parse(value)
+	if fits || !n.rounds {
+		return v, fits
+	}
+
+	v, fits = n.leaf.parse(roundDecimal(value, n.scale))
+	if fits && s.schema.Rounded != nil {
+		s.schema.Rounded(n.name, n.scale)
+	}
+	return v, fits
 }
 
 func (s *shredder) record(n *node, object []byte, at levels) error {

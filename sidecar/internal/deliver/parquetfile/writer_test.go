@@ -124,15 +124,23 @@ func TestLongValuesAreNoStatistics(t *testing.T) {
 }
 
 func TestAQuotientIsRounded(t *testing.T) {
-	column := newLeaf(&schema.Type{Kind: schema.Decimal, Precision: 4, Scale: 2, Quotient: true})
+	quotient := &schema.Type{Kind: schema.Decimal, Precision: 4, Scale: 2, Quotient: true}
+	s := shredder{schema: NewSchema([]schema.Field{{Name: "q", Type: quotient}}, nil)}
+	column := s.schema.root.children[0]
+	reported := ""
+	s.schema.Rounded = func(name string, _ int) { reported += name }
+
 	for text, want := range map[string]int64{"1.3333": 133, "-0.6667": -67, `"0.125"`: 13, "-1e-9": 0, "7": 700} {
-		if got, ok := column.parse([]byte(text)); !ok || got.Int64() != want {
+		if got, ok := s.parseLeaf(column, []byte(text)); !ok || got.Int64() != want {
 			t.Errorf("%s becomes %v, want %d", text, got, want)
 		}
 	}
 	for _, text := range []string{"99.999", `"1/3"`, "1e-999999999", "true"} {
-		if _, ok := column.parse([]byte(text)); ok {
+		if _, ok := s.parseLeaf(column, []byte(text)); ok {
 			t.Errorf("%s is accepted", text)
 		}
+	}
+	if reported != "qqqq" {
+		t.Errorf("the reported columns are %q, want one for each rounded value", reported)
 	}
 }
