@@ -36,11 +36,13 @@ func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
 	// Without the settings, removed records are still reported when the consumer passes them.
 	all, _ := cluster.TopicSettings(ctx, []string{r.sink.Topic}, cleanupPolicy, tombstoneRetention)
 	config, known := all[r.sink.Topic]
+	compacts := strings.Contains(config[cleanupPolicy], "compact")
 	switch {
 	case r.keyed:
+		r.keepsTombstones.Store(known && !compacts)
 		r.locateExpiry(ctx, cluster, tombstoneExpiry(config, time.Now()))
 	case !known:
-	case !strings.Contains(config[cleanupPolicy], "compact"):
+	case !compacts:
 		r.compacted.Store(false)
 	case !r.compacted.Swap(true):
 		r.logger.Warn(r.compactionWarning())

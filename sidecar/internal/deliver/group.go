@@ -62,6 +62,7 @@ func NewGroup(
 			continue
 		}
 		r, all := newReader(s, sink, g.targetOf(s, catalog, sink)), cursors
+		r.catalog = catalog
 		if r.acknowledged == nil {
 			r.width = partitions[sink.Topic]
 			all = unknownCursors(sink, r.width)

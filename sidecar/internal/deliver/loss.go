@@ -6,27 +6,59 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
 // losses decides whether a destination lacks records of one partition that Kafka has removed. Any
 // goroutine may use it. The consumer reports retention that overtakes a stored cursor.
 type losses struct {
-	mu sync.Mutex
-	// filled is when the destination had no record of the partition, or zero if that is unknown.
-	filled time.Time
+	mu      sync.Mutex
+	history history
+	// accepted describes a loss under --accept-loss, which only this attempt reports.
+	accepted string
 	// Tombstones that were written before expiry may be gone. They are below the offset keptFrom.
 	expiry   time.Time
 	keptFrom int64
-	// found is the first loss, or nil.
-	found error
 }
 
-// restart forgets the past of a destination that was emptied or restored.
-func (l *losses) restart(filled time.Time) {
+// restore continues the history of an earlier attempt.
+func (l *losses) restore(h history, acceptLoss bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.filled, l.found = filled, nil
+	l.history = h
+	if acceptLoss {
+		l.history.Loss = ""
+	}
+}
+
+// forget drops the losses of an empty destination that starts at an offset. It reports whether that
+// start is accepted, now or since an earlier attempt.
+func (l *losses) forget(start int64, acceptLoss bool) (accepted bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	accepted = acceptLoss || start == l.history.AcceptedStart
+	l.history, l.accepted = history{}, ""
+	if accepted {
+		l.history.AcceptedStart = start
+	}
+	return accepted
+}
+
+func (l *losses) setFill(began time.Time, end int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.history.FillBegan, l.history.FillEnd = began, end
+}
+
+// historyAt returns the history to store with the cursor at an offset. A finished fill is left out,
+// because an older backup may replace the destination while the job is down.
+func (l *losses) historyAt(offset int64) history {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	h := l.history
+	if offset >= h.FillEnd || h.Loss != "" {
+		h.FillBegan, h.FillEnd = time.Time{}, 0
+	}
+	return h
 }
 
 func (l *losses) setExpiry(expiry time.Time, keptFrom int64) {
@@ -35,79 +67,121 @@ func (l *losses) setExpiry(expiry time.Time, keptFrom int64) {
 	l.expiry, l.keptFrom = expiry, keptFrom
 }
 
+func (l *losses) tombstonesKeptFrom() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.keptFrom
+}
+
 // mayMissDelete reports whether a removed record at offset can be the tombstone of a written row.
 // Kafka removes a value a whole delete.retention.ms before its tombstone, so a more recent fill
 // has not read that value.
 func (l *losses) mayMissDelete(offset int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return offset < l.keptFrom && l.filled.Before(l.expiry)
+	return offset < l.keptFrom && l.history.FillBegan.Before(l.expiry)
 }
 
-// add reports whether loss is the first one.
-func (l *losses) add(loss error) bool {
+// add keeps the first accepted loss and the first other one. It reports whether it has kept loss.
+func (l *losses) add(loss string, accepted bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.found != nil {
+	first := &l.history.Loss
+	if accepted {
+		first = &l.accepted
+	}
+
+	if *first != "" {
 		return false
 	}
-	l.found = loss
+	*first = loss
 	return true
 }
 
-func (l *losses) first() error {
+// describe returns the loss for the status, or "".
+func (l *losses) describe(topic string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.found
+	if l.history.Loss == "" {
+		return l.accepted
+	}
+	return l.history.Loss + "; a start with --accept-loss=" + topic + " ends this warning"
 }
 
-// resumeAt continues at the cursor that a destination has returned. first is the beginning of the
-// partition.
-func (p *partition) resumeAt(cursor, first record.Position) {
+// resumeAt continues at the cursor that a destination has returned. The partition begins at first
+// and has the high watermark end.
+func (p *partition) resumeAt(cursor, first record.Position, end int64) {
 	before := p.progress().cursor
 	p.moveTo(cursor)
 
 	// Retention can also have caught up with a cursor, but such a cursor has a leader epoch.
 	switch {
 	case cursor.Offset == first.Offset && cursor.LeaderEpoch == first.LeaderEpoch:
-		p.beginFill(first)
-	case cursor.Offset < before.Offset && p.reader.keyed:
-		p.losses.restart(time.Time{})
+		p.beginFill(first.Offset, end)
+	case cursor.Offset < before.Offset: // a backup, which may be older than the fill
+		p.losses.setFill(time.Time{}, 0)
 	}
 }
 
 // beginFill checks that an empty destination can get the whole partition.
-func (p *partition) beginFill(first record.Position) {
-	p.losses.restart(time.Now())
-	if first.Offset == 0 {
+func (p *partition) beginFill(start, end int64) {
+	r := p.reader
+	accepted := p.losses.forget(start, r.acceptsLoss())
+	if r.keyed {
+		p.losses.setFill(time.Now(), end)
+	}
+	if start == 0 {
 		return
 	}
 
-	r := p.reader
-	loss := fmt.Errorf("the destination starts at offset %d, because the earlier records were deleted", first.Offset)
-	if !r.needsAllKeys || settings.AcceptsLoss(r.settings, first.Topic) {
-		p.reportLoss(loss)
+	loss := fmt.Sprintf("the destination starts at offset %d, because the earlier records were deleted", start)
+	if accepted || !r.needsAllKeys {
+		p.reportLoss(loss, accepted)
 		return
 	}
-	r.haltPartition(p.number, fmt.Errorf("%w; the table would lack the keys that have not changed since; "+
-		"restore a backup, or restart with --accept-loss=%s and set cleanup.policy=compact", loss, first.Topic))
+	r.haltPartition(p.number, fmt.Errorf("%s; the table would lack the keys that have not changed since; "+
+		"restore a backup, or restart with --accept-loss=%s and set cleanup.policy=compact", loss, r.sink.Topic))
 }
 
 // noteCompacted judges records that compaction has removed, at offset or after it.
 func (p *partition) noteCompacted(offset int64) {
+	var loss string
 	switch {
-	case p.losses.first() != nil:
 	case !p.reader.keyed:
-		p.reportLoss(fmt.Errorf("compaction has removed records from offset %d on before they were read", offset))
+		loss = fmt.Sprintf("compaction has removed records from offset %d on before they were read", offset)
 	case p.losses.mayMissDelete(offset):
-		p.reportLoss(fmt.Errorf("compaction has removed unread records from offset %d on that are older than "+
-			"delete.retention.ms, so deleted rows may remain; empty the destination and fill it again", offset))
+		loss = fmt.Sprintf("compaction has removed unread records from offset %d on that are older than "+
+			"delete.retention.ms, so deleted rows may remain; empty the destination and fill it again", offset)
+	default:
+		return
+	}
+	p.reportLoss(loss, p.reader.acceptsLoss())
+}
+
+// checkMovedKeys looks for an old value whose key has moved to another partition. A tombstone there
+// does not remove the value here, and may have expired since.
+func (p *partition) checkMovedKeys(records []record.Record) {
+	r := p.reader
+	if !r.keyed || r.keepsTombstones.Load() {
+		return
+	}
+
+	keptFrom := p.losses.tombstonesKeptFrom()
+	for i := 0; i < len(records) && records[i].Offset < keptFrom; i++ {
+		old := &records[i]
+		home, known := r.sink.PartitionOf(old.Key, r.width)
+		if known && home != p.number && old.Value != nil {
+			p.reportLoss(fmt.Sprintf("the key at offset %d has moved to partition %d, where its delete may have "+
+				"expired, so deleted rows may be back; restore a backup, or delete those rows", old.Offset, home),
+				r.acceptsLoss())
+			return
+		}
 	}
 }
 
 // reportLoss logs the first loss of the partition, and keeps it for the status.
-func (p *partition) reportLoss(loss error) {
-	if p.losses.add(loss) {
+func (p *partition) reportLoss(loss string, accepted bool) {
+	if p.losses.add(loss, accepted) {
 		r := p.reader
 		r.logger.Warn(r.kind+" may lack records", "topic", r.sink.Topic, "partition", p.number, "because", loss)
 	}
@@ -121,7 +195,7 @@ func (r *reader) lossWarnings() (warnings []string) {
 
 	var lacking []string
 	for _, p := range r.partitions {
-		if loss := p.losses.first(); loss != nil {
+		if loss := p.losses.describe(r.sink.Topic); loss != "" {
 			lacking = append(lacking, fmt.Sprintf("sink %s: %s may lack records of %s-%d: %v",
 				r.sink.Name, r.kind, r.sink.Topic, p.number, loss))
 		}

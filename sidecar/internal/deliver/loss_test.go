@@ -2,19 +2,22 @@ package deliver
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/tests/kafkatest"
-	"github.com/weirstream/weir/topology"
 )
 
 // cursorAt is a destination that takes all records. It has stored this offset, or none if it is 0.
@@ -34,19 +37,62 @@ func (cursorAt) Write(_, _ context.Context, b destination.Batch) (destination.Pr
 	return destination.Progress{Taken: len(b.Records), Cursor: b.Next}, nil
 }
 
+// failingFill is an empty destination whose writes fail.
+type failingFill struct{ cursorAt }
+
+func (f failingFill) Writer(int32) destination.Writer { return f }
+
+func (failingFill) Write(_, _ context.Context, _ destination.Batch) (destination.Progress, error) {
+	return destination.Progress{}, os.ErrClosed
+}
+
 func appendingAt(offset cursorAt) target { return target{to: offset, kind: "files", batch: 10} }
 
 func upsertingAt(offset cursorAt) target {
 	return target{to: offset, kind: "postgres", batch: 10, keyed: true, needsAllKeys: true}
 }
 
-// wantReport reads the topic out until it ends or halts. want is a part of the warnings and errors,
-// or "" if there must be none.
+// lossJob runs attempts that share a checkpoint store.
+type lossJob struct {
+	t           *testing.T
+	kafka       *kafkatest.FakeCluster
+	catalog     *checkpoint.Catalog
+	partitioner string
+}
+
+func newLossJob(t *testing.T, f *kafkatest.FakeCluster) *lossJob {
+	store, err := checkpoint.NewDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	catalog, err := checkpoint.NewCatalog(store, "j")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &lossJob{t, f, catalog, "murmur2"}
+}
+
+// wantReport runs the first attempt of a new job.
 func wantReport(t *testing.T, f *kafkatest.FakeCluster, to target, want string, acceptLoss ...string) {
 	t.Helper()
+	newLossJob(t, f).wantReport(to, want, acceptLoss...)
+}
+
+// wantReport reads the topic out until it ends or halts. want is a part of the warnings and errors,
+// or "" if there must be none.
+func (j *lossJob) wantReport(to target, want string, acceptLoss ...string) {
+	t, f := j.t, j.kafka
+	t.Helper()
+	c, err := config.Parse("p.yaml", []byte(`{version: 1, job: j, sources: {in: {topic: in, format: json}},
+  sinks: {s: {from: in, topic: out, partitioner: `+j.partitioner+`}}}`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	s := &settings.Settings{Logger: slog.New(slog.DiscardHandler), AcceptLoss: acceptLoss}
 	s.Kafka.Brokers, s.Timeouts.Start = f.Brokers(), time.Minute
-	r := &reader{target: to, settings: s, sink: &topology.SinkNode{Name: "s", Topic: "out"}, logger: s.Logger, width: 1}
+	r := newReader(s, &c.Graph.Sinks[0], to)
+	r.catalog, r.width = j.catalog, len(f.Offsets("out"))
 	p := r.add(unknownCursors(r.sink, 1)[0])
 
 	var running sync.WaitGroup
@@ -138,4 +184,90 @@ func TestATombstoneExpiresBeforeItIsRead(t *testing.T) {
 	wantReport(t, f, upsertingAt(2), "deleted rows may remain")
 	wantReport(t, f, upsertingAt(3), "")
 	wantReport(t, f, upsertingAt(0), "")
+}
+
+func TestALossIsReportedUntilItIsAcceptedOrRepaired(t *testing.T) {
+	t.Parallel()
+	f := topicWith(t, "a b B c z", 2*time.Hour, "cleanup.policy=compact", "delete.retention.ms=3600000")
+	f.Compact()
+	j := newLossJob(t, f)
+
+	j.wantReport(upsertingAt(2), "deleted rows may remain")
+	j.wantReport(upsertingAt(4), "--accept-loss=out ends this warning")
+	j.wantReport(upsertingAt(4), "", "out")
+	j.wantReport(upsertingAt(4), "")
+
+	j.wantReport(upsertingAt(2), "deleted rows may remain")
+	j.wantReport(upsertingAt(0), "")
+	j.wantReport(upsertingAt(4), "")
+}
+
+func TestARestartDuringAFillMissesNoDelete(t *testing.T) {
+	t.Parallel()
+	f := topicWith(t, "a b B c z", 2*time.Hour, "cleanup.policy=compact", "delete.retention.ms=3600000")
+	f.Compact()
+	j := newLossJob(t, f)
+
+	interrupted := upsertingAt(0)
+	interrupted.to = failingFill{}
+	j.wantReport(interrupted, os.ErrClosed.Error())
+	j.wantReport(upsertingAt(1), "")
+
+	// After the fill, the same cursor is that of a backup.
+	f.Produce("out", kafkatest.Record{Key: []byte("y"), Value: []byte("{}")})
+	j.wantReport(upsertingAt(5), "")
+	j.wantReport(upsertingAt(1), "deleted rows may remain")
+}
+
+func TestAnAcceptedStartDoesNotHaltAgain(t *testing.T) {
+	t.Parallel()
+	f := topicWith(t, "a b c", 0)
+	j := newLossJob(t, f)
+	for _, start := range []int64{1, 2} {
+		if err := f.DeleteRecords("out", 0, start); err != nil {
+			t.Fatal(err)
+		}
+		j.wantReport(upsertingAt(0), "restart with --accept-loss=out")
+		j.wantReport(upsertingAt(0), "may lack records", "out")
+		j.wantReport(upsertingAt(0), "may lack records")
+	}
+}
+
+func TestAFillFromATopicThatHasGainedPartitions(t *testing.T) {
+	t.Parallel()
+	// Of two partitions, murmur2 gives the key d the second one, and crc32 does so for the key a.
+	for _, c := range []struct {
+		keys, partitioner, policy string
+		age                       time.Duration
+		want                      string
+	}{
+		{"a d", "murmur2", "compact", 2 * time.Hour, "the key at offset 1 has moved to partition 1"},
+		{"d a", "crc32", "compact", 2 * time.Hour, "the key at offset 1 has moved to partition 1"},
+		{"a D", "murmur2", "compact", 2 * time.Hour, ""},
+		{"a d", "murmur2", "compact", 0, ""},
+		{"a d", "murmur2", "delete", 2 * time.Hour, ""},
+	} {
+		f := topicWith(t, c.keys, c.age, "cleanup.policy="+c.policy, "delete.retention.ms=3600000")
+		f.AddPartitions("out", 2)
+		j := newLossJob(t, f)
+		j.partitioner = c.partitioner
+		j.wantReport(upsertingAt(0), c.want)
+	}
+}
+
+func TestALossNoteOfVersion1(t *testing.T) {
+	golden, err := os.ReadFile("testdata/loss-1.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	began := time.Date(2026, 1, 31, 8, 0, 0, 0, time.UTC)
+	want := lossNote{lossNoteVersion, "postgres", "out", 2, history{began, 90, 7, "records are gone"}}
+	var got lossNote
+	if err := json.Unmarshal(golden, &got); err != nil || got != want {
+		t.Errorf("read %+v: %v", got, err)
+	}
+	if text, err := json.Marshal(want); err != nil || string(text)+"\n" != string(golden) {
+		t.Errorf("wrote %s: %v", text, err)
+	}
 }

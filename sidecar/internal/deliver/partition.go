@@ -29,11 +29,12 @@ type partition struct {
 	losses  losses
 	// halted belongs to the goroutine of the reader.
 	halted bool
-	// writer, decoder and delay belong to the goroutine of run, while there is one.
-	writer  destination.Writer
-	decoder *decoder
-	delay   backoff.Delay
-	mu      struct {
+	// savedHistory, writer, decoder and delay belong to the goroutine of run, while there is one.
+	savedHistory history
+	writer       destination.Writer
+	decoder      *decoder
+	delay        backoff.Delay
+	mu           struct {
 		sync.Mutex
 		progress
 	}
@@ -74,6 +75,7 @@ func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 		if p.take(lane, &pending) {
 			next.Offset, next.LeaderEpoch = pending.Next, pending.LeaderEpoch
 			p.noteEnd(pending.Next)
+			p.checkMovedKeys(pending.Records)
 		} else {
 			if err := p.flushAtEnd(ctx, calls, next); err != nil {
 				return err
@@ -126,6 +128,10 @@ func (p *partition) deliver(ctx, calls context.Context, b destination.Batch) err
 
 // write decodes the first records of b, and writes them until one write fails.
 func (p *partition) write(ctx, calls context.Context, b destination.Batch) (taken int, err error) {
+	if err := p.saveHistory(ctx); err != nil {
+		return 0, err
+	}
+
 	rest, err := p.decoder.decode(ctx, b)
 	if err != nil {
 		return 0, err

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
@@ -60,10 +61,16 @@ type reader struct {
 	logger     *slog.Logger
 	partitions []*partition
 	schemas    schemas
+	// catalog holds the histories of the partitions, unless it is nil.
+	catalog *checkpoint.Catalog
+	// historiesLoaded belongs to the goroutine of run.
+	historiesLoaded bool
 	// flushing is set by Group.Flush.
 	flushing atomic.Bool
 	// compacted is true while the topic is compacted, although the destination needs every record.
 	compacted atomic.Bool
+	// keepsTombstones is true while the topic of a keyed destination is known not to be compacted.
+	keepsTombstones atomic.Bool
 	// width is the number of partitions on all instances. It is set only for a destination.Resumer.
 	width int
 	// problem is why reading cannot start or continue, or nil.
@@ -137,6 +144,9 @@ func (r *reader) read(ctx, calls context.Context) error {
 		return unreadable(err)
 	}
 	defer cluster.Close()
+	if err := r.loadHistories(ctx); err != nil {
+		return err
+	}
 	if err := r.resume(ctx, cluster); err != nil {
 		return err
 	}

@@ -45,11 +45,11 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 			return err
 		case !first.TopicID.Replaces(cursor.TopicID):
 			cursor.TopicID = first.TopicID // the cursor may be from before the brokers reported IDs
-			p.resumeAt(cursor, first)
+			p.resumeAt(cursor, first, ends[p.number])
 		case settings.AcceptsLoss(r.settings, first.Topic):
 			r.logger.Warn("discarding the stored offset of a recreated topic because of --accept-loss",
 				"topic", first.Topic, "partition", p.number)
-			p.resumeAt(first, first)
+			p.resumeAt(first, first, ends[p.number])
 		default:
 			r.haltPartition(p.number, fmt.Errorf("the topic was recreated: the stored offset %d belongs to topic ID %s, not %s; "+
 				"restart with --accept-loss=%s to write the new topic from its beginning, "+

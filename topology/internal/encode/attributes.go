@@ -25,6 +25,18 @@ const (
 // KeepsKeysTogether reports whether all records of a key go to one partition.
 func (s *Sink) KeepsKeysTogether() bool { return s.Partitioner != roundRobin }
 
+// PartitionOf returns the partition of a written key. known is false for a key with a schema, which
+// is partitioned by its text.
+func (s *Sink) PartitionOf(key []byte, partitions int) (partition int32, known bool) {
+	switch keySchema, _ := s.Writers(); {
+	case len(key) == 0 || keySchema != nil || !s.KeepsKeysTogether():
+		return 0, false
+	case s.Partitioner == crc32Partitioner:
+		return int32(crc32.ChecksumIEEE(key) % uint32(partitions)), true //nolint:gosec // a partition count fits
+	}
+	return int32(record.GroupOf(key, partitions)), true
+}
+
 // Attributes describes the step that sets headers, timestamp and partition for one input of a sink.
 // The step runs before the records move to the subtask that writes their partition.
 type Attributes struct {

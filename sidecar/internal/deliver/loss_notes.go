@@ -1,0 +1,104 @@
+package deliver
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/sidecar/internal/settings"
+)
+
+const (
+	// lossNotes is the kind of the notes in the checkpoint store.
+	lossNotes       = "losses"
+	lossNoteVersion = 1
+)
+
+// lossNote passes the history of one partition on to later attempts. It is a stored format. A
+// partition with an empty history has no note.
+type lossNote struct {
+	Version     int    `json:"version"`
+	Destination string `json:"destination"`
+	Topic       string `json:"topic"`
+	Partition   int32  `json:"partition"`
+	history
+}
+
+// history has the facts about a destination that its cursor does not tell.
+type history struct {
+	// FillBegan is when a keyed destination had no record of the partition, and FillEnd is where the
+	// partition ended then. Both are zero after the fill.
+	FillBegan time.Time `json:"fill_began,omitzero"`
+	FillEnd   int64     `json:"fill_end,omitempty"`
+	// AcceptedStart is the offset at which --accept-loss has let a fill begin.
+	AcceptedStart int64 `json:"accepted_start,omitempty"`
+	// Loss describes the first loss that nobody has accepted, or is empty.
+	Loss string `json:"loss,omitempty"`
+}
+
+// loadHistories gives each partition its stored history, once per attempt.
+func (r *reader) loadHistories(ctx context.Context) error {
+	if r.catalog == nil || r.historiesLoaded {
+		return nil
+	}
+	ctx, cancel := r.starting(ctx)
+	defer cancel()
+
+	texts, err := r.catalog.Notes(lossNotes).Texts(ctx)
+	if err != nil {
+		return err
+	}
+
+	stored := map[int32]history{}
+	for _, text := range texts {
+		var n lossNote
+		switch err := json.Unmarshal([]byte(text), &n); {
+		case n.Version > lossNoteVersion:
+			return fmt.Errorf("notes/losses in the checkpoint store has the version %d; upgrade Weir", n.Version)
+		case err != nil:
+			return fmt.Errorf("notes/losses in the checkpoint store is damaged; remove it: %w", err)
+		case n.Destination == r.kind && n.Topic == r.sink.Topic:
+			stored[n.Partition] = n.history
+		}
+	}
+
+	for _, p := range r.partitions {
+		p.savedHistory = stored[p.number]
+		p.losses.restore(p.savedHistory, r.acceptsLoss())
+	}
+	r.historiesLoaded = true
+	return nil
+}
+
+func (r *reader) acceptsLoss() bool { return settings.AcceptsLoss(r.settings, r.sink.Topic) }
+
+// saveHistory stores a changed history. It precedes each write, because no later attempt can find
+// a loss that the cursor has passed.
+func (p *partition) saveHistory(ctx context.Context) error {
+	r := p.reader
+	now := p.losses.historyAt(p.progress().cursor.Offset)
+	if now == p.savedHistory || r.catalog == nil {
+		return nil
+	}
+	ctx, cancel := r.starting(ctx)
+	defer cancel()
+
+	notes := r.catalog.Notes(lossNotes)
+	key := fmt.Sprintf("%s %s %d", r.kind, r.sink.Topic, p.number)
+	if err := notes.Remove(ctx, key); err != nil {
+		return fmt.Errorf("updating notes/losses in the checkpoint store: %w", err)
+	}
+
+	if now != (history{}) {
+		text, err := json.Marshal(lossNote{lossNoteVersion, r.kind, r.sink.Topic, p.number, now})
+		if err != nil {
+			return err
+		}
+		if err := notes.Create(ctx, key, string(text)); err != nil {
+			return err
+		}
+	}
+	p.savedHistory = now
+	return nil
+}

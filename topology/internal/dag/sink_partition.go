@@ -1,0 +1,7 @@
+package dag
+
+// PartitionOf returns the partition to which the sink sends a key of its topic. known is false if
+// the bytes of the key do not decide that.
+func (s *SinkView) PartitionOf(key []byte, partitions int) (partition int32, known bool) {
+	return SinkOf(s).Encoding.PartitionOf(key, partitions)
+}
