@@ -14,6 +14,9 @@ import (
 // deletionChecks is the number of checks for deleted topics in the time that a topic may be gone.
 const deletionChecks = 12
 
+// lastCheckTimeout limits the check for deleted topics at the end of an attempt.
+const lastCheckTimeout = 2 * time.Second
+
 // matchedTopic is a topic that a pattern has selected.
 type matchedTopic struct {
 	name     string
@@ -31,6 +34,7 @@ func (a *attempt) watchDeletions(ctx context.Context) {
 	}
 	topics, names := a.matchedTopics(ctx)
 	a.forgetOldDeletions(ctx)
+	defer a.noteLastDeletions(ctx, topics, names)
 
 	var failing seldom.Log
 	for sleep.For(ctx, s.Timeouts.Missing/deletionChecks) == nil {
@@ -52,6 +56,25 @@ func (a *attempt) watchDeletions(ctx context.Context) {
 			a.status.NoteDrain(a.Number, "the matching topic "+confirmed+" was deleted")
 			a.drain()
 			return
+		}
+	}
+}
+
+// noteLastDeletions checks once more when ctx ends. The attempt may end for any reason just after a
+// deletion, and the next one cannot know where the topic ended.
+func (a *attempt) noteLastDeletions(ctx context.Context, topics []*matchedTopic, names []string) {
+	<-ctx.Done()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCheckTimeout)
+	defer cancel()
+
+	for range 2 { // the first call may only wait for a request that is older than the deletion
+		_ = a.kafka.Look(ctx, names...) // checkDeleted finds out which topics an error concerns
+	}
+
+	var failing seldom.Log
+	for _, t := range topics {
+		if err := a.checkDeleted(ctx, t); err != nil {
+			failing.Warn(a.settings.Logger, "cannot check for a deleted topic", "topic", t.name, "error", err)
 		}
 	}
 }

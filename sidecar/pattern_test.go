@@ -277,7 +277,6 @@ func TestAMatchingTopicIsDeletedWhileTheJobRuns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := fakeRegions(t, allRegions)
-			r.settings.Timeouts.Missing = 6 * time.Second
 			for _, region := range []string{"a", "b"} {
 				r.create(region, 1)
 				r.send(region, 0, 1)
@@ -302,6 +301,27 @@ func TestAMatchingTopicIsDeletedWhileTheJobRuns(t *testing.T) {
 			r.checkCounts()
 		})
 	}
+}
+
+func TestAMatchingTopicIsDeletedJustBeforeAnAttemptEnds(t *testing.T) {
+	t.Parallel()
+	r := fakeRegions(t, allRegions)
+	r.settings.Timeouts.Missing = time.Hour // no periodic check sees the deletion
+	for _, region := range []string{"a", "b"} {
+		r.create(region, 1)
+		r.send(region, 0, 1)
+	}
+	r.start()
+	r.await()
+	r.e.DeleteTopic(r.in + ".a")
+	r.stop()
+
+	r.settings.Timeouts.Missing = 200 * time.Millisecond
+	r.send("b", 0, 2)
+	r.start()
+	r.await()
+	r.stop()
+	r.checkCounts()
 }
 
 func TestAMatchingTopicIsDeletedWhileTheJobIsDown(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 const deletionVersion = 1
@@ -45,6 +46,16 @@ func (d *Deletion) ReadBy(positions []record.Position) bool {
 	return reached == len(d.Ends)
 }
 
+// WithoutDeleted leaves out the positions in topics that g would read, but that the plan lacks.
+func WithoutDeleted(g *topology.Graph, planned []topology.Source, positions []record.Position) []record.Position {
+	exists := map[string]bool{}
+	for _, source := range planned {
+		exists[source.Topic] = true
+	}
+	isDeleted := func(p record.Position) bool { return !exists[p.Topic] && Continues(g, p) }
+	return slices.DeleteFunc(slices.Clone(positions), isDeleted)
+}
+
 // ConfirmAfter returns how long a topic that the job has read must be gone before the job believes
 // that. It is shorter than missing, after which the consumer would fail the attempt.
 func ConfirmAfter(missing time.Duration) time.Duration { return missing / 2 }
@@ -55,8 +66,20 @@ type Deletions struct{ notes checkpoint.Notes }
 // DeletionsOf returns the deletions of a job.
 func DeletionsOf(c *checkpoint.Catalog) Deletions { return Deletions{c.Notes("deletions")} }
 
-// Put stores d in place of any other deletion of its source.
+// Put stores d in place of any other deletion of its source. No end of the same topic becomes
+// lower, because d may come from a replaced coordinator.
 func (all Deletions) Put(ctx context.Context, d Deletion) error {
+	before, err := all.Get(ctx, d.Source)
+	if err != nil {
+		return err
+	}
+	if before != nil && before.TopicID == d.TopicID && before.Ends != nil {
+		for partition, end := range d.Ends {
+			before.Ends[partition] = max(before.Ends[partition], end)
+		}
+		d.Ends = before.Ends
+	}
+
 	d.Version = deletionVersion
 	text, err := json.Marshal(d)
 	if err != nil {

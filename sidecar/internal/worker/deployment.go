@@ -184,7 +184,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	defer cancel()
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
 		Sources:   inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions),
-		Positions: dep.deploy.Positions, Ends: dep.deploy.Ends,
+		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
