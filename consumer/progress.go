@@ -31,6 +31,9 @@ type progress struct {
 	// sight belongs to the holder, and seen is its total for the subtask.
 	sight sight.Meter
 	seen  atomic.Int64
+	// hidden is an end that a transaction has kept the holder from reaching, or nil. It belongs to
+	// the holder.
+	hidden *leaderEnd
 	// unpolled counts the fetches that are in the lane or set aside.
 	unpolled atomic.Int64
 	// end is the last stable offset. It is valid once endKnown is true.
@@ -44,7 +47,11 @@ type progress struct {
 }
 
 // proof is a request that found the end of a partition. It counts as recent until expires.
-type proof struct{ sent, expires time.Time }
+type proof struct {
+	sent, expires time.Time
+	// overtaken is true if a later transaction was open by the time that end was reached.
+	overtaken bool
+}
 
 // leaderEnd is the high watermark of a leader, and the send time of the request for it.
 type leaderEnd struct {
@@ -77,7 +84,7 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 }
 
 // Seen returns for how long the consumer could see a partition in total. That leaves out failed
-// and hanging fetches, open transactions, and pauses. It belongs to the goroutine of the lane's
+// and hanging fetches and transactions, and pauses. It belongs to the goroutine of the lane's
 // subtask.
 func (l *Lane) Seen(at record.SourcePartition) time.Duration {
 	p := l.partition(at)
@@ -107,7 +114,8 @@ func (c *Consumer) AtEnd() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !slices.ContainsFunc(c.mu.parts, func(p *partition) bool {
-		return p.flow.stopped() || p.progress.caughtUp.Load() == nil || p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
+		last := p.progress.caughtUp.Load()
+		return p.flow.stopped() || last == nil || last.overtaken || p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
 	})
 }
 
@@ -149,25 +157,53 @@ func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 		return
 	}
 
+	if p.progress.hidden != nil && len(got.Aborted) > 0 {
+		p.loseSight()
+	}
+
+	end := leaderEnd{offset: got.HighWatermark, sent: sent}
 	if p.replica.following {
-		end := p.progress.leaderEnd.Load()
-		if end == nil || p.next < end.offset {
+		leader := p.progress.leaderEnd.Load()
+		if leader == nil {
 			p.progress.caughtUp.Store(nil)
 			return
 		}
-		sent = end.sent
+		end = leaderEnd{offset: max(end.offset, leader.offset), sent: leader.sent}
 	}
 
 	switch {
-	case p.next >= got.HighWatermark:
-		p.progress.sight.See(sent)
-		p.noteCaughtUp(sent)
-	case got.LastStable < got.HighWatermark:
-		p.loseSight()
+	case p.next >= end.offset:
+		p.progress.hidden = nil
+		p.progress.sight.See(end.sent)
+		p.noteCaughtUp(end.sent)
+	case got.LastStable < got.HighWatermark && p.next >= got.LastStable:
+		p.noteOpenTransaction(end)
+	case got.LastStable < end.offset || p.progress.hidden != nil: // an abort may be among the unread records
+		p.progress.caughtUp.Store(nil)
 	default:
-		p.progress.sight.See(sent)
+		p.progress.sight.See(end.sent)
 		p.progress.caughtUp.Store(nil)
 	}
+}
+
+// noteOpenTransaction notes that all records before an open transaction are fetched. A producer may
+// always have one open. Reaching the end that an earlier request found is then the only proof, and
+// it holds for the time of that request.
+func (p *partition) noteOpenTransaction(end leaderEnd) {
+	if last := p.progress.caughtUp.Load(); last != nil && !last.overtaken {
+		p.progress.caughtUp.Store(nil)
+	}
+
+	if earlier := p.progress.hidden; earlier != nil {
+		if p.next < earlier.offset {
+			return
+		}
+		p.progress.sight.See(earlier.sent)
+		p.publish(&proof{sent: earlier.sent, expires: time.Now().Add(staleSlack), overtaken: true})
+	}
+
+	p.progress.hidden = &end
+	p.progress.sight.Hide()
 }
 
 // noteCaughtUp publishes that the request of the given time has found the end of the partition.
@@ -179,7 +215,12 @@ func (p *partition) noteCaughtUp(sent time.Time) {
 
 	now := time.Now()
 	nextResponse := 2*now.Sub(sent) + p.progress.sight.Wait
-	p.progress.caughtUp.Store(&proof{sent: sent, expires: now.Add(nextResponse + staleSlack)})
+	p.publish(&proof{sent: sent, expires: now.Add(nextResponse + staleSlack)})
+}
+
+// publish gives the subtask a proof, and the time in sight up to it.
+func (p *partition) publish(latest *proof) {
+	before := p.progress.caughtUp.Swap(latest)
 	p.progress.seen.Store(int64(p.progress.sight.Seen()))
 
 	if before == nil && p.progress.watched.Load() {
@@ -190,6 +231,7 @@ func (p *partition) noteCaughtUp(sent time.Time) {
 // loseSight notes that the holder cannot tell what the partition has.
 func (p *partition) loseSight() {
 	p.progress.sight.Lose()
+	p.progress.hidden = nil
 	p.progress.caughtUp.Store(nil)
 }
 

@@ -30,9 +30,13 @@ func TestSeenLeavesOutWhatHidesAPartition(t *testing.T) {
 		"lag": {func(_ *fetcher, p *partition) {
 			fetchFor(p, long, quick, &wire.Fetched{HighWatermark: 1, LastStable: 1})
 		}, long + quick},
-		"open transaction": {func(_ *fetcher, p *partition) {
+		"aborted transaction": {func(_ *fetcher, p *partition) {
 			fetchFor(p, long, quick, &wire.Fetched{HighWatermark: 1})
-		}, 0},
+			fetchFor(p, quick, quick, &wire.Fetched{Aborted: []wire.Aborted{{}}})
+		}, quick},
+		"hanging transaction": {func(_ *fetcher, p *partition) {
+			fetchFor(p, long, quick, &wire.Fetched{HighWatermark: 1})
+		}, 2*quick + sight.Jitter},
 		"lost connection": {func(f *fetcher, p *partition) {
 			f.leave(map[*partition]bool{p: true})
 			time.Sleep(long)
@@ -59,6 +63,44 @@ func TestSeenLeavesOutWhatHidesAPartition(t *testing.T) {
 					t.Errorf("the partition was seen for %v, want %v", got, c.want)
 				}
 			})
+		})
+	}
+}
+
+func TestTransactionsWithoutAGapAreInSightUnlessTheyAbort(t *testing.T) {
+	const quick, length, count = DefaultMaxWait, 10 * time.Second, 10
+
+	for _, aborted := range [][]wire.Aborted{nil, {{}}} {
+		synctest.Test(t, func(t *testing.T) {
+			f, lane := brokerless(1, 1<<20)
+			p := f.holding()[0]
+
+			var previous time.Time // when the last committed transaction was first seen
+			for range count {
+				began := time.Now()
+				p.next += 2
+				fetchFor(p, quick, quick, &wire.Fetched{LastStable: p.next, HighWatermark: p.next + 1, Aborted: aborted})
+				if got := lane.CaughtUp(p.at); !got.Equal(previous) {
+					t.Fatalf("aborted %v: caught up at %v, want %v", aborted, got, previous)
+				}
+
+				fetchFor(p, length-quick, quick, &wire.Fetched{LastStable: p.next, HighWatermark: p.next + 1})
+				if !lane.CaughtUp(p.at).IsZero() {
+					t.Fatal("caught up long after the last commit")
+				}
+				if aborted == nil {
+					previous = began
+				}
+			}
+
+			// The first two transactions set the pace, and the last two are not proven yet.
+			want := (count-4)*length + 2*(p.progress.sight.Wait+sight.Jitter)
+			if aborted != nil {
+				want = 0
+			}
+			if got := lane.Seen(p.at); got != want {
+				t.Errorf("aborted %v: seen for %v, want %v", aborted, got, want)
+			}
 		})
 	}
 }

@@ -12,6 +12,9 @@ const Jitter = 500 * time.Millisecond
 // A broker that hangs for a while fails no fetch, and neither does a suspended reader. Both differ
 // from a slow link in that the delay is sudden. An interval therefore counts only as far as the two
 // intervals before it were as long, give or take Wait and Jitter.
+//
+// Likewise, a producer that commits at a steady pace differs from one that hangs in a transaction.
+// An interval with a transaction is compared with the last two such intervals.
 type Meter struct {
 	// Wait is how long the reader and the broker may delay a fetch on purpose.
 	Wait time.Duration
@@ -20,29 +23,41 @@ type Meter struct {
 	// last is the send time of the last clear fetch. unbroken is true until Lose is called.
 	last     time.Time
 	unbroken bool
-	// recent holds the last two intervals.
-	recent [2]time.Duration
+	// hidden is true if Hide was called since then.
+	hidden bool
+	// transactions holds the last two intervals with a transaction, and fetches those without.
+	transactions, fetches [2]time.Duration
 }
 
-// See notes a fetch that succeeded and found no open transaction, by the time at which it was sent.
+// See notes a successful fetch, by the time at which it was sent. Each transaction that it found
+// open must have been committed since.
 func (m *Meter) See(sent time.Time) {
 	if !sent.After(m.last) {
 		return
 	}
 
 	if m.unbroken {
+		recent := &m.fetches
+		if m.hidden {
+			recent = &m.transactions
+		}
+
 		interval := sent.Sub(m.last)
-		usual := min(m.recent[0], m.recent[1])
+		usual := min(recent[0], recent[1])
 		m.seen += min(interval, usual+m.Wait+Jitter)
-		m.recent = [2]time.Duration{m.recent[1], interval}
+		*recent = [2]time.Duration{recent[1], interval}
 	}
 
 	m.last = sent
 	m.unbroken = true
+	m.hidden = false
 }
 
-// Lose notes a fetch that failed or found an open transaction. The time from the previous call of
-// See to the next one does not count.
+// Hide notes a fetch that found an open transaction.
+func (m *Meter) Hide() { m.hidden = true }
+
+// Lose notes a failed fetch or an aborted transaction. The time from the previous call of See to
+// the next one does not count.
 func (m *Meter) Lose() { m.unbroken = false }
 
 // Seen returns the total so far.

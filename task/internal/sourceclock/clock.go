@@ -20,8 +20,8 @@ import (
 // Input is what the clock needs of the consumer. The subtask's goroutine calls it between batches.
 type Input interface {
 	// CaughtUp returns the time at which a recent fetch was sent that found the end of the partition,
-	// if all records before that end have been polled. It returns zero if there is lag or an open
-	// transaction, or if no recent fetch has succeeded.
+	// if all records before that end have been polled. It returns zero if there is lag, if a
+	// transaction before that end is open, or if no recent fetch has succeeded.
 	CaughtUp(at record.SourcePartition) time.Time
 	// End returns the last stable offset of the partition. It is known once a batch has been polled.
 	End(at record.SourcePartition) (offset int64, known bool)
