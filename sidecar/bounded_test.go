@@ -63,6 +63,9 @@ func (b *bench) graphOf(format string, args ...any) *topology.Graph {
 	if err != nil {
 		b.t.Fatal(err)
 	}
+	if err := c.LoadSchemas(b.t.Context(), b.settings.Logger); err != nil {
+		b.t.Fatal(err)
+	}
 	return c.Graph
 }
 

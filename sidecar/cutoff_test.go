@@ -3,13 +3,21 @@ package sidecar_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -23,12 +31,15 @@ type salesBench struct {
 	// startTime is after the Kafka timestamps of the records that skip writes, and before all others.
 	startTime time.Time
 	log       bytes.Buffer
+	// format and timing are the format and the time of the source.
+	format, timing string
 }
 
 func newSalesBench(t *testing.T) *salesBench {
 	t.Helper()
 	b := &salesBench{fake: kafkatest.Fake(t), startTime: time.Now().Add(-time.Hour).UTC()}
 	b.bench = newBench(t, b.fake.Endpoint, statestore.Memory)
+	b.format, b.timing = "json", "from: at, unit: s, disorder: 5s"
 	b.in = b.e.CreateTopic("sales", 1)
 	b.settings.Logger = slog.New(slog.NewTextHandler(&b.log, nil))
 	return b
@@ -39,9 +50,9 @@ func (b *salesBench) use(start, last, operators string) {
 	b.t.Helper()
 	b.settings.Graph = b.graphOf(`
 sources:
-  s: {topic: %s, format: json, start: %s, time: {from: at, unit: s, disorder: 5s}, on_late: fail}
+  s: {topic: %s, format: %s, start: %s, time: {%s}, on_late: fail}
 operators: {%s, shown: {from: %s, map: {end: int(window_end / 1000), n: n}}}
-sinks: {out: {from: shown, topic: %s}}`, b.in, start, operators, last, b.copies)
+sinks: {out: {from: shown, topic: %s}}`, b.in, b.format, start, b.timing, operators, last, b.copies)
 }
 
 func salesCount(name, options string) string {
@@ -50,8 +61,36 @@ func salesCount(name, options string) string {
 
 func (b *salesBench) write(timestamp time.Time, seconds []int) {
 	for _, s := range seconds {
-		b.e.Produce(b.in, kafkatest.Record{Key: []byte("k"), Value: fmt.Appendf(nil, `{"at":%d}`, s), Time: timestamp})
+		value := fmt.Appendf(nil, `{"at":%d}`, s)
+		if b.format != "json" {
+			value = binary.AppendVarint(nil, int64(s))
+		}
+		b.e.Produce(b.in, kafkatest.Record{Key: []byte("k"), Value: value, Time: timestamp})
 	}
+}
+
+func (b *salesBench) useAvro() {
+	const schema = `{"type":"record","name":"Sale","fields":[{"name":"at","type":"long"}]}`
+	file := filepath.Join(b.t.TempDir(), "sale.avsc")
+	if err := os.WriteFile(file, []byte(schema), 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+	b.format = fmt.Sprintf("avro, schema: {file: %q}", file)
+}
+
+// refuseFetchesAt makes the brokers fail each fetch that begins at an offset.
+func (b *salesBench) refuseFetchesAt(offset int64) {
+	b.fake.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		b.fake.KeepControl()
+		topics := r.(*kmsg.FetchRequest).Topics
+		if len(topics) == 0 || topics[0].Partitions[0].FetchOffset != offset {
+			return nil, nil, false
+		}
+
+		response := r.ResponseKind().(*kmsg.FetchResponse)
+		response.ErrorCode = kerr.InvalidRecord.Code
+		return response, nil, true
+	})
 }
 
 func (b *salesBench) skip(seconds ...int) { b.write(b.startTime.Add(-time.Hour), seconds) }
@@ -170,6 +209,31 @@ func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
 			b.e.Produce(b.in, invalid...)
 			b.sell(25, 30)
 		}, "40:1", "window_skipped"},
+		"partial windows": {func(b *salesBench) {
+			b.skip(21)
+			b.sell(25, 30)
+			b.timing += ", partial_windows: write"
+			b.use("-1h", "w", tumbling)
+		}, "30:1 40:1", "window_partial"},
+		"a time in the future before the start": {func(b *salesBench) {
+			b.skip(9_000_000_000)
+			b.sell(8_000_000_000)
+			b.timing += ", ahead: 100000d"
+			b.use("-1h", "w", tumbling)
+		}, "8000000010:1", "window_partial"},
+		"Avro": {func(b *salesBench) {
+			b.useAvro()
+			b.e.Produce(b.in, kafkatest.Record{Value: []byte{0xff}, Time: b.startTime.Add(-time.Hour)})
+			b.skip(21)
+			b.sell(25, 30)
+			b.use("-1h", "w", tumbling)
+		}, "40:1", "window_skipped"},
+		"unreadable records before the start": {func(b *salesBench) {
+			old := kafkatest.Record{Value: []byte(`{"at":21}`), Time: b.startTime.Add(-time.Hour)}
+			b.e.Produce(b.in, slices.Repeat([]kafkatest.Record{old}, 1500)...)
+			b.sell(25)
+			b.refuseFetchesAt(500)
+		}, "30:1", "window_partial"},
 		"retention": {func(b *salesBench) {
 			b.sell(21, 25)
 			if err := b.fake.DeleteRecords(b.in, 0, 1); err != nil {
@@ -213,4 +277,79 @@ func TestAnAddedWindowReportsItsFirstRows(t *testing.T) {
 	b.use("earliest", "w", salesCount("w", "window: {size: 10s}"))
 	b.runUntil(2)
 	b.want("0:21 30:1", "window_partial")
+}
+
+func TestTheWarningComesInTimeToKeepACutWindow(t *testing.T) {
+	t.Parallel()
+	b := newSalesBench(t)
+	tumbling := salesCount("w", "window: {size: 10s}")
+	b.skip(21)
+	b.sell(25)
+	b.use("-1h", "w", tumbling)
+
+	b.start()
+	b.e.Until("the warning", func(context.Context) error {
+		status := b.job.Status()
+		if all := fmt.Sprint(status.ExplainedNotices(false)); !strings.Contains(all, "time.partial_windows: write") {
+			return errors.New(all)
+		}
+		return nil
+	})
+	b.stop()
+
+	plain := b.timing
+	b.timing += ", partial_windows: write"
+	b.use("-1h", "w", tumbling)
+	b.sell(26)
+	b.runUntil(0)
+
+	b.timing = plain // a running window never begins to skip
+	b.use("-1h", "w", tumbling)
+	b.sell(40)
+	b.runUntil(1)
+	b.want("30:2", "window_partial")
+}
+
+func TestALaterStartNamesTheOperatorsWithoutWindowsOnce(t *testing.T) {
+	t.Parallel()
+	for start, want := range map[string]int{"-1h": 1, "latest": 1, "earliest": 0} {
+		b := newSalesBench(t)
+		b.skip(21)
+		b.use(start, "w", `daily: {from: s, key: int(at / 86400), aggregate: {n: count()}},
+  w: {from: daily, map: {window_end: "0", n: n}}`)
+
+		b.settings.Until = "end"
+		b.finishes()
+		b.finishes()
+		if got := strings.Count(b.log.String(), "operators=[daily]"); got != want {
+			t.Errorf("start %s: %d warnings, want %d:\n%s", start, got, want, &b.log)
+		}
+	}
+}
+
+func TestEveryInstanceSkipsACutWindowUnderANewCoordinator(t *testing.T) {
+	t.Parallel()
+	b := newSalesBench(t)
+	g := newEnsemble(t, b.e, 3, 3)
+	b.skip(100)
+	b.use("latest", "w", `w: {from: s, key: at % 20, window: {size: 100s}, aggregate: {n: count()}}`)
+	for _, m := range g.members {
+		m.settings.Graph = b.settings.Graph
+	}
+
+	g.startAll()
+	first := g.role(admin.RoleCoordinator)
+	first.ready()
+	first.stop()
+	first.start()
+
+	for second := 101; second <= 120; second++ {
+		b.sell(second)
+	}
+	b.sell(200, 400)
+	b.produced = 1
+	b.awaitCopies()
+
+	g.stopAll()
+	b.wantCopies(`{"end":300,"n":1}`)
 }

@@ -11,3 +11,8 @@ import (
 func (g *Graph) Cutoffs(transitions []Transition, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
 	return migrate.Cutoffs(g.inner(), transitions, ofSource)
 }
+
+// WithoutCutoff returns the operators with state and without windows that a source feeds.
+func (g *Graph) WithoutCutoff(source string) []string {
+	return migrate.WithoutCutoff(g.inner(), source)
+}

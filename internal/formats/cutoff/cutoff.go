@@ -34,6 +34,13 @@ func (c Cutoff) Merge(other Cutoff) Cutoff {
 	}
 }
 
+// WithoutSkipping returns a cutoff that reports the windows which c skips.
+func (c Cutoff) WithoutSkipping() Cutoff {
+	c.Missed = max(c.Missed, c.Skipped)
+	c.Skipped = None().Skipped
+	return c
+}
+
 // Delayer is implemented by the state of a verb whose results can be later than their records.
 type Delayer interface {
 	// LastResult returns the latest event time of a result that depends on a record of the time t.

@@ -98,10 +98,14 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.MatchCut:
 		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
 			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", n.Node, records)
+	case notice.WindowCut:
+		return fmt.Sprintf("%s received %s for windows that were open at the start of a source. It skips those "+
+			"windows, because they would be partial. To write them, set %s before they close.",
+			n.Node, records, s.partialWindows())
 	case notice.WindowSkipped:
-		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, "+
-			"and would be partial. To get them, run a new job that starts before those windows.",
-			n.Node, counted(n.Count, "row"))
+		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be "+
+			"partial. To get them whole, run a new job that starts before those windows. To write partial rows, "+
+			"set %s.", n.Node, counted(n.Count, "row"), s.partialWindows())
 	case notice.WindowPartial:
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",

@@ -42,6 +42,11 @@ func (s *Status) timeSettings(c *SourceClock) timeSettings {
 	}
 }
 
+// partialWindows names the setting that writes the windows which a start cuts.
+func (s *Status) partialWindows() string {
+	return s.worded("time.partial_windows: write on the source", "'weir.time.partial_windows' = 'write' on the table")
+}
+
 const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(seconds, 0)"
 
 // watermarkRemedy is disorderRemedy for a script. enough is in seconds.

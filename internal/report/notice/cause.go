@@ -49,6 +49,8 @@ const (
 	TopCut
 	// MatchCut counts the partial matches that were discarded at the limits of their key.
 	MatchCut
+	// WindowCut counts the records of windows that will be skipped, while those are still open.
+	WindowCut
 	// WindowSkipped counts the rows that were not written because a source starts inside their window.
 	// WindowPartial counts those that were written although their window may lack records.
 	WindowSkipped
@@ -79,7 +81,7 @@ var names = [causes]string{
 	Late: "late", LateDropped: "late_dropped", DelayedDropped: "delayed_dropped", DelayedPassed: "delayed_passed",
 	Disorder: "disorder", FastClock: "fast_clock", Idleness: "idleness", Added: "added", Restored: "restored",
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
-	WindowSkipped: "window_skipped", WindowPartial: "window_partial",
+	WindowCut: "window_cut", WindowSkipped: "window_skipped", WindowPartial: "window_partial",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled",

@@ -107,6 +107,7 @@ func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error
 		} else if err != nil {
 			return err
 		}
+		e.warnOfLaterStart(graph, r)
 		e.feed.add(source, r)
 		partitions[source.Name] = len(r.lanes())
 	}
@@ -114,6 +115,22 @@ func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error
 	o := offline.Options{Graph: graph, Partitions: partitions, Start: e.feed.now}
 	e.job, err = offline.StartStreaming(o, offline.Streams{Source: &e.feed, Write: e.write})
 	return err
+}
+
+// warnOfLaterStart warns if a query with state leaves out the first records of a topic.
+func (e *execution) warnOfLaterStart(graph *topology.Graph, r reader) {
+	t, ok := r.(*topicReader)
+	if !ok || !t.startsLater {
+		return
+	}
+
+	for i := range graph.Operators {
+		if graph.Operators[i].Keyed {
+			e.Warn("'scan.startup.mode' leaves out earlier records of " + t.table.Name +
+				", so totals and the first windows may be partial")
+			return
+		}
+	}
 }
 
 func (e *execution) write(topic string, records []record.Record) {

@@ -27,6 +27,8 @@ type topicReader struct {
 	// decoder is nil unless the values have a schema.
 	decoder *tail.Decoder
 	checked time.Time
+	// startsLater is true if the topic has records before the start of the query.
+	startsLater bool
 }
 
 func newTopicReader(ctx context.Context, t *topic, table *check.Table, follow bool) (reader, error) {
@@ -42,10 +44,11 @@ func newTopicReader(ctx context.Context, t *topic, table *check.Table, follow bo
 	if since, invalid := time.Parse(time.RFC3339Nano, start); invalid == nil {
 		r.spans, err = t.cluster.Client.Since(ctx, t.Topic, since)
 	}
-	for _, s := range r.spans {
+	for p, s := range r.spans {
 		if follow && start == "latest" {
 			s.From = s.To
 		}
+		r.startsLater = r.startsLater || s.From > t.Spans[p].From
 		r.partitions = append(r.partitions, &lane{polled: s.From, next: s.From, end: s.To, ended: !follow && s.From >= s.To})
 	}
 	return r, err

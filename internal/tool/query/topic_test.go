@@ -137,6 +137,32 @@ func TestWindowsCloseBesideAnEmptyPartition(t *testing.T) {
 	}
 }
 
+func TestALaterStartWarnsOfPartialTotals(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	k.CreateExactTopic("views", 1)
+	for _, ms := range []int64{1000, 3000} {
+		k.Produce("views", kafkatest.Record{Value: []byte(`{"n":1}`), Time: time.UnixMilli(ms)})
+	}
+
+	o := connect(t, k)
+	o.Final = true
+	for _, c := range []struct {
+		start, column string
+		warns         bool
+	}{{"2000", "SUM(n)", true}, {"1000", "SUM(n)", false}, {"2000", "n", false}} {
+		var out strings.Builder
+		runInto(t.Context(), &out, fmt.Sprintf(`CREATE TABLE views (n INT) WITH (
+			'connector' = 'kafka', 'topic' = 'views', 'format' = 'json',
+			'scan.startup.mode' = 'timestamp', 'scan.startup.timestamp-millis' = '%s');
+			SELECT %s AS v FROM views`, c.start, c.column), o)
+
+		if !strings.Contains(out.String(), `{"v":`) || strings.Contains(out.String(), "may be partial") != c.warns {
+			t.Errorf("%+v gives:\n%s", c, &out)
+		}
+	}
+}
+
 func TestAFollowedTopicIsLookedUpInAFile(t *testing.T) {
 	t.Parallel()
 	k := kafkatest.Fake(t)

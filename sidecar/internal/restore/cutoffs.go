@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/cutoff"
@@ -26,7 +27,27 @@ func (a *attempt) placeCutoffs(ctx context.Context) error {
 	a.point.Cutoffs = a.Settings.Graph.Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
 		return a.cutoffOf(ctx, source)
 	})
+	a.warnOfPartialState()
 	return context.Cause(ctx)
+}
+
+// warnOfPartialState names the operators whose results a later start changes without a cutoff.
+func (a *attempt) warnOfPartialState() {
+	graph := a.Settings.Graph
+	resuming := inputs.Resuming(graph, a.point.Base.Positions)
+
+	for _, s := range graph.Sources {
+		earliest := s.Start.Group == "" && s.Start.Ago <= 0 && inputs.StartOf(s.Start) == consumer.StartEarliest
+		if earliest || resuming[s.Name] {
+			continue
+		}
+
+		if operators := graph.WithoutCutoff(s.Name); len(operators) > 0 {
+			a.Settings.Logger.Warn("operators with state lack any records before the start of a source, so their "+
+				"results may be partial; to include those records, run a new job with an earlier start",
+				"source", s.Name, "start", s.Start.String(), "operators", operators)
+		}
+	}
 }
 
 // cutoffOf returns where the records of a source are incomplete for an operator that starts empty.
@@ -44,12 +65,11 @@ func (a *attempt) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
 	}
 
 	if inputs.Resuming(a.Settings.Graph, a.point.Base.Positions)[source] { // the job has read those records
-		c.Missed = max(c.Missed, c.Skipped)
-		c.Skipped = cutoff.None().Skipped
+		c = c.WithoutSkipping()
 	}
 
 	if c.Skipped != cutoff.None().Skipped {
-		a.Settings.Logger.Info("windows that could hold records from before the start of a source will not be written",
+		a.Settings.Logger.Info("windows that could hold records from before the start of a source are incomplete",
 			"source", source, "last_skipped_event_time", time.UnixMilli(c.Skipped).UTC())
 	}
 	return c

@@ -7,6 +7,7 @@ package unread
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/formats/cutoff"
@@ -44,9 +45,15 @@ func Cutoff(ctx context.Context, client *scan.Client, in Input) (cutoff.Cutoff, 
 		return c, err
 	}
 
+	// One record with a wrong clock must not silence the job until that time.
+	present := time.Now().Add(in.Plan.Sources[in.Source].Time.ClockTolerance()).UnixMilli()
+
 	before, within, after := in.split(topic)
 	err = s.sample(ctx, before, tail, func(partition int32, t int64) {
-		c.Skipped = max(c.Skipped, t)
+		c.Skipped = max(c.Skipped, min(t, present))
+		if t > present {
+			c.Missed = max(c.Missed, t)
+		}
 		within[partition] = scan.Span{}
 	})
 	if err != nil {

@@ -87,6 +87,8 @@ type SourceNode struct {
 	Awaited bool
 	// Versions is true for time.versions: event_time.
 	Versions bool
+	// PartialWindows is true for time.partial_windows: write.
+	PartialWindows bool
 }
 
 // OperatorView is one operator of the logical graph.

@@ -26,6 +26,11 @@ func TimeProperty() verb.Property {
 				Doc: "Which of two rows of a table a join with at: as_of keeps if they arrive out of order: " +
 					"that with the higher offset (the default), or that with the later event_time.",
 			},
+			{
+				Name: "partial_windows", Enum: []string{"skip", "write"},
+				Doc: "What happens to a window that may have records before start: skip (the default) writes no row " +
+					"for it, and write gives the result of the records from start on.",
+			},
 		},
 	}
 }
@@ -104,6 +109,9 @@ func (s *SourceNode) DescribeTime() string {
 	}
 	if s.Versions {
 		idle += ", versions by event time"
+	}
+	if s.PartialWindows {
+		idle += ", partial windows"
 	}
 	return fmt.Sprintf("event time from %s, disorder %v, at most %v ahead, %s", from, t.Disorder, t.Ahead, idle)
 }

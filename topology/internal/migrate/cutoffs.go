@@ -1,6 +1,8 @@
 package migrate
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/topology/internal/dag"
 )
@@ -20,7 +22,7 @@ func Cutoffs(g *dag.Graph, transitions []Transition, ofSource func(name string) 
 	streams := streamCutoffs{graph: g, ofSource: ofSource, known: map[string]cutoff.Cutoff{}}
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		if w, ok := o.Compiled.State.(windowed); !ok || !w.HasWindows() {
+		if !hasWindows(o) {
 			continue
 		}
 
@@ -28,11 +30,40 @@ func Cutoffs(g *dag.Graph, transitions []Transition, ofSource func(name string) 
 		if !continues {
 			c = new(streams.into(o))
 		}
-		if c != nil && *c != cutoff.None() {
-			all[o.Name] = c
+		if c == nil || *c == cutoff.None() {
+			continue
 		}
+
+		if writesPartialWindows(g, o) {
+			c = new(c.WithoutSkipping())
+		}
+		all[o.Name] = c
 	}
 	return all
+}
+
+func hasWindows(o *dag.OperatorNode) bool {
+	w, ok := o.Compiled.State.(windowed)
+	return ok && w.HasWindows()
+}
+
+// writesPartialWindows reports whether any source of o has time.partial_windows: write.
+func writesPartialWindows(g *dag.Graph, o *dag.OperatorNode) bool {
+	return slices.ContainsFunc(g.Merged(o.Inputs()).Sources, func(name string) bool {
+		return g.Source(name).PartialWindows
+	})
+}
+
+// WithoutCutoff returns the operators that keep state about the records of a source, and have no
+// windows by which to tell an incomplete result.
+func WithoutCutoff(g *dag.Graph, source string) (names []string) {
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if o.Keyed && !hasWindows(o) && slices.Contains(g.Merged(o.Inputs()).Sources, source) {
+			names = append(names, o.Name)
+		}
+	}
+	return names
 }
 
 // streamCutoffs follows the cutoffs of the sources through a graph.

@@ -21,6 +21,14 @@ func (o *Options) LastResult(t int64) int64 {
 	return g.end(g.windowsOf(t).last) - 1
 }
 
+// noteCut counts a record whose first window will be skipped. first is the earliest time of a record
+// that could belong to that window.
+func (s *store) noteCut(first int64) {
+	if cut := s.ctx.Cutoff; cut != nil && first <= cut.Skipped {
+		s.ctx.Notices.Add(notice.WindowCut, 1)
+	}
+}
+
 // admit reports whether the row of a window may be written, and counts it if its input is incomplete.
 func (s *store) admit(c *keyed.Call, start, end int64) bool {
 	cut := s.ctx.Cutoff

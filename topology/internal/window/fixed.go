@@ -49,6 +49,7 @@ func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 	s := h.grid.windowsOf(r.Timestamp)
+	h.noteCut(s.opens)
 	if h.provisional || c.Time >= s.closes {
 		return h.addToOpen(c, r, s)
 	}

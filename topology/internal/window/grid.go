@@ -25,8 +25,8 @@ type grid struct {
 type span struct {
 	from, to    int64
 	first, last int64
-	// closes is the end of the window first.
-	closes int64
+	// opens and closes are the start and the end of the window first.
+	opens, closes int64
 	// name is the name of the pane of those windows.
 	name []byte
 }
@@ -123,6 +123,7 @@ func (g *grid) locate(s *span, t int64) {
 	if g.Cumulative() {
 		s.last = g.lastStep(s.first)
 	}
+	s.opens = g.start(s.first)
 	s.closes, s.name = g.end(s.first), (&Pane{First: s.first, Last: s.last}).AppendName(s.name[:0])
 	s.from, s.to = max(g.end(s.first-1), g.start(s.last)), s.closes
 	if g.Hopping() {

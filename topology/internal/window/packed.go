@@ -56,6 +56,7 @@ func (h *packed) Record(c *keyed.Call, r *record.Record) (err error) {
 		return nil
 	}
 	s, p := h.grid.windowsOf(r.Timestamp), &h.pane
+	h.noteCut(s.opens)
 	if p.Group, p.Key, p.First, p.Last = c.Group, c.Key, s.first, s.last; c.Time >= s.closes {
 		if p.First, err = h.reportLate(c, r, s); err != nil || p.First > p.Last {
 			return err

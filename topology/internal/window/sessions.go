@@ -55,6 +55,7 @@ func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	h.noteCut(start - h.gap)
 	h.choose(c, 0, 0)
 	if _, err := h.add(h.key); err != nil || !h.provisional {
 		return err
