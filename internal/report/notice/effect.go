@@ -21,7 +21,7 @@ var effects = [causes]Effect{
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
-	WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
+	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
 
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
 
