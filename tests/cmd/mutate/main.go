@@ -1,0 +1,181 @@
+// Command mutate measures how many small bugs the tests catch. Run it in the root of the repository:
+//
+//	go run ./tests/cmd/mutate -n 160 -seed 1
+//	go run ./tests/cmd/mutate -n 160 -seed 1 -only 17,42 -run tests/sql
+//
+// It draws a random sample of the possible mutations of the packages in plan.yaml. A mutation moves
+// the boundary of a comparison, drops a term of a sum, fixes a condition or an operand of && or ||,
+// or skips a statement. The planted bugs of the plan follow the sample.
+//
+// All mutations are compiled into the test binaries at once, and an environment variable switches one
+// on. The working tree stays unchanged. One run of each test records the mutations that it reaches.
+// For each mutation, those tests then run until one fails, the cheapest first.
+//
+// The output has a line for each mutation, with one of these verdicts:
+//
+//	caught      a test fails with the mutation, twice, and passes without it
+//	survived    all tests that reach the mutation pass
+//	unreached   no test runs the code with values for which the mutation differs
+//	undecided   a test timed out or failed only sometimes, or the budget ended
+//
+// A mutation that is not caught needs a test, unless it has no effect. To look at one, run a test
+// binary from -dir in the directory of its package, with WEIR_MUTATION=ID.
+package main
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/tests/cmd/mutate/mutant"
+)
+
+type options struct {
+	plan, dir, only string
+	n               int
+	seed            uint64
+	run             *regexp.Regexp
+	budget          time.Duration
+	list            bool
+}
+
+// plan is the content of plan.yaml, which explains the fields.
+type plan struct {
+	Packages, Tests, Skip []string
+	Planted               []plantedBug
+}
+
+func main() {
+	o := options{run: new(regexp.Regexp)}
+	flag.StringVar(&o.plan, "plan", "tests/cmd/mutate/plan.yaml", "the file with the packages and their tests")
+	flag.StringVar(&o.dir, "dir", ".cache/mutate", "the directory for binaries and measurements, which runs share")
+	flag.IntVar(&o.n, "n", 160, "the size of the sample")
+	flag.Uint64Var(&o.seed, "seed", 1, "the seed of the sample")
+	flag.StringVar(&o.only, "only", "", "judge only these mutations, such as 17,42")
+	flag.TextVar(o.run, "run", regexp.MustCompile(""), "run only the tests whose DIRECTORY.NAME matches")
+	flag.DurationVar(&o.budget, "budget", time.Hour, "the test time for one mutation")
+	flag.BoolVar(&o.list, "list", false, "list the mutations, and run nothing")
+	flag.Parse()
+
+	if err := run(o, os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, "mutate:", err)
+		os.Exit(1)
+	}
+}
+
+func run(o options, out io.Writer) error {
+	text, err := os.ReadFile(o.plan)
+	if err != nil {
+		return err
+	}
+	var p plan
+	if err := yaml.Unmarshal(text, &p); err != nil {
+		return fmt.Errorf("%s: %w", o.plan, err)
+	}
+
+	mutations, err := p.draw(o, out)
+	if err != nil {
+		return err
+	}
+	if o.list {
+		for _, m := range mutations {
+			fmt.Fprintf(out, "%d\t%s\t%s\n", m.id, m.at, m.description)
+		}
+		return nil
+	}
+
+	tests, err := p.prepare(o, mutations, out)
+	if err != nil {
+		return err
+	}
+	report(o, mutations, tests, out)
+	return nil
+}
+
+// draw returns the sample and the planted bugs, with their IDs.
+func (p plan) draw(o options, out io.Writer) ([]mutation, error) {
+	if most := mutant.MaxID - len(p.Planted); o.n < 0 || o.n > most {
+		return nil, fmt.Errorf("-n is %d, expected 0 to %d", o.n, most)
+	}
+	all, err := findMutations(p.Packages)
+	if err != nil {
+		return nil, err
+	}
+	mutations := sample(all, o.n, o.seed)
+	fmt.Fprintf(out, "%d of %d possible mutations, and %d planted bugs\n", len(mutations), len(all), len(p.Planted))
+
+	for _, bug := range p.Planted {
+		m, err := bug.mutation()
+		if err != nil {
+			return nil, err
+		}
+		mutations = append(mutations, m)
+	}
+	for i := range mutations {
+		mutations[i].id = i + 1
+	}
+	return mutations, nil
+}
+
+// prepare returns the tests that pass without a mutation, the cheapest first.
+func (p plan) prepare(o options, mutations []mutation, out io.Writer) (usable []*test, err error) {
+	dir, err := filepath.Abs(o.dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return nil, err
+	}
+	overlay, err := writeOverlay(dir, mutations)
+	if err != nil {
+		return nil, err
+	}
+	tests, err := findTests(p.Tests)
+	if err != nil {
+		return nil, err
+	}
+
+	b := builder{dir: dir, overlay: overlay, digests: map[string][sha256.Size]byte{}}
+	for _, t := range tests {
+		if slices.Contains(p.Skip, t.Name) || !o.run.MatchString(t.String()) {
+			continue
+		}
+		if err := b.build(t); err != nil {
+			return nil, err
+		}
+		if err := b.measure(t); err != nil {
+			fmt.Fprintln(out, "left out:", err)
+			continue
+		}
+		usable = append(usable, t)
+	}
+
+	slices.SortStableFunc(usable, func(a, b *test) int { return cmp.Compare(a.cost(), b.cost()) })
+	return usable, nil
+}
+
+func report(o options, mutations []mutation, tests []*test, out io.Writer) {
+	counts := map[verdict]int{}
+	for _, m := range mutations {
+		if o.only != "" && !slices.Contains(strings.Split(o.only, ","), strconv.Itoa(m.id)) {
+			continue
+		}
+		v, reason := judge(m.id, tests, o.budget, (*test).runWith)
+		counts[v]++
+		fmt.Fprintf(out, "%d\t%s\t%s\t%s\t%s\n", m.id, v, m.at, m.description, reason)
+	}
+
+	fmt.Fprintf(out, "%d tests: %d caught, %d survived, %d unreached, %d undecided\n",
+		len(tests), counts[caught], counts[survived], counts[unreached], counts[undecided])
+}

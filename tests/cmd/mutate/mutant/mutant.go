@@ -1,0 +1,66 @@
+// Package mutant switches one mutation on. Only the sources that the command mutate rewrites
+// import it.
+package mutant
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+)
+
+const (
+	// ActiveVariable names the environment variable with the ID of the mutation that is on.
+	ActiveVariable = "WEIR_MUTATION"
+	// ReachedVariable names the environment variable with a directory. That directory gets an empty
+	// file for each mutation that the process reaches, with the ID as its name.
+	ReachedVariable = "WEIR_MUTATIONS_REACHED"
+	// MaxID is the greatest ID. The least is 1.
+	MaxID = 10_000
+)
+
+var (
+	active, _ = strconv.Atoi(os.Getenv(ActiveVariable))
+	directory = os.Getenv(ReachedVariable)
+	reached   [MaxID + 1]atomic.Bool
+)
+
+// On reports whether a mutation is on, and records that it was reached. Callers ask only when the
+// answer changes a value, so that fewer tests have to run.
+func On(id int) bool {
+	if directory != "" && !reached[id].Swap(true) {
+		if err := os.WriteFile(filepath.Join(directory, strconv.Itoa(id)), nil, 0o600); err != nil {
+			panic(err)
+		}
+	}
+	return id == active
+}
+
+// Less is a < b, or a <= b if the mutation is on.
+func Less[T cmp.Ordered](id int, a, b T) bool { return a < b || a == b && On(id) }
+
+// AtMost is a <= b, or a < b if the mutation is on.
+func AtMost[T cmp.Ordered](id int, a, b T) bool { return a < b || a == b && !On(id) }
+
+// Greater is a > b, or a >= b if the mutation is on.
+func Greater[T cmp.Ordered](id int, a, b T) bool { return Less(id, b, a) }
+
+// AtLeast is a >= b, or a > b if the mutation is on.
+func AtLeast[T cmp.Ordered](id int, a, b T) bool { return AtMost(id, b, a) }
+
+type number interface {
+	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~uintptr |
+		~float32 | ~float64
+}
+
+// Plus is a + b, or a if the mutation is on.
+func Plus[T number](id int, a, b T) T {
+	if b != 0 && On(id) {
+		return a
+	}
+	return a + b
+}
+
+// Minus is a - b, or a if the mutation is on.
+func Minus[T number](id int, a, b T) T { return Plus(id, a, -b) }

@@ -1,0 +1,92 @@
+# The packages to mutate.
+packages:
+  # Operators
+  - ./topology/aggregate
+  - ./topology/internal/verbs/...
+  - ./topology/internal/accumulate
+  - ./topology/internal/combine
+  - ./topology/internal/keyed
+  - ./topology/internal/retract
+  - ./topology/internal/stage
+  - ./topology/internal/window
+  # SQL
+  - ./internal/sql/...
+  - ./topology/internal/sqleval
+  # Sinks
+  - ./topology/internal/encode
+  - ./sidecar/internal/deliver/...
+
+# The files whose tests run, with the build tag integration. They need Python, PostgreSQL and DuckDB, but no Kafka.
+tests:
+  - tests/oracle/*_test.go
+  - tests/sql/*_test.go
+  - tests/connectors/*_test.go
+  - tests/nexmark/*_test.go
+  - tests/plans/*_test.go
+  - tests/schemas/*_test.go
+  - config/*_test.go
+  - topology/*_test.go
+  - topology/aggregate/*_test.go
+  - topology/internal/verbs/*/*_test.go
+  - topology/internal/accumulate/*_test.go
+  - topology/internal/combine/*_test.go
+  - topology/internal/encode/*_test.go
+  - topology/internal/keyed/*_test.go
+  - topology/internal/sqleval/*_test.go
+  - topology/internal/stage/*_test.go
+  - topology/internal/window/*_test.go
+  - internal/report/observe/*_test.go
+  - internal/sql/*/*_test.go
+  - internal/tool/pipelinetest/*_test.go
+  - internal/tool/query/*_test.go
+  - sidecar/internal/deliver/*_test.go
+  - sidecar/internal/deliver/*/*_test.go
+  - sidecar/deliver*_test.go
+  - sidecar/destinations*_test.go
+  - sidecar/files*_test.go
+
+# The tests in those files that need another server.
+skip: [TestAgreementWithKafkaStreams, TestFlinkGivesTheRecordedRows, TestABucketIsAStore]
+
+# Chosen bugs, which every run adds to its sample. Each inserts code after a text that its file contains once.
+planted:
+  - name: a join adds the unmatched row before it deletes the pair
+    file: topology/internal/verbs/join/regular.go
+    after: h.row.matches--
+    insert: ; if mutant.On($ID) { defer h.deletePair(c, &h.row, &h.other); return h.recount(c, h.other.matches-1) }
+  - name: a join adds the pair before it deletes the unmatched row
+    file: topology/internal/verbs/join/regular.go
+    after: h.row.matches++
+    insert: ; if mutant.On($ID) { defer h.recount(c, h.other.matches+1); return h.emitPair(c, &h.row, &h.other) }
+  - name: over continues a key after a pause of exactly its TTL
+    file: topology/internal/verbs/over/handler.go
+    after: now-h.head.time >= h.ttl
+    insert: ' && !(now-h.head.time == h.ttl && mutant.On($ID))'
+  - name: over expires a key a millisecond late
+    file: topology/internal/verbs/over/expiry.go
+    after: 'case h.ttl > 0 && h.ctx.Timed:'
+    insert: if mutant.On($ID) { return h.head.time + h.ttl }
+  - name: over expires a key a millisecond early
+    file: topology/internal/verbs/over/expiry.go
+    after: 'case h.ttl > 0 && h.ctx.Timed:'
+    insert: ; if mutant.On($ID) { return h.head.time + h.ttl - 2 }
+  - name: UNION ALL drops the tombstone of a table
+    file: topology/internal/verbs/merge/tagger.go
+    after: change.Rows(r.Value)
+    insert: ; if r.Value == nil && mutant.On($ID) { return false, err }
+  - name: UNION ALL keeps the tombstone of a stream
+    file: topology/internal/verbs/merge/tagger.go
+    after: case r.Value == nil
+    insert: ' && !mutant.On($ID)'
+  - name: mini-batches apply under event time
+    file: internal/sql/lower/query.go
+    after: '!in.Updating && !l.timed[in]'
+    insert: ' || l.Script.Session.MiniBatch && l.Local == nil && !in.Updating && mutant.On($ID)'
+  - name: UNION ALL forgets the tombstones of all branches but the last
+    file: internal/sql/lower/query.go
+    after: s.names...), out.tombstones
+    insert: ' && (s.tombstones || !mutant.On($ID))'
+  - name: UNION ALL forgets the tombstones of all branches
+    file: internal/sql/lower/query.go
+    after: out.tombstones || s.tombstones
+    insert: ' && !mutant.On($ID)'

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/weirstream/weir/tests/cmd/mutate/mutant"
+)
+
+// test is a top-level test, with the measurements of a run without a mutation.
+type test struct {
+	Dir, Name, Binary string
+	CPU, Elapsed      time.Duration
+	// Reached has the IDs of the mutations that could change the run.
+	Reached []string
+}
+
+func (t *test) String() string { return t.Dir + "." + t.Name }
+
+// cost orders the tests. Waiting counts less than computing, since it depends on the load.
+func (t *test) cost() time.Duration { return t.CPU + t.Elapsed/20 }
+
+var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(\w+ \*testing\.[TF]\)`)
+
+// findTests returns the tests in the files that match the patterns.
+func findTests(patterns []string) (tests []*test, err error) {
+	for _, pattern := range patterns {
+		files, err := filepath.Glob(pattern)
+		if err != nil || len(files) == 0 {
+			return nil, fmt.Errorf("no file matches %s; update the tests in the plan", pattern)
+		}
+
+		for _, file := range files {
+			source, err := os.ReadFile(file)
+			if err != nil {
+				return nil, err
+			}
+			for _, match := range testFunction.FindAllSubmatch(source, -1) {
+				tests = append(tests, &test{Dir: filepath.Dir(file), Name: string(match[1])})
+			}
+		}
+	}
+	return tests, nil
+}
+
+// builder compiles each package's tests once, and measures each test once for each binary.
+type builder struct {
+	dir, overlay string
+	// digests has the digest of each binary that is up to date.
+	digests map[string][sha256.Size]byte
+}
+
+func (b *builder) build(t *test) error {
+	t.Binary = filepath.Join(b.dir, flat(t.Dir)+".test")
+	if _, built := b.digests[t.Binary]; built {
+		return nil
+	}
+
+	_, err := goTool("test", "-c", "-vet=off", "-tags=integration", "-overlay", b.overlay, "-o", t.Binary, "./"+t.Dir)
+	if err != nil {
+		return err
+	}
+	binary, err := os.ReadFile(t.Binary)
+	b.digests[t.Binary] = sha256.Sum256(binary)
+	return err
+}
+
+// measure runs a test without a mutation, unless an earlier run has stored the measurements.
+func (b *builder) measure(t *test) error {
+	path := filepath.Join(b.dir, fmt.Sprintf("%.8x-%s.json", b.digests[t.Binary], t.Name))
+	if stored, err := os.ReadFile(path); err == nil {
+		return json.Unmarshal(stored, t)
+	}
+
+	reached, err := os.MkdirTemp(b.dir, "reached")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(reached)
+
+	r := t.run(mutant.ReachedVariable+"="+reached, 5*time.Minute, 10*time.Minute)
+	if r.err != nil {
+		return fmt.Errorf("%s fails without a mutation: %w", t, r.err)
+	}
+	t.CPU, t.Elapsed = r.cpu, r.elapsed
+
+	entries, err := os.ReadDir(reached)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		t.Reached = append(t.Reached, entry.Name())
+	}
+	return writeJSON(path, t)
+}

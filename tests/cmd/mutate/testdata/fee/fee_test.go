@@ -1,0 +1,11 @@
+package fee
+
+import "testing"
+
+func TestFee(t *testing.T) {
+	if fee(50, false) != 7 || fee(500, false) != 0 || describe(nil) != "fine" {
+		t.Fail()
+	}
+}
+
+func TestBroken(t *testing.T) { t.Fail() }
