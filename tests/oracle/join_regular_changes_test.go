@@ -159,3 +159,16 @@ func TestAJoinWithExpiredResultsKeepsATTL(t *testing.T) {
 		}
 	}
 }
+
+func TestAJoinCannotGainOrLoseBroadcast(t *testing.T) {
+	pipeline := func(broadcast bool) string {
+		c := regularCase{kind: "inner", on: true, broadcast: broadcast}
+		return regularSources(false, false, false) + onlyJoin(c.operator("with: b, ttl: forever"))
+	}
+	for _, was := range []bool{false, true} {
+		losses := lossesOf(comparePipelines(t, pipeline(was), pipeline(!was)))
+		if !strings.Contains(losses, "join.broadcast has changed") {
+			t.Errorf("from broadcast: %t, the losses are %q", was, losses)
+		}
+	}
+}

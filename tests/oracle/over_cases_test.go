@@ -193,3 +193,16 @@ func TestOverKeepsAKeyForever(t *testing.T) {
 	job := start(t, strings.Replace(overPipeline("n: count()"), "over: {", "over: {ttl: forever, ", 1), 1, nil)
 	overFinish(t, job, `{"n":1} {"n":2}`, timedEvent("a", 1, 5), timedEvent("a", 400*86_400_000, 7))
 }
+
+func TestOverTakesOnlyADefaultThatFitsTheValue(t *testing.T) {
+	types := []string{"int", "float", "decimal", "string"}
+	for _, value := range types {
+		for _, fallback := range types {
+			fits := value == fallback || fallback != "string" && (value == "float" || value == "decimal")
+			field := fmt.Sprintf("x: 'lag(%s(v), 1, %s(t))'", value, fallback)
+			if _, err := parse(overPipeline(field)); (err == nil) != fits {
+				t.Errorf("%s: %v", field, err)
+			}
+		}
+	}
+}

@@ -236,3 +236,12 @@ sinks:
 		aggregateExpect(t, job, "lists", false, &want)
 	})
 }
+
+func TestMergeStoresNothingForTheTombstoneOfAStream(t *testing.T) {
+	job := start(t, regularSources(false, false, true)+onlyJoin("from: [a, b], merge: [x, y]"), 1, nil)
+	send(t, job, event{source: "a", key: "k"})
+	must(t, job.Commit(t.Context()))
+
+	expect(t, "rows", output(t, job, "out"), nil)
+	expectNoState(t, job, "j")
+}

@@ -82,3 +82,17 @@ func TestClosedStepsShareOneEntry(t *testing.T) {
 		t.Errorf("the state is\n%s", shown)
 	}
 }
+
+func TestAMonthGrowsByDays(t *testing.T) {
+	const day = 86_400_000
+	job := start(t, windowPipeline("aggregate: {n: count()}, window: {size: 1mo, step: 1d}"), 1, nil)
+	for _, days := range []int64{28, 30, 31 + 26} { // January 29 and 31, and February 27 of 1970
+		windowSend(t, job, days*day, nil)
+	}
+
+	want := rows{}
+	for _, w := range [][3]int64{{0, 29, 1}, {0, 30, 1}, {0, 31, 2}, {31, 58, 1}, {31, 59, 1}} {
+		want.add("k", windowGroup{start: w[0] * day, end: w[1] * day}.row(map[string]any{"n": w[2]}))
+	}
+	expect(t, "windows", windowFinish(t, job), want)
+}

@@ -96,3 +96,14 @@ func TestRandomJoinsAndSubqueriesAgreeWithSQLite(t *testing.T) {
 		return randomCase{changes[:len(changes)/2], [2]string{sqlite, sqlite}, weir, random}
 	})
 }
+
+// A join may take conditions from WHERE, unless a later join fills its rows with nulls. The
+// difference shows only with a condition that those nulls pass.
+func TestRandomConditionsAboveOuterJoinsAgreeWithSQLite(t *testing.T) {
+	const form = "SELECT z.a, x.b, y.t, z.id AS d FROM latest x JOIN latest y ON x.id #o y.id " +
+		"#j JOIN latest z ON z.a = y.a WHERE x.a «IS NOT DISTINCT FROM¦IS» y.b"
+	agreeWithSQLite(t, 24, casesOf(func(random *rand.Rand) (weir, sqlite string) {
+		both := expand(random, form, 0, 0)
+		return inDialect(both, false), inDialect(both, true)
+	}))
+}

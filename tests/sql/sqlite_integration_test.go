@@ -142,8 +142,15 @@ func (c randomCase) onFiles(t *testing.T) (rows []json.RawMessage) {
 }
 
 // asJob runs the file of EXPLAIN on three partitions, with a random schedule, crashes and rescaling.
+// A third of the jobs use mini-batches.
 func (c randomCase) asJob(t *testing.T) (rows []json.RawMessage) {
-	o := load(t, "job.yaml", ask(t, randomTables+"EXPLAIN "+c.script, nil, query.Options{Warn: quiet}))
+	tables := randomTables
+	if c.random.IntN(3) == 0 {
+		tables += miniBatch
+		t.Log(miniBatch)
+	}
+
+	o := load(t, "job.yaml", ask(t, tables+"EXPLAIN "+c.script, nil, query.Options{Warn: quiet}))
 	o.Partitions, o.Subtasks, o.Random = topology.Partitions{"events": 3, "timed": 3, "latest": 3, "loaded": 3, "versions": 3}, 2, c.random
 	o.Start, o.Unaligned = time.Unix(60, 0), c.random.IntN(2) == 0
 	job, err := offline.Start(o)

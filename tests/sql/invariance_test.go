@@ -1,0 +1,136 @@
+package sql
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/record"
+)
+
+// These tests run a query twice, with a difference that must not show in its results.
+
+const keepForever = "SET 'table.exec.state.ttl' = '0';"
+
+const readings = `CREATE TABLE readings (k INT, n INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'readings', 'format' = 'json');
+`
+
+// readingChanges returns the values that a job writes for each key. A tombstone is empty. The
+// input is always the same, but with tombstones, one precedes each record.
+func readingChanges(t *testing.T, script string, tombstones bool) map[string][]string {
+	t.Helper()
+	o := load(t, "job.yaml", ask(t, readings+script, nil, query.Options{Warn: quiet}))
+	o.Start = time.Unix(60, 0)
+	job, err := offline.Start(o)
+	must(t, err)
+
+	write := func(value []byte) {
+		_, err := job.Append("readings", record.Record{Key: []byte("k"), Value: value, Timestamp: 1})
+		must(t, err)
+	}
+	random := rand.New(rand.NewPCG(1, 0))
+	for i := range 24 {
+		if tombstones {
+			write(nil)
+		}
+		write(fmt.Appendf(nil, `{"k":%d,"n":%d,"ts":%d}`, random.IntN(3), random.IntN(9), 1000*i))
+		if i%8 == 7 {
+			must(t, job.Commit(t.Context()))
+		}
+	}
+	job.End()
+	must(t, job.Commit(t.Context()))
+
+	changes := map[string][]string{}
+	for _, r := range job.Output(lower.ResultTopic) {
+		changes[string(r.Key)] = append(changes[string(r.Key)], string(r.Value))
+	}
+	if len(changes) == 0 {
+		t.Fatalf("no results from %s", script)
+	}
+	return changes
+}
+
+func TestATombstoneInAStreamIsNoRow(t *testing.T) {
+	const (
+		plain    = "SELECT k, n FROM readings"
+		unnested = "SELECT k, e AS n FROM readings, UNNEST(ARRAY[n]) u (e)" // has no tombstones left
+		grouped  = "SELECT k, SUM(n) AS n FROM readings GROUP BY k"
+	)
+	for _, branches := range [][]string{{plain}, {plain, unnested}, {unnested, plain}, {plain, grouped}} {
+		for _, reader := range []string{
+			"SELECT * FROM v",
+			"SELECT COUNT(*) FROM v",
+			"SELECT k, e FROM v, UNNEST(ARRAY[1]) u (e)",
+			"SELECT * FROM v ORDER BY n NULLS FIRST, k LIMIT 2",
+		} {
+			script := "CREATE VIEW v AS " + strings.Join(branches, " UNION ALL ") + "; EXPLAIN " + reader
+			values := func(tombstones bool) (all []string) { // without the keys, which can hold offsets
+				for _, changes := range readingChanges(t, keepForever+script, tombstones) {
+					all = append(all, changes...)
+				}
+				slices.Sort(all)
+				return all
+			}
+
+			if got, want := values(true), values(false); !slices.Equal(got, want) {
+				t.Errorf("%s\nwith tombstones: %q\nwithout: %q", script, got, want)
+			}
+		}
+	}
+}
+
+func TestMiniBatchesChangeNothingUnderEventTime(t *testing.T) {
+	const (
+		inTime = "SET 'weir.order' = 'time'; EXPLAIN "
+		sums   = "SELECT k, SUM(n) AS n FROM readings GROUP BY k"
+	)
+	for _, script := range []string{
+		inTime + sums,
+		inTime + "SELECT MAX(n) FROM (" + sums + ")",
+		inTime + "SELECT r.ts, s.n FROM readings r JOIN (" + sums + ") s ON r.k = s.k AND r.n < s.n",
+		"EXPLAIN SELECT /*+ STATE_TTL('readings' = '3 s') */ k, SUM(n) FROM readings GROUP BY k",
+		"EXPLAIN SELECT k, MAX(n) FROM (SELECT k, SUM(n) AS n FROM TUMBLE(readings, ts, INTERVAL '2' SECOND) " +
+			"GROUP BY k, window_start, window_end) GROUP BY k",
+	} {
+		got, want := readingChanges(t, keepForever+miniBatch+script, false), readingChanges(t, keepForever+script, false)
+		if !maps.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("%s\nwith mini-batches: %q\nwithout: %q", script, got, want)
+		}
+	}
+}
+
+func TestNoTTLAppliesToExceptAndIntersect(t *testing.T) {
+	for _, operator := range []string{"EXCEPT", "INTERSECT", "EXCEPT ALL", "INTERSECT ALL"} {
+		script := "EXPLAIN SELECT n FROM readings " + operator + " SELECT k FROM readings"
+		expiring := "SET 'table.exec.state.ttl' = '1 s';" + script
+		got, want := readingChanges(t, expiring, false), readingChanges(t, keepForever+script, false)
+		if !maps.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("%s\nwith a TTL: %q\nwithout: %q", operator, got, want)
+		}
+
+		if said := ask(t, readings+expiring, nil, query.Options{}); !strings.Contains(said, "no TTL applies to") {
+			t.Errorf("%s has no warning:\n%s", operator, said)
+		}
+	}
+}
+
+func TestAnAliasDoesNotHideAFieldInOrderBy(t *testing.T) {
+	const script = "EXPLAIN SELECT -n AS n " +
+		"FROM (SELECT n, n AS m, ARRAY[NAMED_ROW('n', n)] AS a FROM readings) r ORDER BY "
+	want := readingChanges(t, keepForever+script+"m LIMIT 1", false)
+	for _, term := range []string{"a[1].n", "r.n"} {
+		got := readingChanges(t, keepForever+script+term+" LIMIT 1", false)
+		if !maps.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("ORDER BY %s gives %q, want %q", term, got, want)
+		}
+	}
+}
