@@ -188,6 +188,11 @@ sim: ## a long run of faults against three instances in one process; SEED= and R
 metamorphic: ## random operations on keyed state, whose answers no option may change; SEED= and ROUNDS= choose which and how many
 	SEED=$(SEED) ROUNDS=$(ROUNDS) $(GO) test -count=1 -race -v -failfast -timeout 12h -run TestMetamorphic ./statestore
 
+MUTATIONS ?= 160
+.PHONY: mutations
+mutations: ## how many random bugs in operators, SQL and sinks the tests catch; SEED= and MUTATIONS= choose the sample
+	CGO_ENABLED=0 $(GO) run ./tests/cmd/mutate -dir $(CACHE)/mutate -seed $(SEED) -n $(MUTATIONS) -only '$(ONLY)'
+
 KILLS ?= 10
 STATE_MB ?= 100
 RATE ?= 20000
