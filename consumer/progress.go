@@ -115,7 +115,8 @@ func (c *Consumer) AtEnd() bool {
 	defer c.mu.Unlock()
 	return !slices.ContainsFunc(c.mu.parts, func(p *partition) bool {
 		last := p.progress.caughtUp.Load()
-		return p.flow.stopped() || last == nil || last.overtaken || p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
+		return p.flow.stopped() || last == nil || last.overtaken ||
+			p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
 	})
 }
 
