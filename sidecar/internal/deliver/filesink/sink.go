@@ -76,7 +76,7 @@ func (s *Sink) noteLeftOut(field []byte) {
 
 func (s *Sink) noteRounded(column string, places int) {
 	if _, logged := s.rounded.LoadOrStore(column, true); !logged {
-		s.Logger.Warn("quotients are rounded in the files; use round() in the pipeline to choose the places",
+		s.Logger.Info("quotients are rounded in the files; use round() in the pipeline to choose the places",
 			"column", column, "places", places)
 	}
 }
