@@ -42,7 +42,7 @@ func (g *Group) Fill(s *jobstatus.Status) {
 		for _, p := range r.partitions {
 			now := p.progress()
 			d := now.status(s)
-			d.Incomplete = p.losses.first() != nil
+			d.Incomplete = p.losses.describe(r.sink.Topic) != ""
 			if r.calls == nil {
 				d.Destination = r.kind
 			}
