@@ -60,6 +60,11 @@ type batch struct {
 	leftOut string
 	// generated is the name of a generated column whose field was left out, or "".
 	generated string
+	// wholeKeys has the keys that useWholeKeys looks for. usedWholeKeys is true if it has found one.
+	wholeKeys     []wholeKey
+	usedWholeKeys bool
+	// askedWhole has the keys whose value repeats them whole in the field of the key column.
+	askedWhole map[string]bool
 	// otherCase is the buffer of setFields.
 	otherCase []member
 	// written is the buffer of addToRun.

@@ -25,6 +25,12 @@ var (
 // raiseRoutine is the function of the server that runs a RAISE of PL/pgSQL.
 const raiseRoutine = "exec_stmt_raise"
 
+// routingRoutine is the function of the server that finds the partition of a row. It fails with the
+// SQLSTATE of a CHECK constraint.
+const routingRoutine = "ExecFindPartition"
+
+var errNoPartition = errors.New("the table has no partition for a row; add that partition, or a DEFAULT one")
+
 func hasState(e *pgconn.PgError, states []string) bool {
 	return slices.ContainsFunc(states, func(state string) bool { return strings.HasPrefix(e.Code, state) })
 }
@@ -50,6 +56,8 @@ func blame(ctx context.Context, c *conn, t *table, err error) error {
 		return err
 	case !isRefusal(err):
 		return &rowError{cause: e.cause, unparsable: failsToParse(ctx, c, t, e.cause.Code)}
+	case c.batch.taken == 1 && e.cause.Routine == routingRoutine:
+		return fmt.Errorf("%w: %w", errNoPartition, redact.Text(e))
 	case c.batch.taken == 1:
 		return blameSequence(ctx, c, t, e)
 	}

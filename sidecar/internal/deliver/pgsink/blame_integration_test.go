@@ -64,3 +64,18 @@ func testSpecialColumns(t *testing.T, db database) {
 	d.add(`{"itemCode":"b"}`, `{"id":7,"inStock":1}`, "-").add("", `{"id":8,"inStock":4}`).succeeds()
 	wantRows(t, db, "TABLE myItems ORDER BY id; SELECT record_offset FROM rejects", "5|a|2|4", "8||4|8", "2")
 }
+
+func testMissingPartition(t *testing.T, db database) {
+	for _, key := range [][]schema.Field{nil, fields(schema.Int, "n")} {
+		db.Query(`DROP TABLE IF EXISTS t, rejects;
+			CREATE TABLE t (n int PRIMARY KEY CHECK (n <> 2)) PARTITION BY LIST (n);
+			CREATE TABLE first PARTITION OF t FOR VALUES IN (1, 2)`)
+		d := open(t, db.URL(), postgres.Target{Key: key, Rejects: rejects})
+		d.add("1", `{"n":1}`).add("2", `{"n":2}`).add("3", `{"n":3}`).fails("add that partition")
+		wantRows(t, db, "TABLE t", "1")
+
+		db.Query("CREATE TABLE rest PARTITION OF t DEFAULT")
+		d.succeeds()
+		wantRows(t, db, "TABLE t ORDER BY n; SELECT count(*) FROM rejects", "1", "3", "1")
+	}
+}

@@ -2,7 +2,10 @@ package pgsink
 
 import (
 	"context"
+	"errors"
 	"fmt"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/record"
@@ -34,10 +37,11 @@ func (s *Sink) recordCluster(ctx context.Context, c *conn, t *table, topic recor
 			VALUES ($1, $2, $3) ON CONFLICT DO NOTHING RETURNING *`, topic, s.origin.Cluster, s.origin.Ledger)
 	}
 
+	denial, ok := errors.AsType[*pgconn.PgError](err) // from privileges, or from an event trigger
 	switch {
 	case err == nil:
 		return true, nil
-	case sqlState(err) != insufficientPrivilege || s.target.SeveralClusters:
+	case !ok || hasState(denial, transientStates) || s.target.SeveralClusters:
 		return false, fmt.Errorf("access %s: %w", name, err)
 	}
 
@@ -78,11 +82,12 @@ func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (s
 		return name, nil
 	case s.target.SeveralClusters:
 		return p.Topic + "@" + p.TopicID.String(), nil
-	case cluster == s.origin.Cluster && s.origin.AcceptsLoss: // the ledger was recreated too
+	case s.origin.AcceptsLoss: // the job has moved, or its ledger was recreated too
 		return name, nil
 	}
 	return "", fmt.Errorf("table %s has the records of a topic %s of another job or Kafka cluster (cluster ID %s); "+
 		"if this topic has other records, set postgres.several_clusters: true to add them; "+
-		"if it is a copy, empty the table and run: DELETE FROM %s WHERE table_name = %s AND topic = %s",
+		"if it replaces that topic, which no job writes any more, restart with --accept-loss=%[2]s; "+
+		"if it is a copy, empty the table and run: DELETE FROM %[4]s WHERE table_name = %s AND topic = %s",
 		o.of, p.Topic, cluster, o.name(), rows[0][3], rows[0][4])
 }

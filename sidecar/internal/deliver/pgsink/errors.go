@@ -20,7 +20,6 @@ const (
 	lockNotAvailable       = "55P03"
 	queryCanceled          = "57014"
 	invalidColumnReference = "42P10"
-	insufficientPrivilege  = "42501"
 	sequenceExhausted      = "2200H"
 	outOfRange             = "22003"
 	uniqueViolation        = "23505"

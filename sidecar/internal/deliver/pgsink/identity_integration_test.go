@@ -66,9 +66,9 @@ func testTwoClusters(t *testing.T, db database) {
 	eu.succeeds()
 	job(false).from("eu", 2, 2).fails(other)
 	us := job(false).from("us", 2, 2)
-	us.sink.origin.AcceptsLoss = true
 	us.partition, us.ends = 1, []int64{0, 0}
 	us.fails(other)
+	us.fails(`--accept-loss=out; if it is a copy, empty the table and run: DELETE FROM "public"."weir_offsets"`)
 
 	job(true).from("us", 2, 2).add("", `{"n":2}`).succeeds()
 	job(false).from("us", 2, 2).add("", `{"n":2}`, `{"n":3}`).succeeds()
@@ -78,7 +78,9 @@ func testTwoClusters(t *testing.T, db database) {
 	// A recreated topic gets the offset of its predecessor, by which the caller notices it.
 	reset := job(false).from("eu", 9, 9)
 	reset.sink.origin.AcceptsLoss = true
-	for want, d := range map[byte]*driver{1: reset, 2: job(true).from("us", 2, 3)} {
+	moved := job(false).from("asia", 8, 8)
+	moved.sink.origin.AcceptsLoss = true
+	for d, want := range map[*driver]byte{reset: 1, moved: 1, job(true).from("us", 2, 3): 2} {
 		at, err := d.writer.Resume(t.Context(), record.Position{Topic: "out", TopicID: d.topicID}, d.ends)
 		if err != nil || at.TopicID != (record.TopicID{want}) {
 			t.Errorf("the successor of topic %d resumes at %+v, %v", want, at, err)
@@ -98,7 +100,35 @@ func testReleasedOffsets(t *testing.T, db database) {
 		GRANT SELECT, INSERT, UPDATE, DELETE ON weir_offsets TO limited`)
 
 	open(t, db.URLFor("limited:p"), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
+
+	db.Query(`CREATE FUNCTION deny() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no DDL'; END $$;
+		CREATE EVENT TRIGGER deny ON ddl_command_start EXECUTE FUNCTION deny()`)
+	open(t, db.URL(), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
+	db.Query("DROP EVENT TRIGGER deny")
+
 	open(t, db.URL(), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`, `{"n":3}`).succeeds()
 	wantRows(t, db, "TABLE t; TABLE weir_offsets", "1", "2", "3", "t|out|0|3|-1|"+id+"|t|1")
 	wantRows(t, db, "SELECT topic_id, cluster_id, ledger_id FROM weir_clusters", id+"|eu|"+id)
+}
+
+// The first rows are those of release 23b9540.
+func testWholeKeys(t *testing.T, db database) {
+	db.Query(`CREATE TABLE t (n int, id varchar(20) PRIMARY KEY);
+		INSERT INTO t VALUES (0, '{"id":"a"}'), (0, '{"id":"b"}')`)
+	d := open(t, db.Pooled().URL(), postgres.Target{Key: fields(schema.String, "id"), Rejects: rejects})
+	var log strings.Builder
+	d.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
+
+	d.add(`{"id":"c"}`, `{"n":1}`).add(`{"id":"a"}`, `{"n":9}`, "[]", `{"n":2}`).add(`{"id":"b"}`, "-")
+	d.add(`{"id":"d"}`, `{"n":3,"id":"{\"id\":\"d\"}"}`)
+	d.add(`{"id":"e"}`, `{"n":9,"id":"{\"id\":\"e\"}"}`, "-").succeeds()
+	wantRows(t, db, "TABLE t ORDER BY n", "1|c", `2|{"id":"a"}`, `3|{"id":"d"}`)
+	if !strings.Contains(log.String(), "convert the existing keys") {
+		t.Errorf("the log is %q", log.String())
+	}
+
+	d.add(`{"id":"d"}`, "-").succeeds()
+	db.Query("UPDATE t SET id = id::jsonb ->> 'id' WHERE id LIKE '{%'")
+	d.add(`{"id":"a"}`, `{"n":4}`).succeeds()
+	wantRows(t, db, "TABLE t ORDER BY n", "1|c", "4|a")
 }

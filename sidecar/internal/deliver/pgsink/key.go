@@ -35,17 +35,26 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 		}
 		key = strconv.AppendInt(nil, n, 10)
 	}
-	if c := &t.columns[t.key[0]]; len(t.key) == 1 && format != "json" && !c.array && !t.namesItsColumn(key) {
-		if c.class == bytesClass && t.target.Key[0].Type.Kind != schema.Bytes {
-			return c.describe(b.setKeyCell(c, &row[t.key[0]], appendBytes(b.text, key)))
-		}
-		text, err := c.appendText(b.text, key)
-		if err == nil {
-			err = b.setKeyCell(c, &row[t.key[0]], text)
-		}
-		return c.describe(err)
+
+	c := &t.columns[t.key[0]]
+	if len(t.key) > 1 || format == "json" || c.array {
+		return b.setJSONKey(t, row, key)
 	}
-	return b.setJSONKey(t, row, key)
+
+	switch named := t.namesItsColumn(key); {
+	case named && c.isText:
+		return b.setNamedTextKey(t, row, key)
+	case named:
+		return b.setJSONKey(t, row, key)
+	case c.class == bytesClass && t.target.Key[0].Type.Kind != schema.Bytes:
+		return c.describe(b.setKeyCell(c, &row[t.key[0]], appendBytes(b.text, key)))
+	}
+
+	text, err := c.appendText(b.text, key)
+	if err == nil {
+		err = b.setKeyCell(c, &row[t.key[0]], text)
+	}
+	return c.describe(err)
 }
 
 // namesItsColumn reports whether the key for a single column is an object such as {"id":7}. A json or

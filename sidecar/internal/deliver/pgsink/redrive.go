@@ -142,7 +142,7 @@ func (d *redrive) try(ctx context.Context, c *conn, r reject) error {
 	locks := definitionLock + "; " + d.table.lockStatement() + "; " + writerMark
 	result := c.transact(ctx, locks, func() error { return d.write(ctx, c, r) })
 	result = blame(ctx, c, d.table, result)
-	if isRefusal(result) {
+	if isRefusal(result) || errors.Is(result, errNoPartition) {
 		result = fmt.Errorf("%w: %w", errRefused, result)
 	}
 

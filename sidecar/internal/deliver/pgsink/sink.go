@@ -28,7 +28,7 @@ type Sink struct {
 	rejecting seldom.Log
 	origin    destination.Origin
 
-	leavingOut, skippingGenerated, lackingClusters sync.Once
+	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys sync.Once
 }
 
 // New returns a Sink. It does no I/O.

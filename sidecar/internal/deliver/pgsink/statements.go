@@ -21,6 +21,10 @@ const (
 
 // writeRows applies the runs of c.batch in order. No value is ever part of a statement's text.
 func writeRows(ctx context.Context, c *conn, t *table) error {
+	if err := useWholeKeys(ctx, c, t); err != nil {
+		return err
+	}
+
 	p := &pipeline{conn: c}
 	for _, r := range c.batch.runs {
 		var err error

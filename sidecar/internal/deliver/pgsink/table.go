@@ -55,7 +55,7 @@ const columnsQuery = `WITH RECURSIVE step(num, type, modifier, array_type) AS (
 )
 SELECT attname, attnotnull, atthasdef OR attidentity <> '' OR declared.typdefault IS NOT NULL,
 	format_type(atttypid, atttypmod), format_type(coalesce(array_type, type), -1), array_type IS NOT NULL,
-	t.typname, modifier, attgenerated <> '', attidentity = 'a'
+	t.typname, modifier, attgenerated <> '', attidentity = 'a', t.typcategory = 'S'
 FROM step JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = $1::regclass AND attnum = num
 	JOIN pg_type declared ON declared.oid = atttypid
 WHERE t.typtype <> 'd' AND t.typcategory <> 'A' ORDER BY num`
@@ -86,6 +86,7 @@ func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, e
 		modifier, _ := strconv.Atoi(r[7]) // an integer in the catalog
 		of := scalarType(r[6], modifier)
 		of.declared, of.cast, of.array = r[3], r[4], r[5] == "t"
+		of.isText = r[10] == "t"
 		t.add(column{
 			name: r[0], notNull: r[1] == "t", hasDefault: r[2] == "t", columnType: of,
 			generated: r[8] == "t", fixedIdentity: r[9] == "t",

@@ -45,6 +45,8 @@ type columnType struct {
 	cast  string
 	array bool
 	class class
+	// isText is true for a type that takes any string, such as varchar.
+	isText bool
 	// scale is the number of digits that the column keeps after the point.
 	scale int
 	// jsonText applies to jsonClass.

@@ -130,6 +130,9 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 			w.sink.logger.Warn("fields without a column are left out; declare them in the source to write them", "first", rows.leftOut)
 		})
 	}
+	if rows.usedWholeKeys {
+		w.sink.warnOfWholeKeys(t)
+	}
 	if rows.generated != "" {
 		w.sink.skippingGenerated.Do(func() {
 			w.sink.logger.Warn("a field is left out, because its column is generated", "column", rows.generated)
