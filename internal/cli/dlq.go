@@ -154,7 +154,7 @@ record if a newer one has its key. If the topic cannot tell that any more, the r
 	cmd.Flags().IntVar(&o.Batch, "batch", dlq.MaxBatch, "dead letters per transaction")
 	return d.bind(cmd, func() error { return checkRedrive(cmd, d.conf, &o) }, func(ctx context.Context, q *dlq.Queue) error {
 		if d.sink != "" {
-			return d.redriveRejects(ctx, q.Client, o)
+			return d.redriveRejects(ctx, o)
 		}
 		report, err := q.Redrive(ctx, o)
 		if d.progress.End(); errors.As(err, new(*dlq.UnknownCauseError)) {

@@ -11,9 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/tool/dlq"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
@@ -48,16 +46,14 @@ func (d *dlqCommand) checkSink(cmd *cobra.Command) error {
 }
 
 // redriveRejects runs a redrive with --sink.
-func (d *dlqCommand) redriveRejects(ctx context.Context, client *scan.Client, o dlq.Options) error {
+func (d *dlqCommand) redriveRejects(ctx context.Context, o dlq.Options) error {
 	defer d.conf.CloseSchemas()
 	if err := d.conf.LoadSchemas(ctx, slog.New(slog.DiscardHandler)); err != nil {
 		return asUsage(err)
 	}
 
-	sinks := d.conf.Graph.ReadingBack()
-	sink := sinks[slices.IndexFunc(sinks, func(s *topology.SinkNode) bool { return s.Name == d.sink })]
-	options := postgres.RedriveOptions{DryRun: o.DryRun, Overwrite: slices.Contains(o.Accept, dlq.Overwrites)}
-	report, err := sidecar.RedriveRejects(ctx, client, sink, options)
+	options := sidecar.RedriveOptions{DryRun: o.DryRun, Overwrite: slices.Contains(o.Accept, dlq.Overwrites)}
+	report, err := sidecar.RedriveRejects(ctx, d.conf, d.sink, options)
 
 	if *d.output == "json" {
 		return errors.Join(rejectsOutcome(report, err), writePrintableJSON(d.out, report))
@@ -65,7 +61,7 @@ func (d *dlqCommand) redriveRejects(ctx context.Context, client *scan.Client, o 
 	return errors.Join(rejectsOutcome(report, err), writeRejectsReport(d.out, report, o.DryRun))
 }
 
-func writeRejectsReport(out io.Writer, r postgres.RedriveReport, dryRun bool) error {
+func writeRejectsReport(out io.Writer, r sidecar.RedriveReport, dryRun bool) error {
 	written := "written"
 	if dryRun {
 		written = "would be written"
@@ -77,7 +73,7 @@ func writeRejectsReport(out io.Writer, r postgres.RedriveReport, dryRun bool) er
 }
 
 // rejectsOutcome returns the error that decides the exit status.
-func rejectsOutcome(r postgres.RedriveReport, err error) error {
+func rejectsOutcome(r sidecar.RedriveReport, err error) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w; running the command again continues without repeating a record", err)
