@@ -66,6 +66,8 @@ func guardedQueries() map[string]string {
 	} {
 		outer := strings.Replace(join, "JOIN", "LEFT JOIN", 1)
 		all[join+" AND $guard"], all[join+" WHERE $guard"] = "1", "1"
+		all[join+" AND ($guard AND id > 0 OR e.kind = 'bot' AND id < 0)"] = "1"
+		all[outer+" WHERE $guard AND id > 0 OR e.kind = 'bot' AND id IS NULL"] = "1"
 		all[outer+" AND $guard"], all[outer+" WHERE $guard"] = "1 2", "1"
 	}
 	return all
@@ -90,6 +92,7 @@ func TestAConditionHidesNoErrorThatMatters(t *testing.T) {
 		"SELECT id FROM u LEFT JOIN e ON $key = id WHERE e.n IS NULL",
 		"WITH j AS (SELECT n, kind FROM e JOIN u ON $key = id) SELECT n FROM j e WHERE $guard UNION ALL SELECT n FROM j",
 		"SELECT n FROM e JOIN u ON $key = id WHERE $guard OR id = 7",
+		"SELECT id FROM u LEFT JOIN e ON $key = id WHERE $guard AND id > 0 OR e.n IS NULL AND id > 1",
 	} {
 		if got := askGuarded(t, text, `"page"`); !strings.Contains(got, "RecordError") {
 			t.Errorf("%s: got %s, want an error", text, got)

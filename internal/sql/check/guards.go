@@ -104,8 +104,7 @@ func (g *Guards) requiredBy(reader, in *Relation) (uses [][]*Expr) {
 func (g *Guards) toMatch(r *Relation, side *Side) []*Expr {
 	j := r.Join
 	own := slices.Concat(operandsOfAnd(j.On), operandsOfAnd(j.Filter), j.readIf)
-	own = slices.DeleteFunc(own, func(e *Expr) bool { return !side.has(e) })
-	return append(own, g.afterJoin(r, side)...)
+	return append(side.impliedByAll(own), g.afterJoin(r, side)...)
 }
 
 // toCount returns the conditions that a row of side must meet to affect any result.
@@ -123,9 +122,36 @@ func (g *Guards) toCount(r *Relation, side *Side) []*Expr {
 func (g *Guards) afterJoin(r *Relation, side *Side) []*Expr {
 	j := r.Join
 	filled := j.Type == syntax.Full || j.Type == syntax.Left && side == j.Right
-	return slices.DeleteFunc(slices.Clone(g.required(r)), func(e *Expr) bool {
-		return !side.has(e) || filled && !rejectsNulls(e)
-	})
+	return slices.DeleteFunc(side.impliedByAll(g.required(r)), func(e *Expr) bool { return filled && !rejectsNulls(e) })
+}
+
+// impliedByAll returns the conditions on s alone that follow from the given ones.
+func (s *Side) impliedByAll(conditions []*Expr) (implied []*Expr) {
+	for _, e := range conditions {
+		if own := s.impliedBy(e); own != nil {
+			implied = append(implied, own)
+		}
+	}
+	return implied
+}
+
+// impliedBy returns a condition on s alone that is true whenever e is, or nil. For the side of a,
+// (a = 1 AND b = 2) OR (a = 3 AND b = 4) gives a = 1 OR a = 3.
+func (s *Side) impliedBy(e *Expr) *Expr {
+	if s.has(e) {
+		return e
+	}
+	if !e.calls("AND", "OR", "IS TRUE") {
+		return nil
+	}
+
+	switch operands := s.impliedByAll(e.Args); {
+	case len(operands) == len(e.Args):
+		return newExpr(Call, e.Name, e.Type, operands...)
+	case e.calls("AND") && len(operands) > 0:
+		return operands[0]
+	}
+	return nil
 }
 
 // isKeyedBy reports whether the key of s depends on a field of the relation in.
