@@ -40,3 +40,21 @@ func TestAMissingHeaderIsNullInAKey(t *testing.T) {
 		}
 	}
 }
+
+func TestAGroupWithoutAHeaderKeepsItsStoredKey(t *testing.T) {
+	for key, want := range map[string]string{
+		`[t, headers.id]`:      `["a",""]`,
+		`{h: headers.id}`:      `{"h":""}`,
+		`[t, headers.id ?? t]`: `["a","a"]`,
+	} {
+		job, err := offline.Start(load(t, "job.yaml", fmt.Sprintf(`{version: 1, job: j,
+			sources: {s: {topic: in, format: json}}, operators: {g: {from: s, key: %q, aggregate: {n: count()}}},
+			sinks: {o: {from: g, topic: out}}}`, key)))
+		must(t, err)
+		commitRecord(t, job, "k", `{"t":"a"}`)
+
+		if got := job.Output("out"); len(got) != 1 || string(got[0].Key) != want {
+			t.Errorf("%s: got %v, want one record with the key %s", key, got, want)
+		}
+	}
+}

@@ -14,12 +14,18 @@ import (
 //
 // Elsewhere a missing header is "", which would give all records without it one key. In a key it is
 // null, as a missing field is. It stays "" if a condition of the expression reads it.
-func (s *Scope) AsKey(p *Program) *Program {
+//
+// A header that is an element of a list or an object becomes null only with nullParts. Where null is a
+// value like any other, it would merge the same records as "", and cut them off from their state.
+func (s *Scope) AsKey(p *Program, nullParts bool) *Program {
 	tree, err := parser.Parse(p.source)
 	if err != nil {
 		return p
 	}
 	names := untestedHeaders(tree.Node)
+	if !nullParts {
+		names = slices.DeleteFunc(names, func(name string) bool { return isPart(tree.Node, name) })
+	}
 	if len(names) == 0 {
 		return p
 	}
@@ -64,6 +70,24 @@ func headerName(n ast.Node) (name string, isHeader bool) {
 		return "", false
 	}
 	return property.Value, true
+}
+
+// isPart reports whether a header is an element of the list or the object n, at any depth.
+func isPart(n ast.Node, header string) bool {
+	holds := func(element ast.Node) bool {
+		name, isHeader := headerName(element)
+		return isHeader && name == header || isPart(element, header)
+	}
+
+	switch n := n.(type) {
+	case *ast.ArrayNode:
+		return slices.ContainsFunc(n.Nodes, holds)
+	case *ast.MapNode:
+		return slices.ContainsFunc(n.Pairs, holds)
+	case *ast.PairNode:
+		return holds(n.Value)
+	}
+	return false
 }
 
 // untestedHeaders leaves out the headers whose absence the expression may handle itself.

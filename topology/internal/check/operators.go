@@ -93,8 +93,9 @@ func (c *compilation) cycle(left []written.OperatorSpec) {
 		"that leads from sources to sinks", strings.Join(names, ", "))
 }
 
-// keyChange compiles a new key. It is nil where the key stays what it is.
-func (c *compilation) keyChange(path, source string, in *format.Shape) *dag.KeyChange {
+// keyChange compiles a new key for the named verb, or for a sink if verbName is empty. It is nil where
+// the key stays what it is.
+func (c *compilation) keyChange(path, verbName, source string, in *format.Shape) *dag.KeyChange {
 	if source == "" || source == "key" {
 		return nil
 	}
@@ -106,7 +107,10 @@ func (c *compilation) keyChange(path, source string, in *format.Shape) *dag.KeyC
 	if program == nil {
 		return nil
 	}
-	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program)}
+
+	// A null part matches nothing in a join, and deduplicate warns about it.
+	nullParts := verbName == "join" || verbName == "deduplicate"
+	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program, nullParts)}
 }
 
 // compile compiles one expression, nil with a fault.

@@ -39,7 +39,8 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	}
 	node.Sides = []dag.SideNode{
 		newSide(node.From, left, node.Key),
-		newSide([]string{with.Text}, *right, v.keyChange(section.Path, section.Get(dag.RecordKey).Text, right)),
+		newSide([]string{with.Text}, *right,
+			v.keyChange(section.Path, node.Verb, section.Get(dag.RecordKey).Text, right)),
 	}
 	node.Scope = expression.NewJoinScope(left, *right)
 	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}

@@ -55,7 +55,7 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 			f = format.JSON
 		}
 	}
-	key := c.keyChange(path, s.Key, in)
+	key := c.keyChange(path, "", s.Key, in)
 	if in.Table && !node.Encoding.KeepsKeysTogether() {
 		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
 	}

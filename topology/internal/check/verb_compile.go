@@ -37,7 +37,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
 	node.Op = dag.OpOf(node.Verb)
 	before := node.In
-	if node.Key = c.keyChange(path, o.Key, &node.In); node.Key != nil {
+	if node.Key = c.keyChange(path, node.Verb, o.Key, &node.In); node.Key != nil {
 		if v.definition.CarriesKey {
 			c.carryKey(path, node.Key, &node.In)
 		}
