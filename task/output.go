@@ -13,8 +13,9 @@ import (
 // to on_error, and the others keep their order.
 func (s *Subtask) write(chain, output int, records []record.Record) error {
 	records = record.WithPublicHeaders(records)
+	omitsKeys := hasSpareKeys(records)
 	for len(records) > 0 {
-		err := s.opts.Sink.Write(output, records)
+		err := s.toSink(output, records, omitsKeys)
 		if err == nil {
 			s.stats.RecordsOut.Add(int64(len(records)))
 			return nil
@@ -24,12 +25,44 @@ func (s *Subtask) write(chain, output int, records []record.Record) error {
 			return err
 		}
 		s.stats.RecordsOut.Add(int64(refused.Index))
+
+		if omitsKeys && refused.Reason == record.RefusedKey { // the topic is compacted
+			omitsKeys = false
+			records = records[refused.Index:]
+			continue
+		}
 		if err := s.refused(chain, output, &records[refused.Index], refused); err != nil {
 			return err
 		}
 		records = records[refused.Index+1:]
 	}
 	return nil
+}
+
+func hasSpareKeys(records []record.Record) bool {
+	for i := range records {
+		if records[i].Side == topology.SpareKeySide {
+			return true
+		}
+	}
+	return false
+}
+
+// toSink writes records, and leaves out their spare keys if omitsKeys is true. It does not change them.
+func (s *Subtask) toSink(output int, records []record.Record, omitsKeys bool) error {
+	if !omitsKeys {
+		return s.opts.Sink.Write(output, records)
+	}
+
+	s.keyless = append(s.keyless[:0], records...)
+	defer clear(s.keyless)
+	for i := range s.keyless {
+		if r := &s.keyless[i]; r.Side == topology.SpareKeySide {
+			r.Key = nil
+			r.Side = 0
+		}
+	}
+	return s.opts.Sink.Write(output, s.keyless)
 }
 
 // refused deals with one record that an output does not take.

@@ -23,6 +23,8 @@ type Subtask struct {
 	positions map[record.SourcePartition]record.Position
 	// sinks counts the chains that write to outputs; sunk those of them that have passed the barrier now on its way.
 	sinks, sunk int
+	// keyless is the buffer of toSink.
+	keyless []record.Record
 	// leaving are the channels to other instances.
 	leaving []leaving
 	// owed says that an input may owe a barrier.

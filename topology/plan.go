@@ -68,6 +68,10 @@ type Output = physical.Output
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
 type Refusal = physical.Refusal
 
+// SpareKeySide is the record.Record.Side of a result whose key is written only if its topic takes no
+// record without one.
+const SpareKeySide = physical.SpareKeySide
+
 // TargetKind tells what a Target's index refers to.
 type TargetKind = physical.TargetKind
 

@@ -36,15 +36,14 @@ func keylessOutput(t *testing.T, text, options string) []record.Record {
 func TestASinkWritesNoInternalKey(t *testing.T) {
 	for text, want := range map[string]string{
 		"SELECT n FROM a": "k",
-		"SELECT n FROM a CROSS JOIN UNNEST(ARRAY[1]) AS u (x)":                                  "k",
-		"SELECT n FROM a LEFT JOIN t FOR SYSTEM_TIME AS OF a.p ON n > id":                       "k",
-		"SELECT n FROM a LEFT JOIN t FOR SYSTEM_TIME AS OF a.p ON n = id":                       "",
-		"SELECT a.n FROM a JOIN a x ON a.n = x.n":                                               "",
-		"SELECT a.n FROM a JOIN a x ON a.n = x.n AND a.ts = x.ts":                               "",
-		"SELECT n FROM a WHERE n IN (SELECT n FROM a)":                                          "",
-		"SELECT SUM(n) OVER (PARTITION BY n ORDER BY p) FROM a":                                 "",
-		"SELECT n FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY n ORDER BY p) = 1":             "",
-		"SELECT n FROM TUMBLE(a, ts, INTERVAL '1' SECOND) GROUP BY n, window_start, window_end": "",
+		"SELECT n FROM a CROSS JOIN UNNEST(ARRAY[1]) AS u (x)":                      "k",
+		"SELECT n FROM a LEFT JOIN t FOR SYSTEM_TIME AS OF a.p ON n > id":           "k",
+		"SELECT n FROM a LEFT JOIN t FOR SYSTEM_TIME AS OF a.p ON n = id":           "",
+		"SELECT a.n FROM a JOIN a x ON a.n = x.n":                                   "",
+		"SELECT a.n FROM a JOIN a x ON a.n = x.n AND a.ts = x.ts":                   "",
+		"SELECT n FROM a WHERE n IN (SELECT n FROM a)":                              "",
+		"SELECT SUM(n) OVER (PARTITION BY n ORDER BY p) FROM a":                     "",
+		"SELECT n FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY n ORDER BY p) = 1": "",
 	} {
 		got, keyed := keylessOutput(t, text, ""), keylessOutput(t, text, ", 'weir.omit_key' = 'false'")
 		if len(got) != 8 || len(keyed) != 8 {
@@ -56,6 +55,13 @@ func TestASinkWritesNoInternalKey(t *testing.T) {
 					text, r.Key, r.Partition, want, keyed[i].Partition, keyed[i].Key)
 			}
 		}
+	}
+}
+
+func TestASinkKeepsTheKeyOfAGroup(t *testing.T) {
+	const text = "SELECT n FROM TUMBLE(a, ts, INTERVAL '1' SECOND) WHERE n = 3 GROUP BY n, window_start, window_end"
+	if got := keylessOutput(t, text, ""); len(got) != 1 || string(got[0].Key) != "[3]" {
+		t.Errorf("got %v, want one record with the key [3]", got)
 	}
 }
 

@@ -30,7 +30,7 @@ func Properties() []verb.Property {
 		{Name: "omit", Form: verb.Strings, Doc: "Fields of a map or an aggregate that the sink's expressions may read, but that are left out of the value."},
 		{
 			Name: "omit_key", Enum: []string{"true", "false"},
-			Doc: "true writes records without a key. The key still chooses the partition.",
+			Doc: "true writes no key, unless the topic is compacted. The key still chooses the partition.",
 		},
 		{Name: "timestamp", Doc: "Expression of the Kafka timestamp: milliseconds since the Unix epoch, or an RFC 3339 string. The default is the record's timestamp."},
 		{

@@ -9,14 +9,15 @@ import (
 )
 
 // omitKeyStep returns the step for omit_key. A record keeps the key group of its key, so the records of
-// one key still go to one partition, in order.
+// one key still go to one partition, in order. The step only marks the key, which a compacted topic
+// still needs.
 func omitKeyStep(name string) physical.Step {
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		omit := func(_ *record.Batch, r *record.Record) (bool, error) {
 			if r.Group == record.NoGroup && r.Key != nil {
 				r.Group = record.GroupOf(r.Key, ctx.Groups)
 			}
-			r.Key = nil
+			r.Side = physical.SpareKeySide
 			return true, nil
 		}
 		return step.NewEach(verb.Func(omit), ctx.Reject), nil

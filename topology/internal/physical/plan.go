@@ -186,6 +186,10 @@ func (o *Output) Rejection(chain int, source int32) (sink string, r Rejection) {
 	return o.Name, Rejection{}
 }
 
+// SpareKeySide is the record.Record.Side of a result whose key is written only if its topic takes no
+// record without one.
+const SpareKeySide uint8 = 254
+
 // TargetKind tells what a Target's index refers to.
 type TargetKind uint8
 
