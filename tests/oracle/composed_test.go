@@ -31,6 +31,7 @@ func composedInput(random *rand.Rand, sources []*composedNode) (first, events []
 		if n.name == "fixed" {
 			first = generated
 		} else {
+			dateDeletes(generated, n.name, 100)
 			events = append(events, generated...)
 		}
 	}

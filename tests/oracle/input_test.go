@@ -20,6 +20,8 @@ type event struct {
 	time   int64
 	// due is set by generate.
 	due int64
+	// written is the Kafka timestamp, or 0 for the wall clock.
+	written int64
 }
 
 func (e event) value() []byte {
@@ -72,6 +74,29 @@ func generate(random *rand.Rand, s stream) (events []event) {
 		}
 	}
 	return events
+}
+
+// dateDeletes gives the tombstones of a source Kafka timestamps before, at and after the greatest time
+// of their partition. Some keep the wall clock, which is years later. The field t is scale times the
+// time of an event.
+func dateDeletes(events []event, source string, scale int64) {
+	delays := []int64{-3, 0, 1, 4, 15, wallClock.UnixMilli() / scale}
+	for i, e := range events {
+		if e.source == source && e.fields == nil {
+			written := scale * (e.time + delays[i%len(delays)])
+			events[i].written = min(max(written, 1), wallClock.UnixMilli())
+		}
+	}
+}
+
+// readAsOf makes the generated changes of a source those of a table that a join reads with at: as_of.
+func readAsOf(changes []event, source string) {
+	dateDeletes(changes, source, 1)
+	for i, e := range changes {
+		if e.fields == nil {
+			changes[i].due = max(e.due, e.written)
+		}
+	}
 }
 
 // inOrder sorts events as an operator processes them: by due time, source, partition and offset.

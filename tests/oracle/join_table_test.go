@@ -49,6 +49,7 @@ func TestJoinAsOf(t *testing.T) {
 		disorder, kind, preload := random.Int64N(20), []string{"inner", "left"}[random.IntN(2)], random.IntN(2) == 0
 		events := generate(random, stream{source: "a", partitions: 3, count: 90, step: 6, disorder: disorder, keys: 5, fields: joinFields(7)})
 		changes := generate(random, stream{source: "b", partitions: 2, count: 60, step: 6, disorder: disorder, keys: 6, table: true, fields: joinFields(1)})
+		readAsOf(changes, "b")
 		var first, later []event
 		for i := range changes {
 			if e := &changes[i]; e.offset >= 4 {
@@ -282,6 +283,7 @@ func TestJoinBehindAJoinTakesResultsWithoutAKey(t *testing.T) {
 	forSeeds(t, 2, func(t *testing.T, random *rand.Rand) {
 		events := generate(random, stream{source: "a", partitions: 3, count: 60, step: 6, disorder: 5, keys: 9, fields: joinFields(4)})
 		changes := generate(random, stream{source: "b", partitions: 1, count: 20, step: 6, disorder: 5, keys: 4, table: true, fields: joinFields(1)})
+		readAsOf(changes, "b")
 		job := runWithFaults(t, random, fmt.Sprintf(`
 sources:
   a: {topic: a, %[1]s, on_late: drop}

@@ -28,6 +28,8 @@ type randomNode struct {
 	read, sink bool
 	// stateless is true for a verb without state, and hasW if an edit has added the field w.
 	stateless, hasW bool
+	// inputs names the nodes that this one reads.
+	inputs []string
 }
 
 // randomPipeline is a pipeline whose results are all promised to be deterministic.
@@ -36,6 +38,8 @@ type randomPipeline struct {
 	// nodes begins with the sources: two streams, two tables with time, and the table fixed without time.
 	nodes   []*randomNode
 	version version
+	// asOf names the tables that joins read with at: as_of.
+	asOf []string
 }
 
 const randomSources, randomDisorder = 5, 300
@@ -92,6 +96,8 @@ type randomInput struct {
 	randomNode
 	from []string
 	key  formula[any]
+	// with names the table of a join.
+	with []string
 }
 
 // input picks the input of an operator, and sometimes merges a second stream.
@@ -129,6 +135,7 @@ func (p *randomPipeline) add(in randomInput, out randomNode, verb string, comput
 	out.name, out.read, out.final = fmt.Sprint(choose(p, "b", "m", "y"), len(p.nodes)), false, false
 	out.text = fmt.Sprintf("from: [%s], key: '%s', %s", strings.Join(in.from, ", "), in.key.text, verb)
 	out.hasW = hasW(in, verb)
+	out.inputs = slices.Concat(in.from, in.with)
 	waits := out.ordered && !out.stateless
 	out.compute = func(m *reference) []item {
 		return m.splice(&out, "verb", waits, compute(m, m.markAbsorbed(&out, m.read(in.from...))))
@@ -354,6 +361,11 @@ func (p *randomPipeline) lookup() {
 
 func (p *randomPipeline) lookupIn(in randomInput, right *randomNode, at string) {
 	right.read = true
+	in.with = []string{right.name}
+	if at == "as_of" {
+		p.asOf = append(p.asOf, right.name)
+	}
+
 	j, text := p.joining(right, p.version.selection(in, right, choose(p, selections...)), "inner", "left")
 	out := randomNode{keyName: in.keyName, ordered: at == "as_of"}
 	p.maybeConvert(p.add(in, out, fmt.Sprintf("join: {%s, at: %s}", text, at), func(m *reference, items []item) []item {
@@ -364,11 +376,19 @@ func (p *randomPipeline) lookupIn(in randomInput, right *randomNode, at string) 
 func (p *randomPipeline) tableJoin() {
 	in := p.version.keyed(p.input(isTable, joinKeys...))
 	right := p.pick(isTable)
+	in.with = []string{right.name}
 	j, text := p.joining(right, p.version.selection(in, right, selections[0]), "inner", "left")
 	out := randomNode{table: true, keyName: "k", ordered: true} // the name is that of the left key
 	p.maybeConvert(p.add(in, out, "join: {"+text+"}", func(m *reference, changes []item) []item {
 		return m.tableJoin(bothSides(tableSide(changes, 0), tableSide(m.read(right.name), 1)), j, in.key)
 	}))
+}
+
+// reachesAsOf reports whether a join with at: as_of reads the table n, or a table that is made of it.
+func (p *randomPipeline) reachesAsOf(n *randomNode) bool {
+	return slices.Contains(p.asOf, n.name) || slices.ContainsFunc(p.nodes, func(reader *randomNode) bool {
+		return reader.table && slices.Contains(reader.inputs, n.name) && p.reachesAsOf(reader)
+	})
 }
 
 func (p *randomPipeline) sources() []*randomNode {
@@ -412,9 +432,10 @@ func (p *randomPipeline) expectedAround(events []event, edit *pause) *reference 
 		case n.name == "fixed":
 			m.streams[n.name] = m.untimedTable(events)
 		case n.table:
-			m.streams[n.name] = m.splice(n, "rows", true, m.table(highestOffsets(m.source(events, randomDisorder))))
+			changes := m.source(events, randomDisorder, p.reachesAsOf(n))
+			m.streams[n.name] = m.splice(n, "rows", true, m.table(highestOffsets(changes)))
 		default:
-			m.streams[n.name] = m.source(events, randomDisorder)
+			m.streams[n.name] = m.source(events, randomDisorder, false)
 		}
 	}
 	for _, n := range p.nodes[randomSources:] {

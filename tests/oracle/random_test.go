@@ -46,6 +46,7 @@ func randomEvents(random *rand.Rand, sources []*randomNode) (events []event) {
 				}
 			},
 		})...)
+		dateDeletes(events, n.name, 100)
 	}
 	for i := range events { // the keys are the values of g, so that joins find matches
 		events[i].key = strings.TrimPrefix(events[i].key, "k")

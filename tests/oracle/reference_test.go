@@ -93,7 +93,8 @@ func (m *reference) read(names ...string) (items []item) {
 }
 
 // source gives the events of a source their times. A tombstone takes the greatest time of its partition.
-func (m *reference) source(events []event, disorder int64) (items []item) {
+// With asOf, it takes its Kafka timestamp if that is later.
+func (m *reference) source(events []event, disorder int64, asOf bool) (items []item) {
 	greatest := map[int]int64{}
 	for offset, e := range events {
 		if e.source != m.operator {
@@ -102,13 +103,18 @@ func (m *reference) source(events []event, disorder int64) (items []item) {
 		time, valid := e.fields["t"].(int64)
 		if e.fields == nil {
 			time = greatest[e.partition]
+			if asOf {
+				time = max(time, e.written)
+			}
 		} else if !valid {
 			m.reject(e.fields)
 			continue
 		}
 		items = append(items, item{key: e.key, value: e.fields, time: time, due: max(time, greatest[e.partition]-disorder), place: place{e.partition, offset}})
 		items[len(items)-1].early = m.pause != nil && offset < m.pause.read
-		greatest[e.partition] = max(greatest[e.partition], time)
+		if e.fields != nil {
+			greatest[e.partition] = max(greatest[e.partition], time)
+		}
 	}
 	return processingOrder(items)
 }

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -69,22 +70,12 @@ func start(t testing.TB, pipeline string, subtasks int, partitions topology.Part
 	return job
 }
 
-// kafkaTimestamp returns the wall clock, which is years after the event times. A join with at: as_of
-// would never see a delete of that time, so its deletes get 0 and take the time of their partition.
-func kafkaTimestamp(job *offline.Job, topic string, value []byte) int64 {
-	readAsOf := func(s topology.Source) bool { return s.Topic == topic && s.ReadAsOf }
-	if value == nil && slices.ContainsFunc(job.Plan().Sources, readAsOf) {
-		return 0
-	}
-	return job.Now().UnixMilli()
-}
-
 // send appends events to the topics of their sources.
 func send(t testing.TB, job *offline.Job, events ...event) {
 	t.Helper()
 	for _, e := range events {
 		r := record.Record{Key: []byte(e.key), Value: e.value(), Partition: int32(e.partition)}
-		r.Timestamp = kafkaTimestamp(job, e.source, r.Value)
+		r.Timestamp = cmp.Or(e.written, job.Now().UnixMilli())
 		_, err := job.Append(e.source, r)
 		must(t, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/tool/offline"
@@ -71,11 +72,12 @@ type storedRun struct {
 
 func (s *storedRun) start(t *testing.T, input []storedRecord) *offline.Job {
 	t.Helper()
-	job, err := offline.Start(offline.Options{Graph: compile(t, s.Pipeline), Groups: 2, Start: wallClock, Partitions: topology.Partitions{}})
+	// The releases that wrote the stored results had no other rule for deletes.
+	pipeline := strings.ReplaceAll(s.Pipeline, "idle: never}", "idle: never, deletes: partition}")
+	job, err := offline.Start(offline.Options{Graph: compile(t, pipeline), Groups: 2, Start: wallClock, Partitions: topology.Partitions{}})
 	must(t, err)
 	for _, r := range input {
-		written := kafkaTimestamp(job, r.Topic, r.Value)
-		_, err := job.Append(r.Topic, record.Record{Key: []byte(r.Key), Value: r.Value, Timestamp: written})
+		_, err := job.Append(r.Topic, record.Record{Key: []byte(r.Key), Value: r.Value, Timestamp: wallClock.UnixMilli()})
 		must(t, err)
 	}
 	return job

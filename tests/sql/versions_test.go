@@ -164,6 +164,25 @@ sinks: {answers: {from: joined, topic: answers}}`
 	}
 }
 
+// The tombstone has the timestamp of a replay, long after all event times.
+func TestReplayedDeletesCanTakeTheTimeOfTheirPartition(t *testing.T) {
+	o := load(t, "job.sql", fmt.Sprintf(versionedCopy, cdcUpserts+", 'weir.time.deletes' = 'partition'")+temporalJoin)
+	o.Start = versionsClock
+	job, err := offline.Start(o)
+	must(t, err)
+
+	for _, v := range []rowVersion{{1, 4, 100}, {2, 1, 200}, {1, -1, 900_000}, {2, 1, 400}} {
+		v.send(t, job, cdcUpserts)
+	}
+	before := askAt(t, job, 1, 199)
+	askAt(t, job, 1, 200)
+	askAt(t, job, 1, 400)
+
+	must(t, job.Commit(t.Context()))
+	wantCompacted(t, job, "answers", map[string]string{before: `{"n":4}`})
+	wantCompacted(t, job, "copied", map[string]string{`{"id":2}`: `{"n":1}`})
+}
+
 func TestABackfillGetsTheCurrentRows(t *testing.T) {
 	script := fmt.Sprintf(versionedCopy, cdcUpserts) + temporalJoin
 	o := load(t, "job.sql", script)

@@ -43,6 +43,7 @@ func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNo
 	}
 	node.Versions = given.Get("versions").Text == "event_time"
 	node.PartialWindows = given.Get("partial_windows").Text == "write"
+	node.UndatedDeletes = given.Get("deletes").Text == "partition"
 	node.Shape.Timed = true
 }
 

@@ -89,6 +89,8 @@ type SourceNode struct {
 	Versions bool
 	// PartialWindows is true for time.partial_windows: write.
 	PartialWindows bool
+	// UndatedDeletes is true for time.deletes: partition.
+	UndatedDeletes bool
 }
 
 // OperatorView is one operator of the logical graph.

@@ -31,6 +31,11 @@ func TimeProperty() verb.Property {
 				Doc: "What happens to a window that may have records before start: skip (the default) writes no row " +
 					"for it, and write gives the result of the records from start on.",
 			},
+			{
+				Name: "deletes", Enum: []string{"timestamp", "partition"},
+				Doc: "From when a delete counts in the table of a join with at: as_of: " +
+					"from its own timestamp (the default), or from the greatest event time of its partition.",
+			},
 		},
 	}
 }
@@ -106,6 +111,9 @@ func (s *SourceNode) DescribeTime() string {
 	}
 	if t.Preload {
 		idle += ", preloaded"
+	}
+	if s.UndatedDeletes {
+		idle += ", deletes at the time of their partition"
 	}
 	if s.Versions {
 		idle += ", versions by event time"

@@ -36,5 +36,5 @@ func (g *Graph) HasVersions(stream string) bool {
 
 // DatesDeletes reports whether a delete, for which time.from has no result, counts from its own time.
 func (s *SourceNode) DatesDeletes() bool {
-	return s.Rows != nil && s.Demand.AsOf && s.Extraction.Program != nil
+	return s.Rows != nil && s.Demand.AsOf && s.Extraction.Program != nil && !s.UndatedDeletes
 }
