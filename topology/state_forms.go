@@ -23,6 +23,14 @@ func (p *Plan) SetSecondForms(operators []string) {
 	p.inner().ChooseSecondForms(func(operator string) bool { return slices.Contains(operators, operator) })
 }
 
+// KafkaKeys names the steps that continue to store the rows of a source under their Kafka keys,
+// although the source has a primary_key.
+func (p *Plan) KafkaKeys() []string { return slices.Clone(p.inner().Forms().KafkaKeys) }
+
+// SetKafkaKeys makes p store rows like the plan whose KafkaKeys are given. It must be called before
+// any step is built.
+func (p *Plan) SetKafkaKeys(steps []string) { p.inner().Forms().KafkaKeys = slices.Clone(steps) }
+
 // ContinuesSecondForm reports whether an operator continues with stored state in form 2.
 func ContinuesSecondForm(transitions []Transition) bool {
 	return migrate.ContinuesSecondForm(transitions)

@@ -58,6 +58,9 @@ type Deploy struct {
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// SecondForms names the operators with state form 2. It needs peer.LevelStateForms.
 	SecondForms []string `json:"second_forms,omitempty"`
+	// KafkaKeys is topology.Plan.KafkaKeys. It needs no peer level, because a binary that lacks it
+	// cannot build a plan with a primary_key.
+	KafkaKeys []string `json:"kafka_keys,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
 	// Cutoffs is task.Options.Cutoffs. An instance that does not know this field writes all windows.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -134,12 +135,76 @@ func TestAPrimaryKeyThatIsNotUniqueHasALimit(t *testing.T) {
 	}
 }
 
+// cdcCount returns a job whose results are right with any unique Kafka key.
+func cdcCount(t *testing.T, columns, options string) offline.Options {
+	return load(t, "job.sql", cdcSettings+fmt.Sprintf(`CREATE TABLE items (%s) WITH ('topic' = 'items', %s);
+		CREATE TABLE counted (n INT PRIMARY KEY, c BIGINT) WITH ('topic' = 'counted', %s);
+		INSERT INTO counted SELECT n, COUNT(*) AS c FROM items GROUP BY n;`, columns, cdcOptions+options, cdcResults))
+}
+
+func hasNotice(job *offline.Job, cause notice.Cause) bool {
+	for _, n := range job.Stats(0).Notices.Read() {
+		if n.Cause == cause {
+			return true
+		}
+	}
+	return false
+}
+
+// wantStoredPrimaryKey checks for the member that makes release 23b9540 refuse a checkpoint.
+func wantStoredPrimaryKey(t *testing.T, job *offline.Job, want bool) {
+	t.Helper()
+	saved, err := job.Save()
+	must(t, err)
+	if got := strings.Contains(saved.Blueprint, `"primary_key":[`); got != want {
+		t.Errorf("primary_key: got %t, want %t in %s", got, want, saved.Blueprint)
+	}
+}
+
+func TestANewJobReturnsToKafkaKeysOnlyAfterACheck(t *testing.T) {
+	job, err := offline.Start(cdcCopy(t, idAndNumber, ""))
+	must(t, err)
+	must(t, sendChanges(t, job, `0@1 {"id":1} c null {"id":1,"n":5}`))
+	wantStoredPrimaryKey(t, job, true)
+
+	must(t, job.Restart(cdcCopy(t, idAndNumber, byKafkaKey)))
+	must(t, sendChanges(t, job, `0@2 {"id":1}`))
+	wantCompacted(t, job, "copied", nil)
+	wantStoredPrimaryKey(t, job, false)
+
+	must(t, job.Restart(cdcCopy(t, idAndNumber, "")))
+	err = sendChanges(t, job, `0@3 - c null {"id":1,"n":5}`)
+	if !strings.Contains(fmt.Sprint(err), "run the script as a new job") {
+		t.Errorf("an event without a Kafka key gives %v", err)
+	}
+}
+
+func TestAKeyMayBeZeroOrEmpty(t *testing.T) {
+	for typ, blank := range map[string]string{"INT": "0", "STRING": `""`, "BOOLEAN": "false"} {
+		id := `{"id":` + blank + `}`
+		old, row := `{"id":`+blank+`,"n":4}`, `{"id":`+blank+`,"n":5}`
+
+		for _, key := range []string{"-", id, `{"serial":7}`} {
+			t.Run(typ+"/"+key, func(t *testing.T) {
+				job, err := offline.Start(cdcCopy(t, "id "+typ+" PRIMARY KEY, n INT", ""))
+				must(t, err)
+				must(t, sendChanges(t, job, "0@1 "+key+" c null "+old, "0@2 "+key+" u "+old+" "+row))
+				wantCompacted(t, job, "copied", map[string]string{id: `{"n":5}`})
+
+				must(t, job.Restart(job.Options()))
+				must(t, sendChanges(t, job, "0@3 "+key+" d "+row+" null", "0@3 "+key))
+				wantCompacted(t, job, "copied", nil)
+			})
+		}
+	}
+}
+
 func TestRowsThatWereStoredByTheirKafkaKeys(t *testing.T) {
 	const pair = "id INT, at TIMESTAMP_LTZ(3), n INT, PRIMARY KEY (id, at)"
 	const row = `{"id":1,"at":"2026-03-01T11:00:00.000000Z","n":5}`
 	for _, c := range []struct {
 		columns, key string
-		continues    bool
+		isPrimary    bool
 	}{
 		{idAndNumber, `{"id":1}`, true},
 		{idAndNumber, `1`, true},
@@ -149,26 +214,28 @@ func TestRowsThatWereStoredByTheirKafkaKeys(t *testing.T) {
 		{pair, `{"id":1,"at":1772362800000,"shard":2}`, false},
 	} {
 		t.Run(c.key, func(t *testing.T) {
-			released, current := cdcCopy(t, c.columns, byKafkaKey), cdcCopy(t, c.columns, "")
+			released, current := cdcCount(t, c.columns, byKafkaKey), cdcCount(t, c.columns, "")
 			job, err := offline.Start(released)
 			must(t, err)
 			must(t, sendChanges(t, job, "0@1 "+c.key+" c null "+row))
 
-			err = job.Restart(current)
-			if !c.continues {
-				if !strings.Contains(fmt.Sprint(err), "which is not its PRIMARY KEY") {
-					t.Errorf("got %v, want a refusal", err)
-				}
-				return
+			for range 2 { // the second start restores a checkpoint of the first
+				must(t, job.Restart(current))
+				must(t, job.Commit(t.Context()))
 			}
-			must(t, err)
 			must(t, sendChanges(t, job, "0@2 "+c.key+" d "+row+" null"))
-			wantCompacted(t, job, "copied", nil)
+			wantCompacted(t, job, "counted", nil)
 
 			must(t, sendChanges(t, job, "0@3 "+c.key+" c null "+row))
+			wantCompacted(t, job, "counted", map[string]string{`{"n":5}`: `{"c":1}`})
+			if warned := hasNotice(job, notice.KafkaKeyKept); warned == c.isPrimary {
+				t.Errorf("kafka_key_kept: got %t, want the opposite", warned)
+			}
+			wantStoredPrimaryKey(t, job, false)
+
 			must(t, job.Restart(released))
 			must(t, sendChanges(t, job, "0@4 "+c.key+" d "+row+" null"))
-			wantCompacted(t, job, "copied", nil)
+			wantCompacted(t, job, "counted", nil)
 		})
 	}
 }

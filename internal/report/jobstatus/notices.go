@@ -123,6 +123,10 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.RankedAsText:
 		return fmt.Sprintf(`%s ranks numbers as text, so "9" is greater than "10". Keys and quoted numbers are strings; `+
 			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", n.Node)
+	case notice.KafkaKeyKept:
+		return n.Node + " stores rows under Kafka keys that are not their PRIMARY KEY, because the job began " +
+			"that way. Rows with the same Kafka key are merged, and sinks may get wrong keys. Run the script as " +
+			"a new job with empty outputs. If the results are right, give the table 'weir.primary_key' = ''."
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+

@@ -66,6 +66,9 @@ const (
 	KeyMoved
 	// FieldNulled counts the records in which a source replaced a field by null.
 	FieldNulled
+	// KafkaKeyKept counts the batches whose first row is stored under a Kafka key that is not its
+	// primary key.
+	KafkaKeyKept
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -84,7 +87,7 @@ var names = [causes]string{
 	WindowCut: "window_cut", WindowSkipped: "window_skipped", WindowPartial: "window_partial",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
-	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled",
+	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 }
 
 // String returns the published name.

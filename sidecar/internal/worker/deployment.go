@@ -108,6 +108,7 @@ func (dep *Deployment) makePlan() (err error) {
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
 	dep.plan.SetSecondForms(d.SecondForms)
+	dep.plan.SetKafkaKeys(d.KafkaKeys)
 	dep.plan.KeepSourceNames(d.Positions)
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}

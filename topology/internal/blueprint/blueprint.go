@@ -90,6 +90,9 @@ type OperatorBlueprint struct {
 	Kept [][]string `json:"kept,omitempty"`
 	// Times names the entries of Blueprint.Times whose form the state depends on.
 	Times []string `json:"times,omitempty"`
+	// PrimaryKey has the columns under which the rows of a source are stored. It is nil for Kafka
+	// keys. A release that knows only Kafka keys refuses a blueprint with this member.
+	PrimaryKey []string `json:"primary_key,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -112,7 +115,9 @@ func Of(g *dag.Graph) *Blueprint {
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern, s.File.Describe()})
 		if s.Rows != nil {
-			b.Operators = append(b.Operators, ofStage(s.Rows, s.Name, "", []string{s.Name}))
+			rows := ofStage(s.Rows, s.Name, "", []string{s.Name})
+			rows.PrimaryKey = s.Decoding.PrimaryKey()
+			b.Operators = append(b.Operators, rows)
 		}
 	}
 	for i := range g.Operators {

@@ -42,9 +42,6 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 			Versions: source.Versions, DatedDeletes: source.DatesDeletes(),
 		})
 	})
-	if key := node.Decoding.PrimaryKey(); key != nil {
-		node.Rows.Does += " " + key.String()
-	}
 	node.Shape.Table = true
 }
 

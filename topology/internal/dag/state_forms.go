@@ -25,6 +25,9 @@ func SecondForm(state verb.State) verb.State {
 type StateForms struct {
 	// Second names the operators with form 2.
 	Second []string
+	// KafkaKeys names the steps that store the rows of a source under their Kafka keys, although the
+	// source has a primary_key.
+	KafkaKeys []string
 }
 
 // isSecond reports whether an operator has form 2. A nil receiver has no such operator.

@@ -214,9 +214,10 @@ func (s *Source) DecodesValues() bool {
 
 // DecodesKeys reports whether the keys change. It is false for a nil Source.
 func (s *Source) DecodesKeys() bool {
-	if s.PrimaryKey() != nil {
-		return true
-	}
+	return s.PrimaryKey() != nil || s.decodesKafkaKeys()
+}
+
+func (s *Source) decodesKafkaKeys() bool {
 	return s != nil && (s.typedKey != nil || s.key.format != "" && s.key.format != "raw" && s.key.format != "string")
 }
 

@@ -41,8 +41,10 @@ type Operator struct {
 	originals []record.Header
 	// csv is set by csvValue.
 	csv *csvtext.Decoder
-	// rekeyer is nil without primary_key.
+	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
 	rekeyer *rekeyer
+	// compared is true once checkKeptKey has compared a row of the current batch.
+	compared bool
 }
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
@@ -110,7 +112,7 @@ func (o *Operator) Complete(r *record.Record) *record.Record {
 
 // Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
 func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
-	key, value := r.Key, r.Value
+	value := r.Value
 	o.originals = o.originals[:0]
 	if value != nil && o.source.DecodesValues() {
 		if value, keep, err = o.value(b, r); !keep {
@@ -133,16 +135,10 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 		}
 		return keep, err
 	}
-	if key != nil && o.source.DecodesKeys() {
-		if key, err = o.key(b, r); err != nil {
-			return false, fmt.Errorf("key: %w", err)
-		}
-		r.Group = record.NoGroup
-	}
-	if key == nil && o.source.IsTable() {
-		if err := o.source.checkKeyless(r.Value != nil && value == nil); err != nil {
-			return false, err
-		}
+
+	key, err := o.kafkaKey(b, r, unconverted)
+	if err != nil {
+		return false, err
 	}
 	if value == nil {
 		o.dateDelete(r)
@@ -150,6 +146,28 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	r.Key, r.Value = key, value
 	o.setHeaders(r)
 	return true, nil
+}
+
+// kafkaKey returns the decoded and checked key of r. newRow is nil for a delete.
+func (o *Operator) kafkaKey(b *record.Batch, r *record.Record, newRow []byte) (key []byte, err error) {
+	key = r.Key
+	if key != nil && o.source.decodesKafkaKeys() {
+		if key, err = o.key(b, r); err != nil {
+			return nil, fmt.Errorf("key: %w", err)
+		}
+		r.Group = record.NoGroup
+	}
+	if o.source.primaryKey != nil {
+		if err := o.checkKeptKey(r, key, newRow); err != nil {
+			return nil, err
+		}
+	}
+	if key == nil && o.source.IsTable() {
+		if err := o.source.checkKeyless(r.Value != nil && newRow == nil); err != nil {
+			return nil, err
+		}
+	}
+	return key, nil
 }
 
 // setHeaders removes the schema IDs, and adds the original payloads.

@@ -31,6 +31,7 @@ type addedDelete struct {
 
 // Process implements verb.Operator.
 func (o *Operator) Process(b *record.Batch) error {
+	o.compared = false
 	err := o.Each.Process(b)
 	if err == nil && o.rekeyer != nil {
 		b.Records = o.rekeyer.finish(b.Records)

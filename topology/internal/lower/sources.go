@@ -13,9 +13,13 @@ import (
 
 // decodeStep leads the stream of a source through its decoder.
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
-	d := node.Decoding
+	d, forms := node.Decoding, p.plan.Forms()
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return d.New(ctx.Reject, ctx.Wake, ctx.Notices)
+		o, err := d.New(ctx.Reject, ctx.Wake, ctx.Notices)
+		if err == nil && slices.Contains(forms.KafkaKeys, node.Name+stepname.Rows) {
+			o.KeepKafkaKeys()
+		}
+		return o, err
 	}
 	s = p.append(s, physical.Step{
 		Name: node.Name + stepname.Decode, Role: dag.RoleDecode, Does: d.Does(), Gated: d.HasSchema(), New: build,

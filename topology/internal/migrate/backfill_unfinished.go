@@ -37,6 +37,7 @@ func pipelineText(b *blueprint.Blueprint) string {
 	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
 		plain.Operators[i].KeyForm, plain.Operators[i].StateForm = 0, 0
+		plain.Operators[i].PrimaryKey = nil
 	}
 	return plain.Text()
 }

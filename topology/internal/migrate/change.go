@@ -71,6 +71,8 @@ type Transition struct {
 	keyForm   int
 	// secondForm is true if the operator continues in state form 2.
 	secondForm bool
+	// kafkaKeys is true if the step continues as one of dag.StateForms.KafkaKeys.
+	kafkaKeys bool
 	// storedSources are the sources whose records had reached the stored state.
 	storedSources []string
 	// cutoff is stored with the state of an operator whose first windows are incomplete.

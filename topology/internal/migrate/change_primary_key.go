@@ -12,6 +12,9 @@ import (
 
 // checkPrimaryKeys makes the restore check the keys of each table whose source has gained, lost or
 // changed its primary_key. Only the stored rows tell whether their Kafka keys had those columns.
+//
+// A SQL job gains primary_key by a mere upgrade, and must not stop for that. Its tables keep their
+// Kafka keys, because the operators behind them and the output topics have those keys too.
 func checkPrimaryKeys(before, now *blueprint.Blueprint, list []Transition) {
 	graph := blueprint.GraphOf(now)
 	if graph == nil {
@@ -20,7 +23,13 @@ func checkPrimaryKeys(before, now *blueprint.Blueprint, list []Transition) {
 
 	for _, t := range continuing(list) {
 		source := graph.Source(stepname.Owner(t.To))
-		if source == nil || before.Operator(t.From).Does == now.Operator(t.To).Does {
+		stored := before.Operator(t.From).PrimaryKey
+		if source == nil || slices.Equal(stored, source.Decoding.PrimaryKey()) {
+			continue
+		}
+		if stored == nil && now.SQLRules > 0 {
+			t.kafkaKeys = true
+			t.note("its rows keep their Kafka keys")
 			continue
 		}
 		if slices.Contains(before.Unconverted, t.From) {

@@ -19,6 +19,14 @@ func ChooseStateForms(p *physical.Plan, transitions []Transition, mayStart bool)
 		}
 		return transitions[i].secondForm
 	})
+
+	var kafkaKeys []string
+	for _, t := range continuing(transitions) {
+		if t.kafkaKeys {
+			kafkaKeys = append(kafkaKeys, t.To)
+		}
+	}
+	p.Forms().KafkaKeys = kafkaKeys
 }
 
 // ContinuesSecondForm reports whether an operator continues with state in form 2.

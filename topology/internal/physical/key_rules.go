@@ -25,5 +25,8 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 	for _, name := range p.forms.Second {
 		b.Operator(name).StateForm = blueprint.SecondStateForm
 	}
+	for _, name := range p.forms.KafkaKeys {
+		b.Operator(name).PrimaryKey = nil
+	}
 	return b
 }

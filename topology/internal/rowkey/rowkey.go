@@ -18,7 +18,7 @@ import (
 // Columns are the sorted names in a primary key.
 type Columns []string
 
-// String returns the quoted names. Checkpoints store the text.
+// String returns the quoted names.
 func (c Columns) String() string { return fmt.Sprintf("%q", []string(c)) }
 
 // Append appends the key for one JSON value of each column. The key of one column is the text of

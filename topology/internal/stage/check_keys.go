@@ -54,8 +54,7 @@ func (k keyCheck) check(key, row []byte, otherKafkaKey bool) error {
 			"put primary_key back, or %s", k.source, key, fix))
 	case k.primaryKey != nil && !k.primaryKey.Identifies(key, row):
 		return step.Stop(fmt.Errorf("table %s has stored a row under the key %q, which is not its PRIMARY KEY %s; "+
-			"%s; to continue with stored Kafka keys instead, remove primary_key, or in SQL give the table "+
-			"'weir.primary_key' = ''", k.source, key, k.primaryKey, fix))
+			"undo the change of the key, or %s", k.source, key, k.primaryKey, fix))
 	}
 	return nil
 }

@@ -89,7 +89,8 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	case e.Kind == rowkey.Tombstone:
 		return nil
 	case e.Kind == rowkey.BlankDelete && e.Written > all.since:
-		return fmt.Errorf("the deleted row with the key %q does not exist, so %w", c.Key, rowkey.ErrNoOldKey)
+		return fmt.Errorf("the deleted row with the key %q does not exist, so probably %w; "+
+			"if the row really had that key, skip the event with on_error", c.Key, rowkey.ErrNoOldKey)
 	default:
 		if err := all.begin(e, r); err != nil {
 			return err

@@ -1,0 +1,33 @@
+package decode
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+)
+
+var errNoKeptKey = errors.New("the change event has no Kafka key, and this job stores its rows under their " +
+	"Kafka keys; run the script as a new job, which takes the PRIMARY KEY from the rows")
+
+// KeepKafkaKeys makes o ignore primary_key, because the stored rows have their Kafka keys.
+func (o *Operator) KeepKafkaKeys() { o.rekeyer = nil }
+
+// checkKeptKey tells the user if the primary key would give a row another key. It compares one row
+// of each batch, because a connector makes all its keys in the same way.
+func (o *Operator) checkKeptKey(r *record.Record, key, row []byte) error {
+	if key == nil && r.Value != nil {
+		return errNoKeptKey
+	}
+	if o.compared || row == nil {
+		return nil
+	}
+
+	o.compared = true
+	if !o.source.primaryKey.Identifies(key, row) && o.notices.Count(notice.KafkaKeyKept) {
+		o.notices.Keep(notice.KafkaKeyKept, notice.Example{
+			Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(key),
+		})
+	}
+	return nil
+}
