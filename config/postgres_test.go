@@ -75,6 +75,13 @@ func TestOnlyAComputedStringIsNeverAJSONKey(t *testing.T) {
 	}
 }
 
+func TestAKeyOfSeveralPartsFitsAColumnOfItsOwn(t *testing.T) {
+	sink := postgresSink(`from: in, key: "[id, id]"`, "table: t, key: k, fields: {k: string}")
+	if got := parse(t, withSinks(sink)).Graph.ReadingBack()[0].Postgres; len(got.Key) != 1 {
+		t.Errorf("the key is %v", got.Key)
+	}
+}
+
 // numbered returns a list of n items in YAML, without its brackets.
 func numbered(format string, n int) string {
 	var items []string

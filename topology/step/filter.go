@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -39,7 +40,9 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 type Rekey struct {
 	Frame *expression.Frame
 	Key   *expression.Program
-	buf   []byte
+	// Notices counts the dropped tombstones. It may be nil.
+	Notices *notice.Counters
+	buf     []byte
 }
 
 var errNoKey = errors.New("the key is null")
@@ -49,6 +52,11 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	k.Frame.Load(r)
 	v, err := k.Key.Eval(k.Frame)
 	if r.Value == nil && (err != nil || v.IsNull()) {
+		if k.Notices.Count(notice.DeleteDropped) {
+			k.Notices.Keep(notice.DeleteDropped, notice.Example{
+				Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key),
+			})
+		}
 		return false, nil //nolint:nilerr // a tombstone lacks what the key is made of, and nothing tells whose it is
 	}
 	if err != nil {

@@ -127,6 +127,9 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 		return n.Node + " stores rows under Kafka keys that are not their PRIMARY KEY, because the job began " +
 			"that way. Rows with the same Kafka key are merged, and sinks may get wrong keys. Run the script as " +
 			"a new job with empty outputs. If the results are right, give the table 'weir.primary_key' = ''."
+	case notice.DeleteDropped:
+		return fmt.Sprintf("%s dropped %s, whose rows stay in PostgreSQL. A tombstone has no fields; "+
+			"remove the sink's key, or compute it from the record's key.", n.Node, counted(n.Count, "tombstone"))
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+

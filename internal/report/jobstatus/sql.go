@@ -70,6 +70,8 @@ var sqlNotices = map[notice.Cause]string{
 	notice.NullKeyPart: "%s received %s with a null in PARTITION BY. Nulls count as equal, so unrelated records may be dropped. " +
 		"Check the names of the columns, or leave such records out with WHERE.",
 	notice.RankedAsText: `%[1]s ranks numbers as text, so "9" is greater than "10". Give the column a numeric type, or use CAST.`,
+	notice.DeleteDropped: "%s dropped %s without a value, whose rows stay in PostgreSQL. " +
+		"Such a tombstone lacks the columns of the PRIMARY KEY. Read the topic with 'upsert-kafka' to apply deletes.",
 	notice.KeyMoved: "%s read %s whose key is also in another partition, as happens after partitions are added. " +
 		"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, copy it to a new topic, " +
 		"and run the script as a new job.",

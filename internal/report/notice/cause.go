@@ -64,6 +64,8 @@ const (
 	// KeyMoved counts the changes of a table without event time whose key has its row or its
 	// tombstone from another partition.
 	KeyMoved
+	// DeleteDropped counts the tombstones for which the key of an upserting sink has no result.
+	DeleteDropped
 	// FieldNulled counts the records in which a source replaced a field by null.
 	FieldNulled
 	// KafkaKeyKept counts the batches whose first row is stored under a Kafka key that is not its
@@ -88,6 +90,7 @@ var names = [causes]string{
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
+	DeleteDropped: "delete_dropped",
 }
 
 // String returns the published name.

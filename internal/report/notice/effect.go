@@ -27,6 +27,7 @@ var effects = [causes]Effect{
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
 
 	Late: Loss, LateDropped: Loss, DelayedDropped: Loss, Dropped: Loss, DeadLetter: Loss, MatchCut: Loss,
+	DeleteDropped: Loss,
 }
 
 // Effect returns what c means for the results.

@@ -36,9 +36,14 @@ func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.Sink
 	written := t.Fields
 	t.Fields = withColumns(compiler, t.Fields, given.Get("fields"))
 	c.typePostgresColumns(t, sink, keyPartTypes(compiler, given.Get("key"), c.graph, sink))
+	for _, in := range sink.Inputs {
+		if in.Key != nil {
+			in.Key.Deletes = len(t.Key) > 0
+		}
+	}
 	t.TextKey = computesTextKeys(c.graph, sink)
 	checkCreatedTypes(compiler, given.Get("fields"), t, written)
-	checkSingleKeyColumn(compiler, given.Get("key"), t, c.graph, sink)
+	checkSingleKeyColumn(compiler, given.Get("key"), written, c.graph, sink)
 	checkPostgresLimits(compiler, given, t)
 	checkOtherTables(compiler, given, t, c.graph)
 	t.Declared = declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)

@@ -60,20 +60,20 @@ func fitsCreatedColumn(value schema.Kind, column *schema.Type) bool {
 
 // checkSingleKeyColumn reports a key of several parts whose only column also takes a field that is
 // never equal to a list.
-func checkSingleKeyColumn(c *verb.Compiler, key verb.Arg, t *postgres.Target, g *dag.Graph, sink *dag.SinkNode) {
-	if len(t.Key) != 1 {
+func checkSingleKeyColumn(c *verb.Compiler, key verb.Arg, written []schema.Field, g *dag.Graph, sink *dag.SinkNode) {
+	if len(key.Items) != 1 {
 		return
 	}
 
-	field := indexOfField(t.Fields, t.Key[0].Name)
-	if field < 0 || slices.Contains([]schema.Kind{schema.Any, schema.List}, t.Fields[field].Type.Kind) {
+	field := indexOfField(written, key.Items[0].Text)
+	if field < 0 || slices.Contains([]schema.Kind{schema.Any, schema.List}, written[field].Type.Kind) {
 		return
 	}
 
 	for i, from := range sink.From {
 		in := &sink.Inputs[i]
 		parts := g.Stream(from).Lineage.KeyPartsAfter(in.Key, in.Shape.Types)
-		mayHoldTheKey := t.Fields[field].Type.Kind == schema.String && in.Key == nil
+		mayHoldTheKey := written[field].Type.Kind == schema.String && in.Key == nil
 		if len(parts) > 1 && !mayHoldTheKey {
 			c.Errorf(key, "has 1 column, but the key of %s has %d parts; name a column for each part", from, len(parts))
 		}

@@ -238,6 +238,8 @@ type KeyChange struct {
 	Program *expression.Program
 	// Carry is nil unless the former key becomes a column.
 	Carry *KeyCarry
+	// Deletes is true if tombstones are meant to delete rows of a destination.
+	Deletes bool
 }
 
 // String returns the expression.

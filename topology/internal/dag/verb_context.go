@@ -157,8 +157,11 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 // Build returns the operator that sets the key, for one subtask.
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
-	rekey := ctx.pruning(&step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)})
-	return ctx.each(k.Carry.around(rekey, f), f), nil
+	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}
+	if k.Deletes {
+		rekey.Notices = ctx.Notices
+	}
+	return ctx.each(k.Carry.around(ctx.pruning(rekey), f), f), nil
 }
 
 // NewFrame returns a frame that knows the names of topics.
