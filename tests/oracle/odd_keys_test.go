@@ -1,6 +1,9 @@
 package oracle
 
-import "testing"
+import (
+	"bytes"
+	"testing"
+)
 
 // A key may look like broken JSON, or like the beginning of another key.
 func TestOperatorsTakeAnyBytesAsAKey(t *testing.T) {
@@ -30,5 +33,17 @@ func TestOperatorsTakeAnyBytesAsAKey(t *testing.T) {
 		for _, key := range keys {
 			expect(t, verb, rows{key: got[key]}, rows{key: got["plain"]})
 		}
+	}
+}
+
+// The key is stored and published, and it must differ from that of every row with a join key.
+func TestTheResultOfANullJoinKeyHasItsOwnKey(t *testing.T) {
+	join := regularCase{kind: "left"}.operator("with: b, ttl: forever")
+	job := start(t, regularSources(false, true, true)+onlyJoin(join), 1, nil)
+	send(t, job, joinEvent("a", "x", 0, nil))
+	must(t, job.Commit(t.Context()))
+
+	if got := job.Output("out"); len(got) != 1 || !bytes.HasPrefix(got[0].Key, []byte("[null,")) {
+		t.Errorf("got %v, want one row whose key begins with null", output(t, job, "out"))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -131,6 +132,26 @@ func TestAnAliasDoesNotHideAFieldInOrderBy(t *testing.T) {
 		got := readingChanges(t, keepForever+script+term+" LIMIT 1", false)
 		if !maps.EqualFunc(got, want, slices.Equal) {
 			t.Errorf("ORDER BY %s gives %q, want %q", term, got, want)
+		}
+	}
+}
+
+// Each query has two forms, as in «one¦other».
+func TestEquivalentQueriesWriteTheSameChanges(t *testing.T) {
+	forms := regexp.MustCompile(`«(.*?)¦(.*?)»`)
+	for _, both := range []string{
+		"SELECT * FROM readings MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts " +
+			"MEASURES «MIN¦FIRST_VALUE»(CASE WHEN A.n > 4 THEN A.ts END) AS a, " +
+			"«MAX¦LAST_VALUE»(CASE WHEN A.n > 4 THEN A.ts END) AS b PATTERN (A{3}) DEFINE A AS n > 0)",
+		"SELECT COUNT(«*) FILTER (WHERE n > 4¦CASE WHEN (n > 4) IS TRUE THEN 1 END») AS c FROM readings",
+		"SELECT COUNT(«*¦CASE WHEN (n > 4) IS TRUE THEN 1 WHEN CAST(NULL AS BOOLEAN) THEN 2 ELSE 3 END») AS c " +
+			"FROM readings",
+	} {
+		script := keepForever + "EXPLAIN " + both
+		want := readingChanges(t, forms.ReplaceAllString(script, "$1"), false)
+		got := readingChanges(t, forms.ReplaceAllString(script, "$2"), false)
+		if !maps.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("%s gives\n%q and\n%q", both, want, got)
 		}
 	}
 }
