@@ -51,7 +51,7 @@ func (s *Status) ExplainedNotices(ended bool) []Notice {
 		n := &all[i]
 		if cause, known := notice.Parse(n.Cause); known {
 			n.Text = s.explainNotice(*n, cause, ended)
-			n.Warning = n.Text != "" && !slices.Contains([]notice.Cause{notice.Unmatched, notice.UnmatchedKept, notice.TopCut}, cause)
+			n.Warning = n.Text != "" && cause.Effect() != notice.Intended
 		}
 	}
 	slices.SortFunc(all, func(a, b Notice) int {
