@@ -16,14 +16,15 @@ func TestTheCompilerLeaksNoMembers(t *testing.T) {
 		new(OperatorNode): "Name From Verb Does Key Keyed KeyedBy KeyMeans State Previously New In Out OnError " +
 			"Inputs IsBranch Traits",
 		new(SinkNode): "Name Topic From Inputs Deliver Postgres Files Destination Route SchemaOptions SchemaWriters " +
-			"HasPattern NamedTopics TopicLabel Writes",
+			"HasPattern NamedTopics PartitionOf TopicLabel Writes",
 		new(SinkInput): "Key Shape Format Encode",
 		new(KeyChange): "String",
 		new(Registry):  "",
 		new(Plan):      "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill Files",
 		new(Step): "Name Owner Role Does Chain New Out Keyed Takes Along Rejections Timed EventTime Lates Async " +
 			"Retries Gated Partial Combiner Backfill Late Rejection",
-		new(Blueprint): "Sources Operators Sinks Times Backfill SQLRules Unconverted NoteClocks NoteOffsets Operator Source Text",
+		new(Blueprint): "Sources Operators Sinks Times Backfill Cutoffs SQLRules Unconverted " +
+			"NoteClocks NoteOffsets Operator Source Text",
 	} {
 		for _, name := range sharedMembers(reflect.TypeOf(pointer)) {
 			if !slices.Contains(strings.Fields(public), name) {

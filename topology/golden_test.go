@@ -63,6 +63,9 @@ func storedForms(t *testing.T, seed uint64) string {
 	_, next := seededGraph(seed + 1)
 	for _, tr := range Compare(p.Blueprint(), next.Blueprint(), func(string) bool { return seed%2 == 0 }) {
 		for _, c := range tr.Changes {
+			if c.Warning && c.Field != "" {
+				continue // advice on the change before it, which has the same fate
+			}
 			line("change", []any{c.Operator, c.Field, c.Fate, c.Loses, tr.Empty, tr.Migration != nil})
 		}
 	}
