@@ -9,11 +9,12 @@ import (
 
 func TestCSVNumbersAreNotComparedAsTextInSilence(t *testing.T) {
 	for _, c := range []struct{ cells, want, warning string }{
-		{"4,50|1219,99|20", "1219.99", ""},
-		{"4,50|1.219|", "1219", ""},
-		{"4,50|1\u00a0219,99", "1219.99", ""},
-		{"4.50|1,219.99|-2,000", "1219.99", ""},
-		{"9|1,219,000", "1219000", ""},
+		{"4,50|1219,99|20", "1219.99", "decimal comma"},
+		{"4,50|1.219|", "1219", "decimal comma"},
+		{"4,50|1\u00a0219,99", "1219.99", "decimal comma"},
+		{"4.50|1,219.99|-2,000", "1219.99", "between thousands"},
+		{"9|1,219,000", "1219000", "between thousands"},
+		{"1|1,2", "1.2", `so "1,2" is 1.2; to keep the text, declare it as STRING`},
 		{"N/A|4.50|1219.99", "1219.99", "are NULL"},
 		{`9|10|\N|-`, "10", "are NULL"},
 		{"9;4,50|1.219", "1219", "of the other columns"},

@@ -143,6 +143,17 @@ func (n *notation) warn(column, format string, args ...any) {
 	n.warnings = append(n.warnings, "the column "+column+" "+fmt.Sprintf(format, args...))
 }
 
+// warnOfMarks shows how a cell is read, because 1,2 may also be a list.
+func (n *notation) warnOfMarks(column, cell string, mark byte) {
+	marks := "marks between thousands"
+	if mark == ',' {
+		marks = "a decimal comma"
+	}
+
+	number, _ := asNumber([]byte(cell), mark)
+	n.warn(column, "is read with %s, so %.40q is %.40s; to keep the text, declare it as STRING", marks, cell, number)
+}
+
 // decide returns the type of a column. plain is the type that its cells have as they are.
 func (n *notation) decide(name string, c *cells, plain types.Type) types.Type {
 	mark := c.provenMark()
@@ -150,11 +161,13 @@ func (n *notation) decide(name string, c *cells, plain types.Type) types.Type {
 	case c.ambiguous() && (n.common == ',' || n.common == '.' && c.odd != ""):
 		mark = n.common
 		n.warn(name, "is read with the decimal mark %q of the other columns; "+
-			"if that is wrong, declare it as STRING", mark)
+			"to keep the text, declare it as STRING", mark)
 	case plain.Kind != types.String || c.filled == 0:
 		return plain
 	case c.odd == "":
 		mark = '.'
+	case mark != 0 && c.typeWith(mark).IsNumber():
+		n.warnOfMarks(name, c.odd, mark)
 	}
 
 	if mark == 0 || !c.typeWith(mark).IsNumber() {
