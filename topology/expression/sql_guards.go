@@ -84,6 +84,19 @@ func guarded(plain *Program, guards []*Program) evaluator {
 	}
 }
 
+// Excused returns p with a guard that excludes every record, if p has the form sql("..."). It is for
+// Weir's compiler.
+func (p *Program) Excused() *Program {
+	if p.SQL() == nil {
+		return p
+	}
+
+	never := &Program{native: func(*Frame) (row.Value, error) { return row.OfBool(false), nil }}
+	excused := *p
+	excused.native = guarded(p.Unguarded(), []*Program{never})
+	return &excused
+}
+
 // Unguarded returns p without the guards of sql("..."). It is for Weir's compiler.
 func (p *Program) Unguarded() *Program {
 	if p.unguarded == nil {

@@ -28,6 +28,8 @@ type lifted struct {
 	// retracting is true while the operator has an old row.
 	retracting bool
 	out, one   []record.Record
+	// excused is set by LiftExcused.
+	excused *lifted
 	// apply adds the results of one change to out.
 	apply func(*record.Batch, *record.Record) error
 }
@@ -72,6 +74,9 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 		return err
 	}
 	was, err := l.row(b, r, before, true)
+	if err == nil && was.Value == nil && l.excused != nil {
+		err = l.deleteExcused(b, r, before)
+	}
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ type Demand struct {
 	// read is true if the stream has a reader. scanned is true if it has only one, which leads to a
 	// scan of each value under the same on_error policy.
 	read, scanned bool
+	// onlyJoins is true if all readers are joins, directly or behind projections of a table.
+	onlyJoins bool
 }
 
 // Complete derives the facts that depend on the readers of each stream. Call it after the last node
@@ -65,6 +67,7 @@ func (d *Demand) addReader(o *OperatorNode, side int) {
 		d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
 		d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(c.Traits.Filters && o.Scope.ReadsValue())
 	}
+	d.onlyJoins = (d.onlyJoins || !d.read) && (o.Op == logical.Join || o.projectsForJoins())
 	d.scanned, d.read = !d.read && o.scansForInput(), true
 }
 

@@ -76,6 +76,8 @@ type StepSetup struct {
 	In    *format.Shape
 	// General makes the step take the general path for all records.
 	General bool
+	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
+	Excused bool
 	// Stamps, Lookup and LookupKeys are those of verb.Context.
 	Stamps     bool
 	Lookup     func(key []byte) []byte

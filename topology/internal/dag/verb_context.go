@@ -61,7 +61,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,
 		Lookup: ctx.setup.Lookup, LookupKeys: ctx.setup.LookupKeys, LendsStamps: ctx.setup.Marks.LendsStamps,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
-		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.KeyRules.Program(ProgramOf(e)) },
+		Program:   ctx.setup.program,
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
 		Table:     func(name string) (Table, error) { return ctx.openTable(kind, specs, name) },
 	}

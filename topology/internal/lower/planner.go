@@ -280,9 +280,12 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
-	if o.ExpandsTable() {
+	switch {
+	case o.ExpandsTable():
 		st.New = overTable(change.Expand, st.New)
-	} else if o.PassesTable() {
+	case o.DeletesExcusedRows():
+		st.New = overExcusedTable(st.New)
+	case o.PassesTable():
 		st.New = overTable(change.Lift, st.New)
 	}
 	return st

@@ -1,6 +1,8 @@
 package lower
 
 import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/physical"
 	"github.com/weirstream/weir/topology/internal/stage"
@@ -52,5 +54,24 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 			ctx.Reject = reject
 			return build(ctx)
 		})
+	}
+}
+
+// overExcusedTable is overTable with change.LiftExcused.
+func overExcusedTable(build dag.Builder) dag.Builder {
+	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
+
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		silent := ctx
+		silent.Reject = func(*record.Record, error) error { return nil }
+		excused, err := buildExcused(silent)
+		if err != nil {
+			return nil, err
+		}
+
+		return change.LiftExcused(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+			ctx.Reject = reject
+			return build(ctx)
+		}, excused)
 	}
 }

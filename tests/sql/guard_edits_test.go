@@ -1,0 +1,57 @@
+package sql
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/record"
+)
+
+// referrers is a view in which the tier 0 refers to the user u0. It fails if a tier is no number.
+const referrers = "(SELECT id, tier, 'u' || CAST(CAST(tier AS INT) AS STRING) AS ref FROM users) a "
+
+func TestARowOfAViewIsRetractedAfterItsGuardHasChanged(t *testing.T) {
+	const guard = " WHERE a.tier <> 'bad'"
+	for _, c := range []struct{ join, secondKey string }{
+		{"LEFT JOIN users b ON a.ref = b.id", "'u0'"},
+		{"LEFT JOIN users b ON COALESCE(a.ref, 'u0') = b.id", "'u0'"},
+		{"JOIN users b ON COALESCE(a.ref, 'u0') = LOWER(b.id)", "b.id"},
+	} {
+		for _, loosened := range []string{" WHERE a.tier <> 'worse'", " WHERE a.tier <> 'bad' OR b.tier IS NOT NULL"} {
+			t.Run(c.join+loosened, func(t *testing.T) {
+				script := keyedTables + "SELECT a.id, " + c.secondKey + ", CHAR_LENGTH(b.tier) FROM " +
+					referrers + c.join
+				job, err := offline.Start(load(t, "job.sql", script+guard))
+				must(t, err)
+				commitRecord(t, job, "u0", `{"tier":"0"}`)
+				commitRecord(t, job, "u1", `{"tier":"bad"}`)
+				commitRecord(t, job, "u2", `{"tier":"bad"}`)
+				wantTiers(t, job, "u0,u0:1")
+
+				must(t, job.Restart(load(t, "job.sql", script+loosened)))
+				_, err = job.Append("in", record.Record{Key: []byte("u2")})
+				must(t, err)
+				commitRecord(t, job, "u1", `{"tier":"0"}`)
+				wantTiers(t, job, "u0,u0:1 u1,u0:1")
+			})
+		}
+	}
+}
+
+// A row that was dropped must neither hide its correction nor be taken out of an aggregate.
+func TestADroppedRowOfAViewIsCorrected(t *testing.T) {
+	tables := strings.ReplaceAll(keyedTables, "'topic' = 'in',", "'topic' = 'in', 'weir.on_error' = 'drop',")
+	for text, want := range map[string]string{
+		"SELECT a.id, 'x', CHAR_LENGTH(b.tier) FROM " + referrers +
+			"LEFT JOIN users b ON ref = b.id": "u0,x:null u1,x:null",
+		"SELECT COALESCE(ref, '-'), 'x', COUNT(*) FROM " + referrers + "GROUP BY COALESCE(ref, '-')": "-,x:2",
+	} {
+		job, err := offline.Start(load(t, "job.sql", tables+text))
+		must(t, err)
+		commitRecord(t, job, "u0", `{}`)
+		commitRecord(t, job, "u1", `{"tier":"bad"}`)
+		commitRecord(t, job, "u1", `{}`)
+		wantTiers(t, job, want)
+	}
+}
