@@ -9,8 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/duckdbtest"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -50,7 +49,7 @@ func (b *filesBench) awaitOrder(columns, want string) {
 }
 
 func (b *filesBench) throughFormat(db postgrestest.Database, format string) {
-	b.load("p.yaml", fmt.Sprintf(`version: 1
+	c := b.load("p.yaml", fmt.Sprintf(`version: 1
 job: $JOB
 schema_registry: {url: "$REGISTRY"}
 sources:
@@ -66,25 +65,19 @@ sinks:
 	b.awaitOrder("id + 1, who, amount, typeof(amount), ts, d + 1", "8|a/b|19.90|DECIMAL(12,2)|2026-01-31 08:00:00.12+00|2026-02-01")
 	b.e.Produce(b.in, kafkatest.Record{Key: []byte("ann")})
 	db.Await("SELECT count(*), (SELECT count(*) FROM r) FROM t", "0|1")
-	b.redriveOrder(db)
+	b.redriveOrder(db, c)
 	b.stop()
 }
 
 // redriveOrder has an order rejected. The redrive must decode the topic to find it there.
-func (b *filesBench) redriveOrder(db postgrestest.Database) {
+func (b *filesBench) redriveOrder(db postgrestest.Database, c *config.Config) {
 	db.Query("TRUNCATE r; ALTER TABLE t ADD CONSTRAINT never CHECK (false)")
 	b.e.Produce(b.in, kafkatest.Record{Key: []byte("ann"), Value: []byte(typedOrder)})
 	db.Await("SELECT count(*) FROM r", "1")
 	db.Query("ALTER TABLE t DROP CONSTRAINT never")
 
-	client, err := scan.Open(b.t.Context(), b.settings.Kafka)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	defer client.Close()
-
-	report, err := sidecar.RedriveRejects(b.t.Context(), client, b.settings.Graph.ReadingBack()[1],
-		postgres.RedriveOptions{})
+	c.Kafka.Brokers = b.e.Brokers()
+	report, err := sidecar.RedriveRejects(b.t.Context(), c, "db", sidecar.RedriveOptions{})
 	if err != nil || report.Written != 1 {
 		b.t.Errorf("got %+v, %v", report, err)
 	}

@@ -37,7 +37,7 @@ func newFilesBench(t *testing.T) *filesBench {
 }
 
 // load sets the pipeline for the next start.
-func (b *filesBench) load(name, text string) {
+func (b *filesBench) load(name, text string) *config.Config {
 	b.t.Helper()
 	text = strings.NewReplacer("$JOB", b.settings.Job, "$IN", b.in, "$OUT", b.copies, "$DIR", b.dir, "$REGISTRY", b.registry.URL()).Replace(text)
 	c, err := config.Parse(name, []byte(text), nil)
@@ -52,6 +52,7 @@ func (b *filesBench) load(name, text string) {
 		b.t.Fatal(err)
 	}
 	b.settings.Graph = c.Graph
+	return c
 }
 
 // writeLines sets a pipeline that writes the numbers of its input as JSON Lines.
