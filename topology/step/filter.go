@@ -57,7 +57,7 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 				Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key),
 			})
 		}
-		return false, nil //nolint:nilerr // a tombstone lacks what the key is made of, and nothing tells whose it is
+		return false, nil // a tombstone lacks what the key is made of, and nothing tells whose it is
 	}
 	if err != nil {
 		return false, err

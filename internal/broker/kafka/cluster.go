@@ -321,7 +321,7 @@ func (c *Cluster) store(r *sarama.MetadataResponse) error {
 	for _, b := range r.Brokers {
 		c.mu.brokers[b.ID()] = b.Addr()
 	}
-	errs := topicErrors{}
+	errs := perTopicError{}
 	for _, t := range r.Topics {
 		known, wanted := c.mu.topics[t.Name]
 		if !wanted {

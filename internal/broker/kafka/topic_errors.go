@@ -6,17 +6,17 @@ import (
 	"slices"
 )
 
-// topicErrors has the error of each topic in a metadata response. Callers share that response.
-type topicErrors map[string]error
+// perTopicError has the error of each topic in a metadata response. Callers share that response.
+type perTopicError map[string]error
 
 // Error lists the errors of all topics.
-func (e topicErrors) Error() string { return e.of(nil).Error() }
+func (e perTopicError) Error() string { return e.of(nil).Error() }
 
 // Unwrap gives the errors of all topics to errors.Is.
-func (e topicErrors) Unwrap() error { return e.of(nil) }
+func (e perTopicError) Unwrap() error { return e.of(nil) }
 
 // of joins the errors of some topics, or all errors if topics is empty.
-func (e topicErrors) of(topics []string) error {
+func (e perTopicError) of(topics []string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(e)) {
 		if len(topics) == 0 || slices.Contains(topics, name) {
@@ -29,7 +29,7 @@ func (e topicErrors) of(topics []string) error {
 // concerning returns err without the errors of topics that only other callers have named. A deleted
 // input must not fail the check of the outputs in a commit.
 func concerning(topics []string, err error) error {
-	if each, ok := errors.AsType[topicErrors](err); ok {
+	if each, ok := errors.AsType[perTopicError](err); ok {
 		return each.of(topics)
 	}
 	return err

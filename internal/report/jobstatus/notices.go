@@ -110,6 +110,14 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
 			n.Node, counted(n.Count, "row"))
+	}
+	return explainInputNotice(n, cause)
+}
+
+// explainInputNotice explains the notices about the times, keys and types of the input.
+func explainInputNotice(n Notice, cause notice.Cause) string {
+	records := counted(n.Count, "record")
+	switch cause {
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)

@@ -132,7 +132,7 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 
 	switch value, invalid := lazyjson.Value(text); {
 	case invalid != nil:
-		return lazyjson.AppendQuoted(nil, r.Key), nil
+		return lazyjson.AppendQuoted(nil, r.Key), nil //nolint:nilerr // a key that is not JSON is a string
 	case isNull(value):
 		return nil, nil
 	default:

@@ -61,7 +61,7 @@ func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 
 func (r *Repairer) repairEntries(text []byte) (repaired []byte, reason error) {
 	copied := 0
-	visit := func(name, entry []byte) error {
+	visit := func(name, entry []byte) error { //nolint:unparam // lazyjson.Members needs this signature
 		inner := cmp.Or(r.element, r.members[string(name)])
 		if inner == nil {
 			return nil
