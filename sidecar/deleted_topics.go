@@ -130,7 +130,7 @@ func (a *attempt) checkDeleted(ctx context.Context, t *matchedTopic) error {
 // lastEnds returns the high watermarks that the instances have last seen in the partitions of a source.
 func (a *attempt) lastEnds(source string) map[int32]int64 {
 	ends := map[int32]int64{}
-	for _, p := range a.jobStatus().Sources {
+	for _, p := range a.job.Status().Sources {
 		if p.Source == source && p.HighWatermark >= p.Position {
 			ends[p.Partition] = p.HighWatermark
 		}

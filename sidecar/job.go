@@ -47,7 +47,7 @@ type Job struct {
 	reads *reads.Reader
 	// credentials and trends are watched while Run runs.
 	credentials observe.Credentials
-	trends      trend.Watcher
+	trends      *trend.Watcher
 }
 
 // services are the parts of an instance that outlive attempts.
@@ -61,8 +61,8 @@ type services struct {
 	rollback *rollbackwatch.Watcher
 	watchdog osprocess.Watchdog
 	shutdown osprocess.Shutdown
-	// jobStatus returns the status of all instances.
-	jobStatus func() admin.Status
+	// job reports the status of all instances.
+	job interface{ Status() admin.Status }
 	// lease is held while Run runs.
 	lease *statedir.Lease
 	// kafka and catalog are set once connect has succeeded.
@@ -86,7 +86,8 @@ func New(s Settings) *Job {
 		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
-	j.jobStatus = j.Status
+	j.job = j
+	j.trends = new(trend.Watcher)
 	j.backups = backup.NewScheduler(&s, j.lastCommit)
 	j.setPeers(noPeers{})
 	return j
