@@ -45,7 +45,7 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./statestore ./checkpoint ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
-# "make race" and "make integration" use the disk.
+# "make race" and "make integration" use the disk, except in tests/compat.
 TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 	awk '{ fits = $$1 > 6e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
 .PHONY: test
@@ -109,7 +109,7 @@ integration: ## the tests on a real Apache Kafka and a real S3 server, which are
 # These tests build programs of their own, which link faster without debug information.
 INTEGRATION_TEST = GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -parallel 3 -tags integration
 integration-packages: servers
-	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/chaos,$(INTEGRATION_PACKAGES))
+	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/chaos,$(INTEGRATION_PACKAGES))
 
 integration-chaos: servers
 	$(INTEGRATION_TEST) -v -timeout 40m ./tests/chaos

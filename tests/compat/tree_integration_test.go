@@ -21,6 +21,13 @@ import (
 var scratch string
 
 func TestMain(m *testing.M) {
+	// The jobs have hundreds of stores, whose fsyncs would take most of the time on a disk.
+	if memory := os.Getenv("TEST_TMPDIR"); memory != "" {
+		if err := os.Setenv("TMPDIR", memory); err != nil {
+			panic(err)
+		}
+	}
+
 	var err error
 	if scratch, err = os.MkdirTemp("", "weir-compat-"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
