@@ -9,8 +9,8 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/sidecar/internal/bounded"
-	"github.com/weirstream/weir/sidecar/internal/worker"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/sidecar/internal/bounded"
+	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/remote/tracing"
-	"github.com/weirstream/weir/sidecar/internal/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/inputs"
-	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 )
 
 // groupHistory implements txsink.GroupHistory on the checkpoint store.

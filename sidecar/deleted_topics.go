@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/inputs"
-	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 )
 
 // deletionChecks is the number of checks for deleted topics in the time that a topic may be gone.

@@ -1,8 +1,8 @@
 package sidecar
 
 import (
-	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 )
 
 type (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
 )
 
 // A handover is a graceful shutdown after which Run waits for Stop. The instance has left the

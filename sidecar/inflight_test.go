@@ -15,7 +15,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/kafkatest"

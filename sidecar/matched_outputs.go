@@ -7,7 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/seldom"
-	"github.com/weirstream/weir/sidecar/internal/outputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 )
 
 // watchOutputs drains the attempt when the pattern of a sink matches a new topic. It fails when a

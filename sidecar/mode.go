@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
-	"github.com/weirstream/weir/sidecar/internal/statedir"
-	"github.com/weirstream/weir/sidecar/internal/worker"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
 // membership is what the coordinator needs from the set of instances. solo and *cluster.Node

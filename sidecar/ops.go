@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/sidecar/internal/ops"
-	"github.com/weirstream/weir/sidecar/internal/stored"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/topology"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/sidecar/internal/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"

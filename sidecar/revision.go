@@ -3,10 +3,10 @@ package sidecar
 import (
 	"context"
 
-	"github.com/weirstream/weir/sidecar/internal/cluster"
-	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/restore"
-	"github.com/weirstream/weir/sidecar/internal/revision"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/run/cluster"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
 )
 
 // Revision returns the revision of the pipeline in s, as the status shows it. It does not use Kafka.

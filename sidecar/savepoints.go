@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/sidecar/internal/backup"
-	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/backup"
 )
 
 // SavepointSchedule configures scheduled savepoints.

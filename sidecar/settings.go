@@ -1,8 +1,8 @@
 package sidecar
 
 import (
-	"github.com/weirstream/weir/sidecar/internal/osprocess"
-	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
 type (

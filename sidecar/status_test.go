@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar/coordinator"
-	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
 )
 
 func TestWhatWasRestoredIsNoCommitOfTheAttempt(t *testing.T) {

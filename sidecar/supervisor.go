@@ -10,11 +10,11 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/duplicate"
-	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/inputwatch"
-	"github.com/weirstream/weir/sidecar/internal/osprocess"
-	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/monitor/inputwatch"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
 	"github.com/weirstream/weir/txsink"
 )
 

@@ -3,7 +3,7 @@ package sidecar
 import (
 	"context"
 
-	"github.com/weirstream/weir/sidecar/internal/tablefiles"
+	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
 )
 
 // chooseTables fixes the content of each file source for the attempt.

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/sidecar/internal/tablefiles"
+	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
 )
 
 // Computed is the fate of a reader that gets all stored rows of its tables in a backfill.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
 // LimitBarrierGap returns gap, or less if an operator needs barriers more often than that while no

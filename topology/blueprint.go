@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/verb"
 )
 

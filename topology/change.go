@@ -2,8 +2,8 @@ package topology
 
 import (
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/blueprint"
-	"github.com/weirstream/weir/topology/internal/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -1,8 +1,8 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/check"
-	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
 )
 
 // LintOptions give Lint the facts that a Spec does not hold. All fields are optional.

@@ -2,7 +2,7 @@ package topology
 
 import (
 	"github.com/weirstream/weir/internal/formats/cutoff"
-	"github.com/weirstream/weir/topology/internal/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
 )
 
 // Cutoffs returns where the input of each operator with windows is incomplete. transitions is the

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/verb"
 )
 

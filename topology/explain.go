@@ -1,6 +1,6 @@
 package topology
 
-import "github.com/weirstream/weir/topology/internal/rewrite"
+import "github.com/weirstream/weir/topology/internal/compile/rewrite"
 
 // Explanation describes the columns, the key and the order of each stream, and what the optimizer's
 // rules did. Its wording may change between releases.

@@ -3,8 +3,8 @@ package topology
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/topology/internal/dag"
-	"github.com/weirstream/weir/topology/internal/filetable"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/filetable"
 	"github.com/weirstream/weir/topology/verb"
 )
 

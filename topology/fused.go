@@ -1,8 +1,8 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/fuse"
-	"github.com/weirstream/weir/topology/internal/scanshare"
+	"github.com/weirstream/weir/topology/internal/eval/fuse"
+	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 )
 
 // The names of this file are for package task, and are not public API.

@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/lower"
-	"github.com/weirstream/weir/topology/internal/physical"
+	"github.com/weirstream/weir/topology/internal/compile/lower"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
 // MaxErrorBytes bounds the text of a record's error in the header weir.error and in messages.

@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/verb"
 )
 

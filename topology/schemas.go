@@ -7,11 +7,11 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/topology/internal/check"
-	"github.com/weirstream/weir/topology/internal/dag"
-	"github.com/weirstream/weir/topology/internal/decode"
-	"github.com/weirstream/weir/topology/internal/encode"
-	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/decode"
+	"github.com/weirstream/weir/topology/internal/connect/encode"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -2,7 +2,7 @@ package topology
 
 import (
 	"github.com/weirstream/weir/internal/remote/custom"
-	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -3,7 +3,7 @@ package topology
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/topicroute"
+	"github.com/weirstream/weir/topology/internal/connect/topicroute"
 	"github.com/weirstream/weir/topology/verb"
 )
 

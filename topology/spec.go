@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/written"
+	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.

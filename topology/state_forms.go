@@ -3,7 +3,7 @@ package topology
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
 )
 
 // ChooseStateForms makes each operator that continues with stored state keep the form of that state.

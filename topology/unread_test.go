@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/topology/internal/physical"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
 // keepingSpec has an aggregate that keeps texts, with operators behind it of which the last one goes to the sink.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
 // linear returns a pipeline from a JSON source with dead letters through the operators, which are

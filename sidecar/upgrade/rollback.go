@@ -9,10 +9,10 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/sidecar/internal/ops"
-	"github.com/weirstream/weir/sidecar/internal/revision"
-	"github.com/weirstream/weir/sidecar/internal/settings"
-	"github.com/weirstream/weir/sidecar/internal/stored"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 )
 

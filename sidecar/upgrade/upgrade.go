@@ -12,10 +12,10 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/ops"
-	"github.com/weirstream/weir/sidecar/internal/revision"
-	"github.com/weirstream/weir/sidecar/internal/stored"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
 // savepointPrefix begins the name of the savepoint of an upgrade.

@@ -92,7 +92,7 @@ var homes = map[string][]string{
 	"github.com/spf13/viper":             {"config"},
 	"github.com/minio/minio-go":          {"internal/remote/store/s3store"},
 	"lukechampine.com/blake3":            {"internal/formats/digest"},
-	"github.com/cockroachdb/apd":         {"topology/internal/decimal"},
+	"github.com/cockroachdb/apd":         {"topology/internal/eval/decimal"},
 	"github.com/expr-lang/expr":          {"topology/expression"},
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/tool/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/tool/embedded", "internal/formats/schema/registry", "tests"},

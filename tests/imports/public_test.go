@@ -29,12 +29,12 @@ func TestNoNewPublicPackage(t *testing.T) {
 
 func TestANewPublicPackageIsFound(t *testing.T) {
 	got := unlistedPackages(t, fstest.MapFS{
-		"topology/t.go":                 source("topology"),
-		"topology/logical/a.go":         source("logical"),
-		"topology/logical/b.go":         source("logical"),
-		"topology/internal/scalar/s.go": source("scalar"),
-		"cmd/tool/main.go":              source("main"),
-		"tests/helper/h.go":             source("helper"),
+		"topology/t.go":                      source("topology"),
+		"topology/logical/a.go":              source("logical"),
+		"topology/logical/b.go":              source("logical"),
+		"topology/internal/eval/scalar/s.go": source("scalar"),
+		"cmd/tool/main.go":                   source("main"),
+		"tests/helper/h.go":                  source("helper"),
 	})
 	if !slices.Equal(got, []string{"topology/logical"}) {
 		t.Errorf("got %v", got)

@@ -14,7 +14,7 @@ var verbKnowledge = regexp.MustCompile(
 
 func TestTheCompilerKnowsNoVerb(t *testing.T) {
 	for _, phase := range []string{"dag", "check", "logical", "rewrite", "lower", "physical", "blueprint", "migrate"} {
-		files, err := filepath.Glob("../../topology/internal/" + phase + "/*.go")
+		files, err := filepath.Glob("../../topology/internal/compile/" + phase + "/*.go")
 		if err != nil || len(files) == 0 {
 			t.Fatalf("package %s has no files: %v", phase, err)
 		}

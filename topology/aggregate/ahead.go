@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/tables"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/row"
 )
 

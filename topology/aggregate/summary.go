@@ -3,7 +3,7 @@ package aggregate
 import (
 	"encoding/binary"
 
-	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/accumulate"
-	"github.com/weirstream/weir/topology/internal/combine"
-	"github.com/weirstream/weir/topology/internal/ordering"
-	"github.com/weirstream/weir/topology/internal/retract"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/combine"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/verbs/retract"
 	"github.com/weirstream/weir/topology/verb"
 )
 

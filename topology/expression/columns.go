@@ -3,7 +3,7 @@ package expression
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
 // The functions of this file are views of scalar.Expr.Columns. Stored descriptions and key forms

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/topology/internal/decimal"
-	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
 

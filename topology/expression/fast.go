@@ -2,8 +2,8 @@ package expression
 
 import (
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/scanshare"
-	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/internal/eval/scanshare"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/scanshare"
+	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 )
 
 // AlsoFind makes the frame's scan find further top-level JSON members, and returns the index of each

@@ -12,7 +12,7 @@ import (
 	"github.com/expr-lang/expr/file"
 
 	"github.com/weirstream/weir/internal/report/nearest"
-	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
 

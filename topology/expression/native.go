@@ -12,7 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/intmath"
+	"github.com/weirstream/weir/topology/internal/eval/intmath"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/vm/runtime"
 
-	"github.com/weirstream/weir/topology/internal/intmath"
+	"github.com/weirstream/weir/topology/internal/eval/intmath"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 )
 
 var update = flag.Bool("update", false, "write docs/reference/functions.md")
 
-const referenceHead = `<!-- Generated from topology/internal/function/table.go: go test ./topology/expression -run TestReference -update -->
+const referenceHead = `<!-- Generated from topology/internal/eval/function/table.go: go test ./topology/expression -run TestReference -update -->
 
 # Functions
 

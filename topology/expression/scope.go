@@ -23,8 +23,8 @@ import (
 
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/scalar"
-	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 

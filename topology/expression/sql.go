@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/scalar"
-	"github.com/weirstream/weir/topology/internal/sqleval"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/row"
 )
 

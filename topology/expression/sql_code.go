@@ -6,9 +6,9 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/scalar"
-	"github.com/weirstream/weir/topology/internal/sqleval"
-	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 )
 
 // setSQLCode is setCode for the form sql("...").

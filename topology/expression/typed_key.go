@@ -3,7 +3,7 @@ package expression
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 

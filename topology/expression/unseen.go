@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
 // fieldWatch records which of the JSON members that a scope reads have occurred in a record. All

@@ -9,7 +9,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"
 
-	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
 )
 
 // AppendCanonical appends v as JSON in the form that equal values share. There is no space, members

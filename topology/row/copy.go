@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/decimal"
-	"github.com/weirstream/weir/topology/internal/digits"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
 // The functions of this file handle the common values between JSON text and rows without a general

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/digits"
+	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
 func TestIntsAgreeWithStrconv(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/weirstream/weir/topology/internal/decimal"
-	"github.com/weirstream/weir/topology/internal/digits"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
 // A float that is read from JSON keeps its source text unless formatting the float is certain to

@@ -12,7 +12,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/digits"
+	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
 // Type is what is known of a value before any record is seen.

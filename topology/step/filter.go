@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/fastpath"
-	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/internal/eval/fastpath"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 

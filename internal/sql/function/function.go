@@ -1,5 +1,5 @@
 // Package function defines the operators, functions and aggregates of SQL: their names, types and
-// documentation. Package topology/internal/sqleval computes them.
+// documentation. Package topology/internal/eval/sqleval computes them.
 package function
 
 import (

@@ -15,8 +15,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/deliver/filesink"
 	"github.com/weirstream/weir/sidecar/internal/deliver/layouts"
 	"github.com/weirstream/weir/sidecar/internal/deliver/pgsink"
-	"github.com/weirstream/weir/sidecar/internal/settings"
-	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/topology"
 )
 

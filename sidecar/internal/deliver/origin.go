@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
-	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
 // tellOrigin passes the origin of the topic to a destination that wants it.

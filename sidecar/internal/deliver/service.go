@@ -8,7 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
-	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
 

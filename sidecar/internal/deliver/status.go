@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/jobstatus"
-	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 )
 
 // stuckAfter is how long a problem lasts before the status warns of it.

@@ -3,17 +3,16 @@ packages:
   # Operators
   - ./topology/aggregate
   - ./topology/internal/verbs/...
-  - ./topology/internal/accumulate
-  - ./topology/internal/combine
-  - ./topology/internal/keyed
-  - ./topology/internal/retract
-  - ./topology/internal/stage
-  - ./topology/internal/window
+  - ./topology/internal/runtime/accumulate
+  - ./topology/internal/runtime/combine
+  - ./topology/internal/runtime/keyed
+  - ./topology/internal/runtime/stage
+  - ./topology/internal/runtime/window
   # SQL
   - ./internal/sql/...
-  - ./topology/internal/sqleval
+  - ./topology/internal/eval/sqleval
   # Sinks
-  - ./topology/internal/encode
+  - ./topology/internal/connect/encode
   - ./sidecar/internal/deliver/...
 
 # The files whose tests run, with the build tag integration. They need Python, PostgreSQL and DuckDB, but no Kafka.
@@ -28,13 +27,13 @@ tests:
   - topology/*_test.go
   - topology/aggregate/*_test.go
   - topology/internal/verbs/*/*_test.go
-  - topology/internal/accumulate/*_test.go
-  - topology/internal/combine/*_test.go
-  - topology/internal/encode/*_test.go
-  - topology/internal/keyed/*_test.go
-  - topology/internal/sqleval/*_test.go
-  - topology/internal/stage/*_test.go
-  - topology/internal/window/*_test.go
+  - topology/internal/runtime/accumulate/*_test.go
+  - topology/internal/runtime/combine/*_test.go
+  - topology/internal/connect/encode/*_test.go
+  - topology/internal/runtime/keyed/*_test.go
+  - topology/internal/eval/sqleval/*_test.go
+  - topology/internal/runtime/stage/*_test.go
+  - topology/internal/runtime/window/*_test.go
   - internal/report/observe/*_test.go
   - internal/sql/*/*_test.go
   - internal/tool/pipelinetest/*_test.go

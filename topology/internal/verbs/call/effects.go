@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/internal/remote/service"
-	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
 )

@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/remote/service"
-	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
 )
 
 // entry is one key of a request, with either records or one timer.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/remote/service"
-	"github.com/weirstream/weir/topology/internal/args"
-	"github.com/weirstream/weir/topology/internal/endpoint"
-	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/verb"
 )
 

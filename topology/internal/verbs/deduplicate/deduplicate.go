@@ -7,11 +7,11 @@ import (
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/eventtime"
-	"github.com/weirstream/weir/topology/internal/keyed"
-	"github.com/weirstream/weir/topology/internal/ordering"
-	"github.com/weirstream/weir/topology/internal/tables"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )

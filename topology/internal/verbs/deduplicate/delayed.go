@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 )
 
 // watchDelay counts r under cause if r was judged by a time that is at least within after its own.

@@ -3,8 +3,8 @@ package deduplicate
 import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // earlierTable serves order: arrival. One partition may be far ahead of another, so a key can pass

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )

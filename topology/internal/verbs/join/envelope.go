@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -3,8 +3,8 @@ package join
 import (
 	"bytes"
 
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // setExpiry sets the timer of a row.

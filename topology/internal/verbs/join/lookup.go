@@ -2,7 +2,7 @@ package join
 
 import (
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/eventtime"
-	"github.com/weirstream/weir/topology/internal/keyed"
-	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )

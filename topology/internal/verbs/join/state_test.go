@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 

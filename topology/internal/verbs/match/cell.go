@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/internal/accumulate"
-	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
 )
 

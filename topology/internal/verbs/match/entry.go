@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/step"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/rowpattern"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/args"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/rowpattern"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
 // matcher advances the runs of a key by one record. It does not touch the state.

@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 )
 
 // Tagger is the step.Func for one input. It gives the verb new rows and tombstones with these keys:

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )

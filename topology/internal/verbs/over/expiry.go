@@ -2,7 +2,7 @@ package over
 
 import (
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // deadline returns when the current key is removed, or record.EndOfTime for never.

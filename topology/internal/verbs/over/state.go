@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/accumulate"
-	"github.com/weirstream/weir/topology/internal/eventtime"
-	"github.com/weirstream/weir/topology/internal/keyed"
-	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )

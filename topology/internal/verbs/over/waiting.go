@@ -3,7 +3,7 @@ package over
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
 )
 

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/args"
-	"github.com/weirstream/weir/topology/internal/keyed"
-	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"

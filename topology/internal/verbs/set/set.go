@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/edit"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
 	"github.com/weirstream/weir/topology/verb"
 )
 

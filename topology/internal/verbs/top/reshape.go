@@ -1,8 +1,8 @@
 package top
 
 import (
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -3,8 +3,8 @@ package top
 import (
 	"encoding/binary"
 
-	"github.com/weirstream/weir/topology/internal/btree"
-	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/step"
 )
 

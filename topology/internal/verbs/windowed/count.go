@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/accumulate"
-	"github.com/weirstream/weir/topology/internal/keyed"
-	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
 // counts is contents for count() alone, which needs no expression. Its state is the same.

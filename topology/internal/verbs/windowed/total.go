@@ -1,8 +1,8 @@
 package windowed
 
 import (
-	"github.com/weirstream/weir/topology/internal/accumulate"
-	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -1,0 +1,27 @@
+package failure_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/task"
+)
+
+func TestTheErrorOfAnotherInstanceIsRedacted(t *testing.T) {
+	fault := failure.ToFault("weir-1", &task.RecordError{Source: "in", Topic: "cards", Offset: 7, Cause: errors.New("HUSH")})
+	earlier := fault
+	earlier.Redacted = ""
+	for want, remote := range map[string]error{
+		"instance weir-1: the record at offset 7 of cards-0": &failure.RemoteError{Fault: fault},
+		"instance weir-1: " + redact.Mark:                    &failure.RemoteError{Fault: earlier},
+	} {
+		err := fmt.Errorf("attempt 1: %w", remote)
+		if got := redact.Error(err); !strings.Contains(got, want) || strings.Contains(got, "HUSH") || !strings.Contains(err.Error(), "HUSH") {
+			t.Errorf("%v is redacted to %s", err, got)
+		}
+	}
+}

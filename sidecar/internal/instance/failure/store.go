@@ -1,0 +1,70 @@
+package failure
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/statestore"
+)
+
+// StoreError says what could not be written to the checkpoint store.
+type StoreError struct {
+	// Path is the directory or URL of the store. What names the data that was not written.
+	Path, What string
+	// State is state.dir where it failed there already, "" where it was the store.
+	State string
+	// Tries is how often it was tried since Since.
+	Tries int
+	Since time.Time
+	// Last is the error of the last try.
+	Last error
+}
+
+// Error names what was to be written and where, how often it was tried, and the fix if one is known.
+func (e *StoreError) Error() string {
+	tried := ""
+	if e.Tries > 1 {
+		tried = fmt.Sprintf(" in %d tries since %s", e.Tries, e.Since.Format(time.TimeOnly))
+	}
+	place := "written to the checkpoint store " + e.Path
+	if e.State != "" {
+		place = "written in state.dir, " + e.State
+	}
+	return fmt.Sprintf("%s could not be %s%s: %v%s", e.What, place, tried, e.Last, storeHint(e.Last))
+}
+
+// Unwrap returns the error of the last try.
+func (e *StoreError) Unwrap() error { return e.Last }
+
+// Final says that writing it again, in another attempt too, would fail the same way.
+func (e *StoreError) Final() bool {
+	var s3 *checkpoint.S3Error
+	return errors.As(e.Last, &s3) && s3.Refused || errors.Is(e.Last, fs.ErrPermission) || errors.Is(e.Last, checkpoint.ErrSync) || errors.Is(e.Last, statestore.ErrSync) ||
+		errors.Is(e.Last, statestore.ErrInlineLimit) || errors.Is(e.Last, checkpoint.ErrTooLarge)
+}
+
+// storeHint is what a person can do about an error of the store, where there is something.
+func storeHint(err error) string {
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return "; give the user of this process write permission there"
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT), errors.Is(err, statestore.ErrNoSpace):
+		return "; free some space there"
+	case errors.Is(err, checkpoint.ErrSync), errors.Is(err, statestore.ErrSync):
+		return "; fsync failed, so the disk may lose data: replace it before the next start"
+	}
+	return osprocess.FileLimitHint(err)
+}
+
+// WrapDirectory adds the configuration key of an unusable directory to err, and the fix if known.
+func WrapDirectory(key string, err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%s: %w; give the user of this process write permission, or choose another directory", key, err)
+	}
+	return fmt.Errorf("%s: %w", key, err)
+}

@@ -1,0 +1,54 @@
+package revision
+
+import (
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+// length is the number of hexadecimal digits in a revision.
+const length = 12
+
+// Of returns the revision of the pipeline in s. It does not use Kafka.
+func Of(s *settings.Settings) (string, error) {
+	sum, err := Digest(s)
+	if err != nil {
+		return "", err
+	}
+	return Short(sum), nil
+}
+
+// Short returns the revision that belongs to a result of Digest.
+func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
+
+// Digest returns the value by which peers compare their pipelines. It is independent of partition
+// counts. It covers the guarantee and the ledger, because successive coordinators must agree on
+// which checkpoint is committed.
+func Digest(s *settings.Settings) (string, error) {
+	g := s.Graph
+	inputs, outputs := g.Topics()
+	partitions := topology.Partitions{}
+	for _, topics := range [][]string{inputs, outputs} {
+		for _, t := range topics {
+			partitions[t] = 1
+		}
+	}
+	p, err := topology.NewBasicPlan(g, partitions, 1, 0)
+	if err != nil {
+		return "", &failure.PlanError{Cause: err}
+	}
+	sum := plans.Digest(p, g)
+	if s.Until != "" { // an instance without the same bound must not get subtasks
+		sum = digest.Of([]byte(sum + " until " + s.Until))
+	}
+	switch {
+	case !s.ExactlyOnce():
+		sum += "-at-least-once"
+	case s.Ledger != config.UsualLedger(s.Job):
+		sum = digest.Of([]byte(sum + s.Ledger))
+	}
+	return sum, nil
+}

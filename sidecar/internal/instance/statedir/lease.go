@@ -1,0 +1,159 @@
+package statedir
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/statestore"
+)
+
+// Lease is the exclusive right to use the state directory of a job. Without it a second process
+// would empty the directory under the first. The kernel releases the lock when the process ends.
+type Lease struct {
+	file *os.File
+	// id identifies the directory across restarts.
+	id string
+	// content is what the file says. Only take, NoteCommit and NoteStop write it.
+	content leaseContent
+	noted   atomic.Bool
+	// died are the Starts of the processes before this one.
+	died []time.Time
+}
+
+// leaseContent is what the file of a lease says.
+type leaseContent struct {
+	ID string `json:"id"`
+	// PID and Instance are of the process that took the lease last.
+	PID      int    `json:"pid"`
+	Instance string `json:"instance"`
+	// Committed is true if the job has committed a checkpoint since the directory was created.
+	Committed bool `json:"committed,omitempty"`
+	// Starts are the start times of the processes since the last graceful shutdown, oldest first.
+	// At most loopDeaths are kept.
+	Starts []time.Time `json:"starts,omitempty"`
+}
+
+// loopDeaths is how many processes in a row have to die for the next to expect the same.
+const loopDeaths = 2
+
+const leaseFile = "instance.lock"
+
+// TakeLease locks the state directory. It returns a *failure.AnotherInstanceError if another
+// process holds the lease.
+func TakeLease(s *settings.Settings) (*Lease, error) {
+	l, err := openLease(s)
+	if s.State.Backend == statestore.Memory && err != nil && !errors.As(err, new(*failure.AnotherInstanceError)) {
+		return &Lease{id: newLeaseID()}, nil // it needs no directory, so none need be there
+	}
+	return l, err
+}
+
+func openLease(s *settings.Settings) (*Lease, error) {
+	dir := filepath.Join(s.State.Dir, s.Job)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, failure.WrapDirectory("state.dir", err)
+	}
+	f, err := os.OpenFile(filepath.Join(dir, leaseFile), os.O_RDWR|os.O_CREATE, 0o644)
+	if err != nil {
+		return nil, failure.WrapDirectory("state.dir", err)
+	}
+	l := &Lease{file: f}
+	if err := l.take(s); err != nil {
+		l.Release()
+		return nil, err
+	}
+	return l, nil
+}
+
+func (l *Lease) take(s *settings.Settings) error {
+	err := syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	var content leaseContent
+	if text, readErr := io.ReadAll(l.file); readErr == nil {
+		_ = json.Unmarshal(text, &content) // what is not to be read is written anew
+	}
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return &failure.AnotherInstanceError{
+			Job: s.Job, Name: fmt.Sprintf("instance %s, process %d on this machine", content.Instance, content.PID),
+			Evidence: "it uses the directory " + filepath.Dir(l.file.Name()), Stays: true,
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("state.dir: lock %s: %w", l.file.Name(), err)
+	}
+	if len(content.ID) != checkpoint.InstanceIDLength {
+		content.ID = newLeaseID()
+	}
+	l.id, content.PID, content.Instance = content.ID, os.Getpid(), s.Instance
+	l.died = content.Starts
+	content.Starts = append(content.Starts, time.Now())
+	content.Starts = content.Starts[max(0, len(content.Starts)-loopDeaths):]
+	l.content = content
+	l.noted.Store(content.Committed)
+	return l.write()
+}
+
+// NoteCommit records that the job has committed a checkpoint, so that an empty checkpoint store is
+// detected later. Any goroutine may call it.
+func (l *Lease) NoteCommit() {
+	if l.file == nil || l.noted.Swap(true) {
+		return
+	}
+	l.content.Committed = true
+	_ = l.write() // without it an empty store is not explained, no more
+}
+
+// NoteStop records a graceful shutdown. No other goroutine may use the lease by then.
+func (l *Lease) NoteStop() {
+	if l.file != nil {
+		l.content.Starts = nil
+		_ = l.write() // without it the stop counts as a death, no more
+	}
+}
+
+// CrashLooping reports whether the last processes all crashed and the average time between their
+// starts, up to now, is at most apart.
+func (l *Lease) CrashLooping(now time.Time, apart time.Duration) bool {
+	return len(l.died) >= loopDeaths && now.Sub(l.died[0]) <= loopDeaths*apart
+}
+
+// write replaces the content with a single call, and blanks what was longer: a kill must not find the file empty, for the id would be lost.
+func (l *Lease) write() error {
+	text, err := json.Marshal(l.content)
+	if err != nil {
+		return err
+	}
+	before, err := l.file.Stat()
+	if err != nil {
+		return err
+	}
+	blanks := strings.Repeat(" ", max(0, int(before.Size())-len(text)-1))
+	_, err = l.file.WriteAt(append(text, blanks+"\n"...), 0)
+	return err
+}
+
+func newLeaseID() string { return strings.ToLower(rand.Text()[:checkpoint.InstanceIDLength]) }
+
+// Release unlocks the state directory.
+func (l *Lease) Release() {
+	if l.file != nil {
+		_ = l.file.Close() // the lock goes with it
+	}
+}
+
+// ID identifies the state directory. It stays the same across restarts.
+func (l *Lease) ID() string { return l.id }
+
+// HasCommitted reports whether the job has committed a checkpoint since the directory was created.
+func (l *Lease) HasCommitted() bool { return l.noted.Load() }

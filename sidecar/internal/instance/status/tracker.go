@@ -1,0 +1,274 @@
+package status
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
+)
+
+// Coordinated is an attempt that this instance coordinates. Any goroutine may call its methods.
+type Coordinated interface {
+	// FillCheckpoints adds the checkpoints and the open transactions.
+	FillCheckpoints(*jobstatus.Status)
+	// GroupWarning describes a problem with the consumer group, or returns "".
+	GroupWarning() string
+	// Members returns the instances that run subtasks, the coordinator first.
+	Members() []jobstatus.Member
+}
+
+// Deployment is the set of subtasks that this instance runs in one attempt. Any goroutine may call
+// its methods.
+type Deployment interface {
+	// Fill adds the sources, subtasks, outputs and state stores.
+	Fill(*jobstatus.Status)
+	// Retries returns the number of retried writes by Kafka error code.
+	Retries() map[string]int64
+}
+
+// Tracker holds what an instance knows about itself. Any goroutine may use it.
+type Tracker struct {
+	// Files lists the files of sources that this instance refuses while it coordinates.
+	Files tablefiles.Problems
+
+	logger   *slog.Logger
+	failures jobstatus.Failures
+	retries  jobstatus.Retries
+	risks    risks
+	warnings warnings
+	history  history
+	// unaligned counts the unaligned checkpoints that this instance has coordinated. inFlightBytes is
+	// the size of the in-flight records of the last checkpoint.
+	unaligned, inFlightBytes atomic.Int64
+	mu                       struct {
+		sync.Mutex
+		// coordinated and deployment are nil between attempts.
+		coordinated Coordinated
+		deployment  Deployment
+		// assignment is the instance in which each subtask last ran.
+		assignment []string
+		state      jobstatus.State
+		reason     string
+		// cause is the error that reason quotes, or nil.
+		cause error
+		// committed is the last checkpoint that this instance has committed or was notified of.
+		committed checkpoint.Ref
+		// shown is the last commit of the previous attempt. The status shows it until this instance
+		// coordinates again or follows another coordinator.
+		shown *jobstatus.Committed
+		// connected is true once the Kafka cluster has passed the startup checks.
+		connected bool
+		attempt   attempt
+	}
+}
+
+// NewTracker returns the Tracker of an instance that is starting.
+func NewTracker(logger *slog.Logger) *Tracker {
+	t := &Tracker{logger: logger}
+	t.warnings.logger = logger
+	t.mu.state = jobstatus.Starting
+	return t
+}
+
+// SetState sets the state of the instance and its reason, which may be empty.
+func (t *Tracker) SetState(s jobstatus.State, reason string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.state, t.mu.reason, t.mu.cause = s, reason, nil
+}
+
+// SetCause is SetState with an error as the reason. Use it for every error that an attempt may have
+// ended with, so that clients without authorization do not see the records that it quotes.
+func (t *Tracker) SetCause(s jobstatus.State, cause error) {
+	reason := cause.Error()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.state, t.mu.reason, t.mu.cause = s, reason, cause
+}
+
+// State returns the state of the instance.
+func (t *Tracker) State() jobstatus.State {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.mu.state
+}
+
+// SetConnected records that the Kafka cluster has passed the startup checks.
+func (t *Tracker) SetConnected() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.connected = true
+}
+
+// Connected reports whether SetConnected was called.
+func (t *Tracker) Connected() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.mu.connected
+}
+
+// SetCoordinated sets the attempt that this instance coordinates. Nil means none.
+func (t *Tracker) SetCoordinated(c Coordinated) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if before := t.mu.coordinated; before != nil {
+		var s jobstatus.Status
+		before.FillCheckpoints(&s)
+		t.mu.shown = s.Checkpoints.Committed
+	}
+	t.mu.coordinated = c
+}
+
+// Coordinated returns the attempt that this instance coordinates, or nil.
+func (t *Tracker) Coordinated() Coordinated {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.mu.coordinated
+}
+
+// SetFollowing drops the last commit of this instance from the status. Another instance
+// coordinates the job now and knows of later commits.
+func (t *Tracker) SetFollowing() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.shown = nil
+}
+
+// SetDeployment sets the subtasks that this instance runs. Nil means none.
+func (t *Tracker) SetDeployment(d Deployment) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if before := t.mu.deployment; before != nil && before != d {
+		t.retries.Add(before.Retries())
+	}
+	t.mu.deployment = d
+}
+
+// SetAssignment records where each subtask runs, as input for the next assignment.
+func (t *Tracker) SetAssignment(members []control.Member, subtasks int) {
+	assignment := make([]string, subtasks)
+	for _, m := range members {
+		for _, s := range m.Subtasks {
+			assignment[s] = m.ID
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.assignment = assignment
+}
+
+// Assignment returns the instance in which each subtask last ran, or nil if that is unknown.
+func (t *Tracker) Assignment() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.mu.assignment
+}
+
+// NoteCommit records a committed checkpoint unless a later one is known. Notifications from
+// garbage collection arrive some time after the commit.
+func (t *Tracker) NoteCommit(ref checkpoint.Ref) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if ref.Checkpoint >= t.mu.committed.Checkpoint {
+		t.mu.committed = ref
+	}
+}
+
+// LastCommit returns the latest checkpoint that was passed to NoteCommit.
+func (t *Tracker) LastCommit() checkpoint.Ref {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.mu.committed
+}
+
+// NoteInFlight records the in-flight data of a checkpoint that all subtasks have acknowledged.
+func (t *Tracker) NoteInFlight(bytes int64, unaligned bool) {
+	t.inFlightBytes.Store(bytes)
+	if unaligned {
+		t.unaligned.Add(1)
+	}
+}
+
+// NoteFailure records the error that ended attempt n. again is true if another attempt follows.
+func (t *Tracker) NoteFailure(n record.Attempt, err error, again bool) {
+	t.failures.RecordRedacted(jobstatus.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()},
+		redact.Error(err), again)
+	if n == 0 { // the attempt failed before it had a number
+		return
+	}
+	t.SetNextReason(fmt.Sprintf("attempt %d failed", n))
+}
+
+// NoteRetry counts a Kafka error after which the request is retried.
+func (t *Tracker) NoteRetry(err error) {
+	t.retries.Record(kafka.CodeOf(err), err)
+	t.logger.Debug("retrying a Kafka request", "error", err)
+}
+
+// Warn logs a warning and keeps it for the status, unless the same text was added before.
+func (t *Tracker) Warn(text string) { t.warnings.add(text) }
+
+// SetRisks replaces the retention risks of the input. The caller must not modify list afterwards.
+func (t *Tracker) SetRisks(list []jobstatus.InputRisk) { t.risks.set(list) }
+
+// Fill adds all that the tracker holds to s, and reports whether this instance coordinates an
+// attempt. The warnings of the instance go before those that s already has.
+func (t *Tracker) Fill(s *jobstatus.Status) (coordinates bool) {
+	t.mu.Lock()
+	coordinated, deployment, shown := t.mu.coordinated, t.mu.deployment, t.mu.shown
+	s.State, s.Reason = t.mu.state, t.mu.reason
+	s.Attempt, s.AttemptStarted, s.AttemptReason = int64(t.mu.attempt.number), t.mu.attempt.began, t.mu.attempt.reason
+	cause := t.mu.cause
+	t.mu.Unlock()
+	if cause != nil {
+		s.Reason = s.Describe(cause)
+	}
+	s.Warnings = slices.Concat(t.warnings.list(), s.Warnings)
+	t.failures.Fill(s)
+	if coordinated != nil {
+		coordinated.FillCheckpoints(s)
+		if w := coordinated.GroupWarning(); w != "" {
+			s.Warnings = append(s.Warnings, w)
+		}
+	} else if shown != nil { // results also age between attempts
+		last := *shown
+		s.Checkpoints.Committed = &last
+	}
+	if deployment != nil {
+		deployment.Fill(s)
+	}
+	t.retries.Fill(s)
+	s.Checkpoints.Unaligned, s.Checkpoints.InFlightBytes = t.unaligned.Load(), t.inFlightBytes.Load()
+	t.risks.fill(s)
+	s.Checkpoints.History = t.history.list()
+	return coordinated != nil
+}
+
+// risks holds the result of the last retention check. The zero value is ready to use.
+type risks struct {
+	mu   sync.Mutex
+	list []jobstatus.InputRisk
+}
+
+func (r *risks) set(list []jobstatus.InputRisk) {
+	r.mu.Lock()
+	r.list = list
+	r.mu.Unlock()
+}
+
+func (r *risks) fill(s *jobstatus.Status) {
+	r.mu.Lock()
+	s.Inputs = r.list // which is replaced and never changed
+	r.mu.Unlock()
+}

@@ -1,0 +1,50 @@
+package storeio
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/statestore"
+)
+
+var errSlowStore = errors.New("the checkpoint store did not respond within kafka.start_timeout")
+
+// Open opens the job's part of the checkpoint store, and waits for a server that does not answer yet, for kafka.start_timeout at most.
+func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, errSlowStore)
+	defer cancel()
+	store, err := checkpoint.Open(ctx, s.Checkpoint.Store, s.Logger)
+	if err != nil {
+		return nil, storeError(err)
+	}
+	catalog, err := checkpoint.NewCatalog(store, s.Job)
+	if err == nil && s.Savepoints.Store != nil {
+		err = catalog.FindScheduledIn(*s.Savepoints.Store)
+	}
+	return catalog, err
+}
+
+// storeError names the key of a store that cannot be opened.
+func storeError(err error) error {
+	if refused := (*checkpoint.S3Error)(nil); errors.As(err, &refused) {
+		return fmt.Errorf("checkpoint.store: %w", err)
+	}
+	return failure.WrapDirectory("checkpoint.store", err)
+}
+
+// Files is the part of the checkpoint store that keyed state uses.
+type Files interface {
+	statestore.Uploader
+	statestore.Fetcher
+	// Discard removes a file that no checkpoint refers to.
+	Discard(context.Context, record.Blob) error
+}
+
+// CleanupTimeout bounds the removal of leftover files, which also runs after a context has ended.
+const CleanupTimeout = 10 * time.Second

@@ -1,0 +1,271 @@
+package inputwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/retention"
+)
+
+// Options are the dependencies of Start.
+type Options struct {
+	Settings *settings.Settings
+	Kafka    *kafka.Cluster
+	Catalog  *checkpoint.Catalog
+	// Lease tells whether the process is in a crash loop.
+	Lease *statedir.Lease
+	// LastCommit returns the last committed checkpoint, or failure.ErrNoCheckpoint.
+	LastCommit func() (checkpoint.Ref, error)
+	// Report receives the result of each check, and nil when the watcher stops.
+	Report func([]jobstatus.InputRisk)
+}
+
+// watcher checks the input that a restore would read again: the records after the last committed
+// checkpoint and after each savepoint.
+type watcher struct {
+	Options
+	// guard looks at the checkpoint, savedGuard at savepoints, whose topics may be gone.
+	guard, savedGuard *retention.Guard
+	// logged is what the log has said of each source of a checkpoint or savepoint.
+	logged map[[2]string]logged
+	// committed is the checkpoint that a restart would go on from, as the store last told.
+	committed struct {
+		location  string
+		positions []record.Position
+	}
+	// saved are the positions of savepoints.
+	saved map[string][]record.Position
+}
+
+const (
+	// restartedWithin is how long a process that has died may wait for its next start. Kubernetes takes up to five minutes.
+	restartedWithin = 10 * time.Minute
+	// earlyCheck is when a process looks that may not live long. A start has had its first commit by then, as a rule.
+	earlyCheck = time.Second
+)
+
+// Start checks the input at the partition discovery interval until stop is called. Normally two
+// checks are needed to see that the job makes no progress. In a crash loop no process may live that
+// long, so the first check runs early and the crashes count as the evidence.
+func Start(ctx context.Context, o Options) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	// An idle job commits the offsets behind new transaction markers only once per idle interval.
+	patience := 2*o.Settings.Checkpoint.Interval + o.Settings.Checkpoint.IdleInterval
+	w := &watcher{Options: o, guard: retention.New(o.Kafka, patience), savedGuard: retention.New(o.Kafka, 0), logged: map[[2]string]logged{}}
+	wait := o.Settings.Discovery
+	if o.Lease.CrashLooping(time.Now(), 2*max(wait, o.Settings.Checkpoint.Interval)+restartedWithin) {
+		wait = min(wait, earlyCheck)
+		w.guard.Suspect()
+	}
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for sleep.For(ctx, wait) == nil {
+			err := w.check(ctx)
+			if err == nil {
+				wait = o.Settings.Discovery
+			} else if !errors.Is(err, failure.ErrNoCheckpoint) {
+				wait = min(2*wait, o.Settings.Discovery)
+			}
+			if err != nil && ctx.Err() == nil {
+				o.Settings.Logger.Debug("could not check the retention of the input", "error", err)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		watching.Wait()
+		o.Report(nil) // another instance tells from now on
+	}
+}
+
+// checkTimeout bounds one look at the logs.
+const checkTimeout = 30 * time.Second
+
+func (w *watcher) check(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	needs, err := w.needs(ctx)
+	if err != nil {
+		return err
+	}
+	now := time.Now()
+	found, err := w.guard.Look(ctx, now, needs[:1])
+	if err != nil {
+		return err
+	}
+	saved, err := w.savedGuard.Look(ctx, now, needs[1:])
+	if err != nil {
+		w.Settings.Logger.Debug("could not check the retention of the input of savepoints", "error", err)
+	}
+	found = append(found, saved...)
+	var list []jobstatus.InputRisk
+	for _, r := range found {
+		w.logRisk(r, now)
+		list = append(list, riskOf(r))
+	}
+	w.Report(list)
+	return nil
+}
+
+func riskOf(r retention.Risk) jobstatus.InputRisk {
+	risk := jobstatus.InputRisk{
+		Savepoint: r.Need, Source: r.Source, Topic: r.Topic, Partition: r.Partition, Position: r.Offset, LogStart: r.First,
+		Level: [...]jobstatus.InputLevel{
+			retention.Safe: jobstatus.InputSafe, retention.Near: jobstatus.InputNear, retention.Urgent: jobstatus.InputUrgent, retention.Gone: jobstatus.InputGone,
+		}[r.Level],
+	}
+	if r.Known {
+		left := r.Left.Seconds()
+		risk.LeftSeconds = &left
+	}
+	return risk
+}
+
+// storeTimeout bounds what is asked of the checkpoint store for one look. That may be what holds the job up.
+const storeTimeout = 10 * time.Second
+
+// needs are the last committed checkpoint, with no name, and the savepoints. What the store does not tell now is as it was.
+func (w *watcher) needs(ctx context.Context) ([]retention.Need, error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := w.readCommitted(ctx); err != nil && w.committed.positions == nil {
+		return nil, err
+	}
+	if err := w.readSaved(ctx); err != nil {
+		w.Settings.Logger.Debug("could not read the savepoints", "error", err)
+	}
+	needs := []retention.Need{{Positions: w.read(w.committed.positions)}}
+	for _, name := range slices.Sorted(maps.Keys(w.saved)) {
+		needs = append(needs, retention.Need{Name: name, Positions: w.read(w.saved[name])})
+	}
+	return needs, nil
+}
+
+// read are those of some positions whose source the pipeline has. The topics of others may be gone, and are not asked for.
+func (w *watcher) read(all []record.Position) (read []record.Position) {
+	for _, p := range all {
+		if inputs.Continues(w.Settings.Graph, p) {
+			read = append(read, p)
+		}
+	}
+	return read
+}
+
+// readCommitted finds out what a restart would go on from. Without transactions that may be any checkpoint that is kept, so the oldest stands
+// for them.
+func (w *watcher) readCommitted(ctx context.Context) error {
+	ref, err := w.LastCommit()
+	if err == nil && !w.Settings.ExactlyOnce() {
+		var refs []checkpoint.Ref
+		if refs, err = w.Catalog.List(ctx); len(refs) > 0 {
+			ref = refs[len(refs)-1]
+		}
+	}
+	if err != nil || ref.Location == w.committed.location {
+		return err
+	}
+	m, err := w.Catalog.Read(ctx, ref.Location, "")
+	if err == nil {
+		w.committed.location, w.committed.positions = ref.Location, m.Positions
+	}
+	return err
+}
+
+// readSaved reads each savepoint anew: under the name of one that was deleted there may be another.
+func (w *watcher) readSaved(ctx context.Context) error {
+	names, err := w.Catalog.Savepoints(ctx)
+	if err != nil {
+		return err
+	}
+	saved := map[string][]record.Position{}
+	for _, name := range names {
+		s, err := w.Catalog.Savepoint(ctx, name)
+		damaged := (*checkpoint.CorruptError)(nil)
+		switch {
+		case err == nil:
+			saved[name] = s.Positions
+		case errors.Is(err, checkpoint.ErrNotFound), errors.Is(err, checkpoint.ErrVersion), errors.As(err, &damaged):
+			// weir savepoint list says what is wrong with it
+		default:
+			return err
+		}
+	}
+	w.saved = saved
+	return nil
+}
+
+// logged is what the log has said last of a source.
+type logged struct {
+	level retention.Level
+	at    time.Time
+}
+
+// remindAfter is how often the log repeats that input after the last committed checkpoint is about to go, or has gone. That is what people look for hours
+// later, and retention is set in hours and days.
+const remindAfter = 10 * time.Minute
+
+// logRisk says once what has become worse or is over. What can cost results it goes on saying.
+func (w *watcher) logRisk(r retention.Risk, now time.Time) {
+	at := [2]string{r.Need, r.Source}
+	if r.Need != "" && r.Level == retention.Urgent {
+		r.Level = retention.Near // there is nothing more to say of a savepoint
+	}
+	before := w.logged[at]
+	remind := r.Need == "" && r.Level >= retention.Urgent && now.Sub(before.at) >= remindAfter
+	if r.Level == before.level && !remind {
+		return
+	}
+	w.logged[at] = logged{r.Level, now}
+	log := w.Settings.Logger.With("source", r.Source, "partition", fmt.Sprintf("%s-%d", r.Topic, r.Partition), "position", r.Offset, "log_begins", r.First)
+	if r.Need != "" {
+		log = log.With("savepoint", r.Need)
+	}
+	if r.Known && (r.Level == retention.Near || r.Level == retention.Urgent) {
+		log = log.With("left", r.Left)
+	}
+	if r.Need != "" {
+		logSavepointRisk(log, r)
+		return
+	}
+	switch r.Level {
+	case retention.Near:
+		log.Warn("retention may delete input before the job has processed it: see weir status for what delays the job, and " + keepLonger)
+	case retention.Urgent:
+		log.Error("retention is about to delete input before the job has processed it, and results would be lost: " + keepLonger +
+			" now, then see weir status for what delays the job")
+	case retention.Gone:
+		log.Error("input after the last committed checkpoint is gone: a restart would stop at the gap. Do not restart the job as long as weir status " +
+			"shows it, and " + keepLonger)
+	default:
+		log.Info("the job is ahead of retention again")
+	}
+}
+
+const keepLonger = "raise the retention of the topic (retention.ms, retention.bytes)"
+
+// logSavepointRisk warns and no more: the job itself goes on, and each savepoint gets too old some day.
+func logSavepointRisk(log *slog.Logger, r retention.Risk) {
+	switch r.Level {
+	case retention.Near:
+		log.Warn("retention will soon delete input that a savepoint needs: create a new savepoint, or " + keepLonger)
+	case retention.Gone:
+		log.Warn("retention has deleted input that a savepoint needs, so restoring it leaves a gap. Create a new savepoint if you need one for a rollback")
+	default:
+		log.Info("a savepoint can be restored without a gap again")
+	}
+}

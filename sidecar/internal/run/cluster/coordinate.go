@@ -1,0 +1,201 @@
+package cluster
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+)
+
+// Owner returns the ID of the cluster in the names of runs. All attempts with one owner are
+// numbered in sequence.
+func (c *Node) Owner() string {
+	sum := sha256.Sum256([]byte(c.raft.State().Cluster))
+	return hex.EncodeToString(sum[:])[:checkpoint.InstanceIDLength]
+}
+
+// LastAttempt returns the last attempt number that the instances agreed on.
+func (c *Node) LastAttempt() record.Attempt { return c.raft.State().Attempt }
+
+// SelectWorkers returns this instance and the connected ones that have the same pipeline and are
+// not excluded, one per subtask at most. It waits up to cluster.wait for the expected members. After
+// an error the team has only this instance.
+func (c *Node) SelectWorkers(ctx context.Context, level int) (worker.Team, error) {
+	c.requiredLevel.Store(int64(level))
+	var team worker.Team
+	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
+	if len(c.expected()) > 0 {
+		c.opts.Status.SetState(jobstatus.Recovering, "waiting for other instances")
+	}
+	wait := c.settings.Wait - c.waited
+	c.waited = 0
+	others, err := c.gatherWorkers(ctx, wait, func(here []*remote) bool { return allConnected(c.expected(), memberStatuses(here, team.Workers)) })
+	if err != nil {
+		return team, err
+	}
+	services, here, limit := c.services(others), c.candidates(others, nil), c.opts.Settings.Subtasks-1
+	for i, m := range others {
+		here[i].other = here[i].other || services.excludes(m.id)
+	}
+	if services.excludes(c.port.Instance()) {
+		limit++
+	}
+	picked := pickWorkers(here, c.raft.State(), limit)
+	for _, m := range others {
+		team.FirstForms = team.FirstForms || m.level < peer.LevelStateForms
+		if !slices.Contains(picked, m.id) {
+			continue
+		}
+		team.Add(m, control.Member{ID: m.id, Address: m.address})
+		team.Basic = team.Basic || m.level < peer.LevelChecks
+	}
+	team.CoordinatorExcluded = services.excludes(c.port.Instance()) && len(team.Members) > 1
+	return team, nil
+}
+
+// Register replicates the start of an attempt that this instance coordinates.
+func (c *Node) Register(ctx context.Context, a raftcoord.NewAttempt, from raftcoord.Restored) error {
+	if err := c.registerRevision(ctx, c.revision, a); err != nil {
+		return err
+	}
+	if err := c.Replicate(ctx, from); err != nil {
+		return err
+	}
+	c.coordinated = a.Attempt
+	return nil
+}
+
+// Replicate commits steps to the Raft log in order. A coordinator without a quorum can therefore
+// neither begin an attempt nor commit a checkpoint.
+func (c *Node) Replicate(ctx context.Context, steps ...raftcoord.Command) error {
+	for _, s := range steps {
+		if p, ok := s.(raftcoord.Prepared); ok {
+			if err := c.proveRevision(ctx, p); err != nil {
+				return err
+			}
+		}
+		if err := c.raft.Apply(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// NeedsRebalance returns why the attempt of team should end so that other workers can take part or
+// another revision can take over, or "". The channel is closed when the result may change.
+func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
+	all, changed := c.registry.present()
+	here := c.candidates(all, team.Workers)
+	var joined []time.Time
+	mixed := false
+	for i, m := range all {
+		if m.other {
+			mixed = true
+			m.told.Do(func() {
+				c.log().Warn("an instance is excluded; the job continues without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
+			})
+		}
+		here[i].other = here[i].other || m.lacksService()
+		if !here[i].taken && !here[i].leaves && !here[i].other {
+			joined = append(joined, m.since)
+		}
+	}
+	workers := len(team.Workers)
+	if team.CoordinatorExcluded {
+		workers--
+	}
+	admits, wait := c.settings.JoinAtOnce && workers < c.opts.Settings.Subtasks, c.joinWait(workers, joined)
+	if mixed || admits && wait > 0 {
+		c.registry.announceAfter(rebalanceInterval)
+	}
+	return c.rebalanceReason(team, all, here, admits && wait <= 0), changed
+}
+
+// rebalanceReason returns the first cause for a rebalance, or "". here describes all.
+func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberStatus, joinNow bool) string {
+	_, outvoted := c.outvoted(c.survey(all))
+	switch {
+	case outvoted:
+		return "the cluster has chosen another revision"
+	case needsRebalance(here, false) || c.losesMajority(all):
+		return "an instance is leaving"
+	case needsRebalance(here, joinNow):
+		return "another instance can take subtasks"
+	case c.servicesNeedRebalance(team, all):
+		return "an instance has lost or regained its service"
+	}
+	return ""
+}
+
+// rebalanceInterval is how often a coordinator repeats a decision that depends on the time or on
+// Raft's votes and heartbeats.
+const rebalanceInterval = 100 * time.Millisecond
+
+// joinWait returns how much longer the instances that joined at the given times wait for further
+// ones. They do not wait if every subtask, or every entry of cluster.peers, has an instance.
+func (c *Node) joinWait(workers int, joined []time.Time) time.Duration {
+	if n := workers + len(joined); len(joined) == 0 || n >= c.opts.Settings.Subtasks || n == len(c.settings.Peers) {
+		return 0
+	}
+	return time.Until(joinDeadline(joined, c.settings.JoinDelay))
+}
+
+// candidates is memberStatuses, and also marks excluded instances as unable to take part.
+func (c *Node) candidates(all []*remote, workers []worker.Worker) []memberStatus {
+	here := memberStatuses(all, workers)
+	for i, m := range all {
+		here[i].other = m.other || c.tooOld(m) || c.registry.blocklist.reason(m.id) != ""
+	}
+	return here
+}
+
+// memberStatuses says who of the instances given is among the workers of an attempt, who wants to leave, and who has another pipeline.
+func memberStatuses(all []*remote, workers []worker.Worker) []memberStatus {
+	here := make([]memberStatus, len(all))
+	for i, m := range all {
+		here[i] = memberStatus{m.id, slices.ContainsFunc(workers, func(w worker.Worker) bool { return w == worker.Worker(m) }), m.leaves(), m.other}
+	}
+	return here
+}
+
+// ShareStatus sends the status of the job to the other instances, in the background, until done is
+// closed.
+func (c *Node) ShareStatus(done <-chan struct{}) { go c.sendStatus(done) }
+
+// sendStatus lets the other instances see the job, until done is closed.
+func (c *Node) sendStatus(done <-chan struct{}) {
+	tick := time.NewTicker(statusInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-done:
+			return
+		case <-tick.C:
+		}
+		job := c.opts.View.Status()
+		job.Time = time.Now()
+		job.CondenseChannels()
+		view, err := json.Marshal(job)
+		if err != nil {
+			continue // a picture is not worth an error
+		}
+		all, _ := c.registry.present()
+		for _, m := range all {
+			m.send(control.Message{View: view})
+		}
+	}
+}
+
+// Leaderless reports whether no instance takes over within the time of two elections, after this
+// one has lost leadership. It does not wait during a shutdown.
+func (c *Node) Leaderless() bool { return !c.awaitSuccessor() }

@@ -1,0 +1,244 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+)
+
+// follower works for the coordinator while that is another instance.
+type follower struct {
+	node       *Node
+	missing    seldom.Log
+	leaderless leaderless
+	// toldOfDrains is true if the coordinator sets End.Drained. It is constant during a connection.
+	toldOfDrains bool
+	// unannounced is true if the last run did not find the marker of its attempt in the store.
+	unannounced atomic.Bool
+	// viewed receives a value when a status of the job has arrived.
+	viewed chan struct{}
+	// runs counts the goroutines of attemptRuns.
+	runs sync.WaitGroup
+	mu   struct {
+		sync.Mutex
+		// conn is the connection to the coordinator, nil without one.
+		conn *control.Conn
+		// current is the latest run of an attempt, which may have ended.
+		current *attemptRun
+		// job is what the coordinator last showed of the job, nil while there is no coordinator.
+		job *jobstatus.Status
+		// otherPipelineReason is why the last coordinator did not use this instance, "" where it did.
+		leftOut string
+	}
+}
+
+func newFollower(c *Node) *follower { return &follower{node: c, viewed: make(chan struct{}, 1)} }
+
+// lookAgainForLeader is the time between two tries to reach a coordinator: one that has just been elected lets nobody in at first.
+const lookAgainForLeader = 50 * time.Millisecond
+
+var (
+	errAnother = errors.New("another instance coordinates the job now")
+)
+
+// run follows whoever coordinates until ctx ends, a stop is carried out, or this instance cannot work any more.
+func (f *follower) run(ctx context.Context) error {
+	defer f.runs.Wait()
+	stop := f.node.opts.Shutdown
+	lost := "" // the leader to whom the connection has ended
+	for {
+		changed := f.node.raft.Changed()
+		leader, address := f.node.raft.Leader()
+		f.leaderless.look(f.node, leader)
+		if leader != f.node.port.Instance() && f.node.opts.Shutdown.Requested() { // to call again would look like a new member
+			if !f.node.stopUnconnected(ctx, leader, lost) {
+				lost = ""
+				continue
+			}
+			<-ctx.Done()
+			return context.Cause(ctx)
+		}
+		if leader != "" && leader != f.node.port.Instance() {
+			if err := f.follow(ctx, leader, address); err != nil {
+				return err
+			}
+			lost = leader
+		}
+		select {
+		case <-changed:
+		case <-time.After(lookAgainForLeader):
+		case <-stop:
+			stop = nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// call connects to a coordinator, unless another one is known before it answers.
+func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	watching.Go(func() {
+		if f.node.leads(ctx.Done(), func(now string) bool { return now != leader && now != "" }) {
+			cancel()
+		}
+	})
+	return f.node.port.Dial(ctx, address, peer.KindControl, 0)
+}
+
+// follow works for one coordinator until it is lost (nil), or this instance cannot work any more.
+func (f *follower) follow(ctx context.Context, leader, address string) error {
+	raw, err := f.call(ctx, leader, address)
+	if err != nil {
+		f.missing.Warn(f.node.log(), "the coordinator is unreachable; retrying", "instance", leader, "address", address, "error", err)
+		return nil
+	}
+	f.missing.Over(f.node.log(), "the coordinator is reachable again")
+	f.node.opts.Status.SetFollowing()
+	conn := control.NewConn(raw, f.node.settings.MemberTimeout)
+	f.connected(conn)
+	inner, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() { f.watch(inner, cancel, leader) })
+	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, func() { f.sendStatus(cancel) }) })
+	watching.Go(func() { f.watchStore(inner) })
+	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
+	if f.toldOfDrains {
+		watching.Go(func() { f.reportServices(inner, cancel) })
+	}
+	err = conn.Run(inner, func(m control.Message) error { return f.handle(inner, cancel, conn, m) })
+	cancel(err)
+	if errors.Is(err, control.ErrMessage) {
+		raw.Refuse(peer.ReasonFrame, err)
+	}
+	watching.Wait()
+	f.connected(nil)
+	return f.afterDisconnect(ctx, leader, err)
+}
+
+// afterDisconnect says what the end of a connection means: nil where another coordinator, or the same one again, is to be looked for.
+func (f *follower) afterDisconnect(ctx context.Context, leader string, err error) error {
+	var remote *failure.RemoteError
+	var left gracefulStop
+	switch {
+	case errors.As(err, &left):
+		f.node.end(left)
+		return nil
+	case errors.As(err, &remote), errors.Is(err, errInstance): // the job has ended, or this process must
+		return err
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	}
+	if f.current().over() {
+		return nil // it may not have begun to coordinate
+	}
+	f.node.log().Warn("lost the connection to the coordinator; waiting for a new one", "instance", leader, "because", err)
+	f.node.opts.Status.SetState(jobstatus.Recovering, "lost the connection to the coordinator; waiting for a new one")
+	return nil
+}
+
+func (f *follower) connected(c *control.Conn) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.mu.conn = c
+	if c == nil {
+		f.mu.job = nil
+	}
+}
+
+// watch ends the connection when another instance coordinates, tells the coordinator of a stop, and shows it what is done here.
+func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, leader string) {
+	stop := f.node.opts.Shutdown
+	show := time.NewTicker(statusInterval)
+	defer show.Stop()
+	var unreleased <-chan time.Time
+	for {
+		changed := f.node.raft.Changed()
+		if now, _ := f.node.raft.Leader(); now != "" && now != leader {
+			cancel(errAnother)
+			return
+		}
+		select {
+		case <-changed:
+		case <-stop:
+			stop = nil
+			unreleased = time.After(f.node.opts.Settings.Timeouts.Shutdown / 2)
+			f.leave(cancel)
+		case <-unreleased: // a coordinator that hangs must not make the stop of a spare fail
+			if f.current().over() {
+				cancel(gracefulStop(endingIdle))
+			}
+		case <-show.C:
+			f.sendStatus(cancel)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// leave asks the coordinator to continue without this instance. A spare asks too, because a
+// checkpoint may need its vote. An older coordinator does not consider that.
+func (f *follower) leave(cancel context.CancelCauseFunc) {
+	if f.current().over() && !f.toldOfDrains {
+		cancel(gracefulStop(endingIdle))
+		return
+	}
+	f.node.opts.Status.SetState(jobstatus.Draining, "waiting for the coordinator to reassign the subtasks of this instance")
+	f.send(cancel, control.Message{Leave: &control.Leave{}})
+}
+
+// reportServices sends the outages of this instance's services until ctx ends.
+func (f *follower) reportServices(ctx context.Context, cancel context.CancelCauseFunc) {
+	for {
+		outages, changed := f.node.probes.Outages()
+		f.send(cancel, control.Message{Services: &control.Services{Outages: outages}})
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (f *follower) send(cancel context.CancelCauseFunc, m control.Message) {
+	f.mu.Lock()
+	conn := f.mu.conn
+	f.mu.Unlock()
+	if conn == nil {
+		return
+	}
+	if err := conn.Send(m); err != nil {
+		cancel(err)
+	}
+}
+
+// statusInterval is the time between two pictures that instances show each other.
+const statusInterval = time.Second
+
+func (f *follower) sendStatus(cancel context.CancelCauseFunc) {
+	own := f.node.opts.View.Own()
+	own.CondenseChannels()
+	view, err := json.Marshal(own)
+	if err != nil {
+		return // a picture is not worth an error
+	}
+	f.send(cancel, control.Message{View: view})
+}
+
+func (f *follower) current() *attemptRun {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.mu.current
+}

@@ -1,0 +1,74 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+)
+
+// lead coordinates the job while this instance leads. When a stop has drained it, or has met with a failure, it returns for another
+// instance to take over, which the follower waits for; where it is called again nobody has.
+func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
+	if result := c.resigned.Load(); result != nil {
+		c.end(*result)
+		return nil
+	}
+	if c.stopsSettled() {
+		c.end(gracefulStop(endingSettled))
+		return nil
+	}
+	c.registry.open(ctx)
+	defer c.registry.close()
+	stopReleasing := c.releaseSpares()
+	defer stopReleasing()
+	err := c.beginTerm(ctx)
+	if err == nil {
+		err = coordinate(ctx)
+	} else if !errors.Is(err, errStopping) {
+		return err
+	}
+	if cannotRun(err) && !failure.IsLocal(err) && ctx.Err() == nil {
+		err = c.handBack(ctx, err)
+	}
+	if ctx.Err() != nil {
+		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
+		return context.Cause(ctx)
+	}
+	return c.endTerm(ctx, err)
+}
+
+// endTerm decides what follows when coordinating has ended with err while this instance still leads.
+func (c *Node) endTerm(ctx context.Context, err error) error {
+	if err == nil || c.stopsSettled() && !failure.IsFinal(err) {
+		c.resign(ctx, gracefulStop(EndingDrained))
+		return c.TransferIfOutvoted(ctx)
+	}
+	if errors.Is(err, errStepDown) || errors.Is(err, errTransfer) {
+		return err
+	}
+	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
+		return err // the end of ctx is on its way: at a stop the others may be gone already
+	}
+	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
+		c.resign(ctx, err)
+		return err
+	}
+	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
+	lost := (*failure.LostCheckpointError)(nil)
+	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); cannotRun(err) && !alone {
+		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
+	}
+	c.end(err)
+	return err
+}
+
+// expected are the other instances that should be there when this one begins its next attempt.
+func (c *Node) expected() []string {
+	var servers []string
+	for _, s := range c.raft.Status().Servers {
+		servers = append(servers, s.Instance)
+	}
+	return expectedMembers(c.port.Instance(), c.coordinated, c.raft.State(), servers)
+}

@@ -1,0 +1,190 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+)
+
+// links opens the connections between the workers of an attempt. There is one for each two of them; the one with the lower id
+// calls the other.
+type links struct {
+	port *peer.Node
+	mu   struct {
+		sync.Mutex
+		// attempt is the last one that calls were wanted for, 0 before; calls gets them, and is nil once it has what it needs.
+		// changed is closed when that changes.
+		attempt record.Attempt
+		calls   chan *call
+		closed  bool
+		changed chan struct{}
+	}
+}
+
+// call is an incoming connection. Whoever takes it closes over when it is done with.
+type call struct {
+	*peer.Conn
+	over func()
+}
+
+// Close closes the connection.
+func (c *call) Close() error {
+	c.over()
+	return c.Conn.Close()
+}
+
+// linkWithin bounds the time in which two workers that restore the same attempt must have found each other.
+const linkWithin = 30 * time.Second
+
+var (
+	errLinkLate   = fmt.Errorf("the two instances did not connect within %v", linkWithin)
+	errNotAwaited = errors.New("this instance expects no such connection")
+)
+
+func newLinks(port *peer.Node) *links {
+	l := &links{port: port}
+	l.mu.changed = make(chan struct{})
+	return l
+}
+
+// offer hands an incoming connection to the Open call of its attempt. It waits for that call,
+// because the other side may have been faster.
+func (l *links) offer(c *peer.Conn) {
+	over := make(chan struct{})
+	in := &call{c, sync.OnceFunc(func() { close(over) })}
+	late := time.NewTimer(linkWithin)
+	defer late.Stop()
+	for {
+		l.mu.Lock()
+		attempt, calls, changed, closed := l.mu.attempt, l.mu.calls, l.mu.changed, l.mu.closed
+		l.mu.Unlock()
+		theirs := record.Attempt(c.Peer().Attempt)
+		switch {
+		case closed:
+			return
+		case attempt > theirs, attempt == theirs && calls == nil:
+			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d: %w; its latest attempt is %d", theirs, errNotAwaited, attempt))
+			return
+		case attempt < theirs:
+			calls = nil
+		}
+		select {
+		case calls <- in:
+			<-over
+			return
+		case <-changed:
+		case <-late.C:
+			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d did not start on this instance: %w", theirs, errLinkLate))
+			return
+		}
+	}
+}
+
+// expect says that calls are wanted for an attempt.
+func (l *links) expect(n record.Attempt) chan *call {
+	calls := make(chan *call)
+	l.set(func() { l.mu.attempt, l.mu.calls = n, calls })
+	return calls
+}
+
+// set changes what calls are wanted for, and tells those that wait.
+func (l *links) set(change func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change()
+	close(l.mu.changed)
+	l.mu.changed = make(chan struct{})
+}
+
+// close turns all calls away.
+func (l *links) close() {
+	l.set(func() { l.mu.closed = true })
+}
+
+// Open returns a connection to each other member of an attempt, by id. When it fails it has closed them.
+func (l *links) Open(ctx context.Context, d control.Deploy) (conns map[string]worker.Conn, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, linkWithin, errLinkLate)
+	defer cancel()
+	calls := l.expect(d.Attempt)
+	defer l.set(func() { l.mu.calls = nil })
+	o := &opening{conns: map[string]worker.Conn{}}
+	g, ctx := errgroup.WithContext(ctx)
+	waiting := map[string]bool{}
+	for _, m := range d.Members {
+		switch own := l.port.Instance(); {
+		case m.ID > own:
+			g.Go(func() error {
+				if err := o.dial(ctx, l.port, m, d.Attempt); err != nil {
+					return &failure.LinkError{Instance: m.ID, Cause: err}
+				}
+				return nil
+			})
+		case m.ID < own:
+			waiting[m.ID] = true
+		}
+	}
+	g.Go(func() error { return o.answer(ctx, calls, waiting) })
+	if err := g.Wait(); err != nil {
+		for _, c := range o.conns {
+			err = errors.Join(err, c.Close())
+		}
+		return nil, err
+	}
+	return o.conns, nil
+}
+
+// opening gathers the connections of one attempt.
+type opening struct {
+	mu    sync.Mutex
+	conns map[string]worker.Conn
+}
+
+func (o *opening) add(id string, c worker.Conn) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.conns[id] = c
+}
+
+// dial calls another member again and again: it may not have come as far.
+func (o *opening) dial(ctx context.Context, port *peer.Node, m control.Member, n record.Attempt) error {
+	return kafka.Repeat(ctx, "connect to instance "+m.ID+" at "+m.Address, func() error {
+		c, err := port.Dial(ctx, m.Address, peer.KindExchange, int64(n))
+		if err == nil {
+			o.add(m.ID, c)
+		}
+		return err
+	}, func(error) bool { return true })
+}
+
+// answer takes the calls of the members given. One that calls twice has lost its first call.
+func (o *opening) answer(ctx context.Context, calls <-chan *call, waiting map[string]bool) error {
+	for len(waiting) > 0 {
+		select {
+		case c := <-calls:
+			id := c.Peer().Instance
+			if !waiting[id] {
+				c.Refuse(peer.ReasonAttempt, errNotAwaited)
+				c.over()
+				continue
+			}
+			delete(waiting, id)
+			o.add(id, c)
+		case <-ctx.Done():
+			return &failure.LinkError{Instance: slices.Min(slices.Collect(maps.Keys(waiting))), Cause: context.Cause(ctx)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+)
+
+// A canary is alone while all other instances restart. Its first commit could not be undone: it
+// publishes results, and may drop or migrate state. So a new revision that lacks a majority of
+// cluster.expect waits for cluster.takeover_after. A new cluster has no record in Raft, and takes
+// the job's revision from a marker in the checkpoint store.
+
+// awaitMajority returns nil once this instance's revision may run, and a *raftcoord.HandOverError
+// if another one should.
+func (c *Node) awaitMajority(ctx context.Context) error {
+	deadline, told := time.Now().Add(c.settings.TakeoverAfter), 0
+	for {
+		if c.opts.Shutdown.Requested() && told > 0 {
+			return errStopping
+		}
+		all, _ := c.registry.present()
+		view := c.survey(all)
+		if _, outvoted := c.outvoted(view); outvoted {
+			return c.transfer(ctx, view)
+		}
+		lacks := view.Lacks(c.revision)
+		switch {
+		case lacks == 0:
+			return nil
+		case !time.Now().Before(deadline):
+			c.log().Warn("the revision takes over without a majority of cluster.expect, because cluster.takeover_after has passed",
+				"revision", c.revision, "from", view.Current)
+			return nil
+		case lacks != told:
+			told = lacks
+			c.reportMinority(view, deadline)
+		}
+		if err := c.idle(ctx, rebalanceInterval); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *Node) reportMinority(view revision.Cluster, deadline time.Time) {
+	needs := view.Expect/2 + 1
+	reason := fmt.Sprintf("revision %s has %d of the %d instances that a takeover needs (cluster.expect is %d); waiting for more, or for an "+
+		"instance with the job's revision %s; it takes over anyway at %s (cluster.takeover_after)",
+		c.revision, needs-view.Lacks(c.revision), needs, view.Expect, view.Current, deadline.UTC().Format(time.RFC3339))
+	c.log().Warn("the job is paused", "because", reason)
+	c.opts.Status.SetState(jobstatus.Recovering, reason)
+}
+
+// idle waits for d, and lets instances leave meanwhile. It fails as gather does.
+func (c *Node) idle(ctx context.Context, d time.Duration) error {
+	_, err := c.gather(ctx, d, func([]*remote) bool { return false })
+	return err
+}
+
+// adoptMarker gives a new cluster the revision of the job's last checkpoint as its record.
+func (c *Node) adoptMarker(ctx context.Context) error {
+	if state := c.raft.State(); state.Attempt > 0 || revision.Stored(state).Current != "" {
+		return nil
+	}
+	for pause := (backoff.Delay{Min: minCheckPause, Max: maxCheckPause}); ; {
+		last, err := c.opts.Catalog.LastRevision(ctx)
+		switch {
+		case err == nil && last == "":
+			return nil
+		case err == nil:
+			return c.Replicate(ctx, revision.Record{Current: last, Proven: true}.Command(0))
+		case ctx.Err() == nil:
+			c.log().Warn("cannot read the job's revision from checkpoint.store; retrying", "error", err)
+			c.opts.Status.SetState(jobstatus.Recovering, "checkpoint.store: "+err.Error())
+		}
+		if err := c.idle(ctx, pause.Next()); err != nil {
+			return err
+		}
+	}
+}
+
+// markRevision stores this instance's revision for later clusters, once per term. After a failure,
+// the next checkpoint tries again.
+func (c *Node) markRevision(ctx context.Context, attempt record.Attempt) {
+	if c.marked.Load() {
+		return
+	}
+	err := c.opts.Catalog.MarkRevision(ctx, attempt, c.revision)
+	if c.marked.Store(err == nil); err != nil && ctx.Err() == nil {
+		c.log().Warn("cannot record the job's revision in checkpoint.store", "error", err)
+	}
+}

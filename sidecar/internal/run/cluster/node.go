@@ -1,0 +1,182 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/monitor/probe"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+)
+
+// View shows an instance and its job. The instances send each other both.
+type View interface {
+	// Own returns the status of this instance.
+	Own() jobstatus.Status
+	// Status returns the status of the whole job.
+	Status() jobstatus.Status
+}
+
+// Options are the dependencies of a Node.
+type Options struct {
+	// Settings must have Cluster set.
+	Settings *settings.Settings
+	Catalog  *checkpoint.Catalog
+	Status   *status.Tracker
+	Host     *worker.Host
+	Watchdog osprocess.Watchdog
+	Shutdown osprocess.Shutdown
+	View     View
+	// Advertise is the result of OwnAddress.
+	Advertise string
+	// Check returns an error if the pipeline of this instance could not continue the job.
+	Check func(context.Context) error
+	// LeaveBy is raftcoord.Options.LeaveBy.
+	LeaveBy func() time.Time
+}
+
+// Node is the membership of this instance in a cluster. It either coordinates the job or works for
+// the instance that does.
+type Node struct {
+	opts     Options
+	settings *settings.Clustering
+	port     *peer.Node
+	raft     *raftcoord.Node
+	registry *registry
+	links    *links
+	follower *follower
+	probes   *probe.Monitor
+	refused  refusals
+	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
+	coordinated record.Attempt
+	// waited is the part of cluster.wait that this leader has spent before its first attempt. The
+	// coordinating goroutine owns it.
+	waited time.Duration
+	// revision is that of this instance's pipeline.
+	revision string
+	check    revisionCheck
+	offers   offers
+	// marked is true once the checkpoint store has the marker of revision in this term.
+	marked atomic.Bool
+	store  storeCheck
+	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The coordinating goroutine owns it.
+	failed int
+	// resigned is the result of a shutdown that began while this instance led, or nil.
+	resigned atomic.Pointer[error]
+	// needsMajority is true from the selection of an attempt's workers until that attempt ends.
+	needsMajority atomic.Bool
+	// requiredLevel is the peer level for which the last workers were selected.
+	requiredLevel atomic.Int64
+	// secondForms is true if the last attempt that this instance planned keeps state in form 2.
+	secondForms atomic.Bool
+	// removing is full while an instance is being removed.
+	removing chan struct{}
+	// ended receives the reason why this instance ends: a gracefulStop or an error.
+	ended chan error
+}
+
+// Run takes part in the cluster until a graceful shutdown completes, ctx ends, or a final error
+// occurs. It calls coordinate whenever this instance becomes the leader. After a graceful shutdown
+// it returns a description of the outcome and no error.
+func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) (ending string, err error) {
+	stopProbes := c.probes.Start(ctx, c.registry.announce)
+	defer stopProbes()
+	g, ctx := errgroup.WithContext(ctx)
+	stop := context.AfterFunc(ctx, c.links.close)
+	defer stop()
+	serving, shut := context.WithCancel(context.WithoutCancel(ctx)) // the port is open until leadership is handed over
+	g.Go(func() error { return c.port.Serve(serving) })
+	g.Go(func() error {
+		defer shut()
+		return c.raft.Run(ctx, func(ctx context.Context) error { return c.lead(ctx, coordinate) })
+	})
+	g.Go(func() error { return c.follower.run(ctx) })
+	g.Go(func() error {
+		select {
+		case err := <-c.ended:
+			return err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	})
+	err = g.Wait()
+	var stopped gracefulStop
+	if errors.As(err, &stopped) {
+		return string(stopped), nil
+	}
+	return EndingDrained, err
+}
+
+// end says that this instance's part is over. The first word counts.
+func (c *Node) end(err error) {
+	select {
+	case c.ended <- err:
+	default:
+	}
+}
+
+// errNobodyCoordinates is why an instance cannot complete a stop.
+var errNobodyCoordinates = errors.New("no instance coordinates the job, because a majority of the voters is unreachable")
+
+// undrained ends a stop of this instance while nobody could take its work over.
+func (c *Node) undrained() error {
+	return &failure.StopError{Cause: errNobodyCoordinates, Checkpoint: c.raft.State().Committed}
+}
+
+// has says whether an instance is in the cluster.
+func (c *Node) has(instance string) bool {
+	return slices.ContainsFunc(c.raft.Status().Servers, func(s raftcoord.Server) bool { return s.Instance == instance })
+}
+
+// led says whether any instance coordinates the job, or does within the time of two elections.
+func (c *Node) led(ctx context.Context) bool { return c.await(ctx.Done()) }
+
+// awaitSuccessor reports whether any instance, this one included, leads within the time of two
+// elections. It does not wait during a shutdown.
+func (c *Node) awaitSuccessor() bool { return c.await(c.opts.Shutdown) }
+
+// await waits for a coordinator, for the time of two elections unless given is closed first.
+func (c *Node) await(given <-chan struct{}) bool {
+	return c.leads(given, func(leader string) bool { return leader != "" })
+}
+
+// awaitLeaderChange waits until Raft stops reporting lost as the leader. The control connection
+// detects the loss before Raft does.
+func (c *Node) awaitLeaderChange(ctx context.Context, lost string) {
+	c.leads(ctx.Done(), func(leader string) bool { return leader != lost })
+}
+
+// leads waits until who leads, or nobody, is as wanted, for the time of two elections unless given is closed first.
+func (c *Node) leads(given <-chan struct{}, wanted func(leader string) bool) bool {
+	timeout := time.NewTimer(2 * (c.settings.Heartbeat + c.settings.Election))
+	defer timeout.Stop()
+	for {
+		changed := c.raft.Changed()
+		if leader, _ := c.raft.Leader(); wanted(leader) {
+			return true
+		}
+		select {
+		case <-changed:
+		case <-given:
+			return false
+		case <-timeout.C:
+			return false
+		}
+	}
+}
+
+func (c *Node) log() *slog.Logger { return c.opts.Settings.Logger }

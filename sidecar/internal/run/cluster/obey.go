@@ -1,0 +1,153 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+)
+
+// handle carries out what the coordinator says.
+func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, m control.Message) error {
+	t := f.current()
+	if !m.Concerns(t.number()) {
+		return nil
+	}
+	switch {
+	case m.Deploy != nil && f.node.stopsSettled(): // the attempt cannot begin without this instance
+		return gracefulStop(endingIdle)
+	case m.Deploy != nil:
+		t.end(errOver)
+		f.begin(ctx, cancel, conn, t, *m.Deploy)
+	case m.Begin != nil:
+		t.with(func(s *worker.Deployment) {
+			s.Begin(m.Begin.Identity)
+			f.node.opts.Status.SetState(jobstatus.Running, "")
+			f.node.log().Info("processing for the coordinator", "attempt", s.Spec().Attempt, "checkpoint", s.Spec().Checkpoint, "subtasks", s.Subtasks())
+		})
+	case m.Resume != nil:
+		t.with((*worker.Deployment).Resume)
+	case m.Trigger != nil:
+		t.with(func(s *worker.Deployment) { s.Trigger(m.Trigger.Barrier) })
+	case m.Committed != nil:
+		t.with(func(s *worker.Deployment) { s.Committed(m.Committed.Checkpoint) })
+	case m.Flush != nil:
+		t.with(func(s *worker.Deployment) { s.Flush(m.Flush.Checkpoint) })
+	case m.End != nil:
+		return f.ended(conn, t, m.End)
+	case m.View != nil:
+		return f.look(m.View)
+	}
+	return nil
+}
+
+// ended handles the End message for the run t. It returns a gracefulStop if this instance may leave.
+func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) error {
+	switch {
+	case end.Job != nil:
+		return &failure.RemoteError{Fault: *end.Job}
+	case end.Leave:
+		return gracefulStop(endingIdle)
+	}
+	t.end(errOver)
+	if end.Drained {
+		f.node.opts.Host.Settle()
+	}
+	switch stops := f.node.opts.Shutdown.Requested(); {
+	case stops && (f.node.opts.Host.Settled() || !f.toldOfDrains):
+		return gracefulStop(endingLeft)
+	case stops:
+		return gracefulStop(endingUndrained)
+	case end.Drained:
+		return conn.Send(control.Message{Ended: &control.Ended{}})
+	}
+	return nil
+}
+
+// seen returns what the coordinator last showed of the job, nil where this instance follows none.
+func (f *follower) seen() *jobstatus.Status {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.mu.job
+}
+
+func (f *follower) look(view []byte) error {
+	var s jobstatus.Status
+	if err := json.Unmarshal(view, &s); err != nil {
+		return fmt.Errorf("decode the job status from the coordinator: %w", err)
+	}
+	s.ByClockHere(time.Now())
+	own := memberOf(f.node.port.Instance(), &s)
+	f.mu.Lock()
+	told := f.mu.leftOut
+	f.mu.job, f.mu.leftOut = &s, own.LeftOut
+	f.mu.Unlock()
+	select {
+	case f.viewed <- struct{}{}:
+	default:
+	}
+	if own.LeftOut != "" && told == "" { // once, whoever coordinates
+		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
+	}
+	if own.Role == jobstatus.RoleSpare && f.current().over() {
+		f.node.opts.Status.SetState(jobstatus.Running, "") // there is nothing to restore here
+		if c := s.Checkpoints.Committed; c != nil && !c.Restored && s.Attempt > int64(f.current().number()) {
+			f.node.opts.Host.Settle()
+		}
+	}
+	return nil
+}
+
+// errInstance marks errors after which this process must not go on, while other instances may.
+var errInstance = errors.New("this instance cannot continue")
+
+// begin starts the run of an attempt, after the previous run has released everything.
+func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, before *attemptRun, d control.Deploy) {
+	t := newAttemptRun(ctx, d.Attempt)
+	f.mu.Lock()
+	f.mu.current = t
+	f.mu.Unlock()
+	f.runs.Go(func() {
+		defer close(t.done)
+		defer t.cancel(errOver)
+		before.wait()
+		t.run(f.node, d, conn, func(err error) {
+			if f.mayBeLate(t.ctx, err) {
+				cancel(errLate)
+			} else if err != nil && t.ctx.Err() == nil {
+				f.failed(cancel, d.Attempt, err)
+			}
+		})
+	})
+}
+
+var errLate = errors.New("attempt marker not found in checkpoint.store; the attempt may have been superseded")
+
+// mayBeLate reports whether err is the first in a row to find no attempt marker. That does not
+// prove that the store is the wrong one: a process that was paused acts on an old Deploy message,
+// whose marker later attempts have removed. Messages on a new connection are current.
+func (f *follower) mayBeLate(ctx context.Context, err error) bool {
+	if _, unannounced := errors.AsType[*failure.OtherStoreError](err); !unannounced {
+		f.unannounced.Store(false)
+		return false
+	}
+	return ctx.Err() == nil && !f.unannounced.Swap(true)
+}
+
+// failed reports the error of a run to the coordinator, or ends this instance if the error is final
+// and local.
+func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
+	f.node.opts.Status.NoteFailure(attempt, err, true)
+	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {
+		cancel(fmt.Errorf("%w: %w", errInstance, err))
+		return
+	}
+	f.send(cancel, control.Message{Failed: &control.Failed{Attempt: attempt, Fault: failure.ToFault(f.node.port.Instance(), err)}})
+}

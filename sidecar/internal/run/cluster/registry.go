@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+)
+
+// registry holds the instances that are connected to this one while it coordinates.
+type registry struct {
+	silence time.Duration
+	// member says whether an instance is in the cluster.
+	member func(instance string) bool
+	logger *slog.Logger
+	// pipeline is the digest of this instance's.
+	pipeline  string
+	blocklist blocklist
+	mu        struct {
+		sync.Mutex
+		// term is the time for which this instance coordinates, nil while it does not.
+		term    context.Context
+		remotes map[string]*remote
+		// changed is closed, and replaced, when somebody comes, leaves or goes.
+		changed chan struct{}
+		// seen are the members that have connected during the term.
+		seen map[string]bool
+		// alarm calls announce. It is nil until announceAfter sets it.
+		alarm *time.Timer
+	}
+}
+
+func newRegistry(silence time.Duration, member func(instance string) bool, logger *slog.Logger) *registry {
+	r := &registry{silence: silence, member: member, logger: logger}
+	r.mu.changed = make(chan struct{})
+	r.mu.remotes, r.mu.seen = map[string]*remote{}, map[string]bool{}
+	return r
+}
+
+// open lets the others connect until ctx ends.
+func (r *registry) open(ctx context.Context) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.mu.term = ctx
+	clear(r.mu.seen)
+}
+
+func (r *registry) close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.mu.term = nil
+}
+
+// errNoMember is why an instance is not let in, which the others have not agreed to have.
+var errNoMember = errors.New("the instance is not a member of the cluster")
+
+// serve is the coordinator's end of the connection to an instance. While this one does not coordinate it ends at once; the other
+// tries again, here or elsewhere.
+func (r *registry) serve(c *peer.Conn) {
+	r.mu.Lock()
+	ctx := r.mu.term
+	r.mu.Unlock()
+	if ctx == nil || ctx.Err() != nil {
+		return
+	}
+	hello := c.Peer()
+	if !r.member(hello.Instance) {
+		c.Refuse(peer.ReasonMember, errNoMember)
+		return
+	}
+	m := newRemote(hello.Instance, hello.Address, control.NewConn(c, r.silence))
+	m.changed, m.other, m.level = r.announce, hello.Pipeline != r.pipeline, hello.Level
+	m.revision, m.version = revision.Short(hello.Pipeline), hello.Build
+	r.blocklist.connected(m.id, hello.Process)
+	r.add(m)
+	err := m.serve(ctx)
+	r.remove(m)
+	if errors.Is(err, control.ErrMessage) {
+		c.Refuse(peer.ReasonFrame, err)
+	}
+	if ctx.Err() == nil {
+		r.logger.Warn("an instance has disconnected", "instance", m.id, "because", err)
+	}
+}
+
+func (r *registry) add(m *remote) {
+	r.mu.Lock()
+	before := r.mu.remotes[m.id]
+	r.mu.remotes[m.id], r.mu.seen[m.id] = m, true
+	r.mu.Unlock()
+	if before != nil {
+		before.end(errReplaced)
+	}
+	r.logger.Info("an instance is connected", "instance", m.id, "address", m.address)
+	r.announce()
+}
+
+func (r *registry) remove(m *remote) {
+	r.mu.Lock()
+	if r.mu.remotes[m.id] == m {
+		delete(r.mu.remotes, m.id)
+	}
+	r.mu.Unlock()
+	r.announce()
+}
+
+func (r *registry) announce() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	close(r.mu.changed)
+	r.mu.changed = make(chan struct{})
+}
+
+// announceAfter calls announce after d, in place of an earlier such request.
+func (r *registry) announceAfter(d time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.mu.alarm != nil {
+		r.mu.alarm.Stop()
+	}
+	r.mu.alarm = time.AfterFunc(d, r.announce)
+}
+
+// missing counts the servers other than own that are not connected. Those that answer Raft's
+// heartbeats and have not connected during this term are connecting, and the rest are absent.
+func (r *registry) missing(own string, servers []raftcoord.Server, connected []*remote) (connecting, absent int) {
+	answers := map[string]bool{} // an instance has two servers while a new disk replaces an old one
+	for _, s := range servers {
+		answers[s.Instance] = answers[s.Instance] || s.Lost == 0
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.mu.seen, func(id string, _ bool) bool { _, member := answers[id]; return !member })
+	delete(answers, own)
+	for _, m := range connected {
+		delete(answers, m.id)
+	}
+	for id, alive := range answers {
+		if justCame := r.mu.remotes[id] != nil; justCame || alive && !r.mu.seen[id] {
+			connecting++
+		} else {
+			absent++
+		}
+	}
+	return connecting, absent
+}
+
+// present returns the instances that are connected, by id, and a channel that is closed when that changes.
+func (r *registry) present() ([]*remote, <-chan struct{}) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := slices.Collect(maps.Values(r.mu.remotes))
+	slices.SortFunc(all, func(a, b *remote) int { return strings.Compare(a.id, b.id) })
+	return all, r.mu.changed
+}
+
+// recheckInterval is how often gather evaluates its condition without a change of the connections.
+// Raft reports failed heartbeats only when asked.
+const recheckInterval = 20 * time.Millisecond
+
+// gather returns the instances that take part in the next attempt. It waits until enough says so of those that are connected, at
+// most for the time given. Those that want to leave are let go.
+func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
+	timeout := time.NewTimer(wait)
+	defer timeout.Stop()
+	for {
+		all, changed := r.present()
+		stay := slices.DeleteFunc(all, (*remote).releaseIfLeaving)
+		if enough(stay) {
+			return stay, nil
+		}
+		select {
+		case <-changed:
+		case <-time.After(recheckInterval):
+		case <-timeout.C:
+			return stay, nil
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// endJob tells all why the job ends.
+func (r *registry) endJob(f control.Fault) {
+	all, _ := r.present()
+	for _, m := range all {
+		m.endJob(f)
+	}
+}

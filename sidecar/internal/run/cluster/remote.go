@@ -1,0 +1,341 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+)
+
+// remote is the worker of another instance, at the end of a connection.
+type remote struct {
+	id, address string
+	// since is when it was connected.
+	since time.Time
+	conn  *control.Conn
+	// other says that the instance has another pipeline than this one; told is for saying so once.
+	other bool
+	told  sync.Once
+	// level, revision and version are from its hello.
+	level             int
+	revision, version string
+	// changed is called when the instance wants to leave, or reports on its services or its revision.
+	changed func()
+	// cancel ends the connection, done is closed when it has ended, with cause set.
+	cancel context.CancelCauseFunc
+	done   chan struct{}
+	cause  error
+	mu     struct {
+		sync.Mutex
+		// deployment is the instance's part of the current attempt, or nil.
+		deployment *remoteDeployment
+		leaving    bool
+		// confirmed is closed when the instance has received the last End with Drained. It is nil
+		// while no confirmation is due.
+		confirmed chan struct{}
+		// services is the last report of the instance, or nil.
+		services *control.Services
+		// view is what it last showed of itself.
+		view jobstatus.Status
+	}
+}
+
+// remoteDeployment is the part of an attempt that another instance runs.
+type remoteDeployment struct {
+	attempt record.Attempt
+	// ctx ends with the attempt, by over.
+	ctx    context.Context
+	over   context.CancelFunc
+	report func(context.Context, control.Report) error
+	ready  chan struct{}
+	failed chan error
+	// setReady closes ready, once.
+	setReady func()
+	// drained is true once the final checkpoint is committed. The coordinating goroutine owns it.
+	drained bool
+}
+
+var errReplaced = errors.New("the instance has reconnected")
+
+func newRemote(id, address string, conn *control.Conn) *remote {
+	return &remote{id: id, address: address, since: time.Now(), conn: conn, done: make(chan struct{}), cancel: func(error) {}}
+}
+
+// serve receives what the instance says until ctx ends or the connection does.
+func (m *remote) serve(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	m.mu.Lock()
+	m.cancel = cancel
+	m.mu.Unlock()
+	m.cause = m.conn.Run(ctx, m.receive)
+	close(m.done)
+	return m.cause
+}
+
+// end ends the connection.
+func (m *remote) end(cause error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.cancel(cause)
+}
+
+func (m *remote) receive(msg control.Message) error {
+	s := m.present()
+	if !msg.Concerns(s.number()) {
+		return nil // it is of before
+	}
+	switch {
+	case msg.Ready != nil:
+		s.setReady()
+	case msg.Report != nil:
+		if s.ctx.Err() == nil {
+			_ = s.report(s.ctx, *msg.Report) // where that fails the attempt has ended
+		}
+	case msg.Failed != nil:
+		s.fail(&failure.RemoteError{Fault: msg.Failed.Fault})
+	case msg.Leave != nil:
+		m.mu.Lock()
+		m.mu.leaving = true
+		m.mu.Unlock()
+		m.changed()
+	case msg.Ended != nil:
+		m.confirm()
+	case msg.Services != nil:
+		m.mu.Lock()
+		m.mu.services = msg.Services
+		m.mu.Unlock()
+		m.changed()
+	case msg.View != nil:
+		return m.look(msg.View)
+	}
+	return nil
+}
+
+// number returns the attempt, or 0 for nil.
+func (s *remoteDeployment) number() record.Attempt {
+	if s == nil {
+		return 0
+	}
+	return s.attempt
+}
+
+func (s *remoteDeployment) fail(err error) {
+	select {
+	case s.failed <- err:
+	default:
+	}
+}
+
+// Deploy implements worker.Worker.
+func (m *remote) Deploy(ctx context.Context, d control.Deploy, report func(context.Context, control.Report) error) error {
+	s := &remoteDeployment{attempt: d.Attempt, report: report, ready: make(chan struct{}), failed: make(chan error, 1)}
+	s.setReady = sync.OnceFunc(func() { close(s.ready) })
+	s.ctx, s.over = context.WithCancel(context.WithoutCancel(ctx))
+	m.mu.Lock()
+	m.mu.deployment = s
+	m.mu.Unlock()
+	m.send(control.Message{Deploy: &d})
+	select {
+	case <-s.ready:
+		return nil
+	case err := <-s.failed:
+		return err
+	case <-m.done:
+		return &failure.LostMemberError{Instance: m.id, Cause: m.cause}
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// send puts a message on its way. Where there is no room the instance is lost.
+func (m *remote) send(msg control.Message) {
+	if err := m.conn.Send(msg); err != nil {
+		m.end(err)
+	}
+}
+
+// Begin implements worker.Worker.
+func (m *remote) Begin(first record.Identity) {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Begin: &control.Begin{Attempt: s.attempt, Identity: first}})
+	}
+}
+
+// Resume implements worker.Worker.
+func (m *remote) Resume() {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Resume: &control.Resume{Attempt: s.attempt}})
+	}
+}
+
+func (m *remote) present() *remoteDeployment {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.mu.deployment
+}
+
+// Trigger implements worker.Worker.
+func (m *remote) Trigger(b record.Barrier) {
+	m.send(control.Message{Trigger: &control.Trigger{Barrier: b}})
+}
+
+// Committed implements worker.Worker.
+func (m *remote) Committed(n record.CheckpointID) {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Committed: &control.Committed{Attempt: s.attempt, Checkpoint: n}})
+	}
+}
+
+// Run implements worker.Worker.
+func (m *remote) Run(ctx context.Context) error {
+	select {
+	case err := <-m.present().failed:
+		return err
+	case <-m.done:
+		return &failure.LostMemberError{Instance: m.id, Cause: m.cause}
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// Flush implements worker.Worker.
+func (m *remote) Flush(n record.CheckpointID) {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Flush: &control.Flush{Attempt: s.attempt, Checkpoint: n}})
+	}
+}
+
+// Drained implements worker.Worker.
+func (m *remote) Drained() { m.present().drained = m.level >= peer.LevelHandover }
+
+// Close implements worker.Worker. It queues End under the lock, so that End precedes a release.
+func (m *remote) Close() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.mu.deployment
+	if s == nil {
+		return
+	}
+	s.over()
+	if m.mu.deployment = nil; s.drained {
+		m.mu.confirmed = make(chan struct{})
+	}
+	if err := m.conn.Send(control.Message{End: &control.End{Attempt: s.attempt, Drained: s.drained}}); err != nil {
+		m.cancel(err)
+	}
+}
+
+func (m *remote) confirm() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.mu.confirmed != nil {
+		close(m.mu.confirmed)
+		m.mu.confirmed = nil
+	}
+}
+
+// awaitConfirmation waits until the instance knows that its last attempt is drained, or is gone.
+// The end of the term would discard the message.
+func (m *remote) awaitConfirmation(ctx context.Context) {
+	m.mu.Lock()
+	confirmed := m.mu.confirmed
+	m.mu.Unlock()
+	if confirmed == nil {
+		return
+	}
+	select {
+	case <-confirmed:
+	case <-m.done:
+	case <-ctx.Done():
+	}
+}
+
+// awaitsReport reports whether the first report on the instance's services is on its way.
+func (m *remote) awaitsReport() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.mu.services == nil && m.level >= peer.LevelHandover
+}
+
+// outages returns the services that the instance cannot reach. An older version reports none.
+func (m *remote) outages() outages {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.mu.services == nil {
+		return nil
+	}
+	return m.mu.services.Outages
+}
+
+// leaves says whether the instance wants to leave.
+func (m *remote) leaves() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.mu.leaving
+}
+
+// releaseIfLeaving permits the instance to leave if it has asked to, and reports whether it has.
+// The instance must not be a worker of the current attempt.
+func (m *remote) releaseIfLeaving() bool {
+	if m.leaves() {
+		m.send(control.Message{End: &control.End{Leave: true}})
+		return true
+	}
+	return false
+}
+
+// endWait is how long an instance may take to hear that the job has ended.
+const endWait = time.Second
+
+// endJob tells the instance why the job ends, and waits until it has hung up.
+func (m *remote) endJob(f control.Fault) {
+	m.send(control.Message{End: &control.End{Job: &f}})
+	select {
+	case <-m.done:
+	case <-time.After(endWait):
+	}
+}
+
+// look keeps what the instance shows of itself.
+func (m *remote) look(text []byte) error {
+	var view jobstatus.Status
+	if err := json.Unmarshal(text, &view); err != nil {
+		return fmt.Errorf("decode the status of instance %s: %w", m.id, err)
+	}
+	before := m.verdict()
+	m.mu.Lock()
+	m.mu.view = view
+	m.mu.Unlock()
+	if m.verdict() != before {
+		m.changed()
+	}
+	return nil
+}
+
+// fill adds what the instance does.
+func (m *remote) fill(s *jobstatus.Status) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s.AddShare(&m.mu.view)
+}
+
+// fillServices adds the services of a spare, which have only outages, to the status of the job.
+func (m *remote) fillServices(s *jobstatus.Status) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.mu.view.Subtasks) > 0 {
+		return // the view is of an earlier attempt
+	}
+	for _, service := range m.mu.view.Services {
+		s.AddService(service)
+	}
+}

@@ -1,0 +1,260 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+)
+
+// The job runs the pipeline of its coordinator. A leader therefore asks revision.Choose before each
+// attempt and during it, and transfers the leadership if the answer is another revision.
+
+var errTransfer = errors.New("the job continues with another revision of the pipeline; transferring leadership")
+
+// beginTerm returns a *raftcoord.HandOverError if another revision should run. A leader that is not
+// known to have the current revision first waits for the other members.
+func (c *Node) beginTerm(ctx context.Context) error {
+	c.waited = 0
+	c.marked.Store(false)
+	if err := c.adoptMarker(ctx); err != nil {
+		return err
+	}
+	state := c.raft.State()
+	stored, ran := revision.Stored(state), c.ranLastAttempt(state)
+	switch {
+	case stored.Current == c.revision && (ran || !stored.Proven):
+		return nil
+	case stored.Current == "" && ran:
+		return c.Replicate(ctx, revision.Record{Current: c.revision, Proven: true}.Command(state.Attempt))
+	}
+	began := time.Now()
+	all, err := c.awaitMembers(ctx, state)
+	if err != nil {
+		return err
+	}
+	c.waited = time.Since(began)
+	if guess := guessRevision(state, all); stored.Current == "" && guess != "" {
+		if err := c.Replicate(ctx, revision.Record{Current: guess, Proven: true}.Command(state.Attempt)); err != nil {
+			return err
+		}
+	}
+	return c.awaitMajority(ctx)
+}
+
+// ranLastAttempt reports whether this process, and not an earlier one with its ID, was a worker of
+// the last attempt. A process that has run any attempt was alive when the last one began.
+func (c *Node) ranLastAttempt(state raftcoord.State) bool {
+	return tookPart(c.port.Instance(), state) && (c.coordinated > 0 || c.follower.current() != nil)
+}
+
+// awaitMembers waits, for cluster.wait at most, until a new leader knows enough to choose a
+// revision. If the revisions differ, it also waits for members that do not answer: after a restart
+// of all instances, the last one to start may decide the majority.
+func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remote, error) {
+	if len(c.expected()) > 0 {
+		c.opts.Status.SetState(jobstatus.Recovering, "waiting for other instances")
+	}
+	return c.gather(ctx, c.settings.Wait, func(all []*remote) bool {
+		view := c.survey(all)
+		if view.Current != "" && view.Settled() {
+			return true
+		}
+		next, outvoted := c.outvoted(view)
+		switch {
+		case view.Connecting > 0:
+			return false
+		case !slices.ContainsFunc(all, func(m *remote) bool { return m.other }):
+			return allConnected(c.expected(), memberStatuses(all, nil))
+		case view.Current == "":
+			return view.Absent == 0 || guessRevision(state, all) != ""
+		}
+		return view.Absent == 0 || outvoted && next.Revision == view.Current // that instance can wait
+	})
+}
+
+// guessRevision returns the revision of the last attempt if its coordinator kept no record, and ""
+// if no connected worker of that attempt has another revision than this instance. Workers may have
+// been restarted with another file since. The guess prefers those that still run an older version.
+func guessRevision(state raftcoord.State, all []*remote) (guess string) {
+	for _, m := range all {
+		older := m.level < peer.LevelRevisions
+		switch {
+		case !tookPart(m.id, state) || m.verdict().fitness() == revision.Unfit:
+		case older:
+			return m.revision
+		case m.other:
+			guess = m.revision
+		}
+	}
+	return guess
+}
+
+// survey returns the input of revision.Choose. all are the connected instances.
+func (c *Node) survey(all []*remote) revision.Cluster {
+	raft, own := c.raft.Status(), c.port.Instance()
+	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}
+	if c.settings.TakeoverAfter > 0 {
+		view.Expect = c.settings.Expect
+	}
+	if !c.opts.Shutdown.Requested() {
+		view.Instances = []revision.Instance{{ID: own, Revision: c.revision, Fitness: c.check.verdict().fitness(), CanLead: true}}
+	}
+	view.Connecting, view.Absent = c.registry.missing(own, raft.Servers, all)
+	for _, m := range all {
+		if m.leaves() {
+			continue
+		}
+		// A new pod cannot work before its service is up, so it does not count until then.
+		if (m.checking() || m.other && m.lacksService()) && m.revision != view.Current && !view.HasState(m.revision) {
+			view.Connecting++
+			continue
+		}
+		votes := slices.ContainsFunc(raft.Servers, func(s raftcoord.Server) bool { return s.Instance == m.id && s.Voter })
+		suspended := !view.HasState(m.revision) && c.offers.exhausted(m.revision, time.Now())
+		view.Instances = append(view.Instances, revision.Instance{
+			ID: m.id, Revision: m.revision, Fitness: m.verdict().fitness(), CanLead: votes && !suspended && c.registry.blocklist.reason(m.id) == "",
+		})
+	}
+	return view
+}
+
+// outvoted returns the instance that should coordinate, if it has another revision than this one.
+func (c *Node) outvoted(view revision.Cluster) (revision.Instance, bool) {
+	next := revision.Choose(view)
+	return next, next.ID != "" && next.Revision != c.revision
+}
+
+// TransferIfOutvoted returns a *raftcoord.HandOverError if the next attempt belongs to another
+// revision. It is called between attempts.
+func (c *Node) TransferIfOutvoted(ctx context.Context) error {
+	all, _ := c.registry.present()
+	return c.transfer(ctx, c.survey(all))
+}
+
+// transfer is TransferIfOutvoted for a given view.
+func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
+	next, outvoted := c.outvoted(view)
+	if !outvoted {
+		return nil
+	}
+	if err := c.nominate(ctx, view, next); err != nil {
+		return err
+	}
+	if !view.HasState(next.Revision) {
+		c.offers.add(next.Revision, time.Now())
+	}
+	return &raftcoord.HandOverError{To: next.ID, Cause: errTransfer}
+}
+
+// nominate records the choice of next, and registers an attempt that never runs, with the instances
+// of its revision as the workers. The next leader then waits for exactly those instances. A leader
+// of version 3763dbf keeps the leadership only if it is such a worker. A revision that lacks
+// instances is not recorded, so that its leader waits in awaitMajority.
+func (c *Node) nominate(ctx context.Context, view revision.Cluster, next revision.Instance) error {
+	state := c.raft.State()
+	if next.Revision == view.Current && tookPart(next.ID, state) || view.Lacks(next.Revision) > 0 {
+		return nil
+	}
+	a := raftcoord.NewAttempt{Attempt: state.Attempt + 1, Leader: view.Leader}
+	for _, in := range view.Instances {
+		if in.Revision == next.Revision {
+			a.Members = append(a.Members, in.ID)
+		}
+	}
+	return c.registerRevision(ctx, next.Revision, a)
+}
+
+// registerRevision replicates the start of an attempt with the given revision. The record goes
+// first, so that it is valid at every point of the log.
+func (c *Node) registerRevision(ctx context.Context, chosen string, a raftcoord.NewAttempt) error {
+	stored := revision.Stored(c.raft.State())
+	if err := c.Replicate(ctx, stored.With(chosen).Command(a.Attempt), a); err != nil {
+		return err
+	}
+	switch {
+	case chosen == stored.Previous:
+		c.log().Warn("the job returns to its previous revision", "revision", chosen, "from", stored.Current, "instances", a.Members)
+	case chosen != stored.Current && stored.Current != "":
+		c.log().Info("the job changes its revision", "revision", chosen, "from", stored.Current, "instances", a.Members)
+	}
+	return nil
+}
+
+// proveRevision marks the current revision as proven, before its first checkpoint can commit.
+func (c *Node) proveRevision(ctx context.Context, p raftcoord.Prepared) error {
+	state := c.raft.State()
+	stored := revision.Stored(state)
+	if stored.Current != c.revision || state.Attempt != p.Attempt {
+		return nil // Raft refuses the checkpoint
+	}
+	c.check.forget()
+	c.markRevision(ctx, p.Attempt)
+	if stored.Proven {
+		return nil
+	}
+	stored.Proven = true
+	return c.raft.Apply(ctx, stored.Command(p.Attempt))
+}
+
+// SeesOtherRevision reports whether an instance with another revision is connected to this leader.
+func (c *Node) SeesOtherRevision() bool {
+	all, _ := c.registry.present()
+	return slices.ContainsFunc(all, func(m *remote) bool { return m.revision != c.revision })
+}
+
+// handBack handles an error that would end the job. If this instance's revision has no checkpoint
+// yet and another revision can continue, handBack returns a *raftcoord.HandOverError. Otherwise it
+// returns cause.
+func (c *Node) handBack(ctx context.Context, cause error) error {
+	if revision.Stored(c.raft.State()).HasState(c.revision) {
+		return cause
+	}
+	c.check.attemptFailed(cause)
+	complete := func(all []*remote) bool { return c.survey(all).Connecting == 0 }
+	if _, err := c.gather(ctx, c.settings.Wait, complete); err != nil {
+		return err
+	}
+	if err := c.TransferIfOutvoted(ctx); err != nil {
+		return fmt.Errorf("%w, because revision %s cannot run: %w", err, c.revision, redact.Text(cause))
+	}
+	return cause
+}
+
+// A revision that gets the leadership maxOffers times without making a checkpoint gets it again
+// only once per offerPause. The job then runs even if every transfer fails.
+const (
+	maxOffers  = 3
+	offerPause = time.Minute
+)
+
+// offers counts the transfers to an unproven revision. Any goroutine may use it.
+type offers struct {
+	mu       sync.Mutex
+	revision string
+	count    int
+	last     time.Time
+}
+
+func (o *offers) add(revision string, now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.revision != revision {
+		o.revision, o.count = revision, 0
+	}
+	o.count, o.last = o.count+1, now
+}
+
+func (o *offers) exhausted(revision string, now time.Time) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.revision == revision && o.count >= maxOffers && now.Sub(o.last) < offerPause
+}

@@ -1,0 +1,422 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/broker/topiclimits"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/deliver"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/monitor/load"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// Deployment is the part of one attempt that runs in this instance: its subtasks with their
+// consumer, writer, state and channels.
+type Deployment struct {
+	env Env
+	// uncommitted is that of the Host.
+	uncommitted *atomic.Bool
+	// slot is that of the Host. Close empties it.
+	slot   <-chan struct{}
+	limits *topiclimits.Registry
+	deploy control.Deploy
+	plan   *topology.Plan
+	// report takes the acknowledgements to the coordinator.
+	report Reporter
+	// local are the subtasks of this instance; wakers and subtasks have an entry for each subtask of the job, nil for others'.
+	local    []int
+	wakers   []task.Waker
+	subtasks []*task.Subtask
+	consumer *consumer.Consumer
+	writer   *txsink.Writer
+	mesh     *exchange.Mesh
+	states   *states
+	// conns are the connections to the other members, each of which carries a link of the mesh.
+	conns map[string]Conn
+	// restored are the records that were in flight at the checkpoint.
+	restored *task.Replay
+	// identities are the transactions that checkpoints not yet reported are written in.
+	identities identities
+	// deliveries reads the topics of the sinks that deliver.
+	deliveries *deliver.Group
+	// meter is nil until Run has started.
+	meter atomic.Pointer[load.Meter]
+	ends  logEnds
+	flush flushes
+}
+
+// Spec returns the message from which the deployment was restored.
+func (dep *Deployment) Spec() control.Deploy { return dep.deploy }
+
+// Subtasks returns the subtasks that run in this instance.
+func (dep *Deployment) Subtasks() []int { return dep.local }
+
+// buildMesh makes the channels between all subtasks of the job that begin or end here. The peers are numbered as the members.
+func (dep *Deployment) buildMesh() {
+	peers := make([]int, dep.plan.Subtasks)
+	for i, m := range dep.deploy.Members {
+		if m.ID == dep.env.Settings.Instance {
+			i = exchange.Here
+		}
+		for _, subtask := range m.Subtasks {
+			peers[subtask] = i
+		}
+	}
+	var silence time.Duration
+	if dep.env.Settings.Cluster != nil {
+		silence = dep.env.Settings.Cluster.MemberTimeout
+	}
+	dep.mesh = exchange.NewMesh(exchange.MeshOptions{
+		Silence: silence,
+		Edges:   len(dep.plan.Edges), Subtasks: dep.plan.Subtasks, Sources: len(dep.plan.Sources), Groups: dep.plan.Groups,
+		Limit: dep.env.Settings.Buffers.Exchange,
+		Peer:  func(subtask int) int { return peers[subtask] }, Peers: len(dep.deploy.Members),
+		Forward: func(edge int) bool { return dep.plan.Edges[edge].Route == nil }, Wake: dep.wake,
+	})
+}
+
+// makePlan makes the coordinator's plan again.
+func (dep *Deployment) makePlan() (err error) {
+	d := dep.deploy
+	newPlan := topology.NewBasicPlan
+	if d.Checks {
+		newPlan = topology.NewPlanWithGroups
+	}
+	if dep.plan, err = newPlan(dep.env.Settings.Graph, d.Partitions, d.Subtasks, d.Groups); err != nil {
+		return &failure.PlanError{Cause: err}
+	}
+	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
+	dep.plan.SetSecondForms(d.SecondForms)
+	dep.plan.SetKafkaKeys(d.KafkaKeys)
+	dep.plan.KeepSourceNames(d.Positions)
+	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
+		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
+	}
+	if plans.Digest(dep.plan, dep.env.Settings.Graph) != d.Plan {
+		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
+	}
+	if err := dep.sameSavepoint(); err != nil {
+		return err
+	}
+	dep.wakers, dep.subtasks = make([]task.Waker, d.Subtasks), make([]*task.Subtask, d.Subtasks)
+	for _, m := range d.Members {
+		if m.ID != dep.env.Settings.Instance {
+			continue
+		}
+		dep.local = m.Subtasks
+	}
+	for _, i := range dep.local {
+		dep.wakers[i] = task.NewWaker()
+	}
+	return nil
+}
+
+func (dep *Deployment) wake(subtask int) { dep.wakers[subtask].Wake() }
+
+// identify gets the writer a producer id where no transaction has one. An instance that does not reach Kafka must say so, for others may.
+func (dep *Deployment) identify(ctx context.Context) error {
+	if dep.env.Settings.ExactlyOnce() {
+		return nil
+	}
+	asking, cancel := context.WithTimeoutCause(ctx, dep.env.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	return dep.writer.Identify(asking)
+}
+
+func (dep *Deployment) buildWriter() {
+	set := dep.env.Settings
+	_, linger := lingers(set)
+	dep.writer = txsink.NewWriter(dep.env.Kafka, txsink.WriterOptions{
+		Outputs: plans.Outputs(dep.plan), Subtasks: dep.plan.Subtasks, Wake: dep.wake, Transactional: set.ExactlyOnce(),
+		Acked:  func(subtask int, n record.CheckpointID) { dep.subtasks[subtask].Written(n) },
+		Buffer: int64(set.Buffers.Sink), BatchRecords: set.Buffers.BatchRecords, BatchBytes: set.Buffers.BatchBytes,
+		Codec: set.Buffers.Compression, Linger: linger, RequestTimeout: set.Kafka.RequestTimeout, RefusedFor: settings.WriteTimeout(set), Logger: set.Logger,
+		Limits: dep.limits, Warn: dep.env.Status.Warn,
+	})
+}
+
+func (dep *Deployment) outputConfigs() outputConfigs {
+	topics := dep.env.Settings.Graph.Outputs(dep.deploy.Partitions.Topics())
+	return outputConfigs{cluster: dep.env.Kafka, topics: topics, limits: dep.limits, logger: dep.env.Settings.Logger}
+}
+
+// lingers are how long records may wait for others before they are fetched, and results before they are sent. Results of a transaction are not seen before
+// its barrier, which sends all at once; without transactions readers would wait for them.
+func lingers(s *settings.Settings) (fetch, results time.Duration) {
+	if !s.ExactlyOnce() {
+		return 0, 0
+	}
+	return min(s.Checkpoint.Interval/20, 5*time.Millisecond), min(s.Checkpoint.Interval/10, 100*time.Millisecond)
+}
+
+// unreachableTimeout is how long an instance that reaches no broker keeps its work: others may reach them. One that is alone waits.
+func unreachableTimeout(s *settings.Settings) time.Duration {
+	if s.Cluster == nil {
+		return 0
+	}
+	return time.Minute
+}
+
+func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
+	set := dep.env.Settings
+	linger, _ := lingers(set)
+	asking, cancel := context.WithTimeoutCause(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
+		Sources:   inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions),
+		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
+		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
+		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
+		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
+	})
+	if err = cmp.Or(dep.sameRemotes(), err); err != nil { // a mistake of this instance alone must not end the job
+		return err
+	}
+	for i := range dep.plan.Sources {
+		dep.plan.Sources[i].TopicID = dep.consumer.TopicID(i)
+	}
+	return nil
+}
+
+// owner is the subtask of a partition if it is one of this instance; a partition that the plan did not know, added since, goes
+// by its number. Nobody reads an added partition of a source with event time: the coordinator starts
+// a new attempt for it.
+func (dep *Deployment) owner(source, partition int32) int {
+	subtask := int(partition) % dep.plan.Subtasks
+	if owners := dep.plan.Sources[source].Owner; int(partition) < len(owners) {
+		subtask = int(owners[partition])
+	} else if dep.plan.Sources[source].Time.IsEventTime() {
+		return consumer.Elsewhere
+	}
+	if dep.wakers[subtask] == nil {
+		return consumer.Elsewhere
+	}
+	return subtask
+}
+
+// addSubtasks builds and restores the subtasks, as many at once as there are processors.
+func (dep *Deployment) addSubtasks(ctx context.Context) error {
+	if err := dep.states.findLocalFiles(); err != nil {
+		return err
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(runtime.GOMAXPROCS(0))
+	for _, i := range dep.local {
+		g.Go(func() error {
+			if err := dep.addSubtask(ctx, i); err != nil {
+				return fmt.Errorf("subtask %d: %w", i, err)
+			}
+			return nil
+		})
+	}
+	return g.Wait()
+}
+
+func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
+	dep.subtasks[i], err = task.New(task.Options{
+		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i), Sink: dep.writer.Lane(i),
+		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
+		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
+		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger, Tracer: dep.env.Settings.Tracer,
+		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
+		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
+		Finite: dep.env.Settings.Until != "", Cutoffs: dep.deploy.Cutoffs,
+		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
+			return dep.keepInFlight(ctx, i, n, overtaken)
+		},
+	})
+	return err
+}
+
+// acknowledge passes a subtask's report on, an acknowledgement with what it wrote.
+func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
+	if !r.Acknowledges() {
+		return dep.report(ctx, control.Report{Report: r})
+	}
+	m := dep.env.Metrics
+	m.Phase(admin.PhaseAlign, r.Align)
+	m.Phase(admin.PhaseFreeze, r.Freeze)
+	m.Phase(admin.PhasePersist, r.Persist)
+	m.Phase(admin.PhaseWrite, r.Write)
+	flushed := record.CheckpointID(dep.flush.done.Load()) // before the cursors, which must not be older
+	full := control.Report{Report: r, Flushed: flushed, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
+	if dep.env.Settings.ExactlyOnce() {
+		full.Identity = dep.identities.get(r.Checkpoint)
+		full.Written = dep.writer.LastOffsets(r.Subtask, full.Identity)
+	}
+	return dep.report(ctx, full)
+}
+
+// endIdleness makes an idle job take a checkpoint after checkpoint n.
+func (dep *Deployment) endIdleness(ctx context.Context, n record.CheckpointID) error {
+	return dep.report(ctx, control.Report{Report: task.Report{Awoke: true, Attempt: dep.deploy.Attempt, Checkpoint: n}})
+}
+
+// Begin starts the subtasks, which write to the transaction first.
+func (dep *Deployment) Begin(first record.Identity) {
+	dep.uncommitted.Store(true)
+	dep.identities.set(dep.deploy.Checkpoint+1, first)
+	for _, i := range dep.local {
+		dep.subtasks[i].Begin(first)
+	}
+}
+
+// Resume lets the subtasks read input after all in-flight records have been replayed.
+func (dep *Deployment) Resume() {
+	for _, i := range dep.local {
+		dep.subtasks[i].Resume()
+	}
+}
+
+// Trigger injects a barrier.
+func (dep *Deployment) Trigger(b record.Barrier) {
+	if b.Final {
+		dep.deliveries.Stop(b.Checkpoint)
+	}
+	dep.identities.set(b.Checkpoint+1, b.Next)
+	dep.consumer.ExpectBarrier(time.Now().Add(dep.env.Settings.Checkpoint.Interval)) // wrong after one out of turn, which costs a linger
+	for _, i := range dep.local {
+		dep.subtasks[i].Trigger(b)
+		failpoint.Pass(failpoint.BarriersOut)
+	}
+}
+
+// Committed releases what is kept for checkpoints before n.
+func (dep *Deployment) Committed(n record.CheckpointID) {
+	dep.env.Lease.NoteCommit()
+	dep.identities.forget(n)
+	dep.states.committed(n)
+	dep.env.Status.NoteCommit(dep.env.Catalog.Ref(n, dep.deploy.Run))
+}
+
+// Run processes records until ctx ends or a part fails.
+func (dep *Deployment) Run(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return dep.consumer.Run(ctx) })
+	g.Go(func() error { return dep.writer.Run(ctx) })
+	g.Go(func() error { return dep.deliveries.Run(ctx, dep.endIdleness) })
+	g.Go(func() error {
+		dep.outputConfigs().watch(ctx, dep.env.Settings.Discovery)
+		return nil
+	})
+	g.Go(func() error {
+		dep.logOutages(ctx)
+		return nil
+	})
+	g.Go(func() error { return dep.runMeter(ctx) })
+	g.Go(func() error { return dep.watchLogEnds(ctx) })
+	g.Go(func() error { return dep.runBounded(ctx) })
+	g.Go(func() error {
+		dep.logNotices(ctx)
+		return nil
+	})
+	for _, i := range dep.local {
+		g.Go(func() error { return dep.subtasks[i].Run(ctx) })
+	}
+	for i, m := range dep.deploy.Members {
+		if conn := dep.conns[m.ID]; conn != nil {
+			g.Go(func() error {
+				link := dep.mesh.Link(i, conn)
+				if conn.Peer().Level >= peer.LevelLeads {
+					link.SendLeads()
+				}
+				if conn.Peer().Level >= peer.LevelInternalHeaders {
+					link.SendInternalHeaders()
+				}
+				err := link.Run(ctx)
+				if errors.Is(err, exchange.ErrProtocol) {
+					conn.Refuse(peer.ReasonFrame, err)
+				}
+				return dep.linkLost(ctx, m.ID, err)
+			})
+		}
+	}
+	return g.Wait()
+}
+
+// linkLost says what the end of a connection to another member means. It is most often a consequence: the other one has failed, and
+// says so to the coordinator, or is lost, which the coordinator notices. The attempt is to end for that reason, so it gets some time.
+func (dep *Deployment) linkLost(ctx context.Context, member string, err error) error {
+	wait := time.NewTimer(dep.env.Settings.Cluster.MemberTimeout)
+	defer wait.Stop()
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-wait.C:
+		return &failure.LinkError{Instance: member, Cause: err}
+	}
+}
+
+// Close frees the resources of the deployment, after Run. The receiver may be nil.
+func (dep *Deployment) Close() {
+	if dep == nil {
+		return
+	}
+	for _, c := range dep.conns {
+		_ = c.Close() // most often it is closed already
+	}
+	if dep.states != nil {
+		dep.states.close()
+	}
+	<-dep.slot
+}
+
+// identities are transactions by the checkpoint that their results belong to.
+type identities struct {
+	mu sync.Mutex
+	of map[record.CheckpointID]record.Identity
+}
+
+func (i *identities) set(n record.CheckpointID, id record.Identity) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.of[n] = id
+}
+
+func (i *identities) get(n record.CheckpointID) record.Identity {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.of[n]
+}
+
+// forget drops those of checkpoints up to n.
+func (i *identities) forget(n record.CheckpointID) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for c := range i.of {
+		if c <= n {
+			delete(i.of, c)
+		}
+	}
+}
+
+// sameSavepoint checks that this instance would have begun with the same savepoint as the coordinator. Once a checkpoint is committed
+// since, it need not be told of it any more.
+func (dep *Deployment) sameSavepoint() error {
+	told := dep.env.Settings.Restore.Savepoint
+	if told == dep.deploy.Savepoint || told == "" && !dep.deploy.Restoring {
+		return nil
+	}
+	return &failure.OtherSavepointError{Instance: dep.env.Settings.Instance, Told: told, Savepoint: dep.deploy.Savepoint}
+}

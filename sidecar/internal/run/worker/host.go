@@ -1,0 +1,160 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/topiclimits"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/deliver"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
+	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
+	"github.com/weirstream/weir/statestore"
+)
+
+// Env holds the services that subtasks use. They outlive attempts.
+type Env struct {
+	Settings *settings.Settings
+	Kafka    *kafka.Cluster
+	Catalog  *checkpoint.Catalog
+	Writes   *storeio.Writes
+	Lease    *statedir.Lease
+	Metrics  *admin.Metrics
+	Status   *status.Tracker
+	// JobStatus returns the status of the whole job, as far as this instance knows of the others.
+	JobStatus func() admin.Status
+}
+
+// Host creates the deployments of one process, one at a time.
+type Host struct {
+	env    Env
+	limits topiclimits.Registry
+	// slot is full while a deployment exists, because only one may use the state directory.
+	slot chan struct{}
+	// filesNeeded is the number of files in the last warning. The holder of slot owns it.
+	filesNeeded int
+	// uncommitted is true from Deployment.Begin until Settle.
+	uncommitted atomic.Bool
+}
+
+// NewHost returns a Host without a deployment.
+func NewHost(env Env) *Host { return &Host{env: env, slot: make(chan struct{}, 1)} }
+
+// Settled reports whether all records that this process has processed are committed.
+func (h *Host) Settled() bool { return !h.uncommitted.Load() }
+
+// Settle records that the last attempt of this process was drained, or that a later attempt has
+// committed its records.
+func (h *Host) Settle() { h.uncommitted.Store(false) }
+
+// Local returns a Worker for one attempt that this instance coordinates.
+func (h *Host) Local(links Links) Worker { return &local{host: h, links: links} }
+
+// Join restores the subtasks of an attempt that another instance coordinates. The caller closes the
+// result, also after an error.
+func (h *Host) Join(ctx context.Context, d control.Deploy, links Links, report Reporter) (*Deployment, error) {
+	h.env.Status.SetState(admin.Recovering, "")
+	h.env.Status.SetAttempt(d.Attempt, time.Now())
+	h.env.Writes.Reset()
+	h.env.Status.SetAssignment(d.Members, d.Subtasks)
+	if err := h.sameStore(ctx, d.Run); err != nil {
+		return nil, err
+	}
+	return h.restore(ctx, d, links, report)
+}
+
+// sameStore fails unless the store has the marker that the coordinator wrote for the run.
+func (h *Host) sameStore(ctx context.Context, run string) error {
+	found, err := h.env.Catalog.Announced(ctx, run)
+	if err == nil && !found {
+		err = &failure.OtherStoreError{Store: h.env.Settings.Checkpoint.Store.String()}
+	}
+	return err
+}
+
+// restore waits until the previous deployment is closed and restores the subtasks of this instance.
+// The caller closes the result, also after an error.
+func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, report Reporter) (*Deployment, error) {
+	select {
+	case h.slot <- struct{}{}:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	h.env.Status.NoteCommit(checkpoint.Ref{Checkpoint: d.Checkpoint, Location: d.Manifest})
+	dep := &Deployment{env: h.env, slot: h.slot, limits: &h.limits, deploy: d, report: report, identities: identities{of: map[record.CheckpointID]record.Identity{}}}
+	dep.uncommitted = &h.uncommitted
+	if err := dep.makePlan(); err != nil {
+		return dep, err
+	}
+	if own := h.env.Kafka.ID(); own != d.Kafka && own != "" && d.Kafka != "" {
+		return dep, &failure.OtherKafkaError{Own: own, Coordinator: d.Kafka}
+	}
+	h.checkFiles(dep)
+	var err error
+	if dep.conns, err = links.Open(ctx, d); err != nil { // first, because the others may take longer to restore
+		return dep, fmt.Errorf("connect to the other instances: %w", err)
+	}
+	if dep.plan.Files, err = tablefiles.Load(ctx, h.env.Catalog, h.env.Settings.Graph.Files(), d.TableFiles); err != nil {
+		return dep, err
+	}
+	dep.outputConfigs().load(ctx)
+	dep.buildWriter()
+	if err := dep.identify(ctx); err != nil {
+		return dep, err
+	}
+	if err := dep.buildConsumer(ctx); err != nil {
+		return dep, err
+	}
+	dep.buildMesh()
+	dep.deliveries = deliver.NewGroup(h.env.Settings, h.env.Catalog, d.Cursors, d.Partitions, d.Subtasks, dep.local)
+	dep.states = &states{
+		settings: h.env.Settings, plan: dep.plan, local: len(dep.local), run: d.Run, writes: h.env.Writes, restore: d.States,
+		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger),
+	}
+	dep.states.makeShared()
+	if dep.restored, err = dep.restoreInFlight(ctx); err == nil {
+		err = dep.addSubtasks(ctx)
+	}
+	if err != nil {
+		return dep, failure.WrapCheckpoint(h.env.Writes.WrapRestore(err, d.Checkpoint), h.env.Settings.Job, d.Checkpoint, d.Manifest)
+	}
+	failpoint.Pass(failpoint.Restored)
+	return dep, nil
+}
+
+// checkFiles warns if the deployment may need more open files than the process is allowed.
+func (h *Host) checkFiles(dep *Deployment) {
+	o := osprocess.OpenFiles{Brokers: len(dep.env.Kafka.Brokers()), Members: len(dep.deploy.Members) - 1}
+	if dep.env.Settings.State.Backend == statestore.Pebble {
+		for _, st := range dep.plan.Steps {
+			if st.Keyed {
+				o.Stores += len(dep.local)
+			}
+		}
+	}
+	if limit, known := osprocess.FileLimit(); known {
+		h.filesNeeded = o.Warn(dep.env.Settings.Logger, limit, h.filesNeeded)
+	}
+}
+
+// sameRemotes fails if an entry of kafka_clusters leads to another cluster than at the coordinator.
+func (dep *Deployment) sameRemotes() error {
+	for name, own := range dep.env.Kafka.RemoteIDs() {
+		if id := dep.deploy.KafkaClusters[name]; id != "" && id != own {
+			return &failure.OtherKafkaError{Own: own, Coordinator: id, Section: "kafka_clusters." + name}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/task"
+)
+
+// keepInFlight stores what the barrier of checkpoint n has overtaken in a subtask.
+func (dep *Deployment) keepInFlight(ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
+	h, file, err := dep.encodeInFlight(subtask, overtaken)
+	if err != nil {
+		return h, err
+	}
+	what := fmt.Sprintf("the in-flight records of subtask %d at checkpoint %d", subtask, n)
+	err = dep.env.Writes.Write(ctx, what, func(ctx context.Context) (err error) {
+		h.Blob, err = dep.env.Catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", dep.deploy.Run, n, subtask), file)
+		return err
+	})
+	return h, err
+}
+
+// encodeInFlight returns the file of overtaken records, and its description without the blob.
+func (dep *Deployment) encodeInFlight(subtask int, overtaken []task.Overtaken) (record.InFlight, []byte, error) {
+	h := record.InFlight{Subtask: subtask, Format: exchange.FileFormat, Subtasks: dep.plan.Subtasks}
+	for _, src := range dep.plan.Sources {
+		h.Sources = append(h.Sources, src.Name)
+	}
+	var file []byte
+	for _, o := range overtaken {
+		if dep.hasPeerBelow(peer.LevelInternalHeaders) { // it may have to restore this checkpoint
+			o.Records = record.WithPublicHeaders(o.Records)
+		}
+		c := record.Channel{From: o.From, To: o.To, Into: dep.plan.DestinationsOf(o.Targets, o.Records), Records: len(o.Records)}
+		if o.Edge != task.NoEdge {
+			c.Edge = dep.plan.Edges[o.Edge].Name
+		}
+		h.Format = max(h.Format, exchange.FormatOf(o.Records))
+		var err error
+		if file, err = exchange.AppendRecords(file, uint32(addChannel(&h, c)), o.Records); err != nil { //nolint:gosec // a number of channels
+			return h, nil, err
+		}
+	}
+	return h, file, nil
+}
+
+// hasPeerBelow reports whether another instance of the attempt lacks a level of the peer protocol.
+func (dep *Deployment) hasPeerBelow(level int) bool {
+	for _, conn := range dep.conns {
+		if conn.Peer().Level < level {
+			return true
+		}
+	}
+	return false
+}
+
+// addChannel adds the records of c to its channel in h, and returns the number of that.
+func addChannel(h *record.InFlight, c record.Channel) int {
+	at := slices.IndexFunc(h.Channels, func(o record.Channel) bool {
+		return o.Edge == c.Edge && o.From == c.From && o.To == c.To && slices.Equal(o.Into, c.Into)
+	})
+	if at < 0 {
+		h.Channels = append(h.Channels, c)
+		return len(h.Channels) - 1
+	}
+	h.Channels[at].Records += c.Records
+	return at
+}
+
+// restoreInFlight reads what was in flight at the checkpoint to the subtasks of this instance.
+func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error) {
+	replay := task.NewReplay(dep.plan, func(subtask int) bool { return dep.wakers[subtask] != nil })
+	for _, h := range dep.deploy.InFlight {
+		if h.Format < exchange.FileFormat || h.Format > exchange.InternalFileFormat {
+			return nil, fmt.Errorf("the in-flight records of subtask %d have format %d: %w", h.Subtask, h.Format, statestore.ErrFormat)
+		}
+		file, err := dep.env.Catalog.Content(ctx, h.Blob)
+		if err != nil {
+			return nil, err
+		}
+		if err := dep.readInFlight(replay, &h, file); err != nil {
+			return nil, fmt.Errorf("%w: %s: %w", statestore.ErrCorrupt, h.Blob.Name, err)
+		}
+	}
+	return replay, nil
+}
+
+// readInFlight adds the records of one file to replay.
+func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, file []byte) error {
+	sources := make([]int32, len(h.Sources))
+	for i, name := range h.Sources {
+		sources[i] = int32(plans.SourceIndex(dep.plan, name)) //nolint:gosec // there are few
+	}
+	return exchange.ReadRecords(file, func(number uint32, b *record.Batch) error {
+		if int(number) >= len(h.Channels) {
+			return fmt.Errorf("records of channel %d of %d", number, len(h.Channels))
+		}
+		var there []record.Record
+		for _, rec := range b.Records {
+			if rec.Source >= 0 {
+				if int(rec.Source) >= len(sources) {
+					return fmt.Errorf("a record of source %d of %d", rec.Source, len(sources))
+				}
+				rec.Source = sources[rec.Source]
+				if rec.Source < 0 {
+					continue // its source is gone, and stored.InFlight.Check has accepted the loss
+				}
+			}
+			there = append(there, rec)
+		}
+		replay.Add(h, h.Channels[number], there)
+		return nil
+	})
+}

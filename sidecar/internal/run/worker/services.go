@@ -1,0 +1,36 @@
+package worker
+
+import (
+	"context"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+)
+
+// outageCheckInterval is how often the services are checked for the log.
+const outageCheckInterval = time.Second
+
+// fillServices adds the calls of the operators. Sinks that deliver report and log on their own.
+func (dep *Deployment) fillServices(to *jobstatus.Status) {
+	status.FillServices(to, dep.plan, dep.subtaskStats())
+}
+
+// logOutages logs the outages of services until ctx ends. It returns at once if there is no service.
+func (dep *Deployment) logOutages(ctx context.Context) {
+	log := status.NewOutageLog(dep.env.Settings.Logger)
+	tick := time.NewTicker(outageCheckInterval)
+	defer tick.Stop()
+	for {
+		var s jobstatus.Status
+		if dep.fillServices(&s); len(s.Services) == 0 {
+			return
+		}
+		log.Observe(s.Services, time.Now())
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}

@@ -1,0 +1,250 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// states opens and holds the keyed state of an attempt: one store for each keyed operator and subtask.
+type states struct {
+	settings *settings.Settings
+	plan     *topology.Plan
+	// local is the number of subtasks of this instance.
+	local   int
+	run     string
+	files   storeio.Files
+	writes  *storeio.Writes
+	restore []record.StateHandle
+	// pool is where the stores get their files from while they are opened, in the directory scratch.
+	pool    *statestore.Pool
+	scratch *statedir.Scratch
+	// shared is what the stores have in common.
+	shared *statestore.Shared
+	mu     sync.Mutex
+	open   []*operatorState
+	// cleanup removes old files, once.
+	cleanup sync.WaitGroup
+}
+
+// findLocalFiles looks for files of the checkpoint that earlier attempts left on this disk, before the first store is opened.
+func (s *states) findLocalFiles() (err error) {
+	if s.settings.State.Backend == statestore.Memory || len(s.restore) == 0 {
+		return nil
+	}
+	if s.scratch, err = statedir.NewScratch(s.settings); err != nil {
+		return err
+	}
+	s.pool = statestore.NewPool(s.scratch.Dir(), s.dirs(), s.restore, s.files)
+	return nil
+}
+
+// dirs are those of the stores that there are or were, of all subtasks. No other process has any there: see lease. Those in a scratch are
+// not among them.
+func (s *states) dirs() []string {
+	dirs, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is valid
+	return slices.DeleteFunc(dirs, func(dir string) bool {
+		return statedir.IsScratch(filepath.Dir(dir)) || !statestore.IsFolder(dir)
+	})
+}
+
+// dir is that of a store.
+func (s *states) dir(operator string, subtask int) string {
+	return filepath.Join(s.settings.State.Dir, s.settings.Job, operator, strconv.Itoa(subtask))
+}
+
+// removeUnused removes what was only needed to open the stores, and the directories of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,
+// in which the coordinator must be heard and the status shown.
+func (s *states) removeUnused(work *statedir.Scratch, open []*operatorState) {
+	err := work.Close()
+	used := map[string]bool{}
+	for _, o := range open {
+		used[s.dir(o.operator, o.subtask)] = true
+	}
+	for _, dir := range s.dirs() {
+		if !used[dir] {
+			err = errors.Join(err, statestore.RemoveFolder(dir))
+		}
+	}
+	if err != nil {
+		s.settings.Logger.Warn("could not delete the local files of earlier attempts", "error", err)
+	}
+}
+
+// operatorState is the task.State of one operator in one subtask.
+type operatorState struct {
+	*statestore.Store
+	operator string
+	subtask  int
+	files    storeio.Files
+	writes   *storeio.Writes
+	// stored is the size of the state in the checkpoint that it was last written to or restored from.
+	stored atomic.Int64
+}
+
+// storedSize returns the bytes that the state of h takes in the checkpoint store.
+func storedSize(h record.StateHandle) int64 {
+	size := int64(len(h.Inline))
+	for _, b := range h.Blobs {
+		size += b.Size
+	}
+	return size
+}
+
+// restoredSize returns a subtask's part of the handles. After a rescale, it divides each handle
+// among the owners of its key groups.
+func (s *states) restoredSize(handles []record.StateHandle, subtask int) (size int64) {
+	for _, h := range handles {
+		var owned int64
+		for _, g := range h.KeyGroups {
+			if int(s.plan.Owners[g]) == subtask {
+				owned++
+			}
+		}
+		if owned > 0 {
+			size += storedSize(h) * owned / int64(len(h.KeyGroups))
+		}
+	}
+	return size
+}
+
+// store opens the state of a step in a subtask, restored from the checkpoint.
+func (s *states) store(ctx context.Context, subtask, step int) (task.State, error) {
+	st := s.plan.Steps[step]
+	var handles []record.StateHandle
+	for _, h := range s.restore {
+		if h.Operator == st.Name {
+			handles = append(handles, h)
+		}
+	}
+	o := statestore.Options{
+		Backend: s.settings.State.Backend, Dir: s.dir(st.Name, subtask),
+		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
+		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Ahead: s.files,
+	}
+	fetch := statestore.Fetcher(s.files)
+	if s.pool != nil {
+		fetch = s.pool
+	}
+	store, err := statestore.Open(ctx, o, handles, fetch, func(g record.KeyGroup) bool { return int(s.plan.Owners[g]) == subtask })
+	if err != nil {
+		return nil, err
+	}
+	state := &operatorState{Store: store, operator: st.Name, subtask: subtask, files: s.files, writes: s.writes}
+	state.stored.Store(s.restoredSize(handles, subtask))
+	s.mu.Lock()
+	s.open = append(s.open, state)
+	s.mu.Unlock()
+	return state, nil
+}
+
+// minCache is the smallest cache with which a store opens.
+const minCache = 1 << 20
+
+// cacheOfEach divides state.cache among the stores. The setting is validated for the planned
+// subtasks, and an instance that has taken over those of others exceeds it rather than fail.
+func (s *states) cacheOfEach() int64 { return max(s.settings.State.Cache/int64(s.stores()), minCache) }
+
+// stores is the number of stores that share the cache.
+func (s *states) stores() int {
+	n := 0
+	for _, st := range s.plan.Steps {
+		if st.Keyed {
+			n += s.local
+		}
+	}
+	return max(n, 1)
+}
+
+// makeShared makes what the stores have in common.
+func (s *states) makeShared() { s.shared = statestore.NewShared(s.settings.State.Cache/8, s.stores()) }
+
+// committed lets the stores drop what they keep for checkpoints before n.
+func (s *states) committed(n record.CheckpointID) {
+	s.mu.Lock()
+	open, work := slices.Clone(s.open), s.scratch
+	s.scratch = nil
+	s.mu.Unlock()
+	if work != nil {
+		s.cleanup.Go(func() { s.removeUnused(work, open) })
+	}
+	for _, o := range open {
+		if err := o.Committed(n); err != nil {
+			s.settings.Logger.Warn("could not delete the local copies of older checkpoints", "operator", o.operator, "error", err)
+		}
+		if files := o.Discarded(); len(files) > 0 {
+			s.cleanup.Go(func() { s.discard(files) })
+		}
+	}
+}
+
+func (s *states) discard(files []record.Blob) {
+	ctx, cancel := context.WithTimeout(context.Background(), storeio.CleanupTimeout)
+	defer cancel()
+	for _, f := range files {
+		if err := s.files.Discard(ctx, f); err != nil {
+			s.settings.Logger.Warn("could not delete an unreferenced file; the next start deletes it", "file", f.Name, "error", err)
+		}
+	}
+}
+
+func (s *states) close() {
+	s.cleanup.Wait() // the next attempt may use the directories
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, o := range s.open {
+		if err := o.Close(); err != nil {
+			s.settings.Logger.Warn("state did not close cleanly; it is not used again", "operator", o.operator, "error", err)
+		}
+	}
+	s.open = nil
+	s.shared.Close()
+	if s.scratch != nil {
+		_ = s.scratch.Close() // what stays is removed by the next attempt
+	}
+}
+
+// Table implements task.State.
+func (o *operatorState) Table(name string) (topology.Table, error) {
+	return o.Store.Table(name)
+}
+
+// Freeze implements task.State.
+func (o *operatorState) Freeze(n record.CheckpointID) task.Snapshot {
+	return &snapshot{o, n, o.Store.Freeze(n)}
+}
+
+type snapshot struct {
+	state      *operatorState
+	checkpoint record.CheckpointID
+	frozen     *statestore.Snapshot
+}
+
+// Persist implements task.Snapshot.
+func (s *snapshot) Persist(ctx context.Context) (h record.StateHandle, err error) {
+	what := fmt.Sprintf("the state of operator %s in subtask %d at checkpoint %d", s.state.operator, s.state.subtask, s.checkpoint)
+	err = s.state.writes.Write(ctx, what, func(ctx context.Context) (err error) {
+		h, err = s.frozen.Persist(ctx, s.state.files)
+		if err != nil && s.state.Err() != nil {
+			err = fmt.Errorf("%w: %w", task.ErrStateLost, err)
+		}
+		return err
+	})
+	if err == nil {
+		s.state.stored.Store(storedSize(h))
+	}
+	return h, err
+}

@@ -1,0 +1,69 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+)
+
+// stores are the schedule's own clients of the stores. With the job's client, uploads would use up
+// checkpoint.s3.upload_rate and delay checkpoints.
+type stores struct {
+	// source has the checkpoints, and target the scheduled savepoints. They may be the same.
+	source, target *checkpoint.Catalog
+	buckets        []*checkpoint.S3
+}
+
+// open opens the stores that are not open yet.
+func (s *stores) open(ctx context.Context, set *settings.Settings) (err error) {
+	if s.source == nil {
+		if s.source, err = s.checkpoints(ctx, set); err != nil {
+			return fmt.Errorf("checkpoint.store: %w", err)
+		}
+	}
+	if set.Savepoints.Store == nil {
+		s.target = s.source
+	} else if s.target == nil {
+		if s.target, err = s.catalog(ctx, set, *set.Savepoints.Store); err != nil {
+			return fmt.Errorf("savepoints.store: %w", err)
+		}
+	}
+	return nil
+}
+
+// checkpoints opens the checkpoint store. It creates no directory: on an unmounted volume, that would
+// let the job write checkpoints below the mount point.
+func (s *stores) checkpoints(ctx context.Context, set *settings.Settings) (*checkpoint.Catalog, error) {
+	if set.Checkpoint.Store.S3 != nil {
+		return s.catalog(ctx, set, set.Checkpoint.Store)
+	}
+	store, err := checkpoint.OpenDir(set.Checkpoint.Store.Dir)
+	if err != nil {
+		return nil, err
+	}
+	return checkpoint.NewCatalog(store, set.Job)
+}
+
+// catalog opens a store for writing, and creates its directory.
+func (s *stores) catalog(ctx context.Context, set *settings.Settings, l checkpoint.Location) (*checkpoint.Catalog, error) {
+	ctx, cancel := context.WithTimeout(ctx, set.Timeouts.Start)
+	defer cancel()
+	store, err := checkpoint.Open(ctx, l, set.Logger)
+	if bucket, ok := store.(*checkpoint.S3); ok && err != nil {
+		bucket.Close()
+	} else if ok {
+		s.buckets = append(s.buckets, bucket)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return checkpoint.NewCatalog(store, set.Job)
+}
+
+func (s *stores) close() {
+	for _, bucket := range s.buckets {
+		bucket.Close()
+	}
+}

@@ -1,0 +1,154 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// Comparison is what a start of the job from a checkpoint or savepoint would make of the operators and their state.
+type Comparison struct {
+	// Against names the checkpoint or savepoint.
+	Against string            `json:"against"`
+	Changes []topology.Change `json:"changes"`
+	// Assumptions lists what a comparison with a pipeline file takes for granted.
+	Assumptions []string `json:"assumptions,omitempty"`
+	// Refusals are the errors that a start would end with, none where it would go on.
+	Refusals []error `json:"-"`
+}
+
+// ErrAgainst means that what to compare with is named wrong.
+var ErrAgainst = errors.New("expected checkpoint (the last committed one) or savepoint:NAME")
+
+// Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the
+// former the brokers are asked. If a rollback to this pipeline is requested, its savepoint takes the
+// place of the checkpoint, as it does at a start.
+func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
+	if name, ok := strings.CutPrefix(against, "savepoint:"); ok && name != "" {
+		saved, err := stored.FindSavepoint(ctx, catalog, name)
+		if err != nil {
+			return nil, err
+		}
+		c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
+		if err != nil {
+			return nil, err
+		}
+		return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
+	}
+	if against != "checkpoint" {
+		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
+	}
+	last, err := LastCommitted(ctx, s, catalog)
+	if err != nil {
+		return nil, err
+	}
+	saved, err := stored.RollbackSavepoint(ctx, &s, catalog, last)
+	if err != nil {
+		return nil, err
+	}
+	if saved != nil {
+		return CompareRollback(ctx, &s, saved, last)
+	}
+	return CompareUpgrade(ctx, &s, catalog, last)
+}
+
+// CompareUpgrade is CompareCheckpoint, and also warns of changed starts.
+func CompareUpgrade(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
+) (*Comparison, error) {
+	c, err := CompareCheckpoint(s, m)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.compareStarts(ctx, s, catalog, m.Positions)
+}
+
+// compareStarts adds a warning for each source that continues from the positions with a changed start.
+func (c *Comparison) compareStarts(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, positions []record.Position,
+) error {
+	before, err := inputs.ReadStarts(ctx, catalog)
+	if err != nil {
+		return err
+	}
+	c.Changes = append(c.Changes, before.Ignored(s.Graph, positions)...)
+	return nil
+}
+
+// CompareCheckpoint compares the pipeline with a checkpoint.
+func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Comparison, error) {
+	return compare(s, stored.Checkpoint{Manifest: m}, m.Cursors)
+}
+
+// CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
+// checkpoint.
+func CompareRollback(ctx context.Context, s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest) (*Comparison, error) {
+	return compareSavepoint(ctx, s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
+}
+
+// compareSavepoint also checks the in-flight records. Unlike those of a checkpoint, they never go away.
+func compareSavepoint(ctx context.Context, s *settings.Settings, from stored.Savepoint, cursors []record.Position) (*Comparison, error) {
+	c, err := compare(s, from, cursors)
+	if err != nil || len(from.InFlight) == 0 {
+		return c, err
+	}
+	plan, err := inputs.StoredPlan(s, from.Positions, max(s.Subtasks, 1), from.Outputs...)
+	if err != nil {
+		return nil, err
+	}
+	list, err := stored.Transitions(s, from)
+	if err != nil {
+		return nil, err
+	}
+	switch err := from.InFlightRecords(list).Check(ctx, s, plan); {
+	case errors.As(err, new(*failure.InFlightError)):
+		c.Refusals = append(c.Refusals, err)
+	case err != nil:
+		return nil, failure.WrapSavepoint(from.Name, err)
+	}
+	return c, nil
+}
+
+func compare(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, error) {
+	c, list, err := compareState(s, from, cursors)
+	if err != nil {
+		return nil, err
+	}
+	c.Changes = append(c.Changes, stored.LateHistory(s, from, list)...)
+	c.refuse(inputs.CheckStoredNames(s, from.Offsets()))
+	return c, nil
+}
+
+// compareState compares the operators and deliveries, but not the sources.
+func compareState(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, []topology.Transition, error) {
+	list, err := stored.Transitions(s, from)
+	if err != nil {
+		return nil, nil, err
+	}
+	list = append(list, stored.CursorTransitions(s, cursors)...)
+	c := &Comparison{Against: from.String()}
+	for _, t := range list {
+		c.Changes = append(c.Changes, t.Changes...)
+	}
+	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
+	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
+	c.refuse(stored.CheckLoss(s, from, list))
+	c.refuse(stored.CheckNulls(s, from, list))
+	return c, list, nil
+}
+
+// refuse adds err to the refusals, unless it is nil.
+func (c *Comparison) refuse(err error) {
+	if err != nil {
+		c.Refusals = append(c.Refusals, err)
+	}
+}

@@ -1,0 +1,86 @@
+package ops
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// ComparePipelines compares now with the checkpoint that a job of before would have. name is the
+// file of before.
+func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
+	plan, err := inputs.StoredPlan(&settings.Settings{Graph: before}, nil, 1)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now)}
+	var cursors []record.Position
+	for _, sink := range before.Delivering() {
+		cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic})
+	}
+	s := &settings.Settings{Graph: now, Logger: slog.New(slog.DiscardHandler)}
+	c, list, err := compareState(s, from, cursors)
+	if err != nil {
+		return nil, err
+	}
+	for _, late := range stored.LateHistory(s, from, list) {
+		late.Reason = "its added input starts at the job's watermark, so any earlier records will be late; " +
+			"--against checkpoint shows the time"
+		c.Changes = append(c.Changes, late)
+	}
+	for _, topic := range stored.DestinationTopics(before) {
+		if !slices.Contains(stored.DestinationTopics(now), topic) {
+			c.Changes = append(c.Changes, stored.AbandonedTopic(topic))
+		}
+	}
+	c.Changes = append(c.Changes, inputs.StartsOf(before).Ignored(now, from.positions)...)
+	c.refuse(inputs.CheckAssumedNames(s, from.positions))
+	c.Assumptions = assumptions(before, now, name)
+	return c, nil
+}
+
+// assumedCheckpoint is a stored.State that is derived from a pipeline file.
+type assumedCheckpoint struct {
+	file, blueprint string
+	positions       []record.Position
+}
+
+func (a assumedCheckpoint) String() string             { return "a checkpoint of " + a.file }
+func (a assumedCheckpoint) Blueprint() []byte          { return []byte(a.blueprint) }
+func (a assumedCheckpoint) Holds(string) bool          { return true }
+func (a assumedCheckpoint) Offsets() []record.Position { return a.positions }
+
+// assumptions returns Comparison.Assumptions.
+func assumptions(before, now *topology.Graph, name string) []string {
+	list := []string{
+		"The job runs " + name + " with the variables of this environment, and no rollback is requested.",
+		"Every operator with state has entries, and none has state from the first release.",
+	}
+	added := func(s topology.SourceNode) bool { return inputs.Node(before, s.Name) == nil }
+	if slices.ContainsFunc(now.Sources, added) {
+		list = append(list, "No source that was removed earlier had the name or a topic of an added source.")
+	}
+	for i := range before.Sources {
+		was := &before.Sources[i]
+		switch is := inputs.Node(now, was.Name); {
+		case was.TopicPattern == "":
+		case is == nil:
+			list = append(list, "No other pattern takes over a topic that source "+was.Name+" has read.")
+		case is.TopicPattern == "" && was.Reads(is.Topic):
+			list = append(list, "Source "+was.Name+" has already read the topic "+is.Topic+".")
+		case is.TopicPattern != "" && is.TopicPattern != was.TopicPattern:
+			list = append(list, "The new pattern of source "+was.Name+" matches a topic that the source has read, "+
+				"and no other pattern takes one over.")
+		}
+	}
+	if before.UsesSchemas() {
+		list = append(list, "The schemas of "+name+" have not changed since the job started.")
+	}
+	return list
+}

@@ -1,0 +1,127 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/view"
+)
+
+// StateOf says whose state is looked into: that of a savepoint, by its name as stored.FindSavepoint takes it, of a checkpoint by its number, or
+// with neither that of the last committed checkpoint.
+type StateOf struct {
+	Savepoint  string
+	Checkpoint record.CheckpointID
+}
+
+// LookInto calls use with the state of a checkpoint, which is kept from being collected meanwhile, or of a savepoint. The brokers are asked
+// only for the last committed checkpoint. Where that is collected all the same, use is called again with a newer one.
+func LookInto(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, of StateOf, use func(context.Context, *view.View) error) error {
+	if of.Savepoint != "" {
+		saved, err := stored.FindSavepoint(ctx, catalog, of.Savepoint)
+		if err != nil {
+			return err
+		}
+		v, err := view.OfSavepoint(saved, s.Graph)
+		if err != nil {
+			return err
+		}
+		return failure.WrapSavepoint(of.Savepoint, use(ctx, v))
+	}
+	i := &inspector{settings: &s, catalog: catalog}
+	if of.Checkpoint == 0 {
+		return i.inspectLast(ctx, func() (checkpoint.Ref, error) { return lastCommitted(ctx, &s, catalog) }, use)
+	}
+	refs, err := catalog.List(ctx)
+	if err != nil {
+		return err
+	}
+	for _, ref := range refs {
+		if ref.Checkpoint == of.Checkpoint { // of several attempts at it the newest counts, which is the first
+			return i.inspect(ctx, ref, use)
+		}
+	}
+	return &failure.NoSuchCheckpointError{Job: s.Job, Checkpoint: of.Checkpoint}
+}
+
+// inspector reads the checkpoints of a job.
+type inspector struct {
+	settings *settings.Settings
+	catalog  *checkpoint.Catalog
+}
+
+// inspectTries bounds how often a look begins again with a newer checkpoint.
+const inspectTries = 10
+
+// inspectLast looks into the checkpoint that committed names, and begins again where that was collected just now.
+func (i *inspector) inspectLast(ctx context.Context, committed func() (checkpoint.Ref, error), use func(context.Context, *view.View) error) error {
+	for try := 1; ; try++ {
+		ref, err := committed()
+		if err == nil {
+			err = i.inspect(ctx, ref, use)
+		}
+		if !errors.Is(err, checkpoint.ErrNotFound) || try == inspectTries {
+			return err
+		}
+		i.settings.Logger.Debug("a checkpoint was deleted before it could be read", "error", err)
+	}
+}
+
+// inspect keeps a checkpoint while use works on it. Where this process may not write to the store, it goes on without.
+func (i *inspector) inspect(ctx context.Context, ref checkpoint.Ref, use func(context.Context, *view.View) error) error {
+	if pin, err := i.catalog.Pin(ctx, ref, time.Now()); err == nil {
+		defer i.release(ctx, pin)
+		kept, stop := pin.Keep(ctx)
+		defer stop()
+		ctx = kept
+	} else if ctx.Err() == nil {
+		i.settings.Logger.Debug("could not pin the checkpoint; it may be deleted while it is read", "checkpoint", ref.Checkpoint, "error", err)
+	}
+	m, err := i.catalog.Read(ctx, ref.Location, "")
+	if err != nil {
+		return err
+	}
+	v, err := view.OfCheckpoint(m, i.catalog, i.settings.Graph, i.settings.Logger)
+	if err != nil {
+		return err
+	}
+	err = use(ctx, v)
+	if lost := context.Cause(ctx); err != nil && errors.Is(lost, checkpoint.ErrPinLost) {
+		return lost // and not what it led to
+	}
+	return err
+}
+
+func (i *inspector) release(ctx context.Context, pin *checkpoint.Pin) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeio.CleanupTimeout)
+	defer cancel()
+	if err := pin.Release(ctx); err != nil {
+		i.settings.Logger.Warn("could not unpin the checkpoint; it is kept for a few more minutes", "error", err)
+	}
+}
+
+// DumpState calls visit for each key of the given operators in v. It works in a scratch directory.
+func DumpState(ctx context.Context, s settings.Settings, v *view.View, operators []string, visit func(*view.Row) error) (err error) {
+	if err := v.Check(operators...); err != nil {
+		return err
+	}
+	work, err := statedir.NewScratch(&s)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, work.Close()) }()
+	for _, operator := range operators {
+		if err := v.Dump(ctx, operator, work.Path("in"), visit); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+)
+
+// Progress is told now and then how far a savepoint is: the operator that is being written, and the entries so far.
+type Progress func(operator string, entries int64)
+
+// ErrInFlight means that a checkpoint has in-flight records, and that its savepoint is meant for a
+// release that cannot restore them.
+var ErrInFlight = errors.New("the checkpoint has in-flight records, and the running version of Weir could not restore a savepoint with them: " +
+	"try again when the job has caught up, and with call when its service is answering")
+
+// ErrReservedName means that the name of a savepoint has the form of a scheduled one.
+var ErrReservedName = errors.New("names of this form are reserved for scheduled savepoints, which are deleted automatically; choose another name")
+
+// savepointTries bounds how often a savepoint begins again with a newer checkpoint.
+const savepointTries = 10
+
+// CreateSavepoint makes a savepoint of the last committed checkpoint, whether the job runs or not: it disturbs the job by nothing. The
+// ledger says which checkpoint that is; without transactions it is the newest in the store. Where the checkpoint is collected before it
+// could be kept, the next one takes its place.
+func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
+	return createSavepoint(ctx, s, name, Export{Progress: p})
+}
+
+// CreateAlignedSavepoint is CreateSavepoint, but fails with ErrInFlight if the checkpoint has
+// in-flight records.
+func CreateAlignedSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
+	return createSavepoint(ctx, s, name, Export{Progress: p, NoInFlight: true})
+}
+
+func createSavepoint(ctx context.Context, s settings.Settings, name string, export Export) (*checkpoint.Saved, error) {
+	if checkpoint.IsScheduled(name) {
+		return nil, fmt.Errorf("savepoint %s: %w", name, ErrReservedName)
+	}
+	catalog, err := storeio.Open(ctx, &s)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := catalog.SweepSavepoints(ctx, time.Now()); err != nil {
+		return nil, fmt.Errorf("removing the files of unfinished savepoints: %w", err)
+	}
+	export.Settings, export.From, export.To, export.CacheBytes = &s, catalog, catalog, stored.WalkCache
+	for try := 1; ; try++ {
+		var saved *checkpoint.Saved
+		ref, err := lastCommitted(ctx, &s, catalog)
+		if err == nil {
+			saved, err = export.Run(ctx, name, ref)
+		}
+		if !errors.Is(err, checkpoint.ErrNotFound) || try == savepointTries {
+			return saved, err
+		}
+		s.Logger.Debug("a checkpoint was deleted before it could be pinned", "error", err)
+	}
+}
+
+// LastCommitted returns the manifest of the last committed checkpoint of a job, whether it runs or not; *NothingCommittedError where
+// there is none.
+func LastCommitted(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog) (*checkpoint.Manifest, error) {
+	ref, err := lastCommitted(ctx, &s, catalog)
+	if err != nil {
+		return nil, err
+	}
+	return catalog.Read(ctx, ref.Location, "")
+}
+
+// newestPlain returns the newest checkpoint of a list that was taken without a transaction, nil where there is none: it counts as soon as it is stored.
+func newestPlain(ctx context.Context, catalog *checkpoint.Catalog, refs []checkpoint.Ref) (*checkpoint.Ref, error) {
+	for i, r := range refs {
+		m, err := catalog.Read(ctx, r.Location, "")
+		var corrupt *checkpoint.CorruptError
+		switch {
+		case errors.As(err, &corrupt), errors.Is(err, checkpoint.ErrNotFound): // it is damaged, or was collected meanwhile
+		case err != nil:
+			return nil, err
+		case m.Transaction.IsZero():
+			return &refs[i], nil
+		}
+	}
+	return nil, nil
+}
+
+func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog) (checkpoint.Ref, error) {
+	refs, err := catalog.List(ctx)
+	if err != nil {
+		return checkpoint.Ref{}, err
+	}
+	if len(refs) == 0 {
+		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+	}
+	plain, err := newestPlain(ctx, catalog, refs)
+	if err != nil || plain != nil && *plain == refs[0] { // there is no need to ask Kafka
+		return refs[0], err
+	}
+	t, err := OpenTransactions(ctx, *s)
+	if err != nil {
+		return checkpoint.Ref{}, err
+	}
+	defer t.Close()
+	w, _, err := t.prepared(ctx)
+	if err != nil {
+		return checkpoint.Ref{}, fmt.Errorf("read the ledger: %w", err)
+	}
+	switch {
+	case plain != nil && (w == nil || plain.Checkpoint > w.Checkpoint):
+		return *plain, nil
+	case w == nil:
+		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+	}
+	if refs, err = catalog.List(ctx); err != nil { // again: the checkpoint may be newer than the first list
+		return checkpoint.Ref{}, err
+	}
+	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Location == w.Manifest.Name })
+	if i < 0 {
+		return checkpoint.Ref{}, &failure.LostCheckpointError{Job: s.Job, Checkpoint: w.Checkpoint, Location: w.Manifest.Name, Cause: checkpoint.ErrNotFound}
+	}
+	return refs[i], nil
+}
+
+// SavepointName is the name of a savepoint that nobody has named.
+func SavepointName(now time.Time) string {
+	return now.UTC().Format("20060102-150405")
+}

@@ -1,0 +1,130 @@
+package reads
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/view"
+	"github.com/weirstream/weir/statestore/lookup"
+)
+
+const (
+	// pollInterval is the pause between two checks for a later commit, and retryInterval the pause
+	// after a failure of the checkpoint store.
+	pollInterval, retryInterval = 50 * time.Millisecond, 500 * time.Millisecond
+	// idleAfter is the time without lookups after which the follower ends.
+	idleAfter = 5 * time.Minute
+	// preloadTimeout limits how long lookups stay with a checkpoint while a later one is preloaded.
+	preloadTimeout = 30 * time.Second
+	// defaultCacheBytes applies if the settings have no ReadCache.
+	defaultCacheBytes = 64 << 20
+	// memoryShare is the memory limit divided by the largest cache.
+	memoryShare = 8
+)
+
+func cacheBytes(s *settings.Settings) int64 {
+	bytes := cmp.Or(s.State.ReadCache, defaultCacheBytes)
+	if s.Memory > 0 {
+		return min(bytes, s.Memory/memoryShare)
+	}
+	return bytes
+}
+
+// follower keeps the current checkpoint of a Reader up to date. One goroutine owns it.
+type follower struct {
+	*Reader
+	cache   *lookup.Cache
+	current *opened
+	// preloaded is the number of operators that were preloaded in current.
+	preloaded int
+	// closing are the goroutines that close replaced checkpoints.
+	closing sync.WaitGroup
+}
+
+// follow runs until the Reader is closed or idle.
+func (r *Reader) follow() {
+	f := &follower{Reader: r, cache: lookup.NewCache(r.ctx, r.catalog, cacheBytes(r.settings), r.settings.Logger)}
+	for !r.retire() {
+		pause, began := pollInterval, time.Now()
+		if err := f.advance(); err != nil {
+			r.fail(err, began)
+			if storeFailed := (*checkpoint.S3Error)(nil); errors.As(err, &storeFailed) && !errors.Is(err, checkpoint.ErrNotFound) {
+				pause = retryInterval
+			}
+		}
+		_ = sleep.For(r.ctx, pause) // retire sees the end of ctx
+	}
+	f.replace(nil)
+	f.closing.Wait()
+	f.cache.Close()
+}
+
+// advance makes the last committed checkpoint the current one.
+func (f *follower) advance() error {
+	ref, err := f.committed()
+	if latest := f.latest(); latest.Location != "" && (err != nil || ref.Checkpoint <= latest.Checkpoint) {
+		ref, err = latest, nil
+	}
+	if err != nil {
+		return err
+	}
+	if c := f.current; c != nil && c.Checkpoint == ref.Checkpoint {
+		if operators := c.InUse(); len(operators) > f.preloaded {
+			f.preload(c, operators)
+		}
+		f.publish(c, ref) // clears a failure with a commit that the instance no longer knows of
+		return nil
+	}
+	next, err := f.open(ref)
+	if err != nil {
+		return err
+	}
+	if f.current != nil {
+		f.preload(next, f.current.InUse())
+	}
+	f.publish(next, ref)
+	f.replace(next)
+	return nil
+}
+
+func (f *follower) open(ref checkpoint.Ref) (*opened, error) {
+	ctx, cancel := context.WithTimeout(f.ctx, maxWait)
+	defer cancel()
+	m, err := f.catalog.Read(ctx, ref.Location, "")
+	if err != nil {
+		return nil, err
+	}
+	v, err := view.OfCachedCheckpoint(m, f.catalog, f.cache, f.settings.Graph)
+	if err != nil {
+		return nil, err
+	}
+	return &opened{Cached: v}, nil
+}
+
+// preload only logs a failure. A lookup that needs the same file reports it, and other keys stay
+// readable.
+func (f *follower) preload(c *opened, operators []string) {
+	ctx, cancel := context.WithTimeout(f.ctx, preloadTimeout)
+	defer cancel()
+	if err := c.Preload(ctx, operators); err != nil {
+		f.settings.Logger.Debug("cannot preload a checkpoint for state lookups", "checkpoint", c.Checkpoint, "error", err)
+	}
+	f.preloaded = len(operators)
+}
+
+// replace closes the previous checkpoint after its last lookup. The Reader must no longer have it.
+func (f *follower) replace(next *opened) {
+	if previous := f.current; previous != nil {
+		f.closing.Go(func() {
+			previous.lookups.Wait()
+			previous.Close()
+		})
+	}
+	f.current = next
+}

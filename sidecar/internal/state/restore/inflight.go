@@ -1,0 +1,27 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+)
+
+// copyInFlight copies the in-flight files of a savepoint to the run of the attempt, where workers
+// find them like those of a checkpoint.
+func (a *attempt) copyInFlight(ctx context.Context, s stored.Savepoint) ([]record.InFlight, error) {
+	copies := slices.Clone(s.InFlight)
+	for i := range copies {
+		h := &copies[i]
+		content, err := s.Content(ctx, h.Blob)
+		if err == nil {
+			h.Blob, err = a.Catalog.Put(ctx, fmt.Sprintf("%s/in-flight-restored-%d", a.point.Run, h.Subtask), content)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("copying the in-flight records of %s: %w", s, err)
+		}
+	}
+	return copies, nil
+}

@@ -1,0 +1,240 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
+	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// recover resolves in-doubt transactions and finds the checkpoint to continue from. That is the
+// newest one with a commit record, or a later one that was taken without a transaction, because
+// checkpoint.guarantee may have changed.
+func (a *attempt) recover(ctx context.Context) error {
+	if err := a.sameKafka(ctx); err != nil {
+		return err
+	}
+	if !a.Settings.ExactlyOnce() {
+		m, manifest, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
+		if err != nil {
+			return err
+		}
+		if m == nil || m.Transaction.IsZero() { // going further back would only repeat results
+			if err := a.Duplicates.CheckStore(ctx, a.txns); err != nil {
+				return err
+			}
+			if m != nil {
+				a.Lease.NoteCommit()
+			} else if err := a.emptyStore(ctx); err != nil {
+				return err
+			}
+			if err := a.assignNumber(ctx, nil); err != nil {
+				return err
+			}
+			return a.chooseBase(ctx, m, manifest)
+		}
+	}
+	last, err := a.resolveTransactions(ctx)
+	if err != nil {
+		return err
+	}
+	if err := a.assignNumber(ctx, last); err != nil {
+		return err
+	}
+	m, manifest, err := a.newestWithoutCommitRecord(ctx, last)
+	if err != nil {
+		return err
+	}
+	if m != nil || last == nil {
+		return a.chooseBase(ctx, m, manifest)
+	}
+	m, err = a.Catalog.Read(ctx, last.Manifest.Name, last.Manifest.Digest)
+	if err != nil {
+		return a.replaceLostCheckpoint(ctx, last, failure.WrapCheckpoint(err, a.Settings.Job, last.Checkpoint, last.Manifest.Name))
+	}
+	return a.chooseBase(ctx, m, last.Manifest)
+}
+
+// sameKafka fails where the brokers are of another cluster than the job's newest checkpoint, before anything is done to a job of this name there.
+func (a *attempt) sameKafka(ctx context.Context) error {
+	if a.kafkaVerified {
+		return nil
+	}
+	m, _, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
+	if errors.Is(err, checkpoint.ErrVersion) {
+		return nil // what that means depends on whether it is committed
+	}
+	if err != nil {
+		return err
+	}
+	if m != nil {
+		if err := bounded.Check(a.Settings, m.Bound); err != nil { // before this run fences another
+			return err
+		}
+	}
+	if m != nil && !settings.AcceptsLoss(a.Settings, a.Settings.Ledger) {
+		lost, err := a.lostLedger(ctx, m)
+		if err != nil {
+			return err
+		}
+		if lost.Strange {
+			return lost
+		}
+	}
+	a.kafkaVerified = true
+	return nil
+}
+
+// emptyStore fails where a job without transactions has lost its checkpoints.
+func (a *attempt) emptyStore(ctx context.Context) error {
+	s := a.Settings
+	if !a.Lease.HasCommitted() || s.Restore.Savepoint != "" || settings.AcceptsLoss(s, failure.Checkpoints) {
+		return nil
+	}
+	last, err := a.Catalog.LastAttempt(ctx)
+	if err != nil || last > 0 {
+		return err
+	}
+	return &failure.EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+}
+
+// resolveTimeoutFactor is how many times kafka.start_timeout the transactions of before may take, which as a rule are ended within a second. A partition may be without a
+// leader for some time, or the coordinator of a transactional id be loading its log.
+const resolveTimeoutFactor = 6
+
+var errResolveTimeout = errors.New("timed out committing or aborting the previous attempt's transactions")
+
+// resolveTransactions commits or aborts the previous attempt's transactions and returns the last
+// commit record, or nil. It fails if the brokers do not respond, because another instance may be
+// able to reach them.
+func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, error) {
+	ledger, err := a.topic(ctx, a.Settings.Ledger)
+	if err != nil {
+		return nil, err
+	}
+	a.ledger = record.TopicID(ledger.ID)
+	start := a.Settings.Timeouts.Start
+	asking, cancel := context.WithTimeoutCause(ctx, start, failure.ErrStartTimeout)
+	defer cancel()
+	hint, err := a.txns.Hint(asking)
+	if err != nil {
+		return nil, fmt.Errorf("read the ledger: %w", err)
+	}
+	ctx, cancelResolving := context.WithTimeoutCause(ctx, duplicate.WatchPeriod(a.Settings)+resolveTimeoutFactor*start, errResolveTimeout)
+	defer cancelResolving()
+	if err := a.Duplicates.CheckTransactions(ctx, a.txns, hint); err != nil {
+		return nil, err
+	}
+	prepared, err := stored.Prepared(ctx, a.Catalog, hint, a.Settings.Logger)
+	if err != nil {
+		return nil, err
+	}
+	if err := stored.MakeDurable(a.Catalog, prepared); err != nil {
+		return nil, err
+	}
+	last, err := a.txns.Recover(ctx, prepared)
+	if err != nil {
+		return nil, fmt.Errorf("resolve the previous attempt's transactions: %w", err)
+	}
+	return last, nil
+}
+
+// useCheckpoint makes a checkpoint the base of the attempt.
+func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
+	a.point.Base = Base{
+		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions, Savepoint: m.Savepoint, InFlight: m.InFlight,
+		Cursors: m.Cursors, TableFiles: m.TableFiles,
+	}
+	if len(m.States)+len(m.InFlight) > 0 {
+		if err := a.keepGroups(m.Groups); err != nil {
+			return err
+		}
+	}
+	if err := a.sameOutputs(m); err != nil {
+		return err
+	}
+	from := stored.Checkpoint{Manifest: m}
+	list, err := stored.Transitions(a.Settings, from)
+	if err != nil {
+		return &failure.LostCheckpointError{Job: a.Settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err}
+	}
+	if err := a.checkLoss(from, list); err != nil {
+		return err
+	}
+	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
+		return err
+	}
+	inFlight := stored.InFlight{From: from, Files: m.InFlight, Content: a.Catalog.Content, Transitions: list}
+	if err := inFlight.Check(ctx, a.Settings, a.plan); err != nil {
+		return err
+	}
+	a.collectOrphans(ctx)
+	a.point.Base.States, err = a.migrateState(ctx, from, list)
+	return err
+}
+
+// keepGroups gives the plan the number of key groups of stored data. The plan's own choice differs
+// if topics have gained partitions since.
+func (a *attempt) keepGroups(groups int) error {
+	if groups == a.plan.Groups {
+		return nil
+	}
+	plan, err := topology.NewPlanWithGroups(a.Settings.Graph, a.partitions, a.plan.Subtasks, groups)
+	if err != nil {
+		return &failure.PlanError{Cause: err}
+	}
+	a.plan = plan
+	return nil
+}
+
+// assignNumber gives the attempt a number above all that the ledger, the store, the other instances and this process know of.
+func (a *attempt) assignNumber(ctx context.Context, last *txsink.Witness) error {
+	if last != nil {
+		a.point.Number = last.Attempt
+	}
+	inStore, err := a.Catalog.LastAttempt(ctx)
+	if err != nil {
+		return err
+	}
+	a.failedBefore = inStore > a.point.Number
+	a.point.Number = NextAttempt(max(a.point.Number, inStore), a.Status.Attempt(), a.LastAttempt())
+	a.point.Run = checkpoint.NewRun(a.point.Number, a.Owner())
+	a.Status.SetAttempt(a.point.Number, a.began)
+	return nil
+}
+
+// newest returns the newest checkpoint in the store that can be read, is later than another, and fits; nil where there is none.
+func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits func(*checkpoint.Manifest) bool) (*checkpoint.Manifest, record.Blob, error) {
+	refs, err := a.Catalog.List(ctx)
+	if err != nil {
+		return nil, record.Blob{}, err
+	}
+	for _, r := range refs {
+		if r.Checkpoint <= than {
+			break
+		}
+		m, err := a.Catalog.Read(ctx, r.Location, "")
+		var corrupt *checkpoint.CorruptError
+		if errors.As(err, &corrupt) {
+			a.Settings.Logger.Warn("a checkpoint is damaged; trying the previous one", "location", r.Location, "error", err)
+			continue
+		}
+		if err != nil {
+			return nil, record.Blob{}, err
+		}
+		if fits(m) {
+			w, err := stored.WitnessOf(m, r.Location)
+			return m, w.Manifest, err
+		}
+	}
+	return nil, record.Blob{}, nil
+}

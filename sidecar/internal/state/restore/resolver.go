@@ -1,0 +1,214 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// Options are the dependencies of a Resolver.
+type Options struct {
+	Settings   *settings.Settings
+	Kafka      *kafka.Cluster
+	Catalog    *checkpoint.Catalog
+	Lease      *statedir.Lease
+	Status     *status.Tracker
+	Duplicates *duplicate.Detector
+	// Shutdown ends the wait for a consumer group.
+	Shutdown osprocess.Shutdown
+	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
+	Owner func() string
+	// LastAttempt returns the last attempt number that the cluster agreed on, or 0.
+	LastAttempt func() record.Attempt
+}
+
+// Resolver finds the starting point of each attempt. The coordinating goroutine owns it.
+type Resolver struct {
+	Options
+	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
+	kafkaVerified bool
+	// startsNoted is true once the checkpoint store has the starts of the sources.
+	startsNoted bool
+	// firstBegan is when the first attempt began.
+	firstBegan time.Time
+}
+
+// Layout is the job as planned for the current topics.
+type Layout struct {
+	Partitions topology.Partitions
+	// Outputs are the topics that the job writes to, including the ledger.
+	Outputs []checkpoint.Topic
+	Plan    *topology.Plan
+}
+
+// Base is the checkpoint that an attempt continues from. Its Checkpoint is 0 for a new job.
+type Base struct {
+	Checkpoint record.CheckpointID
+	Committed  time.Time
+	Manifest   record.Blob
+	Positions  []record.Position
+	States     []record.StateHandle
+	// Savepoint is the savepoint that the job was started from, or nil.
+	Savepoint *checkpoint.Origin
+	InFlight  []record.InFlight
+	// Cursors has an entry for each partition of each sink that delivers, also in a new job.
+	Cursors []record.Position
+	// TableFiles are the stored files of sources.
+	TableFiles []checkpoint.TableFile
+}
+
+// Point is where an attempt starts.
+type Point struct {
+	// Layout has the key groups and key forms of the restored state in its plan.
+	Layout
+	Number record.Attempt
+	// Run names the files of the attempt in the checkpoint store.
+	Run  string
+	Base Base
+	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets, or
+	// at a relative time. They include those of any later start that Cutoffs depends on.
+	GroupOffsets []record.Position
+	// Cutoffs tells which windows have an incomplete input.
+	Cutoffs cutoff.ByOperator
+	// Bound is nil in a job without --until. Ends has its offsets for the sources of the plan.
+	Bound *checkpoint.Bound
+	Ends  map[string][]int64
+	// Transitions say which stored state each operator continues with.
+	Transitions []topology.Transition
+	// FromSavepoint is true if Base has the state of the savepoint that the settings name.
+	FromSavepoint bool
+	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
+	Claimed *checkpoint.Saved
+
+	// deleted are the sources of Base.Positions whose topics no longer exist.
+	deleted map[string]bool
+}
+
+// attempt is the working state of one call of Resolve.
+type attempt struct {
+	*Resolver
+	partitions topology.Partitions
+	outputs    []checkpoint.Topic
+	plan       *topology.Plan
+	txns       *txsink.Transactions
+	began      time.Time
+	// ledger is the ID of the topic in which checkpoints are committed.
+	ledger record.TopicID
+	// failedBefore is true if other attempts have stored files since the last committed checkpoint.
+	failedBefore bool
+	// dryRun is true in Check. The attempt then ends before its first write.
+	dryRun bool
+	// point is the result so far, without its Layout.
+	point Point
+}
+
+// LayOut reads the partition counts and makes the plan.
+func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
+	s := r.Settings
+	inputs, err := r.inputTopics(ctx)
+	if err != nil {
+		return l, err
+	}
+	matched, _, err := outputs.Discover(ctx, r.Kafka, s.Graph)
+	if err != nil {
+		return l, err
+	}
+	topics := slices.Concat(inputs, matched, settings.Written(s))
+	_ = r.Kafka.Look(ctx, topics...) // the loop reports the error of each topic
+	named, _ := s.Graph.Topics()
+	l.Partitions = topology.Partitions{}
+	for i, name := range topics {
+		lookUp := r.topic
+		if i < len(inputs)+len(matched) && !slices.Contains(named, name) {
+			lookUp = r.Kafka.Topic // if a matching topic has just been deleted, the next attempt omits it
+		}
+		t, err := lookUp(ctx, name)
+		if err != nil {
+			return l, err
+		}
+		l.Partitions[name] = len(t.Partitions)
+		if i >= len(inputs) {
+			l.Outputs = append(l.Outputs, checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID), Partitions: len(t.Partitions)})
+		}
+	}
+	if err := r.checkLoops(ctx, inputs, l.Outputs); err != nil {
+		return l, err
+	}
+	l.Plan, err = topology.NewPlan(s.Graph, l.Partitions, s.Subtasks)
+	return l, err
+}
+
+// Resolve ends the in-doubt transactions in txns and returns the starting point of the attempt that
+// began at the given time. After an error only Point.Number is valid, and it may be 0.
+func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transactions, began time.Time) (Point, error) {
+	if r.firstBegan.IsZero() {
+		r.firstBegan = began
+	}
+	a := &attempt{Resolver: r, partitions: l.Partitions, outputs: l.Outputs, plan: l.Plan, txns: txns, began: began}
+	err := a.recover(ctx)
+	if err == nil {
+		err = a.startAtGroups(ctx)
+	}
+	if err == nil {
+		err = a.placeCursors(ctx)
+	}
+	if err == nil {
+		err = a.placeBound(ctx)
+	}
+	if err == nil {
+		err = a.placeCutoffs(ctx)
+	}
+	if err == nil {
+		err = a.noteDestinations(ctx)
+	}
+	if err == nil {
+		a.noteStarts(ctx)
+	}
+	l.Plan = a.plan
+	a.point.Layout = l
+	return a.point, err
+}
+
+// UnreadPositions returns the positions of sources that the pipeline no longer has. Checkpoints
+// keep them, so that a source that is added again continues where it stopped: the outputs and the
+// state already include its earlier records. The positions of a renamed source or a deleted topic
+// are dropped.
+//
+// The watermark is not kept, because the job's watermark moves on without the source. A source that
+// is added again starts at the watermark that the job has reached by then.
+func (at *Point) UnreadPositions() (unread []record.Position) {
+	known, renamed := map[string]bool{}, map[string]bool{}
+	for _, p := range at.Base.Positions {
+		known[p.Source] = true
+	}
+	for _, s := range at.Plan.Sources {
+		if !known[s.Name] {
+			renamed[s.Topic] = true
+		}
+	}
+	for _, p := range at.Base.Positions {
+		if plans.SourceIndex(at.Plan, p.Source) < 0 && !renamed[p.Topic] && !at.deleted[p.Source] {
+			p.Clock = record.Clock{Measured: p.Clock.Measured, InitialEnd: p.Clock.InitialEnd}
+			unread = append(unread, p)
+		}
+	}
+	return unread
+}
+
+// NextAttempt returns a number above all known ones. It does not guarantee uniqueness: the Raft
+// state does, by accepting only a number above its last.
+func NextAttempt(known ...record.Attempt) record.Attempt { return max(0, slices.Max(known)) + 1 }

@@ -1,0 +1,161 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+	"github.com/weirstream/weir/txsink"
+)
+
+// takeover writes state of before in the form that the attempt's subtasks restore: by their key groups, and in the layout of the pipeline.
+// The files belong to the run of the attempt. When it ends before its first checkpoint, the next one does it again.
+type takeover struct {
+	attempt *attempt
+	scratch *statedir.Scratch
+	// from names what is taken over, groups is its number of key groups.
+	from   string
+	groups int
+	// taken is when it was stored.
+	taken time.Time
+	visit stored.Walker
+	done  int64
+	told  time.Time
+}
+
+// collectOrphans removes what attempts have left in the store that failed before their first checkpoint. That may be all of the state, each time, and nothing else removes it
+// before this one has had a checkpoint, for which there may be no room. Without transactions nobody knows whether they are over.
+func (a *attempt) collectOrphans(ctx context.Context) {
+	if !a.failedBefore || !a.Settings.ExactlyOnce() {
+		return
+	}
+	alone := func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
+		defer cancel()
+		taken, _, err := a.txns.TakenOver(ctx)
+		if err == nil && taken != txsink.TookNone {
+			err = errors.New("another instance is taking over the job")
+		}
+		return err
+	}
+	if err := a.Catalog.CollectOrphans(ctx, a.point.Run, a.point.Base.Manifest.Name, alone); err != nil {
+		a.Settings.Logger.Warn("could not delete the files of earlier attempts from the checkpoint store", "error", err)
+	}
+}
+
+// operator takes one operator over, and returns its state for the subtasks.
+func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handles []record.StateHandle, err error) {
+	converter := t.Converter(o.groups, o.attempt.plan.Groups, o.taken, time.Now())
+	dumps := make([]*statestore.DumpFile, o.attempt.plan.Subtasks)
+	defer func() { err = errors.Join(err, o.scratch.Empty()) }()
+	file := func(subtask int) string { return o.scratch.Path(fmt.Sprintf("out-%d", subtask)) }
+	add := func(e verb.Entry) (err error) {
+		subtask := int(o.attempt.plan.Owners[e.Group])
+		if dumps[subtask] == nil {
+			if dumps[subtask], err = statestore.CreateDump(file(subtask), o.attempt.plan.Groups, stored.DumpBlock); err != nil {
+				return err
+			}
+		}
+		return dumps[subtask].Add(statestore.Entry(e))
+	}
+	err = o.visit(ctx, t.From, o.scratch.Path("in"), func(e statestore.Entry) error {
+		o.tell()
+		return redact.Wrap(converter.Convert(verb.Entry(e), add))
+	})
+	var advised interface{ OperatorDecides() bool } // such a cause names its own fix
+	if value := (*topology.MigrationError)(nil); errors.As(err, &value) && !errors.As(err, &advised) {
+		err = &failure.StateValueError{Cause: redact.Wrap(value.Cause)}
+	}
+	if err == nil {
+		err = redact.Wrap(converter.Finish(add))
+	}
+	for subtask, d := range dumps {
+		if d == nil {
+			continue
+		}
+		if err = errors.Join(err, d.Close()); err != nil {
+			continue
+		}
+		var blob record.Blob
+		name := fmt.Sprintf("taken-over-%d.dump", subtask)
+		blob, err = o.attempt.Catalog.Upload(ctx, fmt.Sprintf("%s/%s/%s", o.attempt.point.Run, t.To, name), file(subtask))
+		handles = append(handles, d.Handle(t.To, subtask, name, blob))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
+	}
+	return handles, nil
+}
+
+// tell says now and then how far it is.
+func (o *takeover) tell() {
+	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
+		o.told = time.Now()
+		o.attempt.Status.SetState(jobstatus.Recovering, fmt.Sprintf("migrating state from %s: %d entries so far", o.from, o.done))
+	}
+}
+
+// migrateState returns the state of a checkpoint of this job for the pipeline of now. What stays as it is is restored as it is.
+func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []topology.Transition) (handles []record.StateHandle, err error) {
+	a.keepKeyForms(list)
+	a.plan.KeepLacking(list, c.Holds)
+	var o *takeover
+	defer func() {
+		if o != nil {
+			err = errors.Join(err, o.scratch.Close())
+		}
+	}()
+	for i := range list {
+		t := &list[i]
+		if t.Empty || t.From == "" || !c.Holds(t.From) {
+			continue
+		}
+		if !t.Rewrites() {
+			handles = append(handles, renamed(c.States, t.From, t.To)...)
+			continue
+		}
+		if o == nil {
+			s, err := statedir.NewScratch(a.Settings)
+			if err != nil {
+				return nil, err
+			}
+			o = &takeover{attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created, visit: stored.WalkCheckpoint(c, a.Settings, a.Catalog)}
+		}
+		migrated, err := o.operator(ctx, t)
+		if err != nil {
+			return nil, failure.WrapCheckpoint(err, a.Settings.Job, c.Checkpoint, c.String())
+		}
+		handles = append(handles, migrated...)
+	}
+	return handles, nil
+}
+
+// keepKeyForms makes the attempt's plan compute keys as the restored state has them.
+func (a *attempt) keepKeyForms(list []topology.Transition) {
+	a.point.Transitions = list
+	a.plan.KeepKeyForms(list)
+	for _, note := range a.Settings.Graph.KeyFormNotes(list) {
+		a.Settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)
+	}
+}
+
+// renamed returns the handles of an operator under its new name.
+func renamed(all []record.StateHandle, from, to string) (handles []record.StateHandle) {
+	for _, h := range all {
+		if h.Operator == from {
+			h.Operator = to
+			handles = append(handles, h)
+		}
+	}
+	return handles
+}

@@ -1,0 +1,129 @@
+package stored
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+// Transitions returns what happens to each operator when the pipeline of s continues from the
+// stored state. An operator without entries loses nothing. A new table that would lack earlier
+// rows has no stored state, and still counts as a loss.
+func Transitions(s *settings.Settings, from State) ([]topology.Transition, error) {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", from, err)
+	}
+	for _, p := range from.Offsets() {
+		before.NoteOffsets(subscription.SourceOf(p.Source))
+	}
+	before.NoteClocks(from.Offsets())
+	list := compare(s, from, before)
+	for declineConversions(s.Restore, before, list) {
+		list = compare(s, from, before)
+	}
+	explainDrops(before, list)
+	return list, nil
+}
+
+// compare is topology.Compare, without the losses, the nulls and the warnings about fields of
+// operators that have no entries.
+func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
+	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
+	list := topology.Compare(before, s.Graph.Blueprint(), same)
+	for at := range list {
+		t := &list[at]
+		t.Changes = slices.DeleteFunc(t.Changes, func(c topology.Change) bool {
+			return c.Warning && c.Field != "" && !from.Holds(t.From)
+		})
+		for i := range t.Changes {
+			if t.Changes[i].Loses && t.From != "" && !from.Holds(t.From) {
+				t.Changes[i].Loses = false
+				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
+			}
+			if t.Changes[i].Nulls && !from.Holds(t.From) {
+				t.Changes[i].Nulls, t.Changes[i].Reason = false, "no stored row lacks this field, because the operator has no entries"
+			}
+		}
+	}
+	return list
+}
+
+// CheckLoss returns a *failure.StateLossError if list drops state that --drop-state does not name.
+// The name of an operator or source covers its stages, such as totals.order. CheckLoss logs the
+// state that is dropped on request.
+func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
+	loss := &failure.StateLossError{From: from.String()}
+	for _, t := range list {
+		lost := t.Losses()
+		if len(lost) == 0 {
+			continue
+		}
+		if covers(s.Restore.DropState, t.Name()) {
+			for _, c := range lost {
+				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
+			}
+			continue
+		}
+		failure.AddLoss(loss, &t)
+	}
+	if len(loss.Operators) > 0 {
+		return loss
+	}
+	return nil
+}
+
+// CheckNulls returns a *failure.NullsError if the pipeline reads a field that stored rows lack, and
+// --accept-nulls does not name their operator. It logs the fields that are accepted.
+func CheckNulls(s *settings.Settings, from State, list []topology.Transition) error {
+	refusal := &failure.NullsError{From: from.String()}
+	for _, t := range list {
+		for _, c := range t.Nulls() {
+			if covers(s.Restore.AcceptNulls, t.Name()) {
+				s.Logger.Warn("reading null from stored rows because of --accept-nulls", "what", c.String(), "from", from.String())
+			} else {
+				refusal.Changes = append(refusal.Changes, c)
+			}
+		}
+	}
+	if len(refusal.Changes) > 0 {
+		return refusal
+	}
+	return nil
+}
+
+// covers reports whether names has a step, or the operator or source that it belongs to.
+func covers(names []string, step string) bool {
+	return slices.Contains(names, step) || slices.Contains(names, stepname.Owner(step))
+}
+
+// LateHistory returns a change for each added source or topic whose earlier records will be late.
+func LateHistory(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil // Transitions reports the error
+	}
+	return s.Graph.LateHistory(before, list, from.Offsets())
+}
+
+// Rewired returns a warning for each reader that will miss or repeat records that wait in an operator.
+func Rewired(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil // Transitions reports the error
+	}
+	return s.Graph.Rewired(before, list, from.Holds)
+}
+
+// Fits reports whether the pipeline of s can keep all of the stored state.
+func Fits(s *settings.Settings, from State) bool {
+	strict := *s
+	strict.Restore.DropState, strict.Restore.AcceptNulls = nil, nil
+	list, err := Transitions(&strict, from)
+	return err == nil && CheckLoss(&strict, from, list) == nil && CheckNulls(&strict, from, list) == nil
+}

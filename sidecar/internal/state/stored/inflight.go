@@ -1,0 +1,151 @@
+package stored
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
+)
+
+// InFlight is the in-flight records of a checkpoint or savepoint.
+type InFlight struct {
+	From  State
+	Files []record.InFlight
+	// Content reads one of the files.
+	Content func(context.Context, record.Blob) ([]byte, error)
+	// Transitions is the result of Transitions for From.
+	Transitions []topology.Transition
+}
+
+// InFlightRecords returns the in-flight records of the savepoint.
+func (s Savepoint) InFlightRecords(list []topology.Transition) InFlight {
+	return InFlight{From: s, Files: s.InFlight, Content: s.Content, Transitions: list}
+}
+
+// CheckGroups returns a *failure.SavepointError if the savepoint has in-flight records and its key
+// groups do not fit the partition count of an output topic. Those records cannot move to other key
+// groups: a sink's partitioner or key format may have chosen the group, so the key does not tell it.
+func (s Savepoint) CheckGroups(g *topology.Graph, partitions topology.Partitions) error {
+	if len(s.InFlight) == 0 {
+		return nil
+	}
+	_, outputs := g.Topics()
+	for _, topic := range outputs {
+		if n := partitions[topic]; n > 0 && s.Groups%n != 0 {
+			return &failure.SavepointError{Savepoint: s.Name, Cause: fmt.Errorf(
+				"its in-flight records tie it to %d key groups, which cannot be spread over the %d partitions of the output topic %s; "+
+					"give the topic a partition count that divides %d, or use a savepoint without in-flight records", s.Groups, n, topic, s.Groups)}
+		}
+	}
+	return nil
+}
+
+// Check returns a *failure.InFlightError if the plan has no place for some of the records, unless the
+// settings accept their loss. It renames the destinations in Files that would misread their records,
+// and removes those whose records a backfill replaces.
+func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topology.Plan) error {
+	copy(f.Files, topology.BackfillInFlight(f.Transitions, f.Files))
+	if err := f.detachStale(plan); err != nil {
+		return err
+	}
+	e := &failure.InFlightError{}
+	if saved, ok := f.From.(Savepoint); ok {
+		e.Savepoint = saved.Name
+	}
+	for i := range f.Files {
+		h := &f.Files[i]
+		counted := make([]bool, len(h.Channels))
+		for n, c := range h.Channels {
+			for _, name := range c.Into {
+				if _, ok := plan.Destination(name); !ok {
+					e.Gone, counted[n] = append(e.Gone, name), true
+				}
+			}
+			if counted[n] {
+				e.Records += c.Records
+			}
+		}
+		if err := f.addRemovedSources(ctx, e, plan, h, counted); err != nil {
+			return err
+		}
+	}
+	if len(e.Gone) == 0 {
+		return nil
+	}
+	slices.Sort(e.Gone)
+	e.Gone = slices.Compact(e.Gone)
+	if !settings.AcceptsLoss(s, failure.InFlight) {
+		return e
+	}
+	s.Logger.Warn("dropping in-flight records because of --accept-loss", "gone", e.Gone, "records", e.Records, "from", f.From.String())
+	return nil
+}
+
+// addRemovedSources adds the records of h whose source the plan lacks to e. h lists every source of its
+// job, so only the file tells which have records. counted marks the channels that e.Records includes.
+func (f InFlight) addRemovedSources(ctx context.Context, e *failure.InFlightError, plan *topology.Plan, h *record.InFlight, counted []bool) error {
+	removed := map[int]string{}
+	for i, name := range h.Sources {
+		if plans.SourceIndex(plan, name) < 0 {
+			removed[i] = "source " + name
+		}
+	}
+	if len(removed) == 0 {
+		return nil
+	}
+	file, err := f.Content(ctx, h.Blob)
+	if err != nil {
+		return fmt.Errorf("reading the in-flight records of %s: %w", f.From, err)
+	}
+	err = exchange.ReadRecords(file, func(channel uint32, b *record.Batch) error {
+		if int(channel) >= len(counted) {
+			return fmt.Errorf("records of channel %d of %d", channel, len(counted))
+		}
+		for i := range b.Records {
+			name, ok := removed[int(b.Records[i].Source)]
+			if ok && !slices.Contains(e.Gone, name) {
+				e.Gone = append(e.Gone, name)
+			}
+			if ok && !counted[channel] {
+				e.Records++
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %s: %w", statestore.ErrCorrupt, h.Blob.Name, err)
+	}
+	return nil
+}
+
+// detachStale renames each destination whose in-flight records the pipeline would misread. The plan
+// then has no place for those records, here and in the workers. A destination whose key is only
+// spelled in another way gets its name in the plan.
+func (f InFlight) detachStale(plan *topology.Plan) error {
+	before, err := topology.ParseBlueprint(f.From.Blueprint())
+	if err != nil {
+		return err
+	}
+	match, renamed := plan.MatchInFlight(before), map[string]string{}
+	for _, h := range f.Files {
+		for _, c := range h.Channels {
+			for i, name := range c.Into {
+				if renamed[name] == "" {
+					var misreads bool
+					if renamed[name], misreads = match(name); misreads {
+						renamed[name] = "the former " + name
+					}
+				}
+				c.Into[i] = renamed[name]
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package duplicate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/txsink"
+)
+
+const (
+	// pollInterval is the time between two looks at transactions that may move.
+	pollInterval = 100 * time.Millisecond
+	// An instance at work begins a transaction at each checkpoint, so looking for two intervals shows it. Bounded from above, so
+	// that a job with long intervals is not down for longer than that when it moves to another machine.
+	watchMin = 2 * time.Second
+	watchMax = 30 * time.Second
+	// fencedWaitMax bounds the wait after being fenced again and again, which doubles each time, watchDoublings times at most.
+	fencedWaitMax  = time.Minute
+	watchDoublings = 8
+)
+
+// WatchPeriod returns how long to watch for the activity of another instance.
+func WatchPeriod(s *settings.Settings) time.Duration {
+	return min(max(2*s.Checkpoint.Interval, watchMin), watchMax)
+}
+
+// restartSilence returns how long a live instance begins no transaction after one of its
+// transactional IDs was fenced. It spends this time in awaitTakeover and in the pause before its
+// next attempt.
+func restartSilence(s *settings.Settings) time.Duration { return watchMin + s.Restart.Min }
+
+// Activity watches the transactions of a job for the given time and describes the first sign of an
+// active instance. It returns "" if there is none, and does so at once if no transaction is open,
+// because an active instance always has one. An instance that hangs, or whose checkpoint interval
+// is longer than during, looks like one that is gone. Closing stop, which may be nil, ends the
+// watch.
+func Activity(ctx context.Context, txns *txsink.Transactions, during time.Duration, stop <-chan struct{}) (string, error) {
+	before, err := txns.States(ctx)
+	if err != nil || !slices.ContainsFunc(before, txsink.TransactionState.Open) {
+		return "", err
+	}
+	return watchFrom(ctx, txns, before, during, stop)
+}
+
+// watchFrom looks for a transaction that began after the states given, or the pulse of an idle instance.
+func watchFrom(ctx context.Context, txns *txsink.Transactions, before []txsink.TransactionState, during time.Duration,
+	stop <-chan struct{},
+) (string, error) {
+	pulse := watchPulse(ctx, txns.Pulse())
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	for end := time.Now().Add(during); time.Now().Before(end); {
+		select {
+		case <-tick.C:
+		case <-stop:
+			return "", nil
+		case <-ctx.Done():
+			return "", context.Cause(ctx)
+		}
+		now, err := txns.States(ctx)
+		if err != nil {
+			return "", err
+		}
+		if what := cmp.Or(moved(before, now), pulse.moved(ctx)); what != "" {
+			return what, nil
+		}
+	}
+	return "", nil
+}
+
+// moved names the first transaction that began between two looks. That is the one change that no broker makes by itself: one
+// that aborts a transaction for its age gives out a new epoch as well.
+func moved(before, now []txsink.TransactionState) string {
+	for _, n := range now {
+		i := slices.IndexFunc(before, func(b txsink.TransactionState) bool { return b.TransactionalID == n.TransactionalID })
+		began := n.State == "Ongoing" && (i < 0 || before[i].Identity != n.Identity || !before[i].Started.Equal(n.Started))
+		if began {
+			return fmt.Sprintf("a transaction of %s, epoch %d, has just begun", n.TransactionalID, n.Identity.Epoch)
+		}
+	}
+	return ""
+}
+
+// pulseWatch detects an idle instance of the job by its pulse.
+type pulseWatch struct {
+	pulse *txsink.Pulse
+	// first is the identity that the first successful look found; known is false before that look.
+	first record.Identity
+	known bool
+}
+
+// moved describes a pulse that was sent since the first look, or returns "". Errors count as no
+// pulse: an instance that cannot use the pulse does not skip checkpoints either.
+func (w *pulseWatch) moved(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
+	defer cancel()
+	now, err := w.pulse.Observe(ctx)
+	switch {
+	case err != nil:
+	case !w.known:
+		w.first, w.known = now, true
+	case now != w.first && !now.IsZero():
+		return fmt.Sprintf("it is idle, and has just raised the epoch of the transactional ID %s to %d", w.pulse.ID(), now.Epoch)
+	}
+	return ""
+}
+
+// observeTimeout bounds one look at the pulse. A cluster without transactions never answers.
+const observeTimeout = time.Second
+
+// watchPulse takes a first look at the pulse.
+func watchPulse(ctx context.Context, pulse *txsink.Pulse) *pulseWatch {
+	w := &pulseWatch{pulse: pulse}
+	w.moved(ctx)
+	return w
+}

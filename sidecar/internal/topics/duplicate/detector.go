@@ -1,0 +1,158 @@
+package duplicate
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/txsink"
+)
+
+// Options are the dependencies of a Detector.
+type Options struct {
+	Settings *settings.Settings
+	Catalog  *checkpoint.Catalog
+	Status   *status.Tracker
+	Shutdown osprocess.Shutdown
+	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
+	Owner func() string
+}
+
+// Detector looks for another active instance of the job. The coordinating goroutine owns it.
+type Detector struct {
+	opts Options
+	// alone is true while no other instance can have become active since the last check.
+	alone bool
+}
+
+// NewDetector returns a Detector that has not checked yet.
+func NewDetector(o Options) *Detector { return &Detector{opts: o} }
+
+// SetAlone with true skips the checks before the next attempt. With false they run again.
+func (d *Detector) SetAlone(alone bool) { d.alone = alone }
+
+// CheckTransactions returns a *failure.AnotherInstanceError if another instance is active. hint is
+// the last commit record. If it is nil the newest checkpoint in the store is used, because another
+// instance's first commit may not be visible yet.
+func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transactions, hint *txsink.Witness) error {
+	s := d.opts.Settings
+	if d.alone || s.TakeOver {
+		return nil
+	}
+	var last string
+	if hint != nil {
+		last = hint.Manifest.Name
+	} else if refs, err := d.opts.Catalog.List(ctx); err != nil || len(refs) == 0 {
+		return err
+	} else {
+		last = refs[0].Location
+	}
+	m, err := d.opts.Catalog.Read(ctx, last, "")
+	if err == nil && checkpoint.RunInstance(m.Run) == d.opts.Owner() {
+		return nil // the last one at work has held the lease that this process holds now
+	}
+	d.opts.Status.SetState(jobstatus.Recovering, "checking whether another instance is active")
+	what, err := Activity(ctx, txns, WatchPeriod(s), d.opts.Shutdown)
+	d.opts.Status.SetState(jobstatus.Recovering, "")
+	if err != nil || what == "" {
+		d.alone = err == nil
+		return err
+	}
+	return d.anotherInstance(m, what, false)
+}
+
+// CheckStore is CheckTransactions for a job without transactions, whose instances are visible only
+// through their checkpoints. Settings.TakeOver does not skip it, because nothing would fence the
+// other instance.
+func (d *Detector) CheckStore(ctx context.Context, txns *txsink.Transactions) error {
+	s := d.opts.Settings
+	before, err := d.opts.Catalog.List(ctx)
+	if err != nil || len(before) == 0 || d.alone {
+		return err
+	}
+	last := slices.MaxFunc(before, func(a, b checkpoint.Ref) int { return checkpoint.CompareRuns(a.Run, b.Run) })
+	if checkpoint.RunInstance(last.Run) == d.opts.Owner() {
+		return nil
+	}
+	d.opts.Status.SetState(jobstatus.Recovering, "checking whether another instance is active")
+	defer d.opts.Status.SetState(jobstatus.Recovering, "")
+	pulse := watchPulse(ctx, txns.Pulse())
+	for end := time.Now().Add(WatchPeriod(s)); time.Now().Before(end); {
+		if err := sleep.For(ctx, WatchPeriod(s)/storePolls); err != nil {
+			return err
+		}
+		now, err := d.opts.Catalog.List(ctx)
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(now, func(r checkpoint.Ref) bool { return !slices.Contains(before, r) }); i >= 0 {
+			return &failure.AnotherInstanceError{Job: s.Job, Evidence: fmt.Sprintf("checkpoint %d has just been stored", now[i].Checkpoint), Stays: true}
+		}
+		if what := pulse.moved(ctx); what != "" {
+			return &failure.AnotherInstanceError{Job: s.Job, Evidence: what, Stays: true}
+		}
+	}
+	d.alone = true
+	return nil
+}
+
+// storePolls is how often CheckStore looks at the store, where that may cost money.
+const storePolls = 10
+
+// CheckFenced returns a *failure.AnotherInstanceError if another instance is active after this one
+// may have been fenced the given number of times in a row. It waits for an instance that holds the
+// transactional IDs and is still restoring state.
+func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, times int) error {
+	taken, states, err := d.awaitTakeover(ctx, txns)
+	if err != nil || !complete(taken) {
+		return err
+	}
+	wait := min(WatchPeriod(d.opts.Settings)<<min(times-1, watchDoublings), fencedWaitMax)
+	wait += rand.N(wait)
+	if taken == txsink.TookBack {
+		wait += restartSilence(d.opts.Settings) // the successor's attempt may have failed
+	}
+	d.opts.Status.SetState(jobstatus.Recovering, "another process has taken over the transactional IDs; checking whether it is active")
+	what, err := watchFrom(ctx, txns, states, wait, d.opts.Shutdown)
+	if err != nil || what == "" {
+		return err
+	}
+	var m *checkpoint.Manifest
+	if hint, err := txns.Hint(ctx); err == nil && hint != nil {
+		m, _ = d.opts.Catalog.Read(ctx, hint.Manifest.Name, "") // it only has the name
+	}
+	return d.anotherInstance(m, what, true)
+}
+
+// awaitTakeover gives a takeover that may be under way watchMin to reach all transactional IDs. No
+// state of the IDs rules one out: see txsink.TookNone.
+func (d *Detector) awaitTakeover(ctx context.Context, txns *txsink.Transactions) (txsink.Takeover, []txsink.TransactionState, error) {
+	taken, states, err := txns.TakenOver(ctx)
+	for end := time.Now().Add(watchMin); err == nil && !complete(taken) && !d.opts.Shutdown.Requested() && time.Now().Before(end); {
+		if err = sleep.For(ctx, pollInterval); err == nil {
+			taken, states, err = txns.TakenOver(ctx)
+		}
+	}
+	return taken, states, err
+}
+
+// complete reports whether a takeover has reached all transactional IDs.
+func complete(t txsink.Takeover) bool { return t == txsink.TookAll || t == txsink.TookBack }
+
+// anotherInstance names the other instance by the manifest that was committed last, where that is its.
+func (d *Detector) anotherInstance(m *checkpoint.Manifest, evidence string, fenced bool) error {
+	e := &failure.AnotherInstanceError{Job: d.opts.Settings.Job, Evidence: evidence, Fenced: fenced}
+	if m != nil && m.Instance != "" && checkpoint.RunInstance(m.Run) != d.opts.Owner() {
+		e.Name = "instance " + m.Instance
+	}
+	return e
+}

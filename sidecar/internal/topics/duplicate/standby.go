@@ -1,0 +1,69 @@
+package duplicate
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/txsink"
+)
+
+// Yields reports whether an ephemeral cluster must wait for another cluster after its attempt has
+// failed with err, and must not end. txns may be nil.
+//
+// That includes any error that needs an administrator, if the attempt has been fenced: the other
+// cluster may have deleted the checkpoint that the attempt was restoring. A real error recurs in
+// the next attempt.
+func (d *Detector) Yields(ctx context.Context, txns *txsink.Transactions, err error) bool {
+	if c := d.opts.Settings.Cluster; c == nil || !c.Ephemeral || txns == nil || !failure.NeedsIntervention(err) {
+		return false
+	}
+	if _, ok := errors.AsType[*failure.AnotherInstanceError](err); ok {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, d.opts.Settings.Timeouts.Start)
+	defer cancel()
+	taken, _, err := txns.TakenOver(ctx)
+	return err == nil && complete(taken)
+}
+
+// errStandbyStopped ends a standby.
+var errStandbyStopped = errors.New("shutdown was requested while another cluster ran the job")
+
+const standbyReason = "another cluster or instance runs the job; waiting until the clusters merge or the other one stops"
+
+// AwaitAlone returns nil when no other instance is active any more. It fences nothing meanwhile, so
+// the other cluster keeps working.
+func (d *Detector) AwaitAlone(ctx context.Context, txns *txsink.Transactions) error {
+	s := d.opts.Settings
+	s.Logger.Warn(standbyReason)
+	d.opts.Status.SetState(jobstatus.Recovering, standbyReason)
+	d.alone = false
+	// The last request of this cluster may have fenced the other one, which then restarts.
+	period := restartSilence(s) + WatchPeriod(s)
+	for {
+		// Activity would return at once between two attempts of the other cluster.
+		before, err := txns.States(ctx)
+		what := ""
+		if err == nil {
+			what, err = watchFrom(ctx, txns, before, period, d.opts.Shutdown)
+		}
+		switch {
+		case d.opts.Shutdown.Requested():
+			return errStandbyStopped
+		case err != nil:
+			return ctx.Err() // otherwise the next attempt reports the error and checks again
+		case what == "":
+			d.alone = true
+			return nil
+		}
+		if err := sleep.For(ctx, standbyPause); err != nil {
+			return err
+		}
+	}
+}
+
+// standbyPause limits the requests of a cluster that waits for a long time.
+const standbyPause = 5 * pollInterval

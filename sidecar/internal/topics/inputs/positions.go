@@ -1,0 +1,118 @@
+package inputs
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+// Node returns the source of g to which a name in a plan or a position belongs, or nil.
+func Node(g *topology.Graph, name string) *topology.SourceNode {
+	name = subscription.SourceOf(name)
+	if i := slices.IndexFunc(g.Sources, func(s topology.SourceNode) bool { return s.Name == name }); i >= 0 {
+		return &g.Sources[i]
+	}
+	return nil
+}
+
+// Continues reports whether a source of g continues from p.
+func Continues(g *topology.Graph, p record.Position) bool {
+	node := Node(g, p.Source)
+	return node != nil && node.Reads(p.Topic)
+}
+
+// Resuming returns the sources of g that continue from one of the positions. Their start no longer
+// applies, so a topic that is new to them is read from its beginning.
+func Resuming(g *topology.Graph, positions []record.Position) map[string]bool {
+	resuming := map[string]bool{}
+	for _, p := range positions {
+		if name := subscription.SourceOf(p.Source); !resuming[name] && Continues(g, p) {
+			resuming[name] = true
+		}
+	}
+	return resuming
+}
+
+// ForConsumer converts the sources of a plan that starts at the given positions.
+func ForConsumer(s *settings.Settings, planned []topology.Source, positions []record.Position) (list []consumer.Source) {
+	resuming := Resuming(s.Graph, positions)
+	for _, source := range planned {
+		node := Node(s.Graph, source.Name)
+		if resuming[node.Name] {
+			source.Start = topology.Start{}
+		}
+		list = append(list, consumer.Source{
+			Name: source.Name, Topic: source.Topic, Start: StartOf(source.Start), AcceptLoss: settings.AcceptsLoss(s, source.Name),
+			Discovered: node.TopicPattern != "",
+		})
+	}
+	return list
+}
+
+// StartOf returns the earliest offset for a group and for a relative start, whose offsets arrive
+// as positions.
+func StartOf(s topology.Start) int64 {
+	switch {
+	case s.Latest:
+		return consumer.StartLatest
+	case s.At.UnixMilli() < 0: // Kafka has no earlier timestamps, and -1 would mean the end
+		return consumer.StartEarliest
+	}
+	return consumer.StartAt(s.At)
+}
+
+// CheckNames fails if a source reads none of the topics in which it has positions, or if a topic
+// is read under another source's name than before. Both are probably mistakes.
+func CheckNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
+	resuming := Resuming(s.Graph, positions)
+	for _, p := range positions {
+		if node := Node(s.Graph, p.Source); node != nil && node.File == nil && !resuming[node.Name] && !settings.AcceptsLoss(s, node.Name) {
+			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: cmp.Or(node.Topic, node.TopicPattern)}
+		}
+	}
+	return consumer.Renamed(ForConsumer(s, planned, positions), positions)
+}
+
+// CheckStoredNames is CheckNames without brokers. It assumes that the topics of the positions exist.
+func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
+	plan, err := StoredPlan(s, positions, 1)
+	if err != nil {
+		return err
+	}
+	return CheckNames(s, plan.Sources, positions)
+}
+
+// StoredPlan returns the plan of a job that continues from the positions, without asking brokers. It
+// assumes that every topic has one partition. written are the topics for the patterns of sinks.
+func StoredPlan(s *settings.Settings, positions []record.Position, subtasks int, written ...checkpoint.Topic) (*topology.Plan, error) {
+	inputs, outputs := s.Graph.Topics()
+	partitions := topology.Partitions{}
+	for _, topic := range slices.Concat(inputs, outputs) {
+		partitions[topic] = 1
+	}
+	for _, p := range positions {
+		partitions[p.Topic] = 1
+	}
+	for _, t := range written {
+		if s.Graph.SinkOf(t.Topic) != nil {
+			partitions[t.Topic] = 1
+		}
+	}
+	plan, err := topology.NewPlan(s.Graph, partitions, subtasks)
+	if err != nil {
+		return nil, err
+	}
+	plan.KeepSourceNames(positions)
+	return plan, nil
+}
+
+// Local returns the positions in the job's own Kafka cluster.
+func Local(positions []record.Position) []record.Position {
+	return slices.DeleteFunc(slices.Clone(positions), func(p record.Position) bool { return subscription.IsRemote(p.Topic) })
+}

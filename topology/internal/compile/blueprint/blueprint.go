@@ -1,0 +1,332 @@
+package blueprint
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed pipeline can take over. It depends on
+// neither partitions nor parallelism.
+type Blueprint struct {
+	Sources   []SourceBlueprint   `json:"sources"`
+	Operators []OperatorBlueprint `json:"operators"`
+	Sinks     []SinkBlueprint     `json:"sinks"`
+	// Times has the type of each field that a source declares as a time, by SOURCE.FIELD.
+	Times map[string]string `json:"times,omitempty"`
+	// Backfill is set in a checkpoint that was taken during a backfill.
+	Backfill *backfill.Work `json:"backfill,omitempty"`
+	// SQLRules is that of the spec.
+	SQLRules int `json:"sql_rules,omitempty"`
+	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
+	// windows must not get a type that a value may fail. Compare gives that state up.
+	Unconverted []string `json:"-"`
+	// Cutoffs is stored with the operators; see cutoffsEntry.
+	Cutoffs cutoff.ByOperator `json:"-"`
+
+	// graph is nil in a parsed blueprint.
+	graph *dag.Graph
+	// pickers is the result of ColumnPickers.
+	pickers []string
+	// lacking is stored with the operators; see lackingEntry.
+	lacking Lacking
+	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
+	removed []string
+	// loading names the sources for which Loading is true.
+	loading []string
+}
+
+// SourceBlueprint is a topic that is read.
+type SourceBlueprint struct {
+	Name   string `json:"name"`
+	Topic  string `json:"topic"`
+	Format string `json:"format"`
+	// TopicPattern selects the topics if Topic is empty.
+	TopicPattern string `json:"topic_pattern,omitempty"`
+	// File tells how a source without topics reads its file.
+	File string `json:"file,omitempty"`
+}
+
+// OperatorBlueprint is one operator.
+type OperatorBlueprint struct {
+	Name string   `json:"name"`
+	From []string `json:"from"`
+	Does string   `json:"does"`
+	// Key is what the records are keyed by, and is empty for an operator without state. State
+	// describes the state of an aggregate.
+	Key   string            `json:"key,omitempty"`
+	State *aggregate.Layout `json:"state,omitempty"`
+	// KeyMeans is the key in the words of the sources; earlier versions did not note it.
+	KeyMeans string `json:"key_means,omitempty"`
+	// Previously is a name that the operator had before.
+	Previously string `json:"previously,omitempty"`
+	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
+	KeyForm int `json:"key_form,omitempty"`
+	// StateForm is SecondStateForm or 0. Plan.Blueprint sets it, and it overrides the form in State
+	// and StateSpec. A release without form 2 refuses a blueprint with this member.
+	StateForm int `json:"state_form,omitempty"`
+	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
+	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
+	StateKind string            `json:"state_kind,omitempty"`
+	StateSpec json.RawMessage   `json:"state_spec,omitempty"`
+	StateArgs map[string]string `json:"state_args,omitempty"`
+	// Mirrors names the operators that hold the tables from which this state is made. Their state and
+	// this one can only continue together.
+	Mirrors []string `json:"mirrors,omitempty"`
+	// Kept lists, for each input, the only fields that the stored records are sure to have. It is set
+	// only with optimizer.prune_state. A nil element stands for whole records.
+	Kept [][]string `json:"kept,omitempty"`
+	// Times names the entries of Blueprint.Times whose form the state depends on.
+	Times []string `json:"times,omitempty"`
+	// PrimaryKey has the columns under which the rows of a source are stored. It is nil for Kafka
+	// keys. A release that knows only Kafka keys refuses a blueprint with this member.
+	PrimaryKey []string `json:"primary_key,omitempty"`
+}
+
+// SinkBlueprint is a topic that is written.
+type SinkBlueprint struct {
+	Name   string   `json:"name"`
+	Topic  string   `json:"topic"`
+	From   []string `json:"from"`
+	Format string   `json:"format"`
+	// Deliver is true if the sink delivers. The endpoint may change, and is not stored.
+	Deliver bool `json:"deliver,omitempty"`
+	// TableKey is the key expression of a sink that writes a table, if it has one.
+	TableKey string `json:"table_key,omitempty"`
+	// Routed is true for a sink with topic_from. Topic then describes the choice.
+	Routed bool `json:"routed,omitempty"`
+}
+
+// Of describes g.
+func Of(g *dag.Graph) *Blueprint {
+	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
+	for _, s := range g.Sources {
+		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern, s.File.Describe()})
+		if s.Rows != nil {
+			rows := ofStage(s.Rows, s.Name, "", []string{s.Name})
+			rows.PrimaryKey = s.Decoding.PrimaryKey()
+			b.Operators = append(b.Operators, rows)
+		}
+	}
+	for i := range g.Operators {
+		b.Operators = appendBlueprints(g, b.Operators, &g.Operators[i])
+		b.pickers = append(b.pickers, columnPickers(&g.Operators[i])...)
+	}
+	for i := range b.Operators {
+		b.Operators[i].Kept = g.Logical.Marks(b.Operators[i].Name).Stored
+	}
+	for i := range g.Sinks {
+		s := &g.Sinks[i]
+		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Deliver != nil, tableKey(s), s.Route != nil})
+	}
+	return b
+}
+
+// GraphOf returns the graph that b describes, and nil for a parsed blueprint.
+func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
+
+// VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
+func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
+
+// WithOperatorsOf returns a copy of b that describes the operators of a recompiled graph.
+func WithOperatorsOf(b *Blueprint, g *dag.Graph) *Blueprint {
+	respelled, other := *b, Of(g)
+	respelled.Operators, respelled.pickers = other.Operators, other.pickers
+	return &respelled
+}
+
+func tableKey(s *dag.SinkNode) string {
+	for _, in := range s.Inputs {
+		if in.Shape.Table && in.Key != nil {
+			return in.Key.Program.Source()
+		}
+	}
+	return ""
+}
+
+// appendBlueprints appends the descriptions of o and of its stages.
+func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNode) []OperatorBlueprint {
+	if o.Order != nil {
+		list = append(list, ofStage(o.Order, o.Name, o.Previously, o.From))
+	}
+	stored := OperatorBlueprint{
+		Name: o.Name, From: o.Inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
+	}
+	stored.Times = scalar.DeclaredTimes(o.Compared...)
+	if o.Stored.Spec != nil {
+		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
+		if kind := o.Compiled.StateKind; kind != "" {
+			stored.StateKind += dag.KindSeparator + kind
+		}
+		stored.Mirrors = slices.Clone(g.Merged(o.Inputs()).Stores)
+	}
+	list = append(list, stored)
+	if sequence := o.NeededSequence(); sequence != nil {
+		list = append(list, ofStage(sequence, o.Name, o.Previously, []string{o.Name}))
+	}
+	if o.Rows == nil {
+		return list
+	}
+	if o.Merge != nil {
+		merge := ofStage(o.Merge, o.Name, o.Previously, []string{o.Name})
+		merge.Mirrors = []string{o.Name}
+		list = append(list, merge)
+	}
+	rows := ofStage(o.Rows, o.Name, o.Previously, []string{o.Name})
+	if o.Compiled.MakesTable {
+		rows.Mirrors = []string{o.Name}
+	}
+	return append(list, rows)
+}
+
+// declaredTimes returns Blueprint.Times, which is nil if it would be empty.
+func declaredTimes(g *dag.Graph) (times map[string]string) {
+	for _, s := range g.Sources {
+		for _, f := range s.Decoding.DeclaredTimes() {
+			if times == nil {
+				times = map[string]string{}
+			}
+			times[s.FieldName(f.Name)] = schemas.DeclaredName(f.Type)
+		}
+	}
+	return times
+}
+
+// Text is the form in which a blueprint is kept.
+func (b *Blueprint) Text() string {
+	text, _ := json.Marshal(b.packCutoffs().packLacking()) // nothing in it can fail to be written
+	return string(text)
+}
+
+// ErrVersion means that another version of Weir wrote the description of a pipeline, with more in it than this one knows.
+var ErrVersion = errors.New("use the version of Weir that wrote it")
+
+// ParseBlueprint reads what Text returned, of this version or one before. It refuses what it does not know, with ErrVersion: state of which half is
+// understood would be lost without a word.
+func ParseBlueprint(text []byte) (*Blueprint, error) {
+	b := new(Blueprint)
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	if err := d.Decode(b); err != nil {
+		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
+	}
+	if err := errors.Join(b.checkSQLRules(), b.unpackLacking(), b.unpackCutoffs()); err != nil {
+		return nil, err
+	}
+	if w := b.Backfill; w != nil && w.Version != backfill.Version {
+		return nil, fmt.Errorf("the unfinished backfill has the unknown version %d: %w", w.Version, ErrVersion)
+	}
+	for _, o := range b.Operators {
+		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
+			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
+		}
+		if o.StateForm != 0 && o.StateForm != SecondStateForm {
+			return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, ErrVersion)
+		}
+	}
+	return b, nil
+}
+
+// NoteOffsets tells a stored blueprint that its checkpoint has offsets of a source. A checkpoint keeps
+// the offsets of a source that was removed earlier, and that source continues from them if it returns.
+func (b *Blueprint) NoteOffsets(source string) {
+	if s := b.Source(source); s == nil || s.File != "" {
+		b.removed = dag.AppendNew(b.removed, source)
+	}
+}
+
+// NoteClocks tells a stored blueprint how far its checkpoint has read the tables with event time.
+func (b *Blueprint) NoteClocks(positions []record.Position) {
+	for _, p := range positions {
+		if c := p.Clock; c.Timed && c.Greatest != record.NoTime && p.Offset < c.InitialEnd {
+			b.loading = dag.AppendNew(b.loading, subscription.SourceOf(p.Source))
+		}
+	}
+}
+
+// Loading reports whether a table with event time has read only a part of its initial rows.
+func Loading(b *Blueprint, source string) bool { return slices.Contains(b.loading, source) }
+
+// Resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
+func Resumes(b *Blueprint, source string) bool {
+	s := b.Source(source)
+	return s != nil && s.File == "" || slices.Contains(b.removed, source)
+}
+
+// Reaches reports whether the results of a source or an operator reach one of the streams of b.
+func Reaches(b *Blueprint, origin string, streams []string) bool {
+	return slices.Contains(Skipping(b, streams, func(o *OperatorBlueprint) bool { return o.Name != origin }), origin)
+}
+
+// Skipping replaces each stream whose operator skip reports true for by the inputs of that operator.
+// It visits each stream once.
+func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool) (origins []string) {
+	all := slices.Clone(streams)
+	for i := 0; i < len(all); i++ {
+		o := b.Operator(all[i])
+		if o == nil || !skip(o) {
+			origins = append(origins, all[i])
+			continue
+		}
+		for _, name := range o.From {
+			all = dag.AppendNew(all, name)
+		}
+	}
+	return origins
+}
+
+// Predecessor returns the operator of b that one of a later pipeline continues, or nil.
+func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
+	was := b.Operator(name)
+	// Once the state has gone on under its new name, there is none under the old one.
+	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {
+		return old
+	}
+	return was
+}
+
+// Operator returns the operator or stage with the given name, or nil.
+func (b *Blueprint) Operator(name string) *OperatorBlueprint {
+	for i := range b.Operators {
+		if b.Operators[i].Name == name && name != "" {
+			return &b.Operators[i]
+		}
+	}
+	return nil
+}
+
+// Source returns the source with the given name, or nil.
+func (b *Blueprint) Source(name string) *SourceBlueprint {
+	if i := slices.IndexFunc(b.Sources, func(s SourceBlueprint) bool { return s.Name == name }); i >= 0 {
+		return &b.Sources[i]
+	}
+	return nil
+}
+
+// ofStage describes the state of the stage as that of an operator.
+func ofStage(s *dag.StageNode, owner, previously string, from []string) OperatorBlueprint {
+	spec, _ := json.Marshal(s.State) // nothing in it can fail to be written
+	b := OperatorBlueprint{
+		Name: owner + s.Suffix, From: from, Does: s.Does, Key: s.In.KeyedBy(), KeyMeans: dag.Meaning(&s.In, dag.RecordKey),
+		KeyForm: CanonicalKeyForm, StateKind: s.State.Kind, StateSpec: spec,
+	}
+	if s.Role == dag.RoleRows {
+		b.Times = scalar.DeclaredTimes(s.In.Types.Key, s.In.Types.Value)
+	}
+	if previously != "" {
+		b.Previously = previously + s.Suffix
+	}
+	return b
+}

@@ -1,0 +1,32 @@
+package blueprint
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ColumnPickers returns the columnPickers of all operators. A parsed blueprint has none.
+func ColumnPickers(b *Blueprint) []string { return b.pickers }
+
+// columnPickers returns the expressions of o that pick a column of a row by a computed name, such as
+// value[name]. They may read any column, but their stored meanings do not list the columns.
+func columnPickers(o *dag.OperatorNode) (sources []string) {
+	for _, p := range o.Programs() {
+		in := &o.In
+		if right := o.KeyOf(verb.Right); right != nil && right.Program == p {
+			in = &o.Sides[verb.Right].Shape
+		}
+		if p != nil && in.Format == format.Row && picksColumn(p) {
+			sources = append(sources, p.Source())
+		}
+	}
+	return sources
+}
+
+func picksColumn(p *expression.Program) bool {
+	return slices.Contains(p.Inputs(), dag.WholeValue) && !dag.AllOfValue.MatchString(p.Source())
+}

@@ -1,0 +1,70 @@
+package blueprint
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// SecondStateForm is OperatorBlueprint.StateForm for the state that dag.SecondForm describes.
+const SecondStateForm = 2
+
+// HasState reports whether the operator has keyed state.
+func (o *OperatorBlueprint) HasState() bool { return o.State != nil || o.StateKind != "" }
+
+// StateVerb returns the verb that the operator's state belongs to.
+func (o *OperatorBlueprint) StateVerb() string {
+	if o.State != nil {
+		return dag.LayoutVerb
+	}
+	return o.StateKind
+}
+
+// UnknownVerbError means that stored state belongs to a verb that this binary does not have.
+type UnknownVerbError struct {
+	Operator, Verb string
+}
+
+// Error names the verb and the fix.
+func (e *UnknownVerbError) Error() string {
+	return fmt.Sprintf("operator %s has state of the verb %s, which this binary does not have; use a binary that includes that verb",
+		e.Operator, e.Verb)
+}
+
+// StateOf decodes the state description of o with the verbs of r. It is nil if o has no state.
+func StateOf(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
+	state, err := decodeState(r, o)
+	if err != nil || o.StateForm == 0 {
+		return state, err
+	}
+	if state = dag.SecondForm(state); state == nil {
+		return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, ErrVersion)
+	}
+	return state, nil
+}
+
+// decodeState is StateOf without regard to StateForm.
+func decodeState(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
+	if o.State != nil {
+		return o.State, nil
+	}
+	if o.StateKind == "" {
+		return nil, nil
+	}
+	name, kind, _ := strings.Cut(o.StateKind, dag.KindSeparator)
+	v := r.Find(name)
+	if stage.IsKind(o.StateKind) {
+		v = &verb.Verb{Property: verb.Property{Name: o.StateKind}, NewState: func() verb.State { return new(stage.State) }}
+	}
+	if v == nil {
+		return nil, &UnknownVerbError{Operator: o.Name, Verb: o.StateKind}
+	}
+	state, err := dag.DecodeState(v, kind, o.StateSpec)
+	if err != nil {
+		return nil, fmt.Errorf("operator %s has state of another version of the verb %s: %w", o.Name, v.Name, err)
+	}
+	return state, nil
+}

@@ -1,0 +1,137 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A branch is a node of the graph, called OPERATOR.BRANCH, that selects results of its operator by
+// their record.Record.Side.
+
+const maxBranches = 64
+
+// stepSuffixes follow the name of an operator in the names of its stages and steps.
+var stepSuffixes = []string{"changes", "from", "key", "left", "main", "merge", "number", "order", "reject", "right", "rows"}
+
+// checkBranches reports the names that a branch cannot have.
+func (v *verbCompilation) checkBranches() {
+	var names []string
+	for _, a := range v.node.Compiled.Branches {
+		switch {
+		case !dag.BranchName.MatchString(a.Text):
+			v.errorf(a, "%q is not a valid name, expected letters, digits, underscore and dash, not starting with a digit", a.Text)
+		case slices.Contains(stepSuffixes, a.Text):
+			v.errorf(a, "%s.%s is reserved for a step of the operator, expected a name other than %s", v.node.Name, a.Text, strings.Join(stepSuffixes, ", "))
+		case slices.Contains(names, a.Text):
+			v.errorf(a, "%s is listed twice", a.Text)
+		case len(names) == maxBranches:
+			v.errorf(a, "an operator has at most %d branches", maxBranches)
+		}
+		names = append(names, a.Text)
+	}
+}
+
+// addBranches adds the branches of a compiled operator to the graph.
+func (c *compilation) addBranches(o *dag.OperatorNode) {
+	shape := o.Out
+	shape.Table = shape.Table && o.PassesTable() // table: true applies to the main output
+	compiled := verb.Compiled{PassesValues: true, Traits: verb.Traits{
+		Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true, OpaqueValues: true,
+	}}
+	if o.Compiled.Tables == verb.RowByRow { // a record has one result at most, which needs no number
+		compiled.Tables = verb.RowByRow
+	}
+	for i, a := range o.Compiled.Branches {
+		node := dag.OperatorNode{Compiled: compiled, Branch: true, Unpacks: o.Unpacks, OperatorView: dag.OperatorView{
+			Name: o.Name + "." + a.Text, From: []string{o.Name}, Verb: "branch", Does: "take the branch " + a.Text,
+			In: shape, Out: shape, New: SelectSide(uint8(i + 1)),
+		}}
+		node.Op = logical.Filter
+		c.streams[node.Name] = &shape
+		c.graph.AddOperator(node)
+	}
+}
+
+// requireReaders reports the outputs of verb.Compiled.NeedReaders that nothing reads.
+func (c *compilation) requireReaders() {
+	if len(c.faults) > 0 { // the reader may be the operator at fault
+		return
+	}
+	var read []string
+	for i := range c.graph.Operators {
+		if o := &c.graph.Operators[i]; !o.Branch {
+			read = append(read, o.Inputs()...)
+		}
+	}
+	for i := range c.graph.Sinks {
+		read = append(read, c.graph.Sinks[i].From...)
+	}
+	for i := range c.graph.Operators {
+		o := &c.graph.Operators[i]
+		for _, need := range o.Compiled.NeedReaders {
+			if name := strings.TrimSuffix(o.Name+"."+need.Output.Text, "."); !slices.Contains(read, name) {
+				c.fault(need.Output.Path, "nothing reads %s, so its records would be lost; add a sink or an operator with from: %[1]s, or %s", name, need.Otherwise)
+			}
+		}
+	}
+}
+
+// refuseRejoinedTables reports a topic that gets several outputs of an operator that splits a table.
+// A row that moves is deleted in one of them, and that tombstone could follow the new row.
+func (c *compilation) refuseRejoinedTables() {
+	if len(c.faults) > 0 {
+		return
+	}
+	first := map[[2]string]string{} // the first stream, by topic and splitting operator
+	for _, sink := range c.graph.Sinks {
+		for _, from := range sink.From {
+			for _, splitter := range c.graph.Stream(from).Lineage.Splitters {
+				way := [2]string{sink.TopicLabel(), splitter}
+				if other, taken := first[way]; taken {
+					c.fault("sinks."+sink.Name+".from", "%s and %s are parts of the table that %s splits, and a tombstone of one could delete "+
+						"a row of the other in %s; use a topic for each, or one branch for both", other, from, splitter, sink.TopicLabel())
+					break
+				}
+				first[way] = from
+			}
+		}
+	}
+}
+
+// unknownBranch reports a name of the form OPERATOR.BRANCH that no operator has declared.
+func (c *compilation) unknownBranch(path, name string) {
+	owner, branch := stepname.Split(name)
+	if c.streams[owner] == nil { // a fault of the operator leaves its branches unknown
+		return
+	}
+	var names []string
+	if o := c.graph.Operator(owner); o != nil {
+		for _, a := range o.Compiled.Branches {
+			names = append(names, a.Text)
+		}
+	}
+	if len(names) == 0 {
+		c.fault(path, "there is no source or operator called %q, and %s has no branches", name, owner)
+		return
+	}
+	c.fault(path, "%s has no branch %q%s", owner, branch, args.OneOf(branch, names))
+}
+
+// SelectSide builds the operator that passes on only the results of one branch.
+func SelectSide(side uint8) func(dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		return step.NewEach(verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {
+			selected := r.Side == side
+			r.Side = 0
+			return selected, nil
+		}), ctx.Reject), nil
+	}
+}

@@ -1,0 +1,264 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/rewrite"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Compile checks a spec with the verbs of r. It returns a graph, or else all faults.
+func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
+	c := compilation{
+		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places}, schemas: resolver,
+		streams: map[string]*format.Shape{},
+	}
+	resolver.Errorf, c.graph.SQLRules = c.errorf, spec.SQLRules
+	c.names()
+	c.sources()
+	c.operators()
+	c.sinks()
+	c.checkFilesFit()
+	c.loops()
+	c.patternLoops()
+	c.requireLatePolicies()
+	c.refusePreloadedStreams()
+	c.requireReaders()
+	c.refuseRejoinedTables()
+	c.refuseRejoinedRoutes()
+	c.refuseRoutedReadBack()
+	c.checkTimeComparisons()
+	if len(c.faults) > 0 {
+		return nil, c.faults
+	}
+	c.graph.Complete()
+	c.graph.Logical = logicalPlan(c.graph)
+	c.markUnreadColumns()
+	c.skipUnreadFields()
+	followChangeEvents(c.graph)
+	connectCopies(c.graph)
+	c.graph.Explanation = rewrite.Apply(c.graph.Logical, rewrite.Options{NoRules: spec.NoRules, PruneState: spec.PruneState})
+	return c.graph, nil
+}
+
+// compilation gathers the graph and the faults of one spec.
+type compilation struct {
+	spec   written.Spec
+	graph  *dag.Graph
+	faults []written.Fault
+	// schemas loads the schemas of sources and sinks.
+	schemas *schemas.Resolver
+	// streams are the shapes of sources and operators done so far; nil where a fault leaves the shape unknown, so that
+	// one fault does not cause others downstream.
+	streams map[string]*format.Shape
+	known   []string
+}
+
+func (c *compilation) fault(path, message string, values ...any) {
+	c.faults = append(c.faults, written.Fault{Path: path, Message: fmt.Sprintf(message, values...)})
+}
+
+// names finds names that are used twice among sources and operators, and among sinks.
+func (c *compilation) names() {
+	for _, s := range c.spec.Sources {
+		c.known = append(c.known, s.Name)
+	}
+	for _, o := range c.spec.Operators {
+		if slices.Contains(c.known, o.Name) {
+			c.fault("operators."+o.Name, "the name is taken by a source, expected another")
+		}
+		c.known = append(c.known, o.Name)
+	}
+	if len(c.spec.Sources) == 0 {
+		c.fault("sources", "is empty, expected at least one topic to read")
+	}
+	if len(c.spec.Sinks) == 0 && c.spec.SQLRules == 0 { // a script may insert only into blackhole
+		c.fault("sinks", "is empty, expected at least one topic to write")
+	}
+}
+
+func (c *compilation) sources() {
+	for _, s := range c.spec.Sources {
+		path := "sources." + s.Name
+		if c.fileSource(path, s) {
+			continue
+		}
+		shape, ok := c.sourceShape(path, s)
+		node := dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}}
+		c.sourceTopics(path, s, &node)
+		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
+			node.OnError = *p
+		}
+		ok = c.sourceDecoding(path, s, &node) && ok
+		c.sourceTime(path, s.Time, &node)
+		c.sourceTable(path, s, &node)
+		node.OnLate = c.latePolicy(path, s)
+		c.graph.AddSource(node)
+		c.streams[s.Name] = nil
+		if ok {
+			c.streams[s.Name] = &node.Shape
+		}
+	}
+}
+
+func (c *compilation) sourceShape(path string, s written.SourceSpec) (format.Shape, bool) {
+	f, ok := c.format(path, s.Format)
+	shape := format.Shape{Format: f}
+	if len(s.Fields) > 0 && f != format.JSON && ok {
+		c.fault(path+".fields", "format %s has no fields, expected format: json", f)
+	}
+	for _, field := range s.Fields {
+		t, err := schemas.ParseDeclared(field.Text)
+		if err != nil {
+			c.fault(path+".fields."+field.Name, "%v", err)
+			ok = false
+		}
+		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: scalar.Storage(t)})
+		shape.Types.Value = scalar.With(shape.Types.Value, t, field.Name)
+	}
+	return shape, ok
+}
+
+// policy reads on_error and dead_letter; nil where neither is given.
+func (c *compilation) policy(path, onError, topic string) *dag.ErrorPolicy {
+	i := slices.Index(dag.Policies(), onError)
+	switch {
+	case onError == "" && topic == "":
+		return nil
+	case onError != "" && i < 0:
+		c.fault(path+".on_error", "%q is not an error policy%s", onError, args.OneOf(onError, dag.Policies()))
+	case dag.Policy(i) == dag.DeadLetter && topic == "":
+		c.fault(path+".dead_letter", "is missing, expected the topic for the records that on_error: dead_letter rejects")
+	case dag.Policy(i) != dag.DeadLetter && topic != "":
+		c.fault(path+".dead_letter", "has no effect without on_error: dead_letter")
+	}
+	return &dag.ErrorPolicy{Policy: dag.Policy(max(i, 0)), Topic: topic}
+}
+
+// inputs resolves from to the one shape that the streams have. It is nil where a fault, here or upstream, leaves it open.
+func (c *compilation) inputs(path string, from []string) *format.Shape {
+	var shape *format.Shape
+	complete := true
+	for i, in := range c.eachInput(path, from) {
+		switch {
+		case in == nil:
+			complete = false
+		case shape == nil:
+			shape = in
+		default:
+			both := merge(shape, in)
+			if both == nil {
+				c.fault(fmt.Sprintf("%s.from[%d]", path, i),
+					"%s has %v, and %s has %v; expected the same fields in the same order: align them with a map", from[0], shape, from[i], in)
+				return nil
+			}
+			shape = both
+		}
+	}
+	if !complete {
+		return nil
+	}
+	return shape
+}
+
+// eachInput checks from, and returns the shape of each stream. A shape is nil after a fault.
+func (c *compilation) eachInput(path string, from []string) (shapes []*format.Shape) {
+	if len(from) == 0 {
+		c.fault(path+".from", "is missing, expected the name of a source or an operator")
+	}
+	for i, name := range from {
+		at := path + ".from"
+		if len(from) > 1 {
+			at = fmt.Sprintf("%s[%d]", at, i)
+		}
+		if slices.Contains(from[:i], name) {
+			c.fault(at, "%s is listed twice, which would duplicate its records", name)
+		}
+		shapes = append(shapes, c.input(at, name))
+	}
+	return shapes
+}
+
+func (c *compilation) input(path, name string) *format.Shape {
+	switch {
+	case slices.Contains(c.known, name), c.streams[name] != nil:
+	case slices.Contains(c.known, stepname.Owner(name)):
+		c.unknownBranch(path, name)
+	default:
+		c.fault(path, "there is no source or operator called %q%s", name, nearest.Hint(name, c.known))
+	}
+	return c.streams[name]
+}
+
+// merge returns the shape of two streams in one, nil where there is none.
+func merge(a, b *format.Shape) *format.Shape {
+	both := *a
+	if both.Types = a.Types.Or(b.Types); a.Same(b) {
+		return &both
+	}
+	both.By, both.Made = a.EitherBy(b), dag.Either(a, b)
+	both.Objects = commonObjects(a, b)
+	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table
+	if a.Key != b.Key {
+		both.Key = row.Column{}
+	}
+	if a.Format != b.Format {
+		return nil
+	}
+	if a.Format == format.JSON {
+		both.Fields.Columns = slices.DeleteFunc(slices.Clone(a.Fields.Columns),
+			func(column row.Column) bool { return !slices.Contains(b.Fields.Columns, column) })
+		return &both
+	}
+	if !slices.Equal(a.Fields.Columns, b.Fields.Columns) {
+		return nil
+	}
+	return &both
+}
+
+// commonObjects returns the objects that both shapes have. One whose members differ may have any.
+func commonObjects(a, b *format.Shape) map[string]row.Schema {
+	objects := map[string]row.Schema{}
+	for path, members := range a.Objects {
+		if other, ok := b.Objects[path]; ok && slices.Equal(members.Columns, other.Columns) {
+			objects[path] = members
+		} else if ok {
+			objects[path] = row.Schema{}
+		}
+	}
+	return objects
+}
+
+// loops refuses a sink or dead letters that go to a topic which a source reads: the job would feed itself for ever.
+func (c *compilation) loops() {
+	refuse := func(path, topic string) {
+		for _, source := range c.spec.Sources {
+			if topic == source.Topic && topic != "" {
+				c.fault(path, "source %s reads %s as well and the job would feed itself, expected another topic", source.Name, topic)
+			}
+		}
+	}
+	for _, s := range c.spec.Sinks {
+		refuse("sinks."+s.Name+".topic", s.Topic)
+		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
+			refuse("sinks."+s.Name+".topics", listed.Text)
+		}
+	}
+	for _, s := range c.spec.Sources {
+		refuse("sources."+s.Name+".dead_letter", s.DeadLetter)
+		refuse("sources."+s.Name+".late_topic", s.LateTopic)
+	}
+	for _, o := range c.spec.Operators {
+		refuse("operators."+o.Name+".dead_letter", o.DeadLetter)
+	}
+}

@@ -1,0 +1,141 @@
+package check
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+)
+
+// copiedTypes finds the type that a field has in its source, if operators have only copied it. The
+// type is nil for a computed field, and where several paths give different types.
+//
+// The rules are frozen, because sinks have registered schemas from their results: value["at"] is a
+// string there even if at is a timestamp. New code uses format.Shape.Types. The types are no part of
+// dag.Lineage, because a source may learn them from its records while the job runs.
+type copiedTypes struct {
+	graph *dag.Graph
+	// known holds the types so far, by stream and name.
+	known map[[2]string]*schema.Type
+}
+
+func copiedTypesOf(g *dag.Graph) *copiedTypes { return &copiedTypes{g, map[[2]string]*schema.Type{}} }
+
+// common returns the type that name has in all streams. It calls derive once for each stream and name.
+func (c *copiedTypes) common(streams []string, name string, derive func(stream string) *schema.Type) *schema.Type {
+	var types []*schema.Type
+	for _, stream := range streams {
+		at := [2]string{stream, name}
+		if _, ok := c.known[at]; !ok {
+			c.known[at] = derive(stream)
+		}
+		if c.known[at] == nil { // each further stream could lead to other names upstream
+			return nil
+		}
+		types = append(types, c.known[at])
+	}
+	return commonType(types)
+}
+
+// fieldType returns the type of a path into the values of streams.
+func (c *copiedTypes) fieldType(streams []string, path string) *schema.Type {
+	return c.common(streams, dag.WholeValue+"."+path, func(stream string) *schema.Type {
+		if o := c.graph.Operator(stream); o != nil {
+			return c.resultType(o, path)
+		}
+		if d := c.graph.Source(stream).Decoding; d != nil {
+			return schemas.At(d.KnownType(), path)
+		}
+		return nil
+	})
+}
+
+// keyType returns the type of the keys of streams.
+func (c *copiedTypes) keyType(streams []string) *schema.Type {
+	return c.common(streams, dag.RecordKey, func(stream string) *schema.Type {
+		switch o := c.graph.Operator(stream); {
+		case o == nil && c.graph.Source(stream).Decoding != nil:
+			return c.graph.Source(stream).Decoding.KeyType
+		case o == nil, o.Compiled.KeyMeans != "", o.Sides != nil:
+			return nil
+		case o.Key != nil:
+			return c.nameType(o.From, o.Key.String())
+		default:
+			return c.keyType(o.From)
+		}
+	})
+}
+
+// nameType returns the type of an expression over streams, if it is the key or a path.
+func (c *copiedTypes) nameType(streams []string, name string) *schema.Type {
+	if name == dag.RecordKey {
+		return c.keyType(streams)
+	}
+	first, _, _ := strings.Cut(name, ".")
+	if path, ofValue := strings.CutPrefix(name, dag.WholeValue+"."); ofValue || !expression.Attribute(first) {
+		return c.fieldType(streams, path)
+	}
+	return nil
+}
+
+// inputType is nameType for an expression of the verb of o.
+func (c *copiedTypes) inputType(o *dag.OperatorNode, name string) *schema.Type {
+	switch side, path := expression.SideOf(name); {
+	case o.Sides != nil && side >= 0:
+		return c.fieldType(o.Sides[side].From, path)
+	case o.Sides != nil:
+		return nil
+	case name == dag.RecordKey && o.Key != nil:
+		name = o.Key.String()
+	}
+	return c.nameType(o.From, name)
+}
+
+// resultType is fieldType for the results of o.
+func (c *copiedTypes) resultType(o *dag.OperatorNode, path string) *schema.Type {
+	column, _, _ := strings.Cut(path, ".")
+	switch {
+	case path == o.Out.Key.Name && o.Out.Fields.Index(path) < 0:
+		return c.keyType([]string{o.Name})
+	case o.Compiled.PassesValues:
+		return c.fieldType(o.From, path)
+	case o.Compiled.Output.Edits != nil:
+		return c.editedType(o, path)
+	}
+	i := slices.IndexFunc(o.Outputs, func(out dag.OutputField) bool { return out.Name == column })
+	if i < 0 || len(o.Outputs[i].Programs) != 1 || !copies(o, o.Out.Made[column], o.Outputs[i].Programs[0]) {
+		return nil
+	}
+	return c.inputType(o, o.Outputs[i].Programs[0].Source()+path[len(column):])
+}
+
+// copies reports whether a result with the given meaning is one of the values of p.
+func copies(o *dag.OperatorNode, means string, p *expression.Program) bool {
+	argument := o.MeaningOf(p)
+	return means == argument || slices.ContainsFunc([]string{"min", "max", "first", "last"}, func(f string) bool { return means == f+"("+argument+")" })
+}
+
+func (c *copiedTypes) editedType(o *dag.OperatorNode, path string) *schema.Type {
+	for _, e := range o.Compiled.Output.Edits {
+		below, edited := strings.CutPrefix(path+".", strings.Join(e.Path, ".")+".")
+		switch {
+		case edited && e.Value == nil:
+			return nil
+		case edited:
+			return c.inputType(o, strings.TrimSuffix(e.Value.Source()+"."+below, "."))
+		}
+	}
+	return c.fieldType(o.From, path)
+}
+
+// commonType returns the type that all of types are, or nil.
+func commonType(types []*schema.Type) *schema.Type {
+	if len(types) == 0 || slices.ContainsFunc(types, func(t *schema.Type) bool { return !reflect.DeepEqual(t, types[0]) }) {
+		return nil
+	}
+	return types[0]
+}

@@ -1,0 +1,31 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// connectCopies finds the sinks that write the keys or the values of sources with a given schema.
+// Those sources then pass on what JSON cannot hold, so that a copy does not change a payload.
+func connectCopies(g *dag.Graph) {
+	for _, k := range g.SinksBySubject() {
+		connectCopy(g, k, false)
+		if !slices.ContainsFunc(k.Inputs, func(in dag.SinkInput) bool { return in.Key != nil }) {
+			connectCopy(g, k, true)
+		}
+	}
+}
+
+func connectCopy(g *dag.Graph, k *dag.SinkNode, keys bool) {
+	from := g.Merged(k.From)
+	if !k.Encoding.HasSchema() || from.Computed || keys && from.Rekeyed {
+		return
+	}
+	w := k.Encoding.Copy(keys)
+	for _, s := range g.Sources {
+		if w != nil && slices.Contains(from.Sources, s.Name) && s.Decoding != nil {
+			s.Decoding.CopyTo(w, keys)
+		}
+	}
+}

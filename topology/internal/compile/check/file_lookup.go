@@ -1,0 +1,43 @@
+package check
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/filetable"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// checkFileLookup reports a key of the left side that can match no row of a file. Keys match by their
+// text, and a string in a list has quotes.
+func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *filetable.Source) {
+	if left.Key == nil || len(file.Key) == 0 {
+		return
+	}
+	parts, whole := left.Shape.Types.Elements(left.Key.Program.Scalar().Root), left.Key.Program.Type()
+	switch {
+	case len(file.Key) == 1:
+		if parts != nil && file.CSV != nil {
+			c.fault(path, "is a list, but %s has only the key column %s; give both keys the same parts", file.Name, file.Key[0])
+		}
+	case len(parts) == len(file.Key):
+		for i, column := range file.Key {
+			got, want := scalar.Storage(parts[i]), columnType(file, column)
+			if got != row.Any && want != row.Any && (got == row.String) != (want == row.String) {
+				c.fault(path, "part %d is of type %s, but the column %s of %s is of type %s, so no row would match; "+
+					"declare %[3]s: %[2]s in sources.%[4]s.fields", i+1, got, column, file.Name, want)
+			}
+		}
+	case parts != nil, whole != row.Any && whole != row.String:
+		c.fault(path, "matches no row of %s, expected a list with a part for each of %s", file.Name, strings.Join(file.Key, ", "))
+	}
+}
+
+// columnType returns the type of the values in a column of a file.
+func columnType(file *filetable.Source, column string) row.Type {
+	if t := scalar.Storage(file.TypeOf(column)); t != row.Any || file.CSV == nil {
+		return t
+	}
+	return row.String
+}

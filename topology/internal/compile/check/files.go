@@ -1,0 +1,230 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	defaultRollEvery, maxRollEvery            = 5 * time.Minute, 24 * time.Hour
+	defaultRollSize, minRollSize, maxRollSize = 128 << 20, 1 << 10, 1 << 30
+	// widestDecimal is the highest precision that common readers of Parquet keep exact. defaultScale
+	// is for a decimal whose scale is unknown.
+	widestDecimal, defaultScale = 38, 18
+)
+
+// partitionName excludes a leading underscore, because readers skip such directories.
+var partitionName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]{0,63}$`)
+
+// filesTarget compiles the key files of a sink. It returns nil without one. valid is true if the
+// rest of the sink has compiled, so that its fields have types.
+func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNode, valid bool) *files.Target {
+	if !given.Given() {
+		return nil
+	}
+	property := dag.FilesProperty()
+	args.Property(property.Keys, "path").Required = !c.spec.SkipSecrets
+	compiler, given := c.beginDestination(path, given, property, sink)
+	t := &files.Target{
+		Path: given.Get("path").Text, Format: cmp.Or(given.Get("format").Text, files.Parquet),
+		Reject: given.Get("on_refused").Text == "reject",
+	}
+	t.RollEvery, t.RollSize = parseRoll(compiler, given.Get("roll"))
+	checkObjects(compiler, given, sink)
+	if writesTable(sink) {
+		compiler.Errorf(given, "the sink writes a table, but files can only be appended to; %s", asStream)
+	}
+	if !valid {
+		return t
+	}
+	fields, _ := c.readBackFields(sink)
+	value := &schema.Type{Kind: schema.Record, Fields: fields}
+	t.Known, t.CompileLevels = fields, levelCompiler(sink.Topic)
+	c.partitionBy(compiler, given.Get("partition_by"), t, sink.Topic)
+	if t.Format == files.Parquet {
+		c.parquetColumns(compiler, given.Get("fields"), t, sink, value)
+	} else if a := given.Get("fields"); a.Given() {
+		compiler.Errorf(a, "has no effect with format: jsonl; remove it")
+	}
+	checkLevels(compiler, given.Get("partition_by"), t, slices.Concat(fields, t.Fields))
+	return t
+}
+
+// checkLevels makes sure that no name is both a column and a level of directories. Some readers
+// refuse such a name, and others hide the column.
+func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []schema.Field) {
+	inPath := func(f schema.Field) bool { return slices.Contains(t.InPath, f.Name) }
+	for _, a := range given.Items {
+		if isFieldItself(a.Name, strings.TrimSpace(a.Text)) {
+			t.InPath = append(t.InPath, a.Name)
+		}
+		if slices.ContainsFunc(known, func(f schema.Field) bool { return strings.EqualFold(f.Name, a.Name) && !inPath(f) }) {
+			c.Errorf(a, "would hide the field of this name from readers; choose another name")
+		}
+	}
+	t.SetColumns(t.Fields)
+	if len(t.Columns) > 0 && len(t.Fields) == 0 {
+		c.Errorf(given, "leaves no column for the files; partition by fewer fields")
+	}
+}
+
+// isFieldItself reports whether an expression only reads the field with the given name.
+func isFieldItself(name, text string) bool {
+	return text == name && !expression.Attribute(name) ||
+		slices.Contains([]string{"value." + name, `value["` + name + `"]`, "value['" + name + "']"}, text)
+}
+
+func parseRoll(c *verb.Compiler, roll verb.Arg) (every time.Duration, size int64) {
+	every, size = defaultRollEvery, defaultRollSize
+	if a := roll.Get("every"); a.Given() {
+		if every = c.Duration(a, time.Second); every > maxRollEvery {
+			c.Errorf(a, "%s is too long, expected at most 24h", a.Text)
+		}
+	}
+	if a := roll.Get("size"); a.Given() {
+		n, err := humanize.ParseBytes(a.Text)
+		if err != nil || n < minRollSize || n > maxRollSize || strings.Contains(a.Text, ",") { // 1,5MiB would be 15
+			c.Errorf(a, "%q is not a size from 1KiB to 1GiB, expected one such as 128MiB", a.Text)
+		}
+		size = int64(n)
+	}
+	return every, size
+}
+
+// parquetColumns sets the fields of t to those of value, with the changes in given.
+func (c *compilation) parquetColumns(compiler *verb.Compiler, given verb.Arg, t *files.Target, sink *dag.SinkNode, value *schema.Type) {
+	t.Fields = parquetFields(sink, value.Fields)
+	t.Declared = len(t.Fields) == 0 || declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
+	t.Fields = withColumns(compiler, t.Fields, given)
+	if len(value.Fields)+len(given.Items) == 0 && (c.schemas.Active() || !c.graph.UsesSchemas() && !sink.Encoding.HasSchema()) {
+		compiler.Errorf(given, "is missing, and no field of the values is known; list the columns here, "+
+			"declare the source's fields, choose fields with a map, or use format: jsonl")
+	}
+}
+
+// withColumns returns known with the changes and additions in the key fields of a destination.
+func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schema.Field {
+	fields := slices.Clone(known)
+	for _, a := range given.Items {
+		column, err := parseColumnType(a.Text)
+		if err != nil {
+			c.Errorf(a, "%v", err)
+		} else if i := indexOfField(fields, a.Name); i >= 0 {
+			fields[i].Type = column
+		} else {
+			fields = append(fields, schema.Field{Name: a.Name, Type: column})
+		}
+	}
+	return fields
+}
+
+// parquetFields returns the known fields of a sink's values with the types of their default columns.
+func parquetFields(sink *dag.SinkNode, known []schema.Field) []schema.Field {
+	static := sink.Inputs[0].Shape.Types
+	for _, in := range sink.Inputs {
+		static = static.Or(in.Shape.Types)
+	}
+	return parquetType(&schema.Type{Kind: schema.Record, Fields: known}, static.Value).Fields
+}
+
+// parquetType completes t with the static type, which may be nil, and gives each decimal a precision.
+func parquetType(t, static *schema.Type) *schema.Type {
+	known := orAny(static)
+	isTime := known.Kind == schema.Timestamp || known.Kind == schema.Date
+	switch {
+	case t.Kind == schema.String && isTime:
+		return known
+	case t.Kind != schema.Decimal || t.Precision > 0:
+		return mapChildren(t, known, parquetType)
+	case known.Kind != schema.Decimal || known.Precision == 0:
+		return &schema.Type{
+			Kind: schema.Decimal, Precision: widestDecimal, Scale: defaultScale, Quotient: known.Quotient,
+		}
+	case known.Scale > defaultScale:
+		return known
+	}
+	return &schema.Type{Kind: schema.Decimal, Precision: min(known.Precision, widestDecimal), Scale: known.Scale}
+}
+
+// partitionBy compiles the expressions of the directories. They see the records of the sink's topic.
+func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *files.Target, topic string) {
+	scope := levelScope(t.Known)
+	var programs []*expression.Program
+	for _, a := range given.Items {
+		if !partitionName.MatchString(a.Name) {
+			compiler.Errorf(a, "is not a name for directories, expected a letter and up to 63 letters, digits and underscores")
+		}
+		p := c.compile(a.Path, scope, a.Text)
+		if p == nil {
+			return
+		}
+		t.PartitionBy, programs = append(t.PartitionBy, a.Name), append(programs, p)
+		t.Expressions = append(t.Expressions, a.Text)
+	}
+	if programs != nil {
+		t.NewPartitioner = partitioners(scope, topic, t.PartitionBy, programs)
+	}
+}
+
+func levelScope(known []schema.Field) *expression.Scope {
+	shape := format.Shape{Format: format.JSON}
+	schemas.Declare(&shape, &schema.Type{Kind: schema.Record, Fields: known})
+	return expression.NewScope(shape)
+}
+
+// levelCompiler returns Target.CompileLevels for the files of a topic.
+func levelCompiler(topic string) func(_, _ []string, _ []schema.Field) (func() files.Partitioner, error) {
+	return func(names, expressions []string, known []schema.Field) (func() files.Partitioner, error) {
+		scope := levelScope(known)
+		var programs []*expression.Program
+		for _, text := range expressions {
+			p, err := scope.Compile(text)
+			if err != nil {
+				return nil, err
+			}
+			programs = append(programs, p)
+		}
+		return partitioners(scope, topic, names, programs), nil
+	}
+}
+
+func partitioners(
+	scope *expression.Scope, topic string, names []string, programs []*expression.Program,
+) func() files.Partitioner {
+	return func() files.Partitioner {
+		return newPartitioner(scope.Frame(func(int32) string { return topic }), names, programs)
+	}
+}
+
+func newPartitioner(frame *expression.Frame, names []string, programs []*expression.Program) files.Partitioner {
+	return func(r *record.Record, values [][]byte) error {
+		frame.Load(r)
+		for i, p := range programs {
+			v, err := p.Eval(frame)
+			if values[i] = values[i][:0]; err == nil && !v.IsNull() {
+				values[i], err = v.AppendText(values[i])
+			}
+			if err != nil {
+				return fmt.Errorf("partition_by.%s: %w", names[i], redact.Wrap(err))
+			}
+		}
+		return nil
+	}
+}

@@ -1,0 +1,145 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+)
+
+// checkFilesFit reports the results that the files of their topic can never take. Several sinks may
+// write to that topic.
+func (c *compilation) checkFilesFit() {
+	if len(c.faults) > 0 { // a sink may lack its inputs
+		return
+	}
+	for _, reader := range c.graph.ReadingBack() {
+		for i := range c.graph.Sinks {
+			if writer := &c.graph.Sinks[i]; reader.Files != nil && writer.Topic == reader.Topic {
+				c.checkFilesTake(reader.Name, reader.Files, writer)
+			}
+		}
+	}
+}
+
+// checkFilesTake checks the results of writer against the files t of the sink called reader.
+func (c *compilation) checkFilesTake(reader string, t *files.Target, writer *dag.SinkNode) {
+	warn := func(path, message string) {
+		c.graph.Warnings = append(c.graph.Warnings, written.Fault{Path: path, Message: message})
+	}
+	refuse := func(path, message string) { c.fault(path, "%s", message) }
+	if t.Reject { // such a job does not block
+		refuse = warn
+	}
+
+	if slices.ContainsFunc(writer.Inputs, func(in dag.SinkInput) bool { return in.Format == format.Int64 }) {
+		refuse("sinks."+writer.Name, "writes int64 values to the files of sink "+reader+", expected JSON objects")
+	}
+	if t.Format != files.Parquet {
+		return
+	}
+
+	fields, open := c.readBackFields(writer)
+	fit := parquetFit{declared: t.Declared, anySpelling: open || writer.Encoding.HasSchema()}
+	columns := &schema.Type{Fields: t.Fields}
+	for _, f := range parquetFields(writer, fields) {
+		path, column := "sinks."+reader+".files.fields."+f.Name, columns.Field(f.Name)
+		switch problem := fit.problem(f.Type, column); {
+		case slices.Contains(t.InPath, f.Name):
+		case problem != "" && (open || fit.someCanFit(f.Type, column)):
+			// Nothing checks unchanged values against the declared fields.
+			warn(path, fmt.Sprintf("may refuse the values of sink %s: %s", writer.Name, problem))
+		case problem != "":
+			refuse(path, fmt.Sprintf("can never take the values of sink %s: %s", writer.Name, problem))
+		case column != nil && hasMorePlaces(f.Type, column):
+			warn(path, fmt.Sprintf(
+				"takes a quotient, so most records would be refused; round it to %d places first", column.Scale))
+		}
+	}
+}
+
+// hasMorePlaces reports whether value is a quotient that column neither holds nor rounds.
+func hasMorePlaces(value, column *schema.Type) bool {
+	isQuotient := value.Kind == schema.Decimal && (value.Quotient || value.Scale >= widestDecimal)
+	isExact := column.Kind == schema.Decimal || column.Kind == schema.Int
+	return isQuotient && isExact && !column.Quotient && column.Scale < widestDecimal
+}
+
+// parquetFit compares the types of values with those of Parquet columns.
+type parquetFit struct {
+	// declared is true if a field without a column is left out.
+	declared bool
+	// anySpelling is true if a decimal may be a string, and a time a number.
+	anySpelling bool
+}
+
+// problem returns why column, which may be nil, takes no value of a type but null. It returns "" if
+// a value can fit.
+func (p parquetFit) problem(value, column *schema.Type) string {
+	value = orAny(value)
+	switch {
+	case column == nil && p.declared:
+		return ""
+	case column == nil:
+		return "the field has no column; add it"
+	case column.Scale > logical.MaxDigits:
+		return fmt.Sprintf("a decimal has at most %d places", logical.MaxDigits)
+	case value.Kind == schema.Any || column.Kind == schema.Any || column.Kind == schema.Record && column.Fields == nil:
+		return ""
+	case !slices.Contains(p.columnKinds(value.Kind), column.Kind):
+		return fmt.Sprintf("a value of type %s does not fit a column of type %s; "+
+			"change the column's type, or convert the field with a map",
+			files.KindName(value.Kind), files.KindName(column.Kind))
+	case value.Element != nil:
+		return p.problem(value.Element, orAny(column.Element))
+	}
+
+	for _, f := range value.Fields {
+		member := column.Field(f.Name)
+		if column.Kind == schema.Map {
+			member = orAny(column.Element)
+		}
+		if problem := p.problem(f.Type, member); problem != "" {
+			return "in " + f.Name + ", " + problem
+		}
+	}
+	return ""
+}
+
+// someCanFit reports whether a field with a problem can have values that fit. A problem in a member
+// spares the values without that member, and a field without a type may be the constant null.
+func (p parquetFit) someCanFit(value, column *schema.Type) bool {
+	value = orAny(value)
+	if column == nil {
+		return value.Kind == schema.Any
+	}
+
+	isNested := value.Element != nil || len(value.Fields) > 0
+	return isNested && slices.Contains(p.columnKinds(value.Kind), column.Kind)
+}
+
+// columnKinds returns the kinds of the columns that take some values of kind k.
+func (p parquetFit) columnKinds(k schema.Kind) []schema.Kind {
+	instants := []schema.Kind{schema.Timestamp, schema.LocalTimestamp, schema.Date}
+	numbers := append([]schema.Kind{schema.Int, schema.Float, schema.Decimal}, instants...)
+	switch isInstant := slices.Contains(instants, k); {
+	case p.anySpelling && (isInstant || k == schema.Decimal):
+		return append(numbers, schema.String)
+	case isInstant:
+		return append(instants, schema.String)
+	case slices.Contains(numbers, k):
+		return numbers
+	case k == schema.String:
+		return append(instants, schema.String, schema.Decimal, schema.Bytes, schema.UUID, schema.Time)
+	case k == schema.Record || k == schema.Map:
+		return []schema.Kind{schema.Record, schema.Map}
+	case k == schema.Bool || k == schema.List:
+		return []schema.Kind{k}
+	}
+	return []schema.Kind{k, schema.String}
+}

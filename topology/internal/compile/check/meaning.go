@@ -1,0 +1,47 @@
+package check
+
+import (
+	"maps"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// rekeyed notes what the key is from now on.
+func rekeyed(in *format.Shape, key *dag.KeyChange) {
+	made := maps.Clone(in.Made)
+	if made == nil {
+		made = map[string]string{}
+	}
+	made["key"] = dag.MeaningOf(in, key.Program)
+	in.Made = made
+}
+
+// makes notes what the operator has made of the names behind it.
+func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
+	if made == nil {
+		made = map[string]string{}
+	}
+	key := dag.Meaning(&o.In, "key")
+	for _, name := range []string{"key", o.Out.Key.Name} {
+		if _, column := made[name]; !column && name != "" && name != key {
+			made[name] = key
+		}
+	}
+	for name, means := range made {
+		made[name] = dag.Bounded(means, c.graph.TextLimit)
+	}
+	o.Out.Made = made
+}
+
+// forgetKey removes what is known of the key of the results, if the verb may change it.
+func forgetKey(o *dag.OperatorNode) {
+	if o.Compiled.KeyMeans == "" {
+		return
+	}
+	if o.Out.Fields.Index(o.Out.Key.Name) < 0 && o.Out.Key.Name != dag.WholeValue {
+		delete(o.Out.Made, o.Out.Key.Name)
+	}
+	o.Out.By, o.Out.Key, o.Out.Made[dag.RecordKey] = nil, row.Column{}, o.Compiled.KeyMeans
+}

@@ -1,0 +1,32 @@
+package check
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// checkMerge checks the inputs of a dag.Merger, and gives the node the shape of the rekeyed rows.
+// It reports whether the operator has such a verb.
+func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
+	m := v.node.Merger()
+	if m == nil {
+		return false
+	}
+	var tables []bool
+	for _, name := range o.From {
+		tables = append(tables, v.streams[name] == nil || v.streams[name].Table)
+	}
+	errorf := func(a verb.Arg, message string, values ...any) { v.fault(a.Path, message, values...) }
+	m.BindInputs(v.args, tables, o.Key != "", errorf)
+	v.node.In.Table, v.node.In.Key = false, row.Column{}
+	return true
+}
+
+// mergedKey notes that a dag.Merger changes the keys.
+func mergedKey(o *dag.OperatorNode) {
+	if m := o.Merger(); m != nil {
+		o.Compiled.KeyMeans = m.KeyMeans(dag.Meaning(&o.In, dag.RecordKey))
+	}
+}

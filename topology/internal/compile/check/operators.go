@@ -1,0 +1,177 @@
+package check
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// operators compiles the operators in topological order.
+func (c *compilation) operators() {
+	for _, o := range c.sorted() {
+		path := "operators." + o.Name
+		in := c.inputs(path, o.From)
+		c.previously(path, o)
+		node := &dag.OperatorNode{OperatorView: dag.OperatorView{
+			Name: o.Name, From: o.From, Previously: o.Previously, OnError: c.policy(path, o.OnError, o.DeadLetter),
+		}}
+		// Where a fault leaves the input's shape open, JSON stands for it: every name is known there.
+		// It has event time if any source has, so that one fault does not cause another at each window.
+		timed := slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool { return s.Time.Given() })
+		node.In = format.Shape{Format: format.JSON, Timed: timed}
+		if in != nil {
+			node.In = *in
+		}
+		c.streams[o.Name] = nil
+		if c.verb(path, o, node) && in != nil {
+			c.streams[o.Name] = &node.Out
+		}
+		c.graph.AddOperator(*node)
+		if c.streams[o.Name] != nil {
+			c.addBranches(node)
+		}
+	}
+}
+
+// previously refuses a former name that is in use, or claimed twice: whose state is meant would depend on when the job starts.
+func (c *compilation) previously(path string, o written.OperatorSpec) {
+	if o.Previously == "" {
+		return
+	}
+	if slices.Contains(c.known, o.Previously) {
+		c.fault(path+".previously", "%s is still in the pipeline, expected a name that is no longer used", o.Previously)
+	}
+	claims := slices.DeleteFunc(slices.Clone(c.spec.Operators), func(other written.OperatorSpec) bool { return other.Previously != o.Previously })
+	if claims[0].Name != o.Name {
+		c.fault(path+".previously", "%s already inherits the state of %s", claims[0].Name, o.Previously)
+	}
+}
+
+// sorted returns the operators so that each comes after those that it reads. Those on a cycle are reported.
+func (c *compilation) sorted() []written.OperatorSpec {
+	var done []string
+	for _, s := range c.spec.Sources {
+		done = append(done, s.Name)
+	}
+	var list []written.OperatorSpec
+	left := slices.Clone(c.spec.Operators)
+	for len(left) > 0 {
+		i := slices.IndexFunc(left, func(o written.OperatorSpec) bool {
+			return !slices.ContainsFunc(c.graph.Verbs.InputsOf(o), func(f string) bool {
+				if !slices.Contains(c.known, f) {
+					f = stepname.Owner(f) // a branch
+				}
+				return slices.Contains(c.known, f) && !slices.Contains(done, f)
+			})
+		})
+		if i < 0 {
+			c.cycle(left)
+			return list
+		}
+		done = append(done, left[i].Name)
+		list = append(list, left[i])
+		left = slices.Delete(left, i, i+1)
+	}
+	return list
+}
+
+func (c *compilation) cycle(left []written.OperatorSpec) {
+	var names []string
+	for _, o := range left {
+		names = append(names, o.Name)
+		c.streams[o.Name] = nil
+	}
+	c.fault("operators."+left[0].Name+".from", "the operators %s form a cycle, expected a path "+
+		"that leads from sources to sinks", strings.Join(names, ", "))
+}
+
+// keyChange compiles a new key for the named verb, or for a sink if verbName is empty. It is nil where
+// the key stays what it is.
+func (c *compilation) keyChange(path, verbName, source string, in *format.Shape) *dag.KeyChange {
+	if source == "" || source == "key" {
+		return nil
+	}
+	if source == in.Key.Name && in.Fields.Index(source) < 0 && in.Format != format.JSON && (source != "value" || in.Format == format.Row) {
+		return nil
+	}
+	scope := expression.NewScope(*in)
+	program := c.compileKey(path+".key", scope, source)
+	if program == nil {
+		return nil
+	}
+
+	// A null part matches nothing in a join, and deduplicate warns about it.
+	nullParts := verbName == "join" || verbName == "deduplicate"
+	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program, nullParts)}
+}
+
+// compile compiles one expression, nil with a fault.
+func (c *compilation) compile(path string, scope *expression.Scope, source string) *expression.Program {
+	if c.spec.SkipSecrets {
+		scope.SkipSecrets()
+	}
+	program, err := scope.Compile(source)
+	if err == nil {
+		c.graph.ExpressionPaths = append(c.graph.ExpressionPaths, path)
+		c.graph.LacksSecrets = c.graph.LacksSecrets || scope.LacksSecrets()
+		if program.ComparesTimesAsText() {
+			c.warnOfMixedTimes(path)
+		}
+		return program
+	}
+	var at *expression.CompileError
+	if !errors.As(err, &at) {
+		at = &expression.CompileError{Line: 1, Column: 1, Message: err.Error()}
+	}
+	c.faults = append(c.faults, written.Fault{Path: path, Line: at.Line, Column: at.Column, Message: at.Message})
+	return nil
+}
+
+// yields is the shape of an operator's results.
+func (c *compilation) yields(o written.OperatorSpec, node *dag.OperatorNode, f format.Format, fields row.Schema) format.Shape {
+	out := format.Shape{Format: f, Fields: fields, By: node.In.By}
+	if node.Key != nil {
+		out.By = []string{node.Key.String()}
+	}
+	if f != format.JSON || !node.KeepsFields() || node.Key == nil { // else the values have the field still
+		out.Key = c.keyColumn(o, node)
+	}
+	return out
+}
+
+// keyColumn is the name under which the key goes on: that of the field it was set from.
+func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) row.Column {
+	if node.Key == nil {
+		return node.In.Key
+	}
+	name, _ := cutKeyType(o.Key)
+	if !dag.IsName(name) {
+		return row.Column{}
+	}
+	t := node.Key.Program.Type()
+	if t == row.Any {
+		t = row.String
+	}
+	return row.Column{Name: name, Type: t}
+}
+
+// carryKey adds the named key of rows to in as a column, which the key change k then fills.
+func (c *compilation) carryKey(path string, k *dag.KeyChange, in *format.Shape) {
+	if in.Format != format.Row || in.Key.Name == "" || in.Fields.Index(in.Key.Name) >= 0 {
+		return
+	}
+	if key := c.compile(path+".key", k.Scope, in.Key.Name); key != nil {
+		k.Carry = &dag.KeyCarry{Key: key, From: in.Fields}
+		in.Fields = row.Schema{Columns: append(slices.Clip(in.Fields.Columns), row.Column{Name: in.Key.Name, Type: key.Type()})}
+		in.Types.Value = scalar.With(in.Types.Value, key.StaticType(), in.Key.Name)
+		k.Carry.To = in.Fields
+	}
+}

@@ -1,0 +1,28 @@
+package check
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// RegisterSchemas registers the schemas of the sinks. An error has a reason outside the pipeline.
+func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error) {
+	var c compilation
+	resolver := &schemas.Resolver{Errorf: c.errorf}
+	for _, s := range g.SinksBySubject() {
+		s.Encoding.Register(ctx, resolver)
+	}
+	return c.faults, resolver.Err
+}
+
+// errorf reports the first error at the path of a.
+func (c *compilation) errorf(a verb.Arg, message string, values ...any) {
+	if !slices.ContainsFunc(c.faults, func(f written.Fault) bool { return f.Path == a.Path }) {
+		c.fault(a.Path, message, values...)
+	}
+}

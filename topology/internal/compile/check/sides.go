@@ -1,0 +1,156 @@
+package check
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode {
+	if key == nil {
+		return dag.SideNode{From: from, Shape: shape, Scope: expression.NewScope(shape)}
+	}
+	return dag.SideNode{From: from, Shape: shape, Key: key, Scope: key.Scope}
+}
+
+// resolveSides finds the second input of a verb that has one, and compiles its key. left is the
+// shape of the first input. resolveSides reports false if a fault leaves either shape unknown.
+func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compiler) bool {
+	second, node := v.definition.Second, v.node
+	if second == nil {
+		return true
+	}
+	section := v.args.Get(node.Verb)
+	with := section.Get(second.Name)
+	if !with.Given() {
+		return false
+	}
+	right := v.input(with.Path, with.Text)
+	if right == nil || len(node.From) == 0 || slices.ContainsFunc(node.From, func(name string) bool { return v.streams[name] == nil }) {
+		return false
+	}
+	node.Sides = []dag.SideNode{
+		newSide(node.From, left, node.Key),
+		newSide([]string{with.Text}, *right,
+			v.keyChange(section.Path, node.Verb, section.Get(dag.RecordKey).Text, right)),
+	}
+	node.Scope = expression.NewJoinScope(left, *right)
+	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}
+	for i := range node.Sides {
+		compiler.Sides[i].FinalAfter = finalAfter(v.graph, node.Sides[i].From[0])
+	}
+	if file := v.graph.File(with.Text); file != nil {
+		compiler.Sides[verb.Right].File = true
+		v.checkFileLookup("operators."+node.Name+".key", &node.Sides[verb.Left], file)
+	}
+	return true
+}
+
+// finalAfter returns verb.Side.FinalAfter of a stream.
+func finalAfter(g *dag.Graph, stream string) time.Duration {
+	o := g.Operator(stream)
+	for o != nil && o.Rows == nil && o.PassesTable() && len(o.From) == 1 {
+		o = g.Operator(o.From[0])
+	}
+	if o == nil || o.Compiled.TwoInputs == nil {
+		return 0
+	}
+	return o.Compiled.TwoInputs.FinalAfter
+}
+
+// checkSides reports what an operator with two inputs cannot do with a table on its left, or
+// if it revises pairs.
+func (v *verbCompilation) checkSides(path string) {
+	left := &v.node.Sides[verb.Left]
+	if two := v.node.Compiled.TwoInputs; !left.Shape.Table && (two == nil || !two.ByPair) {
+		return
+	}
+	if left.Shape.Table && len(left.From) > 1 {
+		v.fault(path+".from", "a table cannot be merged with another input; %s", asStream)
+	}
+	if right := &v.node.Sides[verb.Right]; right.Shape.Table && right.Key != nil {
+		v.checkRowExpression(path+"."+v.node.Verb+".key", right.Key.Program)
+	}
+	if left.Shape.Table && left.Key != nil {
+		v.checkRowExpression(path+".key", left.Key.Program)
+	}
+	for _, e := range v.node.Expressions {
+		v.checkRowExpression(e.Arg.Path, e.Program)
+	}
+}
+
+// completeSides adds what differs for an operator with two inputs to a completed node.
+func (v *verbCompilation) completeSides(path string) {
+	node, two := v.node, v.node.Compiled.TwoInputs
+	node.In.Timed = two.Timed
+	for _, text := range two.Warnings {
+		v.graph.Warnings = append(v.graph.Warnings, written.Fault{Path: path + "." + node.Verb, Message: text})
+	}
+	node.KeyMeans += ", matched with " + node.Sides[verb.Right].KeyMeans()
+	if node.Stored.Args != nil {
+		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
+	}
+	for _, name := range v.graph.Merged(node.Sides[verb.Right].From).Tables {
+		s := v.graph.Source(name)
+		if s.Awaited = s.Awaited || two.AwaitsTable; two.Preload != nil && s.Time != nil {
+			v.preload(path+"."+node.Verb, s, *two.Preload)
+		}
+	}
+	if two.ByLeftKey || two.ByPair || two.Broadcast {
+		rekeyResults(node)
+	}
+}
+
+func broadcasts(node *dag.OperatorNode) bool {
+	return node.Compiled.TwoInputs != nil && node.Compiled.TwoInputs.Broadcast
+}
+
+// rekeyResults describes results that do not have the join key.
+func rekeyResults(node *dag.OperatorNode) {
+	two := node.Compiled.TwoInputs
+	left, out := &node.Sides[verb.Left].Shape, &node.Out
+	if out.Fields.Index(out.Key.Name) < 0 {
+		delete(out.Made, out.Key.Name)
+	}
+	if two.ByPair {
+		out.By, out.Key, out.Made[dag.RecordKey] = []string{"pair"}, row.Column{}, "the pair of rows for "+node.KeyMeans
+		return
+	}
+	out.By, out.Key, out.Made[dag.RecordKey] = left.By, left.Key, dag.Meaning(left, dag.RecordKey)
+	if out.Key.Name != "" && out.Fields.Index(out.Key.Name) < 0 {
+		out.Made[out.Key.Name] = out.Made[dag.RecordKey]
+	}
+	if !two.ByLeftKey {
+		return
+	}
+	in := *out
+	in.Timed = two.Timed
+	node.Merge = &dag.StageNode{
+		Suffix: stepname.Merge, Role: dag.RoleMerge, Does: "merge the results of the old and the new foreign key of each row",
+		State: stage.NewState(stage.Merge, &in), In: in, Build: stage.NewMerge,
+	}
+}
+
+// preload sets Timing.Preload of a table with event time. It reports an error if an earlier operator
+// needs the opposite.
+func (v *verbCompilation) preload(path string, s *dag.SourceNode, wanted bool) {
+	switch {
+	case s.PreloadSetBy == "":
+		s.Time.Preload, s.PreloadSetBy = wanted, v.node.Name
+	case s.Time.Preload != wanted:
+		does, doesNot := s.PreloadSetBy, v.node.Name
+		if wanted {
+			does, doesNot = doesNot, does
+		}
+		v.errorf(verb.Arg{Path: path}, "%s preloads the table %s (at: latest always does), and %s does not; "+
+			"set preload: true in %[3]s, or read the topic with a second source", does, s.Name, doesNot)
+	}
+}

@@ -1,0 +1,64 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sinkCSV compiles format: csv of a sink whose inputs are compiled.
+func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNode) {
+	section := schemas.Get(verb.Arg{Path: path, Items: s.Encoding}, csvtext.Name)
+	d := csvtext.ParseDialect(c.errorf, s.Format, section, csvtext.SinkProperty())
+	if s.Format != csvtext.Name {
+		return
+	}
+	at, listed := schemas.Get(section, "columns"), d.Columns != nil
+	for i := range node.Inputs {
+		in := &node.Inputs[i]
+		in.Format, in.Encode = format.String, false
+		var fields []string
+		for _, column := range in.Omission.Written(in.Shape).Fields.Columns {
+			fields = append(fields, column.Name)
+		}
+		switch {
+		case in.Shape.Format != format.Row && in.Shape.Format != format.JSON:
+			c.errorf(at, "%s has no fields to write as columns; make them with a map", node.From[i])
+		case listed:
+			c.checkCSVColumns(at, d.Columns, fields, in.Shape.Format == format.Row)
+		case in.Shape.Format == format.JSON && (fields == nil || c.hasSchemaFields(node.From[i])):
+			c.errorf(at, "is missing, and the pipeline does not fix the fields of %s; list the columns, or use a map", node.From[i])
+		case i > 0 && !slices.Equal(d.Columns, fields):
+			c.errorf(at, "is missing, and %s and %s have different fields; list the columns", node.From[0], node.From[i])
+		default:
+			d.Columns = fields
+		}
+	}
+	node.CSV = &d
+}
+
+// checkCSVColumns checks csv.columns. closed is true if the stream has only the given fields.
+func (c *compilation) checkCSVColumns(at verb.Arg, columns, fields []string, closed bool) {
+	for i, name := range columns {
+		if slices.Contains(columns[:i], name) {
+			c.errorf(at, "%s is listed twice; to repeat a column, use a map", name)
+		} else if closed && !slices.Contains(fields, name) {
+			c.errorf(at, "the stream has no field %q%s", name, args.OneOf(name, fields))
+		}
+	}
+}
+
+// hasSchemaFields reports whether a schema gives the fields of a JSON stream. A new version of that
+// schema would move the columns.
+func (c *compilation) hasSchemaFields(stream string) bool {
+	sources := c.graph.Stream(stream).Lineage.Sources
+	return slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool {
+		return slices.Contains(sources, s.Name) && schemas.IsFormat(s.Format)
+	})
+}

@@ -1,0 +1,143 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/encode"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sinks compiles the sinks.
+func (c *compilation) sinks() {
+	for _, s := range c.spec.Sinks {
+		path, faults := "sinks."+s.Name, len(c.faults)
+		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: s.From}}
+		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
+		node.Route = c.sinkTopics(path, s)
+		f, known := c.format(path, s.Format)
+		for i, in := range c.eachInput(path, s.From) {
+			if in != nil && known {
+				c.sinkInput(path, s, f, in, &node)
+				c.checkTableKey(path, s.From[i], &node)
+			}
+		}
+		valid := len(c.faults) == faults && len(node.Inputs) == len(s.From)
+		if valid {
+			c.sinkCSV(path, s, &node)
+			c.schemasByTopic(path, s, &node)
+		}
+		node.Deliver = c.delivery(path, s.Deliver, &node)
+		node.Postgres = c.postgresTarget(path, s.Postgres, &node, valid)
+		node.Files = c.filesTarget(path, s.Files, &node, valid)
+		node.Destination = c.customTarget(path, s.Destination, &node)
+		omits := slices.ContainsFunc(node.Inputs, func(in dag.SinkInput) bool { return in.Omission != nil })
+		if omits && (node.Postgres != nil || node.Files != nil || node.Destination != nil) {
+			c.fault(path+".omit", "cannot stand beside postgres, files or destination; remove the fields with a map")
+		}
+		c.graph.Sinks = append(c.graph.Sinks, node)
+	}
+}
+
+func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format, in *format.Shape, node *dag.SinkNode) {
+	if s.Format == "" {
+		f = in.Format
+		if f == format.Row {
+			f = format.JSON
+		}
+	}
+	key := c.keyChange(path, "", s.Key, in)
+	if in.Table && !node.Encoding.KeepsKeysTogether() {
+		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
+	}
+	omission := c.omission(path, s, in)
+	encoder, err := format.NewEncoder(omission.Written(*in), f)
+	if err != nil {
+		c.fault(path+".format", "%v", err)
+	}
+	input := dag.SinkInput{Key: key, Omission: omission, InputView: dag.InputView{Shape: *in, Format: f, Encode: encoder != nil}}
+	c.topicExpression(path, node.Route, &input)
+	keyed := *in
+	if input.Key != nil {
+		keyed.Key = row.Column{} // the name of the former key
+		keyed.Types = writtenTypes(&input)
+	}
+	input.Attributes = node.Encoding.CompileAttributes(verb.Arg{Path: path, Items: s.Encoding}, keyed,
+		func(a verb.Arg, scope *expression.Scope) *expression.Program { return c.compile(a.Path, scope, a.Text) })
+	if input.Attributes.TimestampType() == row.Bool {
+		c.fault(path+".timestamp", "the expression is not a time, expected milliseconds or an RFC 3339 string")
+	}
+	node.Inputs = append(node.Inputs, input)
+}
+
+// omission compiles the key omit of a sink for one stream.
+func (c *compilation) omission(path string, s written.SinkSpec, in *format.Shape) *encode.Omission {
+	omit := schemas.Get(verb.Arg{Path: path, Items: s.Encoding}, "omit")
+	return encode.CompileOmission(omit, *in, func(text string, values ...any) { c.fault(path+".omit", text, values...) })
+}
+
+// format reads the key format of a source or a sink. CSV and the formats with schemas are JSON inside the job.
+func (c *compilation) format(path, name string) (f format.Format, ok bool) {
+	if schemas.IsFormat(name) || name == csvtext.Name {
+		return format.JSON, true
+	}
+	if f, ok = format.Parse(name); !ok && name != "" {
+		c.fault(path+".format", "%q is not a format%s", name, args.OneOf(name, dag.FormatNames()))
+		return f, false
+	}
+	return f, true
+}
+
+// sinkSchemas loads the schemas of a sink, for the types that all its inputs have.
+func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
+	var keys, values []*schema.Type
+	static := writtenTypes(&node.Inputs[0])
+	for i := range node.From {
+		in, from := &node.Inputs[i], node.From[i:i+1]
+		static = static.Or(writtenTypes(in))
+		keys = append(keys, sinkKeyType(c.graph, in, from))
+		values = append(values, sinkValueType(c.graph, in, from))
+	}
+	value := commonType(values)
+	if value == nil && node.Encoding.ValueSchema() != "" && c.schemas.Active() {
+		c.fault(path+".from", "the streams have different fields, and a sink has one schema; align them with a map, or use a sink for each")
+		return
+	}
+	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(commonType(keys)), orAny(value), static)
+}
+
+// sinkValueType returns the type of the values that a sink gets from one stream.
+func sinkValueType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
+	copied := copiedTypesOf(g)
+	return schemas.TypeOf(new(in.Omission.Written(in.Shape)), func(path string) *schema.Type { return copied.fieldType(from, path) })
+}
+
+// sinkKeyType returns the type of the keys that a sink gets from one stream.
+func sinkKeyType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
+	known, t := copiedTypesOf(g).keyType(from), in.Shape.Key.Type
+	if in.Key != nil {
+		known, t = copiedTypesOf(g).nameType(from, in.Key.String()), in.Key.Program.Type()
+	}
+	if known == nil {
+		return scalar.OfStorage(t)
+	}
+	key := *known
+	key.Nullable = false
+	return &key
+}
+
+func orAny(t *schema.Type) *schema.Type {
+	if t == nil {
+		return &schema.Type{}
+	}
+	return t
+}

@@ -1,0 +1,64 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// A change event may lack the value of a column or the key of its row. The functions of this file
+// find out whether that affects a result.
+
+// followChangeEvents tells each source of change events what the pipeline needs of them.
+func followChangeEvents(g *dag.Graph) {
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		if !s.Decoding.IsTable() {
+			continue
+		}
+		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
+		s.Decoding.DatesDeletes = s.DatesDeletes()
+
+		used := s.Demand.Columns
+		for _, column := range s.Decoding.PrimaryKey() {
+			used = used.WithPaths([]string{column})
+		}
+		if p := s.Extraction.Program; p != nil {
+			used = used.WithPaths(p.Paths()...)
+		}
+		s.Decoding.TolerateUnavailable(func(column string) bool { return !used.Has(column) })
+	}
+}
+
+// lostDeletes warns about a table that is made from change events by a key of their rows.
+func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
+	if !s.Decoding.IsTable() || s.Rows != nil {
+		return
+	}
+	if s.Decoding.PrimaryKey() != nil {
+		l.warn("sources."+s.Name+".primary_key", "if the Kafka key of a row changes, its delete may follow its "+
+			"insert in this stream; read the source as a table, and put table: false on an operator")
+	}
+	// rekeyers has an entry for each stream that the deletes reach. It names the last operator on each
+	// path that takes the key from the value.
+	rekeyers := map[string][]string{s.Name: nil}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		for _, input := range o.Inputs() {
+			names, reached := rekeyers[input]
+			if o.Key != nil && o.Key.Scope.ReadsValue() && !slices.Contains(o.Key.Program.Inputs(), dag.RecordKey) {
+				names = []string{o.Name}
+			}
+			switch {
+			case !reached || !o.PassesTombstones():
+			case o.Rows == nil:
+				rekeyers[o.Name] = dag.Union(rekeyers[o.Name], names)
+			default:
+				for _, name := range names {
+					l.warn("operators."+name+".key", "a delete from %s has no fields, so it gets no key here and its row stays in the table %s; "+
+						"name the columns in primary_key of the source, and read it as a table", s.Name, o.Name)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,41 @@
+package check
+
+import (
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/decode"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sourceDecoding compiles the schemas, the key format and the envelope of a source. It reports
+// whether the fields of the source are known.
+func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *dag.SourceNode) (ok bool) {
+	spec, faults := decode.Spec{Topic: s.Topic, Format: s.Format, Args: verb.Arg{Path: path, Items: s.Decoding}}, len(c.faults)
+	if cluster, _ := subscription.CutCluster(s.TopicPattern); cluster != "" {
+		spec.Topic = subscription.InCluster(cluster, "") // selects the schema registry
+	}
+	spec.Declared, spec.Columns = node.Shape.Types.Value, node.Shape.Fields.Columns
+	for _, column := range node.Shape.Fields.Columns {
+		if column.Type == row.Decimal {
+			spec.Decimals = append(spec.Decimals, column.Name)
+		}
+	}
+	if node.Decoding = decode.Compile(c.schemas, spec); node.Decoding.DecodesKeys() {
+		node.Shape.Made = map[string]string{dag.RecordKey: node.Decoding.KeyMeans()}
+	}
+	if node.Decoding.DecodesValues() && schemas.IsFormat(s.Format) {
+		if node.Decoding.ValueType == nil {
+			node.Shape.Fields = row.Schema{} // beside the declared fields there are unknown ones
+		}
+		schemas.Declare(&node.Shape, node.Decoding.ValueType)
+	}
+	for _, f := range node.Decoding.DeclaredTimes() {
+		node.Shape.Made = edit.NoteConversion(node.Shape.Made, edit.Path{f.Name}, schemas.DeclaredName(f.Type))
+	}
+	node.Shape.Types = sourceTypes(node)
+	return len(c.faults) == faults
+}

@@ -1,0 +1,32 @@
+package check
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// addStages gives a compiled operator its stages, and tells what its results are.
+func (v *verbCompilation) addStages(o written.OperatorSpec) {
+	node, compiled := v.node, &v.node.Compiled
+	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
+	node.Out.Table = node.PassesTable()
+	if node.Keyed && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
+		in := node.In
+		in.By = node.Out.By
+		node.Order = dag.OrderStage(in, compiled.Arrival)
+	}
+	if compiled.Arrival && compiled.Supersedes {
+		node.Sequence = dag.SequenceStage(node.Out)
+	}
+	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
+		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
+	}
+	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
+		node.Rows.Build, node.Rows.State.Pairs = stage.NewForgettingRows, true
+	}
+	if o.Table == "false" && node.Out.Table {
+		node.Unpacks, node.Out.Table = true, false
+	}
+}

@@ -1,0 +1,117 @@
+package check
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// asStream is the fix for whatever cannot be done with a table.
+const asStream = `to read its changes as a stream, put an operator with filter: "true" and table: false in between`
+
+// boolean checks a key whose value is true or false, and reports whether it is true.
+func (c *compilation) boolean(path, text string) bool {
+	if text != "" && text != "true" && text != "false" {
+		c.fault(path, "%q is not a valid value, expected true or false", text)
+	}
+	return text == "true"
+}
+
+// sourceTable makes a source a table.
+func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.SourceNode) {
+	if implied := s.Table == "" && node.Decoding.IsTable(); !c.boolean(path+".table", s.Table) && !implied {
+		return
+	}
+	if s.OnLate != "" {
+		c.fault(path+".on_late", "has no effect on a table, whose changes are never late")
+	}
+	var disorder time.Duration
+	if node.Time != nil {
+		disorder = node.Time.Disorder
+	}
+	graph, name := c.graph, node.Name
+	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
+		source := graph.Source(name)
+		return stage.NewSourceRows(ctx, stage.SourceOptions{
+			Disorder: disorder, Arrival: !source.Demand.History,
+			Versions: source.Versions, DatedDeletes: source.DatesDeletes(),
+		})
+	})
+	node.Shape.Table = true
+}
+
+// checkTableUse reports what an operator cannot do with its input if that is a table.
+func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
+	node := v.node
+	v.boolean(path+".table", o.Table)
+	if node.Sides != nil {
+		v.checkSides(path)
+		return
+	}
+	if !node.In.Table {
+		return
+	}
+	switch use := node.Compiled.Tables; {
+	case len(o.From) > 1:
+		v.fault(path+".from", "a table cannot be merged with another input here; use an operator with the verb merge, or, %s", asStream)
+	case use == verb.NoTables:
+		v.fault(path+".from", "%s is a table, which %s cannot read; %s", o.From[0], node.Verb, asStream)
+	case use == verb.RowByRow && node.Key != nil:
+		v.fault(path+".key", "%s is a table, and a new key could give it several rows for one key; aggregate by the new key, or, %s", o.From[0], asStream)
+	}
+	if node.Key != nil {
+		v.checkRowExpression(path+".key", node.Key.Program)
+	}
+	for _, e := range node.Expressions {
+		v.checkRowExpression(e.Arg.Path, e.Program)
+	}
+}
+
+// checkRowExpression refuses an expression over a table that may give another result when the row is
+// taken back than it gave when the row was new.
+func (c *compilation) checkRowExpression(path string, p *expression.Program) {
+	names := slices.DeleteFunc(p.Names(), func(name string) bool {
+		return !expression.Attribute(name) || name == dag.RecordKey || name == dag.WholeValue
+	})
+	if expression.Lint(p.Written()).Clock {
+		names = append(names, "now()")
+	}
+	if len(names) > 0 {
+		c.fault(path, "%s is not part of a row, and the input is a table; expected an expression of the key and the value", names[0])
+	}
+}
+
+// refusePreloadedStreams reports each operator that measures time and reads the rows of a preloaded
+// table as a stream. Those rows are all due at record.Beginning, whatever their event times are.
+func (c *compilation) refusePreloadedStreams() {
+	if len(c.faults) > 0 {
+		return
+	}
+	for i := range c.graph.Operators {
+		o := &c.graph.Operators[i]
+		if !o.UsesWatermarks() || !o.In.Timed {
+			continue
+		}
+		for _, name := range o.Inputs() {
+			if s := c.preloadedBehind(name); s != nil && !c.streams[name].Table {
+				c.fault("operators."+o.Name+".from", "%s preloads the table %s (at: latest always does), so its first rows have no place "+
+					"in time when %s passes them on as a stream; read the topic with a second source", s.PreloadSetBy, s.Name, name)
+			}
+		}
+	}
+}
+
+// preloadedBehind returns a preloaded table whose due times the records of a stream have, or nil.
+func (c *compilation) preloadedBehind(stream string) *dag.SourceNode {
+	for _, name := range c.graph.Stream(stream).Lineage.Sources {
+		if s := c.graph.Source(name); s.Time != nil && s.Time.Preload {
+			return s
+		}
+	}
+	return nil
+}

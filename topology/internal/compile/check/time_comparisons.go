@@ -1,0 +1,67 @@
+package check
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// checkTimeComparisons reports each comparison of a timestamp with a constant that is not a time.
+func (c *compilation) checkTimeComparisons() {
+	hasTypes := func(s dag.SourceNode) bool { return s.Decoding != nil }
+	if len(c.faults) > 0 || !slices.ContainsFunc(c.graph.Sources, hasTypes) {
+		return
+	}
+	for arg, problem := range timeMismatches(c.graph) {
+		c.errorf(arg, "%s", problem)
+	}
+}
+
+// timeMismatches yields each expression that has a wrong comparison of a timestamp, with the reason.
+func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
+	return func(yield func(verb.Arg, string) bool) {
+		copied := copiedTypesOf(g)
+		for i := range g.Operators {
+			o := &g.Operators[i]
+			for _, e := range o.Expressions {
+				for _, sides := range expression.Comparisons(e.Program.Source()) {
+					problem := timeMismatch(copied, o, sides)
+					if problem != "" && !yield(e.Arg, problem) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// timeMismatch tells what is wrong with a comparison. A timestamp whose type comes only with the
+// records is compared as text, which is right only for the same zone and number of digits.
+func timeMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
+	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
+		return schemas.NotATime(sides.Path, c.inputType(o, sides.Path), sides.Constant)
+	}
+	return textMismatch(c, o, sides)
+}
+
+// textMismatch tells why the two sides cannot be compared as text, or returns "".
+func textMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
+	return schemas.TimeMismatch(sides.Path, c.inputType(o, sides.Path), sides.Constant, c.inputType(o, sides.OtherPath))
+}
+
+// WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form
+// that compiling could not refuse, because the schema came inside the records. Any goroutine may
+// call it.
+func WrongTimeComparisons(g *dag.Graph) (messages []string) {
+	if !slices.ContainsFunc(g.Sources, func(s dag.SourceNode) bool { return s.Decoding.DescribedByRecords() }) {
+		return nil
+	}
+	for arg, problem := range timeMismatches(g) {
+		messages = append(messages, arg.Path+": "+problem)
+	}
+	return messages
+}

@@ -1,0 +1,72 @@
+package check
+
+import (
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sourceTypes returns the static types of the records of a source.
+func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
+	if d := node.Decoding; d != nil {
+		types = scalar.Record{Key: d.KeyType, Value: d.KnownType()}
+	}
+	for _, f := range node.Decoding.DeclaredTimes() {
+		t := *f.Type
+		t.Declared = []string{node.FieldName(f.Name)}
+		types.Value = scalar.With(types.Value, &t, f.Name)
+	}
+	if columns := node.Shape.Fields.Columns; len(columns) > 0 {
+		types.Value = scalar.OfColumns(columns, types.Value)
+	}
+	return types
+}
+
+// resultTypes returns the static types of the results of an operator whose verb is compiled.
+func resultTypes(o *dag.OperatorNode) scalar.Record {
+	types := o.In.Types
+	switch two := o.Compiled.TwoInputs; {
+	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
+		types.Key = nil
+	case two != nil && (two.ByLeftKey || two.Broadcast):
+		types.Key = o.Sides[verb.Left].Shape.Types.Key
+	case two != nil && !scalar.IsTime(types.Key): // an outer join also has the keys of the right side
+		types.Key = scalar.OfStorage(scalar.Storage(types.Key))
+	}
+	switch out := o.Compiled.Output; {
+	case out == nil:
+	case len(out.Edits) > 0:
+		for _, e := range out.Edits {
+			types.Value = scalar.With(types.Value, dag.ProgramOf(e.Value).StaticType(), e.Path...)
+		}
+	case out.Format == format.Row:
+		types.Value = nil
+		for _, c := range out.Columns {
+			types.Value = scalar.With(types.Value, scalar.Stored(originType(o, c.Origin), c.Type), c.Name)
+		}
+	default:
+		types.Value = nil
+	}
+	return types
+}
+
+// originType returns the type that a verb gives a result, or that of the expression which it copies.
+func originType(o *dag.OperatorNode, origin *verb.Origin) *scalar.Type {
+	if origin == nil {
+		return nil
+	}
+	if len(origin.From) == 1 && origin.Means == o.MeaningOf(dag.ProgramOf(origin.From[0])) {
+		return dag.ProgramOf(origin.From[0]).StaticType()
+	}
+	return origin.Type
+}
+
+// writtenTypes returns the static types of the records that a sink gets from one stream.
+func writtenTypes(in *dag.SinkInput) scalar.Record {
+	types := in.Shape.Types
+	if in.Key != nil {
+		types.Key = in.Key.Program.StaticType()
+	}
+	return types
+}

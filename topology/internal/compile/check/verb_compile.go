@@ -1,0 +1,281 @@
+package check
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// verbCompilation compiles the verb of one operator.
+type verbCompilation struct {
+	*compilation
+	definition *verb.Verb
+	node       *dag.OperatorNode
+	args       verb.Arg
+	// firstFault is the index of the operator's first entry in compilation.faults.
+	firstFault int
+}
+
+// verb compiles what the operator does, and reports whether that succeeded.
+func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.OperatorNode) bool {
+	given := o.AllArgs()
+	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, given)}
+	if v.definition == nil {
+		return false
+	}
+	given = c.dropForeignOptions(path, v.definition, given)
+	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
+	node.Op = dag.OpOf(node.Verb)
+	before := node.In
+	if node.Key = c.keyChange(path, node.Verb, o.Key, &node.In); node.Key != nil {
+		if v.definition.CarriesKey {
+			c.carryKey(path, node.Key, &node.In)
+		}
+		rekeyed(&node.In, node.Key)
+		node.In.Key = row.Column{} // the name of the key that records had before
+		node.In.Types.Key = node.Key.Program.StaticType()
+	}
+	node.Scope = expression.NewScope(node.In)
+	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
+	node.Spec = checkedSpec(o, v.args)
+	id := c.graph.Merged(o.From).Identity
+	compiler := &verb.Compiler{
+		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
+		HasKey: o.Key != "", Identified: id.Unique, Indexes: len(id.Numberers), Compares: v.compares,
+	}
+	if !v.resolveSides(before, compiler) {
+		return false
+	}
+	node.Compiled = v.definition.Compile(compiler)
+	merges := v.checkMerge(o)
+	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !merges && !broadcasts(node) {
+		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
+	}
+	if v.checkBranches(); len(c.faults) == v.firstFault {
+		v.checkTableUse(path, o)
+		v.checkCombiner()
+		v.checkKeyForms(path)
+	}
+	if len(c.faults) > v.firstFault {
+		return false
+	}
+	err := checkTraits(&node.Compiled)
+	if err == nil {
+		err = v.complete(o)
+	}
+	if err != nil {
+		c.fault(path, "the verb %s has a defect: %v", node.Verb, err)
+		return false
+	}
+	if node.Sides != nil {
+		v.completeSides(path)
+	}
+	mergedKey(node)
+	node.Out.Types = resultTypes(node)
+	if node.Compiled.UsesIDs {
+		for _, name := range id.Numberers {
+			c.graph.Operator(name).Numbered = true
+		}
+	}
+	forgetKey(node)
+	v.addStages(o)
+	return true
+}
+
+// chooseVerb returns the only verb among given. It reports an error and returns nil otherwise.
+func (c *compilation) chooseVerb(path string, given []verb.Arg) *verb.Verb {
+	var names []string
+	for _, a := range given {
+		if v := c.graph.Verbs.Find(a.Name); v != nil && (v.Form != verb.String || a.Text != "") {
+			names = dag.AppendNew(names, a.Name)
+		}
+	}
+	slices.Sort(names)
+	switch len(names) {
+	case 0:
+		if v := c.graph.Verbs.SelectedBy(given); v != nil {
+			return v
+		}
+		c.fault(path, "has no verb, expected one of %s", strings.Join(c.graph.Verbs.Names(""), ", "))
+	case 1:
+		return c.graph.Verbs.Find(names[0])
+	default:
+		c.fault(path, "has %s, expected one verb; use an operator for each", strings.Join(names, " and "))
+	}
+	return nil
+}
+
+// dropForeignOptions reports the options of other verbs, and returns given without them.
+func (c *compilation) dropForeignOptions(path string, v *verb.Verb, given []verb.Arg) []verb.Arg {
+	return slices.DeleteFunc(given, func(a verb.Arg) bool {
+		owners := c.graph.Verbs.Names(a.Name)
+		if len(owners) == 0 || slices.Contains(owners, v.Name) {
+			return false
+		}
+		if a.Text != "" || a.Items != nil {
+			c.fault(path+"."+a.Name, "is not an option of %s, expected it beside %s", v.Name, strings.Join(owners, " or "))
+		}
+		return true
+	})
+}
+
+func (v *verbCompilation) hasFault(path string) bool {
+	return slices.ContainsFunc(v.faults[v.firstFault:], func(f written.Fault) bool { return f.Path == path })
+}
+
+func (v *verbCompilation) errorf(a verb.Arg, message string, values ...any) {
+	if !v.hasFault(a.Path) {
+		v.fault(a.Path, message, values...)
+	}
+}
+
+func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
+	if a.Text == "" && v.hasFault(a.Path) {
+		return nil
+	}
+	v.node.Scope.CompareAsTimes(v.refusedAsText)
+	program := v.compile(a.Path, v.node.Scope, a.Text)
+	if program == nil {
+		if f := &v.faults[len(v.faults)-1]; f.Line == 1 {
+			f.Column += a.Offset
+		}
+		return nil
+	}
+	v.node.Expressions = append(v.node.Expressions, dag.VerbExpression{Arg: a, Program: program})
+	return program
+}
+
+func (v *verbCompilation) meaning(e verb.Expression) string {
+	return v.node.MeaningOf(dag.ProgramOf(e))
+}
+
+// complete fills in the node from what the verb has compiled. An error is a defect of the verb.
+func (v *verbCompilation) complete(o written.OperatorSpec) error {
+	node, compiled := v.node, &v.node.Compiled
+	switch {
+	case compiled.New == nil:
+		return fmt.Errorf("its %T has no New function", *compiled)
+	case compiled.PassesValues == (compiled.Output != nil):
+		return fmt.Errorf("its %T needs exactly one of PassesValues and Output", *compiled)
+	case (node.Sides != nil) != (compiled.TwoInputs != nil), node.Sides != nil && (compiled.PassesValues || !node.Keyed):
+		return fmt.Errorf("its %T needs TwoInputs, with State and Output, exactly if the verb has a second input", *compiled)
+	case compiled.KeyMeans != "" && compiled.PassesValues, node.Sides != nil && (compiled.KeyMeans != "" || compiled.Branches != nil):
+		return fmt.Errorf("its %T needs Output for KeyMeans, and one input for KeyMeans and Branches", *compiled)
+	case compiled.PassesValues:
+		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
+		node.Out.Objects = node.In.Objects
+		v.makes(node, maps.Clone(node.In.Made))
+	case len(compiled.Output.Edits) > 0:
+		v.edited(o, compiled.Output.Edits)
+	case (compiled.Output.Format == format.Row) != (len(compiled.Output.Columns) > 0):
+		return fmt.Errorf("its %T needs Columns exactly if its Format is format.Row", *compiled.Output)
+	default:
+		v.output(o, compiled.Output)
+	}
+	if node.Does = compiled.Does; node.Does == "" {
+		node.Does = v.describe()
+	}
+	node.New = node.Build
+	if !node.Keyed {
+		return nil
+	}
+	node.KeyedBy, node.KeyMeans = node.Out.KeyedBy(), dag.Meaning(&node.In, dag.RecordKey)
+	return v.describeState()
+}
+
+// describe returns the verb with those of its arguments that may be printed and stored.
+func (v *verbCompilation) describe() string {
+	does := args.Describe(v.node.Verb, args.WithoutSecrets(v.args, v.definition.Properties()))
+	for _, p := range v.node.Programs() {
+		if p != nil && p != p.Unguarded() {
+			does = strings.ReplaceAll(does, p.Written(), p.Source())
+		}
+	}
+	return does
+}
+
+// output sets the shape and the lineage of the values that the operator makes.
+func (v *verbCompilation) output(o written.OperatorSpec, out *verb.Output) {
+	var schema row.Schema
+	made := map[string]string{}
+	for _, c := range out.Columns {
+		schema.Columns = append(schema.Columns, row.Column{Name: c.Name, Type: c.Type})
+		made[c.Name] = v.trace(c.Name, c.Origin)
+	}
+	if out.Format != format.Row {
+		made[dag.WholeValue] = v.trace(dag.WholeValue, out.Origin)
+		v.traceSQLRows(made)
+	}
+	v.node.Out = v.yields(o, v.node, out.Format, schema)
+	v.node.Out.Objects = v.objects(out.Columns)
+	v.makes(v.node, made)
+}
+
+// edited sets the shape and the lineage of values that keep the fields which are not edited.
+func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
+	node, made := v.node, edit.Note(v.node.In.Made, edits, v.meaning)
+	fields, objects := edit.Shape(&node.In, edits)
+	node.Out = v.yields(o, node, node.In.Format, fields)
+	node.Out.Objects = objects
+	for _, e := range edits {
+		if len(e.Path) == 1 && !expression.Attribute(e.Path[0]) {
+			delete(made, e.Path[0])
+		}
+		if edit.NeedsField(e) {
+			node.Scope.ExpectPath(edit.Path(e.Path).String(), e.Path)
+		}
+		if e.Value != nil {
+			node.Outputs = append(node.Outputs, dag.OutputField{Name: e.Path[0], Programs: []*expression.Program{dag.ProgramOf(e.Value)}})
+		}
+	}
+	v.makes(node, made)
+}
+
+// objects returns format.Shape.Objects for the columns that are copies of known objects.
+func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
+	objects := map[string]row.Schema{}
+	for _, c := range columns {
+		if o := c.Origin; o != nil && len(o.From) == 1 && dag.ProgramOf(o.From[0]) != nil && o.Means == v.meaning(o.From[0]) {
+			maps.Copy(objects, dag.ProgramOf(o.From[0]).Objects(c.Name))
+		}
+	}
+	if len(objects) == 0 {
+		return nil
+	}
+	return objects
+}
+
+// trace records the lineage of a result and returns its meaning.
+func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
+	out := dag.OutputField{Name: name}
+	if origin == nil || origin.Means == "" {
+		origin, out.ReadsValue = v.anyOrigin(name), !v.node.Compiled.OnlyExpressions
+	}
+	for _, e := range origin.From {
+		out.Programs = append(out.Programs, dag.ProgramOf(e))
+	}
+	v.node.Outputs = append(v.node.Outputs, out)
+	return origin.Means
+}
+
+// anyOrigin returns the origin of a result that may depend on every argument and the whole input.
+func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
+	origin := &verb.Origin{Means: name + " of " + v.describe()}
+	for _, e := range v.node.Expressions {
+		origin.From = append(origin.From, e.Program)
+	}
+	for _, made := range slices.Sorted(maps.Keys(v.node.In.Made)) {
+		origin.Means += "; " + made + " = " + v.node.In.Made[made]
+	}
+	return origin
+}

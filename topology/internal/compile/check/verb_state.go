@@ -1,0 +1,44 @@
+package check
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// describeState checks the state of the operator and prepares its part of the blueprint.
+func (v *verbCompilation) describeState() (err error) {
+	node, state := v.node, v.node.Compiled.State
+	node.Tables = state.Tables()
+	if err := verb.CheckTables(node.Tables); err != nil {
+		return err
+	}
+	if layout, ok := state.(*aggregate.Layout); ok && node.Verb == dag.LayoutVerb {
+		node.State = layout
+		return nil
+	}
+	if node.Stored.Spec, err = json.Marshal(state); err != nil {
+		return err
+	}
+	decoded, err := dag.DecodeState(v.definition, node.Compiled.StateKind, node.Stored.Spec)
+	if err != nil {
+		return err
+	}
+	if !reflect.DeepEqual(decoded, state) {
+		return fmt.Errorf("its State %#v reads back from JSON as %#v, expected a pointer to a struct with exported fields", state, decoded)
+	}
+	node.Stored.Args = map[string]string{}
+	args.Fixed(node.Stored.Args, "", v.args, v.definition.Properties())
+	if !node.Compiled.OnlyExpressions {
+		node.Stored.Args[dag.InputArg] = node.In.String()
+	}
+	if does := v.graph.Merged(node.Inputs()).DescribeTables(); does != "" {
+		node.Stored.Args[dag.TableArg] = does
+	}
+	return nil
+}

@@ -1,0 +1,243 @@
+package check
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// LintOptions give Lint the facts that a Spec does not hold. All fields are optional.
+type LintOptions struct {
+	// Quoted reports whether the expression at a path is written in YAML quotes.
+	Quoted func(path string) bool
+	// Written returns the value at a path before its environment variables are replaced.
+	Written func(path string) string
+	// Members lists, by source name, top-level members that sample JSON values have. They count
+	// as fields in addition to the declared ones.
+	Members map[string][]string
+}
+
+// Lint returns warnings about expressions that are valid but probably not what the author meant.
+// graph must be the result of compiling spec.
+func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
+	l := linter{options: o, members: map[string][]string{}, warnings: slices.Compact(slices.Clone(graph.Warnings))}
+	for _, s := range graph.Sources {
+		if s.Shape.Format == format.JSON {
+			l.members[s.Name] = o.Members[s.Name]
+			l.nestedFields(&s)
+			l.lostDeletes(graph, &s)
+		}
+		l.timeFrom(&s)
+		l.tableStart(&s)
+	}
+	for i := range graph.Operators {
+		node := &graph.Operators[i]
+		if node.Branch {
+			l.members[node.Name] = l.members[node.From[0]]
+		} else {
+			at := slices.IndexFunc(spec.Operators, func(o written.OperatorSpec) bool { return o.Name == node.Name })
+			l.operator(&spec.Operators[at], node)
+			l.rankedUpdates(graph, spec, node)
+		}
+	}
+	for i, sink := range graph.Sinks {
+		for j := range sink.Inputs {
+			key := []written.NamedText{{Name: "sinks." + sink.Name + ".key", Text: spec.Sinks[i].Key}}
+			if sink.Route != nil {
+				key = append(key, written.NamedText{Name: "sinks." + sink.Name + ".topic_from", Text: sink.Route.From})
+			}
+			l.expressions(key, &sink.Inputs[j].Shape, l.members[sink.From[j]])
+		}
+	}
+	if o.Written != nil {
+		l.secretVariables(graph)
+	}
+	return l.warnings
+}
+
+// linter gathers the warnings of one pipeline.
+type linter struct {
+	options LintOptions
+	// members holds the sampled members of each stream that carries a source's values unchanged.
+	members  map[string][]string
+	warnings []written.Fault
+}
+
+func (l *linter) warn(path, message string, args ...any) {
+	if w := (written.Fault{Path: path, Message: fmt.Sprintf(message, args...)}); !slices.Contains(l.warnings, w) {
+		l.warnings = append(l.warnings, w)
+	}
+}
+
+// secretVariables warns about secrets that become part of the text of an expression.
+func (l *linter) secretVariables(graph *dag.Graph) {
+	for _, path := range graph.ExpressionPaths {
+		for _, name := range expression.SecretVariables(l.options.Written(path)) {
+			l.warn(path, "the value of ${%[1]s} becomes part of the expression, which plans, checkpoints and dead letters show; "+
+				"if it is a secret, use hmacSHA256(x, secretEnv(%[1]q))", name)
+		}
+	}
+}
+
+// nestedFields warns about a declaration such as order.amount beside order. It declares a top-level
+// field with a dot in its name, so its type does not apply to the nested one.
+func (l *linter) nestedFields(s *dag.SourceNode) {
+	for _, c := range s.Shape.Fields.Columns {
+		if outer, _, dotted := strings.Cut(c.Name, "."); dotted && s.Shape.Fields.Index(outer) >= 0 {
+			l.warn("sources."+s.Name+".fields."+c.Name, "declares a top-level field with a dot in its name, and has no effect on the "+
+				"fields inside %s; convert a nested field where it is used, as in decimal(%s)", outer, c.Name)
+		}
+	}
+}
+
+// onlyTimestamp matches an expression that reads nothing but timestamp, such as toMillis(timestamp).
+var onlyTimestamp = regexp.MustCompile(`^(\w+\()*timestamp\)*$`)
+
+// timeFrom warns about a time.from that does not read the field that it seems to name.
+func (l *linter) timeFrom(s *dag.SourceNode) {
+	if s.Extraction.Program == nil {
+		return
+	}
+	path, source := "sources."+s.Name+".time.from", strings.TrimSpace(s.Extraction.Program.Source())
+	usage := expression.Lint(source)
+	if usage.Clock {
+		l.warn(path, "now() reads the wall clock, so a replay puts records into other windows; "+
+			"use a field, or leave time.from out to use the Kafka timestamp")
+	}
+	// The Kafka timestamp is the default, so a field is probably meant even if none is known.
+	if s.Shape.Format == format.JSON && onlyTimestamp.MatchString(source) {
+		l.warn(path, "timestamp is the Kafka record's timestamp here, and hides a field of that name; "+
+			"write value.timestamp to read the field, or leave time.from out to use the Kafka timestamp")
+		return
+	}
+	l.hiddenFields(path, usage, usage.Members, &s.Shape, l.members[s.Name])
+}
+
+// tableStart warns about a table that is not read from its beginning.
+func (l *linter) tableStart(s *dag.SourceNode) {
+	if s.Rows != nil && s.Start != (written.Start{}) {
+		l.warn("sources."+s.Name+".start", "the table lacks every row that was last written before this position, so joins find no match "+
+			"for those keys and aggregates miss them; remove start to load the whole table")
+	}
+}
+
+// rankedUpdates warns about a top whose input has a row for each update of an aggregate.
+func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.OperatorNode) {
+	if node.Compiled.Traits.Results != verb.Rankings || node.In.Table {
+		return
+	}
+	for _, o := range spec.Operators {
+		if !slices.Contains(node.From, o.Name) {
+			continue
+		}
+		var fix string
+		switch graph.Operator(o.Name).Compiled.Traits.Results {
+		case verb.RunningRows:
+			fix = "add table: true to it, so that a new row replaces the old one"
+		case verb.ProvisionalRows:
+			fix = "rank its final rows instead"
+		default:
+			continue
+		}
+		l.warn("operators."+node.Name+".from",
+			"%s emits a row for each update, so %s can list one of its keys several times; %s", o.Name, node.Verb, fix)
+	}
+}
+
+func (l *linter) operator(o *written.OperatorSpec, node *dag.OperatorNode) {
+	var members []string
+	for _, from := range o.From {
+		members = dag.Union(members, l.members[from])
+	}
+	if node.KeepsFields() {
+		l.members[o.Name] = members
+	}
+	list := []written.NamedText{{Name: "operators." + o.Name + ".key", Text: o.Key}}
+	for _, e := range node.Expressions {
+		text := e.Arg.Text
+		if e.Arg.Offset > 0 { // parentheses mark a part of a value as not quoted
+			text = "(" + text + ")"
+		}
+		list = append(list, written.NamedText{Name: e.Arg.Path, Text: text})
+		if out := node.Compiled.Output; out != nil && len(out.Edits) > 0 && e.Arg.Name == "key" {
+			l.fieldCalledKey(e.Arg, &node.In, members)
+		}
+	}
+	l.expressions(list, &node.In, members)
+	if node.Sides != nil && node.Sides[verb.Right].Key != nil {
+		right := &node.Sides[verb.Right]
+		l.expressions([]written.NamedText{{Name: "operators." + o.Name + "." + node.Verb + ".key", Text: right.Key.String()}}, &right.Shape, l.members[right.From[0]])
+	}
+}
+
+// fieldCalledKey warns about set: {key: ...}, unless the values are known to have such a field.
+func (l *linter) fieldCalledKey(a verb.Arg, in *format.Shape, members []string) {
+	if in.Fields.Index(a.Name) < 0 && !slices.Contains(members, a.Name) && !slices.Contains(expression.Lint(a.Text).Members, a.Name) {
+		l.warn(a.Path, "sets a field called key in the value, and the record's key stays unchanged; "+
+			"use the operator's key, beside set, to change the record's key, or write value.key for the field")
+	}
+}
+
+// expressions checks the expressions of one operator or sink, each named by its path.
+func (l *linter) expressions(list []written.NamedText, in *format.Shape, members []string) {
+	usages := make([]expression.Usage, len(list))
+	var explicit []string
+	for i, e := range list {
+		usages[i] = expression.Lint(e.Text)
+		explicit = append(explicit, usages[i].Members...)
+	}
+	for i, e := range list {
+		l.constant(e.Name, strings.TrimSpace(e.Text), usages[i])
+		if usages[i].Clock {
+			l.warn(e.Name, "now() reads the wall clock, so a record gives a different result when it is "+
+				"processed again, as in a replay; use timestamp, the record's time in milliseconds")
+		}
+		l.hiddenFields(e.Name, usages[i], explicit, in, members)
+	}
+}
+
+// hiddenFields warns about names in an expression that do not read the fields with those names.
+// explicit lists the fields that are read as value.NAME.
+func (l *linter) hiddenFields(path string, u expression.Usage, explicit []string, in *format.Shape, members []string) {
+	for _, name := range u.Hyphenated {
+		if in.Fields.Index(name) >= 0 || slices.Contains(members, name) {
+			l.warn(path, "%[1]s is evaluated as a subtraction; write value[%[1]q] to read the field", name)
+		}
+	}
+	for _, name := range u.Variables {
+		// An operator that also reads value.NAME shows that its author knows the difference.
+		if !slices.Contains(explicit, name) && (hidesField(in, name) || slices.Contains(members, name)) {
+			l.warn(path, "%[1]s is the Kafka record's %[1]s here and hides the field %[1]q; "+
+				"write value.%[1]s to read the field", name)
+		}
+	}
+}
+
+// constant warns about text that is evaluated as a number.
+func (l *linter) constant(path, source string, u expression.Usage) {
+	quoted := l.options.Quoted != nil && l.options.Quoted(path) && !strings.HasPrefix(source, "(")
+	switch {
+	case u.Date != "" && u.Date != source:
+		l.warn(path, `%[1]s in this expression is a subtraction, not a date; write "%[1]s"`, u.Date)
+	case u.Date != "":
+		l.warn(path, `%[1]s is evaluated as an expression, a subtraction; write '"%[1]s"' for a string`, source)
+	case u.Numeric && quoted:
+		l.warn(path, `YAML removes the quotes, so %[1]s is evaluated as a numeric expression; `+
+			`write '"%[1]s"' for a string, or remove the quotes for a number`, source)
+	}
+}
+
+// hidesField reports whether the record variable name hides a declared field or a column that may
+// hold something else.
+func hidesField(in *format.Shape, name string) bool {
+	readsColumn := name == in.Key.Name && name != dag.WholeValue
+	copied := in.Format == format.Row && in.Made[name] == name && name != dag.WholeValue
+	return in.Fields.Index(name) >= 0 && !readsColumn && !copied
+}

@@ -1,0 +1,148 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Demand tells what the operators and sinks downstream need of a stream.
+type Demand struct {
+	// Columns are the top-level fields that can affect a result. A field that is merely stored cannot.
+	Columns logical.Columns
+	// Stamps is true if a keyed step orders the records by their stamps.
+	Stamps bool
+	// Expiry is true if an operator removes state by an estimated watermark.
+	Expiry bool
+	// History is false for a table that serves only joins with at: latest. These joins want the
+	// current rows, so nothing waits for its watermark.
+	History bool
+	// AsOf is true if the rows of a table reach a join with at: as_of. Current is true if they reach
+	// any other result.
+	AsOf, Current bool
+	// TableDeletes and SinkDeletes are true if the tombstones are meant for a table or for a sink. A
+	// condition on the value drops those for a sink on purpose.
+	TableDeletes, SinkDeletes bool
+
+	// read is true if the stream has a reader. scanned is true if it has only one, which leads to a
+	// scan of each value under the same on_error policy.
+	read, scanned bool
+	// onlyJoins is true if all readers are joins, directly or behind projections of a table.
+	onlyJoins bool
+}
+
+// Complete derives the facts that depend on the readers of each stream. Call it after the last node
+// has been added.
+func (g *Graph) Complete() {
+	for _, sink := range g.Sinks {
+		for _, name := range sink.From {
+			g.Stream(name).Demand = Demand{
+				Columns: logical.All(), History: true, Current: true, SinkDeletes: true, read: true,
+			}
+		}
+	}
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		for side, streams := range o.InputsBySide() {
+			for _, name := range streams {
+				g.Stream(name).Demand.addReader(o, side)
+			}
+		}
+	}
+	g.placeValidation()
+}
+
+// addReader adds the needs of one side of o, whose own Demand is complete.
+func (d *Demand) addReader(o *OperatorNode, side int) {
+	c := &o.Compiled
+	d.Columns = d.Columns.Union(o.NeededColumns(side))
+	d.Stamps = d.Stamps || o.In.Timed && (o.Keyed || o.NeedsStamps())
+	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
+	d.History = d.History || o.needsHistory(side)
+	d.addVersionReader(o, side)
+	if o.PassesTombstones() {
+		d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
+		d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(c.Traits.Filters && o.Scope.ReadsValue())
+	}
+	d.onlyJoins = (d.onlyJoins || !d.read) && (o.Op == logical.Join || o.projectsForJoins())
+	d.scanned, d.read = !d.read && o.scansForInput(), true
+}
+
+func (o *OperatorNode) needsHistory(side int) bool {
+	if o.Sides != nil {
+		return side == verb.Left || !o.Compiled.TwoInputs.AwaitsTable
+	}
+	return !o.PassesTable() || !o.Out.Table || o.Rows != nil || o.Demand.History
+}
+
+// PassesTombstones reports whether a tombstone in the input of o is one in its results.
+func (o *OperatorNode) PassesTombstones() bool { return o.Compiled.Tables == verb.RowByRow }
+
+// NeedsStamps reports whether the results of the verb of o need stamps.
+func (o *OperatorNode) NeedsStamps() bool { return o.Out.Timed && (o.Rows != nil || o.Demand.Stamps) }
+
+// NeededColumns returns the columns of one side that o or its readers look at.
+func (o *OperatorNode) NeededColumns(side int) logical.Columns {
+	return o.ReadColumns(side, nil).Union(o.PassedColumns(o.Demand.Columns))
+}
+
+// PassedColumns returns those of the given columns that the results of o take over from its input.
+func (o *OperatorNode) PassedColumns(columns logical.Columns) logical.Columns {
+	if !o.KeepsFields() {
+		return logical.Columns{}
+	}
+	for _, e := range o.Edits() {
+		if len(e.Path) == 1 {
+			columns = columns.Without(e.Path[0])
+		}
+	}
+	return columns
+}
+
+// ReadColumns returns the columns of one side that o itself looks at. It omits the expressions whose
+// names skip reports true for. skip may be nil.
+func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (columns logical.Columns) {
+	if onlyExpressions := o.Compiled.OnlyExpressions && o.Sides == nil; !onlyExpressions && !o.Compiled.Traits.OpaqueValues {
+		return logical.All()
+	}
+	if key := o.KeyOf(side); key != nil {
+		columns = columns.WithPaths(key.Program.Paths()...)
+	}
+	for _, e := range o.Expressions {
+		// A field of a join's select may have the name of its condition.
+		if skip == nil || o.isCondition(e.Program) || !skip(e.Arg.Name) {
+			columns = columns.WithPaths(o.pathsInto(side, e.Program)...)
+		}
+	}
+	for _, e := range o.Edits() {
+		if len(e.Path) > 1 && o.In.Format == format.Row { // the edit parses the column
+			columns = columns.WithPaths(e.Path)
+		}
+	}
+	return columns
+}
+
+// isCondition reports whether p is an expression over two inputs that computes no result.
+func (o *OperatorNode) isCondition(p *expression.Program) bool {
+	computed := func(out OutputField) bool { return slices.Contains(out.Programs, p) }
+	return o.Sides != nil && !slices.ContainsFunc(o.Outputs, computed)
+}
+
+// pathsInto returns the paths into the values of one side that an expression of the verb reads.
+func (o *OperatorNode) pathsInto(side int, p *expression.Program) (paths [][]string) {
+	for _, path := range p.Paths() {
+		switch {
+		case o.Sides == nil || len(path) == 0:
+			paths = append(paths, path)
+		case path[0] != SideNames[side]:
+		case len(path) > 1 && path[1] == WholeValue:
+			paths = append(paths, nil)
+		default:
+			paths = append(paths, path[1:])
+		}
+	}
+	return paths
+}

@@ -1,0 +1,328 @@
+package dag
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/remote/custom"
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/compile/rewrite"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/decode"
+	"github.com/weirstream/weir/topology/internal/connect/encode"
+	"github.com/weirstream/weir/topology/internal/connect/filetable"
+	"github.com/weirstream/weir/topology/internal/connect/topicroute"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
+type Graph struct {
+	Job       string
+	Sources   []SourceNode
+	Operators []OperatorNode
+	Sinks     []SinkNode
+
+	Verbs *Registry
+	// Places are those of the spec.
+	Places map[string]string
+	// SQLRules is that of the spec.
+	SQLRules int
+	// Catalog is nil if the graph was compiled without schemas.
+	Catalog *serde.Catalog
+	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.
+	LacksSecrets bool
+	// ExpressionPaths has the path of every expression in the pipeline file.
+	ExpressionPaths []string
+	// Warnings are those that compiling has found. check.Lint adds the others.
+	Warnings []written.Fault
+	// Logical is the logical plan with the marks of the rules, and Explanation describes it.
+	Logical     *logical.Plan
+	Explanation rewrite.Explanation
+	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
+	Edited bool
+	// TextLimit raises MaxTextBytes in a graph that is only compared with a stored blueprint.
+	TextLimit int
+}
+
+// SourceView is a topic to read.
+type SourceView struct {
+	Name, Topic string
+	Start       written.Start
+	Shape       format.Shape
+	OnError     ErrorPolicy
+	// TopicPattern selects the topics if Topic is empty.
+	TopicPattern string
+	// Time is nil for a source without event time. OnLate is nil if the file does not set it.
+	Time   *Timing
+	OnLate *ErrorPolicy
+	// File is nil for a source that reads topics.
+	File *filetable.Source
+
+	pattern *subscription.Pattern
+	node    *SourceNode
+}
+
+// SourceNode adds the fields of the compiler to its view.
+type SourceNode struct {
+	SourceView
+	Stream
+	// Decoding is nil if the records need no decoding.
+	Decoding   *decode.Source
+	Extraction TimeExtraction
+	// Rows is nil unless the source is a table.
+	Rows *StageNode
+	// PreloadSetBy is the first operator that depends on Time.Preload.
+	PreloadSetBy string
+	// Awaited is physical.Source.Awaited.
+	Awaited bool
+	// Versions is true for time.versions: event_time.
+	Versions bool
+	// PartialWindows is true for time.partial_windows: write.
+	PartialWindows bool
+	// UndatedDeletes is true for time.deletes: partition.
+	UndatedDeletes bool
+}
+
+// OperatorView is one operator of the logical graph.
+type OperatorView struct {
+	Name string
+	From []string
+	// Verb is what the operator does; Does says it for people.
+	Verb, Does string
+	// Key is set where the key changes before the operator sees the record.
+	Key *KeyView
+	// Keyed is set where the operator has state by key.
+	Keyed bool
+	// KeyedBy names what the records of a keyed operator are keyed by: an expression, or the field that the key comes from.
+	KeyedBy string
+	// KeyMeans is that in the words of the sources, whatever operators have made of them.
+	KeyMeans string
+	// State describes the state of an aggregate. It is nil for other verbs.
+	State *aggregate.Layout
+	// Previously is a name that the operator had before: it takes over the state of that.
+	Previously string
+	// New builds the operator for one subtask.
+	New func(OperatorContext) (Operator, error)
+	// In and Out are the shapes of what it takes and yields.
+	In, Out format.Shape
+	// OnError is nil where the operator goes by what is set upstream.
+	OnError *ErrorPolicy
+
+	node *OperatorNode
+}
+
+// OperatorNode adds the fields of the compiler to its view.
+type OperatorNode struct {
+	OperatorView
+	// Key is the compiled form of OperatorView.Key.
+	Key *KeyChange
+	Stream
+	// KeyValidation and VerbValidation tell what the key change and the verb validate.
+	KeyValidation, VerbValidation Validation
+	// Op is the kind of node that the verb is registered with.
+	Op logical.Op
+	// Spec has all arguments in Args. It is nil for a branch, and may hold secrets.
+	Spec *written.OperatorSpec
+	// Compiled is the verb's result, and Expressions are those that the verb compiled in Scope.
+	Compiled    verb.Compiled
+	Scope       *expression.Scope
+	Expressions []VerbExpression
+	// Compared has the type of each expression that was given to verb.Compiler.Compares.
+	Compared []*scalar.Type
+	Outputs  []OutputField
+	Tables   []verb.TableSpec
+	Stored   StoredState
+	// Order is the stage before the verb and Rows the one behind it. Either may be nil.
+	Order, Rows *StageNode
+	// Unpacks is true if the results are a table that the operators downstream see as a stream.
+	Unpacks bool
+	// Branch is true for the node of a branch, which the pipeline file does not list.
+	Branch bool
+	// Numbered is true if an operator downstream needs the index of each result; see Identity.
+	Numbered bool
+	// Sides has the left and the right input of a verb with two, and is nil otherwise. Merge is the
+	// stage between a foreign-key join and Rows.
+	Sides []SideNode
+	Merge *StageNode
+	// Sequence is the stage between the verb and Rows, for NeededSequence.
+	Sequence *StageNode
+}
+
+// SinkView is a topic to write.
+type SinkView struct {
+	Name, Topic string
+	From        []string
+	// Inputs are what the sink does to each stream of From.
+	Inputs []InputView
+	// Deliver is nil unless the records of the topic are posted to a service.
+	Deliver *Delivery
+	// Postgres is nil unless the records of the topic are written to a table.
+	Postgres *postgres.Target
+	// Files is nil unless the records of the topic are written to files.
+	Files *files.Target
+	// Destination is nil unless the records of the topic go to a destination of a Go program.
+	Destination *custom.Target
+	// Route is nil without topic_from. Topic is empty otherwise.
+	Route *topicroute.Route
+
+	node *SinkNode
+}
+
+// SinkNode adds the fields of the compiler to its view.
+type SinkNode struct {
+	SinkView
+	// Inputs are the compiled form of SinkView.Inputs.
+	Inputs   []SinkInput
+	Encoding *encode.Sink
+	// CSV is nil for other formats.
+	CSV *csvtext.Dialect
+	// Encodings is nil unless each topic of Route has its own subjects.
+	Encodings map[string]*encode.Sink
+}
+
+// FormatName names the form of what is written: that of each stream, where they differ.
+func (s *SinkNode) FormatName() string {
+	if s.CSV != nil {
+		return csvtext.Name
+	}
+	if name := s.Encoding.ValueSchema(); name != "" {
+		return name
+	}
+	var names []string
+	for _, in := range s.Inputs {
+		names = AppendNew(names, in.Format.String())
+	}
+	return strings.Join(names, ", ")
+}
+
+// InputView is what a sink does to one stream.
+type InputView struct {
+	// Key is nil where the record's key stays.
+	Key   *KeyView
+	Shape format.Shape
+	// Format is that of the records in the topic. It is JSON if a schema then encodes them.
+	Format format.Format
+	// Encode says whether values change their format.
+	Encode bool
+
+	node *SinkInput
+}
+
+// SinkInput adds the fields of the compiler to its view.
+type SinkInput struct {
+	InputView
+	// Key is the compiled form of InputView.Key.
+	Key *KeyChange
+	// Attributes is nil if the sink sets no header, timestamp or partition.
+	Attributes *encode.Attributes
+	// Omission is nil if the sink writes all fields.
+	Omission *encode.Omission
+	// Topic is topic_from, compiled in TopicScope. Both are nil without it.
+	Topic      *expression.Program
+	TopicScope *expression.Scope
+}
+
+// KeyChange gives records a new key.
+type KeyChange struct {
+	Scope   *expression.Scope
+	Program *expression.Program
+	// Carry is nil unless the former key becomes a column.
+	Carry *KeyCarry
+	// Deletes is true if tombstones are meant to delete rows of a destination.
+	Deletes bool
+}
+
+// String returns the expression.
+func (k *KeyChange) String() string { return k.Program.Source() }
+
+// Policy says what becomes of a record that an operator cannot process.
+type Policy uint8
+
+// The policies. Fail ends the attempt, and the job halts at this record; Drop goes on without it; DeadLetter writes it to
+// another topic, in the same transaction.
+const (
+	Fail Policy = iota
+	Drop
+	DeadLetter
+)
+
+var policyNames = [...]string{Fail: "fail", Drop: "drop", DeadLetter: "dead_letter"}
+
+// String returns the name in a pipeline file.
+func (p Policy) String() string { return policyNames[p] }
+
+// Policies lists the policies by their names in a pipeline file.
+func Policies() []string { return policyNames[:] }
+
+// ErrorPolicy is a policy with the topic that DeadLetter writes to.
+type ErrorPolicy struct {
+	Policy Policy
+	Topic  string
+}
+
+// Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
+func (g *Graph) Topics() (inputs, outputs []string) {
+	for _, s := range g.Sources {
+		if s.TopicPattern == "" && s.File == nil {
+			inputs = AppendNew(inputs, s.Topic)
+		}
+		if s.OnError.Policy == DeadLetter {
+			outputs = AppendNew(outputs, s.OnError.Topic)
+		}
+		if s.OnLate != nil && s.OnLate.Policy == DeadLetter {
+			outputs = AppendNew(outputs, s.OnLate.Topic)
+		}
+	}
+	for _, o := range g.Operators {
+		if o.OnError != nil && o.OnError.Policy == DeadLetter {
+			outputs = AppendNew(outputs, o.OnError.Topic)
+		}
+	}
+	for _, s := range g.Sinks {
+		for _, topic := range s.NamedTopics() {
+			outputs = AppendNew(outputs, topic)
+		}
+	}
+	return inputs, outputs
+}
+
+// AppendNew appends name unless list has it.
+func AppendNew(list []string, name string) []string {
+	if slices.Contains(list, name) {
+		return list
+	}
+	return append(list, name)
+}
+
+// Union returns a, followed by the names of b that it lacks. It changes neither.
+func Union(a, b []string) []string {
+	a = slices.Clip(a)
+	for _, name := range b {
+		a = AppendNew(a, name)
+	}
+	return a
+}
+
+// SortedKeys returns the keys of m in ascending order.
+func SortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }
+
+// FormatName names the format of the values in the topic.
+func (s *SourceNode) FormatName() string {
+	if s.Decoding.DecodesValues() {
+		return s.Decoding.Format()
+	}
+	return s.Shape.Format.String()
+}
+
+// FieldName returns a name for a field of the source that is unique in the pipeline.
+func (s *SourceNode) FieldName(field string) string { return s.Name + "." + field }

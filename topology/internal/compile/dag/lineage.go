@@ -1,0 +1,168 @@
+package dag
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Lineage tells where the records of a stream come from. Streams share its slices.
+type Lineage struct {
+	// Streams names the sources whose records arrive without having been part of a table.
+	Streams []string
+	// Tables names the sources whose changes arrive as a table.
+	Tables []string
+	// Sources names the sources whose due times the records have. That excludes the table of a lookup.
+	Sources []string
+	// Computed is true if an operator has replaced the values of those sources. Edited is also true
+	// if one has changed single fields. Rekeyed is true behind a key change.
+	Computed, Edited, Rekeyed bool
+	// Tolerant is true if on_error is not fail for some records.
+	Tolerant bool
+	// KeyParts has the types of the parts of the key. It is nil if their number is unknown.
+	KeyParts []*scalar.Type
+	// Stores names the stages that store the rows of a table. SinceStored describes what was done to
+	// the rows since, for TableArg.
+	Stores, SinceStored []string
+	// Splitters names the operators with branches that the rows of a table have passed, nearest first.
+	Splitters []string
+	Identity  Identity
+}
+
+// Identity tells whether the records of a stream can have idempotency keys.
+type Identity struct {
+	// Unique is true if each record has a topic, partition, offset and indexes that no other has, and
+	// that a replay repeats.
+	Unique bool
+	// Numberers names the operators that must each add an index to the origin of their results.
+	Numberers []string
+	topics    []string
+}
+
+// AddSource appends a source and derives its Lineage.
+func (g *Graph) AddSource(s SourceNode) {
+	l := &s.Lineage
+	l.Sources, l.Tolerant = []string{s.Name}, s.OnError.Policy != Fail
+	switch {
+	case s.File != nil: // it sends no records
+	case s.Rows == nil:
+		l.Streams, l.Identity = l.Sources, Identity{Unique: true, topics: []string{s.Topic}}
+	default:
+		l.Tables = l.Sources
+		l.storedBy(s.Name)
+	}
+	g.Sources = append(g.Sources, s)
+}
+
+// AddOperator appends an operator whose inputs are in the graph, and derives its Lineage.
+func (g *Graph) AddOperator(o OperatorNode) {
+	left, both := g.Merged(o.From), g.Merged(o.Inputs())
+	o.Lineage = Lineage{
+		Sources:  left.Sources,
+		Computed: left.Computed || !o.KeepsFields(),
+		Edited:   left.Edited || !o.Compiled.PassesValues,
+		Rekeyed:  left.Rekeyed || o.Key != nil,
+		Tolerant: !g.FailsOnError(&o),
+		Identity: left.Identity.behind(&o),
+	}
+	l := &o.Lineage
+	if o.Compiled.MakesTable {
+		l.Sources = both.Sources
+	}
+	if o.Compiled.KeyMeans == "" && o.Sides == nil {
+		l.KeyParts = left.KeyPartsAfter(o.Key, o.In.Types)
+	}
+	if o.Compiled.Tables == verb.RowByRow {
+		l.Splitters = left.Splitters
+	}
+	if o.PassesTable() && len(o.Compiled.Branches) > 0 {
+		l.Splitters = append([]string{o.Name}, l.Splitters...)
+	}
+	switch {
+	case o.Out.Table && o.Rows != nil:
+		l.Tables = both.Tables
+		l.storedBy(o.Name)
+	case o.Out.Table:
+		l.Tables, l.Stores = both.Tables, both.Stores
+		l.SinceStored = []string{both.DescribeTables() + ", then " + o.Does}
+	case o.Rows == nil:
+		l.Streams = both.Streams
+	}
+	g.Operators = append(g.Operators, o)
+}
+
+func (l *Lineage) storedBy(owner string) {
+	l.Stores, l.SinceStored = []string{owner + stepname.Rows}, []string{"rows"}
+}
+
+// DescribeTables returns the value of TableArg, or "" without a table. Checkpoints store the text.
+func (l *Lineage) DescribeTables() string { return strings.Join(l.SinceStored, "; ") }
+
+// Merged returns the Lineage of several streams together.
+func (g *Graph) Merged(streams []string) *Lineage {
+	if len(streams) == 0 {
+		return new(Lineage)
+	}
+	a := &g.Stream(streams[0]).Lineage
+	for _, name := range streams[1:] {
+		b := &g.Stream(name).Lineage
+		a = &Lineage{
+			Streams:     Union(a.Streams, b.Streams),
+			Tables:      Union(a.Tables, b.Tables),
+			Sources:     Union(a.Sources, b.Sources),
+			Computed:    a.Computed || b.Computed,
+			Edited:      a.Edited || b.Edited,
+			Rekeyed:     a.Rekeyed || b.Rekeyed,
+			Tolerant:    a.Tolerant || b.Tolerant,
+			Stores:      slices.Concat(a.Stores, b.Stores),
+			SinceStored: slices.Concat(a.SinceStored, b.SinceStored),
+			Identity:    a.Identity.merged(b.Identity),
+		}
+	}
+	return a
+}
+
+// FailsOnError reports whether on_error is fail for every record that reaches o.
+func (g *Graph) FailsOnError(o *OperatorNode) bool {
+	if o.OnError != nil {
+		return o.OnError.Policy == Fail
+	}
+	return !g.Merged(o.Inputs()).Tolerant
+}
+
+// KeyPartsAfter returns KeyParts after a key change over records of the given types. key may be nil.
+func (l *Lineage) KeyPartsAfter(key *KeyChange, types scalar.Record) []*scalar.Type {
+	if key == nil {
+		return l.KeyParts
+	}
+	e := key.Program.Scalar()
+	if c, ok := e.Root.(scalar.Column); ok && c.Kind == scalar.Field && e.Type != row.Any {
+		return []*scalar.Type{key.Program.StaticType()}
+	}
+	return types.Elements(e.Root)
+}
+
+func (id Identity) merged(other Identity) Identity {
+	topics := Union(id.topics, other.topics)
+	repeats := len(topics) < len(id.topics)+len(other.topics)
+	// The number of indexes must be the same for all records.
+	numbered := id.Numberers != nil || other.Numberers != nil
+	return Identity{Unique: id.Unique && other.Unique && !repeats && !numbered, topics: topics}
+}
+
+// behind returns the identity of the results of o.
+func (id Identity) behind(o *OperatorNode) Identity {
+	replacesIndexes := o.Keyed && id.Numberers != nil
+	switch results := o.Compiled.Traits.Results; {
+	case !id.Unique || o.Rows != nil:
+	case results == verb.Elements:
+		return Identity{Unique: true, Numberers: append(slices.Clip(id.Numberers), o.Name), topics: id.topics}
+	case results == verb.OneAtMost && !replacesIndexes:
+		return id
+	}
+	return Identity{}
+}

@@ -1,0 +1,133 @@
+package dag
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+)
+
+// State by key goes on under the same key alone. A key expression may stay as it is and yield other keys, where an operator before it makes something else of a
+// name. So each stream knows what operators have made of which names, in the words of the sources.
+//
+// The printers of this file are frozen: checkpoints store their results, and instances of different
+// releases compare them. They search the source text, so they also find names in string literals.
+// To learn what an expression reads, use scalar.Expr.Columns instead.
+
+// Meaning is what a name stands for in a stream.
+func Meaning(in *format.Shape, name string) string {
+	if made, ok := in.Made[name]; ok {
+		return made
+	}
+	if whole := in.Made[WholeValue]; whole != "" && in.Format == format.JSON && !expression.Attribute(name) {
+		return name + " of " + whole
+	}
+	return name
+}
+
+// AllOfValue finds a value of which not only one member is taken.
+var AllOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
+
+// asDecimal marks a meaning that involves decimals. The string "1.50" and the decimal 1.50 are
+// different keys, so a key must not become a decimal unnoticed.
+const asDecimal = " as decimal"
+
+// MeaningOf is what an expression over a stream stands for.
+func MeaningOf(in *format.Shape, p *expression.Program) string {
+	p = p.Unguarded()
+	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
+	if p.UsesDecimals() && !strings.Contains(m, asDecimal) {
+		m += asDecimal
+	}
+	return m
+}
+
+// inSourceTerms is an expression with the meanings of the names that operators have made.
+func inSourceTerms(in *format.Shape, p *expression.Program) string {
+	names := p.Names()
+	rows := in.Format == format.Row && slices.Contains(names, WholeValue)
+	if IsName(p.Source()) && !rows {
+		return Meaning(in, p.Source())
+	}
+	var made []string
+	if rows {
+		whole := AllOfValue.MatchString(p.Source())
+		for _, c := range in.Fields.Columns {
+			switch {
+			case whole: // all columns are the key
+				made = append(made, c.Name+" = "+Meaning(in, c.Name))
+			case strings.Contains(p.Source(), c.Name): // value.id is the column id
+				names = append(names, c.Name)
+			}
+		}
+	}
+	for _, name := range names {
+		if m := Meaning(in, name); m != name {
+			made = append(made, name+" = "+m)
+		}
+	}
+	if len(made) == 0 {
+		return p.Source()
+	}
+	slices.Sort(made)
+	return p.Source() + " where " + strings.Join(slices.Compact(made), ", ")
+}
+
+// OrElse is between the meanings of a name where records come on several ways.
+const OrElse = " or "
+
+// Either is what names stand for where records come from two streams.
+func Either(a, b *format.Shape) map[string]string {
+	made := map[string]string{}
+	for _, one := range []*format.Shape{a, b} {
+		for name := range one.Made {
+			both := []string{Meaning(a, name), Meaning(b, name)}
+			slices.Sort(both)
+			made[name] = strings.Join(slices.Compact(both), OrElse)
+		}
+	}
+	return made
+}
+
+// KeyPhrase names a key, and what it stands for where that is something else.
+func KeyPhrase(key, means string) string {
+	if means == "" || means == key {
+		return key
+	}
+	return fmt.Sprintf("%s (%s)", key, means)
+}
+
+// IsName says whether an expression is a single name.
+func IsName(source string) bool {
+	for i, r := range source {
+		letter := r == '_' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+		if !letter && (i == 0 || r < '0' || r > '9') {
+			return false
+		}
+	}
+	return source != ""
+}
+
+// WholeValue is the name under which expressions have all columns of a row. What else needs all of them is noted like that.
+const WholeValue = "value"
+
+// MaxTextBytes limits a stored text that quotes those of its inputs. Such a text can double with each
+// operator, as with map: {a: a + b, b: a - b}.
+const MaxTextBytes = 1 << 20
+
+// DigestPrefix begins a text that Bounded has replaced. AllOfValue matches it, which is cautious.
+const DigestPrefix = " value with the digest "
+
+// Bounded returns text, or its digest if it is longer than both limit and MaxTextBytes. Different
+// texts stay different.
+func Bounded(text string, limit int) string {
+	if len(text) <= max(MaxTextBytes, limit) {
+		return text
+	}
+	return DigestPrefix + digest.Of([]byte(text))
+}

@@ -1,0 +1,96 @@
+package dag
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/eval/scanshare"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Operator is one step of a chain.
+type Operator = verb.Operator
+
+// Timed is an Operator that uses watermarks.
+type Timed = verb.Timed
+
+// Parted is an Operator whose results may be much larger than the records that they come from, as those of an aggregate that keeps long texts are.
+type Parted interface {
+	Operator
+	// ProcessPart is Process until the results have about so many bytes. The rest are the records that it has not come to; they keep their array, whatever
+	// becomes of b.Records, and are to be processed before any others.
+	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
+}
+
+// Gated is an Operator behind a source that may need something before it can process a batch.
+type Gated interface {
+	Operator
+	// Ready reports whether Process can take the records. It never blocks. After false, the operator
+	// calls OperatorContext.Wake when it is worth asking again.
+	Ready(records []record.Record) bool
+	// Complete returns r with the fields that Process has skipped. r comes from the last batch, whose
+	// bytes must still be valid.
+	Complete(r *record.Record) *record.Record
+}
+
+// OperatorContext is what an operator is built with.
+type OperatorContext struct {
+	// Groups is the number of key groups of the job.
+	Groups int
+	// State opens the operator's keyed state. Names are unique within the operator.
+	State func(name string) (Table, error)
+	// Owns says whether a key group belongs to the subtask.
+	Owns func(record.KeyGroup) bool
+	// Now is the time of day.
+	Now func() time.Time
+	// Reject applies the on_error policy to a record that could not be processed: nil means that the record is dealt with
+	// (dropped, or on its way to the dead-letter topic within the same transaction), an error ends the attempt.
+	Reject func(r *record.Record, cause error) error
+	// SourceName and TopicName give the names behind record.Record.Source.
+	SourceName func(source int32) string
+	TopicName  func(source int32) string
+	// Sources are the names of all sources.
+	Sources []string
+	// Late is Reject for the on_late policy.
+	Late func(r *record.Record, cause error) error
+	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
+	// the watermark of its partition. hasTime is false for a tombstone without an event time.
+	Stamp func(r *record.Record, hasTime bool)
+	// Early precedes Stamp for a record whose event time is more than Timing.ClockTolerance after its
+	// Kafka timestamp, which r still has. It may be nil.
+	Early func(r *record.Record, eventTime int64)
+	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
+	Retrier   verb.Retrier
+	Wake      func()
+	NoRetries bool
+	Tracer    *tracing.Tracer
+	Notices   *notice.Counters
+	// Aligned promises that no barrier of the attempt overtakes records.
+	Aligned bool
+	// Remote is true if the subtask sends records to other instances.
+	Remote bool
+	// Scans may be nil. It is not public API.
+	Scans *scanshare.Table
+	// Cutoffs may be nil. It is not public API.
+	Cutoffs cutoff.ByOperator
+
+	// setup is set by Configure.
+	setup StepSetup
+}
+
+// Table is keyed state of one operator in one subtask.
+type Table = verb.Table
+
+// Builder builds the operator of a step for one subtask.
+type Builder = func(OperatorContext) (Operator, error)
+
+// Configure returns a builder that calls set on the setup of the step, and then build.
+func Configure(build Builder, set func(*StepSetup)) Builder {
+	return func(ctx OperatorContext) (Operator, error) {
+		set(&ctx.setup)
+		return build(ctx)
+	}
+}

@@ -1,0 +1,20 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+)
+
+// UsesSchemas reports whether a source or a sink has a format with schemas.
+func (g *Graph) UsesSchemas() bool {
+	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.Decoding.HasSchema() }) ||
+		slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return s.Encoding.HasSchema() })
+}
+
+// FormatNames lists the formats that the values of a topic may have.
+func FormatNames() []string {
+	return slices.Concat(format.Names(), serde.Formats(), []string{csvtext.Name})
+}

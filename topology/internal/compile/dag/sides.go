@@ -1,0 +1,85 @@
+package dag
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// SideNode is one input of an operator with two.
+type SideNode struct {
+	From []string
+	// Shape is that of the records before the step of the side.
+	Shape format.Shape
+	// Key is nil if the records keep their key. Scope is that of Key, or an empty one.
+	Key   *KeyChange
+	Scope *expression.Scope
+}
+
+// SideNames are the names that expressions use for the two inputs of a verb.
+var SideNames = [2]string{"left", "right"}
+
+// Describe returns the side as its verb sees it.
+func (s *SideNode) Describe() verb.Side {
+	side := verb.Side{Name: strings.Join(s.From, ", "), Shape: s.Shape}
+	if s.Key != nil {
+		side.Key = s.Key.Program
+	}
+	return side
+}
+
+// KeyMeans returns the key of the side in the words of the sources.
+func (s *SideNode) KeyMeans() string {
+	if s.Key == nil {
+		return Meaning(&s.Shape, RecordKey)
+	}
+	return MeaningOf(&s.Shape, s.Key.Program)
+}
+
+// InputsOf returns the names of the streams that an operator of a pipeline file reads.
+func (r *Registry) InputsOf(o written.OperatorSpec) []string {
+	names := slices.Clone(o.From)
+	for _, a := range o.Args {
+		if v := r.Find(a.Name); v != nil && v.Second != nil && a.Get(v.Second.Name).Text != "" {
+			names = append(names, a.Get(v.Second.Name).Text)
+		}
+	}
+	return names
+}
+
+// sidesMeaning describes an expression over both sides in the words of the sources.
+func (o *OperatorNode) sidesMeaning(p *expression.Program) string {
+	both := format.Shape{Made: map[string]string{RecordKey: Meaning(&o.In, RecordKey)}}
+	for _, name := range p.Names() {
+		if side, field := expression.SideOf(name); side >= 0 {
+			both.Made[name] = SideNames[side] + "." + o.Sides[side].fieldMeans(field)
+		}
+	}
+	return MeaningOf(&both, p)
+}
+
+// fieldMeans describes a field of the side, or all fields if field is empty.
+func (s *SideNode) fieldMeans(field string) string {
+	if field != "" && field != WholeValue {
+		return Meaning(&s.Shape, field) + edit.Describe(s.Shape.Made, []string{field})
+	}
+	means := Meaning(&s.Shape, WholeValue) + edit.Describe(s.Shape.Made, nil)
+	if s.Shape.Format == format.Row {
+		for _, c := range s.Shape.Fields.Columns {
+			means += "; " + c.Name + " = " + Meaning(&s.Shape, c.Name)
+		}
+	}
+	return means
+}
+
+// BuildSide returns the builder of the step through which the stream called input enters o.
+func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (Operator, error) {
+	return func(ctx OperatorContext) (Operator, error) {
+		return o.Compiled.TwoInputs.NewSide(ctx.verbContext(o.Verb, nil, NewFrame(o.Sides[side].Scope, ctx)), side, input)
+	}
+}

@@ -1,0 +1,134 @@
+package dag
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
+func TimeProperty() verb.Property {
+	return verb.Property{
+		Name: "time", Form: verb.Section, Doc: "Gives the source event time and watermarks, which windows and most joins need.",
+		Keys: []verb.Property{
+			{Name: "from", Doc: "Expression of the event time: a number since the Unix epoch, also in a string, or a time such as 2026-01-31T08:00:00Z or 2026-01-31 08:00:00. A time without an offset is in UTC. The default is the Kafka timestamp."},
+			{Name: "unit", Enum: eventtime.Units(), Doc: "Unit of a numeric time.from; ms by default."},
+			{Name: "disorder", Required: true, Doc: "How far a record may lie behind the greatest event time of its partition without being late, such as 5s. Results wait that long."},
+			{Name: "ahead", Doc: "A record goes to on_error if its event time is more than this after its Kafka timestamp, or, without time.from, after the wall clock; 1h by default."},
+			{Name: "idle", Doc: "A partition that is read to its end and has delivered no event time for this long no longer holds the watermark back; 10s by default, or never. Outages and open transactions do not count."},
+			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) follows the partitions with which it shares an operator with state, and counts only records that have been in Kafka for time.idle. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
+			{
+				Name: "versions", Enum: []string{"offset", "event_time"},
+				Doc: "Which of two rows of a table a join with at: as_of keeps if they arrive out of order: " +
+					"that with the higher offset (the default), or that with the later event_time.",
+			},
+			{
+				Name: "partial_windows", Enum: []string{"skip", "write"},
+				Doc: "What happens to a window that may have records before start: skip (the default) writes no row " +
+					"for it, and write gives the result of the records from start on.",
+			},
+			{
+				Name: "deletes", Enum: []string{"timestamp", "partition"},
+				Doc: "From when a delete counts in the table of a join with at: as_of: " +
+					"from its own timestamp (the default), or from the greatest event time of its partition.",
+			},
+		},
+	}
+}
+
+// Timing tells how the watermark of a source's partitions advances.
+type Timing struct {
+	// Disorder is subtracted from the greatest event time of a partition.
+	Disorder time.Duration
+	// Ahead is how far an event time may lie in the future.
+	Ahead time.Duration
+	// Idle is the time without records after which a partition is idle, and 0 for never.
+	Idle time.Duration
+	// FollowClock makes the watermark of an idle partition follow the wall clock.
+	FollowClock bool
+	// Preload makes the initial content of a table due at record.Beginning.
+	Preload bool
+	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, and
+	// serves only to remove state.
+	Estimated bool
+}
+
+// IsEventTime reports whether results depend on the watermark. It is false for a nil Timing.
+func (t *Timing) IsEventTime() bool { return t != nil && !t.Estimated }
+
+// ClockTolerance is how far an event time may lie in the future before its clock counts as fast. A time
+// within Disorder makes no punctual record late, and clocks commonly differ by up to a second.
+func (t *Timing) ClockTolerance() time.Duration { return max(t.Disorder, time.Second) }
+
+// The defaults of time.ahead and time.idle.
+const (
+	DefaultAhead = time.Hour
+	DefaultIdle  = 10 * time.Second
+)
+
+// EstimatedTiming is that of a source without event time that feeds an operator with expiry.
+func EstimatedTiming() *Timing {
+	return &Timing{Ahead: DefaultAhead, Idle: time.Minute, FollowClock: true, Estimated: true}
+}
+
+// TimeExtraction is time.from and time.unit. Program is nil for the Kafka timestamp.
+type TimeExtraction struct {
+	Scope   *expression.Scope
+	Program *expression.Program
+	Unit    string
+}
+
+// LateFor returns the first operator for which a record of a source can be late, or nil.
+func (g *Graph) LateFor(source string) *OperatorNode {
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Compiled.ReportsLate && slices.Contains(g.Merged(o.Inputs()).Streams, source) {
+			return o
+		}
+	}
+	return nil
+}
+
+// ReadsAsOf reports whether a join reads the rows of a source, or a table made of them, by event time.
+func (g *Graph) ReadsAsOf(source string) bool {
+	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool {
+		return o.Compiled.ReportsLate && slices.Contains(g.Merged(o.Inputs()).Tables, source)
+	})
+}
+
+// DescribeTime is Step.Does of the step that assigns event times. Instances compare it.
+func (s *SourceNode) DescribeTime() string {
+	from, t := "the Kafka timestamp", s.Time
+	if p := s.Extraction.Program; p != nil {
+		from = fmt.Sprintf("%s (%s)", p.Source(), s.Extraction.Unit)
+	}
+	idle := "never idle"
+	if t.Idle > 0 {
+		idle = fmt.Sprintf("idle after %v, following the %s", t.Idle, map[bool]string{false: "data", true: "clock"}[t.FollowClock])
+	}
+	if t.Preload {
+		idle += ", preloaded"
+	}
+	if s.UndatedDeletes {
+		idle += ", deletes at the time of their partition"
+	}
+	if s.Versions {
+		idle += ", versions by event time"
+	}
+	if s.PartialWindows {
+		idle += ", partial windows"
+	}
+	return fmt.Sprintf("event time from %s, disorder %v, at most %v ahead, %s", from, t.Disorder, t.Ahead, idle)
+}
+
+// BuildTime builds the step that assigns event times.
+func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
+	f := NewFrame(s.Extraction.Scope, ctx)
+	return ctx.each(&eventtime.Assigner{
+		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
+		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
+	}, f), nil
+}

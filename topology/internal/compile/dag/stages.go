@@ -1,0 +1,91 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// StageNode is a keyed step that belongs to a source or an operator; see package stage.
+type StageNode struct {
+	// Suffix follows the name of the owner in the name of the stage.
+	Suffix, Does string
+	Role         Role
+	State        *stage.State
+	// In is the shape of the records that the stage receives.
+	In    format.Shape
+	Build func(*verb.Context) (Operator, error)
+}
+
+// OrderStage returns the stage before a verb. With arrival it stays in the plan, because its state may
+// have records that were buffered before the pipeline was changed.
+func OrderStage(in format.Shape, arrival bool) *StageNode {
+	s := &StageNode{
+		Suffix: stepname.Order, Role: RoleOrder, Does: "buffer records until the watermark has passed, and sort them",
+		State: stage.NewState(stage.Order, &in), In: in, Build: stage.NewOrder,
+	}
+	if arrival {
+		s.Does, s.Build = "pass records on as they arrive", stage.NewArrivalOrder // described.OnArrival reads the text
+	}
+	return s
+}
+
+// SequenceStage returns the stage that keeps the results of each key in order.
+func SequenceStage(in format.Shape) *StageNode {
+	return &StageNode{
+		Suffix: stepname.Sequence, Role: RoleSequence, Does: "keep the rows of each key in order for the operators downstream",
+		State: stage.NewState(stage.Sequence, &in), In: in, Build: stage.NewSequence,
+	}
+}
+
+// NeededSequence returns the stage that keeps the results of o in order, or nil if o needs none.
+func (o *OperatorNode) NeededSequence() *StageNode {
+	if !o.NeedsStamps() {
+		return nil
+	}
+	return o.Sequence
+}
+
+// RowsStage returns the stage that stores the rows of a table.
+func RowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *StageNode {
+	in.Table = false
+	return &StageNode{
+		Suffix: stepname.Rows, Role: RoleRows, Does: "keep the last row of each key",
+		State: stage.NewState(stage.Rows, &in), In: in, Build: build,
+	}
+}
+
+// Operator builds the stage for one subtask.
+func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
+	f := NewFrame(expression.NewScope(s.In), ctx)
+	c := ctx.verbContext(s.State.Kind, s.State.Tables(), f)
+	c.Timed = s.In.Timed
+	return s.Build(c)
+}
+
+// Inputs returns the streams that the operator reads: From, and then the right side of a join.
+func (o *OperatorNode) Inputs() []string { return slices.Concat(o.InputsBySide()...) }
+
+// InputsBySide returns the streams of each side of o. An operator with one input has only the left side.
+func (o *OperatorNode) InputsBySide() [][]string {
+	if o.Sides == nil {
+		return [][]string{o.From}
+	}
+	return [][]string{o.From, o.Sides[verb.Right].From}
+}
+
+// UsesWatermarks reports whether the operator of the verb is given watermarks.
+func (o *OperatorNode) UsesWatermarks() bool {
+	return o.Compiled.Async || o.Keyed && o.Compiled.Time != verb.InOrder
+}
+
+// PassesTable reports whether the verb of o turns the changes of a table into changes of a table.
+func (o *OperatorNode) PassesTable() bool { return o.In.Table && o.Compiled.Tables == verb.RowByRow }
+
+// ExpandsTable reports whether the verb of o turns each row of a table into several rows.
+func (o *OperatorNode) ExpandsTable() bool { return o.PassesTable() && o.Op == logical.Unnest }

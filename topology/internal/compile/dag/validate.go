@@ -1,0 +1,103 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// Every value of a JSON source is validated on each way that it takes, by a scan that the way needs
+// anyway if there is one. A key change or a filter that does not read the value leaves validation
+// to the next step if that step reads it, and validates only the records that it drops.
+
+// Validation says which records a step validates.
+type Validation uint8
+
+// A step validates no record, the records that it drops, or all records.
+const (
+	ValidateNone Validation = iota
+	validateDropped
+	ValidateAll
+)
+
+// HasRawJSON reports whether s has JSON values that no decoder has produced.
+func (s *SourceNode) HasRawJSON() bool {
+	return s.Shape.Format == format.JSON && !s.Decoding.DecodesValues()
+}
+
+// placeValidation decides which steps validate, in one pass from the sources.
+func (g *Graph) placeValidation() {
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		s.Unvalidated = s.HasRawJSON() && s.Rows == nil && (s.Time == nil || !s.Extraction.Scope.ReadsValue())
+	}
+	unvalidated := func(stream string) bool { return g.Stream(stream).Unvalidated }
+	for i := range g.Operators {
+		switch o := &g.Operators[i]; {
+		case o.Sides != nil, !slices.ContainsFunc(o.From, unvalidated): // the step of each side validates
+		case o.Key != nil && (o.Key.Scope.ReadsValue() || !o.verbLeadsToScan()):
+			o.KeyValidation = ValidateAll
+		case !o.Scope.ReadsValue() && o.verbLeadsToScan():
+			o.KeyValidation, o.VerbValidation, o.Unvalidated = validateDropped, validateDropped, true
+		default:
+			o.KeyValidation, o.VerbValidation = validateDropped, ValidateAll
+		}
+	}
+}
+
+// verbLeadsToScan reports whether the verb of o scans the value, or passes it on to a single
+// consumer that does so under the same on_error policy. A verb with state cannot leave validation to
+// a consumer, because an invalid record would have changed the state by then.
+func (o *OperatorNode) verbLeadsToScan() bool {
+	defers := o.Compiled.PassesValues && o.Compiled.OnlyExpressions && !o.Keyed && o.Rows == nil && o.Compiled.Branches == nil
+	return o.Scope.ReadsValue() || defers && o.Demand.scanned
+}
+
+// scansForInput reports whether the operator before o can leave validation to o.
+func (o *OperatorNode) scansForInput() bool {
+	if o.Branch || o.OnError != nil || len(o.Inputs()) > 1 {
+		return false
+	}
+	return o.Key != nil && o.Key.Scope.ReadsValue() || o.verbLeadsToScan()
+}
+
+// StepSetup is what the plan tells a built-in step.
+type StepSetup struct {
+	KeyRules   *KeyRules
+	Forms      *StateForms
+	Validation Validation
+	// Objects is true for each source whose values must be objects. It is nil if none must.
+	Objects []bool
+	// Marks are those of the rules. In is the shape of the input of a step with marks.
+	Marks logical.Marks
+	In    *format.Shape
+	// General makes the step take the general path for all records.
+	General bool
+	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
+	Excused bool
+	// Stamps, Lookup and LookupKeys are those of verb.Context.
+	Stamps     bool
+	Lookup     func(key []byte) []byte
+	LookupKeys func() []string
+}
+
+// validator returns the validator of a step that runs its expressions in f, or nil if it needs none.
+func (s StepSetup) validator(f *expression.Frame) *step.Validator {
+	if s.Validation == ValidateNone {
+		return nil
+	}
+	return &step.Validator{Frame: f, Objects: s.Objects, DroppedOnly: s.Validation == validateDropped}
+}
+
+// each returns the operator that validates records and applies apply, which uses the frame f.
+func (ctx *OperatorContext) each(apply step.Func, f *expression.Frame) Operator {
+	return step.NewEach(ctx.setup.validator(f).Around(apply), ctx.Reject)
+}
+
+// NewValidation returns the operator that only validates the records of a scope.
+func NewValidation(ctx OperatorContext, scope *expression.Scope) Operator {
+	return ctx.each(step.Keep{}, NewFrame(scope, ctx))
+}

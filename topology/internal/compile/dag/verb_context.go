@@ -1,0 +1,198 @@
+package dag
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/eval/fastpath"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Build builds the operator of the node's verb for one subtask.
+func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
+	if o.In.Table && o.Compiled.Tables == verb.Changes {
+		ctx.Reject = change.RejectRows(ctx.Reject)
+	}
+	specs, second := o.Tables, ctx.setup.Forms.isSecond(o.Name)
+	if second {
+		specs = SecondForm(o.Compiled.State).Tables()
+	}
+	c, validates := ctx.verbContext(o.Verb, specs, NewFrame(o.Scope, ctx)), false
+	validator := c.Validator
+	c.Output, c.Timed, c.SecondForm = o.Out.Fields, o.In.Timed, second
+	c.Cutoff = ctx.Cutoffs[o.Name]
+	c.Validator = func() *step.Validator {
+		validates = true
+		return validator()
+	}
+	c.Each = func(apply step.Func) *step.Each {
+		if o.Keyed {
+			apply = keyRequired{apply}
+		}
+		return step.NewEach(c.Validator().Around(apply), ctx.Reject)
+	}
+	operator, err := o.Compiled.New(c)
+	_, timed := operator.(Timed)
+	_, async := operator.(verb.Async)
+	switch {
+	case err != nil:
+		return nil, err
+	case o.UsesWatermarks() && !timed:
+		return nil, fmt.Errorf("the verb %s has a defect: its Compiled.Time requires an operator that implements verb.Timed", o.Verb)
+	case o.Compiled.Async && (!async || !validates || o.Order != nil || o.Sides != nil):
+		return nil, fmt.Errorf("the verb %s has a defect: it does not meet the conditions of Compiled.Async", o.Verb)
+	case validates || ctx.setup.Validation == ValidateNone:
+		return operator, nil
+	}
+	ctx.setup.Validation = ValidateAll
+	return validateBefore(operator, ctx.each(step.Keep{}, NewFrame(expression.NewScope(o.In), ctx))), nil
+}
+
+// verbContext returns what a verb or a stage with the given tables is built with.
+func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
+	return &verb.Context{
+		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources,
+		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer, Notices: ctx.Notices,
+		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,
+		Lookup: ctx.setup.Lookup, LookupKeys: ctx.setup.LookupKeys, LendsStamps: ctx.setup.Marks.LendsStamps,
+		Validator: func() *step.Validator { return ctx.setup.validator(f) },
+		Program:   ctx.setup.program,
+		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
+		Table:     func(name string) (Table, error) { return ctx.openTable(kind, specs, name) },
+	}
+}
+
+// keyRequired rejects records without a key.
+type keyRequired struct{ next step.Func }
+
+var errNoKey = errors.New("the record has no key, and an operator with state needs one")
+
+// Apply implements step.Func.
+func (k keyRequired) Apply(b *record.Batch, r *record.Record) (bool, error) {
+	if r.Key == nil {
+		return false, errNoKey
+	}
+	return k.next.Apply(b, r)
+}
+
+// Ahead implements step.Ahead.
+func (k keyRequired) Ahead(records []record.Record) int {
+	if a, ok := k.next.(step.Ahead); ok {
+		return a.Ahead(records)
+	}
+	return len(records)
+}
+
+// validateBefore returns operator with validate in front of it. The result must implement every
+// optional interface that operator implements.
+func validateBefore(operator, validate Operator) Operator {
+	validated := validatedOperator{operator, validate}
+	timed, isTimed := operator.(Timed)
+	switch parted, isParted := operator.(Parted); {
+	case isParted && isTimed:
+		return struct {
+			validatedParted
+			advancer
+		}{validatedParted{validated, parted}, timed}
+	case isParted:
+		return validatedParted{validated, parted}
+	case isTimed:
+		return struct {
+			validatedOperator
+			advancer
+		}{validated, timed}
+	}
+	return validated
+}
+
+// advancer is what Timed adds to Operator.
+type advancer interface {
+	Advance(w record.Watermark, b *record.Batch) (verb.Progress, error)
+}
+
+type validatedOperator struct {
+	Operator
+	validate Operator
+}
+
+// Process implements Operator.
+func (v validatedOperator) Process(b *record.Batch) error {
+	if err := v.validate.Process(b); err != nil {
+		return err
+	}
+	return v.Operator.Process(b)
+}
+
+type validatedParted struct {
+	validatedOperator
+	parted Parted
+}
+
+// ProcessPart implements Parted.
+func (v validatedParted) ProcessPart(b *record.Batch, bytes int) ([]record.Record, error) {
+	if err := v.validate.Process(b); err != nil {
+		return nil, err
+	}
+	return v.parted.ProcessPart(b, bytes)
+}
+
+// openTable opens a table that the verb's state declares.
+func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name string) (Table, error) {
+	spec := tables.Find(specs, name)
+	if spec == nil {
+		return nil, fmt.Errorf("the verb %s opens the table %s, which its State does not list", kind, name)
+	}
+	t, err := ctx.State(name)
+	if err != nil || spec.Unchecked {
+		return t, err
+	}
+	return tables.Checked(t, spec, ctx.Groups, ctx.Owns), nil
+}
+
+// Build returns the operator that sets the key, for one subtask.
+func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
+	f := NewFrame(k.Scope, ctx)
+	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}
+	if k.Deletes {
+		rekey.Notices = ctx.Notices
+	}
+	return ctx.each(k.Carry.around(ctx.pruning(rekey), f), f), nil
+}
+
+// NewFrame returns a frame that knows the names of topics.
+func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
+	f := scope.Frame(func(source int32) string {
+		if source < 0 {
+			return ""
+		}
+		return ctx.TopicName(source)
+	})
+	if ctx.setup.General {
+		fastpath.Of(f).TurnOff()
+	} else {
+		fastpath.Of(f).Share(ctx.Scans)
+	}
+	return f
+}
+
+// EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.
+func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
+	if r.Group == record.NoGroup {
+		if r.Key == nil {
+			r.Group = record.KeyGroup(int(r.Partition) % groups)
+		} else {
+			r.Group = record.GroupOf(r.Key, groups)
+		}
+	}
+	return r.Group
+}
+
+// CombinerContext returns what the combiner of o is built with. A combiner has no tables.
+func CombinerContext(ctx OperatorContext, o *OperatorNode) *verb.Context {
+	return ctx.verbContext(o.Verb, nil, NewFrame(o.Scope, ctx))
+}

@@ -1,0 +1,175 @@
+package dag
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/remote/custom"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/verbs/call"
+	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
+	"github.com/weirstream/weir/topology/internal/verbs/filter"
+	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
+	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/match"
+	"github.com/weirstream/weir/topology/internal/verbs/merge"
+	"github.com/weirstream/weir/topology/internal/verbs/over"
+	"github.com/weirstream/weir/topology/internal/verbs/process"
+	"github.com/weirstream/weir/topology/internal/verbs/route"
+	"github.com/weirstream/weir/topology/internal/verbs/set"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/internal/verbs/windowed"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// registration is a built-in verb with its kind of node in the logical plan.
+type registration struct {
+	verb verb.Verb
+	op   logical.Op
+}
+
+// registrations lists the verbs of every binary, in the order of the reference page.
+func registrations(functions []invoke.Function) []registration {
+	aggregation := windowed.Extend(aggregate.Verb())
+	return []registration{
+		{filter.Verb(), logical.Filter},
+		{mapping.Verb(), logical.Project},
+		{set.Verb(), logical.Project},
+		{flatmap.Verb(), logical.Unnest},
+		{route.Verb(), logical.Filter},
+		{merge.Verb(), logical.Extension},
+		{aggregation, logical.Aggregate},
+		{deduplicate.Verb(), logical.Deduplicate},
+		{match.Verb(), logical.Extension},
+		{join.Verb(), logical.Join},
+		{top.Verb(), logical.TopN},
+		{over.Verb(), logical.Extension},
+		{process.Verb(functions, &aggregation), logical.Extension},
+		{call.Verb(&aggregation), logical.Extension},
+	}
+}
+
+func builtIn(functions []invoke.Function) (verbs []verb.Verb) {
+	for _, r := range registrations(functions) {
+		verbs = append(verbs, r.verb)
+	}
+	return verbs
+}
+
+// OpOf returns the kind of node that the verb with the given name is registered with.
+func OpOf(name string) logical.Op {
+	for _, r := range registrations(nil) {
+		if r.verb.Name == name {
+			return r.op
+		}
+	}
+	return logical.Extension
+}
+
+// commonKeys are the keys that every operator may have.
+var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dead_letter"}
+
+// Registry holds the verbs of a binary. A nil *Registry has the built-in verbs.
+type Registry struct {
+	added     []verb.Verb
+	functions []invoke.Function
+	// destinations are those that a sink can select.
+	destinations []custom.Kind
+}
+
+// NewRegistry returns the built-in verbs and the added ones. It refuses an incomplete definition
+// and a key that has another meaning already.
+func NewRegistry(added ...verb.Verb) (*Registry, error) {
+	r := &Registry{added: slices.Clone(added)}
+	all := r.Verbs()
+	for i := range all {
+		if err := all[i].Check(); err != nil {
+			return nil, err
+		}
+		for _, p := range all[i].Properties() {
+			if slices.Contains(commonKeys, p.Name) {
+				return nil, fmt.Errorf("verb %q: every operator has the key %s, expected another name", all[i].Name, p.Name)
+			}
+			if j := slices.IndexFunc(all[:i], func(other verb.Verb) bool { return conflicts(&all[i], p, &other) }); j >= 0 {
+				return nil, fmt.Errorf("verb %q: the key %s belongs to the verb %s, expected another name", all[i].Name, p.Name, all[j].Name)
+			}
+		}
+	}
+	return r, nil
+}
+
+// conflicts reports whether other has a key with the name of p, which is a key of v. Identical
+// options do not conflict.
+func conflicts(v *verb.Verb, p verb.Property, other *verb.Verb) bool {
+	return slices.ContainsFunc(other.Properties(), func(q verb.Property) bool {
+		return q.Name == p.Name && (p.Name == v.Name || q.Name == other.Name || !reflect.DeepEqual(p, q))
+	})
+}
+
+// Verbs returns the built-in verbs, followed by the added ones.
+func (r *Registry) Verbs() []verb.Verb {
+	if r == nil {
+		return builtIn(nil)
+	}
+	all := builtIn(r.functions)
+	// Programs could add a verb with the key order before the built-in verbs had it. They keep it.
+	if slices.ContainsFunc(r.added, hasOwnOrder) {
+		for i := range all {
+			all[i].Options = slices.DeleteFunc(all[i].Options, func(p verb.Property) bool { return p.Name == ordering.Option })
+		}
+	}
+	return append(slices.DeleteFunc(all, func(v verb.Verb) bool { return r.Replaces(v.Name) }), r.added...)
+}
+
+// reservedVerbs are the verbs of release 049076b. The list must not grow, because programs could use
+// the name of any later verb before that verb existed.
+var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
+
+// Replaces reports whether an added verb uses the name of a built-in one, as its own or for an option.
+func (r *Registry) Replaces(name string) bool {
+	return r != nil && !slices.Contains(reservedVerbs, name) &&
+		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), name) != nil })
+}
+
+func hasOwnOrder(v verb.Verb) bool {
+	p := args.Property(v.Properties(), ordering.Option)
+	return p != nil && !reflect.DeepEqual(*p, ordering.Property())
+}
+
+// Find returns the verb called name, or nil.
+func (r *Registry) Find(name string) *verb.Verb {
+	all := r.Verbs()
+	if i := slices.IndexFunc(all, func(v verb.Verb) bool { return v.Name == name }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// SelectedBy returns the verb that has one of the given keys as an option that selects it, or nil.
+func (r *Registry) SelectedBy(given []verb.Arg) *verb.Verb {
+	for _, v := range r.Verbs() {
+		for _, a := range given {
+			if p := args.Property(v.Options, a.Name); p != nil && p.Selects {
+				return &v
+			}
+		}
+	}
+	return nil
+}
+
+// Names returns the names of the verbs that have a key, or of all verbs if key is empty.
+func (r *Registry) Names(key string) (names []string) {
+	for _, v := range r.Verbs() {
+		if key == "" || args.Property(v.Properties(), key) != nil {
+			names = append(names, v.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,194 @@
+package described
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Values reads the description of an input, such as "json values" or "the fields id int, name string".
+func Values(text string) (v keyed.Values, ok bool) {
+	list, isRow := strings.CutPrefix(text, "the fields ")
+	if !isRow {
+		v.Format, ok = strings.CutSuffix(text, " values")
+		return v, ok
+	}
+	v.Format = "row"
+	for column := range strings.SplitSeq(list, ", ") {
+		space := strings.LastIndexByte(column, ' ')
+		if _, known := row.ParseType(column[space+1:]); space <= 0 || !known {
+			return v, false
+		}
+		v.Columns = append(v.Columns, [2]string{column[:space], column[space+1:]})
+	}
+	return v, true
+}
+
+// Fields is a Computation, divided by the fields of its results.
+type Fields struct {
+	// Formulas has the text that computes each named field. A dropped field has the text "drop".
+	Formulas map[string]string
+	// Selection is the part that only decides which results exist: the interval of a join.
+	Selection string
+	// Rest is the remainder of the description, which may affect every field.
+	Rest string
+	// OnlyEdits is true if the operator leaves all fields that Formulas lacks unchanged.
+	OnlyEdits bool
+	// oneForEach is true if the operator has one result for each record, with only the named fields.
+	oneForEach bool
+}
+
+// PassesOn reports whether the operator has one result for each record, with a column unchanged. An
+// empty column asks only about the records.
+func (f *Fields) PassesOn(column string) bool {
+	if !f.oneForEach {
+		return f.OnlyEdits && f.Formulas[column] == ""
+	}
+	isField := dag.IsName(column) && !expression.Attribute(column)
+	return column == "" || isField && f.Formulas[column] == column+": "+column
+}
+
+// FieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other
+// description, and for one that it cannot divide with certainty, Rest is the whole Computation. That
+// includes an over if one of verbs has a program's own verb with that name.
+func FieldsOf(o *blueprint.OperatorBlueprint, verbs ...*dag.Registry) Fields {
+	ownOver := slices.ContainsFunc(verbs, func(r *dag.Registry) bool { return r.Replaces("over") })
+	does, over := Computation(o), o.StateKind == "over" && !ownOver
+	sections := splitOutside(does, "; ")
+	if sections == nil {
+		return Fields{Rest: does, oneForEach: over}
+	}
+	name, body, _ := strings.Cut(sections[0], " ")
+	f, ok := Fields{Formulas: map[string]string{}, Rest: name, oneForEach: over}, false
+	entries, options := splitOutside(body, ", "), sections[1:]
+	switch name {
+	case "map":
+		ok = f.add(entries) && len(options) == 0
+	case "set":
+		ok, f.OnlyEdits = (body == "" || f.add(entries)) && f.drop(options), true
+		options = nil
+	case "aggregate":
+		ok = f.addAggregates(entries)
+	case "over":
+		ok = over && f.addSelected(entries)
+	case "join":
+		ok = f.addSelected(entries)
+	}
+	if !ok {
+		return Fields{Rest: does, oneForEach: over}
+	}
+	f.Rest += "; " + strings.Join(options, "; ")
+	return f
+}
+
+// plainName matches the names that can be neither a path nor a part of an expression.
+var plainName = regexp.MustCompile(`^[\pL\d_$-]+$`)
+
+// add adds entries such as "total: a + b". It reports false for any other entry.
+func (f *Fields) add(entries []string) bool {
+	for _, entry := range entries {
+		name, _, ok := strings.Cut(entry, ": ")
+		if !ok || !f.put(name, entry) {
+			return false
+		}
+	}
+	return len(entries) > 0
+}
+
+func (f *Fields) put(name, formula string) bool {
+	_, twice := f.Formulas[name]
+	f.Formulas[name] = formula
+	return !twice && plainName.MatchString(name)
+}
+
+func (f *Fields) drop(options []string) bool {
+	for _, option := range options {
+		names := section(option, "drop")
+		for _, name := range names {
+			if !f.put(name, "drop") {
+				return false
+			}
+		}
+		if names == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// addAggregates adds the entries before remarks such as "kept for 1h".
+func (f *Fields) addAggregates(entries []string) bool {
+	end := len(entries)
+	for end > 0 && !strings.Contains(entries[end-1], ": ") {
+		end--
+	}
+	f.Rest += ", " + strings.Join(entries[end:], ", ")
+	return f.add(entries[:end])
+}
+
+func (f *Fields) addSelected(entries []string) bool {
+	for _, entry := range entries {
+		switch selected := section(entry, "select"); {
+		case section(entry, "between") != nil:
+			f.Selection += entry
+		case selected == nil:
+			f.Rest += ", " + entry
+		case !f.add(selected):
+			return false
+		}
+	}
+	return len(f.Formulas) > 0
+}
+
+// section returns the entries of a text such as "NAME: {a, b}", and nil for any other text.
+func section(text, name string) []string {
+	inner, opens := strings.CutPrefix(text, name+": {")
+	inner, closes := strings.CutSuffix(inner, "}")
+	if !opens || !closes {
+		return nil
+	}
+	return splitOutside(inner, ", ")
+}
+
+// splitOutside splits text at each separator outside of brackets and quotes. It returns nil if those
+// are not balanced, and for a text with a comment, in which they need not be.
+func splitOutside(text, separator string) (parts []string) {
+	start, depth := 0, 0
+	for i := 0; i < len(text) && depth >= 0; i++ {
+		switch rest := text[i:]; {
+		case strings.HasPrefix(rest, "//"), strings.HasPrefix(rest, "/*"):
+			return nil
+		case strings.IndexByte("\"'`", text[i]) >= 0:
+			if i = closingQuote(text, i); i >= len(text) {
+				return nil
+			}
+		case strings.IndexByte("([{", text[i]) >= 0:
+			depth++
+		case strings.IndexByte(")]}", text[i]) >= 0:
+			depth--
+		case depth == 0 && strings.HasPrefix(rest, separator):
+			parts, start = append(parts, text[start:i]), i+len(separator)
+		}
+	}
+	if depth != 0 {
+		return nil
+	}
+	return append(parts, text[start:])
+}
+
+// closingQuote returns the index of the quote that closes the one at open, or at least len(text).
+func closingQuote(text string, open int) int {
+	i := open + 1
+	for ; i < len(text) && text[i] != text[open]; i++ {
+		if text[i] == '\\' && text[open] != '`' {
+			i++
+		}
+	}
+	return i
+}

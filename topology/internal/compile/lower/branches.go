@@ -1,0 +1,29 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// allResults returns the key in planner.streams of an operator's results for all its outputs.
+func allResults(operator string) string { return operator + "." }
+
+// mainOutput returns the results of o that go to no branch.
+func (p *planner) mainOutput(o *dag.OperatorNode, all *stream) *stream {
+	if len(o.Compiled.Branches) == 0 {
+		return all
+	}
+	p.streams[allResults(o.Name)] = all
+	return p.append(all, physical.Step{
+		Name: o.Name + ".main", Role: dag.RoleMain, Does: "take the results without a branch", New: check.SelectSide(0),
+	})
+}
+
+// branch plans the node of a branch.
+func (p *planner) branch(o *dag.OperatorNode) {
+	s := p.append(p.streams[allResults(o.From[0])], physical.Step{
+		Name: o.Name, Role: dag.RoleBranch, Does: o.Does, New: o.New, EventTime: o.Out.Timed,
+	})
+	p.streams[o.Name] = p.results(o, s)
+}

@@ -1,0 +1,39 @@
+package lower
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// combine adds the combiner of o to each of its inputs, if records may move to other subtasks.
+func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validation) {
+	c := o.Compiled.Combiner
+	moves := p.plan.Subtasks > 1 && slices.ContainsFunc(inputs, func(s *stream) bool { return s.route != mainRoute })
+	if c == nil || !c.Enabled || !moves {
+		return
+	}
+	build := p.setUp(func(ctx dag.OperatorContext) (dag.Operator, error) {
+		return c.New(dag.CombinerContext(ctx, o))
+	}, v, &o.In)
+	for i, in := range inputs {
+		inputs[i] = p.append(in, physical.Step{
+			Name: o.Name + stepname.Combine, Role: dag.RoleCombine, Does: "pre-aggregate the keys that repeat in a batch",
+			New: build, Combiner: true,
+		})
+		p.rejects = p.rejects[:len(p.rejects)-1] // a combiner rejects nothing
+	}
+}
+
+// partials returns the argument of physical.SetPartials for the verb of o.
+func partials(o *dag.OperatorNode) string {
+	if o.Compiled.Combiner == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s%016x for ", physical.PartialsPrefix, xxhash.Sum64String(o.Compiled.Combiner.Form))
+}

@@ -1,0 +1,137 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// rejecting is a step with the policies for the records that it cannot process.
+type rejecting struct {
+	step     int
+	shape    format.Shape
+	policies map[int32]dag.ErrorPolicy
+	// late is true if the step also reports late records.
+	late bool
+}
+
+// refusing is a stream that reaches an output, with the policies for the records that the output's
+// topic refuses.
+type refusing struct {
+	sink     string
+	output   int
+	chain    int
+	policies map[int32]dag.ErrorPolicy
+}
+
+// refusable notes that s reaches an output. Streams of one chain share the stricter policies.
+func (p *planner) refusable(sink string, output int, s *stream) {
+	i := slices.IndexFunc(p.refusals, func(r refusing) bool { return r.output == output && r.chain == s.chain })
+	if i < 0 {
+		i = len(p.refusals)
+		p.refusals = append(p.refusals, refusing{sink: sink, output: output, chain: s.chain, policies: map[int32]dag.ErrorPolicy{}})
+	}
+	known := p.refusals[i].policies
+	for source, policy := range s.policies {
+		known[source] = stricter(known, source, policy)
+	}
+}
+
+// deadLetters fills in what becomes of rejected records. They all meet in one last chain, by the routes of their topics.
+func (p *planner) deadLetters() {
+	routes := deadLetterRoutes{planner: p, chain: -1, edges: map[deadLetterKey]physical.Target{}}
+	for _, r := range p.rejects {
+		route := func(topic string) []physical.Target { return []physical.Target{routes.fromStep(r, topic)} }
+		rejections := p.rejections(r.policies, route)
+		p.plan.Steps[r.step].Rejections = rejections
+		if r.late {
+			lates := p.rejections(p.latePolicies(r.policies), route)
+			p.plan.Steps[r.step].Lates = lates
+		}
+	}
+	for _, r := range p.refusals {
+		rejections := p.rejections(r.policies, func(topic string) []physical.Target {
+			if !p.checks {
+				return nil
+			}
+			return []physical.Target{routes.edge(r.chain, topic)}
+		})
+		out := &p.plan.Outputs[r.output]
+		out.Refusals = append(out.Refusals, physical.Refusal{Sink: r.sink, Chain: r.chain, Rejections: rejections})
+	}
+}
+
+// rejections lists the policies in the order of Step.Rejections. route gives the way to a
+// dead-letter topic and is called once for each. If there is no way, the policy is to fail.
+func (p *planner) rejections(policies map[int32]dag.ErrorPolicy, route func(topic string) []physical.Target) []physical.Rejection {
+	list, to := make([]physical.Rejection, len(p.plan.Sources)+1), map[string][]physical.Target{}
+	for i := range list {
+		policy := policies[int32(i)+physical.NoSource] //nolint:gosec // some hundreds
+		if policy.Policy != dag.DeadLetter {
+			list[i] = physical.Rejection{Policy: policy.Policy, Overridden: policy.Policy == dag.Fail && p.sourceContinues(i+physical.NoSource)}
+			continue
+		}
+		if to[policy.Topic] == nil {
+			to[policy.Topic] = route(policy.Topic)
+		}
+		if to[policy.Topic] != nil {
+			list[i] = physical.Rejection{Policy: dag.DeadLetter, To: to[policy.Topic]}
+		}
+	}
+	return list
+}
+
+// sourceContinues reports whether on_error of a source keeps the job running.
+func (p *planner) sourceContinues(source int) bool {
+	return source != physical.NoSource && p.nodes[source].OnError.Policy != dag.Fail
+}
+
+// deadLetterRoutes adds the chain of dead letters and its edges when they are first needed.
+type deadLetterRoutes struct {
+	planner *planner
+	// chain is -1 until there is one.
+	chain int
+	edges map[deadLetterKey]physical.Target
+}
+
+type deadLetterKey struct {
+	from  int
+	topic string
+}
+
+// edge returns the edge that leads from a chain to a dead-letter topic.
+func (d *deadLetterRoutes) edge(from int, topic string) physical.Target {
+	p, key := d.planner, deadLetterKey{from, topic}
+	if d.chain < 0 {
+		d.chain = p.chain("dead letters")
+		p.plan.Chains[d.chain].DeadLetters = true
+	}
+	if _, known := d.edges[key]; !known {
+		s := p.edge(topic, &stream{chain: from, route: unrouted}, p.routeTo(topic), d.chain)
+		p.connect(s, physical.Target{Kind: physical.ToOutput, Index: p.output(topic, topic, true)})
+		d.edges[key] = physical.Target{Kind: physical.ToEdge, Index: s.origins[0].index}
+	}
+	return d.edges[key]
+}
+
+// fromStep returns where the rejected records of a step go on their way to topic.
+func (d *deadLetterRoutes) fromStep(r rejecting, topic string) physical.Target {
+	plan := d.planner.plan
+	from := plan.Steps[r.step].Chain
+	edge := d.edge(from, topic)
+	if r.shape.Format != format.Row {
+		return edge
+	}
+	// A row is readable to nobody outside: it goes as JSON.
+	plan.Steps = append(plan.Steps, physical.Step{
+		Name: plan.Steps[r.step].Name + ".reject", Owner: plan.Steps[r.step].Owner, Role: dag.RoleReject,
+		Does: "write row as json", Chain: from, Out: []physical.Target{edge},
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+			return step.NewEach(format.NewRejectEncoder(r.shape), ctx.Reject), nil
+		},
+	})
+	return physical.Target{Kind: physical.ToStep, Index: len(plan.Steps) - 1}
+}

@@ -1,0 +1,418 @@
+package lower
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// NewPlan lays a graph out over subtasks. With 0 groups it chooses their number.
+func NewPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int, checks bool) (*physical.Plan, error) {
+	if subtasks < 1 {
+		return nil, errors.New("a plan needs at least one subtask")
+	}
+	l, err := layoutOf(graph, partitions, subtasks, groups)
+	if err != nil {
+		return nil, err
+	}
+	p := planner{
+		graph: graph, partitions: partitions, layout: l, checks: checks, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
+		plan: &physical.Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main(), Chains: []physical.Chain{{Name: "sources"}}},
+	}
+	p.plan.SetKeyRules(&dag.KeyRules{Graph: graph, Basic: !checks})
+	p.plan.KeyRules().Choose(func(string) bool { return checks })
+	p.sources()
+	for i := range graph.Operators {
+		p.operator(&graph.Operators[i])
+	}
+	for i := range graph.Sinks {
+		p.sink(&graph.Sinks[i])
+	}
+	p.watermarkEdge()
+	p.deadLetters()
+	if graph.LacksSecrets {
+		for i := range p.plan.Steps {
+			p.plan.Steps[i].New = refuseWithoutSecrets
+		}
+	}
+	return p.plan, nil
+}
+
+func refuseWithoutSecrets(dag.OperatorContext) (dag.Operator, error) {
+	return nil, errors.New("the pipeline was loaded without the secrets of its expressions, so it cannot run")
+}
+
+func layoutOf(graph *dag.Graph, partitions Partitions, subtasks, groups int) (layout, error) {
+	_, outputs := graph.Topics()
+	inputs := graph.Inputs(partitions.Topics())
+	var missing []string
+	count := func(topics []string) (counts []int) {
+		for _, t := range topics {
+			if partitions[t] < 1 {
+				missing = append(missing, t)
+				continue
+			}
+			counts = append(counts, partitions[t])
+		}
+		return counts
+	}
+	in, out := count(inputs), count(outputs)
+	if len(missing) > 0 {
+		return layout{}, fmt.Errorf("the partition count of topic %s is unknown", strings.Join(missing, ", "))
+	}
+	if groups == 0 {
+		l, err := newLayout(in, out, subtasks)
+		if err == nil && graph.HasSinkPatterns() {
+			l = l.withMatchedOutputs(graph, partitions, in, out)
+		}
+		return l, err
+	}
+	for _, t := range outputs {
+		if groups%partitions[t] != 0 {
+			return layout{}, fmt.Errorf("the output topic %s has %d partitions now, and the job's %d key groups cannot be spread "+
+				"over them as Kafka's clients would; give it a count that divides %d, or write to a new topic, or restore from a savepoint without in-flight records, "+
+				"which redistributes the state over a new number of key groups",
+				t, partitions[t], groups, groups)
+		}
+	}
+	return spread(groups, in, out, subtasks), nil
+}
+
+// planner builds one plan.
+type planner struct {
+	graph      *dag.Graph
+	partitions Partitions
+	layout     layout
+	plan       *physical.Plan
+	streams    map[string]*stream
+	// owner is the source, operator or sink whose steps are being added.
+	owner dag.Owner
+	// nodes has the graph's source for each source of the plan.
+	nodes []*dag.SourceNode
+	// edges are those that lead to a chain of their own, for reuse by a second consumer of the same records.
+	edges map[edgeKey]*stream
+	// rejects are the steps whose records a policy may send to a dead-letter topic.
+	rejects []rejecting
+	// refusals are the streams that reach an output, whose topic may refuse a record.
+	refusals []refusing
+	// checks is false for a basic plan; see topology.NewBasicPlan.
+	checks bool
+}
+
+type edgeKey struct {
+	from  origin
+	route int
+}
+
+// origin is what hands records on.
+type origin struct {
+	kind  originKind
+	index int
+}
+
+type originKind uint8
+
+const (
+	fromSource originKind = iota
+	fromStep
+	fromEdge
+)
+
+// stream is the records that several origins of one chain hand on.
+type stream struct {
+	origins []origin
+	chain   int
+	shape   format.Shape
+	// made says that an operator wrote the values, or some of them, and not a producer of a topic.
+	made bool
+	// partial names the only fields that the values have, if a source has skipped the others.
+	partial string
+	// route is the partition count of the route by which each record lies with the owner of its key group, mainRoute, or
+	// unrouted.
+	route int
+	// policies are what on_error says for the records of each source, and for those of none.
+	policies map[int32]dag.ErrorPolicy
+}
+
+const (
+	unrouted  = -1
+	mainRoute = 0
+)
+
+// routeTo is the route that brings records to the owners of the partitions of topic.
+func (p *planner) routeTo(topic string) int {
+	if n := p.partitions[topic]; !p.layout.follows(n) {
+		return n
+	}
+	return mainRoute
+}
+
+func (p *planner) route(route int) []int32 {
+	switch route {
+	case unrouted:
+		return nil
+	case mainRoute:
+		return p.layout.main()
+	}
+	return p.layout.own(route)
+}
+
+// connect makes t a target of every origin of s.
+func (p *planner) connect(s *stream, t physical.Target) {
+	for _, o := range s.origins {
+		var out *[]physical.Target
+		switch o.kind {
+		case fromSource:
+			out = &p.plan.Sources[o.index].Out
+		case fromStep:
+			out = &p.plan.Steps[o.index].Out
+		case fromEdge:
+			out = &p.plan.Edges[o.index].Out
+		}
+		if !slices.Contains(*out, t) {
+			*out = append(*out, t)
+		}
+	}
+}
+
+// values describes those that do not tell how they are to be read: rows by their columns, and others that an operator made by their format. It is
+// empty for those of a topic, which stay what they are when their source is said to have another format.
+func (s *stream) values() string {
+	if s.shape.Format != format.Row {
+		if s.made {
+			return " (" + s.shape.String() + ")" + s.partial
+		}
+		return s.partial
+	}
+	var columns []string
+	for _, c := range s.shape.Fields.Columns {
+		text := c.Name + " " + c.Type.String()
+		if c.Unread {
+			text += physical.UnreadMark
+		}
+		columns = append(columns, text)
+	}
+	return " (" + strings.Join(columns, ", ") + ")"
+}
+
+// append adds a step behind s and returns the stream of its results.
+func (p *planner) append(s *stream, st physical.Step) *stream {
+	st.Owner = cmp.Or(st.Owner, p.owner)
+	st.Chain, st.Along = s.chain, p.route(s.route)
+	st.Takes, st.Partial = st.Takes+s.values(), s.partial != ""
+	if s.shape.Timed && s.chain > 0 {
+		st.Takes += " with event time"
+	}
+	if s.shape.Table {
+		st.Takes += " as a table"
+	}
+	if p.graph.Explanation.RulesOff {
+		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.General = true })
+	}
+	i := len(p.plan.Steps)
+	p.plan.Steps = append(p.plan.Steps, st)
+	p.connect(s, physical.Target{Kind: physical.ToStep, Index: i})
+	next := *s
+	next.origins = []origin{{fromStep, i}}
+	p.rejects = append(p.rejects, rejecting{step: i, shape: s.shape, policies: s.policies})
+	return &next
+}
+
+func (p *planner) operator(o *dag.OperatorNode) {
+	p.owner = o.Owner()
+	if o.Sides != nil {
+		p.twoInputs(o)
+		return
+	}
+	if o.Branch {
+		p.branch(o)
+		return
+	}
+	in := p.inputs(o)
+	keyValidation, verbValidation := o.KeyValidation, o.VerbValidation
+	if o.Key != nil {
+		for i := range in {
+			in[i] = p.rekey(o.Name, o.Key, in[i], keyValidation)
+		}
+	}
+	p.combine(o, in, verbValidation)
+	route := unrouted
+	if o.Keyed {
+		route = mainRoute
+	}
+	all := p.gather(o.Name, in, route, o.Compiled.Async)
+	if o.Order != nil {
+		all, verbValidation = p.stage(o.Name, o.Order, all, verbValidation, o.NeedsStamps()), dag.ValidateNone
+	}
+	all.shape = o.In
+	out := p.append(all, p.verbStep(o, verbValidation))
+	p.rejects[len(p.rejects)-1].late = o.Compiled.ReportsLate
+	out.shape, out.made = o.Out, all.made || !o.Compiled.PassesValues
+	if !o.Compiled.PassesValues {
+		out.partial = ""
+	}
+	if o.Compiled.KeyMeans != "" {
+		out.route = unrouted
+	}
+	out.shape.Table = out.shape.Table && (len(o.Compiled.Branches) == 0 || o.PassesTable())
+	p.streams[o.Name] = p.results(o, p.mainOutput(o, out))
+}
+
+// verbStep returns the step of the verb of o.
+func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step {
+	st := physical.Step{
+		Name: o.Name, Role: dag.RoleVerb, Does: o.Does, Keyed: o.Keyed,
+		New: withStamps(p.setUp(p.marked(o.Name, o.New), v, &o.In), o.NeedsStamps()),
+	}
+	if o.Keyed {
+		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)
+	}
+	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
+	st.Timed = o.UsesWatermarks() && (p.checks || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
+	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
+	physical.SetPartials(&st, partials(o))
+	st.Retries = o.Compiled.Retries
+	switch {
+	case o.ExpandsTable():
+		st.New = overTable(change.Expand, st.New)
+	case o.DeletesExcusedRows():
+		st.New = overExcusedTable(st.New)
+	case o.PassesTable():
+		st.New = overTable(change.Lift, st.New)
+	}
+	return st
+}
+
+// inputs are the streams that an operator reads, those of one chain as one.
+func (p *planner) inputs(o *dag.OperatorNode) []*stream {
+	var inputs []*stream
+	for i, from := range o.From {
+		s := *p.streams[from]
+		if !o.ForwardsChanges() {
+			s = *p.read(o.Name, from, o.ReadsVersions(verb.Left))
+		}
+		s.shape = o.In
+		if o.OnError != nil {
+			s.policies = override(s.policies, *o.OnError)
+		}
+		inputs = addInput(inputs, p.nameInput(o, from, p.tagInput(o, i, &s)))
+	}
+	return inputs
+}
+
+func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]dag.ErrorPolicy {
+	all := map[int32]dag.ErrorPolicy{}
+	for source := range policies {
+		all[source] = by
+	}
+	return all
+}
+
+func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
+	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
+	if in.shape.Table {
+		build = overTable(change.Lift, build)
+	}
+	s := p.append(in, physical.Step{Name: name + ".key", Role: dag.RoleKey, Does: "key " + k.String(), New: build})
+	if k.Carry != nil {
+		p.rejects[len(p.rejects)-1].shape.Fields = k.Carry.From // a rejected row lacks the carried key
+		s.shape.Fields = k.Carry.To
+	}
+	s.route = unrouted
+	return s
+}
+
+// gather brings streams together in one chain, by the given route where that is one. A stream that lies right already
+// stays where it is, unless the consumer needs a chain that it does not share.
+func (p *planner) gather(name string, inputs []*stream, route int, ownChain bool) *stream {
+	if len(inputs) == 1 && !ownChain {
+		if route == unrouted {
+			route = inputs[0].route
+		}
+		return p.move(name, inputs[0], route)
+	}
+	chain := p.chain(name)
+	var moved []*stream
+	for _, s := range inputs {
+		by := route
+		if s.route == route {
+			by = unrouted
+		}
+		moved = append(moved, p.edge(name, s, by, chain))
+	}
+	return union(moved, chain)
+}
+
+// union is several streams of one chain as one.
+func union(inputs []*stream, chain int) *stream {
+	all := &stream{chain: chain, shape: inputs[0].shape, route: inputs[0].route, policies: map[int32]dag.ErrorPolicy{}}
+	for _, s := range inputs {
+		all.origins = append(all.origins, s.origins...)
+		all.made, all.partial = all.made || s.made, dag.Bounded(all.partial+s.partial, dag.MaxTextBytes)
+		for source, policy := range s.policies {
+			all.policies[source] = stricter(all.policies, source, policy)
+		}
+		if s.route != all.route {
+			all.route = unrouted
+		}
+	}
+	return all
+}
+
+// stricter settles what holds where records of one source arrive on two ways with different policies: what loses less.
+func stricter(policies map[int32]dag.ErrorPolicy, source int32, other dag.ErrorPolicy) dag.ErrorPolicy {
+	rank := []int{dag.Fail: 0, dag.DeadLetter: 1, dag.Drop: 2}
+	if known, ok := policies[source]; ok && rank[known.Policy] <= rank[other.Policy] {
+		return known
+	}
+	return other
+}
+
+// move sends a stream by a route to a chain of its own, which a second consumer of the same records shares.
+func (p *planner) move(name string, s *stream, route int) *stream {
+	if s.route == route {
+		return s
+	}
+	if len(s.origins) == 1 {
+		key := edgeKey{s.origins[0], route}
+		if shared := p.edges[key]; shared != nil {
+			again := *shared
+			again.shape, again.policies = s.shape, s.policies
+			return &again
+		}
+	}
+	moved := p.edge(name, s, route, p.chain(name))
+	if len(s.origins) == 1 {
+		p.edges[edgeKey{s.origins[0], route}] = moved
+	}
+	return moved
+}
+
+func (p *planner) chain(name string) int {
+	p.plan.Chains = append(p.plan.Chains, physical.Chain{Name: name})
+	return len(p.plan.Chains) - 1
+}
+
+// edge leads s into chain to, by a route or, unrouted, within the subtask.
+func (p *planner) edge(name string, s *stream, route, to int) *stream {
+	e := len(p.plan.Edges)
+	p.plan.Edges = append(p.plan.Edges, physical.Edge{
+		Name: p.plan.Chains[s.chain].Name + " to " + name, From: s.chain, To: to, Route: p.route(route),
+	})
+	p.plan.Chains[to].Inputs = append(p.plan.Chains[to].Inputs, e)
+	p.connect(s, physical.Target{Kind: physical.ToEdge, Index: e})
+	next := *s
+	next.origins, next.chain = []origin{{fromEdge, e}}, to
+	if route != unrouted {
+		next.route = route
+	}
+	return &next
+}

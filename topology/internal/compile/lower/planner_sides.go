@@ -1,0 +1,79 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// twoInputs plans an operator with two inputs: a step for each input, the exchange, and the verb.
+func (p *planner) twoInputs(o *dag.OperatorNode) {
+	var inputs []*stream
+	st := p.verbStep(o, dag.ValidateNone)
+	for side := range o.Sides {
+		for _, from := range o.Sides[side].From {
+			if p.graph.File(from) != nil {
+				p.lookUpIn(from, &st)
+				continue
+			}
+			inputs = addInput(inputs, p.side(o, side, from))
+		}
+		st.Takes += ", " + dag.SideNames[side] + ": " + o.Sides[side].Shape.String()
+		if o.Sides[side].Shape.Table {
+			st.Takes += " as a table"
+		}
+	}
+	all := *p.gather(o.Name, inputs, mainRoute, false)
+	all.shape = format.Shape{Timed: o.In.Timed} // the verb makes the records that it rejects readable
+	out := p.append(&all, st)
+	p.rejects[len(p.rejects)-1].late = o.Compiled.ReportsLate
+	out.shape, out.made = o.Out, true
+	if two := o.Compiled.TwoInputs; two.ByLeftKey || two.ByPair || two.Broadcast {
+		out.route = unrouted
+	}
+	if o.Merge != nil {
+		out = p.stage(o.Name, o.Merge, out, dag.ValidateNone, o.Out.Timed)
+	}
+	p.streams[o.Name] = p.results(o, out)
+}
+
+// side adds the step through which the stream called from enters o.
+func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
+	node := &o.Sides[side]
+	s := *p.read(o.Name+"."+dag.SideNames[side], from, o.ReadsVersions(side))
+	s.shape = node.Shape
+	if o.OnError != nil {
+		s.policies = override(s.policies, *o.OnError)
+	}
+	name, key, v := o.Name+"."+dag.SideNames[side], dag.RecordKey, dag.ValidateNone
+	build := p.marked(name, o.BuildSide(side, from))
+	if len(node.From) > 1 {
+		name += "." + from
+	}
+	if node.Key != nil {
+		key = node.Key.String()
+	}
+	if p.graph.Stream(from).Unvalidated {
+		v = dag.ValidateAll
+	}
+	out := p.append(&s, physical.Step{
+		Name: name, Role: dag.RoleSide, Does: "key " + key + " as the " + dag.SideNames[side] + " input",
+		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(build, v, &node.Shape),
+	})
+	if node.Key != nil || !node.Shape.Table || o.Compiled.TwoInputs.Broadcast { // the step also gives a key to a record without one
+		out.route = unrouted
+	}
+	return out
+}
+
+// addInput adds s to the inputs of an operator. The streams of one chain become one.
+func addInput(inputs []*stream, s *stream) []*stream {
+	i := slices.IndexFunc(inputs, func(other *stream) bool { return other.chain == s.chain })
+	if i < 0 {
+		return append(inputs, s)
+	}
+	inputs[i] = union([]*stream{inputs[i], s}, s.chain)
+	return inputs
+}

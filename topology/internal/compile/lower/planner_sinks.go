@@ -1,0 +1,119 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/connect/encode"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// sink leads each stream of a sink to the owners of the output's partitions, and encodes it there.
+func (p *planner) sink(k *dag.SinkNode) {
+	p.owner = dag.Owner{Kind: dag.SinkOwner, Name: k.Name}
+	if k.Route != nil {
+		p.routedSink(k)
+		return
+	}
+	for i, from := range k.From {
+		name, in := inputName(k, from), k.Inputs[i]
+		s := p.sinkStream(name, from, in.Key)
+		if in.Attributes != nil {
+			s = p.attributes(name, in.Attributes, s)
+		}
+		p.write(name, k, &in, s)
+	}
+}
+
+// inputName returns what the names of the steps for one input of a sink begin with.
+func inputName(k *dag.SinkNode, from string) string {
+	if len(k.From) > 1 {
+		return k.Name + "." + from
+	}
+	return k.Name
+}
+
+// write moves one input of a sink to the writers of k.Topic, and encodes it.
+func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *stream) {
+	in, output := *input, p.output(k.Name, k.Topic, false)
+	s = p.move("sink "+name, s, p.routeTo(k.Topic))
+	if o := in.Omission; o != nil {
+		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
+		s = p.append(s, physical.Step{Name: name + ".omit", Role: dag.RoleAttributes, Does: o.Does(), New: build})
+		in.Shape = o.Written(in.Shape)
+		s.shape.Fields = in.Shape.Fields
+	}
+	if k.CSV != nil {
+		s = p.encodeCSV(name, k, in.Shape, s)
+		in.Shape = s.shape
+	}
+	if k.Encoding.HasSchema() {
+		s = p.append(s, schemaStep(name+stepname.Encode, k, &in))
+	} else if in.Encode {
+		s = p.append(s, encodeStep(name+stepname.Encode, in.Shape, in.Format))
+	}
+	if k.Encoding.OmitsKey {
+		s = p.append(s, omitKeyStep(name))
+	}
+	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
+	p.refusable(k.Name, output, s)
+}
+
+// attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.
+func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stream {
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		var first record.KeyGroup // each subtask begins at a group of its own
+		for int(first) < ctx.Groups-1 && !ctx.Owns(first) {
+			first++
+		}
+		return step.NewEach(a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, first), ctx.Reject), nil
+	}
+	s = p.append(s, physical.Step{Name: name + ".attributes", Role: dag.RoleAttributes, Does: a.Does(), New: build})
+	if a.Repartitions() {
+		s.route = unrouted
+	}
+	return s
+}
+
+func schemaStep(name string, k *dag.SinkNode, in *dag.SinkInput) physical.Step {
+	does := "write " + in.Shape.Format.String() + " as " + k.FormatName()
+	if f := k.Encoding.KeyFormat; f != "" {
+		does += ", keys as " + f
+	}
+	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does, New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+		convert, err := format.NewEncoder(in.Shape, in.Format)
+		if err != nil {
+			return nil, err
+		}
+		encoder, err := k.Encoding.NewSchemaEncoder(convert, ctx.Groups)
+		return step.NewEach(encoder, ctx.Reject), err
+	}}
+}
+
+func encodeStep(name string, from format.Shape, to format.Format) physical.Step {
+	does := "write " + from.Format.String() + " as " + to.String()
+	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does, New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+		encoder, err := format.NewEncoder(from, to)
+		if err != nil {
+			return nil, err
+		}
+		return step.NewEach(encoder, ctx.Reject), nil
+	}}
+}
+
+// output returns the index of the output that writes to topic: there is one for each topic, so that a partition has one
+// writer.
+func (p *planner) output(name, topic string, deadLetter bool) int {
+	i := slices.IndexFunc(p.plan.Outputs, func(o physical.Output) bool { return o.Topic == topic })
+	if i < 0 {
+		i = len(p.plan.Outputs)
+		p.plan.Outputs = append(p.plan.Outputs, physical.Output{
+			Name: name, Topic: topic, Partitions: int32(p.partitions[topic]), Owner: p.layout.owners(p.partitions[topic]), DeadLetter: deadLetter,
+		})
+	}
+	return i
+}

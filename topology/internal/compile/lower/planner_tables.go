@@ -1,0 +1,77 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// tagInput gives the rows of input i their keys, if o has a dag.Merger.
+func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
+	m := o.Merger()
+	if m == nil {
+		return s
+	}
+	in := *s
+	in.shape.Table = p.streams[o.From[i]].shape.Table
+	does, build := m.InputStep(i, in.shape.Table)
+	out := p.append(&in, physical.Step{
+		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: does,
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
+	})
+	out.shape.Table, out.route = false, unrouted
+	return out
+}
+
+// read returns the stream called from for a reader of its versions, or else of its current rows.
+// name begins the name of the step that selects those changes.
+func (p *planner) read(name, from string, versions bool) *stream {
+	s := p.streams[from]
+	if !p.graph.HasVersions(from) {
+		return s
+	}
+
+	kind := stage.OfCurrentRows
+	if versions {
+		kind = stage.OfVersions
+	}
+	return p.append(s, physical.Step{
+		Name: name + ".read." + from, Role: dag.RoleInput, Does: "take the " + string(kind),
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(kind, ctx.Reject), nil },
+	})
+}
+
+// tableAdapter is change.Lift or change.Expand.
+type tableAdapter func(step.Reject, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
+
+// overTable returns build for the changes of a table.
+func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		return adapt(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+			ctx.Reject = reject
+			return build(ctx)
+		})
+	}
+}
+
+// overExcusedTable is overTable with change.LiftExcused.
+func overExcusedTable(build dag.Builder) dag.Builder {
+	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
+
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		silent := ctx
+		silent.Reject = func(*record.Record, error) error { return nil }
+		excused, err := buildExcused(silent)
+		if err != nil {
+			return nil, err
+		}
+
+		return change.LiftExcused(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+			ctx.Reject = reject
+			return build(ctx)
+		}, excused)
+	}
+}

@@ -1,0 +1,151 @@
+package lower
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sourceSteps adds the steps that give a source event time and make it a table.
+func (p *planner) sourceSteps(node *dag.SourceNode) {
+	p.owner = dag.Owner{Kind: dag.SourceOwner, Name: node.Name}
+	s, unchecked := p.streams[node.Name], dag.ValidateNone
+	s.shape.Table = false
+	if node.Decoding != nil {
+		s = p.decodeStep(node, s)
+	}
+	if node.HasRawJSON() {
+		unchecked = dag.ValidateAll
+	}
+	if node.Time != nil {
+		v := dag.ValidateNone
+		if node.Extraction.Scope.ReadsValue() {
+			v, unchecked = unchecked, dag.ValidateNone
+		}
+		s = p.append(s, physical.Step{
+			Name: node.Name + ".time", Role: dag.RoleTime, Does: node.DescribeTime(), New: p.setUp(node.BuildTime, v, &s.shape),
+		})
+	}
+	if node.Rows != nil {
+		s = p.stage(node.Name, node.Rows, s, unchecked, node.Demand.Stamps)
+	}
+	s.shape = node.Shape
+	p.streams[node.Name] = s
+}
+
+// stage leads s to a stage of the source or operator called owner.
+func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Validation, stamps bool) *stream {
+	name := owner + node.Suffix
+	in := *p.move(name, s, mainRoute)
+	in.shape = node.In
+	return p.append(&in, physical.Step{
+		Name: name, Role: node.Role, Does: node.Does, Keyed: true, Timed: true,
+		New:   withStamps(p.setUp(p.marked(name, node.Operator), v, &node.In), stamps),
+		Takes: " by " + dag.KeyPhrase(node.In.KeyedBy(), dag.Meaning(&node.In, dag.RecordKey)),
+	})
+}
+
+func withStamps(build dag.Builder, stamps bool) dag.Builder {
+	return dag.Configure(build, func(s *dag.StepSetup) { s.Stamps = stamps })
+}
+
+// results adds the steps behind the verb of o.
+func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
+	if !o.Keyed && (o.Compiled.Tables != verb.RowByRow || o.ExpandsTable()) && (o.Numbered || o.NeedsStamps()) {
+		number := func() stamper { return new(numberer).origin }
+		s = p.append(s, stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number))
+	}
+	if sequence := o.NeededSequence(); sequence != nil {
+		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)
+	}
+	if o.Rows != nil {
+		s = p.stage(o.Name, o.Rows, s, dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)
+	}
+	if o.Unpacks {
+		s = p.unpack(o.Name, s)
+	}
+	s.shape = o.Out
+	return s
+}
+
+// unpack turns the changes of a table into new rows and tombstones.
+func (p *planner) unpack(name string, table *stream) *stream {
+	in := *table
+	in.shape.Table = true
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		return step.NewEach(change.Unpack{}, ctx.Reject), nil
+	}
+	s := p.append(&in, physical.Step{Name: name + ".changes", Role: dag.RoleChanges, Does: "take the new row or a tombstone", New: build})
+	s.shape.Table = false
+	return s
+}
+
+// nameInput puts the name of an input in front of the origins of its records, if o merges inputs
+// whose order matters. The origins of a source's records begin with its name already.
+func (p *planner) nameInput(o *dag.OperatorNode, from string, s *stream) *stream {
+	sources := !slices.ContainsFunc(o.From, func(name string) bool { return p.graph.Source(name) == nil })
+	if len(o.From) == 1 || sources || !o.In.Timed || !o.Keyed && !o.NeedsStamps() {
+		return s
+	}
+	prefix := func(dst []byte, r *record.Record, sources []string) []byte {
+		return r.AppendOrigin(append(append(dst, from...), 0), sources)
+	}
+	return p.append(s, stampStep(o.Name+".from."+from, dag.RoleInput, "order as input "+from, func() stamper { return prefix }))
+}
+
+// stamper appends the new origin of a record.
+type stamper func(dst []byte, r *record.Record, sources []string) []byte
+
+// stampStep returns a step that changes the origin of each record.
+func stampStep(name string, role dag.Role, does string, newStamper func() stamper) physical.Step {
+	return physical.Step{Name: name, Role: role, Does: does, New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+		origin := newStamper()
+		var buf []byte
+		return step.NewEach(verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {
+			buf = origin(buf[:0], r, ctx.Sources)
+			r.Stamp = &record.Stamp{Due: r.Due(), Origin: string(buf)}
+			return true, nil
+		}), ctx.Reject), nil
+	}}
+}
+
+// numberer tells the results of one record apart. They follow each other and have the same origin.
+type numberer struct {
+	last  []byte
+	index uint32
+}
+
+func (n *numberer) origin(dst []byte, r *record.Record, sources []string) []byte {
+	dst = r.AppendOrigin(dst, sources)
+	if n.index++; !slices.Equal(dst, n.last) {
+		n.last, n.index = append(n.last[:0], dst...), 0
+	}
+	return binary.BigEndian.AppendUint32(dst, n.index)
+}
+
+// watermarkEdge adds the edge over which the subtasks tell each other how far their sources are.
+func (p *planner) watermarkEdge() {
+	tracked := slices.ContainsFunc(p.plan.Sources, func(s physical.Source) bool { return s.Table || s.Time.IsEventTime() })
+	if tracked && p.plan.Subtasks > 1 {
+		s := p.edge("watermarks", &stream{route: unrouted}, mainRoute, p.chain("watermarks"))
+		p.plan.Edges[s.origins[0].index].JobWatermark = true
+	}
+}
+
+// latePolicies returns on_late by source, for the sources in policies.
+func (p *planner) latePolicies(policies map[int32]dag.ErrorPolicy) map[int32]dag.ErrorPolicy {
+	late := map[int32]dag.ErrorPolicy{}
+	for i, s := range p.nodes {
+		if _, reaches := policies[int32(i)]; reaches && s.OnLate != nil {
+			late[int32(i)] = *s.OnLate
+			late[physical.NoSource] = stricter(late, physical.NoSource, *s.OnLate)
+		}
+	}
+	return late
+}

@@ -1,0 +1,50 @@
+package lower
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// encodeCSV adds the step that turns the values of a sink's input into CSV rows, which are strings.
+func (p *planner) encodeCSV(name string, k *dag.SinkNode, from format.Shape, s *stream) *stream {
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		toJSON, err := format.NewEncoder(from, format.JSON)
+		return step.NewEach(csvEncoder(toJSON, csvtext.NewEncoder(*k.CSV)), ctx.Reject), err
+	}
+	suffix := stepname.Encode
+	if k.Encoding.HasSchema() { // the step that encodes the keys has that name
+		suffix = ".csv"
+	}
+	does := "write " + from.Format.String() + " as " + k.CSV.String() + " (" + strings.Join(k.CSV.Columns, ", ") + ")"
+	s = p.append(s, physical.Step{Name: name + suffix, Role: dag.RoleEncode, Does: does, New: build})
+	s.shape, s.made = format.Shape{Format: format.String}, true
+	return s
+}
+
+// csvEncoder returns the function of that step. toJSON is nil for JSON values.
+func csvEncoder(toJSON *format.Encoder, toCSV *csvtext.Encoder) verb.Func {
+	return func(b *record.Batch, r *record.Record) (keep bool, err error) {
+		value := r.Value
+		if value == nil {
+			return true, nil
+		}
+		if toJSON != nil {
+			if value, err = toJSON.Encode(value); err != nil {
+				return false, err
+			}
+		}
+		if value, err = toCSV.Encode(value); err != nil {
+			return false, err
+		}
+		r.Value = format.Copy(b, value)
+		return true, nil
+	}
+}

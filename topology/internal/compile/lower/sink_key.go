@@ -1,0 +1,26 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// omitKeyStep returns the step for omit_key. A record keeps the key group of its key, so the records of
+// one key still go to one partition, in order. The step only marks the key, which a compacted topic
+// still needs.
+func omitKeyStep(name string) physical.Step {
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		omit := func(_ *record.Batch, r *record.Record) (bool, error) {
+			if r.Group == record.NoGroup && r.Key != nil {
+				r.Group = record.GroupOf(r.Key, ctx.Groups)
+			}
+			r.Side = physical.SpareKeySide
+			return true, nil
+		}
+		return step.NewEach(verb.Func(omit), ctx.Reject), nil
+	}
+	return physical.Step{Name: name + ".omit_key", Role: dag.RoleAttributes, Does: "omit the key", New: build}
+}

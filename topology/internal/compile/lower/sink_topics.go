@@ -1,0 +1,86 @@
+package lower
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/connect/topicroute"
+)
+
+// usualCounts is a multiple of the partition counts that topics usually have. The number of key
+// groups is fixed at a job's first start, when a sink's pattern may match no topic yet.
+const usualCounts = 480
+
+// withMatchedOutputs returns l with key groups that also fit the topics of the sinks' patterns, as
+// far as maxGroups permits. in and out are the partition counts of the other topics.
+func (l layout) withMatchedOutputs(g *dag.Graph, partitions Partitions, in, out []int) layout {
+	var counts []int
+	for _, topic := range g.MatchedOutputs(partitions.Topics()) {
+		counts = append(counts, max(partitions[topic], 1))
+	}
+	groups := l.groups
+	for _, n := range append(counts, usualCounts) {
+		if m := multiple([]int{groups, n}); m <= maxGroups {
+			groups = m
+		}
+	}
+	return spread(groups, in, out, l.subtasks)
+}
+
+// routedSink plans a sink with topic_from. One step chooses the topic, and the records of each topic
+// then take the way of an ordinary sink.
+func (p *planner) routedSink(k *dag.SinkNode) {
+	o := topicroute.Options{Route: k.Route, Unfit: map[string]error{}}
+	for _, topic := range k.Route.Among(p.partitions.Topics()) {
+		p.output(k.Name+"/"+topic, topic, false) // the outputs must not depend on the key groups
+		if n := p.partitions[topic]; n > 0 && p.layout.groups%n == 0 {
+			o.Topics = append(o.Topics, topic)
+		} else {
+			o.Unfit[topic] = fmt.Errorf("topic_from gives %q, which has %d partitions; give it a count that divides the job's %d key groups, "+
+				"and restart the job", topic, n, p.layout.groups)
+		}
+	}
+	for i, from := range k.From {
+		name, in := inputName(k, from), k.Inputs[i]
+		s := p.chooseTopic(k, from, &in, o)
+		if in.Key != nil {
+			s = p.rekey(name, in.Key, s, dag.ValidateNone)
+		}
+		if in.Attributes != nil {
+			s = p.attributes(name, in.Attributes, s)
+		}
+		for side, topic := range o.Topics {
+			st := physical.Step{Name: name + ".to." + topic, Role: dag.RoleTopic, Does: "take the records for " + topic, New: check.SelectSide(uint8(side))}
+			p.write(st.Name, k.ForTopic(topic), &in, p.append(s, st))
+		}
+	}
+}
+
+// chooseTopic adds the step that evaluates topic_from. It needs the old rows of a table.
+func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, shared topicroute.Options) *stream {
+	name := inputName(k, from)
+
+	var s *stream
+	if in.Shape.Table {
+		s = p.read("sink."+name, from, false)
+	} else {
+		s = p.sinkStream(name, from, nil)
+	}
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		o := shared
+		o.Program, o.Frame, o.Table, o.Reject = in.Topic, dag.NewFrame(in.TopicScope, ctx), in.Shape.Table, ctx.Reject
+		return topicroute.New(o), nil
+	}
+	does := "topic " + shared.Route.String()
+	if k.CSV != nil {
+		does += fmt.Sprintf(", as %v %v", k.CSV, k.CSV.Columns) // a revision has no steps for the topics of a pattern
+	}
+	if f := k.Encoding.KeyFormat; f != "" {
+		does += ", keys as " + f
+	}
+	s = p.append(s, physical.Step{Name: "sink." + name + ".topic", Role: dag.RoleTopic, Does: does, New: build})
+	s.shape.Table = false
+	return s
+}

@@ -1,0 +1,80 @@
+package lower
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// decodeStep leads the stream of a source through its decoder.
+func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
+	d, forms := node.Decoding, p.plan.Forms()
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		o, err := d.New(ctx.Reject, ctx.Wake, ctx.Notices)
+		if err == nil && slices.Contains(forms.KafkaKeys, node.Name+stepname.Rows) {
+			o.KeepKafkaKeys()
+		}
+		return o, err
+	}
+	s = p.append(s, physical.Step{
+		Name: node.Name + stepname.Decode, Role: dag.RoleDecode, Does: d.Does(), Gated: d.HasSchema(), New: build,
+	})
+	if d.Fields != nil {
+		s.partial = " with the fields [" + strings.Join(d.Fields, " ") + "] of " + node.Name
+	}
+	return s
+}
+
+// Topics returns the names in p, sorted.
+func (p Partitions) Topics() []string { return slices.Sorted(maps.Keys(p)) }
+
+// sources adds the sources of the plan, and the steps that follow them directly.
+func (p *planner) sources() {
+	for i := range p.graph.Sources {
+		node := &p.graph.Sources[i]
+		if node.File != nil {
+			continue
+		}
+		s := &stream{route: unrouted, shape: node.Shape, policies: map[int32]dag.ErrorPolicy{physical.NoSource: node.OnError}}
+		for _, source := range p.sourcesOf(node) {
+			index := len(p.plan.Sources)
+			s.origins, s.policies[int32(index)] = append(s.origins, origin{fromSource, index}), node.OnError //nolint:gosec // some hundreds
+			p.plan.Sources, p.nodes = append(p.plan.Sources, source), append(p.nodes, node)
+		}
+		p.streams[node.Name] = s
+		p.sourceSteps(node)
+	}
+}
+
+// sourcesOf returns one source for each topic of node. A pattern without a match gets one source
+// without a topic and partitions, so that the plan still describes the pipeline.
+func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
+	source := physical.Source{Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil}
+	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
+	if node.Time == nil && p.checks && node.Demand.Expiry {
+		source.Time = dag.EstimatedTiming()
+	}
+	topics := node.Matching(p.partitions.Topics())
+	if len(topics) == 0 {
+		source.Owner = p.layout.owners(p.partitions[node.Topic])
+		return []physical.Source{source}
+	}
+	spread := 0
+	for _, topic := range topics {
+		n := p.partitions[topic]
+		source.Name, source.Topic, source.Owner = subscription.Name(node.Name, topic), topic, p.layout.owners(n)
+		if !p.layout.follows(n) { // otherwise the first subtask would read every topic with one partition
+			for partition := range source.Owner {
+				source.Owner[partition] = int32((spread + partition) % p.layout.subtasks) //nolint:gosec // a number of subtasks
+			}
+			spread += n
+		}
+		list = append(list, source)
+	}
+	return list
+}

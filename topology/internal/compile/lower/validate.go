@@ -1,0 +1,50 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// setUp returns build with the plan's setup for a step that takes records of the given shape.
+func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
+	rules, forms := p.plan.KeyRules(), p.plan.Forms()
+	var objects []bool
+	if in.Made[dag.WholeValue] == "" { // values that an operator made still carry the index of their source
+		for _, s := range p.nodes {
+			objects = append(objects, len(s.Shape.Fields.Columns) > 0)
+		}
+	}
+	return dag.Configure(build, func(s *dag.StepSetup) {
+		s.KeyRules, s.Forms, s.Validation, s.Objects = rules, forms, v, objects
+	})
+}
+
+// sinkStream returns the stream called from as a sink takes it, with its key change. The values of
+// a JSON source are validated by the key change, or else by a step that the source's sinks share.
+func (p *planner) sinkStream(name, from string, key *dag.KeyChange) *stream {
+	s, v := p.read("sink."+name, from, false), dag.ValidateNone
+	if p.graph.Stream(from).Unvalidated {
+		v = dag.ValidateAll
+	}
+	if s.shape.Table {
+		s = p.unpack("sink."+name, s)
+	}
+	if key != nil {
+		return p.rekey(name, key, s, v)
+	}
+	if v == dag.ValidateNone || !p.checks {
+		return s
+	}
+	name = from + ".validate"
+	if p.streams[name] == nil {
+		scope := expression.NewScope(s.shape)
+		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return dag.NewValidation(ctx, scope), nil }
+		p.streams[name] = p.append(s, physical.Step{
+			Name: name, Owner: dag.Owner{Kind: dag.SourceOwner, Name: from}, Role: dag.RoleValidate, Does: "validate json",
+			New: p.setUp(build, v, &s.shape),
+		})
+	}
+	return p.streams[name]
+}

@@ -1,0 +1,59 @@
+package migrate
+
+import (
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+)
+
+// StoredWatermarks returns the watermark of each source with event time in a checkpoint, which is the
+// lowest of its topics and partitions.
+func StoredWatermarks(positions []record.Position) map[string]int64 {
+	lowest := map[string]int64{}
+	for _, p := range positions {
+		name := subscription.SourceOf(p.Source)
+		if low, known := lowest[name]; p.Clock.Timed && (!known || p.Clock.Watermark < low) {
+			lowest[name] = p.Clock.Watermark
+		}
+	}
+	return lowest
+}
+
+// StartingWatermarks returns the watermark at which each source of b must start that has none in the
+// stored positions. Such a source may feed an operator that continues with its state, and that
+// operator may have closed windows up to the watermark of any source that fed it before. A source
+// that feeds only new operators is left out: it starts as in a new job. The result is never nil.
+func StartingWatermarks(b *blueprint.Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
+	stored, starting := StoredWatermarks(positions), map[string]int64{}
+	for _, t := range transitions {
+		reached := record.NoTime
+		for _, name := range t.storedSources {
+			if watermark, timed := stored[name]; timed {
+				reached = max(reached, watermark)
+			}
+		}
+		if !t.continues || reached == record.NoTime {
+			continue
+		}
+		for _, name := range sourcesOf(b, t.To) {
+			_, resumes := stored[name]
+			if other, known := starting[name]; !resumes && (!known || other < reached) {
+				starting[name] = reached
+			}
+		}
+	}
+	return starting
+}
+
+// noteStoredSources sets Transition.storedSources and Transition.cutoff.
+func noteStoredSources(before *blueprint.Blueprint, list []Transition) {
+	for _, t := range continuing(list) {
+		t.storedSources = sourcesOf(before, t.From)
+		t.cutoff = before.Cutoffs[t.From]
+	}
+}
+
+// sourcesOf returns the sources whose records reach an operator.
+func sourcesOf(b *blueprint.Blueprint, operator string) []string {
+	return blueprint.Skipping(b, []string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
+}

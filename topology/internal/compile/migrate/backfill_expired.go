@@ -1,0 +1,60 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// forgetter is a verb.State that tells whether rows leave its stored table while readers keep them.
+type forgetter interface {
+	Forgets() bool
+}
+
+// lacksExpired reports whether a scan of a stream misses rows that its readers have received.
+func (p *backfillPlanner) lacksExpired(stream string) bool {
+	was := p.before.Operator(stepname.Owner(transitionTo(p.list, tableOf(p.now, stream)).From))
+	if was == nil {
+		return false
+	}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), was) // the table would not continue after an error
+	f, ok := state.(forgetter)
+	return ok && f.Forgets()
+}
+
+// computeOrLose is compute, and reports a loss if the state of o has rows that the scan lacks.
+func (p *backfillPlanner) computeOrLose(o *dag.OperatorNode, stored []string) error {
+	i := slices.IndexFunc(stored, p.lacksExpired)
+	if i < 0 {
+		return p.compute(o, stored)
+	}
+	table := stepname.Owner(tableOf(p.now, stored[i]))
+	if p.refresh && p.continues(o) {
+		return fmt.Errorf("%s no longer has its expired rows", table)
+	}
+	if err := p.compute(o, stored); err != nil {
+		return err
+	}
+	t := transitionTo(p.list, o.Name)
+	if was := p.before.Operator(t.From); was == nil || !was.HasState() {
+		t.add("", Computed, false, "it does not get the rows of %s that have expired", table)
+		t.Changes[len(t.Changes)-1].Warning = true
+		return nil
+	}
+	t.add("", verb.Incompatible, true, "it would lose the rows of %s that have expired, because they are no longer stored", table)
+	if t.computedAs == tableMaker { // tombstones would delete the final results from sinks
+		rows := transitionTo(p.list, o.Name+stepname.Rows)
+		rows.migrate = dropEntries
+		rows.note("its former keys get no tombstones")
+	}
+	return nil
+}
+
+func dropEntries(_, _ time.Time) verb.Migration {
+	return verb.Migration{Value: func(verb.Entry) ([]byte, bool, error) { return nil, false, nil }}
+}

@@ -1,0 +1,195 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sinkInput is a table that a sink writes.
+type sinkInput struct {
+	*blueprint.SinkBlueprint
+	// stream is the input of the sink, and table is the stage that stores its rows.
+	stream, table string
+	// replaces is true if the topic has rows of the same table, and shared if it has another input.
+	replaces, shared bool
+	// delivered is true if a service receives the topic.
+	delivered bool
+}
+
+// sink adds an input of a sink to the backfill, unless its topic has the right rows already.
+func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error {
+	in := sinkInput{SinkBlueprint: k, stream: stream, table: tableOf(p.now, stream)}
+	if p.tables[in.table] == emptyTable || p.written(k, stream) {
+		return nil
+	}
+	writers := p.writers(k.Name)
+	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
+	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
+	if err := p.checkTombstones(in); err != nil {
+		return err
+	}
+	p.warnOfMovedRows(in)
+	if p.changesKey(in) {
+		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+
+			"to avoid that, write to a new topic", k.Topic)
+	}
+	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
+		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, stream, remedy)
+	} else {
+		p.fill(in)
+	}
+	return nil
+}
+
+// hasTable reports whether one of the stored streams comes from the same table as a current one.
+func (p *backfillPlanner) hasTable(stored []string, stream string) bool {
+	return slices.ContainsFunc(stored, func(was string) bool { return p.sameTable(was, stream) })
+}
+
+// checkTombstones returns an error if a tombstone of a recomputed table could delete a valid row.
+func (p *backfillPlanner) checkTombstones(in sinkInput) error {
+	switch {
+	case p.tables[in.table] != recomputedTable:
+	case p.misreadsFormerKeys(in):
+		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", in.Name, stepname.Owner(in.table))
+	case in.replaces && in.shared:
+		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", in.stream, in.Topic)
+	}
+	return nil
+}
+
+// whyOnlyChanges tells why a sink must not get the stored rows. Both results are empty if it gets them.
+func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
+	switch {
+	case in.replaces && in.shared:
+		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
+	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
+		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
+	case !in.replaces && p.onlyMoved(in):
+		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
+	}
+	return "", ""
+}
+
+// fill gives all rows of a stream to a sink.
+func (p *backfillPlanner) fill(in sinkInput) {
+	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
+	if within := p.lastUnchanged(in.Topic, in.stream); in.replaces && p.losesElements(in, within) {
+		p.warn(in, "the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
+			"to avoid that, write to a new topic", in.stream, in.Topic)
+	} else if in.replaces {
+		sink.Tombstones, sink.Within = true, within
+		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
+	}
+	p.work.Sinks = append(p.work.Sinks, sink)
+	t := transitionTo(p.list, in.table)
+	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream))})
+	if former := writtenTo(p.before, in.Topic); !in.replaces && len(former) > 0 && !in.shared {
+		p.warn(in, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
+			in.Topic, former[0])
+	}
+	if p.lacksExpired(in.stream) {
+		p.warn(in, "the rows of %s that have expired are not written", in.stream)
+	}
+	if in.delivered {
+		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, remove deliver until the backfill has ended", in.stream)
+	}
+}
+
+// warnOfMovedRows warns a sink with topic_from, which finds the former topic of a row with the
+// current pipeline.
+func (p *backfillPlanner) warnOfMovedRows(in sinkInput) {
+	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == in.Name }
+	if in.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
+		p.warn(in, "if this change gives a row of %s another topic, its former topic gets no tombstone; "+
+			"to avoid that, write to new topics", in.stream)
+	}
+}
+
+// warn adds a warning about an input of a sink.
+func (p *backfillPlanner) warn(in sinkInput, reason string, args ...any) {
+	t := transitionTo(p.list, in.table)
+	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: verb.Kept, Warning: true, Reason: fmt.Sprintf(reason, args...)})
+}
+
+// written reports whether the stored pipeline has written all rows of a stream to the topic of a
+// sink, under the same keys.
+func (p *backfillPlanner) written(sink *blueprint.SinkBlueprint, stream string) bool {
+	for _, k := range p.before.Sinks {
+		for _, was := range k.From {
+			if k.Topic == sink.Topic && k.TableKey == sink.TableKey && p.before.Backfill.Sink(k.Name, was) == nil && p.sameRows(was, stream) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// onlyMoved reports whether a sink has written all rows of a stream to its former topic. It then
+// gets only later changes, so that a job from a savepoint writes the same records as the original.
+func (p *backfillPlanner) onlyMoved(in sinkInput) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Name == in.Name && was.TableKey == in.TableKey && p.written(&was, in.stream)
+	})
+}
+
+// changesKey reports whether the topic of a sink has rows of the same table under other keys.
+func (p *backfillPlanner) changesKey(in sinkInput) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Topic == in.Topic && was.TableKey != in.TableKey && p.hasTable(was.From, in.stream)
+	})
+}
+
+// misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
+// changed. The tombstone of a former key could then delete a new row.
+func (p *backfillPlanner) misreadsFormerKeys(in sinkInput) bool {
+	was := p.before.Operator(stepname.Owner(transitionTo(p.list, in.table).From))
+	if was == nil || was.Key == p.now.Operator(stepname.Owner(in.table)).Key {
+		return false
+	}
+	return slices.ContainsFunc(blueprint.GraphOf(p.now).Sinks, func(s dag.SinkNode) bool { return s.Name == in.Name && s.Inputs[0].Key != nil })
+}
+
+// halfWritten reports whether an unfinished backfill writes to a topic.
+func (p *backfillPlanner) halfWritten(topic string) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool {
+		scanned := func(from string) bool { return p.before.Backfill.Sink(k.Name, from) != nil }
+		return k.Topic == topic && slices.ContainsFunc(k.From, scanned)
+	})
+}
+
+// writers returns the sink with the given name, and the others that may write one of its topics.
+func (p *backfillPlanner) writers(name string) (list []*dag.SinkNode) {
+	sinks := blueprint.GraphOf(p.now).Sinks
+	own := &sinks[slices.IndexFunc(sinks, func(s dag.SinkNode) bool { return s.Name == name })]
+	for i := range sinks {
+		if own.SharesTopic(&sinks[i]) {
+			list = append(list, &sinks[i])
+		}
+	}
+	return list
+}
+
+// lastUnchanged returns backfill.Sink.Within for a stream that is written to a topic.
+func (p *backfillPlanner) lastUnchanged(topic, stream string) string {
+	if p.halfWritten(topic) { // it may still have the rows of a pipeline before the stored one
+		return ""
+	}
+	_, steps := tablePath(p.now, stream)
+	for _, o := range steps {
+		bypasses := func(former string) bool {
+			_, did := tablePath(p.before, former)
+			return !slices.ContainsFunc(did, func(was *blueprint.OperatorBlueprint) bool { return p.sameRows(was.Name, o.Name) })
+		}
+		if !slices.ContainsFunc(writtenTo(p.before, topic), bypasses) {
+			return o.Name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,76 @@
+package migrate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// resumeBackfill continues the backfill of before, and reports whether it does. That requires an
+// unchanged pipeline.
+func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
+	work := before.Backfill
+	if work == nil || blueprint.GraphOf(now) == nil || pipelineText(before) != pipelineText(now) {
+		return false
+	}
+	// A blueprint does not show table: false on the way to a sink.
+	isStream := func(s backfill.Sink) bool { return tableOf(now, s.From) == "" }
+	differs := func(t Transition) bool { return t.Empty || t.From != t.To }
+	if slices.ContainsFunc(work.Sinks, isStream) || slices.ContainsFunc(list, differs) {
+		return false
+	}
+	for i := range list {
+		if t := &list[i]; work.Computes(t.To) || slices.Contains(work.Tables, t.To) {
+			t.backfill = work
+			t.note("its unfinished backfill continues")
+		}
+	}
+	return true
+}
+
+// pipelineText is the text of b without what a running job adds to it.
+func pipelineText(b *blueprint.Blueprint) string {
+	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
+	for i := range plain.Operators {
+		plain.Operators[i].KeyForm, plain.Operators[i].StateForm = 0, 0
+		plain.Operators[i].PrimaryKey = nil
+	}
+	return plain.Text()
+}
+
+// abandonBackfill gives up the state that the backfill of before has half computed. A new backfill
+// may then compute it again.
+func abandonBackfill(before *blueprint.Blueprint, list []Transition) {
+	work := before.Backfill
+	for i := range list {
+		switch t := &list[i]; {
+		case work == nil || !t.continues:
+		case work.Computes(t.From) || slices.ContainsFunc(before.Operator(t.From).Mirrors, work.Computes):
+			t.giveUp("its backfill is unfinished")
+		case slices.Contains(work.Tables, t.From):
+			t.marking = stage.ClearMarks
+		}
+	}
+}
+
+// BackfillInFlight returns the stored destinations of in-flight records after the start of a
+// backfill. It leaves out the operators that read only tables, because the scan covers those
+// records. It renames a lookup, so that the plan has no place for its records: they mix the stream
+// with outdated rows.
+func BackfillInFlight(list []Transition, destinations []string) (remaining []string) {
+	for _, name := range destinations {
+		i := slices.IndexFunc(list, func(t Transition) bool {
+			return t.computedAs != notRecomputable && strings.HasPrefix(name, physical.StepPrefix+t.From+" by ")
+		})
+		if i < 0 {
+			remaining = append(remaining, name)
+		} else if list[i].computedAs == lookup {
+			remaining = append(remaining, "the former "+name)
+		}
+	}
+	return remaining
+}

@@ -1,0 +1,151 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// inputArgs are the entries of OperatorBlueprint.StateArgs that describe the inputs, by side.
+var inputArgs = [...]string{dag.InputArg, dag.SecondInputArg}
+
+// storedInputs describes the values of each input that o stores. It returns nil if they are unknown.
+func storedInputs(o *blueprint.OperatorBlueprint, state verb.State) (inputs []keyed.Values) {
+	if s, ok := state.(*stage.State); ok {
+		return []keyed.Values{s.Values}
+	}
+	for _, arg := range inputArgs {
+		if text, stores := o.StateArgs[arg]; stores {
+			values, ok := described.Values(text)
+			if !ok {
+				return nil
+			}
+			inputs = append(inputs, values)
+		}
+	}
+	return inputs
+}
+
+// reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
+// cannot be converted.
+func reshapings(before, now []keyed.Values) (inputs []*keyed.Reshaping) {
+	if len(before) != len(now) {
+		return nil
+	}
+	for side := range now {
+		in, ok := keyed.NewReshaping(before[side], now[side])
+		if !ok {
+			return nil
+		}
+		inputs = append(inputs, in)
+	}
+	if !slices.ContainsFunc(inputs, (*keyed.Reshaping).Changes) {
+		return nil
+	}
+	return inputs
+}
+
+// matchColumns gives the stored rows the columns that the inputs have now, if the state can do that.
+func (s *stateChange) matchColumns() {
+	if st, ok := s.state.(*stage.State); ok && !st.Pairs && len(s.is.Mirrors) > 0 { // its rows must be computed again
+		return
+	}
+	r, ok := s.stored.(keyed.Reshaper)
+	inputs := reshapings(storedInputs(s.was, s.stored), storedInputs(s.is, s.state))
+	if !ok || inputs == nil {
+		return
+	}
+	reshaped := r.Reshaped(inputs)
+	if reshaped == nil {
+		return
+	}
+	s.stored, s.inputs = reshaped, inputs
+	c := verb.Comparison{
+		Notes:   []string{"its stored rows get the new fields of its input, which are matched by name"},
+		Migrate: func(_, _ time.Time) verb.Migration { return r.Reshape(inputs) },
+	}
+	for side, in := range inputs {
+		s.acceptArg(inputArgs[side])
+		s.checks = s.checks || len(in.Checked) > 0
+		note := func(text string, names []string) {
+			if len(names) > 0 {
+				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(qualified(inputs, side, names), ", ")))
+			}
+		}
+		note("they get null for %s", in.Added)
+		note("they lose %s", in.Removed)
+		note("they get the new type of %s", in.Retyped)
+		note("the restore fails if a value of %s does not fit", in.Checked)
+	}
+	s.include(c)
+}
+
+// qualified returns the names of columns as an expression of the operator has them.
+func qualified(inputs []*keyed.Reshaping, side int, names []string) []string {
+	if len(inputs) == 1 {
+		return names
+	}
+	return renameAll(names, func(name string) string { return dag.SideNames[side] + "." + name })
+}
+
+// keepRetractionsExact gives up the state of a table's reader if a converted row would give another
+// result than the stored row gave. The reader could not take that earlier result back.
+func keepRetractionsExact(now *blueprint.Blueprint, list []Transition) {
+	for i := range list {
+		t := &list[i]
+		is := now.Operator(t.To)
+		if !t.continues || len(is.Mirrors) == 0 || stage.IsKind(is.StateKind) {
+			continue
+		}
+		for n, name := range is.Mirrors {
+			side := min(len(is.From)-len(is.Mirrors)+n, verb.Right) // the tables are the last inputs
+			if hasStreamOnTheRight(blueprint.GraphOf(now), t.To) {
+				side = verb.Left
+			}
+			retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
+			table := transitionTo(list, name)
+			if retyped || table.inputs != nil && seesReshaping(blueprint.GraphOf(now), t.To, side, table.inputs[0]) {
+				t.giveUp("its state is computed from fields of %s that have changed", name)
+				break
+			}
+		}
+	}
+}
+
+func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
+	if g == nil {
+		return false
+	}
+	sides := g.Operator(reader).Sides
+	return sides != nil && !sides[verb.Right].Shape.Table
+}
+
+// seesReshaping reports whether the state of a reader depends on a difference that in makes to the
+// stored table on one of its sides. That includes the steps between the table and the reader.
+func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) bool {
+	if g == nil {
+		return true
+	}
+	sees := func(use logical.Columns) bool {
+		return use.Names() == nil || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.Has)
+	}
+	o := g.Operator(reader)
+	if o.Merger() != nil { // it stores whole rows, and has no sides
+		return true
+	}
+	looksUp := o.Sides != nil && !o.Compiled.MakesTable // a lookup stores rows, and retracts nothing
+	seen := !looksUp && sees(o.ReadColumns(side, nil))
+	for o = g.Operator(o.InputsBySide()[side][0]); o != nil && o.Rows == nil; o = g.Operator(o.From[0]) {
+		seen = seen && o.KeepsFields() || sees(o.ReadColumns(verb.Left, nil))
+	}
+	return seen
+}

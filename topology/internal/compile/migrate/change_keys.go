@@ -1,0 +1,83 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+)
+
+// keyComparison tells whether an operator computes the keys that its stored state has.
+type keyComparison struct {
+	// differ is true if the keys are computed in another way.
+	differ bool
+	// reformatted explains why the same computation gives other keys. It is empty if it does not.
+	reformatted string
+	// declaredSame is true if the user has declared that the keys are equal.
+	declaredSame bool
+}
+
+// compareKeys compares the keys of is, an operator of now, with those of was, which may be nil.
+func compareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) keyComparison {
+	if was == nil {
+		return keyComparison{}
+	}
+	k := keyComparison{reformatted: reformatted(before, now, is)}
+	if k.reformatted == "" && unlistedColumnsChanged(before, now, was, is) {
+		k.reformatted = "the steps that compute the columns of value[...] have changed"
+	}
+	switch {
+	case was.Key != is.Key:
+		k.differ = true
+	case was.KeyMeans != "" && was.KeyMeans != is.KeyMeans:
+		k.differ = !addsInput(before, now, was, is) && !addsInput(now, before, is, was)
+	}
+	return k
+}
+
+// addsInput reports whether the operator b of large has the inputs of the operator a of small, with
+// their keys, and a further one.
+//
+// KeyMeans lists the keys of the inputs with dag.OrElse between them, which is also an operator of
+// expressions. The list is therefore evidence only if the graph shows that an input was added and
+// that no other has changed.
+func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
+	forward, back := paths{from: small, to: large}, paths{from: large, to: small}
+	if !forward.sameInputs(a.From, b.From) || back.sameInputs(b.From, a.From) {
+		return false
+	}
+	// The key of an operator without state is not part of its description.
+	all := described.KeysOfInputs(b)
+	return !slices.ContainsFunc(described.KeysOfInputs(a), func(key string) bool { return !slices.Contains(all, key) })
+}
+
+// unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans omits.
+// Only the steps upstream tell what such columns held.
+func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+	if !described.KeyMentions(is, blueprint.ColumnPickers(now)) {
+		return false
+	}
+	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
+	contents := paths{from: before, to: now, skipSelections: true}
+	return a != nil && b != nil && !contents.sameInputs(a.From, b.From)
+}
+
+// reformatted names a source whose new format changes the keys of o, because the same bytes are now
+// another value. It returns "" if there is none.
+func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
+	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
+	for _, was := range before.Sources {
+		is := now.Source(was.Name)
+		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) || !blueprint.Reaches(now, is.Name, o.From) {
+			continue
+		}
+		// Bytes have no fields, so value[0:2] depends on the format too.
+		if described.KeyReadsValue(o, bytes(was.Format) || bytes(is.Format)) {
+			return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,63 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// overKind is the kind of state of the verb over, which adds its results to those of its input.
+const overKind = "over"
+
+// warnOfMixedPeriods warns of each operator whose accumulators start empty in the middle of a stream,
+// if its results meet those of accumulators that continue. The verbs warn of their own new fields.
+func warnOfMixedPeriods(before, now *blueprint.Blueprint, list []Transition) {
+	for i := range list {
+		t := &list[i]
+		if !startsMidStream(before, now, t) {
+			continue
+		}
+
+		if older := olderAccumulators(now, list, t.To); older != "" {
+			t.warn("", verb.New, fmt.Sprintf("it covers only the records from now on, and its results are "+
+				"combined with those of %s, which also cover earlier records; "+
+				"for complete values, reprocess the input in a new job", older))
+		}
+	}
+}
+
+func accumulates(o *blueprint.OperatorBlueprint) bool {
+	return described.Aggregates(o) || o.StateKind == overKind
+}
+
+// startsMidStream reports whether an operator has empty accumulators and misses the earlier records
+// of a source. The reader of a table misses none, because it gets the stored rows.
+func startsMidStream(before, now *blueprint.Blueprint, t *Transition) bool {
+	o := now.Operator(t.To)
+	if t.continues || !accumulates(o) || t.Changes[0].Fate == Computed || len(o.Mirrors) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(sourcesOf(now, t.To), func(name string) bool { return blueprint.Resumes(before, name) })
+}
+
+// olderAccumulators returns an operator that continues with its accumulators, and whose results meet
+// those of the given one. It returns "" if there is none.
+func olderAccumulators(now *blueprint.Blueprint, list []Transition, operator string) string {
+	for i := range now.Operators {
+		meeting := &now.Operators[i]
+		combines := len(meeting.From) > 1 || meeting.StateKind == overKind
+		if !combines || !blueprint.Reaches(now, operator, []string{meeting.Name}) {
+			continue
+		}
+
+		for _, t := range continuing(list) {
+			if accumulates(now.Operator(t.To)) && blueprint.Reaches(now, t.To, []string{meeting.Name}) {
+				return t.To
+			}
+		}
+	}
+	return ""
+}

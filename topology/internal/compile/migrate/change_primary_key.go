@@ -1,0 +1,46 @@
+package migrate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// checkPrimaryKeys makes the restore check the keys of each table whose source has gained, lost or
+// changed its primary_key. Only the stored rows tell whether their Kafka keys had those columns.
+//
+// A SQL job gains primary_key by a mere upgrade, and must not stop for that. Its tables keep their
+// Kafka keys, because the operators behind them and the output topics have those keys too.
+func checkPrimaryKeys(before, now *blueprint.Blueprint, list []Transition) {
+	graph := blueprint.GraphOf(now)
+	if graph == nil {
+		return
+	}
+
+	for _, t := range continuing(list) {
+		source := graph.Source(stepname.Owner(t.To))
+		stored := before.Operator(t.From).PrimaryKey
+		if source == nil || slices.Equal(stored, source.Decoding.PrimaryKey()) {
+			continue
+		}
+		if stored == nil && now.SQLRules > 0 {
+			t.kafkaKeys = true
+			t.note("its rows keep their Kafka keys")
+			continue
+		}
+		if slices.Contains(before.Unconverted, t.From) {
+			t.giveUp("its primary_key has changed, so the stored rows may have other keys")
+			continue
+		}
+
+		t.note("the start checks that the stored rows keep their keys")
+		t.checks = true
+		t.migrate = func(_, _ time.Time) verb.Migration { // the JSON of a source has no other migration
+			return stage.CheckKeys(source.Name, source.Decoding.PrimaryKey())
+		}
+	}
+}

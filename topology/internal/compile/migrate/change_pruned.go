@@ -1,0 +1,74 @@
+package migrate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// refusePrunedRecords gives up stored records that may lack a column which the pipeline needs.
+func refusePrunedRecords(before, now *blueprint.Blueprint, list []Transition) {
+	for _, t := range continuing(list) {
+		if need := prunedNeed(before.Operator(t.From), amongStoredColumns(*now.Operator(t.To), t.inputs)); need != "" {
+			t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
+				"undo that change to keep the state", need)
+		}
+	}
+}
+
+// amongStoredColumns limits Kept to the columns that converted rows take from the stored rows.
+// Pruning has lost nothing of an added column, and a removed column is not needed.
+func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshaping) *blueprint.OperatorBlueprint {
+	kept := make([][]string, max(len(is.Kept), len(inputs)))
+	copy(kept, is.Kept)
+	for side, in := range inputs {
+		if !in.Changes() {
+			continue
+		}
+		names := []string{}
+		for _, column := range in.To.Columns {
+			name := column[0]
+			if (kept[side] == nil || slices.Contains(kept[side], name)) && !slices.Contains(in.Added, name) {
+				names = append(names, name)
+			}
+		}
+		kept[side] = names
+	}
+	is.Kept = kept
+	return &is
+}
+
+// prunedNeed describes what is needs and the records of was may lack. It returns "" for nothing.
+func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
+	var missing []string
+	for i, kept := range was.Kept {
+		if kept == nil {
+			continue
+		}
+		if i >= len(is.Kept) || is.Kept[i] == nil {
+			return "whole records, as it does with a topic for dead letters or late records, or without that setting"
+		}
+		for _, name := range is.Kept[i] {
+			if !slices.Contains(kept, name) {
+				missing = append(missing, name)
+			}
+		}
+	}
+	return strings.Join(missing, ", ")
+}
+
+// prunedInFlight reports whether the in-flight records for an operator may lack a column that is now
+// needed. They may have been pruned for that operator or for one upstream.
+func prunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
+	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
+		if was.Kept == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
+			return false
+		}
+		return !slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
+			return (is.Name == was.Name || is.Previously == was.Name) && prunedNeed(&was, &is) == ""
+		})
+	})
+}

@@ -1,0 +1,149 @@
+package migrate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// stateChange is the comparison of the states of two operators.
+type stateChange struct {
+	verb.Comparison
+	was, is *blueprint.OperatorBlueprint
+	// state is that of is.
+	state verb.State
+	// stored and args describe the state of was, after the changes that were accepted so far.
+	stored verb.State
+	args   map[string]string
+	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
+	inputs []*keyed.Reshaping
+	// converts is false for a step of Blueprint.Unconverted. checks is Transition.ChecksValues.
+	converts, checks bool
+	// secondForm is true if state describes form 2.
+	secondForm bool
+}
+
+// compareStates tells what becomes of the state of was. Every difference is a refusal unless the verb
+// accepts it.
+func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint, converts bool) *stateChange {
+	stored, err := blueprint.StateOf(r, was)
+	state, second, isErr := continuedState(r, was, is)
+	s := &stateChange{was: was, is: is, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
+	s.secondForm = second
+	switch err = cmp.Or(err, isErr); {
+	case err != nil:
+		s.Refusal = err.Error()
+	case was.StateVerb() != is.StateVerb():
+		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
+	default:
+		if converts {
+			s.matchColumns()
+		}
+		s.compareArgs()
+		s.include(s.compareRest())
+	}
+	return s
+}
+
+// argumentComparer is a verb.State that can continue after a change of an argument which released
+// blueprints list among those that must stay the same.
+type argumentComparer interface {
+	// CompareArgument reports whether the argument at path may change, and with which effect.
+	CompareArgument(path, was, is string) (verb.Comparison, bool)
+}
+
+func (s *stateChange) compareArgs() {
+	comparer, compares := s.state.(argumentComparer)
+	for _, path := range dag.SortedKeys(s.args) {
+		if !compares || s.args[path] == s.is.StateArgs[path] {
+			continue
+		}
+		if c, ok := comparer.CompareArgument(path, s.args[path], s.is.StateArgs[path]); ok {
+			s.acceptArg(path)
+			s.include(c)
+		}
+	}
+}
+
+// acceptArg makes an argument count as unchanged.
+func (s *stateChange) acceptArg(path string) {
+	if _, ok := s.args[path]; ok {
+		s.args[path] = s.is.StateArgs[path]
+	}
+}
+
+// valueChecker is a verb.Comparer whose migration can fail because a value does not fit its new type.
+type valueChecker interface {
+	// CompareTypes is Compare, and also reports whether the migration can fail. If mayCheck is false,
+	// the fields that could fail are incompatible.
+	CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool)
+}
+
+// compareRest judges the differences that were not accepted so far.
+func (s *stateChange) compareRest() (c verb.Comparison) {
+	comparer, compares := s.state.(verb.Comparer)
+	checker, mayFail := s.state.(valueChecker)
+	switch changed := changedArgs(s.args, s.is.StateArgs); {
+	case changed != "" && compares:
+		if c.Refusal = comparer.Compare(s.stored).Refusal; c.Refusal != "" {
+			c.Refusal += "; "
+		}
+		c.Refusal += changed
+	case changed != "":
+		c.Refusal = changed
+	case mayFail:
+		c, mayFail = checker.CompareTypes(s.stored, s.converts)
+		s.checks = s.checks || mayFail
+	case compares:
+		c = comparer.Compare(s.stored)
+	case !reflect.DeepEqual(s.stored, s.state):
+		c.Refusal = fmt.Sprintf("its state was described as %s and is now described as %s", s.was.StateSpec, s.is.StateSpec)
+	}
+	if i := slices.IndexFunc(c.Fields, needsMigration); i >= 0 && c.Migrate == nil && c.Refusal == "" {
+		c.Refusal = fmt.Sprintf("%s: %s, and the verb has no migration for that", c.Fields[i].Field, c.Fields[i].Reason)
+	}
+	return c
+}
+
+// include adds a change that applies after those so far.
+func (s *stateChange) include(c verb.Comparison) {
+	s.Refusal, s.Fields = cmp.Or(s.Refusal, c.Refusal), append(s.Fields, c.Fields...)
+	s.Notes, s.Warnings = append(s.Notes, c.Notes...), append(s.Warnings, c.Warnings...)
+	if first := s.Migrate; first == nil {
+		s.Migrate = c.Migrate
+	} else if c.Migrate != nil {
+		s.Migrate = func(stored, now time.Time) verb.Migration { return chain(first(stored, now), c.Migrate(stored, now)) }
+	}
+}
+
+func needsMigration(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
+
+// changedArgs describes the differences between two sets of arguments. It returns "" for none.
+func changedArgs(was, is map[string]string) string {
+	show := func(values map[string]string, path string) string {
+		if text, ok := values[path]; ok {
+			return fmt.Sprintf("%q", text)
+		}
+		return "absent"
+	}
+	all := map[string]string{}
+	maps.Copy(all, was)
+	maps.Copy(all, is)
+	var changes []string
+	for _, path := range dag.SortedKeys(all) {
+		if before, now := show(was, path), show(is, path); before != now && !described.SameDurations(was[path], is[path]) {
+			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", path, before, now))
+		}
+	}
+	return strings.Join(changes, ", ")
+}

@@ -1,0 +1,76 @@
+package physical
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
+// is built. It adds no step and no edge, so in-flight records also fit the plan without the backfill.
+func (p *Plan) SetBackfill(work *backfill.Work) error {
+	if p.Backfill = work; work == nil {
+		return nil
+	}
+	for _, name := range work.Tables {
+		i := slices.IndexFunc(p.Steps, func(st Step) bool { return st.Name == name && st.Role == dag.RoleRows })
+		if i < 0 {
+			return fmt.Errorf("the backfill scans %s, which the pipeline does not have", name)
+		}
+		owner := p.Steps[i].Owner.Name
+		routes, err := p.scanRoutes(owner, p.Steps[i].Out)
+		if err != nil {
+			return err
+		}
+		recomputed := work.Computes(owner) && p.keyRules.Graph.Operator(owner).Compiled.MakesTable
+		p.Steps[i].Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
+	}
+	return nil
+}
+
+// scanRoutes returns the routes from the targets of a stream to the readers of the backfill.
+func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Route, err error) {
+	for _, t := range targets {
+		var found []backfill.Route
+		switch t.Kind {
+		case ToStep:
+			found, err = p.routeThrough(stream, t.Index)
+		case ToEdge:
+			if found, err = p.scanRoutes(stream, p.Edges[t.Index].Out); len(found) > 0 {
+				err = fmt.Errorf("the backfill cannot reach %s, because an edge precedes it", p.Steps[found[0].Step].Name)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		routes = append(routes, found...)
+	}
+	return routes, nil
+}
+
+// routeThrough returns the route that begins with step i, if there is one.
+func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
+	st := &p.Steps[i]
+	switch {
+	case st.Owner.Kind == dag.SinkOwner:
+		if sink := p.Backfill.Sink(st.Owner.Name, stream); sink != nil {
+			return []backfill.Route{{Step: i, Tombstones: sink.Tombstones, Within: sink.Within}}, nil
+		}
+		return nil, nil
+	case st.Role == dag.RoleChanges:
+		return nil, nil
+	case p.Backfill.Computes(st.Owner.Name):
+		return []backfill.Route{{Step: i}}, nil
+	case st.Keyed || st.Role == dag.RoleKey || st.Role == dag.RoleSide:
+		return nil, nil
+	case st.Role == dag.RoleVerb || st.Role == dag.RoleBranch:
+		stream = st.Name
+	}
+	next, err := p.scanRoutes(stream, st.Out)
+	if len(next) == 0 {
+		return nil, err
+	}
+	return []backfill.Route{{Step: i, Next: next, Repeats: !slices.Contains(p.Backfill.Changed, stream)}}, nil
+}

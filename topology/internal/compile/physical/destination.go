@@ -1,0 +1,137 @@
+package physical
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// Destination is a step or an output that records are on their way to. Its name is the same in every plan of a pipeline, while the edges
+// before it are not: how many subtasks there are decides which consumers of a stream share one. A changed pipeline has the name where it
+// can go on with the records.
+type Destination struct {
+	Name   string
+	Target Target
+	// Chain is the chain that hands records to the target.
+	Chain int
+	plan  *Plan
+}
+
+// StepPrefix begins the name of a destination that is a step.
+const StepPrefix = "operator "
+
+const topicPrefix = "topic "
+
+// UnreadMark follows a column that is null in the rows.
+const UnreadMark = " unread"
+
+// Fits says whether what was on its way to a step can go on to one: they take the same, and what is read has not been left out.
+func Fits(was, is string) bool {
+	before, now := strings.Split(was, ", "), strings.Split(is, ", ")
+	return slices.EqualFunc(before, now, func(was, is string) bool {
+		was, is = strings.TrimSuffix(was, ")"), strings.TrimSuffix(is, ")")
+		return was == is || was == strings.TrimSuffix(is, UnreadMark)
+	})
+}
+
+func (s *Step) destination() string { return StepPrefix + s.Name + s.Takes }
+
+// Destinations names where records for the given targets come to, behind the edges in between.
+func (p *Plan) Destinations(targets []Target) (names []string) {
+	for _, t := range targets {
+		switch t.Kind {
+		case ToStep:
+			names = append(names, p.Steps[t.Index].destination())
+		case ToOutput:
+			names = append(names, topicPrefix+p.Outputs[t.Index].Topic)
+		case ToEdge:
+			names = append(names, p.Destinations(p.Edges[t.Index].Out)...)
+		}
+	}
+	return names
+}
+
+// Destination finds a destination by its name; ok is false where the pipeline does not have it, or has it where nothing is ever on its way:
+// chain 0 takes what the sources read, and otherwise only records that wait for a retry.
+func (p *Plan) Destination(name string) (d Destination, ok bool) {
+	if strings.HasPrefix(name, PartialsPrefix) {
+		return p.partialsDestination(name)
+	}
+	d = Destination{Name: name, plan: p}
+	if strings.HasPrefix(name, StepPrefix) {
+		i := slices.IndexFunc(p.Steps, func(s Step) bool { return Fits(name, s.destination()) })
+		if i < 0 {
+			return d, false
+		}
+		d.Target, d.Chain = Target{ToStep, i}, p.Steps[i].Chain
+		return d, d.Chain > 0 || p.Steps[i].Retries
+	}
+	topic, _ := strings.CutPrefix(name, topicPrefix)
+	i := slices.IndexFunc(p.Outputs, func(o Output) bool { return o.Topic == topic })
+	d.Target = Target{ToOutput, i}
+	d.Chain = p.writes(d.Target)
+	return d, i >= 0 && d.Chain > 0
+}
+
+// writes returns the first chain that hands records to an output, -1 where none does.
+func (p *Plan) writes(t Target) int {
+	for _, e := range p.Edges {
+		if slices.Contains(e.Out, t) {
+			return e.To
+		}
+	}
+	for _, s := range p.Steps {
+		if slices.Contains(s.Out, t) {
+			return s.Chain
+		}
+	}
+	return -1
+}
+
+// Subtask returns the subtask in which r is to reach the destination. Where any may take it, it is the one that reads what comes after r in
+// its partition, so that the order stays; sure is false then.
+func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
+	p, group := d.plan, int(dag.EnsureGroup(r, d.plan.Groups))
+	if d.Target.Kind == ToOutput {
+		o := &p.Outputs[d.Target.Index]
+		return int(o.Owner[group%int(o.Partitions)]), true
+	}
+	if along := p.Steps[d.Target.Index].Along; along != nil {
+		return int(along[group]), true
+	}
+	if r.Source >= 0 && int(r.Partition) < len(p.Sources[r.Source].Owner) {
+		return int(p.Sources[r.Source].Owner[r.Partition]), false
+	}
+	return group % p.Subtasks, false
+}
+
+// PartialsPrefix begins the name of a destination whose records include partial results.
+const PartialsPrefix = "partial results "
+
+// DestinationsOf is Destinations for the given records. If they include partial results, the name is
+// one that only a step which can merge those has.
+func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
+	names := p.Destinations(targets)
+	if !slices.ContainsFunc(records, func(r record.Record) bool { return r.Side == record.PartialSide }) {
+		return names
+	}
+	for i, name := range names {
+		if d, ok := p.Destination(name); ok && d.Target.Kind == ToStep {
+			names[i] = p.Steps[d.Target.Index].partials + name
+		}
+	}
+	return names
+}
+
+// partialsDestination is Destination for a name that begins with PartialsPrefix.
+func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
+	at := strings.Index(name, StepPrefix)
+	if at < 0 {
+		return Destination{Name: name, plan: p}, false
+	}
+	d, ok = p.Destination(name[at:])
+	d.Name = name
+	return d, ok && p.Steps[d.Target.Index].partials == name[:at]
+}

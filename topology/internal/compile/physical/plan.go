@@ -1,0 +1,213 @@
+package physical
+
+import (
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/filetable"
+)
+
+// Plan is the physical plan of a job: what each subtask runs, and how records move between subtasks. Every subtask runs
+// every chain, on its own share of the partitions and key groups. Sources, Steps, Edges and Outputs refer to each other
+// by index; the lists are in topological order.
+type Plan struct {
+	Job string
+	// Groups is the number of key groups, at least 128: a multiple of the partition counts of all outputs and, where that
+	// is within reach and for as long as no partitions are added, of all inputs.
+	Groups int
+	// Subtasks is the number of subtasks over all instances.
+	Subtasks int
+	// Owners gives the subtask that owns each key group: its state of every keyed step is there.
+	Owners  []int32
+	Sources []Source
+	Chains  []Chain
+	Steps   []Step
+	Edges   []Edge
+	Outputs []Output
+	// Backfill is nil unless SetBackfill has set it.
+	Backfill *backfill.Work
+	// Files has the table of each source with a file. The job sets it before it builds the steps.
+	Files map[string]*filetable.Table
+
+	keyRules *dag.KeyRules
+	forms    dag.StateForms
+	lacking  blueprint.Lacking
+}
+
+// Source is a topic to read. Sources belong to chain 0. A pattern has one Source for each topic,
+// called SOURCE/TOPIC.
+type Source struct {
+	Name, Topic string
+	// TopicID goes into dead letters. The job sets it before it runs the plan; zero means unknown.
+	TopicID record.TopicID
+	// Start is where a partition is read from that no checkpoint knows.
+	Start written.Start
+	// Owner is the subtask that reads each partition.
+	Owner []int32
+	Out   []Target
+	// Time is nil if the source has no watermark.
+	Time *dag.Timing
+	// Table is true if the topic holds the changes of a table.
+	Table bool
+	// ReadAsOf is true for a table that a join reads at the event times of a stream.
+	ReadAsOf bool
+	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
+	// before the join takes records of the stream.
+	Awaited bool
+}
+
+// Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where
+// streams meet or records change their subtask; barriers are aligned there.
+type Chain struct {
+	Name string
+	// Inputs are the edges that end here. Chain 0 has none: it is fed by the sources.
+	Inputs []int
+	// DeadLetters is set for the chain that writes the rejected records of all others.
+	DeadLetters bool
+}
+
+// Step is one operator in a chain.
+type Step struct {
+	Name string
+	// Owner and Role tell programs what the step is for. They are neither stored nor sent to peers.
+	Owner dag.Owner
+	Role  dag.Role
+	// Does says for people what the step does.
+	Does  string
+	Chain int
+	// New builds the operator for one subtask.
+	New func(dag.OperatorContext) (dag.Operator, error)
+	Out []Target
+	// Keyed is set where the operator has state by key; its records then arrive in the subtask that owns their key group.
+	Keyed bool
+	// Takes says what the records have to be like that reach the step, beyond the bytes that a source would give: what they are keyed by, and
+	// the columns of rows. Two plans whose steps differ in it cannot exchange records.
+	Takes string
+	// Along gives the subtask in which the records of each key group reach the step; nil where it may be any.
+	Along []int32
+	// Rejections say what becomes of a record that the step cannot process: first of one that comes from no source, as what is emitted at a
+	// checkpoint, and then by source.
+	Rejections []Rejection
+	// Timed is true if the operator implements Timed and is given watermarks.
+	Timed bool
+	// EventTime is true if the results have event time.
+	EventTime bool
+	// Lates are the Rejections of late records.
+	Lates []Rejection
+	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
+	// and the only one that the chain's inputs lead to.
+	Async bool
+	// Retries is true if the operator uses a verb.Retrier. Records can then wait for it in any chain.
+	Retries bool
+	// Gated is true if the operator implements Gated. The step is then the only target of a source.
+	Gated bool
+	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then
+	// needs Gated.Complete.
+	Partial bool
+	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
+	Combiner bool
+	// Backfill is set for a table whose stored rows go to new or changed readers.
+	Backfill *backfill.Scan
+
+	// partials precedes the step's name as a Destination of partial results. It is empty if the
+	// operator merges none.
+	partials string
+}
+
+// SetPartials tells which partial results a step can merge. A method would be public API.
+func SetPartials(s *Step, prefix string) { s.partials = prefix }
+
+// Late returns what becomes of a late record of the given source.
+func (s *Step) Late(source int32) Rejection { return rejectionOf(s.Lates, source) }
+
+// Rejection is what becomes of a record that a step cannot process.
+type Rejection struct {
+	Policy dag.Policy
+	// To is where the record goes, wrapped by Plan.DeadLetter, where the policy is DeadLetter.
+	To []Target
+	// Overridden is true if the policy is Fail although the record's source has another on_error.
+	Overridden bool
+}
+
+// Rejection returns what becomes of a record of the given source. For results that no single record caused (source -1) the strictest of what is
+// set for the sources holds.
+func (s *Step) Rejection(source int32) Rejection { return rejectionOf(s.Rejections, source) }
+
+func rejectionOf(list []Rejection, source int32) Rejection {
+	if at := int(source) - NoSource; at >= 0 && at < len(list) {
+		return list[at]
+	}
+	return Rejection{}
+}
+
+// Edge carries records from chain From to chain To.
+type Edge struct {
+	Name     string
+	From, To int
+	// Route gives the subtask of each key group. It is nil for a forward edge, which stays in its subtask.
+	Route []int32
+	Out   []Target
+	// JobWatermark marks the edge without records that tells every subtask how far the sources of
+	// the others are.
+	JobWatermark bool
+}
+
+// Output is a topic to write, of a sink or for dead letters. Each partition has exactly one writer: records reach an output
+// in the subtask that owns the partition, which is the record's key group mod Partitions.
+type Output struct {
+	Name, Topic string
+	Partitions  int32
+	// Owner is the subtask that writes each partition.
+	Owner []int32
+	// DeadLetter is set where only rejected records arrive.
+	DeadLetter bool
+	// Refusals has an entry for each chain that writes results here.
+	Refusals []Refusal
+}
+
+// Refusal says what becomes of the results of one chain that an output's topic does not take.
+type Refusal struct {
+	Sink  string
+	Chain int
+	// Rejections are in the order of Step.Rejections.
+	Rejections []Rejection
+}
+
+// Rejection returns what becomes of a refused result of the given chain and source, and the name of
+// the sink.
+func (o *Output) Rejection(chain int, source int32) (sink string, r Rejection) {
+	for _, refusal := range o.Refusals {
+		if refusal.Chain == chain {
+			return refusal.Sink, rejectionOf(refusal.Rejections, source)
+		}
+	}
+	return o.Name, Rejection{}
+}
+
+// SpareKeySide is the record.Record.Side of a result whose key is written only if its topic takes no
+// record without one.
+const SpareKeySide uint8 = 254
+
+// TargetKind tells what a Target's index refers to.
+type TargetKind uint8
+
+// The kinds of target.
+const (
+	ToStep TargetKind = iota
+	ToEdge
+	ToOutput
+)
+
+// Target is where the records of a source, step or edge go next. Several targets each get all records.
+type Target struct {
+	Kind  TargetKind
+	Index int
+}
+
+// NoSource is that of results which no single record caused.
+const NoSource = -1
+
+// Forms returns the chosen state forms. The steps share them, and read them when they are built.
+func (p *Plan) Forms() *dag.StateForms { return &p.forms }

@@ -1,0 +1,287 @@
+// Package decode is the first step of a source with a schema, an envelope or a key format. It turns
+// values into JSON and keys into text, so that no later step sees a schema ID.
+package decode
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// maxScale bounds the scale of a decimal. A negative scale, as Oracle has, appends zeros.
+const maxScale = logical.MaxDigits
+
+// Properties returns the keys of a source that Compile reads.
+func Properties() []verb.Property {
+	return []verb.Property{
+		{Name: "schema", Form: verb.Section, Keys: schemas.SourceKeys(), Doc: "Schema of the values, for the formats avro, protobuf and json_schema."},
+		{
+			Name: "key_format", Enum: schemas.KeyFormats(),
+			Doc: "Format of the keys, which are decoded to text. The default is raw, or the format of the values with envelope: debezium.",
+		},
+		{Name: "key_schema", Form: verb.Section, Keys: schemas.SourceKeyKeys(), Doc: "Schema of the keys."},
+		{Name: "key_type", Doc: "SQL type of JSON keys, such as `ROW<id INT>`. Keys with equal values in these members become one key."},
+		{
+			Name: "envelope", Enum: envelope.Kinds(),
+			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
+		},
+		{
+			Name: "primary_key", Form: verb.Strings,
+			Doc: "Columns that identify a row, with envelope: debezium. The default is the Kafka key.",
+		},
+		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
+		nullUnlessProperty(),
+		csvtext.SourceProperty(),
+	}
+}
+
+// Source describes how the records of a source are decoded.
+type Source struct {
+	// ValueType and KeyType are nil unless a schema gives them. With an envelope, ValueType is the
+	// type of a row.
+	ValueType, KeyType *schema.Type
+	// Envelope is one of envelope.Kinds, or empty.
+	Envelope string
+	// Fields lists the only top-level fields that the pipeline reads. It is nil for all.
+	Fields []string
+	// Completes is true if dead letters need the other fields too; see Operator.Complete.
+	Completes bool
+	// KeepsRows makes every change event without a key a record error. NeedsDeletes does so only for
+	// an event that deletes a row.
+	KeepsRows, NeedsDeletes bool
+	// DatesDeletes gives the tombstone of a change event the time of the change as its timestamp.
+	DatesDeletes bool
+
+	primaryKey rowkey.Columns
+	// typedKey is nil without key_type.
+	typedKey *sqleval.KeyReader
+
+	value, key part
+	unwrapping envelope.Options
+	// csv is nil for other formats. Each operator uses a copy.
+	csv *csvtext.Decoder
+	// nulling is nil without null_unless.
+	nulling *nulling
+	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
+	declared schema.Type
+	// times has the time fields of the latest schema inside a JSON value.
+	times atomic.Pointer[schema.Type]
+}
+
+// part describes the keys or the values.
+type part struct {
+	format  string
+	options serde.Options
+	// reader is nil if the format has no schemas, or if they are not loaded.
+	reader *serde.Reader
+	// copiedTo has the schemas of the sinks that write these keys or values.
+	copiedTo []*serde.Writer
+}
+
+// Spec is what Compile needs of a source.
+type Spec struct {
+	Topic, Format string
+	// Args has the keys of Properties as Items, and the path of the source.
+	Args verb.Arg
+	// Decimals are the fields that the source declares as decimal.
+	Decimals []string
+	// Declared has the types of all declared fields. It is nil if there are none.
+	Declared *scalar.Type
+	// Columns lists the declared fields in order.
+	Columns []row.Column
+}
+
+// Compile checks the keys of a source and loads its schemas. It returns nil if the records need no
+// decoding.
+func Compile(r *schemas.Resolver, spec Spec) *Source {
+	get := func(name string) verb.Arg { return schemas.Get(spec.Args, name) }
+	s := &Source{Envelope: r.Enum(get("envelope"), Properties())}
+	s.value.format, s.key.format = spec.Format, r.Enum(get("key_format"), Properties())
+	if s.Envelope == envelope.Debezium {
+		s.key.format = cmp.Or(s.key.format, spec.Format)
+	}
+	s.compileKeyType(r, get("key_type"))
+	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
+	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
+	s.compileEnvelope(r, spec, get)
+	s.compilePrimaryKey(r, get("primary_key"))
+	s.csv = compileCSV(r, spec)
+	s.compileNulling(r, get("null_unless"))
+	s.declare(spec.Declared)
+	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil && s.nulling == nil {
+		return nil
+	}
+	return s
+}
+
+// load loads the schema of p, and returns its type.
+func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
+	keys := schemas.SourceKeys()
+	if of.Key {
+		keys = schemas.SourceKeyKeys()
+	}
+	options, ok := r.Options(of, keys)
+	_, topic := subscription.CutCluster(of.Topic)
+	if ok && topic == "" && options.Subject == "" && options.File == "" && options.Strategy != serde.RecordStrategy {
+		r.Errorf(of.Section, "needs subject, file or strategy: record, because the source has no single topic to name the subject after")
+		return nil
+	}
+	if p.options = options; !ok || !r.Active() {
+		return nil
+	}
+	var err error
+	if p.reader, err = r.Catalog.Reader(r.Context, options); !r.Report(of.Section, err) {
+		return nil
+	}
+	return p.reader.Type()
+}
+
+func (s *Source) compileEnvelope(r *schemas.Resolver, spec Spec, get func(string) verb.Arg) {
+	switch {
+	case s.Envelope == envelope.Connect && spec.Format != "json":
+		r.Errorf(get("envelope"), "only JSON has the envelope of Kafka Connect, expected format: json")
+	case s.Envelope == envelope.Debezium && spec.Format != "json" && !schemas.IsFormat(spec.Format):
+		r.Errorf(get("envelope"), "needs format: json, avro, protobuf or json_schema")
+	case s.Envelope != "" && get("schema").Get("type_field").Given():
+		r.Errorf(get("schema").Get("type_field"), "has no effect with an envelope")
+	case s.Envelope != envelope.Debezium && get("decimals").Given():
+		r.Errorf(get("decimals"), "has no effect without envelope: debezium")
+	case s.Envelope != "" && s.ValueType != nil:
+		var err error
+		if s.ValueType, err = envelope.Type(s.Envelope, s.ValueType); err != nil {
+			r.Errorf(get("envelope"), "%v", err)
+		}
+	}
+	s.unwrapping = envelope.Options{Decimals: scales(r, get("decimals")), Declared: spec.Decimals, Described: s.times.Store}
+}
+
+func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
+	scales := map[string]int{}
+	for _, a := range decimals.Items {
+		n, err := strconv.Atoi(a.Text)
+		if scales[a.Name] = n; err != nil || n < -maxScale || n > maxScale {
+			r.Errorf(schemas.Get(decimals, a.Name), "%q is not a scale, expected the number of digits after the point, from %d to %d", a.Text, -maxScale, maxScale)
+		}
+	}
+	return scales
+}
+
+// TolerateUnavailable lets Debezium's placeholder pass in the columns for which unused is true. Any
+// goroutine may call unused.
+func (s *Source) TolerateUnavailable(unused func(column string) bool) { s.unwrapping.Unused = unused }
+
+// CopyTo notes that a sink writes the keys or the values with w, so that it gets their originals.
+func (s *Source) CopyTo(w *serde.Writer, keys bool) {
+	if keys {
+		s.key.copiedTo = append(s.key.copiedTo, w)
+	} else if s.Envelope == "" {
+		s.value.copiedTo = append(s.value.copiedTo, w)
+	}
+}
+
+// KnownType returns ValueType. Without one, it returns the time fields of the schema that records
+// have carried, or nil. Declared times and precisions replace both. Any goroutine may call it.
+func (s *Source) KnownType() *schema.Type {
+	t := cmp.Or(s.ValueType, s.times.Load())
+	for _, f := range s.declared.Fields {
+		t = scalar.With(t, f.Type, f.Name)
+	}
+	return t
+}
+
+// DescribedByRecords reports whether a record has carried its schema. It is false for a nil Source.
+func (s *Source) DescribedByRecords() bool { return s != nil && s.times.Load() != nil }
+
+// DecodesValues reports whether the values become valid JSON. It is false for a nil Source.
+func (s *Source) DecodesValues() bool {
+	return s != nil && (s.Envelope != "" || s.csv != nil || schemas.IsFormat(s.value.format))
+}
+
+// DecodesKeys reports whether the keys change. It is false for a nil Source.
+func (s *Source) DecodesKeys() bool {
+	return s.PrimaryKey() != nil || s.decodesKafkaKeys()
+}
+
+func (s *Source) decodesKafkaKeys() bool {
+	return s != nil && (s.typedKey != nil || s.key.format != "" && s.key.format != "raw" && s.key.format != "string")
+}
+
+// KeyMeans describes the decoded keys. Checkpoints store it, so that state is refused when a key
+// schema has gained or lost a field.
+func (s *Source) KeyMeans() string {
+	if s.typedKey != nil {
+		return "key as " + s.typedKey.Type.String()
+	}
+	if !s.compositeKey() {
+		return "decoded key"
+	}
+	var names []string
+	for _, f := range s.KeyType.Fields {
+		names = append(names, f.Name)
+	}
+	slices.Sort(names)
+	return "decoded key {" + strings.Join(names, " ") + "}"
+}
+
+func (s *Source) compositeKey() bool { return s.KeyType != nil && len(s.KeyType.Fields) > 1 }
+
+// HasSchema reports whether the keys or the values have a format with schemas. It is false for a nil
+// Source.
+func (s *Source) HasSchema() bool {
+	return s != nil && (schemas.IsFormat(s.value.format) || schemas.IsFormat(s.key.format))
+}
+
+// IsTable reports whether the records are the changes of a table. It is false for a nil Source.
+func (s *Source) IsTable() bool { return s != nil && s.Envelope == envelope.Debezium }
+
+// CanSkip reports whether Fields has an effect. It is false for a nil Source.
+func (s *Source) CanSkip() bool {
+	return s != nil && s.Envelope == "" && (s.value.format == serde.Avro || s.value.format == serde.Protobuf)
+}
+
+// Format names the format and the envelope of the values.
+func (s *Source) Format() string { return strings.TrimSpace(s.Envelope + " " + s.value.format) }
+
+// Does describes the step. Instances compare the text, so it leaves out the versions of schemas.
+func (s *Source) Does() string {
+	var parts []string
+	if s.typedKey != nil {
+		parts = append(parts, s.typedKey.Type.String()+" keys")
+	} else if s.DecodesKeys() {
+		parts = append(parts, s.key.format+" keys")
+	}
+	if s.csv != nil {
+		parts = append(parts, s.csv.String())
+	} else if s.DecodesValues() {
+		parts = append(parts, s.Format()+" values")
+	}
+	if s.declared.Fields != nil {
+		parts = append(parts, Describe(s.declared.Fields...))
+	}
+	if s.nulling != nil {
+		parts = append(parts, "null unless "+s.nulling.fields.String())
+	}
+	does := "decode " + strings.Join(parts, " and ")
+	if s.primaryKey != nil {
+		does += ", keyed by " + s.primaryKey.String()
+	}
+	if s.Fields != nil {
+		does += ", only the fields [" + strings.Join(s.Fields, ", ") + "]"
+	}
+	return does
+}

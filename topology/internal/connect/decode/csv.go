@@ -1,0 +1,39 @@
+package decode
+
+import (
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// compileCSV returns nil unless the source has format: csv.
+func compileCSV(r *schemas.Resolver, spec Spec) *csvtext.Decoder {
+	dialect := csvtext.ParseDialect(r.Errorf, spec.Format, schemas.Get(spec.Args, csvtext.Name), csvtext.SourceProperty())
+	if spec.Format != csvtext.Name {
+		return nil
+	}
+	if len(spec.Columns) == 0 {
+		r.Errorf(schemas.Get(spec.Args, "fields"), "is missing: format: csv needs the columns in order, as in {id: int, name: string}")
+	}
+	return csvtext.NewDecoder(dialect, spec.Columns)
+}
+
+// csvValue is Operator.value for format: csv.
+func (o *Operator) csvValue(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
+	if o.csv == nil {
+		o.csv = new(*o.source.csv)
+	}
+	value, err = o.csv.Decode(r.Value)
+	return format.Copy(b, value), value != nil, err
+}
+
+// AppendDeclared appends a JSON value in the form that a source gives a field of the declared type t.
+func AppendDeclared(dst, value []byte, t *schema.Type) ([]byte, error) {
+	if string(value) == "null" || !scalar.IsTime(t) && t.Precision == 0 {
+		return append(dst, value...), nil
+	}
+	return appendDeclared(dst, value, t)
+}

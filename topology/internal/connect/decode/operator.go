@@ -1,0 +1,336 @@
+package decode
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// Operator decodes the records of one subtask. It implements topology.Gated.
+type Operator struct {
+	*step.Each
+	source  *Source
+	notices *notice.Counters
+	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
+	values, keys *serde.Decoder
+	envelope     *envelope.Unwrapper
+	// whole decodes all fields, and batch holds the records before decoding. Both are nil unless the
+	// source Completes.
+	whole *serde.Decoder
+	batch []record.Record
+	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
+	decoded, unwrapped, canonical []byte
+	// converted and field are the scratch memory of convertDeclared.
+	converted, field []byte
+	// originals holds the headers of serde.Decoder.Original for the current record.
+	originals []record.Header
+	// csv is set by csvValue.
+	csv *csvtext.Decoder
+	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
+	rekeyer *rekeyer
+	// compared is true once checkKeptKey has compared a row of the current batch.
+	compared bool
+}
+
+// New returns the operator of one subtask. It calls wake when a schema has arrived.
+func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
+	o = &Operator{source: s, notices: notices}
+	o.Each = step.NewEach(o, reject)
+	fields := s.Fields
+	if s.Envelope != "" {
+		fields = s.envelopeFields()
+	}
+	if s.primaryKey != nil {
+		o.rekeyer = &rekeyer{keys: newRowKeys(s.primaryKey)}
+	}
+	if o.values, err = s.value.decoder(fields, wake); err != nil {
+		return nil, err
+	}
+	if o.keys, err = s.key.decoder(nil, wake); err != nil {
+		return nil, err
+	}
+	if s.Completes {
+		o.whole = s.value.reader.NewDecoder(nil, wake)
+	}
+	if s.Envelope != "" {
+		o.envelope, err = envelope.New(s.Envelope, s.unwrapping)
+	}
+	return o, err
+}
+
+func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err error) {
+	if p.reader != nil {
+		d = p.reader.NewDecoder(fields, wake)
+		d.KeepOriginalsFor(p.copiedTo)
+	} else if schemas.IsFormat(p.format) {
+		err = step.Stop(schemas.ErrUnresolved)
+	}
+	return d, err
+}
+
+// Ready reports whether the schemas of all records are known, and starts the lookups of the others.
+func (o *Operator) Ready(records []record.Record) bool {
+	ready := true
+	for _, d := range [...]*serde.Decoder{o.keys, o.values, o.whole} {
+		ready = (d == nil || d.Ready(records)) && ready
+	}
+	if o.whole != nil {
+		o.batch = append(o.batch[:0], records...)
+	}
+	return ready
+}
+
+// Complete returns r with all fields of its value. If a skipped field is corrupt, the value has the
+// bytes of the topic instead.
+func (o *Operator) Complete(r *record.Record) *record.Record {
+	i, found := slices.BinarySearchFunc(o.batch, r.Offset, func(r record.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
+	if !found || r.Value == nil {
+		return r
+	}
+	complete := *r
+	var err error
+	if complete.Value, err = o.whole.Decode(nil, &o.batch[i]); err != nil {
+		complete.Value, complete.Headers = o.batch[i].Value, o.batch[i].Headers
+	}
+	return &complete
+}
+
+// Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
+func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	value := r.Value
+	o.originals = o.originals[:0]
+	if value != nil && o.source.DecodesValues() {
+		if value, keep, err = o.value(b, r); !keep {
+			return false, err
+		}
+	}
+	unconverted := value
+	if value, err = o.nullUnfit(r, value); err != nil {
+		return false, err
+	}
+	if value != nil && o.source.declared.Fields != nil {
+		if value, err = o.convertDeclared(b, value); err != nil {
+			return false, err
+		}
+	}
+	if o.rekeyer != nil {
+		keep, err = o.rekeyer.apply(o, b, r, unconverted)
+		if keep {
+			r.Value = value
+		}
+		return keep, err
+	}
+
+	key, err := o.kafkaKey(b, r, unconverted)
+	if err != nil {
+		return false, err
+	}
+	if value == nil {
+		o.dateDelete(r)
+	}
+	r.Key, r.Value = key, value
+	o.setHeaders(r)
+	return true, nil
+}
+
+// kafkaKey returns the decoded and checked key of r. newRow is nil for a delete.
+func (o *Operator) kafkaKey(b *record.Batch, r *record.Record, newRow []byte) (key []byte, err error) {
+	key = r.Key
+	if key != nil && o.source.decodesKafkaKeys() {
+		if key, err = o.key(b, r); err != nil {
+			return nil, fmt.Errorf("key: %w", err)
+		}
+		r.Group = record.NoGroup
+	}
+	if o.source.primaryKey != nil {
+		if err := o.checkKeptKey(r, key, newRow); err != nil {
+			return nil, err
+		}
+	}
+	if key == nil && o.source.IsTable() {
+		if err := o.source.checkKeyless(r.Value != nil && newRow == nil); err != nil {
+			return nil, err
+		}
+	}
+	return key, nil
+}
+
+// setHeaders removes the schema IDs, and adds the original payloads.
+func (o *Operator) setHeaders(r *record.Record) {
+	if len(r.Headers) > 0 {
+		r.Headers = schemas.WithoutIDs(r.Headers, o.keys != nil, o.values != nil)
+	}
+	if len(o.originals) > 0 {
+		r.Headers = slices.Concat(r.Headers, o.originals)
+	}
+}
+
+// keepOriginal notes the payload that d has just decoded to o.decoded, if a sink needs it.
+func (o *Operator) keepOriginal(d *serde.Decoder, b *record.Batch, r *record.Record) {
+	if h, needed := d.Original(b, r, o.decoded); needed {
+		o.originals = append(o.originals, h)
+	}
+}
+
+const keylessFix = "because the database table has no primary key; name its unique columns in message.key.columns of the connector, " +
+	"set REPLICA IDENTITY FULL in PostgreSQL, and take a new snapshot"
+
+var (
+	errKeylessRow    = errors.New("the change event has no key for its row, " + keylessFix)
+	errKeylessDelete = errors.New("the change event deletes a row and has no key, " + keylessFix)
+)
+
+// checkKeyless returns the error of a change event without a key, or nil if the pipeline can use it.
+func (s *Source) checkKeyless(deletes bool) error {
+	switch {
+	case s.KeepsRows:
+		return errKeylessRow
+	case deletes && s.NeedsDeletes:
+		return errKeylessDelete
+	}
+	return nil
+}
+
+// value returns the JSON of r's value, or nil for a tombstone.
+func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
+	if o.source.csv != nil {
+		return o.csvValue(b, r)
+	}
+	value = r.Value
+	if o.values != nil {
+		if value, err = o.values.Decode(o.decoded[:0], r); errors.Is(err, serde.ErrSkipped) {
+			return nil, false, nil
+		} else if err != nil {
+			return nil, false, err
+		}
+		o.decoded = value
+		o.keepOriginal(o.values, b, r)
+	}
+	if o.envelope != nil {
+		var action envelope.Action
+		if value, action, err = o.envelope.Value(o.unwrapped[:0], value); err != nil || action != envelope.Keep {
+			return nil, err == nil && action == envelope.Tombstone, err
+		}
+		o.unwrapped = value
+	}
+	if string(value) == "null" {
+		return nil, true, nil
+	}
+	return format.Copy(b, value), true, nil
+}
+
+// key returns the text of r's key, or nil for null.
+func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
+	v, err := o.keyValue(r)
+	if err != nil || v.IsNull() {
+		return nil, err
+	}
+	if o.keys != nil {
+		o.keepOriginal(o.keys, b, r)
+	}
+	if o.canonical, err = rowkey.AppendValue(o.canonical[:0], v); err != nil {
+		return nil, err
+	}
+	return format.Copy(b, o.canonical), nil
+}
+
+func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
+	switch {
+	case o.source.typedKey != nil:
+		return o.source.typedKey.Read(r.Key)
+	case intkey.IsFormat(o.source.key.format):
+		n, err := intkey.Decode(o.source.key.format, r.Key)
+		return row.OfInt(n), err
+	case o.keys != nil:
+		return o.schemaKey(r)
+	case o.envelope != nil:
+		return o.envelopeKey(r.Key)
+	}
+	text, err := lazyjson.Value(r.Key)
+	if err != nil {
+		return row.Value{}, fmt.Errorf("%w; for keys that are plain text, set key_format: string", err)
+	}
+	return row.FromJSON(onlyMember(text))
+}
+
+// envelopeKey also accepts a key that is not JSON, which a connector with a StringConverter writes.
+func (o *Operator) envelopeKey(key []byte) (row.Value, error) {
+	text, err := o.envelope.Key(o.decoded[:0], key)
+	if err != nil {
+		return row.Value{}, err
+	}
+	if isJSON := lazyjson.Fields(text, nil, nil) == nil; !isJSON {
+		return row.OfText(key), nil
+	}
+	return row.FromJSON(onlyMember(lazyjson.Trim(text)))
+}
+
+func (o *Operator) schemaKey(r *record.Record) (row.Value, error) {
+	text, err := o.keys.Decode(o.decoded[:0], r)
+	if err != nil {
+		return row.Value{}, err
+	}
+	if o.decoded = text; text[0] == '{' && o.source.KeyType.Kind == schema.Record {
+		if text, err = appendKeyFields(o.unwrapped[:0], text, o.source.KeyType); err != nil {
+			return row.Value{}, err
+		}
+		o.unwrapped = text
+	}
+	if !o.source.compositeKey() {
+		text = onlyMember(text)
+	}
+	return row.FromJSON(text)
+}
+
+// appendKeyFields appends a key with the fields of t. A field of a newer schema would split the state
+// of a key in two, so it is left out if it is null, and is an error otherwise.
+func appendKeyFields(dst, key []byte, t *schema.Type) ([]byte, error) {
+	dst = append(dst, '{')
+	start := len(dst)
+	err := lazyjson.Members(key, func(name, value []byte) error {
+		switch known := t.Field(string(name)) != nil; {
+		case !known && string(value) == "null":
+			return nil
+		case !known:
+			return fmt.Errorf("it has the field %s, which the source's key schema lacks; restart the job with the new schema, "+
+				"which needs new state for everything that is kept by this key", name)
+		case len(dst) > start:
+			dst = append(dst, ',')
+		}
+		dst = append(append(lazyjson.AppendQuoted(dst, name), ':'), value...)
+		return nil
+	})
+	return append(dst, '}'), err
+}
+
+// onlyMember returns the member of an object that has exactly one, and any other valid JSON as it
+// is. The key {"id":17} of a table thus equals the field customer_id of a record that refers to it.
+func onlyMember(text []byte) []byte {
+	if text[0] != '{' {
+		return text
+	}
+	members, last := 0, text
+	_ = lazyjson.Members(text, func(_, value []byte) error { // text is valid
+		members, last = members+1, value
+		return nil
+	})
+	if members != 1 {
+		return text
+	}
+	return last
+}

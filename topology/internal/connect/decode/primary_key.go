@@ -1,0 +1,75 @@
+package decode
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// PrimaryKey returns the columns that make the key of a row. It is nil if the Kafka key does, and
+// for a nil Source.
+func (s *Source) PrimaryKey() rowkey.Columns {
+	if s == nil {
+		return nil
+	}
+	return s.primaryKey
+}
+
+// compilePrimaryKey reads primary_key, once the schemas are loaded.
+func (s *Source) compilePrimaryKey(r *schemas.Resolver, a verb.Arg) {
+	if len(a.Items) == 0 {
+		return
+	}
+	if s.Envelope != envelope.Debezium {
+		r.Errorf(a, "needs envelope: debezium, because a tombstone has no columns")
+		return
+	}
+
+	for _, item := range a.Items {
+		switch t := s.ValueType; {
+		case slices.Contains(s.primaryKey, item.Text):
+			r.Errorf(a, "%q is listed twice; remove one", item.Text)
+		case t != nil && t.Kind == schema.Record && t.Field(item.Text) == nil:
+			r.Errorf(a, "the rows have no column %q; expected a field of after in the schema", item.Text)
+		default:
+			s.primaryKey = append(s.primaryKey, item.Text)
+		}
+	}
+	slices.Sort(s.primaryKey)
+
+	if t := s.primaryKeyIn(s.KeyType); t == nil || len(t.Fields) != len(s.KeyType.Fields) {
+		s.KeyType = s.primaryKeyIn(s.ValueType)
+	}
+}
+
+// primaryKeyIn returns a record of the fields of t in the primary key, or nil if t lacks one.
+func (s *Source) primaryKeyIn(t *schema.Type) *schema.Type {
+	if t == nil {
+		return nil
+	}
+
+	key := &schema.Type{Kind: schema.Record}
+	for _, name := range s.primaryKey {
+		if t.Field(name) == nil {
+			return nil
+		}
+		key.Fields = append(key.Fields, schema.Field{Name: name, Type: t.Field(name)})
+	}
+	return key
+}
+
+// envelopeFields lists the fields of the envelope that the decoder reads.
+func (s *Source) envelopeFields() []string {
+	fields := envelope.Fields(s.Envelope)
+	if s.primaryKey != nil {
+		fields = append(fields, "before")
+	}
+	if s.DatesDeletes {
+		fields = append(fields, "source")
+	}
+	return fields
+}

@@ -1,0 +1,148 @@
+package decode
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+)
+
+// rekeyer gives the change events of a source with primary_key the keys of their rows.
+type rekeyer struct {
+	keys *rowKeys
+	// kept counts the records of the batch that have passed.
+	kept int
+	// deletes has a tombstone for each update in the batch that has changed a key.
+	deletes []addedDelete
+	// noEvent stands for the change event of a tombstone.
+	noEvent envelope.Event
+}
+
+// addedDelete is a tombstone that precedes the kept record with the index before.
+type addedDelete struct {
+	before    int
+	tombstone record.Record
+}
+
+// Process implements verb.Operator.
+func (o *Operator) Process(b *record.Batch) error {
+	o.compared = false
+	err := o.Each.Process(b)
+	if err == nil && o.rekeyer != nil {
+		b.Records = o.rekeyer.finish(b.Records)
+	}
+	return err
+}
+
+// apply gives r its key. row is the new row before declared fields are converted, or nil.
+func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []byte) (keep bool, err error) {
+	event := o.envelope.Event()
+	if r.Value == nil {
+		event = &k.noEvent
+	}
+
+	kafkaKey, err := o.keyJSON(r)
+	if err != nil {
+		return false, fmt.Errorf("key: %w", err)
+	}
+	k.keys.begin(kafkaKey)
+
+	var newKey []byte
+	if row != nil {
+		newKey, err = k.keys.newKey(b, row)
+		if err != nil {
+			return false, err
+		}
+	}
+	oldKey, deletion, err := k.keys.oldKey(b, event, newKey)
+	if err != nil || oldKey == nil && newKey == nil {
+		return false, err
+	}
+
+	o.setHeaders(r)
+	r.Group = record.NoGroup
+	switch {
+	case newKey == nil:
+		k.setKey(o, b, r, oldKey, deletion)
+		o.dateDelete(r)
+	case oldKey != nil:
+		tombstone := *r
+		k.setKey(o, b, &tombstone, oldKey, deletion)
+		o.dateDelete(&tombstone)
+		tombstone.Value = nil
+		k.deletes = append(k.deletes, addedDelete{k.kept, tombstone})
+
+		k.setKey(o, b, r, newKey, rowkey.Insert)
+	case event.Inserts():
+		k.setKey(o, b, r, newKey, rowkey.Insert)
+	default:
+		k.setKey(o, b, r, newKey, rowkey.Change)
+	}
+
+	k.kept++
+	return true, nil
+}
+
+func (k *rekeyer) setKey(o *Operator, b *record.Batch, r *record.Record, key []byte, kind rowkey.Kind) {
+	r.Key = key
+	if o.source.KeepsRows {
+		k.keys.describe(b, r, kind)
+	}
+}
+
+// finish returns the kept records of a batch with the added deletes in their places.
+func (k *rekeyer) finish(records []record.Record) []record.Record {
+	end := len(records)
+	records = slices.Grow(records, len(k.deletes))[:end+len(k.deletes)]
+	for i, d := range slices.Backward(k.deletes) {
+		copy(records[d.before+i+1:], records[d.before:end])
+		records[d.before+i] = d.tombstone
+		end = d.before
+	}
+
+	clear(k.deletes)
+	k.deletes = k.deletes[:0]
+	k.kept = 0
+	return records
+}
+
+// keyJSON returns the Kafka key of a change event as JSON, or nil. Plain text becomes a string.
+func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
+	switch keyFormat := o.source.key.format; {
+	case len(r.Key) == 0:
+		return nil, nil
+	case intkey.IsFormat(keyFormat):
+		var n int64
+		n, err = intkey.Decode(keyFormat, r.Key)
+		text = strconv.AppendInt(o.canonical[:0], n, 10)
+	case o.keys != nil:
+		text, err = o.keys.Decode(o.canonical[:0], r)
+	default:
+		text, err = o.envelope.Key(o.canonical[:0], r.Key)
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.canonical = text
+
+	switch value, invalid := lazyjson.Value(text); {
+	case invalid != nil:
+		return lazyjson.AppendQuoted(nil, r.Key), nil //nolint:nilerr // a key that is not JSON is a string
+	case isNull(value):
+		return nil, nil
+	default:
+		return value, nil
+	}
+}
+
+// dateDelete gives a change event that is about to become a tombstone the time of its change.
+func (o *Operator) dateDelete(r *record.Record) {
+	if o.source.DatesDeletes && r.Value != nil {
+		r.Timestamp = o.envelope.Event().Time(r.Timestamp)
+	}
+}

@@ -1,0 +1,145 @@
+package decode
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+)
+
+// rowKeys finds the primary keys in one change event at a time.
+type rowKeys struct {
+	columns rowkey.Columns
+	// kafkaKey is the Kafka key as JSON, or nil. inKey has its members for the columns.
+	kafkaKey []byte
+	inKey    [][]byte
+	// covered is true if the Kafka key has all columns, and exact if it has nothing else. bare is
+	// true if it is the value of the only column, which may also be a coincidence.
+	covered, exact, bare bool
+	// values and text are scratch memory.
+	values [][]byte
+	text   []byte
+}
+
+func newRowKeys(columns rowkey.Columns) *rowKeys {
+	return &rowKeys{columns: columns, inKey: make([][]byte, len(columns)), values: make([][]byte, len(columns))}
+}
+
+// begin starts an event with the given Kafka key.
+func (k *rowKeys) begin(kafkaKey []byte) {
+	others := k.columns.Find(kafkaKey, k.inKey)
+
+	k.kafkaKey = kafkaKey
+	k.covered = !slices.ContainsFunc(k.inKey, func(value []byte) bool { return value == nil })
+	k.exact = k.covered && others == 0
+	k.bare = false
+}
+
+// newKey returns the key of the new row.
+func (k *rowKeys) newKey(b *record.Batch, row []byte) ([]byte, error) {
+	if err := lazyjson.Fields(row, k.columns, k.values); err != nil {
+		return nil, err
+	}
+	if i := k.complete(); i >= 0 {
+		return nil, fmt.Errorf("the row has no value in the column %s of its PRIMARY KEY; "+
+			"choose columns that every row has", k.columns[i])
+	}
+	return k.build(b)
+}
+
+// oldKey returns the key that a record deletes, or nil if it deletes none. newKey is nil if the
+// record has no new row.
+func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]byte, rowkey.Kind, error) {
+	if newKey != nil && !e.Updates() {
+		return nil, 0, nil
+	}
+	if err := e.Before(k.columns, k.values); err != nil {
+		return nil, 0, err
+	}
+
+	// Debezium sends a delete before each tombstone, and for each change of the Kafka key.
+	tombstone := newKey == nil && !e.Deletes()
+	switch i := k.complete(); {
+	case i >= 0 && (tombstone || k.bare):
+		return nil, 0, nil
+	case i >= 0:
+		return nil, 0, fmt.Errorf("column %s: %w", k.columns[i], rowkey.ErrNoOldKey)
+	}
+
+	key, err := k.build(b)
+	switch {
+	case err != nil, newKey != nil && bytes.Equal(key, newKey):
+		return nil, 0, err
+	case tombstone:
+		return key, rowkey.Tombstone, nil
+	case k.blank():
+		return key, rowkey.BlankDelete, nil
+	}
+	return key, rowkey.Change, nil
+}
+
+// complete fills the gaps in values from the Kafka key. If that is the primary key, its spelling
+// wins, because a tombstone has no other. complete returns the index of a missing column, or -1.
+func (k *rowKeys) complete() int {
+	single := len(k.columns) == 1
+	for i, value := range k.values {
+		switch {
+		case isNull(value), k.exact && rowkey.Same(k.inKey[i], value):
+			k.values[i] = k.inKey[i]
+		case single && k.kafkaKey != nil && k.kafkaKey[0] != '{' && rowkey.Same(k.kafkaKey, value):
+			k.values[i] = k.kafkaKey
+			k.bare = true
+		}
+
+		if k.values[i] == nil || single && isNull(k.values[i]) {
+			return i
+		}
+	}
+	return -1
+}
+
+func (k *rowKeys) build(b *record.Batch) ([]byte, error) {
+	text, err := k.columns.Append(k.text[:0], k.values)
+	if err != nil {
+		return nil, fmt.Errorf("PRIMARY KEY: %w", err)
+	}
+	if len(text) == 0 {
+		return []byte{}, nil
+	}
+
+	k.text = text
+	return format.Copy(b, text), nil
+}
+
+// blank reports whether the values outside the Kafka key may all be Debezium's substitutes for null.
+func (k *rowKeys) blank() bool {
+	for i, value := range k.values {
+		rest := bytes.TrimPrefix(value, []byte(`"1970-01-01`))
+		if k.inKey[i] == nil && string(value) != "false" && len(bytes.Trim(rest, `"0.:-TZ`)) > 0 {
+			return false
+		}
+	}
+	return !k.covered && !k.bare
+}
+
+// describe tells the table about the Kafka key of r, unless that is absent or the primary key.
+func (k *rowKeys) describe(b *record.Batch, r *record.Record, kind rowkey.Kind) {
+	if k.exact || k.kafkaKey == nil {
+		return
+	}
+
+	e := rowkey.Event{Kind: kind, Written: r.Timestamp}
+	if !k.bare {
+		e.KafkaKey = xxhash.Sum64(k.kafkaKey)
+	}
+	e.Attach(b, r)
+}
+
+func isNull(value []byte) bool { return value == nil || string(value) == "null" }

@@ -1,0 +1,204 @@
+package encode
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The partitioners.
+const (
+	murmur2          = "murmur2"
+	crc32Partitioner = "crc32"
+	roundRobin       = "round_robin"
+)
+
+// KeepsKeysTogether reports whether all records of a key go to one partition.
+func (s *Sink) KeepsKeysTogether() bool { return s.Partitioner != roundRobin }
+
+// PartitionOf returns the partition of a written key. known is false for a key with a schema, which
+// is partitioned by its text.
+func (s *Sink) PartitionOf(key []byte, partitions int) (partition int32, known bool) {
+	switch keySchema, _ := s.Writers(); {
+	case len(key) == 0 || keySchema != nil || !s.KeepsKeysTogether():
+		return 0, false
+	case s.Partitioner == crc32Partitioner:
+		return int32(crc32.ChecksumIEEE(key) % uint32(partitions)), true //nolint:gosec // a partition count fits
+	}
+	return int32(record.GroupOf(key, partitions)), true
+}
+
+// Attributes describes the step that sets headers, timestamp and partition for one input of a sink.
+// The step runs before the records move to the subtask that writes their partition.
+type Attributes struct {
+	// Scope is the scope of the expressions.
+	Scope *expression.Scope
+
+	sink                   *Sink
+	headers                []header
+	timestamp, headersFrom *expression.Program
+}
+
+type header struct {
+	name  []byte
+	value *expression.Program
+}
+
+// CompileAttributes compiles the expressions among the keys of a sink for a stream. It returns nil if
+// the sink needs no such step. compile reports an error and returns nil if an expression is wrong.
+func (s *Sink) CompileAttributes(given verb.Arg, in format.Shape, compile func(verb.Arg, *expression.Scope) *expression.Program) *Attributes {
+	a := &Attributes{Scope: expression.NewScope(in), sink: s}
+	headers := schemas.Get(given, "headers")
+	for _, h := range headers.Items {
+		a.headers = append(a.headers, header{[]byte(h.Name), compile(schemas.Get(headers, h.Name), a.Scope)})
+	}
+	if t := schemas.Get(given, "timestamp"); t.Text != "" {
+		a.timestamp = compile(t, a.Scope)
+	}
+	if from := schemas.Get(given, "headers_from"); from.Text != "" {
+		a.headersFrom = compile(from, a.Scope)
+	}
+	if a.headers == nil && a.headersFrom == nil && a.timestamp == nil && !a.Repartitions() {
+		return nil
+	}
+	return a
+}
+
+// Repartitions reports whether the step changes the key groups of records.
+func (a *Attributes) Repartitions() bool { return a.sink.Partitioner != "" || a.sink.plainKey() }
+
+// plainKey reports whether the key has a format without a schema ID. Its bytes then decide the
+// partition, as for every other producer.
+func (s *Sink) plainKey() bool { return s.KeyFormat != "" && !schemas.IsFormat(s.KeyFormat) }
+
+// TimestampType returns the type of the timestamp's expression, and row.Any without one.
+func (a *Attributes) TimestampType() row.Type {
+	if a == nil || a.timestamp == nil {
+		return row.Any
+	}
+	return a.timestamp.Type()
+}
+
+// Does describes the step. Instances compare the text.
+func (a *Attributes) Does() string {
+	var parts []string
+	if a.headersFrom != nil {
+		parts = append(parts, "headers from "+a.headersFrom.Source())
+	}
+	for _, h := range a.headers {
+		parts = append(parts, fmt.Sprintf("header %s: %s", h.name, h.value.Source()))
+	}
+	if a.timestamp != nil {
+		parts = append(parts, "timestamp "+a.timestamp.Source())
+	}
+	if a.sink.plainKey() {
+		parts = append(parts, "write key as "+a.sink.KeyFormat)
+	}
+	if a.sink.Partitioner != "" {
+		parts = append(parts, "partition by "+a.sink.Partitioner)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Setter is the step.Func of Attributes in one subtask.
+type Setter struct {
+	*Attributes
+	frame *expression.Frame
+	// groups is the number of key groups, a multiple of the partition count. A record's partition is
+	// its group modulo that count.
+	groups uint32
+	// next counts the records of the round-robin partitioner.
+	next uint32
+	buf  []byte
+}
+
+// New returns the function of one subtask. first is the group at which round_robin begins.
+func (a *Attributes) New(frame *expression.Frame, groups int, first record.KeyGroup) *Setter {
+	return &Setter{Attributes: a, frame: frame, groups: uint32(groups), next: uint32(first)}
+}
+
+// Apply implements step.Func. After an error r is unchanged.
+func (s *Setter) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	s.frame.Load(r)
+	out := *r
+	if out.Headers, err = s.setHeaders(b, r); err != nil {
+		return false, err
+	}
+	if out.Timestamp, err = s.time(r); err != nil {
+		return false, err
+	}
+	if s.sink.plainKey() && r.Key != nil {
+		if s.buf, err = s.sink.appendPlainKey(s.buf[:0], r.Key); err != nil {
+			return false, fmt.Errorf("key: %w", err)
+		}
+		out.Key, out.Group = format.Copy(b, s.buf), record.NoGroup
+	}
+	switch {
+	case s.sink.Partitioner == roundRobin:
+		out.Group, s.next = record.KeyGroup(s.next), (s.next+1)%s.groups
+	case s.sink.Partitioner == crc32Partitioner && len(out.Key) > 0:
+		out.Group = record.KeyGroup(crc32.ChecksumIEEE(out.Key) % s.groups)
+	}
+	*r = out
+	return true, nil
+}
+
+// setHeaders returns the new headers of r. A tombstone keeps a header whose expression fails.
+func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header, error) {
+	if len(s.headers) == 0 && s.headersFrom == nil {
+		return r.Headers, nil
+	}
+	headers := append(make([]record.Header, 0, len(r.Headers)+len(s.headers)), r.Headers...)
+	if s.headersFrom != nil && r.Value != nil {
+		var err error
+		if headers, err = s.spreadHeaders(b, headers); err != nil {
+			return nil, fmt.Errorf("headers_from: %w", err)
+		}
+	}
+	for _, h := range s.headers {
+		v, err := h.value.Eval(s.frame)
+		if err != nil && r.Value == nil {
+			continue
+		}
+		if err == nil {
+			s.buf, err = v.AppendText(s.buf[:0])
+		}
+		if err != nil {
+			return nil, fmt.Errorf("header %s: %w", h.name, err)
+		}
+		headers = slices.DeleteFunc(headers, func(old record.Header) bool { return string(old.Key) == string(h.name) })
+		if !v.IsNull() {
+			headers = append(headers, record.Header{Key: h.name, Value: format.Copy(b, s.buf)})
+		}
+	}
+	return headers, nil
+}
+
+// time returns the new timestamp of r. A tombstone keeps its own if the expression yields none.
+func (s *Setter) time(r *record.Record) (int64, error) {
+	if s.timestamp == nil {
+		return r.Timestamp, nil
+	}
+	v, err := s.timestamp.Eval(s.frame)
+	if r.Value == nil && (err != nil || v.IsNull()) {
+		return r.Timestamp, nil //nolint:nilerr // a tombstone has no fields
+	}
+	if err != nil {
+		return 0, fmt.Errorf("timestamp: %w", err)
+	}
+	t, err := eventtime.Parse(v, "ms")
+	if err != nil || t < 0 {
+		text, _ := v.AppendJSON(nil) // a value without JSON shows as nothing
+		return 0, fmt.Errorf("timestamp: %.64s is not a time from 1970 to 9999, expected milliseconds or an RFC 3339 string", text)
+	}
+	return t, nil
+}

@@ -1,0 +1,265 @@
+// Package encode gives the records of a sink their headers, timestamp and partition, and encodes
+// their keys and values with schemas.
+package encode
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Properties returns the keys of a sink that this package reads.
+func Properties() []verb.Property {
+	return []verb.Property{
+		{Name: "schema", Form: verb.Section, Keys: schemas.SinkKeys(), Doc: "Schema of the values, for the formats avro, protobuf and json_schema."},
+		{Name: "key_format", Enum: schemas.KeyFormats(), Doc: "Format of the keys. The default, raw, writes the text of the key."},
+		{Name: "key_schema", Form: verb.Section, Keys: schemas.SinkKeys(), Doc: "Schema of the keys."},
+		{Name: "headers", Form: verb.Map, Doc: "Expression of each header to set. It replaces the record's headers of that name, and null removes them."},
+		{Name: "headers_from", Doc: "Expression of an object with up to 1000 members, each of which sets a header. The key headers applies afterwards."},
+		{Name: "omit", Form: verb.Strings, Doc: "Fields of a map or an aggregate that the sink's expressions may read, but that are left out of the value."},
+		{
+			Name: "omit_key", Enum: []string{"true", "false"},
+			Doc: "true writes no key, unless the topic is compacted. The key still chooses the partition.",
+		},
+		{Name: "timestamp", Doc: "Expression of the Kafka timestamp: milliseconds since the Unix epoch, or an RFC 3339 string. The default is the record's timestamp."},
+		{
+			Name: "partitioner", Enum: []string{murmur2, crc32Partitioner, roundRobin},
+			Doc: "murmur2 (the default) partitions keys as the Java client does, and crc32 as librdkafka does. round_robin ignores keys and spreads records over all partitions.",
+		},
+		csvtext.SinkProperty(),
+	}
+}
+
+// Sink describes how the records of a sink are written.
+type Sink struct {
+	// KeyFormat and Partitioner are empty for the defaults.
+	KeyFormat, Partitioner string
+	// OmitsKey is true with omit_key.
+	OmitsKey bool
+
+	value, key part
+	leftOut    atomic.Pointer[string]
+}
+
+// part describes the keys or the values.
+type part struct {
+	schemas.Part
+	options serde.Options
+	// writer is nil if the format has no schemas, or if they are not loaded.
+	writer *serde.Writer
+	// known is the type of the stream.
+	known *schema.Type
+	// static also has the precisions of computed decimals. Only a derived Avro schema takes them,
+	// because the other formats have been written without.
+	static *scalar.Type
+	// copies is true if the keys or values come from sources, at most with edited fields.
+	copies bool
+}
+
+// Compile checks the keys of a sink. given has them as Items, and the path of the sink.
+func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
+	get := func(name string) verb.Arg { return schemas.Get(given, name) }
+	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
+	s.OmitsKey = r.Enum(get("omit_key"), Properties()) == "true"
+	if s.KeyFormat == "raw" || s.KeyFormat == "string" {
+		s.KeyFormat = ""
+	}
+	if s.Partitioner == murmur2 {
+		s.Partitioner = ""
+	}
+	s.value.Part = schemas.Part{Topic: topic, Format: format, Section: get("schema")}
+	s.key.Part = schemas.Part{Topic: topic, Format: s.KeyFormat, Key: true, Section: get("key_schema")}
+	s.value.options, _ = r.Options(&s.value.Part, schemas.SinkKeys())
+	s.key.options, _ = r.Options(&s.key.Part, schemas.SinkKeys())
+	return s
+}
+
+// ValueSchema returns the format of the values if it has schemas, and "" otherwise.
+func (s *Sink) ValueSchema() string { return s.value.options.Format }
+
+// HasSchema reports whether the keys or the values have a format with schemas.
+func (s *Sink) HasSchema() bool { return s.value.options.Format != "" || s.key.options.Format != "" }
+
+// Load derives or loads the schemas for a stream with the given types, and checks them against the
+// registry. job and sink name a derived schema.
+func (s *Sink) Load(r *schemas.Resolver, job, sink string, key, value *schema.Type, static scalar.Record) {
+	s.key.static, s.value.static = static.Key, static.Value
+	name := "weir." + identifier(job) + "." + identifier(sink)
+	s.value.load(r, name, value)
+	s.key.load(r, name+"_key", key)
+}
+
+var notInName = regexp.MustCompile(`[^A-Za-z0-9_]`)
+
+// identifier returns name in a form that all formats accept.
+func identifier(name string) string {
+	if name = notInName.ReplaceAllString(name, "_"); name == "" || name[0] >= '0' && name[0] <= '9' {
+		return "_" + name
+	}
+	return name
+}
+
+// derives reports whether Weir makes the schema.
+func (p *part) derives() bool { return p.options.File == "" && p.options.Version == "" }
+
+func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
+	if p.known = t; p.options.Format == "" {
+		return
+	}
+	t, ok := p.withFields(r, t)
+	switch {
+	case !ok || !r.Active():
+		return
+	case p.derives():
+		if t = p.derivable(r, t); t == nil {
+			return
+		}
+	case p.Key:
+		t = &schema.Type{} // a key is text, which may stand for any type
+	}
+	var err error
+	p.writer, err = r.Catalog.Writer(r.Context, p.options, name, t)
+	r.Report(p.Section, err)
+}
+
+// withFields returns t with the types of schema.fields. They make a record of an unknown type.
+func (p *part) withFields(r *schemas.Resolver, t *schema.Type) (_ *schema.Type, ok bool) {
+	fields := p.Section.Get("fields")
+	if !fields.Given() {
+		return t, true
+	}
+	if !p.derives() {
+		r.Errorf(fields, "has no effect with version or file, which give the whole schema")
+		return nil, false
+	}
+	closed := t.Kind == schema.Record && r.Active()
+	record := &schema.Type{Kind: schema.Record, Fields: slices.Clone(t.Fields)}
+	ok = true
+	for _, a := range fields.Items {
+		ok = setField(r, record, a, closed) && ok
+	}
+	return record, ok
+}
+
+// setField gives a field of record the type that a names. Only an open record gains fields.
+func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool) (ok bool) {
+	t, err := schemas.ParseType(a.Text)
+	if err != nil {
+		r.Errorf(a, "%v", err)
+		return false
+	}
+	t.Nullable = true
+	name := a.Name
+	for record.Field(name) == nil { // a name with dots may be a path
+		outer, rest, _ := strings.Cut(name, ".")
+		i := fieldIndex(record, outer)
+		if i < 0 || record.Fields[i].Type.Kind != schema.Record {
+			break
+		}
+		inner := *record.Fields[i].Type
+		inner.Fields = slices.Clone(inner.Fields)
+		record.Fields[i].Type = &inner
+		record, name = &inner, rest
+	}
+	switch i := fieldIndex(record, name); {
+	case i >= 0:
+		record.Fields[i].Type = t
+	case closed:
+		r.Errorf(a, "the stream has no field %q%s", a.Name, args.OneOf(name, fieldNames(record)))
+		return false
+	default:
+		record.Fields = append(record.Fields, schema.Field{Name: name, Type: t})
+	}
+	return true
+}
+
+func fieldIndex(record *schema.Type, name string) int {
+	return slices.Index(fieldNames(record), name)
+}
+
+func fieldNames(record *schema.Type) (names []string) {
+	for _, f := range record.Fields {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+// derivable returns the type that a schema is derived from, or nil after it has reported an error.
+func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
+	if p.Key && t.Kind == schema.Any {
+		t = &schema.Type{Kind: schema.String}
+	}
+	if t.Kind != schema.Any && t.Kind != schema.Record && p.options.Format == serde.Protobuf {
+		if !p.Key {
+			r.Errorf(p.Section, "a Protobuf message needs named fields, expected a map such as {value: value} before the sink")
+			return nil
+		}
+		t = &schema.Type{Kind: schema.Record, Fields: []schema.Field{{Name: "key", Type: t}}}
+	}
+	if p.options.Format != serde.Avro {
+		return t
+	}
+	t = withPrecisions(t, p.static)
+	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
+	if entries := unscaledDecimals("", t); entries != nil {
+		r.Errorf(p.Section, "an Avro decimal needs a precision and a scale; give them in this section, as in fields: {%s}", strings.Join(entries, ", "))
+		return nil
+	}
+	return t
+}
+
+// unscaledDecimals returns an entry of schema.fields for each decimal without a precision in t.
+func unscaledDecimals(path string, t *schema.Type) (entries []string) {
+	if t.Element != nil {
+		return unscaledDecimals(path, t.Element)
+	}
+	for _, f := range t.Fields {
+		entries = append(entries, unscaledDecimals(strings.TrimPrefix(path+"."+f.Name, "."), f.Type)...)
+	}
+	if t.Kind == schema.Decimal && t.Precision == 0 {
+		entries = append(entries, cmp.Or(path, "NAME")+`: "decimal(18,2)"`)
+	}
+	return entries
+}
+
+// Copy notes that the keys or the values come from sources, at most with edited fields. It returns
+// the schema that they are written with, or nil if there is none or Weir derives it.
+func (s *Sink) Copy(keys bool) *serde.Writer {
+	p := &s.value
+	if keys {
+		p = &s.key
+	}
+	if p.copies = !p.derives(); !p.copies {
+		return nil
+	}
+	return p.writer
+}
+
+// LeftOut returns the name of a field that records had and that was not written, or "". Any
+// goroutine may call it.
+func (s *Sink) LeftOut() string {
+	if name := s.leftOut.Load(); name != nil {
+		return *name
+	}
+	return ""
+}
+
+// Register registers the schemas that the registry does not have yet.
+func (s *Sink) Register(ctx context.Context, r *schemas.Resolver) {
+	for _, p := range []*part{&s.key, &s.value} {
+		if p.writer != nil && r.Err == nil {
+			r.Report(p.Section, p.writer.Register(ctx))
+		}
+	}
+}

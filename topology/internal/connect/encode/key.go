@@ -1,0 +1,59 @@
+package encode
+
+import (
+	"errors"
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// maxShownKey is the number of bytes of a key that an error shows.
+const maxShownKey = 64
+
+var errBinaryKey = errors.New("the key is not UTF-8 text; give the source a key_format, or the sink a key")
+
+// appendKeyJSON appends the JSON value of type t that the text of a key stands for. It reverses the
+// decoding of a source, which makes a record with one field that field's value.
+func appendKeyJSON(dst, key []byte, t *schema.Type) ([]byte, error) {
+	if !utf8.Valid(key) {
+		return nil, errBinaryKey
+	}
+	if t.Kind == schema.Record && len(t.Fields) == 1 && !hasMember(key, t.Fields[0].Name) {
+		dst = append(lazyjson.AppendQuoted(append(dst, '{'), []byte(t.Fields[0].Name)), ':')
+		dst, err := appendKeyJSON(dst, key, t.Fields[0].Type)
+		return append(dst, '}'), err
+	}
+	value, isJSON := lazyjson.Trim(key), lazyjson.Fields(key, nil, nil) == nil
+	switch {
+	case scalar.Storage(t) == row.String, t.Kind == schema.Any && (!isJSON || value[0] == '"' || value[0] == 'n'):
+		return lazyjson.AppendQuoted(dst, key), nil
+	case !isJSON:
+		return nil, fmt.Errorf("%q does not fit the schema; a key with several fields is an object, such as key: '{\"a\": a, \"b\": b}'",
+			clip.Middle(string(key), maxShownKey))
+	}
+	return append(dst, value...), nil
+}
+
+// hasMember reports whether text is a JSON object with the given member.
+func hasMember(text []byte, name string) bool {
+	var found [1][]byte
+	return len(text) > 0 && text[0] == '{' && lazyjson.Fields(text, []string{name}, found[:]) == nil && found[0] != nil
+}
+
+// appendPlainKey appends a key in the format int32, int64 or json.
+func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
+	if s.KeyFormat == "json" {
+		return appendKeyJSON(dst, key, s.key.known)
+	}
+	v, err := row.ParseText(key, row.Int)
+	if err != nil {
+		return nil, fmt.Errorf("%q is not an %s", clip.Middle(string(key), maxShownKey), s.KeyFormat)
+	}
+	return intkey.Append(dst, s.KeyFormat, v.Int())
+}

@@ -1,0 +1,157 @@
+package encode
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// SchemaEncoder is the step.Func that encodes keys and values with their schemas. It runs in the
+// subtask that writes the record, so the partition follows from the decoded key.
+type SchemaEncoder struct {
+	sink *Sink
+	// convert turns the stream's values into the sink's format, or into JSON for values. It is nil if
+	// they have that form already.
+	convert *format.Encoder
+	// keys and values are nil for a format without schemas.
+	keys, values  *serde.Encoder
+	groups        int
+	text, encoded []byte
+}
+
+// NewSchemaEncoder returns the encoder of one subtask, for a job with the given number of key groups.
+func (s *Sink) NewSchemaEncoder(convert *format.Encoder, groups int) (e *SchemaEncoder, err error) {
+	e = &SchemaEncoder{sink: s, convert: convert, groups: groups}
+	if e.keys, err = s.key.encoder(); err != nil {
+		return nil, err
+	}
+	e.values, err = s.value.encoder()
+	return e, err
+}
+
+func (p *part) encoder() (e *serde.Encoder, err error) {
+	if p.writer != nil {
+		e, err = p.writer.NewEncoder()
+	} else if p.options.Format != "" {
+		err = schemas.ErrUnresolved
+	}
+	return e, step.Stop(err)
+}
+
+// Apply implements step.Func. After an error r is unchanged.
+func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	out := *r
+	if e.convert != nil {
+		if _, err := e.convert.Apply(b, &out); err != nil {
+			return false, err
+		}
+	}
+	out.Headers = schemas.WithoutIDs(out.Headers, e.keys != nil, e.values != nil)
+	if e.keys != nil && out.Key != nil {
+		if out.Group == record.NoGroup {
+			out.Group = record.GroupOf(out.Key, e.groups)
+		}
+		if out.Key, err = e.key(b, out.Key, e.sink.key.originals(r)); err != nil {
+			return false, fmt.Errorf("key: %w", err)
+		}
+		addID(&out, e.keys)
+	}
+	if e.values != nil && out.Value != nil {
+		if out.Value, err = e.value(b, out.Value, e.sink.value.originals(r)); err != nil {
+			return false, err
+		}
+		addID(&out, e.values)
+	}
+	*r = out
+	return true, nil
+}
+
+// originals returns the headers in which r may have its original payload.
+func (p *part) originals(r *record.Record) []record.Header {
+	if p.copies {
+		return r.Headers
+	}
+	return nil
+}
+
+func addID(r *record.Record, e *serde.Encoder) {
+	if h, ok := e.Header(); ok {
+		r.Headers = append(slices.Clip(r.Headers), h)
+	}
+}
+
+func (e *SchemaEncoder) key(b *record.Batch, key []byte, originals []record.Header) (_ []byte, err error) {
+	if e.text, err = appendKeyJSON(e.text[:0], key, e.sink.key.writer.Type()); err != nil {
+		return nil, err
+	}
+	return e.encode(b, e.keys, e.text, originals)
+}
+
+// value encodes a value. A field that the pipeline does not know is left out, as a reader's schema
+// leaves it out in Avro. Otherwise a producer that adds a field would make every record an error.
+func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.Header) ([]byte, error) {
+	out, err := e.encode(b, e.values, value, originals)
+	if err == nil {
+		return out, nil
+	}
+	known := e.sink.value.known
+	if e.sink.value.derives() {
+		known = e.sink.value.writer.Type()
+	}
+	e.text = e.sink.appendKnown(e.text[:0], lazyjson.Trim(value), known)
+	return e.encode(b, e.values, e.text, originals)
+}
+
+func (e *SchemaEncoder) encode(b *record.Batch, with *serde.Encoder, text []byte, originals []record.Header) ([]byte, error) {
+	out, err := with.EncodeCopy(e.encoded[:0], text, originals)
+	if err != nil {
+		return nil, err
+	}
+	e.encoded = out
+	return format.Copy(b, out), nil
+}
+
+// appendKnown appends a valid JSON value without the fields that the records in t lack.
+func (s *Sink) appendKnown(dst, value []byte, t *schema.Type) []byte {
+	start := len(dst) + 1
+	separate := func() {
+		if len(dst) > start {
+			dst = append(dst, ',')
+		}
+	}
+	switch {
+	case value[0] == '[' && t.Kind == schema.List:
+		dst = append(dst, '[')
+		_ = lazyjson.Elements(value, func(element []byte) error { // value is valid
+			separate()
+			dst = s.appendKnown(dst, element, t.Element)
+			return nil
+		})
+		return append(dst, ']')
+	case value[0] == '{' && (t.Kind == schema.Record || t.Kind == schema.Map):
+		dst = append(dst, '{')
+		_ = lazyjson.Members(value, func(name, member []byte) error { // value is valid
+			inner := t.Element
+			if t.Kind == schema.Record {
+				inner = t.Field(string(name))
+			}
+			if inner != nil {
+				separate()
+				dst = s.appendKnown(append(lazyjson.AppendQuoted(dst, name), ':'), member, inner)
+			} else if s.leftOut.Load() == nil {
+				s.leftOut.Store(new(clip.Middle(string(name), maxShownKey)))
+			}
+			return nil
+		})
+		return append(dst, '}')
+	}
+	return append(dst, value...)
+}

@@ -1,0 +1,113 @@
+package schemas
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Declare adds the fields of a record type to a shape of JSON values. The fields that the shape has
+// already keep their types. Any other type declares nothing.
+func Declare(shape *format.Shape, t *schema.Type) {
+	if t == nil || t.Kind != schema.Record {
+		return
+	}
+	own := shape.Fields
+	shape.Fields = columnsOf(t)
+	for _, c := range own.Columns {
+		if i := shape.Fields.Index(c.Name); i >= 0 {
+			shape.Fields.Columns[i] = c
+		} else {
+			shape.Fields.Columns = append(shape.Fields.Columns, c)
+		}
+	}
+	objects := map[string]row.Schema{}
+	for _, f := range t.Fields {
+		if own.Index(f.Name) < 0 {
+			declareObjects(objects, "", f)
+		}
+	}
+	if len(objects) > 0 {
+		shape.Objects = objects
+	}
+}
+
+func columnsOf(t *schema.Type) (s row.Schema) {
+	for _, f := range t.Fields {
+		s.Columns = append(s.Columns, row.Column{Name: f.Name, Type: scalar.Storage(f.Type)})
+	}
+	return s
+}
+
+func declareObjects(objects map[string]row.Schema, prefix string, f schema.Field) {
+	if f.Type.Kind != schema.Record || strings.Contains(f.Name, ".") {
+		return
+	}
+	objects[prefix+f.Name] = columnsOf(f.Type)
+	for _, inner := range f.Type.Fields {
+		declareObjects(objects, prefix+f.Name+".", inner)
+	}
+}
+
+// Inherited returns the type of the source field that a path of a stream is a copy of, or nil.
+type Inherited func(path string) *schema.Type
+
+// TypeOf returns the type of the values of a stream, for a derived schema. Every field is nullable.
+func TypeOf(shape *format.Shape, inherited Inherited) *schema.Type {
+	switch {
+	case len(shape.Fields.Columns) > 0:
+		return recordOf(shape, "", shape.Fields, inherited)
+	case shape.Format == format.Raw:
+		return &schema.Type{Kind: schema.Bytes}
+	}
+	return scalar.OfStorage(shape.Format.Codec().Type())
+}
+
+func recordOf(shape *format.Shape, prefix string, members row.Schema, inherited Inherited) *schema.Type {
+	record := &schema.Type{Kind: schema.Record}
+	for _, c := range members.Columns {
+		path, t := prefix+c.Name, scalar.OfStorage(c.Type)
+		if inner := shape.Objects[path]; len(inner.Columns) > 0 && c.Type == row.Any {
+			t = recordOf(shape, path+".", inner, inherited)
+		} else if known := inherited(path); known != nil && (scalar.Storage(known) == c.Type || c.Type == row.Any) {
+			t = known
+		}
+		record.Fields = append(record.Fields, schema.Field{Name: c.Name, Type: nullable(t)})
+	}
+	return record
+}
+
+// nullable returns a copy of t that is nullable, as are the fields of all records in it.
+func nullable(t *schema.Type) *schema.Type {
+	n := withNullableFields(t)
+	n.Nullable = true
+	return n
+}
+
+func withNullableFields(t *schema.Type) *schema.Type {
+	n := *t
+	n.Zoned = false
+	if n.Element != nil {
+		n.Element = withNullableFields(n.Element)
+	}
+	n.Fields = slices.Clone(n.Fields)
+	for i := range n.Fields {
+		n.Fields[i].Type = nullable(n.Fields[i].Type)
+	}
+	return &n
+}
+
+// At returns the type at a path of names with dots between them, or nil if t has none.
+func At(t *schema.Type, path string) *schema.Type {
+	for name := range strings.SplitSeq(path, ".") {
+		if t == nil {
+			return nil
+		}
+		t = t.Field(name)
+	}
+	return t
+}

@@ -1,0 +1,150 @@
+package decimal
+
+import (
+	"cmp"
+	"math"
+	"math/bits"
+
+	"github.com/weirstream/weir/topology/internal/eval/digits"
+)
+
+// Small is the decimal coefficient × 10^-scale, where the coefficient has at most smallDigits
+// digits. Most amounts of money are small, and their arithmetic needs no big ints.
+type Small struct {
+	coefficient int64
+	scale       int
+}
+
+const smallDigits, smallLimit, maxSmallScale = 18, 1e18, 32
+
+// ParseSmall reports false unless text is in plain form and has at most smallDigits digits.
+func ParseSmall(text []byte) (s Small, ok bool) {
+	negative := len(text) > 0 && text[0] == '-'
+	if negative {
+		text = text[1:]
+	}
+	if len(text) == 0 || len(text) > smallDigits || len(text) > 1 && text[0] == '0' && text[1] != '.' {
+		return s, false
+	}
+	for i, c := range text {
+		switch {
+		case c-'0' <= 9:
+			s.coefficient = s.coefficient*10 + int64(c-'0')
+		case c == '.' && s.scale == 0 && i > 0 && i < len(text)-1:
+			s.scale = len(text) - 1 - i
+		default:
+			return s, false
+		}
+	}
+	if negative {
+		s.coefficient = -s.coefficient
+	}
+	return s, !negative || s.coefficient != 0
+}
+
+// SmallInt returns n as a decimal, and reports whether that is small.
+func SmallInt(n int64) (Small, bool) { return Small{coefficient: n}, -smallLimit < n && n < smallLimit }
+
+// Fits reports whether s has exactly the given scale, and at most precision digits.
+func (s Small) Fits(precision, scale int) bool {
+	return s.scale == scale && (precision >= smallDigits || s.magnitude() < uint64(math.Pow10(precision)))
+}
+
+// IsPlain reports whether text is a short decimal in plain form, which Parse returns unchanged.
+func IsPlain(text []byte) bool {
+	_, ok := ParseSmall(text)
+	return ok
+}
+
+// rescale raises the scale to the given one, and reports whether s is still small.
+func (s *Small) rescale(scale int) bool {
+	for ; s.scale < scale; s.scale++ {
+		if s.magnitude() >= smallLimit/10 {
+			return false
+		}
+		s.coefficient *= 10
+	}
+	return true
+}
+
+func (s Small) magnitude() uint64 { return uint64(max(s.coefficient, -s.coefficient)) }
+
+// Append appends the plain form. It may overwrite the spare capacity of dst.
+func (s Small) Append(dst []byte) []byte {
+	if s.coefficient < 0 {
+		dst = append(dst, '-')
+	}
+	start := len(dst)
+	if dst = digits.Append(dst, int64(s.magnitude())); s.scale == 0 {
+		return dst
+	}
+	if zeros := s.scale + 1 - (len(dst) - start); zeros > 0 {
+		dst = dst[:start]
+		for range zeros {
+			dst = append(dst, '0')
+		}
+		dst = digits.Append(dst, int64(s.magnitude()))
+	}
+	moved := byte('.')
+	for i := len(dst) - s.scale; i < len(dst); i++ {
+		dst[i], moved = moved, dst[i]
+	}
+	return append(dst, moved)
+}
+
+// Add returns s + t, and reports whether that is small.
+func (s Small) Add(t Small) (Small, bool) {
+	ok := s.rescale(t.scale) && t.rescale(s.scale)
+	s.coefficient += t.coefficient
+	return s, ok && s.magnitude() < smallLimit
+}
+
+// Subtract returns s - t, and reports whether that is small.
+func (s Small) Subtract(t Small) (Small, bool) { return s.Add(Small{-t.coefficient, t.scale}) }
+
+// Multiply returns s × t, and reports whether that is small.
+func (s Small) Multiply(t Small) (Small, bool) {
+	high, low := bits.Mul64(s.magnitude(), t.magnitude())
+	product := Small{s.coefficient * t.coefficient, s.scale + t.scale}
+	return product, high == 0 && low < smallLimit && product.scale <= maxSmallScale
+}
+
+// Compare orders s and t. It reports false unless both are small at the greater scale.
+func (s Small) Compare(t Small) (order int, ok bool) {
+	ok = s.rescale(t.scale) && t.rescale(s.scale)
+	return cmp.Compare(s.coefficient, t.coefficient), ok
+}
+
+func parseBoth(a, b []byte) (x, y Small, ok bool) {
+	x, okX := ParseSmall(a)
+	y, okY := ParseSmall(b)
+	return x, y, okX && okY
+}
+
+// addSmall returns a + sign × b, or nil unless both and the result are small.
+func addSmall(a, b []byte, sign int64) []byte {
+	if x, y, ok := parseBoth(a, b); ok {
+		if sum, ok := x.Add(Small{sign * y.coefficient, y.scale}); ok {
+			return sum.Append(nil)
+		}
+	}
+	return nil
+}
+
+// multiplySmall returns a × b, or nil unless both and their product are small.
+func multiplySmall(a, b []byte) []byte {
+	if x, y, ok := parseBoth(a, b); ok {
+		if product, ok := x.Multiply(y); ok {
+			return product.Append(nil)
+		}
+	}
+	return nil
+}
+
+// compareSmall is Compare for small decimals.
+func compareSmall(a, b []byte) (order int, ok bool) {
+	if x, y, ok := parseBoth(a, b); ok {
+		return x.Compare(y)
+	}
+	return 0, false
+}

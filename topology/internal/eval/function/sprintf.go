@@ -1,0 +1,156 @@
+package function
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/big"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Go's fmt would print Go's types for a wrong argument, and round money as a float.
+
+// template is a compiled format of sprintf: conversions, each after its literal text, and a tail.
+type template struct {
+	conversions []conversion
+	tail        string
+}
+
+type conversion struct {
+	before, flags string
+	// precision is -1 if the conversion has none.
+	width, precision int
+	verb             byte
+}
+
+var conversionSyntax = regexp.MustCompile(`^%([-+0]*)(\d{0,3})(?:\.(\d{1,2})([sf])|([sdfxX]))`)
+
+func compileTemplate(format string) (*template, error) {
+	t := new(template)
+	for {
+		at := strings.IndexByte(format, '%')
+		if at < 0 {
+			t.tail += format
+			return t, nil
+		}
+		if t.tail, format = t.tail+format[:at], format[at:]; strings.HasPrefix(format, "%%") {
+			t.tail, format = t.tail+"%", format[2:]
+			continue
+		}
+		m := conversionSyntax.FindStringSubmatch(format)
+		if m == nil {
+			return nil, fmt.Errorf("%s does not start with a conversion, expected one such as %%s, %%05d, %%.2f, %%x or %%%%", quote([]byte(format)))
+		}
+		c := conversion{before: t.tail, flags: m[1], precision: -1, verb: (m[4] + m[5])[0]}
+		if c.width, _ = strconv.Atoi(m[2]); m[3] != "" { // no width is 0
+			c.precision, _ = strconv.Atoi(m[3])
+		}
+		t.conversions, t.tail, format = append(t.conversions, c), "", format[len(m[0]):]
+	}
+}
+
+func checkTemplate(args []Arg) error {
+	if t, known := args[0].prepared.(*template); known && len(t.conversions) != len(args)-1 {
+		return inArgument(0, fmt.Errorf("the number of conversions is %d, and the number of values is %d", len(t.conversions), len(args)-1))
+	}
+	return nil
+}
+
+func sprintf(args []Arg) (row.Value, error) {
+	if err := checkTemplate(args); err != nil {
+		return row.Value{}, err
+	}
+	t := args[0].prepared.(*template)
+	var out []byte
+	for i, c := range t.conversions {
+		text, err := c.convert(args[i+1].Value)
+		if err != nil {
+			return row.Value{}, inArgument(i+1, err)
+		}
+		if out = c.appendPadded(append(out, c.before...), text); len(out) > MaxResult {
+			return row.Value{}, errTooLarge
+		}
+	}
+	return row.OfText(append(out, t.tail...)), nil
+}
+
+func (c *conversion) convert(v row.Value) ([]byte, error) {
+	if c.verb == 's' {
+		return c.text(v)
+	}
+	if !v.IsNumber() {
+		return nil, wrongType(TypeOf(v), "a number for %"+string(c.verb))
+	}
+	if c.verb == 'f' {
+		places := int64(c.precision)
+		if places < 0 {
+			places = 6
+		}
+		v, err := Round(v, places, decimal.HalfUp)
+		return v.Text(), err
+	}
+	v, err := v.As(row.Decimal)
+	if err != nil {
+		return nil, err
+	}
+	n, _ := new(big.Rat).SetString(string(v.Text())) // a decimal is a valid fraction
+	if !n.IsInt() {
+		return nil, errors.New("the number has a fraction, want a whole number; %.0f rounds it")
+	}
+	return fmt.Appendf(nil, "%"+string(c.verb), n.Num()), nil
+}
+
+// text converts for %s. The precision is the most code points.
+func (c *conversion) text(v row.Value) (text []byte, err error) {
+	switch {
+	case v.Kind() == row.IsString:
+		text = v.Text()
+	case v.IsNumber():
+		text = v.AppendPlain(nil)
+	default:
+		text, err = appendCompact(nil, v)
+	}
+	if c.precision >= 0 {
+		text = fmt.Appendf(nil, "%.*s", c.precision, text)
+	}
+	return text, err
+}
+
+func (c *conversion) appendPadded(dst, text []byte) []byte {
+	sign, isNumber := "", c.verb != 's'
+	if isNumber && text[0] == '-' {
+		sign, text = "-", text[1:]
+	} else if isNumber && strings.Contains(c.flags, "+") {
+		sign = "+"
+	}
+	pad := func(with string) []byte {
+		return bytes.Repeat([]byte(with), max(c.width-len(sign)-utf8.RuneCount(text), 0))
+	}
+	switch {
+	case strings.Contains(c.flags, "-"):
+		return append(append(append(dst, sign...), text...), pad(" ")...)
+	case strings.Contains(c.flags, "0"):
+		return append(append(append(dst, sign...), pad("0")...), text...)
+	}
+	return append(append(append(dst, pad(" ")...), sign...), text...)
+}
+
+// Round returns x as a decimal with the given places. A float counts with its shortest digits, so
+// 2.675 is a tie although the nearest float is below it.
+func Round(x row.Value, places int64, mode decimal.Rounding) (row.Value, error) {
+	d, err := x.As(row.Decimal)
+	if err != nil && x.Kind() == row.IsFloat && x.Float() > -1 && x.Float() < 1 { // it has more places than a decimal
+		d, err = row.OfText(strconv.AppendFloat(nil, x.Float(), 'f', decimal.MaxScale, 64)).As(row.Decimal)
+	}
+	if err != nil {
+		return d, err
+	}
+	digits, err := decimal.Round(d.Text(), places, mode)
+	return row.OfDecimal(digits), err
+}

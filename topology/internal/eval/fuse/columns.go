@@ -1,0 +1,153 @@
+package fuse
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// column is a column of a row that exists only in registers.
+type column struct {
+	value *typed.Register
+	// unparsed is true if value may hold JSON text in place of the value that a reader gets.
+	unparsed bool
+}
+
+// store returns the column of type t for the results in x. Its instruction fails where
+// row.Schema.Append would.
+func store(b *typed.Builder, x *typed.Register, t row.Type) column {
+	switch {
+	case t == row.Any:
+		return column{storeAny(b, x), true}
+	case x == nil || x.Type == t:
+		return column{value: x}
+	}
+	return column{value: b.Emit("store "+t.String(), func(out *typed.Register) typed.Instruction {
+		out.Type = t
+		return func() bool { return out.Set(x.Value.As(t)) }
+	}, x)}
+}
+
+// storeAny turns floats and decimals into their JSON text, from which a reader may get another kind.
+func storeAny(b *typed.Builder, x *typed.Register) *typed.Register {
+	return b.Emit("store any", func(out *typed.Register) typed.Instruction {
+		var text []byte
+		return func() (ok bool) {
+			switch out.Value, out.JSON = x.Value, x.JSON; x.Value.Kind() {
+			case row.IsString:
+				return x.JSON != nil || utf8.Valid(x.Value.Text())
+			case row.IsFloat, row.IsDecimal:
+				text, _ = x.AppendJSON(text[:0]) // after an error it is empty, which Verbatim refuses
+				out.Value, ok = row.Verbatim(text)
+				return ok
+			}
+			return true
+		}
+	}, x)
+}
+
+// read returns the register with the result of row.Schema.Get.
+func (c column) read(b *typed.Builder) *typed.Register {
+	if !c.unparsed {
+		c.value.Lazy = false
+		return c.value
+	}
+	return b.Emit("parse", func(out *typed.Register) typed.Instruction {
+		return func() bool {
+			out.Value, out.JSON = c.value.Value, c.value.JSON
+			kind := out.Value.Kind()
+			return kind != row.IsJSON && kind != row.IsDecimal || out.Set(row.FromJSON(out.Value.Text()))
+		}
+	}, c.value)
+}
+
+// input is the typed.Input of one step behind the first map.
+type input struct {
+	run   *Run
+	shape *format.Shape
+	step  int
+}
+
+// Read implements typed.Input. It resolves a name as expression.Scope does.
+func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
+	i, r := in.shape.Fields.Index(c.Name()), in.run
+	var attribute string
+	if c.Kind == scalar.Attribute {
+		attribute = strings.TrimPrefix(c.Name(), typed.RecordPrefix)
+	}
+	var read func(out *typed.Register) bool
+	switch {
+	case i >= 0 && (c.Kind == scalar.Field || c.Kind == scalar.NamedKey):
+		return r.columns[i].read(b)
+	case attribute == "tombstone": // a tombstone takes the general path
+		return b.Constant(row.OfBool(false))
+	case c.Kind == scalar.NamedKey, attribute == "key":
+		read = func(out *typed.Register) bool {
+			if r.record.Key == nil {
+				return out.Set(row.Value{}, nil)
+			}
+			return out.Set(row.ParseText(r.record.Key, c.Type))
+		}
+	case attribute == "timestamp":
+		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.Timestamp), nil) }
+	default:
+		return nil
+	}
+	return b.Emit(fmt.Sprint("step ", in.step, " reads ", c.Name()), func(out *typed.Register) typed.Instruction {
+		return func() bool { return read(out) }
+	})
+}
+
+// writer encodes the last row of a run. Its results are valid until the next call.
+type writer struct {
+	schema  row.Schema
+	columns []column
+	// registers has the value of each column.
+	registers []*typed.Register
+	// names has the JSON text before each column.
+	names  [][]byte
+	values []row.Value
+	buf    []byte
+}
+
+func newWriter(schema row.Schema, columns []column) writer {
+	w, lead := writer{schema: schema, columns: columns, values: make([]row.Value, len(columns))}, byte('{')
+	for i, c := range schema.Columns {
+		w.registers = append(w.registers, columns[i].value)
+		name := append(make([]byte, 0, typed.ShortText), lead)
+		w.names, lead = append(w.names, append(lazyjson.AppendQuoted(name, []byte(c.Name)), ':')), ','
+	}
+	return w
+}
+
+func (w *writer) row() (_ []byte, err error) {
+	for i, c := range w.columns {
+		v := c.value.Value
+		if v.Kind() == row.IsDecimal && w.schema.Columns[i].Type == row.Int {
+			v, _ = row.View(v.Text(), row.Int) // the register is lazy
+		}
+		w.values[i] = v
+	}
+	w.buf, err = w.schema.Append(w.buf[:0], w.values)
+	return w.buf, err
+}
+
+// object gives the bytes that format.Encoder gives for the row.
+func (w *writer) object() (_ []byte, err error) {
+	text := w.buf[:0]
+	for i, c := range w.columns {
+		if text = typed.AppendShort(text, w.names[i]); c.value.JSON != nil {
+			text = typed.AppendShort(text, c.value.JSON)
+		} else if text, err = c.value.AppendJSON(text); err != nil {
+			return nil, err
+		}
+	}
+	w.buf = append(text, '}')
+	return w.buf, nil
+}

@@ -1,0 +1,156 @@
+// Package fuse runs consecutive filters, maps and key changes in one loop, together with the JSON
+// encoder of a sink. The rows between these steps exist only in registers. A record for which an
+// instruction fails passes through the steps' own operators instead. See docs/internals/fast-path.md.
+package fuse
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/fastpath"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Start returns a run whose first step is op. It returns nil if op cannot be fused.
+func Start(op verb.Operator) *Run {
+	each, ok := op.(*step.Each)
+	if !ok {
+		return nil
+	}
+	apply, validator := each.Unwrap()
+	r := &Run{first: apply, validator: validator}
+	if validator != nil && validator.DroppedOnly || !r.add(each.With(r), apply) {
+		return nil
+	}
+	return r
+}
+
+// funcOf returns the function of an operator that does nothing but apply it, or nil.
+func funcOf(op verb.Operator) step.Func {
+	if each, ok := op.(*step.Each); ok {
+		if apply, validator := each.Unwrap(); validator == nil {
+			return apply
+		}
+	}
+	return nil
+}
+
+// Add makes op the next step, and reports whether it could. It must not be called again after false.
+func (r *Run) Add(op verb.Operator) bool { return r.add(op, funcOf(op)) }
+
+func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
+	s := &stage{operator: op}
+	switch f := apply.(type) {
+	case *step.Filter:
+		s.condition = r.compile(f.Condition, r.input(f.Frame))
+		ok = s.condition != nil
+		if s.condition == r.builder.Constant(row.OfBool(true)) {
+			s.condition = nil
+		}
+	case *step.Rekey:
+		ok = r.rekey(r.compile(f.Key, r.input(f.Frame)))
+	case *step.Project:
+		ok = r.rename(f)
+	}
+	if s.block = r.builder.Take(); ok {
+		r.stages = append(r.stages, s)
+		if len(s.block) > 0 || s.condition != nil {
+			r.working = append(r.working, s)
+		}
+	}
+	return ok
+}
+
+// Encode makes op the last step, and reports whether it could. op takes only the records for which
+// isLocal is true.
+func (r *Run) Encode(op verb.Operator, isLocal func(*record.Record) bool) bool {
+	if e, ok := funcOf(op).(*format.Encoder); ok && r.columns != nil && r.has(e.ObjectColumns()) {
+		r.encoder, r.isLocal = op, isLocal
+	}
+	return r.encoder != nil
+}
+
+// has reports whether the run's rows have the given columns.
+func (r *Run) has(columns []row.Column) bool {
+	return slices.EqualFunc(r.schema.Columns, columns, func(a, b row.Column) bool { return a.Name == b.Name && a.Type == b.Type })
+}
+
+// input returns nil unless the next step, which has the frame f, can read the run's records. Up to
+// the first map, the result is a fastpath.Frame.
+func (r *Run) input(f *expression.Frame) typed.Input {
+	switch fast := fastpath.Of(f); {
+	case fast == nil:
+	case len(r.stages) == 0:
+		r.source, r.frame = f, fast
+		return fast
+	case r.columns == nil && fast.Shape().Format == r.frame.Shape().Format:
+		return fast.Behind(&r.builder, r.source).(fastpath.Frame)
+	case r.columns != nil && fast.Shape().Format == format.Row && r.has(fast.Shape().Fields.Columns):
+		return &input{run: r, shape: fast.Shape(), step: len(r.stages)}
+	}
+	return nil
+}
+
+// compile returns nil if in is nil, or if a part of p has no instruction.
+func (r *Run) compile(p *expression.Program, in typed.Input) *typed.Register {
+	if in == nil {
+		return nil
+	}
+	return r.builder.Compile(r.frame.Code(p), in)
+}
+
+// rename compiles a map.
+func (r *Run) rename(p *step.Project) bool {
+	in, columns := r.input(p.Frame), make([]column, len(p.Values))
+	if in == nil {
+		return false
+	}
+	for i, value := range p.Values {
+		if columns[i] = r.column(value, p.Schema.Columns[i].Type, in); columns[i].value == nil {
+			return false
+		}
+	}
+	r.writer = newWriter(p.Schema, columns)
+	return true
+}
+
+// column compiles one column of a map. A copied field stays unparsed where that is possible.
+func (r *Run) column(p *expression.Program, t row.Type, in typed.Input) column {
+	if fast, ok := in.(fastpath.Frame); ok {
+		if x := fast.Verbatim(&r.builder, p, t); x != nil {
+			return column{x, t == row.Any}
+		}
+	} else if code := r.frame.Code(p); code != nil && code.Copies != nil && t == row.Int {
+		if i := r.schema.Index(code.Copies.Name()); i >= 0 && r.schema.Columns[i].Type == t {
+			return r.columns[i]
+		}
+	}
+	if len(r.stages) == 0 {
+		return store(&r.builder, r.frame.Compile(&r.builder, p), t)
+	}
+	return store(&r.builder, r.compile(p, in), t)
+}
+
+// rekey compiles step.Rekey. A legacy key has no code, so the key is in canonical form.
+func (r *Run) rekey(key *typed.Register) bool {
+	return r.builder.Emit("", func(*typed.Register) typed.Instruction {
+		var buf []byte
+		return func() bool {
+			var err error
+			text := key.Value.Text()
+			if key.Value.Kind() == row.IsInt && key.JSON != nil {
+				text = key.JSON
+			} else if key.Value.Kind() != row.IsString && !key.Canonical {
+				buf, err = key.Value.AppendCanonical(buf[:0])
+				text = buf
+			}
+			r.record.Key, r.record.Group = format.Copy(r.batch, text), record.NoGroup
+			return err == nil && !key.Value.IsNull()
+		}
+	}, key) != nil
+}

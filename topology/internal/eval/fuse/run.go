@@ -1,0 +1,198 @@
+package fuse
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/fastpath"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Run is a list of fused steps in one subtask. For each batch, the caller calls Begin, then Step for
+// each step in order, and then Split and Finish if the batch is to be encoded.
+//
+// Step 0 takes the usual records through all steps. Each later call takes only the unusual records
+// through one step. Records are therefore rejected in the same order as without a Run.
+type Run struct {
+	builder typed.Builder
+	// first, validator, source and frame belong to step 0. validator may be nil.
+	first     step.Func
+	validator *step.Validator
+	source    *expression.Frame
+	frame     fastpath.Frame
+	stages    []*stage
+	// working are the stages that have an instruction or a condition.
+	working []*stage
+	// writer has no columns if the run has no map, and so leaves the values as they are.
+	writer
+	// encoder and isLocal are nil unless Encode has succeeded.
+	encoder verb.Operator
+	isLocal func(*record.Record) bool
+	progress
+}
+
+// progress describes the current batch.
+type progress struct {
+	batch  *record.Batch
+	record *record.Record
+	encode bool
+	// unusual has the indexes in the batch of the records that take the general path.
+	unusual []int
+	// kept counts the records that step 0 has left in the batch, and fused those that needed no operator.
+	kept, fused int
+	// mixed is true if a record may belong to another subtask.
+	mixed bool
+}
+
+// stage is one step of a run.
+type stage struct {
+	operator verb.Operator
+	block    typed.Block
+	// condition is nil unless the step is a filter. dropped counts the usual records that it has dropped.
+	condition *typed.Register
+	dropped   int
+}
+
+// Begin starts a batch. encode may be true only if Encode has succeeded.
+func (r *Run) Begin(b *record.Batch, encode bool) {
+	r.progress = progress{batch: b, encode: encode, unusual: r.unusual[:0]}
+	for i := range r.stages {
+		r.stages[i].dropped = 0
+	}
+	for _, c := range r.columns {
+		if r.encoder == nil && !c.unparsed { // a row needs the values of ints
+			c.value.Lazy = false
+		}
+	}
+}
+
+// Fused returns the number of the batch's records that have taken the fast path.
+func (r *Run) Fused() int { return r.fused }
+
+// Step completes step n, and returns the number of its results.
+func (r *Run) Step(n int) (results int, err error) {
+	if n == 0 {
+		err = r.stages[0].operator.Process(r.batch)
+	} else {
+		err = r.general(r.stages[n].operator)
+	}
+	for i := n + 1; i < len(r.stages); i++ {
+		results += r.stages[i].dropped
+	}
+	return results + len(r.batch.Records), err
+}
+
+// Split moves the records of other subtasks to the end of others. Their values are rows.
+func (r *Run) Split(others *record.Batch) {
+	if !r.mixed {
+		return
+	}
+	r.sift(func(one []record.Record, _ bool) bool {
+		local := r.isLocal(&one[0])
+		if !local {
+			others.Records = append(others.Records, one[0])
+		}
+		return local
+	})
+}
+
+// Finish completes the step of the encoder.
+func (r *Run) Finish() error { return r.general(r.encoder) }
+
+// Apply is the step.Func of step 0.
+func (r *Run) Apply(b *record.Batch, in *record.Record) (keep bool, err error) {
+	if err := r.validator.Validate(in); err != nil {
+		return false, err
+	}
+	var ok bool
+	if key, group := in.Key, in.Group; in.Value != nil {
+		r.source.Load(in)
+		if keep, ok = r.fast(in); !ok {
+			in.Key, in.Group = key, group
+			r.frame.KeepScan()
+		}
+	}
+	if ok {
+		r.fused++
+	} else if keep, err = r.first.Apply(b, in); keep {
+		r.unusual, r.mixed = append(r.unusual, r.kept), true
+	}
+	if keep {
+		r.kept++
+	}
+	return keep, err
+}
+
+// fast takes a record through all steps. If ok is false, it has changed at most the key and the group.
+func (r *Run) fast(in *record.Record) (keep, ok bool) {
+	r.record = in
+	for _, s := range r.working {
+		switch {
+		case !s.block.Run(), s.condition != nil && s.condition.Value.Kind() != row.IsBool:
+			return false, false
+		case s.condition != nil && !s.condition.Value.Bool():
+			s.dropped++
+			return false, true
+		}
+	}
+	if r.columns == nil {
+		return true, true
+	}
+	var value []byte
+	var err error
+	if r.encode && r.isLocal(in) {
+		value, err = r.object()
+	} else {
+		r.mixed = true
+		if value = typed.Row(r.batch, &r.schema, r.registers); value != nil {
+			in.Value = value
+			return true, true
+		}
+		value, err = r.row()
+	}
+	if err == nil {
+		in.Value = format.Copy(r.batch, value)
+	}
+	return true, err == nil
+}
+
+// general gives each unusual record to op, which changes it in place or drops it.
+func (r *Run) general(op verb.Operator) (err error) {
+	if len(r.unusual) == 0 {
+		return nil
+	}
+	r.sift(func(one []record.Record, unusual bool) bool {
+		if !unusual || err != nil {
+			return true
+		}
+		r.batch.Records = one
+		err = op.Process(r.batch)
+		return len(r.batch.Records) > 0
+	})
+	return err
+}
+
+// sift removes the records for which keep is false from the batch. keep gets each record as a slice.
+func (r *Run) sift(keep func(one []record.Record, unusual bool) bool) {
+	all, pending, n := r.batch.Records, r.unusual, 0
+	r.unusual = r.unusual[:0]
+	for i := range all {
+		unusual := len(pending) > 0 && pending[0] == i
+		if unusual {
+			pending = pending[1:]
+		}
+		if !keep(all[i:i+1:i+1], unusual) {
+			continue
+		}
+		if unusual {
+			r.unusual = append(r.unusual, n)
+		}
+		all[n] = all[i]
+		n++
+	}
+	clear(all[n:])
+	r.batch.Records = all[:n]
+}

@@ -1,0 +1,136 @@
+package scalar
+
+import (
+	"bytes"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// The rules of this file give a precision that every result fits into. Sinks register schemas with
+// them, so a rule that gives a precision must never change.
+
+// intDigits is the number of digits of the largest int, and so of the largest count.
+const intDigits = 19
+
+// digits bounds the digits of a number before and after the point. The zero value is no bound.
+type digits struct {
+	known        bool
+	whole, scale int
+	// exact is true if the number is a decimal even without a decimal beside it.
+	exact bool
+}
+
+func digitsOf(t *Type) digits {
+	switch {
+	case t != nil && t.Kind == schema.Int:
+		return digits{known: true, whole: intDigits}
+	case t != nil && t.Kind == schema.Decimal && t.Precision > 0:
+		return digits{known: true, whole: max(t.Precision-t.Scale, 0), scale: max(t.Scale, 0), exact: true}
+	case t != nil && t.Quotient:
+		return digits{scale: decimal.QuotientScale}
+	}
+	return digits{}
+}
+
+func (d digits) decimal() *Type {
+	if !d.known {
+		return &Type{Kind: schema.Decimal, Quotient: d.scale >= decimal.QuotientScale}
+	}
+	scale := min(d.scale, decimal.MaxScale)
+	return &Type{Kind: schema.Decimal, Precision: max(min(d.whole, decimal.MaxDigits)+scale, 1), Scale: scale}
+}
+
+// or returns a bound for the numbers of both d and e.
+func (d digits) or(e digits) digits {
+	return digits{d.known && e.known, max(d.whole, e.whole), max(d.scale, e.scale), d.exact || e.exact}
+}
+
+// Sum returns the type of the sum of any number of decimals of type t.
+func Sum(t *Type) *Type {
+	d := digitsOf(t)
+	d.whole += intDigits
+	return d.decimal()
+}
+
+// Mean returns the type of the mean of decimals of type t.
+func Mean(t *Type) *Type {
+	d := digitsOf(t)
+	d.scale = max(d.scale, decimal.QuotientScale)
+	return d.decimal()
+}
+
+// digits returns the bound of a node whose arithmetic is decimal.
+func (r Record) digits(n Node) digits {
+	switch n := n.(type) {
+	case Opaque:
+		return r.digits(n.Syntax)
+	case Const:
+		plain, err := decimal.Parse([]byte(n.Text))
+		whole, fraction, _ := bytes.Cut(bytes.TrimLeft(plain, "-0"), []byte("."))
+		return digits{known: err == nil, whole: len(whole), scale: len(fraction)}
+	case Call:
+		return r.digitsOfCall(n)
+	}
+	return digitsOf(r.selected(n))
+}
+
+func (r Record) digitsOfAny(nodes []Node) digits {
+	d := digits{known: true}
+	for _, n := range nodes {
+		d = d.or(r.digits(n))
+	}
+	return d
+}
+
+func (r Record) digitsOfCall(c Call) (d digits) {
+	if choices := c.choices(); len(choices) > 0 {
+		return r.digitsOfAny(choices)
+	}
+	switch c.Fn {
+	case "+", "-", "*", "/", "%":
+		if d = r.digits(c.Args[0]); len(c.Args) == 2 {
+			d = arithmetic(c.Fn, d, r.digits(c.Args[1]))
+		}
+	case "expr.abs", "expr.min", "expr.max": // without a decimal, their arguments are computed as floats
+		d = r.digitsOfAny(c.Args)
+		d.known = d.known && (d.exact || d.scale == 0)
+	case "weir.decimal":
+		d = r.digitsOfAny(c.Args)
+		d.exact = true
+	case "expr.round", "weir.roundHalfEven", "expr.floor", "expr.ceil":
+		d = rounded(r.digits(c.Args[0]), c.Args[1:])
+	case "expr.int", "expr.len":
+		d = digitsOf(OfStorage(row.Int))
+	default:
+		d = digitsOf(r.selected(c))
+	}
+	return d
+}
+
+func arithmetic(operator string, a, b digits) digits {
+	d := a.or(b)
+	switch operator {
+	case "+", "-":
+		d.whole++
+	case "*":
+		d.whole, d.scale = a.whole+b.whole, a.scale+b.scale
+	case "/":
+		d.whole, d.scale = a.whole+b.scale, max(a.scale, decimal.QuotientScale)
+	case "%":
+		d.whole = min(a.whole, b.whole)
+	}
+	return d
+}
+
+// rounded returns the bound after rounding to the optional number of places. 9.99 may become 10.0.
+func rounded(d digits, places []Node) digits {
+	if d.whole, d.scale = d.whole+1, 0; len(places) == 0 {
+		return d
+	}
+	literal, _ := places[0].(Const)
+	n, err := strconv.Atoi(literal.Text)
+	return digits{known: d.known && err == nil && n >= 0, whole: d.whole, scale: min(n, decimal.MaxScale), exact: true}
+}

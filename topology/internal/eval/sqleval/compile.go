@@ -1,0 +1,192 @@
+// Package sqleval computes checked SQL expressions. Each value is null or has the row kind that
+// Storage gives for its type, and a decimal has exactly the scale of its type. Results become keys
+// and stored state, so they must never change.
+package sqleval
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Frame is the memory of an evaluation. It belongs to one goroutine.
+type Frame struct {
+	// Record is for the evaluators that Inputs returns.
+	Record any
+
+	// stack holds the arguments of the calls in progress.
+	stack  []row.Value
+	shared []function.Arg
+}
+
+// Eval computes a value. An error is a record error. Text in the result is a view into the record or
+// into memory of its own.
+type Eval func(*Frame) (row.Value, error)
+
+// Inputs returns the evaluator of a check.Field or a check.Part. Its value may be of any kind. For KEY
+// it is the text of the whole key.
+type Inputs func(*check.Expr) Eval
+
+// body computes a function from arguments that are not null.
+type body func(args []row.Value) (row.Value, error)
+
+// builder returns the evaluator of a call. An error is a mistake in a literal argument.
+type builder func(e *check.Expr, args []Eval) (Eval, error)
+
+var null row.Value
+
+// Storage returns the type of a column that holds values of type t.
+func Storage(t types.Type) row.Type {
+	switch t.Kind {
+	case types.Null, types.Row, types.Array, types.Map, types.Struct:
+		return row.Any
+	case types.Boolean:
+		return row.Bool
+	case types.Decimal:
+		return row.Decimal
+	case types.Double:
+		return row.Float
+	case types.String:
+		return row.String
+	}
+	return row.Int
+}
+
+// Compile returns the evaluator of e, which several goroutines may use.
+func Compile(e *check.Expr, inputs Inputs) (Eval, *syntax.Error) {
+	return Compiler{Inputs: inputs}.Compile(e)
+}
+
+// Compiler holds the options of a compilation.
+type Compiler struct {
+	Inputs Inputs
+	// SkipSecrets leaves secrets unread. An evaluator that needs one must then not be called.
+	SkipSecrets bool
+}
+
+// Compile is the function Compile with options.
+func (c Compiler) Compile(e *check.Expr) (Eval, *syntax.Error) {
+	switch {
+	case e.Op == check.Field || e.Op == check.Part:
+		return read(e, c.Inputs(e)), nil
+	case isCall(e, keyedHash):
+		return c.keyedHash(e)
+	case isCall(e, "IS TRUE") && isCall(e.Args[0], "AND") && !e.Constant():
+		return c.Compile(bothTrue(e))
+	case isSecret(e):
+		return nil, syntax.Errorf(e.Pos, "%v", function.ErrMisplacedSecret)
+	}
+
+	args := make([]Eval, len(e.Args))
+	for i, arg := range e.Args {
+		var err *syntax.Error
+		if args[i], err = c.Compile(arg); err != nil {
+			return nil, err
+		}
+	}
+	eval, err := builderOf(e)(e, args)
+	if err != nil {
+		return nil, syntax.Errorf(e.Pos, "%v", err)
+	}
+	if !e.Constant() {
+		return eval, nil
+	}
+	// A constant that fails is still a record error, because a CASE may never reach it.
+	v, err := eval(&Frame{})
+	return func(*Frame) (row.Value, error) { return v, err }, nil
+}
+
+func builderOf(e *check.Expr) builder {
+	switch e.Op {
+	case check.Literal:
+		return plain(func([]row.Value) (row.Value, error) { return literal(e) })
+	case check.Cast:
+		return typed(cast)
+	}
+	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested, rows, groups} {
+		if b := group[e.Name]; b != nil {
+			return b
+		}
+	}
+	return shared(e.Name)
+}
+
+func literal(e *check.Expr) (row.Value, error) {
+	switch {
+	case e.Type.Kind == types.Null:
+		return null, nil
+	case Storage(e.Type) == row.Int:
+		n, err := strconv.ParseInt(e.Name, 10, 64)
+		return row.OfInt(n), err
+	}
+	return convert(row.OfString(e.Name), e.Type)
+}
+
+// call evaluates all arguments and then b. If strict is set, a null argument gives null.
+func call(args []Eval, strict bool, b body) Eval {
+	return func(f *Frame) (row.Value, error) {
+		base, hasNull := len(f.stack), false
+		for _, arg := range args {
+			v, err := arg(f)
+			if err != nil {
+				f.stack = f.stack[:base]
+				return null, err
+			}
+			f.stack, hasNull = append(f.stack, v), hasNull || v.IsNull()
+		}
+		values := f.stack[base:]
+		if f.stack = f.stack[:base]; strict && hasNull {
+			return null, nil
+		}
+		return b(values)
+	}
+}
+
+// plain builds a function that gives null for a null argument.
+func plain(b body) builder { return typed(func(*check.Expr) body { return b }) }
+
+// typed is plain for a function that depends on the types or the literals of its call.
+func typed(of func(*check.Expr) body) builder {
+	return func(e *check.Expr, args []Eval) (Eval, error) { return call(args, true, of(e)), nil }
+}
+
+// withNulls builds a function whose body also gets null arguments.
+func withNulls(b body) builder {
+	return func(_ *check.Expr, args []Eval) (Eval, error) { return call(args, false, b), nil }
+}
+
+// then applies f to the result of arg, unless that is null.
+func then(arg Eval, f func(row.Value) (row.Value, error)) Eval {
+	return call([]Eval{arg}, true, func(v []row.Value) (row.Value, error) { return f(v[0]) })
+}
+
+// read converts an input to its type.
+func read(e *check.Expr, input Eval) Eval {
+	what := "field " + e.Name
+	if e.Op == check.Part {
+		what = e.Text
+		if e.Name == "KEY" {
+			for _, selector := range e.Args {
+				input = then(input, keyPart(selector))
+			}
+			if e.Type.IsTime() {
+				input = then(input, numberInKey)
+			}
+		}
+	}
+	return func(f *Frame) (row.Value, error) {
+		v, err := input(f)
+		if err != nil || v.IsNull() {
+			return null, err
+		}
+		if v, err = convert(v, e.Type); err != nil {
+			return null, fmt.Errorf("%s: %w", what, err)
+		}
+		return v, nil
+	}
+}

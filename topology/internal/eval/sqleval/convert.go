@@ -1,0 +1,208 @@
+package sqleval
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+func cannotRead(v row.Value, to types.Type) error {
+	return fmt.Errorf("the %s cannot be read as %s", function.TypeOf(v), to)
+}
+
+// convert reads a value of any kind but null as a type. Every integer type takes 64 bits, because sums
+// have the type of their arguments.
+func convert(v row.Value, to types.Type) (row.Value, error) {
+	switch {
+	case to.IsInteger() && v.Kind() == row.IsInt, to.Kind == types.String && v.Kind() == row.IsString:
+		return v, nil
+	case to.Kind == types.String:
+		text, err := v.AppendJSON(nil)
+		return row.OfText(text), err
+	case to.IsNested():
+		return rebuild(v, to, to, nil)
+	case v.Kind() == row.IsString:
+		v = row.OfText(bytes.TrimSpace(v.Text()))
+	}
+	switch {
+	case to.Kind == types.Boolean:
+		return toBoolean(v, to)
+	case to.IsTime():
+		return toTime(v, to)
+	case to.Kind == types.Double:
+		return toDouble(v, to)
+	}
+	exact, err := v.As(row.Decimal)
+	if err != nil {
+		return null, cannotRead(v, to)
+	}
+	if to.Kind == types.Decimal {
+		return fit(exact.Text(), to)
+	}
+	if n, whole := decimal.Int64(exact.Text()); whole {
+		return row.OfInt(n), nil
+	}
+	return null, cannotRead(v, to)
+}
+
+func toBoolean(v row.Value, to types.Type) (row.Value, error) {
+	if v.Kind() == row.IsBool || v.Kind() == row.IsInt {
+		return row.OfBool(v.Bool()), nil
+	}
+	switch strings.ToLower(string(v.Text())) {
+	case "true", "t", "yes", "y", "1":
+		return row.OfBool(true), nil
+	case "false", "f", "no", "n", "0":
+		return row.OfBool(false), nil
+	}
+	return null, cannotRead(v, to)
+}
+
+func toDouble(v row.Value, to types.Type) (row.Value, error) {
+	if v.IsNumber() {
+		return finite(v.Float())
+	}
+	f, err := strconv.ParseFloat(string(v.Text()), 64)
+	if err != nil || bytes.ContainsRune(v.Text(), '_') { // ParseFloat takes the digit separators of Go
+		return null, cannotRead(v, to)
+	}
+	return finite(f)
+}
+
+func toTime(v row.Value, to types.Type) (row.Value, error) {
+	if v.Kind() == row.IsInt {
+		if to.Kind == types.Date && v.Int() != int64(int32(v.Int())) {
+			return null, errYears
+		}
+		return timeValue(millisOf(v, to), to)
+	}
+	t, _, ok := timetext.Parse(string(v.Text()))
+	if !ok {
+		return null, cannotRead(v, to)
+	}
+	return timeValue(t.UnixMilli(), to)
+}
+
+var errNotFinite = errors.New("the DOUBLE is infinite or not a number")
+
+// finite returns a DOUBLE. Its zero has no sign, so that equal values have equal texts.
+func finite(f float64) (row.Value, error) {
+	switch {
+	case math.IsNaN(f), math.IsInf(f, 0):
+		return null, errNotFinite
+	case f == 0:
+		return row.OfFloat(0), nil
+	}
+	return row.OfFloat(f), nil
+}
+
+func doesNotFit(t types.Type) error { return fmt.Errorf("the number does not fit into %s", t) }
+
+// fit rounds a decimal to the scale of t, and checks its precision.
+func fit(digits []byte, t types.Type) (row.Value, error) {
+	whole, fraction, _ := bytes.Cut(digits, []byte("."))
+	if len(fraction) != t.Scale {
+		var err error
+		if digits, err = decimal.Round(digits, int64(t.Scale), decimal.HalfUp); err != nil {
+			return null, err
+		}
+		whole, _, _ = bytes.Cut(digits, []byte("."))
+	}
+	if len(bytes.TrimLeft(whole, "-0")) > t.WholeDigits() {
+		return null, doesNotFit(t)
+	}
+	return row.OfDecimal(digits), nil
+}
+
+func cast(e *check.Expr) body {
+	return func(args []row.Value) (row.Value, error) {
+		v, err := castValue(args[0], e.Args[0].Type, e.Type)
+		if err != nil && e.Name == "TRY_CAST" {
+			return null, nil // the meaning of TRY_CAST
+		}
+		return v, err
+	}
+}
+
+func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
+	switch {
+	case to.Kind == types.String:
+		return format(v, from)
+	case to.IsNested():
+		return rebuild(v, from, to, castValue)
+	case from.Kind == types.Boolean:
+		return convert(row.OfInt(v.Int()), to)
+	case to.IsInteger():
+		return truncate(v, to)
+	case from.IsTime():
+		v, err = timeValue(millisOf(v, from), to)
+	default:
+		v, err = convert(v, to)
+	}
+	if to.IsTimestamp() && to.Precision < 3 {
+		v = row.OfInt(floorTo(v.Int(), [...]int64{1000, 100, 10}[to.Precision]))
+	}
+	return v, err
+}
+
+// truncate casts a number or a string to an integer type.
+func truncate(v row.Value, to types.Type) (row.Value, error) {
+	n, fits := v.Int(), true
+	switch v.Kind() {
+	case row.IsInt:
+	case row.IsFloat:
+		n, fits = int64(v.Float()), v.Float() >= -0x1p63 && v.Float() < 0x1p63
+	default:
+		digits, err := decimal.Parse(bytes.TrimSpace(v.Text()))
+		if err != nil {
+			return null, cannotRead(v, to)
+		}
+		whole, _, _ := bytes.Cut(digits, []byte("."))
+		n, fits = decimal.Int64(whole)
+	}
+	if unused := 64 - to.Bits(); !fits || n<<unused>>unused != n {
+		return null, doesNotFit(to)
+	}
+	return row.OfInt(n), nil
+}
+
+// format casts to STRING.
+func format(v row.Value, from types.Type) (row.Value, error) {
+	switch {
+	case from.Kind == types.Boolean:
+		return row.OfString(strings.ToUpper(strconv.FormatBool(v.Bool()))), nil
+	case from.Kind == types.Double:
+		return row.OfString(formatDouble(v.Float())), nil
+	case from.Kind == types.Date:
+		return row.OfString(timeOf(v, from).Format(time.DateOnly)), nil
+	case from.IsTimestamp():
+		layout := strings.TrimSuffix(time.DateTime+"."+strings.Repeat("0", from.Precision), ".")
+		return row.OfString(timeOf(v, from).Format(layout)), nil
+	}
+	return convert(v, types.Of(types.String))
+}
+
+// formatDouble always writes a point, and an exponent below 0.001 and from 10,000,000.
+func formatDouble(f float64) string {
+	digits, exponent := strconv.FormatFloat(f, 'f', -1, 64), ""
+	if size := math.Abs(f); size != 0 && (size < 1e-3 || size >= 1e7) {
+		digits, exponent, _ = strings.Cut(strconv.FormatFloat(f, 'E', -1, 64), "E")
+		n, _ := strconv.Atoi(exponent) // FormatFloat wrote it
+		exponent = "E" + strconv.Itoa(n)
+	}
+	if !strings.Contains(digits, ".") {
+		digits += ".0"
+	}
+	return digits + exponent
+}

@@ -1,0 +1,140 @@
+package sqleval
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/internal/eval/intmath"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// operator is an arithmetic operator for each kind of number.
+type operator struct {
+	ints     func(a, b int64) (int64, error)
+	decimals func(a, b []byte) ([]byte, error)
+	doubles  func(a, b float64) float64
+	divides  bool
+}
+
+var minus = operator{intmath.Subtract, decimal.Subtract, func(a, b float64) float64 { return a - b }, false}
+
+var numbers = map[string]builder{
+	"+": typed(operator{intmath.Add, decimal.Add, func(a, b float64) float64 { return a + b }, false}.body),
+	"-": typed(minus.body),
+	"*": typed(operator{intmath.Multiply, decimal.Multiply, func(a, b float64) float64 { return a * b }, false}.body),
+	"/": typed(operator{divideInts, divideDecimals, func(a, b float64) float64 { return a / b }, true}.body),
+	"%": typed(operator{func(a, b int64) (int64, error) { return a % b, nil }, decimal.Remainder, math.Mod, true}.body),
+
+	"ABS": typed(abs), "SIGN": typed(sign), "ROUND": rounding(decimal.HalfUp, math.Round),
+	"FLOOR": rounding(decimal.Floor, math.Floor), "CEIL": rounding(decimal.Ceiling, math.Ceil),
+	"SQRT": ofDouble(math.Sqrt), "EXP": ofDouble(math.Exp), "LN": ofDouble(math.Log), "LOG10": ofDouble(log10),
+	"POWER": plain(func(v []row.Value) (row.Value, error) { return finite(math.Pow(v[0].Float(), v[1].Float())) }),
+}
+
+var zero = row.OfInt(0)
+
+func (o operator) body(e *check.Expr) body {
+	switch {
+	case e.Type.IsTime():
+		return shift(e)
+	case len(e.Args) == 1:
+		return func(v []row.Value) (row.Value, error) { return o.apply(zero, v[0], e.Type) }
+	}
+	return func(v []row.Value) (row.Value, error) { return o.apply(v[0], v[1], e.Type) }
+}
+
+func (o operator) apply(a, b row.Value, t types.Type) (row.Value, error) {
+	switch {
+	case o.divides && b.Order(zero) == 0:
+		return null, decimal.ErrDivisionByZero
+	case t.Kind == types.Double:
+		return finite(o.doubles(a.Float(), b.Float()))
+	case t.Kind == types.Decimal:
+		digits, err := o.decimals(digitsOf(a), digitsOf(b))
+		if err != nil {
+			return null, err
+		}
+		return fit(digits, t)
+	}
+	n, err := o.ints(a.Int(), b.Int())
+	return row.OfInt(n), err
+}
+
+func digitsOf(exact row.Value) []byte {
+	if exact.Kind() == row.IsInt {
+		return strconv.AppendInt(nil, exact.Int(), 10)
+	}
+	return exact.Text()
+}
+
+func divideInts(a, b int64) (int64, error) {
+	if b == -1 {
+		return intmath.Multiply(a, b)
+	}
+	return a / b, nil
+}
+
+// divideDecimals computes so many places that rounding again, to the scale of any type, is exact. A
+// divisor of n digits cannot give a run of more than n nines.
+func divideDecimals(a, b []byte) ([]byte, error) {
+	a, err := decimal.Round(a, 2*types.MaxPrecision+2, decimal.Down)
+	if err != nil {
+		return nil, err
+	}
+	return decimal.Divide(a, b)
+}
+
+func abs(e *check.Expr) body {
+	return func(v []row.Value) (row.Value, error) {
+		if less(v[0], zero) {
+			return minus.apply(zero, v[0], e.Type)
+		}
+		return v[0], nil
+	}
+}
+
+func sign(e *check.Expr) body {
+	return func(v []row.Value) (row.Value, error) { return convert(row.OfInt(int64(v[0].Order(zero))), e.Type) }
+}
+
+func rounding(mode decimal.Rounding, toWhole func(float64) float64) builder {
+	return typed(func(e *check.Expr) body {
+		if e.Type.IsTime() {
+			return roundTime(e)
+		}
+		return func(v []row.Value) (row.Value, error) {
+			var places int64
+			if len(v) > 1 {
+				places = v[1].Int()
+			}
+			if x := v[0]; x.Kind() == row.IsFloat {
+				// A decimal cannot hold the extremes, and they have no digit at any valid place.
+				if size := math.Abs(x.Float()); places == 0 || size < 1e-60 || size > 1e60 {
+					return finite(toWhole(x.Float()))
+				}
+			}
+			rounded, err := function.Round(v[0], places, mode)
+			if err != nil {
+				return null, err
+			}
+			return convert(rounded, e.Type)
+		}
+	})
+}
+
+func ofDouble(f func(float64) float64) builder {
+	return plain(func(v []row.Value) (row.Value, error) { return finite(f(v[0].Float())) })
+}
+
+// log10 is exact for the powers of ten, which math.Log10 is not.
+func log10(x float64) float64 {
+	y := math.Log10(x)
+	if n := math.Round(y); x > 0 && math.Pow10(int(n)) == x {
+		return n
+	}
+	return y
+}

@@ -1,0 +1,39 @@
+package sqleval
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+)
+
+// keyedHash is the only function that takes a secret.
+const keyedHash = "hmacSHA256"
+
+func isSecret(e *check.Expr) bool { return isCall(e, function.SecretEnv, function.SecretFile) }
+
+// HasSecret reports whether e calls secretEnv or secretFile.
+func HasSecret(e *check.Expr) bool { return isSecret(e) || slices.ContainsFunc(e.Args, HasSecret) }
+
+// keyedHash compiles a call of hmacSHA256, and reads its key.
+func (c Compiler) keyedHash(e *check.Expr) (Eval, *syntax.Error) {
+	message, invalid := c.Compile(e.Args[0])
+	if invalid != nil {
+		return nil, invalid
+	}
+
+	place := e.Args[1]
+	if !isSecret(place) {
+		return nil, syntax.Errorf(place.Pos, "the key must be secretEnv('NAME') or secretFile('PATH'), "+
+			"because plans and checkpoints show the text of a query")
+	}
+
+	key := fixed(null)
+	key.secret = &function.Secret{From: place.Name, Name: place.Args[0].Name, Skip: c.SkipSecrets}
+	eval, err := delegate(keyedHash, operand{eval: message}, key)
+	if err != nil {
+		return nil, syntax.Errorf(place.Pos, "%v", err)
+	}
+	return eval, nil
+}

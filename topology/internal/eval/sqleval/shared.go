@@ -1,0 +1,88 @@
+package sqleval
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// operand is an argument for package function. constant is null unless the argument is a literal.
+type operand struct {
+	eval     Eval
+	constant row.Value
+	secret   *function.Secret
+}
+
+func fixed(v row.Value) operand {
+	return operand{eval: func(*Frame) (row.Value, error) { return v, nil }, constant: v}
+}
+
+// operandsOf passes a time as epoch milliseconds.
+func operandsOf(e *check.Expr, args []Eval) (list []operand) {
+	for i, arg := range e.Args {
+		o := operand{eval: args[i]}
+		if arg.Op == check.Literal {
+			o.constant, _ = literal(arg) // the parser has checked it
+		} else if arg.Type.IsTime() {
+			o.eval = then(args[i], func(v row.Value) (row.Value, error) { return row.OfInt(millisOf(v, arg.Type)), nil })
+		}
+		list = append(list, o)
+	}
+	return list
+}
+
+// shared builds a call of a function that pipeline files have too.
+func shared(name string) builder {
+	return func(e *check.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) }
+}
+
+func bind(name string, operands []operand) (*function.Call, error) {
+	known := make([]function.Operand, len(operands))
+	for i, o := range operands {
+		known[i] = function.Operand{Constant: o.constant, Secret: o.secret}
+	}
+	return function.Find(name).Bind(known)
+}
+
+func delegate(name string, operands ...operand) (Eval, error) {
+	bound, err := bind(name, operands)
+	return func(f *Frame) (row.Value, error) {
+		base := len(f.shared)
+		defer func() { f.shared = f.shared[:base] }()
+		for _, o := range operands {
+			v, err := o.eval(f)
+			if err != nil {
+				return null, err
+			}
+			f.shared = append(f.shared, function.Arg{Value: v})
+		}
+		return bound.Apply(f.shared[base:])
+	}, err
+}
+
+func regexpExtract(e *check.Expr, args []Eval) (Eval, error) {
+	return delegate("regexExtract", extractOperands(e, args)...)
+}
+
+// extractOperands selects the whole match unless the call names a group.
+func extractOperands(e *check.Expr, args []Eval) []operand {
+	return append(operandsOf(e, args), fixed(row.OfInt(0)))[:3]
+}
+
+func regexpMatches(e *check.Expr, args []Eval) (Eval, error) {
+	bound, err := bind("regexExtract", []operand{{}, operandsOf(e, args)[1], {}})
+	return call(args, true, func(v []row.Value) (row.Value, error) {
+		match, err := bound.Apply([]function.Arg{{Value: v[0]}, {Value: v[1]}, {Value: row.OfInt(0)}})
+		return row.OfBool(!match.IsNull()), err
+	}), err
+}
+
+func regexpReplace(e *check.Expr, args []Eval) (Eval, error) {
+	operands := operandsOf(e, args)
+	operands[2] = operand{eval: then(args[2], func(v row.Value) (row.Value, error) {
+		return row.OfText(bytes.ReplaceAll(v.Text(), []byte("$"), []byte("$$"))), nil
+	})}
+	return delegate("regexReplace", operands...)
+}

@@ -1,0 +1,300 @@
+package sqleval
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/intmath"
+	fast "github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// site is a call with its registers. general computes out for any arguments.
+type site struct {
+	builder *fast.Builder
+	e       *check.Expr
+	out     *fast.Register
+	args    []*fast.Register
+	general fast.Instruction
+}
+
+// shortcut returns an instruction that handles the usual values, and calls general for the others.
+type shortcut func(site) fast.Instruction
+
+var shortcuts = map[string]shortcut{
+	"=": compareAs(false, true, false), "<>": compareAs(true, false, true),
+	"<": compareAs(true, false, false), "<=": compareAs(true, true, false),
+	">": compareAs(false, false, true), ">=": compareAs(false, true, true),
+
+	"+": calculateAs(intmath.Add, decimal.Small.Add), "-": calculateAs(intmath.Subtract, decimal.Small.Subtract),
+	"*": calculateAs(intmath.Multiply, decimal.Small.Multiply), "%": site.remainder,
+
+	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between, "IN": site.in,
+	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime,
+	"ROW": site.compose, "NAMED_ROW": site.compose, "SPLIT": site.split,
+	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract,
+	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
+}
+
+// shortcutOf returns nil if e has no shortcut.
+func shortcutOf(e *check.Expr) shortcut {
+	if e.Op == check.Cast && e.Type.IsTimestamp() && e.Type.Precision >= 3 && e.Args[0].Type.IsTimestamp() {
+		return site.keepMillis
+	}
+	return shortcuts[e.Name]
+}
+
+func isTrue(v row.Value) bool { return v.Kind() == row.IsBool && v.Bool() }
+
+func bothAre(kind row.Kind, x, y *fast.Register) bool {
+	return x.Value.Kind() == kind && y.Value.Kind() == kind
+}
+
+func (s site) isTrue() fast.Instruction {
+	x, out := s.args[0], s.out
+	return func() bool { return out.Set(row.OfBool(isTrue(x.Value)), nil) }
+}
+
+func (s site) isNull() fast.Instruction {
+	x, out := s.args[0], s.out
+	return func() bool { return out.Set(row.OfBool(x.Value.IsNull()), nil) }
+}
+
+func (s site) not() fast.Instruction {
+	x, out := s.args[0], s.out
+	return func() bool {
+		out.Value = row.OfBool(!x.Value.Bool())
+		return !x.Value.IsNull() || s.general()
+	}
+}
+
+func (s site) between() fast.Instruction {
+	x, least, most := s.args[0], s.args[1], s.args[2]
+	return func() bool {
+		s.out.Value = row.OfBool(least.Value.Int() <= x.Value.Int() && x.Value.Int() <= most.Value.Int())
+		return bothAre(row.IsInt, x, least) && most.Value.Kind() == row.IsInt || s.general()
+	}
+}
+
+// in handles ints and strings, which are equal only if they are identical.
+func (s site) in() fast.Instruction {
+	x, elements := s.args[0], s.args[1:]
+	return func() bool {
+		kind, found := x.Value.Kind(), false
+		for _, element := range elements {
+			if element.Value.Kind() != kind {
+				return s.general()
+			}
+			found = found || element.Value == x.Value
+		}
+		s.out.Value = row.OfBool(found)
+		return kind == row.IsInt || kind == row.IsString || s.general()
+	}
+}
+
+// compareAs takes the results of a comparison for less, equal and greater.
+func compareAs(holds ...bool) shortcut {
+	return func(s site) fast.Instruction {
+		x, y := s.args[0], s.args[1]
+		return fast.Compare(s.out, x, y, [3]bool(holds), func() bool {
+			order, ok := orderOf(x, y)
+			s.out.Value = row.OfBool(holds[order+1])
+			return ok || s.general()
+		})
+	}
+}
+
+func orderOf(x, y *fast.Register) (order int, ok bool) {
+	switch {
+	case bothAre(row.IsInt, x, y):
+		return cmp.Compare(x.Value.Int(), y.Value.Int()), true
+	case bothAre(row.IsString, x, y):
+		return bytes.Compare(x.Value.Text(), y.Value.Text()), true
+	}
+	a, okA := x.Small()
+	b, okB := y.Small()
+	order, ok = a.Compare(b)
+	return order, ok && okA && okB
+}
+
+func calculateAs(ints func(a, b int64) (int64, error), decimals func(a, b decimal.Small) (decimal.Small, bool)) shortcut {
+	return func(s site) fast.Instruction {
+		t := s.e.Type
+		if len(s.args) != 2 || !t.IsInteger() && t.Kind != types.Decimal {
+			return s.general
+		}
+		x, y := s.args[0], s.args[1]
+		if t.IsInteger() {
+			return func() bool {
+				n, err := ints(x.Value.Int(), y.Value.Int())
+				return bothAre(row.IsInt, x, y) && s.out.Set(row.OfInt(n), err) || s.general()
+			}
+		}
+		return func() bool {
+			a, okA := x.Small()
+			b, okB := y.Small()
+			result, ok := decimals(a, b)
+			return s.out.SetSmall(result, ok && okA && okB && result.Fits(t.Precision, t.Scale)) || s.general()
+		}
+	}
+}
+
+func (s site) remainder() fast.Instruction {
+	x, y, isInteger := s.args[0], s.args[1], s.e.Type.IsInteger()
+	return func() bool {
+		if isInteger && bothAre(row.IsInt, x, y) && y.Value.Int() != 0 {
+			return s.out.Set(row.OfInt(x.Value.Int()%y.Value.Int()), nil)
+		}
+		return s.general()
+	}
+}
+
+// isMillis reports whether v is a valid timestamp.
+func isMillis(v row.Value) bool {
+	return v.Kind() == row.IsInt && v.Int() >= firstMillis && v.Int() < endMillis
+}
+
+func (s site) fromMillis() fast.Instruction {
+	if len(s.args) != 2 || s.e.Args[1].Text != "3" {
+		return s.general
+	}
+	return s.keepMillis()
+}
+
+func (s site) keepMillis() fast.Instruction {
+	x := s.args[0]
+	return func() bool {
+		s.out.Value = x.Value
+		return isMillis(x.Value) || s.general()
+	}
+}
+
+func (s site) formatTime() fast.Instruction {
+	pattern, err := patternOf(s.e)
+	if err != nil || !s.e.Args[0].Type.IsTimestamp() {
+		return s.general
+	}
+	return s.specialize("formatTime", withZone(s.e, operand{}, pattern))
+}
+
+func (s site) regexpExtract() fast.Instruction {
+	return s.specialize("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
+}
+
+// specialize uses the special form of a function of package function, if it has one for the constants
+// among operands.
+func (s site) specialize(name string, operands []operand) fast.Instruction {
+	bound, err := bind(name, operands)
+	if err != nil {
+		return s.general
+	}
+	special := bound.Specialize()
+	if special == nil {
+		return s.general
+	}
+	return func() (ok bool) {
+		s.out.Value, ok = special(s.args[0].Value)
+		return ok || s.general()
+	}
+}
+
+// compose writes ROW or NAMED_ROW into the memory of its register.
+func (s site) compose() fast.Instruction {
+	brackets, separators, buf := "[]", ",,", s.out.Buffer()
+	if s.e.Name == "NAMED_ROW" {
+		brackets, separators = "{}", ":,"
+	}
+	write := func() bool {
+		text := append((*buf)[:0], brackets[0])
+		for i, x := range s.args {
+			var err error
+			if text, err = x.AppendJSON(text); err != nil || len(text) > maxNested {
+				return false
+			}
+			text = append(text, separators[i%2])
+		}
+		text[len(text)-1], *buf = brackets[1], text
+		return s.out.Set(row.FromJSON(text))
+	}
+	if s.e.Name == "ROW" {
+		return fast.SimpleList(s.out, s.args, write)
+	}
+	return write
+}
+
+func textAs(set func(*fast.Register, row.Value) bool) shortcut {
+	return func(s site) fast.Instruction {
+		return func() bool { return set(s.out, s.args[0].Value) || s.general() }
+	}
+}
+
+// splitIndex leaves empty texts, empty separators and missing parts to the general evaluator.
+func (s site) splitIndex() fast.Instruction {
+	x, by, n := s.args[0], s.args[1], s.args[2]
+	return s.builder.Split(x, by, n).Select(s.out, n.Value.Int(), func() bool {
+		text, separator := x.Value.Text(), by.Value.Text()
+		if len(text) == 0 || len(separator) == 0 || n.Value.IsNull() {
+			return s.general()
+		}
+		part, ok := fast.NthPart(text, separator, n.Value.Int())
+		s.out.Value = row.OfText(part)
+		return ok || s.general()
+	})
+}
+
+// maxSplit is a length of text whose array of parts is never too large.
+const maxSplit = maxNested / 16
+
+// split writes the parts of a text that needs no escape sequence into the memory of its register.
+func (s site) split() fast.Instruction {
+	x, by, buf := s.args[0], s.args[1], s.out.Buffer()
+	return func() bool {
+		rest, separator := x.Value.Text(), by.Value.Text()
+		if len(rest) == 0 || len(rest) > maxSplit || len(separator) == 0 || !lazyjson.IsPlain(rest) {
+			return s.general()
+		}
+		text := append((*buf)[:0], '[')
+		for more := true; more; {
+			var part []byte
+			part, rest, more = bytes.Cut(rest, separator)
+			text = append(append(append(text, '"'), part...), '"', ',')
+		}
+		text[len(text)-1], *buf = ']', text
+		return s.out.Set(row.FromJSON(text))
+	}
+}
+
+// isPlainArray reports whether v is an array of strings without space and escape sequences. Reading
+// it as an ARRAY<STRING> does not change it.
+func isPlainArray(v row.Value) bool {
+	if v.Kind() != row.IsJSON || len(v.Text()) > maxNested {
+		return false
+	}
+	rest := v.Text()
+	for lead := byte('['); len(rest) > 2 && rest[0] == lead && rest[1] == '"'; lead = ',' {
+		size := bytes.IndexByte(rest[2:], '"')
+		if size < 0 || !lazyjson.IsPlain(rest[2:2+size]) {
+			return false
+		}
+		rest = rest[size+3:]
+	}
+	return string(rest) == "]"
+}
+
+// countParts compiles the CARDINALITY of a call of SPLIT. It builds no array.
+func (m Emitter) countParts(split *check.Expr) *fast.Register {
+	x, by := m.Emit(split.Args[0]), m.Emit(split.Args[1])
+	return m.Builder.Emit("sql parts", func(out *fast.Register) fast.Instruction {
+		return func() bool {
+			if x.Value.IsNull() {
+				return out.Set(null, nil)
+			}
+			out.Value = row.OfInt(int64(bytes.Count(x.Value.Text(), by.Value.Text()) + 1))
+			return len(by.Value.Text()) > 0 && len(x.Value.Text()) <= maxSplit
+		}
+	}, x, by)
+}

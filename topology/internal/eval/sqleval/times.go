@@ -1,0 +1,236 @@
+package sqleval
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var times = map[string]builder{
+	"EXTRACT": extract, "YEAR": extract, "QUARTER": extract, "MONTH": extract, "WEEK": extract, "DAYOFYEAR": extract,
+	"DAYOFMONTH": extract, "DAYOFWEEK": extract, "HOUR": extract, "MINUTE": extract, "SECOND": extract,
+	"TIMESTAMPADD": typed(timestampAdd), "TIMESTAMPDIFF": typed(timestampDiff), "TO_TIMESTAMP_LTZ": fromEpoch,
+	"DATE_FORMAT": formatTime, "FROM_UNIXTIME": formatTime, "CONVERT_TZ": convertZone,
+	"TO_TIMESTAMP": orNull(parseTime), "TO_DATE": orNull(parseTime), "UNIX_TIMESTAMP": parseTime,
+	"NOW": plain(now), "TO_LOCAL": toLocal, "FROM_LOCAL": fromLocal,
+	"JSON_TIME": typed(jsonTime), "WINDOW_START": typed(windowStart),
+}
+
+// firstMillis starts the year 1, on a Monday. endMillis starts the year 10000.
+const firstMillis, endMillis = -62135596800000, 253402300800000
+
+var errYears = errors.New("the time is outside the years 1 to 9999")
+
+func millisOf(v row.Value, t types.Type) int64 {
+	if t.Kind == types.Date {
+		return v.Int() * types.Day
+	}
+	return v.Int()
+}
+
+func timeOf(v row.Value, t types.Type) time.Time { return time.UnixMilli(millisOf(v, t)).UTC() }
+
+// timeValue is the reverse of millisOf.
+func timeValue(millis int64, t types.Type) (row.Value, error) {
+	switch {
+	case millis < firstMillis, millis >= endMillis:
+		return null, errYears
+	case t.Kind == types.Date:
+		return row.OfInt(floorTo(millis, types.Day) / types.Day), nil
+	}
+	return row.OfInt(millis), nil
+}
+
+// floorTo rounds n down to a multiple of a positive step.
+func floorTo(n, step int64) int64 {
+	if n%step < 0 {
+		return n - n%step - step
+	}
+	return n - n%step
+}
+
+// addMonths keeps the day of the month, or takes the last day of a shorter month.
+func addMonths(t time.Time, n int64) time.Time {
+	moved := t.AddDate(0, int(n), 0)
+	if moved.Day() != t.Day() {
+		return moved.AddDate(0, 0, -moved.Day())
+	}
+	return moved
+}
+
+// addUnits moves a time by n units. A DATE moves by whole days only.
+func addUnits(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, error) {
+	most := int64(endMillis - firstMillis)
+	if unit.Kind == types.Months {
+		most = 12 * 10_000
+	}
+	switch {
+	case n > most/unit.Size, n < -most/unit.Size:
+		return null, errYears
+	case unit.Kind == types.Months:
+		return timeValue(addMonths(timeOf(v, t), n*unit.Size).UnixMilli(), t)
+	case t.Kind == types.Date:
+		return timeValue((v.Int()+n*unit.Size/types.Day)*types.Day, t)
+	}
+	return timeValue(v.Int()+n*unit.Size, t)
+}
+
+// shift is + or - of a time and an interval.
+func shift(e *check.Expr) body {
+	at, by, direction := 0, 1, int64(1)
+	if e.Args[0].Type.IsInterval() {
+		at, by = 1, 0
+	}
+	if e.Name == "-" {
+		direction = -1
+	}
+	unit := types.Unit{Kind: e.Args[by].Type.Kind, Size: 1}
+	return func(v []row.Value) (row.Value, error) { return addUnits(v[at], e.Type, direction*v[by].Int(), unit) }
+}
+
+func unitOf(e *check.Expr) types.Unit {
+	unit, _ := types.UnitOf(e.Name) // the checker has refused other names
+	return unit
+}
+
+func timestampAdd(e *check.Expr) body {
+	unit := unitOf(e.Args[0])
+	return func(v []row.Value) (row.Value, error) { return addUnits(v[2], e.Type, v[1].Int(), unit) }
+}
+
+func timestampDiff(e *check.Expr) body {
+	unit := unitOf(e.Args[0])
+	return func(v []row.Value) (row.Value, error) {
+		from, to := timeOf(v[1], e.Args[1].Type), timeOf(v[2], e.Args[2].Type)
+		if unit.Kind == types.Months {
+			return row.OfInt(wholeMonths(from, to) / unit.Size), nil
+		}
+		return row.OfInt((to.UnixMilli() - from.UnixMilli()) / unit.Size), nil
+	}
+}
+
+func wholeMonths(from, to time.Time) int64 {
+	if to.Before(from) {
+		return -wholeMonths(to, from)
+	}
+	n := int64(to.Year()-from.Year())*12 + int64(to.Month()-from.Month())
+	if addMonths(from, n).After(to) {
+		n--
+	}
+	return n
+}
+
+// roundTime is FLOOR or CEIL with a unit.
+func roundTime(e *check.Expr) body {
+	unit := unitOf(e.Args[1])
+	return func(v []row.Value) (row.Value, error) {
+		t := timeOf(v[0], e.Type)
+		const sunday = firstMillis - types.Day
+		millis := sunday + floorTo(t.UnixMilli()-sunday, unit.Size)
+		if unit.Kind == types.Months {
+			millis = time.Date(t.Year(), t.Month()-(t.Month()-1)%time.Month(unit.Size), 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+		}
+		floor, err := timeValue(millis, e.Type)
+		if err == nil && e.Name == "CEIL" && floor != v[0] {
+			return addUnits(floor, e.Type, 1, unit)
+		}
+		return floor, err
+	}
+}
+
+var timeParts = map[string]func(time.Time) int{
+	"YEAR": time.Time.Year, "DAYOFYEAR": time.Time.YearDay, "DOY": time.Time.YearDay, "DAYOFMONTH": time.Time.Day,
+	"DAY": time.Time.Day, "HOUR": time.Time.Hour, "MINUTE": time.Time.Minute, "SECOND": time.Time.Second,
+	"DAYOFWEEK": dayOfWeek, "DOW": dayOfWeek,
+
+	"QUARTER":     func(t time.Time) int { return int(t.Month()+2) / 3 },
+	"MONTH":       func(t time.Time) int { return int(t.Month()) },
+	"WEEK":        func(t time.Time) int { _, week := t.ISOWeek(); return week },
+	"ISOYEAR":     func(t time.Time) int { year, _ := t.ISOWeek(); return year },
+	"ISODOW":      func(t time.Time) int { return int(t.Weekday()+6)%7 + 1 },
+	"MILLISECOND": func(t time.Time) int { return t.Nanosecond() / 1e6 },
+	"EPOCH":       func(t time.Time) int { return int(t.Unix()) },
+}
+
+func dayOfWeek(t time.Time) int { return int(t.Weekday()) + 1 }
+
+func extract(e *check.Expr, args []Eval) (Eval, error) {
+	name, last := e.Name, len(args)-1
+	if last > 0 {
+		name = e.Args[0].Name
+	}
+	part := timeParts[name]
+	if part == nil {
+		return nil, fmt.Errorf("EXTRACT has no part %.40s, expected %s", name, strings.Join(slices.Sorted(maps.Keys(timeParts)), ", "))
+	}
+	return then(args[last], func(v row.Value) (row.Value, error) {
+		return row.OfInt(int64(part(timeOf(v, e.Args[last].Type)))), nil
+	}), nil
+}
+
+func fromEpoch(e *check.Expr, args []Eval) (Eval, error) {
+	places, factor := int64(0), "1"
+	if len(args) > 1 {
+		if p := e.Args[1]; p.Text == "0" {
+			places, factor = 3, "1000"
+		} else if p.Text != "3" {
+			return nil, errors.New("TO_TIMESTAMP_LTZ takes 0 for seconds, or 3 for milliseconds")
+		}
+	}
+	return then(args[0], func(v row.Value) (row.Value, error) {
+		if v.Kind() == row.IsInt && places == 0 {
+			return timeValue(v.Int(), e.Type)
+		}
+		rounded, err := function.Round(v, places, decimal.Floor)
+		if err != nil {
+			return null, err
+		}
+		digits, err := decimal.Multiply(rounded.Text(), []byte(factor))
+		if millis, fits := decimal.Int64(digits); err == nil && fits {
+			return timeValue(millis, e.Type)
+		}
+		return null, errYears
+	}), nil
+}
+
+func jsonTime(e *check.Expr) body {
+	return func(v []row.Value) (row.Value, error) { return written(v[0], e.Args[0].Type, v[1].Text()) }
+}
+
+// written returns v with each time in it as text. separator stands between date and hour.
+func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
+	if t.IsNested() {
+		return rebuild(v, t, t, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
+	}
+	if !t.IsTime() {
+		return v, nil
+	}
+	at := timeOf(v, t)
+	text := at.AppendFormat(make([]byte, 0, 24), time.DateOnly)
+	if t.Kind != types.Date {
+		text = at.AppendFormat(append(text, separator...), "15:04:05.999")
+	}
+	if t.Kind == types.TimestampLTZ {
+		text = append(text, 'Z')
+	}
+	return row.OfText(text), nil
+}
+
+func windowStart(e *check.Expr) body {
+	return func(v []row.Value) (row.Value, error) {
+		size, offset := v[1].Int(), v[2].Int()
+		if size <= 0 {
+			return null, errors.New("the size of a window must be positive")
+		}
+		return timeValue(floorTo(millisOf(v[0], e.Args[0].Type)-offset, size)+offset, e.Type)
+	}
+}

@@ -1,0 +1,99 @@
+package typed
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// branch compiles an operand that runs only for some records.
+func (c *compiler) branch(n scalar.Node) (Block, *Register) {
+	return c.Branch(func() *Register { return c.operand(n) })
+}
+
+// nameOf returns the name under which a call with branches is shared. The text of the call tells
+// neither the values of variables nor the secrets of library calls.
+func (c *compiler) nameOf(n scalar.Call) string {
+	if len(c.variables) > 0 || len(c.Library) > 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d %t %s", slices.Index(c.inputs, c.in), c.Machine, scalar.Expr{Root: n}.Canonical())
+}
+
+func (c *compiler) logic(n scalar.Call) *Register {
+	left, decides := c.operand(n.Args[0]), n.Fn == "or"
+	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
+		rest, right := c.branch(n.Args[1])
+		if right == nil {
+			return nil
+		}
+		return c.Connect(out, left, decides, rest, right, func() bool {
+			x := left
+			if x.Value.Kind() == row.IsBool && x.Value.Bool() != decides {
+				if x = right; !rest.Run() {
+					return false
+				}
+			}
+			out.Value = row.OfBool(x.Value.Bool())
+			return x.Value.Kind() == row.IsBool
+		})
+	}, left)
+}
+
+func (c *compiler) not(x *Register) *Register {
+	return c.Emit("not", func(out *Register) Instruction {
+		return func() bool {
+			out.Value = row.OfBool(!x.Value.Bool())
+			return x.Value.Kind() == row.IsBool
+		}
+	}, x)
+}
+
+func (c *compiler) conditional(n scalar.Call) *Register {
+	condition := c.operand(n.Args[0])
+	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
+		ifTrue, yes := c.branch(n.Args[1])
+		ifFalse, no := c.branch(n.Args[2])
+		if yes == nil || no == nil {
+			return nil
+		}
+		if yes.Type == no.Type {
+			out.Type = yes.Type
+		}
+		general := func() bool {
+			block, x := ifFalse, no
+			if condition.Value.Bool() {
+				block, x = ifTrue, yes
+			}
+			return condition.Value.Kind() == row.IsBool && block.Run() && out.take(x)
+		}
+		if len(ifTrue)+len(ifFalse) == 0 {
+			return Choose(out, condition, yes, no, general)
+		}
+		return general
+	}, condition)
+}
+
+func (c *compiler) otherwise(n scalar.Call) *Register {
+	left := c.operand(n.Args[0])
+	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
+		rest, right := c.branch(n.Args[1])
+		if right == nil {
+			return nil
+		}
+		return func() bool {
+			if left.Value.IsNull() {
+				return rest.Run() && out.take(right)
+			}
+			return out.take(left)
+		}
+	}, left)
+}
+
+// take gives r the value of x, and returns true.
+func (r *Register) take(x *Register) bool {
+	r.Value, r.JSON = x.Value, x.JSON
+	return true
+}

@@ -1,0 +1,44 @@
+package typed
+
+import (
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// This file has the operations that a Code.Foreign needs besides Emit and Constant.
+
+// RecordPrefix precedes the name of an attribute that no field and no named key can hide. There is
+// also the bool RecordPrefix + "tombstone".
+const RecordPrefix = "record."
+
+// Branch returns the instructions that compile adds, for a caller that runs them only for some
+// records. No later instruction shares their registers.
+func (b *Builder) Branch(compile func() *Register) (Block, *Register) {
+	start, outer := b.mark(), b.loads
+	b.loads = nil
+	x := compile()
+	block := b.cut(start)
+	b.loads = outer
+	return block, x
+}
+
+// Buffer returns the memory for a computed text, which Release replaces.
+func (r *Register) Buffer() *[]byte { return &r.buf }
+
+// Small returns the int or the decimal in r, and reports whether r has a small one.
+func (r *Register) Small() (decimal.Small, bool) {
+	if r.Value.Kind() == row.IsInt {
+		return decimal.SmallInt(r.Value.Int())
+	}
+	ok := r.Value.Kind() == row.IsDecimal && r.parseSmall()
+	return r.small, ok
+}
+
+// SetSmall stores s if ok is true, and returns ok. An instruction must call it always or never.
+func (r *Register) SetSmall(s decimal.Small, ok bool) bool {
+	if r.small, r.hasSmall = s, ok; ok {
+		r.buf = s.Append(r.buf[:0])
+		r.Value = row.OfDecimal(r.buf)
+	}
+	return ok
+}

@@ -1,0 +1,170 @@
+package typed
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// library compiles a call of package function.
+func (c *compiler) library(bound *function.Call, operands []*Register) *Register {
+	if c.Machine && !slices.Contains([]function.Result{function.Bool, function.Int, function.String}, bound.Result) {
+		return nil
+	}
+	name := "weir." + bound.Name
+	if slices.Contains(operands, c.Constant(row.Value{})) { // nil may stand for a secret
+		name = ""
+	}
+	return c.Emit(name, func(out *Register) Instruction {
+		if bound.Result == function.String {
+			out.Type = row.String
+		}
+		args, special := make([]function.Arg, len(operands)), bound.Specialize()
+		return func() (ok bool) {
+			if special != nil {
+				if out.Value, ok = special(operands[0].Value); ok {
+					return true
+				}
+			}
+			for i, x := range operands {
+				args[i] = function.Arg{Value: x.Value}
+			}
+			return out.Set(bound.Apply(args))
+		}
+	}, operands...)
+}
+
+// builtins are the functions of expr with one argument. Each reports false for a list and an object.
+var builtins = map[string]func(out *Register, v row.Value) bool{
+	"expr.int":   toInt,
+	"expr.lower": (*Register).SetLower,
+	"expr.upper": (*Register).SetUpper,
+	"expr.trim": func(out *Register, v row.Value) bool {
+		out.Value = row.OfText(bytes.TrimSpace(v.Text()))
+		return v.Kind() == row.IsString
+	},
+}
+
+func (c *compiler) builtin(fn string, argument scalar.Node) *Register {
+	switch {
+	case fn == "expr.len":
+		return c.length(argument)
+	case fn == "expr.mean":
+		return c.mean(argument)
+	case builtins[fn] == nil:
+		return nil
+	}
+	x, apply := c.node(argument), builtins[fn]
+	return c.Emit(fn, func(out *Register) Instruction {
+		return func() bool { return apply(out, x.Value) }
+	}, x)
+}
+
+func toInt(out *Register, v row.Value) bool {
+	switch {
+	case v.Kind() == row.IsInt:
+		return out.Set(v, nil)
+	case v.Kind() == row.IsFloat && !v.HasLiteral() && math.Abs(v.Float()) < 1<<62:
+		return out.Set(row.OfInt(int64(v.Float())), nil)
+	case v.Kind() == row.IsString:
+		n, err := strconv.Atoi(string(v.Text()))
+		return out.Set(row.OfInt(int64(n)), err)
+	}
+	return false
+}
+
+// SetLower stores v in lower case, and reports whether v is a string.
+func (r *Register) SetLower(v row.Value) bool { return changeCase(r, v, 'A', bytes.ToLower) }
+
+// SetUpper stores v in upper case, and reports whether v is a string.
+func (r *Register) SetUpper(v row.Value) bool { return changeCase(r, v, 'a', bytes.ToUpper) }
+
+// changeCase flips the case of the 26 letters from first on. It calls general for a text beyond ASCII.
+func changeCase(out *Register, v row.Value, first byte, general func([]byte) []byte) bool {
+	text := append(out.buf[:0], v.Text()...)
+	for i, c := range text {
+		if c >= utf8.RuneSelf {
+			text = general(v.Text())
+			break
+		}
+		if c-first < 26 {
+			text[i] ^= 'a' - 'A'
+		}
+	}
+	out.buf, out.Value = text, row.OfText(text)
+	return v.Kind() == row.IsString
+}
+
+func (c *compiler) length(n scalar.Node) *Register {
+	if x, separator := c.split(n); x != nil {
+		return c.Emit("parts", func(out *Register) Instruction {
+			return func() bool {
+				out.Value = row.OfInt(int64(bytes.Count(x.Value.Text(), separator.Value.Text()) + 1))
+				return x.Value.Kind() == row.IsString
+			}
+		}, x, separator)
+	}
+	x := c.node(n)
+	return c.Emit("len", func(out *Register) Instruction {
+		return func() bool {
+			if x.Value.Kind() == row.IsString {
+				return out.Set(row.OfInt(int64(utf8.RuneCount(x.Value.Text()))), nil)
+			}
+			size, ok := count(x.Value)
+			out.Value = row.OfInt(size)
+			return ok
+		}
+	}, x)
+}
+
+// split compiles the arguments of split(text, "separator"). It returns nil for any other node.
+func (c *compiler) split(n scalar.Node) (text, separator *Register) {
+	if args, ok := callOf(n, "expr.split"); ok && len(args) == 2 {
+		if v, ok := literal(args[1]); ok && v.Kind() == row.IsString && len(v.Text()) > 0 {
+			return c.node(args[0]), c.Constant(v)
+		}
+	}
+	return nil, nil
+}
+
+// part compiles split(text, separator)[index]. It builds no list.
+func (c *compiler) part(text, separator *Register, index int64) *Register {
+	by, parts := separator.Value.Text(), c.Split(text, separator, c.Constant(row.OfInt(index)))
+	return c.Emit("part", func(out *Register) Instruction {
+		out.Type = row.String
+		return parts.Select(out, index, func() bool {
+			rest, skip := text.Value.Text(), index
+			if skip < 0 {
+				skip += int64(bytes.Count(rest, by) + 1)
+			}
+			part, ok := NthPart(rest, by, skip)
+			out.Value = row.OfText(part)
+			return ok && text.Value.Kind() == row.IsString
+		})
+	}, text, separator, c.Constant(row.OfInt(index)))
+}
+
+// NthPart returns part n of text, counted from 0. separator must not be empty.
+func NthPart(text, separator []byte, n int64) (part []byte, ok bool) {
+	for ; ; n-- {
+		var at int
+		if len(separator) == 1 {
+			at = bytes.IndexByte(text, separator[0])
+		} else {
+			at = bytes.Index(text, separator)
+		}
+		switch {
+		case at < 0:
+			return text, n == 0
+		case n == 0:
+			return text[:at], true
+		}
+		text = text[at+len(separator):]
+	}
+}

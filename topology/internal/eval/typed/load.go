@@ -1,0 +1,85 @@
+package typed
+
+import (
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/digits"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Load copies one field of a record into a register.
+type Load struct {
+	// Index is that of a JSON member's span, or of a row's column.
+	Index int
+	Type  row.Type
+	// Convert is optional for an Int. It returns the value of a JSON member of another kind.
+	Convert func() (row.Value, error)
+	out     *Register
+}
+
+// Loads are the fields that one instruction reads.
+type Loads []Load
+
+// Load returns the register of a field, which is shared by name as in Emit. A block reads all its
+// fields of one source with one instruction, which build returns. source must be comparable.
+func (b *Builder) Load(name string, l Load, source any, build func(*Loads) Instruction) *Register {
+	if r := b.known[name]; r != nil && name != "" {
+		return r
+	}
+	if b.loads == nil {
+		b.loads = map[any]*Loads{}
+	}
+	if b.loads[source] == nil {
+		b.loads[source] = new(Loads)
+		b.block = append(b.block, build(b.loads[source]))
+	}
+	l.out = &Register{Type: l.Type}
+	*b.loads[source] = append(*b.loads[source], l)
+	return b.remember(name, l.out)
+}
+
+// Nulls loads the fields of an absent record, and returns true.
+func (ls Loads) Nulls() bool {
+	for _, l := range ls {
+		l.out.Value, l.out.JSON = row.Value{}, nil
+	}
+	return true
+}
+
+// Members loads the members of a valid document, and reports whether each has its type.
+func (ls Loads) Members(document []byte, spans []lazyjson.Span) bool {
+	for i := range ls {
+		l := &ls[i]
+		at, out := &spans[l.Index], l.out
+		raw := document[at.Start:at.End:len(document)]
+		out.JSON = raw
+		switch isInt := at.Form == lazyjson.Digits && len(raw) <= digits.MaxKnown; {
+		case isInt && out.Lazy:
+			out.Value = row.OfDecimal(raw)
+		case isInt && (l.Type == row.Int || l.Type == row.Any):
+			out.Value = row.OfInt(digits.Known(document, int(at.Start), int(at.End)))
+		case isInt && l.Type == row.Decimal:
+			out.Value = row.OfDecimal(raw)
+			out.small, out.hasSmall = decimal.SmallInt(digits.Known(document, int(at.Start), int(at.End)))
+		case at.Form == lazyjson.PlainString && (l.Type == row.String || l.Type == row.Any):
+			out.Value = row.OfText(raw[1 : len(raw)-1])
+		case !l.decode(document, *at):
+			return false
+		}
+	}
+	return true
+}
+
+// decode loads a member of any form.
+func (l *Load) decode(document []byte, at lazyjson.Span) (ok bool) {
+	out := l.out
+	if out.hasSmall = false; l.Convert != nil {
+		out.Value, ok = row.View(out.JSON, row.Int)
+		out.JSON = nil
+		return ok || out.Set(l.Convert())
+	}
+	if out.Lazy && l.Type == row.Any {
+		out.Value, ok = row.Verbatim(out.JSON)
+	}
+	return ok || out.Decode(document, at, l.Type)
+}

@@ -1,0 +1,135 @@
+package accumulate
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/eval/textrank"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Arguments evaluates the arguments of columns. It belongs to one subtask.
+type Arguments struct {
+	columns Columns
+	frame   *expression.Frame
+	values  []row.Value
+	buf     []byte
+	// watches has an entry for each column. notices may be nil.
+	watches []textrank.Watch
+	notices *notice.Counters
+	// typed is nil if the fast path is off.
+	typed *typedArguments
+}
+
+// Bind returns the evaluator for one subtask.
+func (cs Columns) Bind(ctx *verb.Context) *Arguments {
+	cs = slices.Clone(cs)
+	for i := range cs {
+		cs[i].Argument = ctx.Program(cs[i].Argument)
+	}
+	return NewArguments(cs, ctx.Frame, ctx.Notices)
+}
+
+// NewArguments returns the evaluator of columns whose programs run in frame.
+func NewArguments(columns Columns, frame *expression.Frame, notices *notice.Counters) *Arguments {
+	a := &Arguments{
+		columns: columns, frame: frame, values: make([]row.Value, len(columns)), watches: make([]textrank.Watch, len(columns)), notices: notices,
+	}
+	a.typed = a.compileArguments()
+	return a
+}
+
+// Eval returns the argument of each column, valid until the next call. It finds every error that
+// the record can cause in Accumulators.Add.
+func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
+	a.frame.Load(r)
+	if a.typed != nil && a.typed.block.Run() {
+		return a.fromRegisters()
+	}
+	for i := range a.columns {
+		c := &a.columns[i]
+		if c.Argument == nil {
+			a.values[i] = row.OfBool(true)
+			continue
+		}
+		v, err := c.Argument.Eval(a.frame)
+		if err := a.accept(i, v, err); err != nil {
+			return nil, err
+		}
+	}
+	return a.values, nil
+}
+
+// accept checks and stores the result of the argument of column i.
+func (a *Arguments) accept(i int, v row.Value, err error) error {
+	c := &a.columns[i]
+	if err == nil {
+		err = c.Function.check(v)
+	}
+	if err == nil { // a row is made of the value later, when the record can no longer be refused
+		v, err = v.As(c.Argument.Type())
+	}
+	if err == nil && v.Kind() == row.IsDecimal && c.Argument.Type() != row.Decimal {
+		v, err = row.FromJSON(v.Text()) // only decimal columns store decimals
+	}
+	if err == nil && len(v.Text()) > 0 {
+		err = a.checkText(i, v)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.Name, err)
+	}
+	if c.Function.FoldsDistinct() {
+		v = representative(v, c.Argument.Type())
+	}
+	a.values[i] = v
+	return nil
+}
+
+// checkText checks the limits that only a value with text can exceed.
+func (a *Arguments) checkText(column int, v row.Value) (err error) {
+	switch c := &a.columns[column]; {
+	case c.Function.numeric() && v.Kind() != row.IsDecimal && !finite(v.Float()):
+		if c.Function == Sum || c.Function == Avg {
+			return ErrOverflow
+		}
+		_, err = v.Rounded()
+	case v.Kind() == row.IsString && (c.Function == Min || c.Function == Max):
+		a.watches[column].Observe(v.Text(), c.Argument.Source(), a.notices)
+	case c.Function.Collects():
+		n, _ := strconv.Atoi(c.Parameter) // Compile has checked it
+		a.buf, err = v.AppendJSON(a.buf[:0])
+		if limit := collectedBytes / max(n, 1); len(a.buf) > limit {
+			return fmt.Errorf("the value has %d bytes as JSON, and a list of %d values allows %d bytes for each; collect fewer or smaller values", len(a.buf), n, limit)
+		}
+		if err == nil && c.Function.Sorts() {
+			a.buf, _, err = AppendSortKey(a.buf[:0], v)
+		}
+	case v.Kind() == row.IsJSON && (c.Function == CountDistinct || c.Function == ApproxDistinct):
+		a.buf, err = v.AppendCanonical(a.buf[:0])
+	}
+	return err
+}
+
+// AppendDistinct appends the bytes by which a count_distinct column tells its values apart.
+func (a *Arguments) AppendDistinct(dst []byte, column int, v row.Value) ([]byte, error) {
+	return appendDistinct(dst, v, a.columns[column].Argument.Canonical())
+}
+
+// notText precedes a string that is not UTF-8. No JSON value begins with it.
+const notText = 0xff
+
+func appendDistinct(dst []byte, v row.Value, canonical bool) ([]byte, error) {
+	switch {
+	case v.Kind() == row.IsString && !utf8.Valid(v.Text()): // JSON would replace the invalid bytes
+		return append(append(dst, notText), v.Text()...), nil
+	case canonical:
+		return v.AppendCanonical(dst)
+	}
+	return v.AppendJSON(dst)
+}

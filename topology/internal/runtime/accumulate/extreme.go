@@ -1,0 +1,107 @@
+package accumulate
+
+import (
+	"bytes"
+	"cmp"
+	"strconv"
+
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Comparable returns v as min and max keep it: a float loses source text that adds no digits.
+func Comparable(v row.Value) row.Value {
+	if v.HasLiteral() && !v.Inexact() {
+		return row.OfFloat(v.Float())
+	}
+	return v
+}
+
+// The classes of values, in their order.
+const (
+	boolClass byte = iota
+	numberClass
+	stringClass
+	jsonClass
+)
+
+// AppendOrdered appends bytes that have the order of min and max: bools, numbers, strings, and then
+// lists and objects. Equal numbers such as 1.5 and 1.50 are ordered by their kind and their text. No
+// result is a prefix of another.
+func AppendOrdered(dst []byte, v row.Value) []byte {
+	switch v.Kind() {
+	case row.IsBool:
+		return append(dst, boolClass, byte(v.Int()))
+	case row.IsString:
+		return btree.AppendTerminated(append(dst, stringClass), v.Text())
+	case row.IsJSON:
+		return btree.AppendTerminated(append(dst, jsonClass), v.Text())
+	}
+	var buf [32]byte
+	digits := v.Text()
+	if v.Kind() == row.IsInt {
+		digits = strconv.AppendInt(buf[:0], v.Int(), 10)
+	}
+	dst, ok := decimal.AppendOrdered(append(dst, numberClass), digits)
+	if !ok { // a float without text, or with an exponent that makes it zero or infinite
+		digits := strconv.AppendFloat(buf[:0], v.Float(), 'e', -1, 64)
+		if !finite(v.Float()) {
+			digits = append(digits[:1], "1e1073741823"...)
+		}
+		dst, _ = decimal.AppendOrdered(dst, digits)
+	}
+	return btree.AppendTerminated(append(dst, byte(v.Kind())), v.Text())
+}
+
+// extreme implements min and max. The slot is what row.Value.PutFixed writes, and the tail is the text.
+type extreme struct {
+	greatest    bool
+	left, right []byte
+}
+
+// compare has the order of AppendOrdered.
+func (f *extreme) compare(a, b row.Value) int {
+	switch kind := a.Kind(); {
+	case kind != b.Kind():
+	case kind == row.IsInt:
+		return cmp.Compare(a.Int(), b.Int())
+	case kind == row.IsFloat && !a.HasLiteral() && !b.HasLiteral():
+		return cmp.Compare(a.Float(), b.Float())
+	case kind == row.IsString:
+		return bytes.Compare(a.Text(), b.Text())
+	}
+	f.left, f.right = AppendOrdered(f.left[:0], a), AppendOrdered(f.right[:0], b)
+	return bytes.Compare(f.left, f.right)
+}
+
+func (f *extreme) add(c *cell, v row.Value, _ []byte, _ int64) error {
+	if v = Comparable(v); v.Kind() == row.IsFloat && !v.HasLiteral() && v.Float() == 0 {
+		v = row.OfFloat(0) // the two zeros of a float are equal, so neither may win by arriving first
+	}
+	if kept := row.Fixed(c.slot, c.tail); !kept.IsNull() {
+		if order := f.compare(v, kept); order == 0 || order > 0 != f.greatest {
+			return nil
+		}
+	}
+	v.PutFixed(c.slot)
+	c.tail = v.Text()
+	return nil
+}
+
+func (f *extreme) merge(c *cell, other cell) error {
+	v, err := f.result(other)
+	if err != nil || v.IsNull() {
+		return err
+	}
+	return f.add(c, v, nil, 1)
+}
+
+func (*extreme) result(c cell) (row.Value, error) { return storedValue(c.slot, c.tail) }
+
+func storedValue(fixed, text []byte) (row.Value, error) {
+	if row.TextSize(fixed) != uint64(len(text)) {
+		return row.Value{}, errCorrupt
+	}
+	return row.Fixed(fixed, text), nil
+}

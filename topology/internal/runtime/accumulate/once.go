@@ -1,0 +1,70 @@
+package accumulate
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// firstOccurrences implements collect_once. It is a collection that keeps the earliest of the values
+// with the same JSON.
+type firstOccurrences struct {
+	collection
+	// listed has the values that a merge adds, and tells whether the new list has each so far.
+	listed map[string]bool
+}
+
+func (f *firstOccurrences) add(c *cell, v row.Value, order []byte, _ int64) (err error) {
+	if f.text, err = sortable(v).AppendJSON(f.text[:0]); err != nil {
+		return err
+	}
+	f.item = btree.AppendField(btree.AppendField(f.item[:0], order), f.text)
+	return f.merge(c, cell{tail: f.item})
+}
+
+func (f *firstOccurrences) merge(c *cell, other cell) error {
+	clear(f.listed)
+	for rest := other.tail; len(rest) > 0; {
+		it, err := firstItem(rest)
+		if err != nil {
+			return err
+		}
+		f.listed[string(it.text)], rest = false, rest[it.size:]
+	}
+	var n int64
+	f.buf = f.buf[:0]
+	for kept, added := c.tail, other.tail; len(kept)+len(added) > 0; {
+		it, keptErr := firstItem(kept)
+		next, addedErr := firstItem(added)
+		if err := cmp.Or(keptErr, addedErr); err != nil {
+			return err
+		}
+		from := &kept
+		if next.before(it) {
+			it, from = next, &added
+		}
+		if f.isFirst(it) {
+			if n++; n <= f.limit {
+				f.buf = append(f.buf, (*from)[:it.size]...)
+			}
+		}
+		*from = (*from)[it.size:]
+	}
+	if n > f.limit {
+		f.notices.Add(notice.CollectCut, n-f.limit)
+	}
+	putInt(c.slot, min(n, f.limit))
+	c.tail = f.buf
+	return nil
+}
+
+// isFirst notes a value of the current merge, and reports whether it is the first with its JSON.
+func (f *firstOccurrences) isFirst(it item) bool {
+	listed, mayRepeat := f.listed[string(it.text)]
+	if mayRepeat && !listed {
+		f.listed[string(it.text)] = true
+	}
+	return !listed
+}

@@ -1,0 +1,39 @@
+package accumulate
+
+import (
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// retype returns the cell of to that continues the cell c of from, whose argument had another type.
+// It fails if a stored value does not fit the new type. Functions that it does not list store the
+// same for all types.
+func retype(c cell, from, to *field) (cell, error) {
+	var order []byte
+	stored := from.function
+	switch f := stored.(type) {
+	case *sum:
+		if to.argument != row.Decimal && (f.average || to.argument != row.Int) {
+			return c, nil
+		}
+		stored = new(sum) // the result of avg is not its total
+	case *edge:
+		order, _, _ = btree.Cut(c.tail) // result checks the tail
+	case *extreme:
+	default:
+		return c, nil
+	}
+	v, err := stored.result(c)
+	if err == nil {
+		v, err = v.As(to.argument)
+	}
+	converted := cell{slot: make([]byte, to.end-to.start)}
+	if err != nil || v.IsNull() {
+		return converted, err
+	}
+	err = to.add(&converted, v, order, 1)
+	if _, counts := stored.(*sum); counts {
+		putInt(converted.slot, readInt(c.slot))
+	}
+	return converted, err
+}

@@ -1,0 +1,241 @@
+package accumulate
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/big"
+	"math/bits"
+	"strconv"
+
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// sum implements sum and avg of ints and floats. The slot has the number of values, the number of
+// floats among them, and the sum of the ints in 16 bytes. The tail is the exact sum of the floats.
+type sum struct {
+	average     bool
+	total, term exact
+	buf         []byte
+}
+
+// The places in the slot of sum.
+const floatsAt, highAt, lowAt, sumSize = 8, 16, 24, 32
+
+// add128 adds a number of 128 bits to the sum of the ints, or subtracts it if weight is negative.
+func add128(slot []byte, high, low, weight int64) {
+	var carry uint64
+	if weight < 0 {
+		high, low, carry = ^high, ^low, 1
+	}
+	l, carry := bits.Add64(binary.BigEndian.Uint64(slot[lowAt:]), uint64(low), carry)
+	binary.BigEndian.PutUint64(slot[lowAt:], l)
+	addInt(slot[highAt:], high+int64(carry))
+}
+
+func (f *sum) add(c *cell, v row.Value, _ []byte, weight int64) error {
+	if addInt(c.slot, weight); v.Kind() == row.IsInt {
+		add128(c.slot, v.Int()>>63, v.Int(), weight)
+		return nil
+	}
+	addInt(c.slot[floatsAt:], weight)
+	f.term.set(v)
+	return f.addTerm(c, weight)
+}
+
+func (f *sum) addTerm(c *cell, weight int64) error {
+	if _, err := f.total.load(c.tail); err != nil {
+		return err
+	}
+	f.total.add(&f.term, weight)
+	f.buf = f.total.append(f.buf[:0])
+	c.tail = f.buf
+	return nil
+}
+
+func (f *sum) merge(c *cell, other cell) error {
+	addInt(c.slot, readInt(other.slot))
+	add128(c.slot, readInt(other.slot[highAt:]), readInt(other.slot[lowAt:]), 1)
+	if len(other.tail) == 0 {
+		return nil
+	}
+	addInt(c.slot[floatsAt:], readInt(other.slot[floatsAt:]))
+	if _, err := f.term.load(other.tail); err != nil {
+		return err
+	}
+	return f.addTerm(c, 1)
+}
+
+func (f *sum) result(c cell) (row.Value, error) {
+	n, high, low := readInt(c.slot), readInt(c.slot[highAt:]), readInt(c.slot[lowAt:])
+	onlyInts, fits := readInt(c.slot[floatsAt:]) == 0, high == low>>63
+	const exactFloats = 1 << 53
+	switch {
+	case n == 0:
+		return row.Value{}, nil
+	case onlyInts && !f.average && fits:
+		return row.OfInt(low), nil
+	case onlyInts && !f.average:
+		return row.Value{}, ErrOverflow
+	case onlyInts && fits && low > -exactFloats && low < exactFloats:
+		return row.OfFloat(float64(low) / float64(n)), nil
+	case !f.average:
+		n = 1
+	}
+	if _, err := f.total.load(c.tail); err != nil {
+		return row.Value{}, err
+	}
+	f.term.set(row.OfInt(high))
+	f.term.digits.Lsh(&f.term.digits, wordBits).Add(&f.term.digits, f.term.scratch.SetUint64(uint64(low)))
+	f.total.add(&f.term, 1)
+	result, _ := f.total.quotient(big.NewInt(n), 53).Float64()
+	if !finite(result) {
+		return row.Value{}, ErrOverflow
+	}
+	return row.OfFloat(result), nil
+}
+
+// decimalSum implements sum and avg of decimals. The slot has the number of values. The tail is their
+// exact sum and a histogram of their scales, which gives the scale of the sum after a retraction.
+type decimalSum struct {
+	average     bool
+	total, term exact
+	buf, text   []byte
+	one         [binSize]byte
+}
+
+func (f *decimalSum) add(c *cell, v row.Value, _ []byte, weight int64) error {
+	addInt(c.slot, weight)
+	f.term.set(v)
+	return f.addTerm(c, appendBin(f.one[:0], int32(-f.term.exponent), weight), weight)
+}
+
+func (f *decimalSum) addTerm(c *cell, added histogram, weight int64) error {
+	scales, err := f.total.load(c.tail)
+	if err != nil || !histogram(scales).valid() || !added.valid() {
+		return errCorrupt
+	}
+	f.total.add(&f.term, weight)
+	f.buf = appendMerged(f.total.append(f.buf[:0]), scales, added)
+	c.tail = f.buf
+	return nil
+}
+
+func (f *decimalSum) merge(c *cell, other cell) error {
+	if len(other.tail) == 0 {
+		return nil
+	}
+	addInt(c.slot, readInt(other.slot))
+	scales, err := f.term.load(other.tail)
+	if err != nil {
+		return err
+	}
+	return f.addTerm(c, scales, 1)
+}
+
+func (f *decimalSum) result(c cell) (row.Value, error) {
+	n := readInt(c.slot)
+	if n == 0 {
+		return row.Value{}, nil
+	}
+	rest, err := f.total.load(c.tail)
+	scales := histogram(rest)
+	if err != nil || len(scales) == 0 || !scales.valid() {
+		return row.Value{}, errCorrupt
+	}
+	scale := int(scales.key(scales.len() - 1))
+	if scale < 0 || scale > decimal.MaxScale {
+		return row.Value{}, errCorrupt
+	}
+	f.total.rescale(-scale)
+	f.text = f.total.appendPlain(f.text[:0])
+	var digits []byte
+	if f.average {
+		digits, err = decimal.Divide(f.text, strconv.AppendInt(nil, n, 10))
+	} else {
+		digits, err = decimal.Parse(f.text)
+	}
+	if err != nil {
+		return row.Value{}, fmt.Errorf("the sum is out of range: %w", err)
+	}
+	return row.OfDecimal(digits), nil
+}
+
+// deviation implements standard deviations and variances. The slot has the number of values. The tail
+// is their exact sum and the exact sum of their squares, so that their difference loses no digits.
+type deviation struct {
+	kind                              Function
+	total, squares, term, termSquared exact
+	buf                               []byte
+}
+
+func newDeviation(kind Function, isDecimal bool) *deviation {
+	f := &deviation{kind: kind}
+	f.total.decimal, f.squares.decimal, f.term.decimal, f.termSquared.decimal = isDecimal, isDecimal, isDecimal, isDecimal
+	return f
+}
+
+func loadBoth(tail []byte, first, second *exact) error {
+	rest, err := first.load(tail)
+	if err == nil {
+		_, err = second.load(rest)
+	}
+	return err
+}
+
+func (f *deviation) add(c *cell, v row.Value, _ []byte, weight int64) error {
+	addInt(c.slot, weight)
+	f.term.set(v)
+	f.termSquared.set(v)
+	f.termSquared.square()
+	return f.addTerms(c, weight)
+}
+
+func (f *deviation) addTerms(c *cell, weight int64) error {
+	if err := loadBoth(c.tail, &f.total, &f.squares); err != nil {
+		return err
+	}
+	f.total.add(&f.term, weight)
+	f.squares.add(&f.termSquared, weight)
+	f.buf = f.squares.append(f.total.append(f.buf[:0]))
+	c.tail = f.buf
+	return nil
+}
+
+func (f *deviation) merge(c *cell, other cell) error {
+	if len(other.tail) == 0 {
+		return nil
+	}
+	addInt(c.slot, readInt(other.slot))
+	if err := loadBoth(other.tail, &f.term, &f.termSquared); err != nil {
+		return err
+	}
+	return f.addTerms(c, 1)
+}
+
+// result returns (n × Σx² − (Σx)²) / (n × (n − 1)) or its root. A population divides by n × n.
+func (f *deviation) result(c cell) (row.Value, error) {
+	count := readInt(c.slot)
+	divisor := count - 1
+	if f.kind == StddevPop || f.kind == VarPop {
+		divisor = count
+	}
+	if divisor < 1 {
+		return row.Value{}, nil
+	}
+	if err := loadBoth(c.tail, &f.total, &f.squares); err != nil {
+		return row.Value{}, err
+	}
+	n := big.NewInt(count)
+	f.squares.digits.Mul(&f.squares.digits, n)
+	f.total.square()
+	if f.squares.add(&f.total, -1); f.squares.digits.Sign() < 0 {
+		return row.Value{}, errCorrupt
+	}
+	variance := f.squares.quotient(n.Mul(n, big.NewInt(divisor)), 2*wordBits)
+	if !f.kind.isVariance() {
+		variance.Sqrt(variance)
+	}
+	result, _ := variance.Float64()
+	return row.OfFloat(result), nil
+}

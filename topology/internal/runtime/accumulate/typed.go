@@ -1,0 +1,67 @@
+package accumulate
+
+import (
+	"github.com/weirstream/weir/topology/internal/eval/fastpath"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// typedArguments computes all arguments with one block, so they share their fields and conditions.
+type typedArguments struct {
+	block     typed.Block
+	arguments []typedArgument
+}
+
+type typedArgument struct {
+	*typed.Register
+	// usual has a bit for each row.Kind whose values need neither a check nor a conversion.
+	usual uint32
+}
+
+// compileArguments returns nil if the fast path is off.
+func (a *Arguments) compileArguments() *typedArguments {
+	fast := fastpath.Of(a.frame)
+	if fast == nil {
+		return nil
+	}
+	t, b := new(typedArguments), new(typed.Builder)
+	for _, c := range a.columns {
+		argument := typedArgument{b.Constant(row.OfBool(true)), 1 << row.IsBool}
+		if c.Argument != nil {
+			argument = typedArgument{fast.Compile(b, c.Argument), c.usualKinds()}
+		}
+		t.arguments = append(t.arguments, argument)
+	}
+	t.block = b.Take()
+	return t
+}
+
+func (c Column) usualKinds() (kinds uint32) {
+	samples := []row.Value{{}, row.OfBool(true), row.OfInt(1)}
+	if c.Function == First || c.Function == Last || c.Function == CountDistinct {
+		samples = append(samples, row.OfString("a"))
+	}
+	if c.Function == First || c.Function == Last {
+		object, _ := row.Verbatim([]byte("{}"))
+		samples = append(samples, object)
+	}
+	for _, v := range samples {
+		if same, err := v.As(c.Argument.Type()); err == nil && same == v && c.Function.check(v) == nil {
+			kinds |= 1 << v.Kind()
+		}
+	}
+	return kinds
+}
+
+// fromRegisters is Eval once the block has succeeded.
+func (a *Arguments) fromRegisters() ([]row.Value, error) {
+	values := a.values[:len(a.typed.arguments)]
+	for i, argument := range a.typed.arguments {
+		if values[i] = argument.Value; argument.usual>>(argument.Value.Kind()&31)&1 == 0 {
+			if err := a.accept(i, argument.Value, nil); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return a.values, nil
+}

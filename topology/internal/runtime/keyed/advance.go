@@ -1,0 +1,145 @@
+package keyed
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/testhook/planted"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// absorbLeaves is the number of inbox leaves that one call of Advance moves.
+const absorbLeaves = 128
+
+// Advance implements verb.Timed.
+func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress, err error) {
+	o.watermark, o.bypass = w, bypass{}
+	for _, q := range [...]*queue.Queue{o.queue, o.alarms} {
+		for ; q != nil && !q.Ready() && p.Fired < absorbLeaves && err == nil; p.Fired++ {
+			err = q.Absorb()
+		}
+	}
+	if p.Fired > 0 {
+		return verb.Progress{Watermark: record.NoWatermark(), Fired: p.Fired, More: true, Buffered: o.queue.Bytes()}, err
+	}
+	spare := o.out
+	o.out, o.outBytes = b.Records, 0
+	if p.More, err = o.fireAll(b, o.queue, o.limit(w), &p.Fired, w); err == nil && !p.More && o.alarms != nil {
+		err = o.ring(b, w, &p)
+	}
+	b.Records, o.out = o.out, spare
+	if p.Fired > 0 { // the caller then resets b, once it has passed the results on
+		if o.queue.Recycle(b); o.alarms != nil {
+			o.alarms.Recycle(b)
+		}
+	}
+	p.Watermark = record.Watermark{Time: w.Time, Loading: w.Loading || p.More, Greatest: w.Greatest}
+	if next := o.queue.Next(); o.ctx.Timed || next == record.Beginning || p.More {
+		p.Watermark.Time = min(w.Time, next)
+	}
+	p.Buffered += o.queue.Bytes()
+	return p, err
+}
+
+// limit returns the time before which items are due.
+func (o *Operator) limit(w record.Watermark) int64 {
+	if planted.Is(planted.FireEarly) && w.Time < record.EndOfTime {
+		w.Time++
+	}
+	switch {
+	case o.opts.Ordered:
+		return w.Time
+	case o.opts.Holds != nil && w.Loading:
+		return record.NoTime
+	case !o.ctx.Timed: // the watermark is an estimate that follows the wall clock on a quiet topic
+		w.Time = min(w.Time, o.newest)
+	}
+	return max(w.Time, record.Beginning+1)
+}
+
+// ring fires the alarms that are due. On a stream with event time their results need a watermark.
+func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
+	if !o.ctx.Timed || w.Time >= record.MinTime {
+		p.More, err = o.fireAll(b, o.alarms, o.ctx.Now().UnixMilli()+1, &p.Fired, w)
+		if next := o.alarms.Next(); next != record.EndOfTime {
+			p.Alarm = time.UnixMilli(next)
+		}
+	}
+	p.Buffered = o.alarms.Bytes()
+	return err
+}
+
+// fireAll handles the items before limit, and reports whether it has left some for the next part.
+func (o *Operator) fireAll(b *record.Batch, q *queue.Queue, limit int64, fired *int, w record.Watermark) (more bool, err error) {
+	c := &o.call
+	c.op, c.Batch = o, b
+	defer o.due.reset()
+	for ; q.Next() < limit; *fired++ {
+		if *fired >= partItems || c.Full() || o.opts.Paused != nil && o.opts.Paused() {
+			return true, nil
+		}
+		it, err := o.due.pop(q, limit)
+		if err != nil {
+			return false, err
+		}
+		if c.Time = it.Time; q == o.alarms {
+			if c.Time = limit - 1; o.ctx.Timed {
+				c.Time = min(w.Time, record.MaxTime)
+			}
+		}
+		if err := o.fire(it); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// fire handles one item, and queues it again if the handler asks for that.
+func (o *Operator) fire(it *queue.Item) error {
+	c, d := &o.call, reader{rest: it.Value}
+	key, order := it.Parts()
+	c.Key, c.Group, c.order, c.resume = key, it.Group, order, c.resume[:0]
+	if c.emitted, c.Cursor = d.progress(); d.failed || len(order) == 0 {
+		return errCorrupt
+	}
+	before := c.emitted
+	if cause := o.handle(d.rest, it.Time); cause != nil {
+		c.emitted -= before
+		if c.cause == nil {
+			o.stored = c.Blank()
+		}
+		return o.reject(&o.stored, cause)
+	}
+	if len(c.resume) == 0 {
+		return nil
+	}
+	o.value = append(appendProgress(o.value[:0], c.emitted, c.resume), d.rest...)
+	return o.queue.Push(it.Time, it.Group, key, order, o.value)
+}
+
+// handle calls the handler for the item in o.call, which was queued for the time at. stored is the
+// value of the item after its progress.
+func (o *Operator) handle(stored []byte, at int64) (err error) {
+	defer step.Recover(&err)
+	c := &o.call
+	if c.cause = nil; c.order[0] != recordClass {
+		c.setBy = stored
+		return o.handler.Timer(c, c.order[1:])
+	}
+	if len(c.order) <= sequenceSize {
+		return step.Fatal(errCorrupt)
+	}
+	if err := readRecord(&o.stored, stored, o.ctx.Sources); err != nil {
+		return err
+	}
+	o.stored.Key, o.stored.Group = c.Key, c.Group
+	order := c.order[:len(c.order)-sequenceSize]
+	c.cause, c.Time, c.order = &o.stored, o.stored.Due(), order
+	if c.inOrder = o.opts.Ordered && at == c.Time; at == record.Beginning && !o.opts.Ordered {
+		c.order = nil
+		restoreHeldOrigin(&o.stored, order)
+	}
+	return o.handler.Record(c, &o.stored)
+}

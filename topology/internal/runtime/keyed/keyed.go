@@ -1,0 +1,238 @@
+// Package keyed runs the logic of an operator with timers, like a KeyedProcessFunction in Flink.
+//
+// An Ordered operator buffers its records in state. Once the watermark has passed, its Handler
+// receives the records and timers of each key by due time and origin, whatever their order of arrival
+// was. Any other operator passes records to its Handler on arrival.
+package keyed
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"math"
+
+	"github.com/weirstream/weir/internal/testhook/planted"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Handler is the logic of an operator. An error is a record error to which on_error applies, unless
+// it is marked by step.Fatal. The results of a call that fails are discarded, but its changes to the
+// state are not. A handler therefore evaluates expressions first.
+//
+// A handler may also implement step.Ahead. Ahead receives the records that are handled on arrival.
+// For most of the items that are about to leave the queue, it receives records with only Key and Group.
+type Handler interface {
+	// Record handles a record, which has a key and may be a tombstone.
+	Record(c *Call, r *record.Record) error
+	// Timer handles a timer or an alarm.
+	Timer(c *Call, tag []byte) error
+}
+
+// Options choose how an operator schedules its Handler.
+type Options struct {
+	// Ordered requires an input with event time.
+	Ordered bool
+	// Arrival replaces Ordered for order: arrival. The operator continues from the state of an
+	// Ordered one, and the other way round.
+	Arrival bool
+	// Holds, in an operator that is not Ordered, selects records that wait while a table is loading.
+	// They keep their order. Timers wait too.
+	Holds func(r *record.Record) bool
+	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
+	Alarms bool
+	// NewValues declares that no result is a copy of a record. Internal headers are then not buffered.
+	NewValues bool
+	// NoKey replaces the error for a record without a key.
+	NoKey error
+	// SortKey, if set, appends bytes that order the records of one key and due time before their
+	// origins do. It requires Ordered, and a verb that is not an ordering.Sorter.
+	SortKey func(dst []byte, r *record.Record) ([]byte, error)
+	// Passes declares that the handler calls Call.Pass with the value of each record, and does nothing else.
+	Passes bool
+	// Paused, if set, reports whether the handler takes nothing from the queue for now.
+	Paused func() bool
+}
+
+// The names of the tables.
+const (
+	queueTable = "queue"
+	alarmTable = "alarms"
+)
+
+// QueueTable describes the table of buffered records and timers, which every operator has. inputs
+// describe the records by their Side for "weir state", and may be omitted.
+func QueueTable(inputs ...Input) verb.TableSpec { return shownTable(queueTable, inputs) }
+
+// AlarmTable describes the table of wall-clock timers.
+func AlarmTable() verb.TableSpec { return shownTable(alarmTable, nil) }
+
+// One call of Advance handles at most partItems items, and ends once its results have partBytes.
+// partItems is above the size of a batch, so that the queue shrinks while records arrive.
+const partItems, partBytes = 4096, 1 << 20
+
+// Operator implements verb.Timed and topology.Parted.
+type Operator struct {
+	ctx       *verb.Context
+	opts      Options
+	handler   Handler
+	ahead     step.Ahead
+	validator *step.Validator
+	// alarms is nil without Options.Alarms.
+	queue, alarms *queue.Queue
+	due           lookahead
+	// watermark is the last one that Advance has received.
+	watermark record.Watermark
+	// newest is the greatest timestamp so far on a stream without event time.
+	newest int64
+	call   Call
+	stamps record.Stamps
+	bypass bypass
+	// lastDue is a time after which no buffered record is due.
+	lastDue int64
+	// out holds the results of the current batch, and outBytes is their size.
+	out      []record.Record
+	outBytes int
+	// stored is the record that a call from the queue receives. The others are scratch memory.
+	stored                      record.Record
+	order, value, origin, later []byte
+}
+
+// New returns the operator. The verb's state must include QueueTable.
+func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
+	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime}
+	o.due.handler, _ = h.(step.Ahead)
+	o.due.timers, _ = h.(TimerPrefetcher)
+	if !opts.Ordered || ctx.Presorted {
+		o.ahead = o.due.handler
+	}
+	var err error
+	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {
+		o.alarms, err = queue.Open(ctx, alarmTable)
+	}
+	if o.lastDue = record.NoTime; err == nil && o.queue.Sequenced() {
+		o.lastDue = record.EndOfTime // the times of restored records are unknown
+	}
+	if err == nil && opts.Arrival {
+		err = o.releaseBuffered()
+	}
+	return o, err
+}
+
+// Process implements verb.Operator.
+func (o *Operator) Process(b *record.Batch) error {
+	_, err := o.ProcessPart(b, math.MaxInt)
+	return err
+}
+
+// ErrPaused makes ProcessPart return the record as the first of the rest; see verb.Retrier. Only a
+// Handler that gets its records on arrival may return it.
+var ErrPaused = errors.New("the operator waits for a retry")
+
+// ProcessPart implements topology.Parted.
+func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
+	in := b.Records
+	o.out, o.outBytes = o.out[:0], 0
+	done := 0
+	for done < len(in) && o.outBytes < bytes {
+		if cause := o.arriveAll(b, in, &done, bytes); errors.Is(cause, ErrPaused) {
+			break
+		} else if cause != nil {
+			if err := o.reject(&in[done], cause); err != nil {
+				return nil, err
+			}
+			done++
+		}
+	}
+	clear(in[:done])
+	if done < len(in) {
+		b.Records, o.out = o.out, nil
+		return in[done:], nil
+	}
+	b.Records, o.out = o.out, in
+	return nil, nil
+}
+
+// arriveAll handles the records from *done on, up to the first error or until there are bytes results.
+func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, bytes int) (err error) {
+	defer step.Recover(&err)
+	for seen := 0; *done < len(in) && o.outBytes < bytes; *done++ {
+		if o.ahead != nil && *done >= seen {
+			seen = *done + o.ahead.Ahead(in[*done:])
+		}
+		if o.ctx.Presorted && o.opts.Ordered {
+			if err := o.catchUp(b, in[*done:]); err != nil {
+				return err
+			}
+		}
+		if o.bypass.active && o.opts.Passes {
+			o.passRun(b, in, done, bytes)
+		}
+		if err := o.arrive(b, &in[*done]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errNoKey = errors.New("the record has no key, and an operator with state needs one")
+
+func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
+	c := &o.call
+	c.op, c.Batch, c.cause, c.order, c.Cursor, c.emitted = o, b, r, nil, nil, 0
+	c.resume, c.inOrder = c.resume[:0], false
+	if r.Key == nil {
+		return cmp.Or(o.opts.NoKey, errNoKey)
+	}
+	if err := o.validator.Validate(r); err != nil {
+		return err
+	}
+	c.Key, c.Group, c.Time = r.Key, o.ctx.Group(r), r.Due()
+	o.newest = max(o.newest, r.Timestamp)
+	switch {
+	case o.opts.Ordered:
+		return o.arriveOrdered(r)
+	case o.holds(r):
+		return o.hold(r)
+	}
+	if err := o.handler.Record(c, r); err != nil || len(c.resume) == 0 {
+		return err
+	}
+	return o.hold(r)
+}
+
+// buffer queues the record of the call, with the progress that the call has made.
+func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
+	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
+	o.lastDue = max(o.lastDue, at)
+	if o.opts.NewValues && len(r.Headers) > 0 {
+		public := *r
+		public.Headers, r = record.PublicHeaders(r.Headers), &public
+	}
+	o.value = appendRecordHead(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
+	return o.queue.PushParts(at, o.call.Group, r.Key, o.order, o.value, r.Value)
+}
+
+// reject discards the results of the failed call and applies on_error.
+func (o *Operator) reject(r *record.Record, cause error) error {
+	kept := len(o.out) - min(int(o.call.emitted), len(o.out))
+	clear(o.out[kept:])
+	o.out = o.out[:kept]
+	return step.Refuse(o.ctx.Reject, r, cause)
+}
+
+// Barrier implements verb.Operator.
+func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
+	if planted.Is(planted.LoseTimers) {
+		return false, nil
+	}
+	if o.opts.Arrival && o.queue.Sequenced() && !o.holding() {
+		o.queue.ResetSequence()
+	}
+	if err = o.queue.Flush(); err == nil && o.alarms != nil {
+		err = o.alarms.Flush()
+	}
+	return false, err
+}

@@ -1,0 +1,72 @@
+package keyed
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// TimerPrefetcher is a Handler whose timers name their state in their tags. For the items of the
+// queue, AheadOfTimers is called instead of Ahead.
+type TimerPrefetcher interface {
+	// AheadOfTimers receives a record with Key and Group for each item. Value is the tag of a timer,
+	// and nil for any other item. keys is empty scratch memory.
+	AheadOfTimers(timers []record.Record, keys *tables.Keys)
+}
+
+// lookahead takes due items from a queue, and first shows their keys to the handler.
+type lookahead struct {
+	// handler and timers are nil unless the Handler implements them.
+	handler step.Ahead
+	timers  TimerPrefetcher
+	keys    tables.Keys
+	// shadows has a record with the key and the key group of each prepared item.
+	shadows []record.Record
+	// Of the prepared items, the handler has seen the first seen, and taken have left the queue.
+	prepared, seen, taken int
+}
+
+// pop removes the first item of q, whose time is before limit.
+func (l *lookahead) pop(q *queue.Queue, limit int64) (*queue.Item, error) {
+	if l.taken >= l.prepared {
+		if err := l.prepare(q, limit); err != nil {
+			return nil, err
+		}
+	}
+	if l.taken >= l.seen && l.seen < len(l.shadows) {
+		l.seen += l.handler.Ahead(l.shadows[l.seen:])
+	}
+	l.taken++
+	return q.Pop()
+}
+
+func (l *lookahead) prepare(q *queue.Queue, limit int64) (err error) {
+	l.reset()
+	if l.prepared, err = q.Prepare(limit); err != nil || l.handler == nil && l.timers == nil {
+		return err
+	}
+	l.shadows = slices.Grow(l.shadows, l.prepared)[:l.prepared]
+	for i := range l.shadows {
+		it, r := q.Upcoming(i), &l.shadows[i]
+		key, order := it.Parts()
+		if r.Key, r.Group = key, it.Group; l.timers != nil && len(order) > 0 && order[0] == timerClass {
+			r.Value = order[1:]
+		}
+	}
+	if l.timers != nil {
+		l.timers.AheadOfTimers(l.shadows, &l.keys)
+		l.seen = len(l.shadows)
+	}
+	return nil
+}
+
+// reset forgets the prepared items, whose keys would keep memory of the queue alive.
+func (l *lookahead) reset() {
+	for i := range l.shadows {
+		l.shadows[i].Key, l.shadows[i].Value = nil, nil
+	}
+	l.shadows, l.prepared, l.seen, l.taken = l.shadows[:0], 0, 0, 0
+}

@@ -1,0 +1,73 @@
+package keyed
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+)
+
+// Operators downstream sort results by due time and then by origin; see record.Stamp. The origin of
+// a result begins with one of the bytes below, and ends with the key of the call and the number of
+// the result within that call. It needs no stored counter, because it names the cause.
+//
+// The results of one key sort in the order in which they were emitted. That also holds after an
+// upgrade: the origins that earlier releases have stored begin with the key, and no text begins
+// with one of these bytes.
+const (
+	// byRecord is followed by the origin of the record.
+	byRecord byte = 0xfd + iota
+	// byTimer is followed by the key, the time, the class and the tag of the timer.
+	byTimer
+	// byRecordTimer is followed by the due time and the origin of the record that called SetRecordTimer.
+	byRecordTimer
+)
+
+// Origin appends the origin of the record of the call. It orders records of the same due time.
+func (c *Call) Origin(dst []byte) []byte {
+	if c.order == nil {
+		return c.cause.AppendOrigin(dst, c.op.ctx.Sources)
+	}
+	return append(dst, c.order[1:]...)
+}
+
+// stamp returns the stamp of the next result, or nil if the result needs none.
+func (c *Call) stamp(timestamp, due int64) *record.Stamp {
+	switch o := c.op; {
+	case o.ctx.Stamps && o.ctx.LendsStamps:
+		return c.Batch.LendStamp(due, c.appendResultOrigin(c.Batch.Alloc(c.resultOriginBound())[:0]))
+	case o.ctx.Stamps:
+		o.origin = c.appendResultOrigin(o.origin[:0])
+		return o.stamps.New(due, o.origin)
+	case o.ctx.Timed && due > timestamp: // the verb behind an order stage may read the due time
+		return o.stamps.New(due, nil)
+	}
+	return nil
+}
+
+// resultOriginBound returns the most bytes that appendResultOrigin adds.
+func (c *Call) resultOriginBound() int {
+	terminated := func(text []byte) int { return 2*len(text) + 2 }
+	size := 1 + terminated(c.Key) + 4
+	switch {
+	case c.cause == nil:
+		return size + max(len(c.setBy), 8+terminated(c.order))
+	case c.order == nil:
+		return size + c.cause.OriginSize(c.op.ctx.Sources)
+	}
+	return size + len(c.order)
+}
+
+// appendResultOrigin appends the origin of the next result.
+func (c *Call) appendResultOrigin(b []byte) []byte {
+	switch {
+	case c.cause != nil:
+		b = btree.AppendTerminated(c.Origin(append(b, byRecord)), c.Key)
+	case len(c.setBy) > 0:
+		b = btree.AppendTerminated(append(append(b, byRecordTimer), c.setBy...), c.Key)
+	default:
+		b = record.AppendTime(btree.AppendTerminated(append(b, byTimer), c.Key), c.Time)
+		b = btree.AppendTerminated(b, c.order)
+	}
+	return binary.BigEndian.AppendUint32(b, c.emitted)
+}

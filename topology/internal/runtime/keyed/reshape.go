@@ -1,0 +1,142 @@
+package keyed
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Reshaping gives stored rows the columns that their stream has now. It matches columns by name.
+type Reshaping struct {
+	// To describes the results.
+	To Values
+	// Added, Removed and Retyped name the columns that differ. An added column is null.
+	Added, Removed, Retyped []string
+	// Checked names those of Retyped whose new type cannot hold every value of the old one.
+	Checked []string
+
+	same bool
+	// sources has the index in from for each column of to, or -1.
+	sources []int
+	// A column that stays of type any is a string in from and to, so that its bytes are copied.
+	from, to row.Schema
+}
+
+// NewReshaping returns the conversion from stored values to those of now. It reports false if the
+// formats differ, or if the values of a column cannot have its new type.
+func NewReshaping(stored, now Values) (*Reshaping, bool) {
+	r := &Reshaping{To: now, same: slices.Equal(stored.Columns, now.Columns)}
+	if r.same || stored.Format != now.Format {
+		return r, stored.Format == now.Format
+	}
+	r.from, r.to = stored.Writer().schema, now.Writer().schema
+	for i := range r.to.Columns {
+		is := &r.to.Columns[i]
+		source := r.from.Index(is.Name)
+		if r.sources = append(r.sources, source); source < 0 {
+			r.Added = append(r.Added, is.Name)
+		} else if !r.match(&r.from.Columns[source], is) {
+			return nil, false
+		}
+	}
+	for _, was := range r.from.Columns {
+		if r.to.Index(was.Name) < 0 {
+			r.Removed = append(r.Removed, was.Name)
+		}
+	}
+	return r, true
+}
+
+// match notes how a column converts, and reports whether it does. A decimal never becomes a float
+// or an int, because digits would be lost.
+func (r *Reshaping) match(was, is *row.Column) bool {
+	switch {
+	case was.Type == is.Type:
+		if is.Type == row.Any {
+			was.Type, is.Type = row.String, row.String
+		}
+		return true
+	case is.Type == row.Any, was.Type == row.Int && (is.Type == row.Float || is.Type == row.Decimal):
+	case was.Type == row.Any, is.Type == row.Decimal && (was.Type == row.Float || was.Type == row.String):
+		r.Checked = append(r.Checked, is.Name)
+	default:
+		return false
+	}
+	r.Retyped = append(r.Retyped, is.Name)
+	return true
+}
+
+// Changes reports whether the stored values need the conversion.
+func (r *Reshaping) Changes() bool { return !r.same }
+
+// Row converts a row, and returns nil for nil. The result has the bytes that an operator would make
+// of the same values, because tables compare rows by their bytes.
+func (r *Reshaping) Row(stored []byte) (_ []byte, err error) {
+	if r.same || stored == nil {
+		return stored, nil
+	}
+	values := make([]row.Value, len(r.sources))
+	for i, source := range r.sources {
+		if source < 0 {
+			continue
+		}
+		if values[i], err = r.from.Get(stored, source); err != nil {
+			return nil, err
+		}
+	}
+	return r.to.Append(nil, values)
+}
+
+// Change converts both rows of a change of a table.
+func (r *Reshaping) Change(stored []byte) ([]byte, error) {
+	before, after, err := change.Rows(stored)
+	if err == nil {
+		before, err = r.Row(before)
+	}
+	if err == nil {
+		after, err = r.Row(after)
+	}
+	return change.Append(nil, before, after), err
+}
+
+// AppendObject converts a row that Values.AppendJSON has written.
+func (r *Reshaping) AppendObject(dst, stored []byte) ([]byte, error) {
+	members := make([][]byte, len(r.to.Columns))
+	err := lazyjson.Members(stored, func(name, value []byte) error {
+		if i := r.to.Index(string(name)); i >= 0 {
+			members[i] = value
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	lead := byte('{')
+	for i, c := range r.to.Columns {
+		dst, lead = append(lazyjson.AppendQuoted(append(dst, lead), []byte(c.Name)), ':'), ','
+		if dst, err = r.appendMember(dst, c, members[i]); err != nil {
+			return nil, fmt.Errorf("%s: %w", c.Name, err)
+		}
+	}
+	return append(dst, '}'), nil
+}
+
+func (r *Reshaping) appendMember(dst []byte, c row.Column, text []byte) ([]byte, error) {
+	switch {
+	case text == nil:
+		return append(dst, "null"...), nil
+	case !slices.Contains(r.Retyped, c.Name):
+		return append(dst, text...), nil
+	}
+	v, err := row.FromJSON(text)
+	if err == nil {
+		v, err = v.As(c.Type)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v.AppendJSON(dst)
+}

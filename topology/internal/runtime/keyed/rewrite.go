@@ -1,0 +1,80 @@
+package keyed
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Reshaper is a verb.State that continues when the columns of its input change. Weir calls both
+// methods on the stored state, with one element for each input.
+type Reshaper interface {
+	// Reshaped describes the state after the migration. It returns nil if the rows cannot be converted.
+	Reshaped(inputs []*Reshaping) verb.State
+	// Reshape returns the migration that converts all stored rows.
+	Reshape(inputs []*Reshaping) verb.Migration
+}
+
+// Rewrite returns the new value of a stored record, which has no key and is not a tombstone.
+type Rewrite func(r *record.Record) ([]byte, error)
+
+// Records returns the Rewrite for records that hold rows or, with changes, the changes of a table.
+func (r *Reshaping) Records(changes bool) Rewrite {
+	return func(stored *record.Record) ([]byte, error) {
+		if changes {
+			return r.Change(stored.Value)
+		}
+		return r.Row(stored.Value)
+	}
+}
+
+// Migration returns a migration that rewrites the records in QueueTable. other returns the new value
+// of an entry in any other table. If other is nil, those entries stay unchanged.
+func (f Rewrite) Migration(other func(verb.Entry) ([]byte, error)) verb.Migration {
+	buffered := queue.NewRewriter(queueTable, f.item)
+	return verb.Migration{Finish: buffered.Finish, Value: func(e verb.Entry) ([]byte, bool, error) {
+		switch {
+		case e.Table == queueTable:
+			return buffered.Value(e)
+		case other == nil:
+			return e.Value, true, nil
+		}
+		value, err := other(e)
+		if err != nil {
+			return nil, false, fmt.Errorf("a stored row: %w", err)
+		}
+		return value, true, nil
+	}}
+}
+
+// item returns the new value of a buffered record or a timer.
+func (f Rewrite) item(it queue.Item) ([]byte, error) {
+	key, order := it.Parts()
+	d := reader{rest: it.Value}
+	if d.progress(); d.failed || len(order) == 0 {
+		return nil, errCorrupt
+	}
+	if order[0] != recordClass {
+		return it.Value, nil
+	}
+	value, err := f.Stored(it.Value, len(it.Value)-len(d.rest))
+	if err != nil {
+		return nil, fmt.Errorf("a buffered row of key %q: %w", key, err)
+	}
+	return value, nil
+}
+
+// Stored rewrites bytes that end with a result of AppendRecord, which begins at start. It skips a
+// tombstone and a partial result.
+func (f Rewrite) Stored(stored []byte, start int) ([]byte, error) {
+	r, err := ReadRecord(stored[start:], nil)
+	if err != nil || r.Value == nil || r.Side == record.PartialSide {
+		return stored, err
+	}
+	head := stored[:len(stored)-len(appendOptional(nil, r.Value))]
+	value, err := f(&r)
+	return appendOptional(slices.Clip(head), value), err
+}

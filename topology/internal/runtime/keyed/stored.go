@@ -1,0 +1,199 @@
+package keyed
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// The order of an item in the queue begins with its class. For a record, the origin and a sequence
+// number of eight bytes follow. For a timer or an alarm, the tag follows. held.go
+// describes the order of a held record.
+const (
+	recordClass byte = iota
+	timerClass
+	alarmClass
+)
+
+const sequenceSize = 8
+
+var errCorrupt = errors.New("a buffered record or timer in the state is corrupt")
+
+// appendProgress appends the beginning of an item's value: the number of results so far and the
+// cursor. A timer that was never resumed has an empty value instead, unless SetRecordTimer has set it.
+func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
+	return btree.AppendField(binary.AppendUvarint(dst, uint64(emitted)), cursor)
+}
+
+// AppendRecord appends r without its key and its origin. The source is stored by name, because a
+// changed pipeline may number its sources differently.
+//
+// Internal headers follow the name and endOfName, in the same field. An earlier release would write
+// them to topics if it found them among the headers. It takes that field for the name of a source
+// that is gone, and processes the record without them.
+func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
+	return append(appendRecordHead(dst, r, sources), r.Value...)
+}
+
+// appendRecordHead is AppendRecord without the bytes of the value, which come last.
+func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
+	var source string
+	if r.Source >= 0 {
+		source = sources[r.Source]
+	}
+	headers := record.PublicHeaders(r.Headers)
+	if len(headers) == len(r.Headers) {
+		dst = append(binary.AppendUvarint(dst, uint64(len(source))), source...)
+	} else {
+		dst = btree.AppendField(dst, appendInternal(append([]byte(source), endOfName), r.Headers))
+	}
+	numbers := &[...]int64{r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(headers))}
+	dst = slices.Grow(dst, len(numbers)*binary.MaxVarintLen64)
+	dst = dst[:len(dst)+putVarints(dst[len(dst):cap(dst)], numbers)]
+	for _, h := range headers {
+		dst = appendOptional(appendOptional(dst, h.Key), h.Value)
+	}
+	if r.Value == nil {
+		return append(dst, 0)
+	}
+	return binary.AppendUvarint(dst, uint64(len(r.Value))+1)
+}
+
+// endOfName is a byte that the name of no source has.
+const endOfName = 0
+
+func appendInternal(dst []byte, headers []record.Header) []byte {
+	for _, h := range headers {
+		if h.Internal() {
+			dst = appendOptional(appendOptional(dst, h.Key), h.Value)
+		}
+	}
+	return dst
+}
+
+func appendOptional(dst, b []byte) []byte {
+	if b == nil {
+		return append(dst, 0)
+	}
+	return append(binary.AppendUvarint(dst, uint64(len(b))+1), b...)
+}
+
+// ReadRecord returns what AppendRecord wrote, with views into stored. The record has no key. Its
+// source is -1 if the name is not among sources. The error is marked by step.Fatal.
+func ReadRecord(stored []byte, sources []string) (r record.Record, err error) {
+	r.Group = record.NoGroup
+	err = readRecord(&r, stored, sources)
+	return r, err
+}
+
+// ReadValue returns only the timestamp and the value of the result of ReadRecord.
+func ReadValue(stored []byte) (timestamp int64, value []byte, err error) {
+	_, rest, ok := btree.Cut(stored)
+	var numbers [6]int64
+	n := readVarints(&numbers, rest)
+	if !ok || n < 0 {
+		return 0, nil, step.Fatal(errCorrupt)
+	}
+	d := reader{rest: rest[n:]}
+	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
+		_, _ = d.optional(), d.optional()
+	}
+	if value = d.optional(); d.failed || len(d.rest) > 0 {
+		return 0, nil, step.Fatal(errCorrupt)
+	}
+	return numbers[0], value, nil
+}
+
+// readRecord is ReadRecord for an existing record. It sets all fields but Key and Group.
+func readRecord(r *record.Record, stored []byte, sources []string) error {
+	field, rest, ok := btree.Cut(stored)
+	var numbers [6]int64
+	n := readVarints(&numbers, rest)
+	if !ok || n < 0 {
+		return step.Fatal(errCorrupt)
+	}
+	d, internal := reader{rest: rest[n:]}, reader{}
+	if r.Source = indexOf(sources, field); r.Source < 0 {
+		field, internal.rest, _ = bytes.Cut(field, []byte{endOfName})
+		r.Source = indexOf(sources, field)
+	}
+	r.Timestamp, r.Stamp, r.Headers = numbers[0], nil, nil
+	if delay := numbers[1]; delay != 0 {
+		r.Stamp = &record.Stamp{Due: r.Timestamp + delay}
+	}
+	r.Partition, r.Offset, r.Side = int32(numbers[2]), numbers[3], uint8(numbers[4])
+	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
+		r.Headers = append(r.Headers, record.Header{Key: d.optional(), Value: d.optional()})
+	}
+	for len(internal.rest) > 0 {
+		r.Headers = append(r.Headers, record.Header{Key: internal.optional(), Value: internal.optional()})
+	}
+	if r.Value = d.optional(); d.failed || internal.failed || len(d.rest) > 0 {
+		return step.Fatal(errCorrupt)
+	}
+	return nil
+}
+
+func indexOf(sources []string, name []byte) int32 {
+	return int32(slices.IndexFunc(sources, func(source string) bool { return source == string(name) }))
+}
+
+// reader decodes fields. After a field that is cut short, failed is true and all results are zero.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (d *reader) uvarint() uint64 {
+	v, n := binary.Uvarint(d.rest)
+	if n <= 0 {
+		d.rest, d.failed = nil, true
+		return 0
+	}
+	d.rest = d.rest[n:]
+	return v
+}
+
+func (d *reader) bytes(n uint64) []byte {
+	if n > uint64(len(d.rest)) {
+		d.rest, d.failed = nil, true
+		return nil
+	}
+	b := d.rest[:n:n]
+	d.rest = d.rest[n:]
+	return b
+}
+
+func (d *reader) optional() []byte {
+	if n := d.uvarint(); n > 0 {
+		return d.bytes(n - 1)
+	}
+	return nil
+}
+
+// source reads the first field of a record, and returns the name in it.
+func (d *reader) source() []byte {
+	name, _, _ := bytes.Cut(d.bytes(d.uvarint()), []byte{endOfName})
+	return name
+}
+
+// progress reads what appendProgress wrote.
+func (d *reader) progress() (emitted uint32, cursor []byte) {
+	if len(d.rest) == 0 {
+		return 0, nil
+	}
+	if len(d.rest) >= 2 && d.rest[0]|d.rest[1] == 0 { // the item was never resumed
+		d.rest = d.rest[2:]
+		return 0, nil
+	}
+	emitted = uint32(d.uvarint())
+	if n := d.uvarint(); n > 0 {
+		cursor = d.bytes(n)
+	}
+	return emitted, cursor
+}

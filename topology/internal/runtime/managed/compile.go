@@ -1,0 +1,32 @@
+package managed
+
+import (
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Options returns the options of a verb that runs a function. It shares ttl and ttl_time with aggregate.
+func Options(aggregate *verb.Verb) []verb.Property {
+	branches := verb.Property{
+		Name: "branches", Form: verb.Strings, Changeable: true,
+		Doc: "Names of the further outputs to which a function may send results. Operators and sinks read one with from: OPERATOR.BRANCH.",
+	}
+	return []verb.Property{branches, *args.Property(aggregate.Options, "ttl"), *args.Property(aggregate.Options, "ttl_time")}
+}
+
+// Compile reads Options and describes the operator, except for its New. Checkpoints store the name of
+// the function, so it must never change.
+func Compile(c *verb.Compiler, function string) (verb.Compiled, *State) {
+	compiled := verb.Compiled{
+		Output:   &verb.Output{Format: format.JSON, Origin: &verb.Origin{Means: "value of " + function}},
+		KeyMeans: "key of " + function, Branches: c.Args.Get("branches").Items, UsesIDs: true,
+	}
+	state := NewState(c)
+	if c.HasKey {
+		compiled.State, compiled.Time = state, state.TimeUse()
+	} else if state.TTL != 0 {
+		c.Errorf(c.Args.Get("ttl"), "has no effect without key, because the function then has no state")
+	}
+	return compiled, state
+}

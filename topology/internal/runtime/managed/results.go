@@ -1,0 +1,74 @@
+package managed
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Branches are the declared branches of an operator.
+type Branches []verb.Arg
+
+// side returns record.Record.Side for a branch, and reports whether the branch is declared.
+func (b Branches) side(name string) (uint8, bool) {
+	if name == "" {
+		return 0, true
+	}
+	i := slices.IndexFunc(b, func(a verb.Arg) bool { return a.Text == name })
+	return uint8(i + 1), i >= 0
+}
+
+// Check returns an error if the results of an invocation exceed a limit or name an unknown branch.
+func (b Branches) Check(results []invoke.Result) error {
+	size := 0
+	for i := range results {
+		r := &results[i]
+		if _, ok := b.side(r.To); !ok {
+			return fmt.Errorf("a result goes to the branch %.80q, which the operator does not list in branches", r.To)
+		}
+		size += len(r.Key) + len(r.Value)
+		for _, h := range r.Headers {
+			size += len(h.Key) + len(h.Value)
+		}
+	}
+	if len(results) > invoke.MaxResults || size > invoke.MaxResultBytes {
+		return fmt.Errorf("the results of one event exceed the limit of %d records or %d bytes", invoke.MaxResults, invoke.MaxResultBytes)
+	}
+	return nil
+}
+
+// Emit is Record for an operator with key. The result gets the due time of c, so that the result of a
+// late record is not late.
+func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Result) {
+	r := b.Record(c.Batch, cause, result)
+	r.Timestamp = c.Time
+	c.EmitTo(r.Side, r)
+}
+
+// Record returns a checked result as a record in the memory of batch. The record inherits from cause.
+func (b Branches) Record(batch *record.Batch, cause *record.Record, result *invoke.Result) record.Record {
+	r := *cause
+	r.Side, _ = b.side(result.To)
+	if r.Value = nil; result.Value != nil {
+		r.Value = format.Copy(batch, result.Value)
+	}
+	if result.Key != nil {
+		r.Key, r.Group = format.Copy(batch, result.Key), record.NoGroup
+	}
+	if len(result.Headers) == 0 {
+		return r
+	}
+	r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), func(h record.Header) bool {
+		return slices.ContainsFunc(result.Headers, func(other record.Header) bool { return bytes.Equal(h.Key, other.Key) })
+	})
+	for _, h := range result.Headers {
+		r.Headers = append(r.Headers, record.Header{Key: format.Copy(batch, h.Key), Value: format.Copy(batch, h.Value)})
+	}
+	return r
+}

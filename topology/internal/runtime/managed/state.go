@@ -1,0 +1,122 @@
+// Package managed keeps the state and the timers of a user's function, and turns its results into
+// records. It does not invoke the function, so it serves any way of doing that.
+package managed
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// State is the verb.State of an operator that runs a function. The type entry describes the bytes.
+type State struct {
+	Form int `json:"form"`
+	// Timed is true if timers run on event time, and false if they run on the wall clock.
+	Timed bool `json:"timed"`
+	// Buffered describes the records that wait for the watermark. It is zero unless Timed is true.
+	Buffered keyed.Values `json:"buffered,omitzero"`
+	// TTL is in milliseconds, and 0 if state never expires. ProcessingTTL selects the wall clock.
+	TTL           int64 `json:"ttl,omitempty"`
+	ProcessingTTL bool  `json:"processing_ttl,omitempty"`
+}
+
+const keysTable = "keys"
+
+// NewState describes the state of an operator, whose options ttl and ttl_time it reads.
+func NewState(c *verb.Compiler) *State {
+	s := &State{Form: 1, Timed: c.In.Timed}
+	if s.Timed {
+		s.Buffered = keyed.ValuesOf(&c.In)
+	}
+	switch ttl, by := c.Args.Get("ttl"), c.Args.Get("ttl_time"); {
+	case ttl.Given():
+		s.TTL, s.ProcessingTTL = c.Duration(ttl, time.Second).Milliseconds(), by.Text == "processing"
+	case by.Given():
+		c.Errorf(by, "has no effect without ttl")
+	}
+	return s
+}
+
+// TimeUse returns verb.Compiled.Time.
+func (s *State) TimeUse() verb.TimeUse {
+	if s.ttlClock() == eventTTL {
+		return verb.OnArrivalWithExpiry
+	}
+	return verb.OnArrival
+}
+
+// StoresRecords reports whether records wait in the state for the watermark.
+func (s *State) StoresRecords() bool { return s.Timed }
+
+// Options returns the options of the keyed operator.
+func (s *State) Options() keyed.Options {
+	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true}
+}
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	queue, alarms := keyed.QueueTable(keyed.Input{Values: s.Buffered}), keyed.AlarmTable()
+	queue.Hidden, alarms.Hidden = !s.Timed, true // the entry of a key shows its timers
+	return []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render, Main: true}}
+}
+
+// render returns {"state":VALUE,"timers":{NAME:TIME}}, without timers if there are none.
+func render(stored verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	var e entry
+	if err := e.decode(stored.Value); err != nil || e.state == nil && len(e.timers) == 0 {
+		return verb.Rendered{}, err
+	}
+	text, err := keyed.Values{Format: "json"}.AppendJSON([]byte(`{"state":`), e.state)
+	if err != nil {
+		return verb.Rendered{}, err
+	}
+	lead := `,"timers":{`
+	for _, t := range e.timers {
+		text = fmt.Appendf(lazyjson.AppendQuoted(append(text, lead...), []byte(t.name)), ":%q", eventtime.Format(t.at))
+		lead = ","
+	}
+	if len(e.timers) > 0 {
+		text = append(text, '}')
+	}
+	return verb.Rendered{JSON: append(text, '}')}, nil
+}
+
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	reshaped := *s
+	if s.Timed {
+		reshaped.Buffered = inputs[0].To
+	}
+	return &reshaped
+}
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	return inputs[0].Records(false).Migration(nil)
+}
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != s.Form:
+		return verb.Comparison{Refusal: verb.UnknownFormat}
+	case was.Timed && !s.Timed:
+		return verb.Comparison{Refusal: "its timers ran on event time and would now run on the wall clock"}
+	case !was.Timed && s.Timed:
+		return verb.Comparison{Refusal: "its timers ran on the wall clock and would now run on event time"}
+	case was.Buffered.String() != s.Buffered.String():
+		return verb.Comparison{Refusal: "it buffers " + was.Buffered.String() + ", and its input now has " + s.Buffered.String()}
+	case s.TTL != 0 && was.ttlClock() != s.ttlClock():
+		return verb.Comparison{Notes: []string{"its state is restored, and the new ttl applies to a key from its next record on"}}
+	}
+	return verb.Comparison{}
+}

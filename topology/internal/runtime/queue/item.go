@@ -1,0 +1,87 @@
+package queue
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+)
+
+// Item is an element of a queue. The items of a record key leave the queue in the order of their
+// times and then of their Order. An item replaces one that equals it in these three.
+type Item struct {
+	Time  int64
+	Group record.KeyGroup
+	// sort is the stored key: the time, the record key with its length in front, and the order.
+	sort  []byte
+	Value []byte
+}
+
+const timeSize = 8
+
+// Parts returns the record key and the order that the item was pushed with.
+func (it *Item) Parts() (key, order []byte) {
+	key, order, _ = btree.Cut(it.sort[timeSize:]) // itemOf has checked it
+	return key, order
+}
+
+func (it *Item) size() int64 { return int64(len(it.sort) + len(it.Value)) }
+
+func itemOf(group record.KeyGroup, e btree.Entry) (Item, error) {
+	if len(e.Key) < timeSize {
+		return Item{}, btree.ErrCorrupt
+	}
+	if _, _, ok := btree.Cut(e.Key[timeSize:]); !ok {
+		return Item{}, btree.ErrCorrupt
+	}
+	return Item{Time: record.ReadTime(e.Key), Group: group, sort: e.Key, Value: e.Value}, nil
+}
+
+// before orders items. Items of the same time leave key group by key group, so that only one page
+// at a time is in memory, however many of them there are.
+func (it *Item) before(other Item) bool {
+	if it.Time != other.Time {
+		return it.Time < other.Time
+	}
+	if it.Group != other.Group {
+		return it.Group < other.Group
+	}
+	return bytes.Compare(it.sort, other.sort) < 0
+}
+
+// The keys of a queue's table, in each key group.
+const (
+	// treePrefix begins the keys of the nodes of the tree.
+	treePrefix = 't'
+	// inboxPrefix and a uvarint are the key of a leaf that a change of the number of key groups has
+	// left, and that is not in the tree yet.
+	inboxPrefix = 'i'
+	// summaryKey is the key of the summary.
+	summaryKey = 's'
+)
+
+// summary is stored as three uvarints. A key group without items has none.
+type summary struct {
+	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
+	inbox, bytes uint64
+	// sequence is above every number from Queue.Sequence that the stored items contain.
+	sequence uint64
+}
+
+func (s summary) encode() []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, s.inbox), s.bytes), s.sequence)
+}
+
+func decodeSummary(stored []byte) (s summary, err error) {
+	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence} {
+		var n int
+		if *field, n = binary.Uvarint(stored); n <= 0 {
+			return s, btree.ErrCorrupt
+		}
+		stored = stored[n:]
+	}
+	return s, nil
+}
+
+func inboxKey(n uint64) []byte { return binary.AppendUvarint([]byte{inboxPrefix}, n) }

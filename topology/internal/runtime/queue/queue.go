@@ -1,0 +1,309 @@
+// Package queue is a priority queue by time in keyed state. It holds timers, and records that wait
+// for the watermark.
+//
+// New items go to time buckets in memory. Flush moves them to a B+ tree for each key group, so an item
+// that leaves before the next barrier never touches the state. A leaf returns to memory when its first
+// item is about to leave. If the items in memory exceed memoryBytes, the half that is due last goes to
+// the trees early.
+package queue
+
+import (
+	"bytes"
+	"cmp"
+	"math/bits"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	// memoryBytes bounds the items in memory, apart from one leaf for each key group. They may keep
+	// three times as much memory alive.
+	memoryBytes = 16 << 20
+	// leafBytes is about the memory of the items of one leaf.
+	leafBytes = 12 << 10
+)
+
+// Queue is the queue of one operator in one subtask. All its errors are marked by step.Fatal.
+type Queue struct {
+	table verb.Table
+	tree  *btree.Tree
+	// memory holds the items that are not in the state. heads holds the first item of each tree,
+	// without its value.
+	memory, heads sorter
+	// summaries are those of the key groups with stored items, and dirty marks the changed ones.
+	summaries map[record.KeyGroup]summary
+	dirty     map[record.KeyGroup]bool
+	// inboxes lists the key groups whose inbox is not empty.
+	inboxes  []record.KeyGroup
+	sequence uint64
+	// bytes is the size of all items.
+	bytes int64
+	// peeked and popped are the results of Peek or Upcoming, and of Pop.
+	peeked, popped Item
+}
+
+// Open restores the queue in the table called name.
+func Open(ctx *verb.Context, name string) (*Queue, error) {
+	table, err := ctx.Table(name)
+	if err != nil {
+		return nil, err
+	}
+	q := &Queue{table: table, tree: btree.New(table), summaries: map[record.KeyGroup]summary{}, dirty: map[record.KeyGroup]bool{}}
+	for group := range record.KeyGroup(ctx.Groups) {
+		if ctx.Owns(group) {
+			if err := q.restore(group); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return q, nil
+}
+
+func (q *Queue) restore(group record.KeyGroup) error {
+	stored, found, err := q.table.Get(group, []byte{summaryKey})
+	if err != nil || !found {
+		return err
+	}
+	s, err := decodeSummary(stored)
+	if err != nil {
+		return err
+	}
+	q.summaries[group], q.bytes, q.sequence = s, q.bytes+int64(s.bytes), max(q.sequence, s.sequence)
+	if s.inbox > 0 {
+		q.inboxes = append(q.inboxes, group)
+	}
+	return q.readHead(group)
+}
+
+func (q *Queue) treeOf(group record.KeyGroup) *btree.Tree {
+	return q.tree.Select(group, []byte{treePrefix})
+}
+
+// readHead adds the first item of a tree to heads.
+func (q *Queue) readHead(group record.KeyGroup) error {
+	return q.treeOf(group).Scan(nil, func(e btree.Entry) (bool, error) {
+		head, err := itemOf(group, btree.Entry{Key: e.Key})
+		if err == nil {
+			q.heads.push(head)
+		}
+		return false, step.Fatal(err)
+	})
+}
+
+// Bytes returns the size of all items. An item that has replaced a stored one counts twice until
+// its key group is empty.
+func (q *Queue) Bytes() int64 { return q.bytes }
+
+// Sequence returns a number that is greater than those in the stored items, and than those before.
+func (q *Queue) Sequence() uint64 {
+	q.sequence++
+	return q.sequence
+}
+
+// Push adds an item with copies of key, order and value.
+func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte) error {
+	return q.PushParts(time, group, key, order, value, nil)
+}
+
+// PushParts is Push for a value that consists of head and tail.
+func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, tail []byte) error {
+	lengthSize := (bits.Len(uint(len(key))|1) + 6) / 7
+	sortSize, valueSize := timeSize+lengthSize+len(key)+len(order), len(head)+len(tail)
+	at, b := q.memory.reserve(sortSize, valueSize)
+	copy(b[len(btree.AppendField(record.AppendTime(b[:0], time), key)):], order)
+	copy(b[sortSize+copy(b[sortSize:], head):], tail)
+	q.memory.add(slot{time, leadOf(key), group, at})
+	q.bytes += int64(len(b))
+	return q.shrink()
+}
+
+// shrink keeps the memory within its bounds. The leaves that Peek has loaded do not count, or many
+// key groups would have each leaf written back before its next item is due.
+func (q *Queue) shrink() error {
+	if q.memory.size() > memoryBytes+int64(q.heads.len())*leafBytes {
+		return q.flush(q.memory.middle())
+	}
+	return nil
+}
+
+// Ready reports whether Peek and Pop may be called. It is false after a change of the number of key
+// groups, until Absorb has been called often enough.
+func (q *Queue) Ready() bool { return len(q.inboxes) == 0 }
+
+// Absorb moves one leaf of an inbox into the queue.
+func (q *Queue) Absorb() error {
+	group := q.inboxes[0]
+	s := q.summaries[group]
+	if s.inbox--; s.inbox == 0 {
+		q.inboxes = q.inboxes[1:]
+	}
+	q.summaries[group] = s
+	stored, _, err := q.table.Get(group, inboxKey(s.inbox))
+	if err != nil {
+		return step.Fatal(err)
+	}
+	entries, err := btree.Leaf(stored)
+	if err == nil {
+		err = cmp.Or(q.table.Delete(group, inboxKey(s.inbox)), q.load(group, entries))
+	}
+	if err == nil {
+		err = q.shrink()
+	}
+	return step.Fatal(err)
+}
+
+// load puts copies of entries that were removed from the state into memory.
+func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
+	s := q.summaries[group]
+	for _, e := range entries {
+		it, err := itemOf(group, e)
+		if err != nil {
+			return step.Fatal(err)
+		}
+		q.memory.push(it)
+		s.bytes -= min(s.bytes, uint64(it.size()))
+	}
+	q.summaries[group], q.dirty[group] = s, true
+	return nil
+}
+
+// Next returns the time of the first item, or record.EndOfTime if there is none.
+func (q *Queue) Next() int64 { return min(q.memory.next(), q.heads.next()) }
+
+// Peek returns the first item of a queue that is not empty. The pointer is valid until the next call.
+func (q *Queue) Peek() (*Item, error) {
+	if err := q.loadFirst(); err != nil {
+		return nil, err
+	}
+	first, _ := q.memory.front()
+	q.memory.view(&q.peeked, first)
+	return &q.peeked, nil
+}
+
+// loadFirst makes sure that the first item of the queue is in memory.
+func (q *Queue) loadFirst() (err error) {
+	for err == nil && q.storedIsNext() {
+		err = q.loadLeaf()
+	}
+	return err
+}
+
+// loadLeaf moves the leaf with the first stored item to memory.
+func (q *Queue) loadLeaf() error {
+	var head Item
+	q.heads.pop(&head)
+	group, heads := head.Group, q.heads.len()
+	entries, err := q.treeOf(group).TakeFirst()
+	if err == nil {
+		err = cmp.Or(q.load(group, entries), q.readHead(group))
+	}
+	if s := q.summaries[group]; err == nil && q.heads.len() == heads { // what is left was counted twice
+		q.bytes -= int64(s.bytes)
+		q.summaries[group] = summary{}
+	}
+	return err
+}
+
+// storedIsNext reports whether the first item of the queue is in a tree, or equals one that is.
+func (q *Queue) storedIsNext() bool {
+	if q.heads.len() == 0 || q.memory.len() == 0 {
+		return q.heads.len() > 0
+	}
+	if inMemory, stored := q.memory.next(), q.heads.next(); inMemory != stored {
+		return stored < inMemory
+	}
+	first := q.memory.first()
+	return !first.before(q.heads.first())
+}
+
+// Pop removes the first item of a queue that is not empty. The pointer is valid until the next Pop.
+// The bytes of the item are valid until Recycle.
+func (q *Queue) Pop() (*Item, error) {
+	if err := q.loadFirst(); err != nil {
+		return nil, err
+	}
+	for repeated := true; repeated; {
+		repeated = q.memory.pop(&q.popped)
+		q.bytes -= q.popped.size()
+	}
+	return &q.popped, nil
+}
+
+// Recycle gives the memory of the items that have left to b. Their bytes are valid until b is reset.
+func (q *Queue) Recycle(b *record.Batch) {
+	for _, a := range [...]*arena{&q.memory.arena, &q.heads.arena} {
+		for _, chunk := range a.retired {
+			b.Adopt(chunk)
+		}
+		clear(a.retired)
+		a.retired = a.retired[:0]
+	}
+}
+
+// Flush moves all items to the state. It must be called before the state is frozen.
+func (q *Queue) Flush() error { return q.flush(record.NoTime) }
+
+// flush moves the items from a time on to the state.
+func (q *Queue) flush(from int64) error {
+	if q.memory.len() == 0 {
+		return q.storeSummaries()
+	}
+	heads := map[record.KeyGroup]Item{}
+	for q.heads.len() > 0 {
+		var head Item
+		q.heads.pop(&head)
+		heads[head.Group] = head
+	}
+	var entries []btree.Entry
+	err := q.memory.take(from, func(items []Item) error {
+		first := items[0]
+		if head, ok := heads[first.Group]; !ok || first.before(head) {
+			heads[first.Group] = Item{Time: first.Time, Group: first.Group, sort: first.sort}
+		}
+		entries = q.gather(entries[:0], items)
+		return q.treeOf(first.Group).Put(entries...)
+	})
+	if err != nil {
+		return err
+	}
+	for _, head := range heads {
+		q.heads.push(head)
+	}
+	return q.storeSummaries()
+}
+
+// gather appends the entries for the sorted items of one key group.
+func (q *Queue) gather(entries []btree.Entry, items []Item) []btree.Entry {
+	group := items[0].Group
+	s := q.summaries[group]
+	for _, it := range items {
+		if len(entries) > 0 && bytes.Equal(entries[len(entries)-1].Key, it.sort) {
+			q.bytes -= it.size()
+			continue
+		}
+		entries = append(entries, btree.Entry{Key: it.sort, Value: it.Value})
+		s.bytes += uint64(it.size())
+	}
+	q.summaries[group], q.dirty[group] = s, true
+	return entries
+}
+
+func (q *Queue) storeSummaries() (err error) {
+	for group := range q.dirty {
+		if s := q.summaries[group]; s.bytes == 0 {
+			delete(q.summaries, group)
+			err = q.table.Delete(group, []byte{summaryKey})
+		} else {
+			s.sequence = q.sequence
+			err = q.table.Put(group, []byte{summaryKey}, s.encode())
+		}
+		if err != nil {
+			return step.Fatal(err)
+		}
+	}
+	clear(q.dirty)
+	return nil
+}

@@ -1,0 +1,109 @@
+package queue
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Table describes the table of a queue, which "weir state" omits.
+func Table(name string) verb.TableSpec {
+	return verb.TableSpec{
+		Name: name, Keys: verb.MixedKeys, Hidden: true, Unchecked: true,
+		Regroup: func(groups int) verb.Regrouper {
+			return &regrouper{table: name, groups: groups, summaries: map[record.KeyGroup]summary{}}
+		},
+	}
+}
+
+// ShownTable is Table for a queue whose items "weir state" shows. render returns an item as JSON.
+func ShownTable(name string, render func(*Item) ([]byte, error)) verb.TableSpec {
+	t := Table(name)
+	t.Hidden, t.Marker = false, []byte{summaryKey}
+	t.Parts = func(e verb.Entry, _ verb.GroupValues) ([]verb.Part, error) { return parts(e, render) }
+	return t
+}
+
+func parts(e verb.Entry, render func(*Item) ([]byte, error)) ([]verb.Part, error) {
+	items, err := Items(e)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]verb.Part, len(items))
+	for i := range items {
+		list[i].Key, _ = items[i].Parts()
+		list[i].Render = func() (verb.Rendered, error) {
+			text, err := render(&items[i])
+			return verb.Rendered{JSON: text}, err
+		}
+	}
+	return list, nil
+}
+
+// Items returns the items in a stored entry of a queue's table.
+func Items(e verb.Entry) ([]Item, error) {
+	if len(e.Key) == 0 || e.Key[0] == summaryKey {
+		return nil, nil
+	}
+	entries, err := btree.Leaf(e.Value)
+	items := make([]Item, len(entries))
+	for i := 0; i < len(entries) && err == nil; i++ {
+		items[i], err = itemOf(e.Group, entries[i])
+	}
+	return items, err
+}
+
+// regrouper divides each leaf among the inboxes of the new key groups. Building the new trees here
+// would need them all in memory.
+type regrouper struct {
+	table     string
+	groups    int
+	summaries map[record.KeyGroup]summary
+	sequence  uint64
+}
+
+// Add implements verb.Regrouper.
+func (r *regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
+	if len(e.Key) == 1 && e.Key[0] == summaryKey {
+		s, err := decodeSummary(e.Value)
+		r.sequence = max(r.sequence, s.sequence)
+		return err
+	}
+	items, err := Items(e)
+	if err != nil {
+		return err
+	}
+	leaves := map[record.KeyGroup][]btree.Entry{}
+	for i := range items {
+		key, _ := items[i].Parts()
+		group := record.GroupOf(key, r.groups)
+		leaves[group] = append(leaves[group], btree.Entry{Key: items[i].sort, Value: items[i].Value})
+		s := r.summaries[group]
+		s.bytes += uint64(items[i].size())
+		r.summaries[group] = s
+	}
+	for _, group := range slices.Sorted(maps.Keys(leaves)) {
+		s := r.summaries[group]
+		if err := emit(verb.Entry{Table: r.table, Group: group, Key: inboxKey(s.inbox), Value: btree.AppendLeaf(nil, leaves[group])}); err != nil {
+			return err
+		}
+		s.inbox++
+		r.summaries[group] = s
+	}
+	return nil
+}
+
+// Finish implements verb.Regrouper.
+func (r *regrouper) Finish(emit func(verb.Entry) error) error {
+	for _, group := range slices.Sorted(maps.Keys(r.summaries)) {
+		s := r.summaries[group]
+		s.sequence = r.sequence
+		if err := emit(verb.Entry{Table: r.table, Group: group, Key: []byte{summaryKey}, Value: s.encode()}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,151 @@
+package stage
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keylist"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// In a backfill, the stage Rows gives its stored rows to readers that start empty. One invariant
+// makes that exact: those readers have no row for a key with storedRow.unscanned, and the emitted
+// row for every other key. A list has all keys with that mark. Marks and list are keyed state, so
+// each checkpoint has them together with the state of the readers.
+//
+// The watermark reports Loading until the list is empty. Lookups wait for that, and so does a
+// recomputed table before its own scan.
+
+const unscannedTable = "unscanned"
+
+// One call of Advance scans at most scanKeys keys, and ends once their rows have scanBytes.
+const scanKeys, scanBytes = 256, 256 << 10
+
+// rowsOperator is the operator of the stage Rows.
+type rowsOperator struct {
+	*keyed.Operator
+	ctx     *verb.Context
+	handler *rows
+	// floor is the least watermark once the table is loaded. It is set for a scanned source, so that
+	// the readers finish even if a partition has no event time yet.
+	floor int64
+}
+
+// scan is an unfinished backfill of one table in one subtask.
+type scan struct {
+	ctx  *verb.Context
+	keys *keylist.List
+	// out receives the scanned rows as changes. A key without a row has a change from nil to nil.
+	out *record.Batch
+	// recomputed is true if all readers start empty, and the table too. filling is true while such a
+	// table may still receive results of the scans upstream.
+	recomputed, filling bool
+	stamps              record.Stamps
+	origin              []byte
+}
+
+// StartBackfill starts or continues the scan. Later calls of the operator append the scanned rows
+// to out. They must reach the new readers before the results of the same call do.
+func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
+	if o.handler.byOffset {
+		o.floor = record.Beginning + 1
+	}
+	keys, err := keylist.Open(o.ctx, unscannedTable)
+	if err == nil {
+		o.handler.scan = &scan{ctx: o.ctx, keys: keys, out: out, recomputed: recomputed, filling: recomputed}
+	}
+	return err
+}
+
+// BackfillProgress returns the number of keys that are left, and whether the scan is done.
+func (o *rowsOperator) BackfillProgress() (keys int64, done bool) {
+	if s := o.handler.scan; s != nil {
+		return s.keys.Len(), false
+	}
+	return 0, true
+}
+
+// Deletion returns the scanned value of a key without a row.
+func (*rowsOperator) Deletion() []byte { return change.Append(nil, nil, nil) }
+
+// Advance implements verb.Timed.
+func (o *rowsOperator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
+	s := o.handler.scan
+	if !w.Loading {
+		w.Time = max(w.Time, o.floor)
+	}
+	if s == nil {
+		return o.Operator.Advance(w, b)
+	}
+	if s.recomputed { // the scanned rows are due at Beginning, so later changes wait for them
+		w.Time = min(w.Time, record.Beginning+1)
+	}
+	p, err := o.Operator.Advance(w, b)
+	if err != nil {
+		return p, err
+	}
+	s.filling = s.filling && (p.Watermark.Loading || o.ctx.Timed && p.Watermark.Time <= record.Beginning)
+	if p.Watermark = record.NoWatermark(); s.filling {
+		return p, nil
+	}
+	p.Fired, p.More = p.Fired+1, true // the end of an empty scan needs a checkpoint too
+	return p, o.handler.scanPart()
+}
+
+// scanPart scans the next keys.
+func (h *rows) scanPart() error {
+	keys, bytes := 0, 0
+	err := h.scan.keys.Take(func(group record.KeyGroup, key []byte) (bool, error) {
+		size, err := h.scanKey(group, key)
+		keys, bytes = keys+1, bytes+len(key)+size
+		return keys < scanKeys && bytes < scanBytes, err
+	})
+	if h.scan.keys.Len() == 0 {
+		h.scan = nil
+	}
+	return err
+}
+
+// scanKey emits the row of a key unless a change has done so. It returns the size of the row.
+func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) {
+	row, err := h.load(group, key)
+	if size = len(row.emitted); err != nil || !row.unscanned {
+		return size, err
+	}
+	if h.scan.emit(group, key, &row); row.row == nil && !row.pending {
+		return size, h.table.Delete(group, key)
+	}
+	h.buf = row.append(h.buf[:0])
+	return size, h.table.Put(group, key, h.buf)
+}
+
+// admit keeps the invariant for a row that changes, and reports whether the change is emitted.
+// s is nil outside a backfill.
+func (s *scan) admit(c *keyed.Call, row *storedRow) (bool, error) {
+	switch {
+	case s == nil:
+	case row.unscanned && s.recomputed:
+		return false, nil
+	case row.unscanned: // the new readers must have the row that the change takes back
+		s.emit(c.Group, c.Key, row)
+	case s.filling && row.emitted == nil: // a key with a row was scanned before a restart
+		row.unscanned = true
+		return false, s.keys.Push(c.Group, c.Key)
+	}
+	return true, nil
+}
+
+// emit gives a row to the new readers, and removes its mark.
+func (s *scan) emit(group record.KeyGroup, key []byte, row *storedRow) {
+	r := record.Record{
+		Key: format.Copy(s.out, key), Group: group, Value: change.Pack(s.out, nil, row.emitted),
+		Timestamp: s.ctx.Now().UnixMilli(), Source: -1, Partition: -1, Offset: -1,
+	}
+	if s.ctx.Timed { // this origin sorts before that of a preloaded change, which has the same due time
+		s.origin = btree.AppendTerminated(append(s.origin[:0], 0), key)
+		r.Stamp = s.stamps.New(record.Beginning, s.origin)
+	}
+	row.unscanned, s.out.Records = false, append(s.out.Records, r)
+}

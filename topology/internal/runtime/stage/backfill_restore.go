@@ -1,0 +1,68 @@
+package stage
+
+import (
+	"github.com/weirstream/weir/topology/internal/runtime/keylist"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Marking is how a restore prepares the state of the stage Rows for a backfill. Each one replaces
+// the marks of an unfinished backfill.
+type Marking uint8
+
+// The markings.
+const (
+	// KeepMarks leaves the state as it is. It needs no Marker.
+	KeepMarks Marking = iota
+	// MarkRows marks every row for a scan.
+	MarkRows
+	// MarkKeys empties a table that is recomputed. It keeps and marks the keys that sinks may have.
+	MarkKeys
+	// ClearMarks ends a scan that no reader needs any more.
+	ClearMarks
+)
+
+// Marker applies a Marking to stored entries.
+type Marker struct {
+	marking Marking
+	keys    *keylist.Writer
+	buf     []byte
+}
+
+// NewMarker returns the Marker for the state of one stage.
+func NewMarker(m Marking) *Marker {
+	return &Marker{marking: m, keys: keylist.NewWriter(unscannedTable)}
+}
+
+// Add emits the entries that e becomes.
+func (m *Marker) Add(e verb.Entry, emit func(verb.Entry) error) error {
+	switch {
+	case e.Table == rowsTable:
+		return m.addRow(e, emit)
+	case e.Table == unscannedTable || m.marking == MarkKeys:
+		return nil
+	}
+	return emit(e)
+}
+
+func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
+	row, err := readRow(e.Value)
+	switch {
+	case err != nil:
+		return err
+	case m.marking != MarkKeys:
+		row.unscanned = m.marking == MarkRows && row.emitted != nil
+	case row.emitted == nil && !row.unscanned:
+		return nil
+	default:
+		row = storedRow{version: noVersion, unscanned: true}
+	}
+	m.buf = row.append(m.buf[:0])
+	e.Value = m.buf
+	if err := emit(e); err != nil || !row.unscanned {
+		return err
+	}
+	return m.keys.Push(e.Group, e.Key, emit)
+}
+
+// Finish emits the remaining entries.
+func (m *Marker) Finish(emit func(verb.Entry) error) error { return m.keys.Finish(emit) }

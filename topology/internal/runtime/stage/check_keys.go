@@ -1,0 +1,60 @@
+package stage
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// CheckKeys returns a migration that changes nothing. It fails if a row of a source is not stored
+// under its primary key, or under its Kafka key if primaryKey is nil. No change would reach that row.
+func CheckKeys(source string, primaryKey rowkey.Columns) verb.Migration {
+	check := keyCheck{source, primaryKey}
+	return keyed.Inspect(check.buffered, check.stored)
+}
+
+type keyCheck struct {
+	source     string
+	primaryKey rowkey.Columns
+}
+
+func (k keyCheck) buffered(r *record.Record) error {
+	e, _ := rowkey.Detach(r)
+	return k.check(r.Key, r.Value, e.KafkaKey != 0)
+}
+
+func (k keyCheck) stored(e verb.Entry) error {
+	if e.Table != rowsTable {
+		return nil
+	}
+
+	var all claims
+	s, err := readRow(e.Value)
+	if err == nil && len(s.claims) > 0 {
+		err = all.read(s.claims, s.row)
+	}
+	if err != nil {
+		return err
+	}
+	return k.check(e.Key, s.row, slices.ContainsFunc(all.list, func(c claim) bool { return c.kafkaKey != 0 }))
+}
+
+func (k keyCheck) check(key, row []byte, otherKafkaKey bool) error {
+	const fix = "run the pipeline as a new job with empty outputs, which reads the topic again"
+
+	switch {
+	case row == nil:
+	case k.primaryKey == nil && otherKafkaKey:
+		return step.Stop(fmt.Errorf("table %s has stored a row under the key %q, which is not its Kafka key; "+
+			"put primary_key back, or %s", k.source, key, fix))
+	case k.primaryKey != nil && !k.primaryKey.Identifies(key, row):
+		return step.Stop(fmt.Errorf("table %s has stored a row under the key %q, which is not its PRIMARY KEY %s; "+
+			"undo the change of the key, or %s", k.source, key, k.primaryKey, fix))
+	}
+	return nil
+}

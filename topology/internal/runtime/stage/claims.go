@@ -1,0 +1,151 @@
+package stage
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+)
+
+// When the Kafka key of a row changes and its primary key stays, Debezium deletes the row under the
+// old Kafka key and inserts it under the new one. The two events are in different partitions, and
+// often have the same timestamp. Only the events of one Kafka key have a known order.
+//
+// The table therefore keeps a claim for each Kafka key that has the row, and a delete ends only its
+// own claim. Once all partitions are read, at most one claim is left, whatever the order was. Until
+// then, the table shows the claim that was written last.
+
+// maxClaims bounds the claims of one key. Each partition that lags behind can add one.
+const maxClaims = 1024
+
+var errNotUnique = fmt.Errorf("more than %d Kafka keys have a row with this PRIMARY KEY; "+
+	"choose columns that are unique in the database", maxClaims)
+
+// claim is the row that one Kafka key has for a primary key.
+type claim struct {
+	version
+	kafkaKey uint64
+	// written is the greatest Kafka timestamp of the claim's changes.
+	written int64
+	// row is nil for a deleted row that is remembered for its offset.
+	row []byte
+}
+
+// claims are those of one primary key, in the order in which they began.
+type claims struct {
+	list []claim
+	// since is the Kafka timestamp of the last update or delete that came under a new Kafka key, as
+	// after a change of the connector's key columns. No delete will end the claims before that.
+	since int64
+}
+
+// shown returns the claim whose row the table has. Without a row, it returns the last delete.
+func (all *claims) shown() claim {
+	best := claim{version: noVersion}
+	for i, c := range all.list {
+		switch {
+		case c.row != nil && (best.row == nil || c.written >= best.written):
+			best = c
+		case best.row == nil && (i == 0 || c.due > best.due):
+			best = c
+		}
+	}
+	return best
+}
+
+// begin adds an empty claim for an event under a new Kafka key.
+func (all *claims) begin(e rowkey.Event, r *record.Record) error {
+	if e.Kind == rowkey.Change {
+		all.since = max(all.since, e.Written)
+		all.list = slices.DeleteFunc(all.list, func(c claim) bool {
+			return c.row != nil && c.partition == int64(r.Partition) && c.offset < r.Offset && c.written <= e.Written
+		})
+	}
+
+	if len(all.list) >= maxClaims {
+		all.list = slices.DeleteFunc(all.list, func(c claim) bool { return c.row == nil })
+	}
+	if len(all.list) >= maxClaims {
+		return errNotUnique
+	}
+
+	all.list = append(all.list, claim{version: noVersion, kafkaKey: e.KafkaKey, written: e.Written})
+	return nil
+}
+
+// applyClaimed applies a change whose Kafka key is not its primary key.
+func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e rowkey.Event) error {
+	all, err := h.claimsOf(c, s, e)
+	if err != nil {
+		return err
+	}
+	wasShown := all.shown().kafkaKey == e.KafkaKey
+
+	i := slices.IndexFunc(all.list, func(c claim) bool { return c.kafkaKey == e.KafkaKey })
+	switch {
+	case i >= 0:
+	case e.Kind == rowkey.Tombstone:
+		return nil
+	case e.Kind == rowkey.BlankDelete && e.Written > all.since:
+		return fmt.Errorf("the deleted row with the key %q does not exist, so probably %w; "+
+			"if the row really had that key, skip the event with on_error", c.Key, rowkey.ErrNoOldKey)
+	default:
+		if err := all.begin(e, r); err != nil {
+			return err
+		}
+		i = len(all.list) - 1
+	}
+
+	own := &all.list[i]
+	newer := h.advance(c, r, &own.version)
+	if newer {
+		own.row = r.Value
+		own.written = max(own.written, e.Written)
+	}
+
+	h.storeClaims(c, s, all)
+	if wasShown || all.shown().kafkaKey == e.KafkaKey {
+		h.noteOvertaken(c, r, s, newer)
+	}
+	return nil
+}
+
+// claimsOf returns the claims of a key. A row that was stored without one belongs to the Kafka key
+// of its next event.
+func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, error) {
+	all := &h.claims
+	*all = claims{list: all.list[:0], since: record.NoTime}
+
+	switch {
+	case len(s.claims) > 0:
+		return all, all.read(s.claims, s.row)
+	case s.row != nil:
+		all.list = append(all.list, claim{s.version, e.KafkaKey, e.Written, s.row})
+	default:
+		if v := h.deleted.find(c.Key); v != noVersion {
+			all.since = v.due
+		}
+	}
+	return all, nil
+}
+
+// storeClaims removes the claims that have ended, and puts the others into s.
+func (h *rows) storeClaims(c *keyed.Call, s *storedRow, all *claims) {
+	all.list = slices.DeleteFunc(all.list, func(old claim) bool {
+		if old.row == nil {
+			return !h.byOffset || old.due+h.disorder < c.Time
+		}
+		return old.written < all.since
+	})
+
+	shown := all.shown()
+	s.row, s.version = shown.row, shown.version
+	h.encodedClaims = all.append(h.encodedClaims[:0], s.row)
+	s.claims = h.encodedClaims
+
+	if s.row == nil && all.since != record.NoTime {
+		h.deleted.add(c.Key, version{offset: onlyTopic, due: all.since})
+	}
+}

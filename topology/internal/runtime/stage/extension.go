@@ -1,0 +1,127 @@
+package stage
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+)
+
+// extension is the part of a storedRow that most rows lack. With extendedFlag, it takes the place
+// of the emitted row, which earlier releases ignore unless the row is pending.
+//
+// Version 1 is the version and overtakenOffset as varints, and three fields with their lengths: the
+// claims, the change from emittedOvertaken to overtaken, and a change to the emitted row.
+type extension struct {
+	// claims is the result of claims.append, or empty.
+	claims []byte
+	// overtaken is the row that joins by event time have in place of the current one, or nil.
+	// emittedOvertaken is its value before a pending step.
+	overtaken, emittedOvertaken []byte
+	overtakenOffset             int64
+}
+
+const extensionVersion = 1
+
+// appendExtended appends the flags and the rest of a row with an extension.
+func (s *storedRow) appendExtended(dst []byte, flags byte) []byte {
+	var emitted, emittedOvertaken []byte
+	if s.pending {
+		flags |= pendingFlag
+		emitted, emittedOvertaken = s.emitted, s.emittedOvertaken
+	}
+
+	field := make([]byte, 0, 16)
+	extended := binary.AppendVarint(make([]byte, 0, 128), extensionVersion)
+	extended = binary.AppendVarint(extended, s.overtakenOffset)
+	extended = btree.AppendField(extended, s.claims)
+	extended = btree.AppendField(extended, change.Append(field, emittedOvertaken, s.overtaken))
+	extended = btree.AppendField(extended, change.Append(field, nil, emitted))
+
+	return change.Append(append(dst, flags|extendedFlag), extended, s.row)
+}
+
+// readExtension replaces s.emitted, which holds an extension, by its parts.
+func (s *storedRow) readExtension() error {
+	d := fieldReader{rest: s.emitted}
+	if d.number() != extensionVersion {
+		return errCorrupt
+	}
+
+	s.overtakenOffset = d.number()
+	s.claims = d.field()
+	s.emittedOvertaken, s.overtaken = d.rows()
+	_, s.emitted = d.rows()
+	return d.err
+}
+
+// append appends since, and five varints and a field for each claim. The field is a change to the
+// claim's row, or is empty if that row is shown.
+func (all *claims) append(dst, shown []byte) []byte {
+	dst = binary.AppendVarint(dst, all.since)
+	for _, c := range all.list {
+		hash := int64(c.kafkaKey) //nolint:gosec // read converts it back
+		for _, n := range [...]int64{c.partition, c.offset, c.due, hash, c.written} {
+			dst = binary.AppendVarint(dst, n)
+		}
+
+		var row []byte
+		if !change.Same(c.row, shown) {
+			row = change.Append(nil, nil, c.row)
+		}
+		dst = btree.AppendField(dst, row)
+	}
+	return dst
+}
+
+// read adds the claims that append has written.
+func (all *claims) read(stored, shown []byte) error {
+	d := fieldReader{rest: stored}
+	all.since = d.number()
+
+	for len(d.rest) > 0 && d.err == nil {
+		c := claim{version: version{d.number(), d.number(), d.number()}, row: shown}
+		c.kafkaKey = uint64(d.number()) //nolint:gosec // see append
+		c.written = d.number()
+		if row := d.field(); len(row) > 0 {
+			_, c.row, d.err = change.Rows(row)
+		}
+		all.list = append(all.list, c)
+	}
+	return d.err
+}
+
+// fieldReader reads stored values in turn. After an error, all further values are zero.
+type fieldReader struct {
+	rest []byte
+	err  error
+}
+
+func (d *fieldReader) fail() { *d = fieldReader{err: errCorrupt} }
+
+func (d *fieldReader) number() int64 {
+	n, size := binary.Varint(d.rest)
+	if size <= 0 {
+		d.fail()
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return n
+}
+
+func (d *fieldReader) field() []byte {
+	field, rest, ok := btree.Cut(d.rest)
+	d.rest = rest
+	if !ok {
+		d.fail()
+	}
+	return field
+}
+
+func (d *fieldReader) rows() (before, after []byte) {
+	before, after, err := change.Rows(d.field())
+	if err != nil {
+		d.fail()
+	}
+	return before, after
+}

@@ -1,0 +1,30 @@
+package stage
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Forget is the record.Record.Side of a tombstone that declares a row final. The stage Rows then
+// removes the row from its state, and its readers keep it.
+const Forget = 1
+
+// NewForgettingRows is NewRows behind an operator that uses Forget.
+func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
+	return newRows(ctx, &rows{forgets: true})
+}
+
+// forget ends the step of a key and removes its row. The readers of a backfill get the row first.
+func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if s.pending = false; !change.Same(s.emitted, s.row) {
+		if err := h.emit(c, r, s); err != nil {
+			return err
+		}
+	}
+	if s.unscanned && h.scan != nil {
+		h.scan.emit(c.Group, c.Key, s)
+	}
+	return h.table.Delete(c.Group, c.Key)
+}

@@ -1,0 +1,307 @@
+package stage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const rowsTable = "rows"
+
+// storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
+// of flags, and a change from emitted to row.
+type storedRow struct {
+	version
+	// row is nil for a deleted key that is remembered for its offset.
+	row []byte
+	// pending is true between two changes with the same due time. emitted is the row before the first.
+	pending bool
+	emitted []byte
+	// unscanned is true until the readers of a backfill have the row. It occurs only in checkpoints
+	// whose blueprint has that backfill.
+	unscanned bool
+	extension
+}
+
+const pendingFlag, unscannedFlag, extendedFlag = 1, 2, 4
+
+func (s *storedRow) append(dst []byte) []byte {
+	dst = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(dst, s.partition), s.offset), s.due)
+	var flags byte
+	if s.unscanned {
+		flags = unscannedFlag
+	}
+	if len(s.claims) > 0 || s.overtaken != nil || s.pending && s.diverges() {
+		return s.appendExtended(dst, flags)
+	}
+	if s.pending {
+		return change.Append(append(dst, flags|pendingFlag), s.emitted, s.row)
+	}
+	return change.Append(append(dst, flags), nil, s.row)
+}
+
+// settledResult begins the stored form of an operator's result that is not pending. The row follows.
+var settledResult = (&storedRow{version: noVersion, row: []byte{}}).append(nil)
+
+// repeats reports whether an operator's result would leave the stored row as it is, and emit nothing.
+func repeats(stored, row []byte) bool {
+	rest, ok := bytes.CutPrefix(stored, settledResult)
+	return ok && row != nil && bytes.Equal(rest, row)
+}
+
+var errCorrupt = step.Fatal(errors.New("a row of a table in the state is corrupt"))
+
+func readRow(stored []byte) (s storedRow, err error) {
+	for _, field := range [...]*int64{&s.partition, &s.offset, &s.due} {
+		var n int
+		if *field, n = binary.Varint(stored); n <= 0 || n == len(stored) {
+			return s, errCorrupt
+		}
+		stored = stored[n:]
+	}
+	s.pending, s.unscanned = stored[0]&pendingFlag != 0, stored[0]&unscannedFlag != 0
+	s.emitted, s.row, err = change.Rows(stored[1:])
+	if err == nil && stored[0]&extendedFlag != 0 {
+		err = s.readExtension()
+	}
+	if !s.pending {
+		s.emitted, s.emittedOvertaken = s.row, s.overtaken
+	}
+	return s, err
+}
+
+func (s *State) renderRow(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	stored, err := readRow(e.Value)
+	if err != nil || stored.row == nil {
+		return verb.Rendered{}, err
+	}
+	text, err := s.Values.AppendJSON(nil, stored.row)
+	return verb.Rendered{JSON: text}, err
+}
+
+// rows is the handler of the stage Rows.
+type rows struct {
+	table verb.Table
+	group func(*record.Record) record.KeyGroup
+	// byOffset is true behind a source with event time. Its changes come in the order of their due
+	// times, but within a partition the highest offset must win, as in compaction.
+	byOffset bool
+	// disorder is the greatest that the source has had. No change is due more than that after one
+	// with a higher offset.
+	disorder int64
+	timed    bool
+	// arrival is true if the changes of a source with event time are not buffered.
+	arrival bool
+	// versions and datedDeletes are those of SourceOptions.
+	versions, datedDeletes bool
+	// claims and encodedClaims are scratch memory.
+	claims        claims
+	encodedClaims []byte
+	// forgets enables Forget.
+	forgets bool
+	// ofSource is false behind an operator.
+	ofSource  bool
+	reject    step.Reject
+	notices   *notice.Counters
+	topicTags []int64
+	deleted   deletions
+	buf       []byte
+	// scan is nil outside a backfill.
+	scan *scan
+}
+
+// NewRows returns the operator of the stage Rows behind an operator.
+func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
+
+// SourceOptions describe the table of a source with event time.
+type SourceOptions struct {
+	Disorder time.Duration
+	// Arrival keeps the changes from waiting for the watermark. The rows end up the same.
+	Arrival bool
+	// Versions makes the table emit changes for both kinds of Readers.
+	Versions bool
+	// DatedDeletes declares that a tombstone may be due long after the changes that follow it. Its
+	// timestamp then tells how far its partition had got.
+	DatedDeletes bool
+}
+
+// NewSourceRows returns the operator of the stage Rows behind a source.
+func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
+	h := &rows{
+		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
+		versions: o.Versions, datedDeletes: o.DatedDeletes,
+	}
+	if h.byOffset {
+		var err error
+		if h.disorder, err = greatestDisorder(ctx, o.Disorder.Milliseconds()); err != nil {
+			return nil, err
+		}
+	}
+	return newRows(ctx, h)
+}
+
+var errNoKey = errors.New("the record has no key, and table: true needs one for each row; " +
+	"to take the key from a field, read the topic as a stream, and give an operator key and table: true")
+
+func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
+	if h.table, err = ctx.Table(rowsTable); err != nil {
+		return nil, err
+	}
+	h.timed, h.notices, h.group = ctx.Timed, ctx.Notices, ctx.Group
+	h.reject = ctx.Reject
+	o, err := keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
+	return &rowsOperator{Operator: o, ctx: ctx, handler: h, floor: record.NoTime}, err
+}
+
+func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
+	stored, found, err := h.table.Get(group, key)
+	if err != nil || !found {
+		return storedRow{version: noVersion}, err
+	}
+	return readRow(stored)
+}
+
+// Record implements keyed.Handler.
+func (h *rows) Record(c *keyed.Call, r *record.Record) error {
+	last, err := c.LastOfStep()
+	if err != nil {
+		return err
+	}
+	stored, found, err := h.table.Get(c.Group, c.Key)
+	if err != nil || !h.ofSource && r.Side != Forget && repeats(stored, r.Value) {
+		return err
+	}
+	s := storedRow{version: noVersion}
+	if found {
+		if s, err = readRow(stored); err != nil {
+			return err
+		}
+	}
+	return h.apply(c, r, &s, last)
+}
+
+// apply applies a change to the state s of its key. last is the result of keyed.Call.LastOfStep.
+func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) error {
+	switch {
+	case h.forgets && r.Side == Forget:
+		return h.forget(c, r, s)
+	case !h.ofSource:
+		s.row, s.version = r.Value, noVersion
+	default:
+		// A rejected change may be the last of a step, which must still end.
+		if cause := h.applyFromSource(c, r, s); cause != nil {
+			if err := step.Refuse(h.reject, r, cause); err != nil {
+				return step.Fatal(err)
+			}
+		}
+	}
+
+	s.pending = !last
+	if last && (!change.Same(s.emitted, s.row) || h.versions && s.diverges()) {
+		if err := h.emit(c, r, s); err != nil {
+			return err
+		}
+	}
+	if s.row == nil && last && !s.unscanned {
+		if !h.byOffset {
+			return h.table.Delete(c.Group, c.Key)
+		}
+		if err := c.SetTimer(s.due+h.disorder, nil); err != nil {
+			return err
+		}
+	}
+	h.buf = s.append(h.buf[:0])
+	return h.table.Put(c.Group, c.Key, h.buf)
+}
+
+// applyFromSource makes r the row of its key, unless the key has a newer one.
+func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if e, ok := rowkey.Detach(r); ok {
+		return h.applyClaimed(c, r, s, e)
+	}
+
+	if !h.byOffset && s.row == nil {
+		s.version = h.deleted.find(c.Key)
+	}
+
+	newer := h.advance(c, r, &s.version)
+	if newer {
+		s.row, s.claims = r.Value, nil
+	}
+	h.noteOvertaken(c, r, s, newer)
+
+	if !h.byOffset && s.row == nil {
+		h.deleted.add(c.Key, s.version)
+	}
+	return nil
+}
+
+// advance reports whether the change r is newer than the version v, and then sets v to that of r.
+func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
+	preloaded := c.Time == record.Beginning && v.offset < 0 // and the key has no later change so far
+	if !h.byOffset || preloaded {
+		return h.advanceByTimestamp(r, v)
+	}
+	if !h.replaces(c, r, v) {
+		return false
+	}
+
+	*v = version{partition: int64(r.Partition), offset: r.Offset, due: c.Time}
+	return true
+}
+
+// replaces reports whether a change of a source with event time is newer than the stored row.
+func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
+	partition := int64(r.Partition)
+	switch {
+	case s.partition == partition && h.datedDeletes && r.Value == nil:
+		return s.offset < r.Offset || r.Timestamp > s.due+h.disorder
+	case s.partition == partition:
+		return s.offset < r.Offset || c.Time > s.due+h.disorder
+	case h.arrival && s.offset >= 0: // the key has moved, and its former partition may be read last
+		return c.Time > s.due || c.Time == s.due && partition > s.partition
+	}
+	return true
+}
+
+// emit gives the readers the result of a step.
+func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if emits, err := h.scan.admit(c, s); !emits {
+		return err
+	}
+
+	if h.versions && s.diverges() {
+		h.emitDiverging(c, r, s)
+	} else {
+		h.pass(c, r, s.emitted, s.row)
+	}
+	return nil
+}
+
+// pass emits a change. Its event time is its due time, so no change is ever late.
+func (h *rows) pass(c *keyed.Call, r *record.Record, before, after []byte) {
+	value := change.Pack(c.Batch, before, after)
+	if h.timed && c.Time > r.Timestamp {
+		c.Emit(value, c.Time)
+	} else {
+		c.Pass(value)
+	}
+}
+
+// Timer implements keyed.Handler. It forgets a deleted key once no older change of it can come.
+func (h *rows) Timer(c *keyed.Call, _ []byte) error {
+	s, err := h.load(c.Group, c.Key)
+	if err != nil || s.row != nil || s.due+h.disorder > c.Time {
+		return err
+	}
+	return h.table.Delete(c.Group, c.Key)
+}

@@ -1,0 +1,123 @@
+// Package stage holds the keyed steps that the planner adds around an operator or behind a source.
+// Each has state of its own, under a name such as totals.order, so an operator keeps its state when a
+// stage is added.
+package stage
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/keylist"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The kinds of stages. No verb can have such a name.
+const (
+	// Order buffers records and passes them on in the order of their due times.
+	Order = "stage.order"
+	// Rows stores the rows of a table, and turns new rows and tombstones into changes.
+	Rows = "stage.rows"
+	// Merge turns the updates of a foreign-key join into new rows and tombstones.
+	Merge = "stage.merge"
+	// Sequence makes the due times and origins of each key's rows ascend; see NewSequence.
+	Sequence = "stage.sequence"
+)
+
+// State is the verb.State of a stage.
+type State struct {
+	Kind string `json:"kind"`
+	// Form is the version of the stored bytes.
+	Form int `json:"form"`
+	// Values describes the values that the stage stores.
+	Values keyed.Values `json:"values"`
+	Timed  bool         `json:"timed,omitempty"`
+	// Changes is true if each buffered value holds the old and the new row of a table.
+	Changes bool `json:"changes,omitempty"`
+	// Pairs is true for the results of a regular join, whose columns may change.
+	Pairs bool `json:"pairs,omitempty"`
+}
+
+// NewState describes the state of a stage that receives records of the given shape.
+func NewState(kind string, in *format.Shape) *State {
+	if kind == Sequence { // it stores no values
+		return &State{Kind: kind, Form: 1, Timed: true}
+	}
+	return &State{Kind: kind, Form: 1, Values: keyed.ValuesOf(in), Timed: in.Timed, Changes: in.Table}
+}
+
+// IsKind reports whether kind names a stage.
+func IsKind(kind string) bool {
+	return kind == Order || kind == Rows || kind == Merge || kind == Sequence
+}
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting {
+	if s.Kind == Order {
+		return ordering.UnlessArrival
+	}
+	return ordering.Always.If(s.Timed && s.Kind != Sequence)
+}
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	if s.Kind == Sequence {
+		timers := keyed.QueueTable()
+		timers.Hidden = true
+		return []verb.TableSpec{timers, {Name: latestTable, Render: renderLatest}}
+	}
+	in := keyed.Input{Values: s.Values, Changes: s.Changes}
+	if s.Kind == Merge {
+		in.Row = updatedRow
+	}
+	tables := []verb.TableSpec{keyed.QueueTable(in)}
+	tables[0].Hidden = !s.Timed // without event time, a stage buffers nothing
+	if s.Kind == Rows {
+		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow}, keylist.Table(unscannedTable))
+	}
+	if s.Kind == Rows && s.Timed {
+		tables = append(tables, verb.TableSpec{Name: disorderTable, Keys: verb.GroupKey, Merge: greater})
+	}
+	if s.Kind == Merge {
+		tables = append(tables, verb.TableSpec{Name: mergeTable, Render: s.renderOwners})
+	}
+	return tables
+}
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != s.Form:
+		return verb.Comparison{Refusal: verb.UnknownFormat}
+	case was.Values.String() != s.Values.String():
+		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
+	case was.Changes != s.Changes:
+		return verb.Comparison{Refusal: "it holds records that wait for the watermark, and its input has changed between a stream and a table"}
+	case was.Timed && !s.Timed:
+		return verb.Comparison{Refusal: "it holds changes that wait for the watermark, and its input no longer has event time"}
+	}
+	return verb.Comparison{}
+}
+
+// NewOrder returns the operator of the stage Order.
+func NewOrder(ctx *verb.Context) (verb.Operator, error) {
+	return keyed.New(ctx, keyed.Options{Ordered: true, Passes: true}, pass{})
+}
+
+// NewArrivalOrder returns the operator of the stage Order for order: arrival. It passes on the
+// records that NewOrder has buffered, and then all others as they arrive.
+func NewArrivalOrder(ctx *verb.Context) (verb.Operator, error) {
+	return keyed.New(ctx, keyed.Options{Arrival: true}, pass{})
+}
+
+type pass struct{}
+
+// Record implements keyed.Handler.
+func (pass) Record(c *keyed.Call, r *record.Record) error {
+	c.Pass(r.Value)
+	return nil
+}
+
+// Timer implements keyed.Handler.
+func (pass) Timer(*keyed.Call, []byte) error { return nil }

@@ -1,0 +1,92 @@
+package window
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// cumulative is the handler of cumulative windows with final rows.
+//
+// A record changes the pane of its step. The timer of that pane moves it into the total, which is
+// the pane from stepZero to the last window of the period. The timer of a window emits the total.
+// A step thus costs one merge, however many steps precede it.
+type cumulative struct {
+	*fixed
+	// closed is the pane that is being moved, and closedCell is a copy of its cell.
+	closed     Pane
+	closedCell []byte
+}
+
+// Timer implements keyed.Handler. The state moves on even if the row cannot be made.
+func (h *cumulative) Timer(c *keyed.Call, tag []byte) (err error) {
+	if len(tag) <= numberSize {
+		return errCorrupt
+	}
+	window, last := readSteps(tag)
+	if tag[numberSize] == paneTimer {
+		return h.closeStep(c, window, last)
+	}
+	if h.choose(c, stepZero(window), last); window == last {
+		err = h.remove(true)
+	} else if err = h.merge(); err == nil {
+		err = h.setStepTimer(c, window+1, last)
+	}
+	if err != nil {
+		return err
+	}
+	return h.emitWindow(c, window)
+}
+
+// readSteps reads the tag of a timer. Both kinds end with the number of further windows.
+func readSteps(tag []byte) (window, last int64) {
+	further, _ := binary.Uvarint(tag[numberSize+1:]) // a corrupt number names a pane that does not exist
+	window = record.ReadTime(tag)
+	return window, window + int64(further)
+}
+
+func (h *cumulative) setStepTimer(c *keyed.Call, window, last int64) error {
+	h.buf = binary.AppendUvarint(append(record.AppendTime(h.buf[:0], window), windowTimer), uint64(last-window))
+	return c.SetTimer(h.grid.end(window)-1, h.buf)
+}
+
+// closeStep moves the pane of a step into the total. The first pane starts the timers of the windows.
+func (h *cumulative) closeStep(c *keyed.Call, window, last int64) error {
+	h.choose(c, window, last)
+	cell, err := h.cell()
+	if err != nil {
+		return err
+	}
+	h.closed, h.closedCell = h.pane, append(h.closedCell[:0], cell...)
+	if err := h.cells.Delete(c.Group, h.key); err != nil {
+		return step.Fatal(err)
+	}
+	h.choose(c, stepZero(window), last)
+	total, found, err := h.cells.Upsert(c.Group, h.key, h.emptySize)
+	if err != nil {
+		return step.Fatal(err)
+	}
+	replacement, err := h.contents.Move(&h.pane, total, &h.closed, h.closedCell)
+	if err == nil && replacement != nil {
+		err = h.cells.Put(c.Group, h.key, replacement)
+	}
+	if err != nil || found {
+		return step.Fatal(err)
+	}
+	return h.setStepTimer(c, window, last)
+}
+
+// AheadOfTimers implements keyed.TimerPrefetcher. It adds the totals to the panes that close.
+func (h *cumulative) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
+	for i := range timers {
+		if t := &timers[i]; len(t.Value) > numberSize {
+			window, last := readSteps(t.Value)
+			h.choose(&keyed.Call{Key: t.Key, Group: t.Group}, stepZero(window), last)
+			keys.Add(t.Group, h.key)
+		}
+	}
+	h.fixed.AheadOfTimers(timers, keys)
+}

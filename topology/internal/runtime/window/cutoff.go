@@ -1,0 +1,59 @@
+package window
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// LastResult implements cutoff.Delayer. A session has no latest end, so the result is the end of one
+// with a single further record.
+func (o *Options) LastResult(t int64) int64 {
+	if o.Sessions() {
+		return t + 2*o.Gap
+	}
+
+	g, err := newGrid(o.Spec)
+	if err != nil {
+		return t // New reports the error
+	}
+	return g.end(g.windowsOf(t).last) - 1
+}
+
+// noteCut counts a record whose first window will be skipped. first is the earliest time of a record
+// that could belong to that window.
+func (s *store) noteCut(first int64) {
+	if cut := s.ctx.Cutoff; cut != nil && first <= cut.Skipped {
+		s.ctx.Notices.Add(notice.WindowCut, 1)
+	}
+}
+
+// admit reports whether the row of a window may be written, and counts it if its input is incomplete.
+func (s *store) admit(c *keyed.Call, start, end int64) bool {
+	cut := s.ctx.Cutoff
+	if cut == nil {
+		return true
+	}
+
+	first, last := start, end-1
+	if s.gap > 0 { // a record at either of these times would have extended the session
+		first, last = start-s.gap, end
+	}
+
+	if first <= cut.Skipped {
+		s.report(notice.WindowSkipped, c, start, end)
+		return false
+	}
+	if first-s.longestWait <= max(cut.Skipped, cut.Missed) || last >= cut.Beyond {
+		s.report(notice.WindowPartial, c, start, end)
+	}
+	return true
+}
+
+func (s *store) report(cause notice.Cause, c *keyed.Call, start, end int64) {
+	if s.ctx.Notices.Count(cause) {
+		text := fmt.Sprintf("key %q, window %s", c.Key, describe(start, end))
+		s.ctx.Notices.Keep(cause, notice.Example{Source: notice.NoSource, Text: text})
+	}
+}

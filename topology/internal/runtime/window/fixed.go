@@ -1,0 +1,207 @@
+package window
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// fixed is the handler of tumbling and hopping windows.
+//
+// A new pane gets a timer for the last millisecond of its first window. If windows do not overlap,
+// that timer emits the pane and removes it. Otherwise the timer seals the pane: it moves the cell
+// into the key's tree, and sets the timer of the window. That one merges all sealed panes, drops
+// those whose last window it is, and sets the timer of the next window if any pane is left.
+type fixed struct {
+	store
+	grid        *grid
+	provisional bool
+	// sealed is nil unless results are merged from several panes.
+	sealed *btree.Tree
+	ahead  lookahead
+	buf    []byte
+}
+
+// The tag of a timer is the number of a window (record.AppendTime) and the kind. The tag of a pane's
+// timer ends with the number of the pane's further windows (uvarint). A window's timer thus fires
+// after those of its panes, and before those of later panes.
+const (
+	paneTimer byte = iota
+	windowTimer
+)
+
+const numberSize = 8
+
+func newFixed(s store, o Options) (h *fixed, err error) {
+	h = &fixed{store: s, provisional: o.Provisional}
+	if h.grid, err = newGrid(o.Spec); err == nil && o.Merges() {
+		h.sealed, err = openTree(s.ctx, sealedTable)
+	}
+	return h, err
+}
+
+// Record implements keyed.Handler.
+func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	s := h.grid.windowsOf(r.Timestamp)
+	h.noteCut(s.opens)
+	if h.provisional || c.Time >= s.closes {
+		return h.addToOpen(c, r, s)
+	}
+	if err := h.contents.Read(c, r); err != nil {
+		return err
+	}
+	h.pane = Pane{Group: c.Group, Key: c.Key, First: s.first, Last: s.last}
+	return h.addToPane(c, h.ahead.keyOf(r))
+}
+
+// addToOpen is Record for a record that may be late, or that has provisional rows.
+func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
+	first, last := s.first, s.last
+	if c.Cursor != nil {
+		first = record.ReadTime(c.Cursor)
+	} else if c.Time >= s.closes {
+		var err error
+		if first, err = h.reportLate(c, r, s); err != nil || first > last {
+			return err
+		}
+	}
+	if err := h.contents.Read(c, r); err != nil {
+		return err
+	}
+	if h.provisional {
+		return h.updateEach(c, r, first, last)
+	}
+	h.choose(c, first, last)
+	return h.addToPane(c, h.key)
+}
+
+// reportLate applies on_late to a record of the windows s, and returns the first window that is open.
+func (h *fixed) reportLate(c *keyed.Call, r *record.Record, s *span) (open int64, err error) {
+	open = h.grid.firstOpen(c.Time)
+	return open, step.Fatal(h.ctx.Late(r, &lateError{
+		time: r.Timestamp, watermark: c.Time, start: h.grid.start(s.first), end: s.closes,
+		missed: min(open, s.last+1) - s.first, of: s.last + 1 - s.first,
+	}))
+}
+
+// addToPane adds the record to the pane at work, whose cell has the given key.
+func (h *fixed) addToPane(c *keyed.Call, key []byte) error {
+	if created, err := h.add(key); err != nil || !created {
+		return err
+	}
+	return h.setPaneTimer(c)
+}
+
+func (h *fixed) setPaneTimer(c *keyed.Call) error {
+	p := &h.pane
+	h.buf = binary.AppendUvarint(append(record.AppendTime(h.buf[:0], p.First), paneTimer), uint64(p.Last-p.First))
+	return c.SetTimer(h.grid.end(p.First)-1, h.buf)
+}
+
+// updateEach adds a record to each of its windows, which have one pane each, and emits their rows.
+func (h *fixed) updateEach(c *keyed.Call, r *record.Record, first, last int64) error {
+	for i := first; i <= last; i++ {
+		if i > first && c.Full() {
+			c.Resume(record.AppendTime(h.buf[:0], i))
+			return nil
+		}
+		h.choose(c, i, i)
+		if err := h.addToPane(c, h.key); err != nil {
+			return err
+		}
+		if err := h.emitProvisional(c, r, h.grid.start(i), h.grid.end(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Timer implements keyed.Handler.
+func (h *fixed) Timer(c *keyed.Call, tag []byte) error {
+	if len(tag) <= numberSize {
+		return errCorrupt
+	}
+	window := record.ReadTime(tag)
+	if tag[numberSize] == windowTimer {
+		return h.mergeSealed(c, window)
+	}
+	further, _ := binary.Uvarint(tag[numberSize+1:]) // a corrupt number names a pane that does not exist
+	h.choose(c, window, window+int64(further))
+	if h.sealed != nil {
+		return h.seal(c)
+	}
+	if err := h.remove(!h.provisional); err != nil || h.provisional {
+		return err
+	}
+	return h.emitWindow(c, window)
+}
+
+func (h *fixed) emitWindow(c *keyed.Call, window int64) error {
+	end := h.grid.end(window)
+	return h.emit(c, h.grid.start(window), end, end-1)
+}
+
+// seal moves the pane at work into the tree of its key.
+func (h *fixed) seal(c *keyed.Call) error {
+	cell, err := h.cell()
+	if err == nil {
+		err = h.contents.Seal(&h.pane, cell)
+	}
+	if err != nil {
+		return err
+	}
+	h.buf = appendSealedKey(h.buf[:0], &h.pane)
+	if err := h.sealed.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.buf, Value: cell}); err != nil {
+		return err
+	}
+	if err := h.cells.Delete(c.Group, h.key); err != nil {
+		return step.Fatal(err)
+	}
+	return h.setWindowTimer(c, h.pane.First)
+}
+
+func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
+	h.buf = append(record.AppendTime(h.buf[:0], window), windowTimer)
+	return c.SetTimer(h.grid.end(window)-1, h.buf)
+}
+
+// mergeSealed emits a window that overlaps others. The state moves on even if the row cannot be made.
+func (h *fixed) mergeSealed(c *keyed.Call, window int64) error {
+	more, err := h.mergeTree(c, window)
+	if err == nil && more {
+		err = h.setWindowTimer(c, window+1)
+	}
+	if err != nil {
+		return err
+	}
+	return h.emitWindow(c, window)
+}
+
+// mergeTree merges the panes in the tree of the key, and drops those that end with the window. It
+// reports whether any is left.
+func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
+	p, tree, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
+	p.Group, p.Key = c.Group, c.Key
+	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		if !p.readSealedKey(e.Key) {
+			return false, errCorrupt
+		}
+		if err := h.contents.Merge(p, e.Value); err != nil || p.Last > window {
+			more = true
+			return true, err
+		}
+		dropped = true
+		return true, h.contents.Drop(p, e.Value)
+	})
+	if err == nil && dropped {
+		h.buf = record.AppendTime(h.buf[:0], window+1)
+		err = tree.DeleteRange(nil, h.buf)
+	}
+	return more, err
+}

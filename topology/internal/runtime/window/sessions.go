@@ -1,0 +1,107 @@
+package window
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sessions is the handler of session windows. Records arrive by time, so a key has at most one open
+// session. The session has one timer, which is set again if it fires before the session's end.
+type sessions struct {
+	store
+	bounds      verb.Table
+	provisional bool
+	upcoming    tables.Keys
+}
+
+func newSessions(s store, o Options) (*sessions, error) {
+	s.gap = o.Gap
+	bounds, err := s.ctx.Table(sessionsTable)
+	return &sessions{store: s, bounds: bounds, provisional: o.Provisional}, err
+}
+
+// Ahead implements step.Ahead.
+func (h *sessions) Ahead(records []record.Record) int {
+	n := h.bounds.Warm(records, h.ctx.Group)
+	if tables.Fetching(h.bounds) {
+		for i := range records[:n] {
+			if r := &records[i]; r.Key != nil {
+				h.choose(&keyed.Call{Key: r.Key, Group: h.ctx.Group(r)}, 0, 0)
+				h.upcoming.Add(h.pane.Group, h.key)
+			}
+		}
+		h.upcoming.Warm(h.cells)
+	}
+	return n
+}
+
+// Record implements keyed.Handler.
+func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	if c.Time > r.Timestamp {
+		return step.Fatal(h.ctx.Late(r, &lateError{time: r.Timestamp, watermark: c.Time}))
+	}
+	if err := h.contents.Read(c, r); err != nil {
+		return err
+	}
+	start, end, err := h.extend(c)
+	if err != nil {
+		return err
+	}
+	h.noteCut(start - h.gap)
+	h.choose(c, 0, 0)
+	if _, err := h.add(h.key); err != nil || !h.provisional {
+		return err
+	}
+	return h.emitProvisional(c, r, start, end)
+}
+
+// extend starts or extends the session of the key, and returns its bounds.
+func (h *sessions) extend(c *keyed.Call) (start, end int64, err error) {
+	stored, found, err := h.bounds.Upsert(c.Group, c.Key, boundsSize)
+	if err != nil {
+		return 0, 0, step.Fatal(err)
+	}
+	start, end = c.Time, c.Time+h.gap
+	if found {
+		start, _, err = readBounds(stored)
+	} else {
+		err = c.SetTimer(end, nil)
+	}
+	if err == nil {
+		binary.BigEndian.PutUint64(stored, uint64(start))
+		binary.BigEndian.PutUint64(stored[numberSize:], uint64(end))
+	}
+	return start, end, err
+}
+
+// Timer implements keyed.Handler. It fires after the records of its millisecond, so a record that is
+// exactly the gap after the last one has extended the session by then.
+func (h *sessions) Timer(c *keyed.Call, _ []byte) error {
+	stored, _, err := h.bounds.Get(c.Group, c.Key)
+	if err != nil {
+		return step.Fatal(err)
+	}
+	start, end, err := readBounds(stored)
+	if err != nil {
+		return err
+	}
+	if end > c.Time {
+		return c.SetTimer(end, nil)
+	}
+	if err := h.bounds.Delete(c.Group, c.Key); err != nil {
+		return step.Fatal(err)
+	}
+	h.choose(c, 0, 0)
+	if err := h.remove(!h.provisional); err != nil || h.provisional {
+		return err
+	}
+	return h.emit(c, start, end, end)
+}

@@ -1,0 +1,182 @@
+// Package retract implements the verb aggregate for an input that is a table. Each change takes the
+// old row out of its group and adds the new one, so the results always describe the current rows.
+package retract
+
+import (
+	"encoding/binary"
+	"errors"
+	"reflect"
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Kind is the verb.Compiled.StateKind of State.
+const Kind = "table"
+
+// asStream is the fix for whatever cannot be done with a table.
+const asStream = `to aggregate its changes as a stream, put an operator with filter: "true" and table: false in between`
+
+// Compile compiles the verb aggregate for a table.
+func Compile(c *verb.Compiler) verb.Compiled {
+	aggregates := c.Args.Get("aggregate")
+	columns, results := accumulate.Compile(c, aggregates)
+	check(c, results)
+	shape := format.Shape{Format: format.Row}
+	output := results.Output(c)
+	for _, column := range output {
+		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: column.Name, Type: column.Type})
+	}
+	timed := c.In.Timed
+	return verb.Compiled{
+		Output: &verb.Output{Format: format.Row, Columns: output},
+		State: &State{
+			Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape), Formulas: results.Formulas(),
+		},
+		StateKind: Kind,
+		Does:      "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows",
+		// Only an operator that buffers records stores their values.
+		OnlyExpressions: !timed, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true,
+		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas(), OpaqueValues: true},
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			h, err := newHandler(ctx, columns)
+			if err != nil {
+				return nil, err
+			}
+			h.formulas = results.Evaluator()
+			h.formulas.Follow(ctx.Frame)
+			return keyed.New(ctx, keyed.Options{Ordered: timed}, h)
+		},
+	}
+}
+
+// check reports the functions and options that cannot be used with a table.
+func check(c *verb.Compiler, results accumulate.Results) {
+	for name, f := range results.Functions {
+		switch arg := c.Args.Get("aggregate").Get(name); {
+		case f == accumulate.ApproxDistinct:
+			c.Errorf(arg, "the input is a table, and %s cannot retract a row that changes; use count_distinct", f)
+		case f.Ordered():
+			c.Errorf(arg, "the input is a table, whose rows have no order for %s; use min, max or collect_sorted, or, %s", f, asStream)
+		}
+	}
+	if emit := c.Args.Get("emit"); emit.Given() && emit.Text != "every_update" {
+		c.Errorf(emit, "the input is a table, and its aggregate emits every change; remove emit, or, %s", asStream)
+	}
+	for _, name := range []string{"ttl", "ttl_time"} {
+		if arg := c.Args.Get(name); arg.Given() {
+			c.Errorf(arg, "the input is a table, and a group is kept for as long as it has rows; remove %s, or, %s", name, asStream)
+		}
+	}
+}
+
+// State describes the state. The table "groups" has a group for each key, and the table "counted" has
+// a btree for each key and each counted field.
+type State struct {
+	Form int `json:"form"`
+	// Timed is true if changes wait for the watermark.
+	Timed  bool              `json:"timed,omitempty"`
+	Fields accumulate.Fields `json:"fields"`
+	// Results describes the stored result of a group.
+	Results keyed.Values `json:"results"`
+	// Formulas are the results that are expressions over Fields.
+	Formulas []string `json:"formulas,omitempty"`
+}
+
+const groupsTable, countedTable = "groups", "counted"
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
+
+// Recomputable reports that the current rows of the table determine the state.
+func (*State) Recomputable() bool { return true }
+
+// Sorting implements ordering.Sorter.
+func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{
+		keyed.QueueTable(), {Name: groupsTable, Render: s.render}, {Name: countedTable, Keys: verb.CompositeKeys, Hidden: true},
+	}
+}
+
+func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	g, err := readGroup(e.Value)
+	if err != nil {
+		return verb.Rendered{}, err
+	}
+	text, err := s.Results.AppendJSON(nil, g.result)
+	return verb.Rendered{JSON: text}, err
+}
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != s.Form:
+		return verb.Comparison{Refusal: verb.UnknownFormat}
+	case was.Timed != s.Timed:
+		return verb.Comparison{Refusal: "its input has gained or lost event time"}
+	case was.Formulas != nil || s.Formulas != nil:
+		return s.compareFormulas(was)
+	}
+	if changed := s.Fields.Changes(was.Fields); changed != "" {
+		return verb.Comparison{Refusal: changed + mustRetract}
+	}
+	return verb.Comparison{}
+}
+
+const mustRetract = ", and an aggregate over a table must retract each row as it was added"
+
+// compareFormulas is Compare for states with formulas, whose accumulators may change their names.
+func (s *State) compareFormulas(was *State) verb.Comparison {
+	same := func(a, b accumulate.Field) bool { return a.SameCall(b) && a.Type == b.Type }
+	switch {
+	case !slices.EqualFunc(was.Fields, s.Fields, same):
+		return verb.Comparison{Refusal: s.Fields.Changes(was.Fields) + mustRetract}
+	case !reflect.DeepEqual(was.Results, s.Results):
+		return verb.Comparison{Refusal: "the names or types of its fields have changed, and its stored rows have the old ones"}
+	case !slices.EqualFunc(was.Formulas, s.Formulas, expression.SameTokens):
+		return verb.Comparison{Refusal: "an expression over its aggregates has changed, and its stored rows have the old results"}
+	}
+	return verb.Comparison{}
+}
+
+// group is the state of a key. It is stored as the number of rows (varint), the accumulator as
+// btree.AppendField writes it, and the result as the new row of a change.
+type group struct {
+	rows        int64
+	accumulator []byte
+	// result is the last row that was emitted, or nil.
+	result []byte
+}
+
+var errCorrupt = step.Fatal(errors.New("a group of an aggregate in the state is corrupt"))
+
+func (g *group) append(dst []byte) []byte {
+	return change.Append(btree.AppendField(binary.AppendVarint(dst, g.rows), g.accumulator), nil, g.result)
+}
+
+// readGroup returns a group with views into stored.
+func readGroup(stored []byte) (g group, err error) {
+	rows, n := binary.Varint(stored)
+	if n <= 0 {
+		return g, errCorrupt
+	}
+	accumulator, rest, ok := btree.Cut(stored[n:])
+	if !ok {
+		return g, errCorrupt
+	}
+	_, result, err := change.Rows(rest)
+	return group{rows, accumulator, result}, err
+}

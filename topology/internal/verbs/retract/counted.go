@@ -1,0 +1,149 @@
+package retract
+
+import (
+	"encoding/binary"
+	"strconv"
+
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// counted is a field that keeps its values in a btree, with the number of rows that have each.
+//
+//	function        key                               value
+//	min             accumulate.AppendOrdered          rows (varint), row.Value.PutFixed, text
+//	max             the same with all bits inverted   the same
+//	count_distinct  Arguments.AppendDistinct          rows (varint)
+//	percentile      accumulate.Bin + 2^31 (4 bytes)   rows (varint)
+//	sorted lists    accumulate.AppendSortKey          rows (varint), JSON
+//
+// The accumulator has the number of keys for the distinct functions, and otherwise that of values.
+// sum_distinct and the distinct variances have the tree of count_distinct, and their own accumulators.
+type counted struct {
+	column    int
+	function  accumulate.Function
+	percent   float64
+	limit     int64
+	name      []byte
+	tree      *btree.Tree
+	arguments *accumulate.Arguments
+	// key and value are scratch memory. value also holds the text of the last result.
+	key, value []byte
+}
+
+const binSize, binBias = 4, 1 << 31
+
+func isCounted(f accumulate.Function) bool {
+	return f == accumulate.Min || f == accumulate.Max || f.Distinct() || f == accumulate.Percentile || f.Sorts()
+}
+
+func newCounted(i int, column accumulate.Column, tree *btree.Tree, arguments *accumulate.Arguments) *counted {
+	f := &counted{column: i, function: column.Function, name: binary.AppendUvarint(nil, uint64(i)), tree: tree, arguments: arguments}
+	f.percent, _ = strconv.ParseFloat(column.Parameter, 64) // Compile has checked the parameter
+	if f.function.Sorts() {
+		f.limit = int64(f.percent)
+	}
+	return f
+}
+
+func (f *counted) keepsValues() bool {
+	return f.function == accumulate.Min || f.function == accumulate.Max
+}
+
+func (f *counted) isDistinct() bool {
+	return f.function.Distinct() || f.function == accumulate.CollectDistinct
+}
+
+func (f *counted) appendKey(dst []byte, v row.Value) ([]byte, error) {
+	switch {
+	case f.function.Distinct():
+		return f.arguments.AppendDistinct(dst, f.column, v)
+	case f.function == accumulate.Percentile:
+		return binary.BigEndian.AppendUint32(dst, uint32(accumulate.Bin(v.Float()))^binBias), nil
+	}
+	start := len(dst)
+	if dst = accumulate.AppendOrdered(dst, v); f.function == accumulate.Max {
+		for i := start; i < len(dst); i++ {
+			dst[i] = ^dst[i]
+		}
+	}
+	return dst, nil
+}
+
+// add changes the number of rows with a value by weight. It returns the change of the accumulator.
+func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, err error) {
+	if v.IsNull() {
+		return 0, nil
+	}
+	if f.keepsValues() {
+		v = accumulate.Comparable(v)
+	}
+	if f.function.Sorts() {
+		f.key, v, err = accumulate.AppendSortKey(f.key[:0], v)
+	} else {
+		f.key, err = f.appendKey(f.key[:0], v)
+	}
+	if err != nil {
+		return 0, err
+	}
+	stored, found, err := f.tree.SelectKey(c.Group, c.Key, f.name).Get(f.key)
+	if err != nil {
+		return 0, err
+	}
+	rows, n := binary.Varint(stored)
+	if found && n <= 0 {
+		return 0, errCorrupt
+	}
+	if rows += weight; rows == 0 || !found || !f.isDistinct() {
+		added = weight
+	}
+	if rows == 0 {
+		return added, f.tree.Delete(f.key)
+	}
+	if f.value = binary.AppendVarint(f.value[:0], rows); f.keepsValues() {
+		var fixed [row.FixedSize]byte
+		v.PutFixed(fixed[:])
+		f.value = append(append(f.value, fixed[:]...), v.Text()...)
+	} else if f.function.Sorts() {
+		if f.value, err = v.AppendJSON(f.value); err != nil {
+			return 0, err
+		}
+	}
+	return added, f.tree.Put(btree.Entry{Key: f.key, Value: f.value})
+}
+
+// result returns the result for the count in the accumulator. It is valid until the next call.
+func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err error) {
+	if f.function == accumulate.CountDistinct {
+		return row.OfInt(count), nil
+	}
+	if f.function.Sorts() {
+		return f.list(c)
+	}
+	rank := accumulate.Rank(f.percent, count) // 0 for min and max
+	err = f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
+		rows, n := binary.Varint(e.Value)
+		if n <= 0 {
+			return false, errCorrupt
+		}
+		if rank -= rows; rank < 0 {
+			result, err = f.read(e.Key, e.Value[n:])
+		}
+		return rank >= 0, err
+	})
+	return result, err
+}
+
+// read returns the value of an entry, without its number of rows.
+func (f *counted) read(key, value []byte) (row.Value, error) {
+	switch {
+	case !f.keepsValues() && len(key) == binSize:
+		return row.OfFloat(accumulate.BinValue(int32(binary.BigEndian.Uint32(key) ^ binBias))), nil
+	case len(value) < row.FixedSize || row.TextSize(value) != uint64(len(value)-row.FixedSize):
+		return row.Value{}, errCorrupt
+	}
+	f.value = append(f.value[:0], value...)
+	return row.Fixed(f.value, f.value[row.FixedSize:]), nil
+}

@@ -1,0 +1,208 @@
+package retract
+
+import (
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// handler applies the changes of a table to their groups.
+//
+// A change whose new row is rejected still retracts its old row and has a result. The handler therefore
+// applies on_error itself, and returns only fatal errors.
+type handler struct {
+	ctx          *verb.Context
+	groups       verb.Table
+	arguments    *accumulate.Arguments
+	accumulators *accumulate.Accumulators
+	formulas     *accumulate.Evaluator
+	counted      []*counted
+	// folded are the sums and variances of different values.
+	folded []*counted
+	// group is that of the current call, and stored is the memory that it was read into.
+	group  group
+	stored []byte
+	// row, results and buf are scratch memory.
+	row     record.Record
+	results []row.Value
+	buf     []byte
+}
+
+func newHandler(ctx *verb.Context, columns accumulate.Columns) (h *handler, err error) {
+	h = &handler{ctx: ctx, arguments: columns.Bind(ctx), results: make([]row.Value, len(columns))}
+	if h.groups, err = ctx.Table(groupsTable); err != nil {
+		return nil, err
+	}
+	table, err := ctx.Table(countedTable)
+	if err != nil {
+		return nil, err
+	}
+	fields, tree := columns.Fields(), btree.New(table)
+	for i, column := range columns {
+		if column.Function.FoldsDistinct() {
+			h.folded = append(h.folded, newCounted(i, column, tree, h.arguments))
+		} else if isCounted(column.Function) {
+			h.counted = append(h.counted, newCounted(i, column, tree, h.arguments))
+			fields[i].Function = accumulate.CountDistinct.String() // only a count, which the handler sets
+		}
+	}
+	h.accumulators, err = accumulate.New(fields)
+	return h, err
+}
+
+// Ahead implements step.Ahead.
+func (h *handler) Ahead(records []record.Record) int {
+	n := h.groups.Warm(records, h.ctx.Group)
+	if tables.Fetching(h.groups) {
+		for _, field := range h.counted {
+			field.tree.WarmRoots(records[:n], h.ctx.Group, field.name)
+		}
+	}
+	return n
+}
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*handler) Timer(*keyed.Call, []byte) error { return nil }
+
+// Record implements keyed.Handler.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	before, after, err := change.Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	return step.Fatal(h.change(c, r, before, after))
+}
+
+func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) error {
+	last, err := c.LastOfStep()
+	if err != nil {
+		return err
+	}
+	if err := h.load(c); err != nil {
+		return err
+	}
+	if err := h.apply(c, r, before, -1); err != nil {
+		return err
+	}
+	if err := h.apply(c, r, after, 1); err != nil {
+		return err
+	}
+	if last {
+		if err := h.emit(c, r); err != nil {
+			return err
+		}
+	}
+	if h.group.rows == 0 {
+		return h.groups.Delete(c.Group, c.Key)
+	}
+	h.buf = h.group.append(h.buf[:0])
+	return h.groups.Put(c.Group, c.Key, h.buf)
+}
+
+func (h *handler) load(c *keyed.Call) error {
+	stored, found, err := h.groups.Get(c.Group, c.Key)
+	if err != nil || !found {
+		h.group = group{accumulator: h.accumulators.Empty()}
+		return err
+	}
+	h.stored = append(h.stored[:0], stored...)
+	h.group, err = readGroup(h.stored)
+	return err
+}
+
+// apply adds a row with weight 1, and retracts it with weight -1. A row that was rejected when it was
+// new fails in the same way when it is old, and is not reported again.
+func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight int64) error {
+	if value == nil {
+		return nil
+	}
+	values, err := h.evaluate(r, value)
+	g := &h.group
+	switch {
+	case err == nil:
+		err = h.fold(c, values, weight)
+	case weight > 0:
+		return step.Refuse(h.ctx.Reject, r, err)
+	default:
+		return nil
+	}
+	if g.rows += weight; err != nil {
+		return err
+	}
+	for _, field := range h.counted {
+		added, err := field.add(c, values[field.column], weight)
+		if err != nil {
+			return err
+		}
+		count := h.accumulators.Count(g.accumulator, field.column) + added
+		h.accumulators.SetCount(g.accumulator, field.column, count)
+		if field.function.Sorts() && added > 0 && count > field.limit {
+			h.ctx.Notices.Add(notice.CollectCut, 1)
+		}
+	}
+	return nil
+}
+
+// fold changes the accumulator of the group. A folded field skips a value that another row has too.
+func (h *handler) fold(c *keyed.Call, values []row.Value, weight int64) (err error) {
+	for _, field := range h.folded {
+		added, err := field.add(c, values[field.column], weight)
+		if err != nil {
+			return err
+		}
+		if added == 0 {
+			values[field.column] = row.Value{}
+		}
+	}
+	if g := &h.group; weight > 0 {
+		g.accumulator, err = h.accumulators.Add(g.accumulator, values, nil)
+	} else {
+		g.accumulator, err = h.accumulators.Retract(g.accumulator, values)
+	}
+	return err
+}
+
+func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, err error) {
+	defer step.Recover(&err)
+	h.row = *r
+	h.row.Value = value
+	return h.arguments.Eval(&h.row)
+}
+
+// emit passes on the row of the group. A group has no row while it is empty or a result fails.
+func (h *handler) emit(c *keyed.Call, r *record.Record) (err error) {
+	if h.group.result = nil; h.group.rows > 0 {
+		if h.group.result, err = h.result(c); err != nil {
+			err = step.Refuse(h.ctx.Reject, r, err)
+		}
+	}
+	c.Pass(h.group.result)
+	return err
+}
+
+func (h *handler) result(c *keyed.Call) (_ []byte, err error) {
+	if err := h.accumulators.Results(h.group.accumulator, h.results); err != nil {
+		return nil, err
+	}
+	for _, field := range h.counted {
+		if h.results[field.column], err = field.result(c, h.results[field.column].Int()); err != nil {
+			return nil, err
+		}
+	}
+	fields, err := h.formulas.Row(h.results, 0)
+	if err != nil {
+		return nil, err
+	}
+	if h.buf, err = h.ctx.Output.Append(h.buf[:0], fields); err != nil {
+		return nil, err
+	}
+	return format.Copy(c.Batch, h.buf), nil
+}
