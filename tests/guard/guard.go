@@ -1,12 +1,14 @@
-// Package guard holds hot paths against their limit: the least that the same work can cost, measured in the same run. A ratio says
-// the same on a fast machine and on a slow one, so it can be a test where a time cannot. Bounds are generous, some two times what was
-// measured when they were written; they are for the change that doubles the price of a record, not for the one that adds a nanosecond.
+// Package guard compares the cost of a hot path with that of a baseline, called its limit, in the
+// same run. The ratio is about the same on fast and slow machines. The bounds are meant to catch a
+// change that doubles the cost of a record.
 //
-// What is measured is CPU time of the process, garbage collection included, and the median of many turns. Other work on the machine makes some of them
-// longer; and where a hypervisor takes processors away, the kernel counts some of that twice, so that others are much too short.
+// The cost is the CPU time of the process, including garbage collection. On a shared core, the same
+// work can take twice as long from one moment to the next. Each turn of the path is therefore
+// compared with the turn of the limit just before it, and the median of those ratios counts.
 package guard
 
 import (
+	"cmp"
 	"slices"
 	"syscall"
 	"testing"
@@ -30,21 +32,26 @@ func CheckTurns(b *testing.B, records int, bound float64, limit, path func()) {
 	limit()
 	path()
 	var limits, paths []time.Duration
+	var ratios []float64
 	for b.Loop() {
-		limits = append(limits, cpu(limit))
-		paths = append(paths, cpu(path))
+		least := cpu(limit)
+		took := cpu(path)
+		limits = append(limits, least)
+		paths = append(paths, took)
+		ratios = append(ratios, float64(took)/float64(max(least, 1)))
 	}
+
 	least, took := median(limits), median(paths)
-	ratio := float64(took) / float64(least)
+	ratio := median(ratios)
 	b.ReportMetric(ratio, "x-limit")
 	b.ReportMetric(float64(took)/float64(records), "ns/record")
 	if ratio > bound {
-		b.Errorf("a record costs %.1f times the limit (%d ns to %d), and should stay below %.1f: find the change with a profile, "+
+		b.Errorf("a record costs %.2f times the limit (%d ns to %d), and should stay below %.2f: find the change with a profile, "+
 			"or say in the commit why it is worth that", ratio, int(took)/records, int(least)/records, bound)
 	}
 }
 
-func median(turns []time.Duration) time.Duration {
+func median[T cmp.Ordered](turns []T) T {
 	slices.Sort(turns)
 	return turns[len(turns)/2]
 }

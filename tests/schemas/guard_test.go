@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 
 	"github.com/weirstream/weir/internal/tool/offline"
@@ -19,9 +20,10 @@ const (
 	purchaseFields = "id: int, reference: string, customer: string, email: string, status: string, cents: int, currency: string, created: string, " +
 		"quantity: int, weight: float, gift: bool, street: string, tags: any, agent: string, note: string"
 	batchRecords = 512
+	turnRecords  = 4 * batchRecords
 )
 
-// projection returns the function that passes guard.Records copies of value through all steps of a
+// projection returns the function that passes turnRecords copies of value through all steps of a
 // pipeline that writes three fields as JSON.
 func projection(r *rig, source, columns string, value []byte) func() {
 	plan, err := topology.NewPlan(r.graph(fmt.Sprintf("sources: {in: {topic: in, %s}}\noperators: {m: {from: in, map: {%s}}}\nsinks: {out: {from: m, topic: out}}",
@@ -44,7 +46,7 @@ func projection(r *rig, source, columns string, value []byte) func() {
 	gated, _ := steps[0].(topology.Gated)
 	var b record.Batch
 	return func() {
-		for range guard.Records / batchRecords {
+		for range turnRecords / batchRecords {
 			for b.Reset(); len(b.Records) < batchRecords; {
 				b.Records = append(b.Records, record.Record{Value: value})
 			}
@@ -58,24 +60,20 @@ func projection(r *rig, source, columns string, value []byte) func() {
 	}
 }
 
-// hashPurchases computes the FNV-1a hash of guard.Records purchases. It calls no other code, so its
-// cost depends on the machine alone.
-func hashPurchases() {
-	var hash uint64
-	for range guard.Records {
-		for i := range len(purchase) {
-			hash = (hash ^ uint64(purchase[i])) * 1099511628211
-		}
+// quotePurchases quotes turnRecords purchases. Like a parser, that work has many branches and calls,
+// so both slow down alike when another thread shares the core. A hash does not slow down.
+func quotePurchases() {
+	for range turnRecords {
+		quoted = strconv.AppendQuote(quoted[:0], purchase)
 	}
-	lastHash = hash
 }
 
-// lastHash keeps the compiler from removing the work of hashPurchases.
-var lastHash uint64
+// quoted is the buffer of quotePurchases.
+var quoted []byte
 
-// BenchmarkGuardProjection holds a projection from each format against a hash of the JSON text.
+// BenchmarkGuardProjection compares a projection from each format with quoting the JSON text.
 func BenchmarkGuardProjection(b *testing.B) {
-	bounds := map[string]float64{"plain": 2.4, "time_and_float": 3.4}
+	bounds := map[string]float64{"plain": 0.39, "time_and_float": 0.56}
 	for _, format := range []string{"json", "avro", "protobuf"} {
 		for name, columns := range map[string]string{
 			"plain": "customer: customer, cents: cents, status: status", "time_and_float": "customer: customer, created: created, weight: weight",
@@ -83,13 +81,14 @@ func BenchmarkGuardProjection(b *testing.B) {
 			b.Run(format+"/"+name, func(b *testing.B) {
 				r := newRig(b)
 				if format == "json" {
-					guard.Check(b, bounds[name]*2/3, hashPurchases, projection(r, "format: json, fields: {"+purchaseFields+"}", columns, []byte(purchase)))
+					guard.CheckTurns(b, turnRecords, bounds[name]*2/3, quotePurchases,
+						projection(r, "format: json, fields: {"+purchaseFields+"}", columns, []byte(purchase)))
 					return
 				}
 				encoded := r.start(fmt.Sprintf("sources: {in: {topic: in, format: json, fields: {%s}}}\nsinks: {out: {from: in, topic: encoded, format: %s, "+
 					"schema: {fields: {created: timestamp, tags: list(string)}}}}", purchaseFields, format), offline.Options{}).
 					run(keyed("k", purchase)).Output("encoded")[0].Value
-				guard.Check(b, bounds[name], hashPurchases,
+				guard.CheckTurns(b, turnRecords, bounds[name], quotePurchases,
 					projection(r, "format: "+format+", schema: {subject: encoded-value}", columns, encoded))
 			})
 		}
