@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/ports"
 )
 
@@ -69,12 +68,8 @@ func testSQL(t *testing.T, r *release, script string) {
 	}
 
 	s.restart("the file of EXPLAIN", s.newExplainedJob())
-	if script == "settings" || testrun.Long() {
-		s.roll("the script", s.newJob())
-	}
-	if testrun.Long() {
-		s.roll("the file of EXPLAIN", s.newExplainedJob())
-	}
+	s.roll("the script", s.newJob())
+	s.roll("the file of EXPLAIN", s.newExplainedJob())
 }
 
 func (s *sqlTest) newJob() *sqlJob {
