@@ -39,6 +39,39 @@ func TestARowOfAViewIsRetractedAfterItsGuardHasChanged(t *testing.T) {
 	}
 }
 
+// A reader that is no join ends the guards of a view. The join still has the rows that they excused,
+// and the new reader never had them.
+func TestAnExcusedRowIsCorrectedAfterItsViewGotAnotherReader(t *testing.T) {
+	tables := strings.ReplaceAll(keyedTables, "'topic' = 'in',", "'topic' = 'in', 'weir.on_error' = 'drop',")
+	script := strings.TrimSuffix(tables, "INSERT INTO tiers ") + `
+		CREATE TABLE second (k STRING PRIMARY KEY NOT ENFORCED, n BIGINT) WITH ('connector' = 'upsert-kafka',
+		  'topic' = 'second', 'value.format' = 'json', 'key.format' = 'raw', 'value.fields-include' = 'EXCEPT_KEY');
+		CREATE VIEW v AS SELECT id, tier, 'u' || CAST(CAST(tier AS INT) AS STRING) AS ref FROM users;
+		INSERT INTO tiers SELECT a.id, 'x', CHAR_LENGTH(b.tier) FROM v a LEFT JOIN users b ON a.ref = b.id
+		  WHERE a.tier <> 'bad';`
+
+	for added, want := range map[string]string{
+		"SELECT id, CHAR_LENGTH(ref) FROM v":                                    `{"n":2}`,
+		"SELECT LEFT(id, 1), COUNT(*) + COUNT(ref) FROM v GROUP BY LEFT(id, 1)": `{"n":4}`,
+	} {
+		t.Run(added, func(t *testing.T) {
+			job, err := offline.Start(load(t, "job.sql", script))
+			must(t, err)
+			commitRecord(t, job, "u0", `{"tier":"0"}`)
+			commitRecord(t, job, "u1", `{"tier":"bad"}`)
+
+			must(t, job.Restart(load(t, "job.sql", script+"INSERT INTO second "+added)))
+			commitRecord(t, job, "u1", `{"tier":"0"}`)
+			wantTiers(t, job, "u0,x:1 u1,x:1")
+
+			second := job.Output("second")
+			if last := second[len(second)-1]; string(last.Value) != want || len(last.Headers) > 0 {
+				t.Errorf("the new reader ends with %s and the headers %v, want %s", last.Value, last.Headers, want)
+			}
+		})
+	}
+}
+
 // A row that was dropped must neither hide its correction nor be taken out of an aggregate.
 func TestADroppedRowOfAViewIsCorrected(t *testing.T) {
 	tables := strings.ReplaceAll(keyedTables, "'topic' = 'in',", "'topic' = 'in', 'weir.on_error' = 'drop',")

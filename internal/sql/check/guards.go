@@ -161,9 +161,12 @@ func (s *Side) isKeyedBy(in *Relation, field string) bool {
 	})
 }
 
+// CanFail reports whether an operation in e lacks a result for some arguments.
+func (e *Expr) CanFail() bool { return e.contains(canFail) }
+
 // guarding returns the guards to write for e, which needs none if it cannot fail.
 func guarding(e *Expr, conditions []*Expr) []*Expr {
-	if !e.contains(canFail) {
+	if !e.CanFail() {
 		return nil
 	}
 	return usable(conditions)

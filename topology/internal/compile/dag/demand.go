@@ -32,6 +32,8 @@ type Demand struct {
 	read, scanned bool
 	// onlyJoins is true if all readers are joins, directly or behind projections of a table.
 	onlyJoins bool
+	// joinKeys are the columns from which such joins compute their keys.
+	joinKeys logical.Columns
 }
 
 // Complete derives the facts that depend on the readers of each stream. Call it after the last node
@@ -67,7 +69,7 @@ func (d *Demand) addReader(o *OperatorNode, side int) {
 		d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
 		d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(c.Traits.Filters && o.Scope.ReadsValue())
 	}
-	d.onlyJoins = (d.onlyJoins || !d.read) && (o.Op == logical.Join || o.projectsForJoins())
+	d.addJoinReader(o, side)
 	d.scanned, d.read = !d.read && o.scansForInput(), true
 }
 

@@ -12,7 +12,34 @@ import (
 // because an edit may have removed them.
 func (o *OperatorNode) DeletesExcusedRows() bool {
 	isSQL := func(e VerbExpression) bool { return e.Program.SQL() != nil }
-	return o.projectsForJoins() && slices.ContainsFunc(o.Expressions, isSQL)
+	return o.projectsForJoins() && slices.ContainsFunc(o.Expressions, isSQL) || o.SplitsExcusedRows()
+}
+
+// SplitsExcusedRows reports whether o computes a key for joins that can fail, and has other readers
+// too. Only the joins may then get the deletions of change.LiftExcused.
+func (o *OperatorNode) SplitsExcusedRows() bool {
+	if o.Op != logical.Project || !o.ForwardsChanges() || o.Demand.onlyJoins {
+		return false
+	}
+	return slices.ContainsFunc(o.Expressions, func(e VerbExpression) bool {
+		return o.Demand.joinKeys.Has(e.Arg.Name) && e.Program.SQL() != nil && e.Program.SQL().CanFail()
+	})
+}
+
+// TakesExcusedRows reports whether o ignores the deletion of a row that it does not have.
+func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == logical.Join || o.projectsForJoins() }
+
+// addJoinReader is the part of addReader for onlyJoins and joinKeys.
+func (d *Demand) addJoinReader(o *OperatorNode, side int) {
+	d.onlyJoins = (d.onlyJoins || !d.read) && o.TakesExcusedRows()
+
+	if o.Op == logical.Join && o.KeyOf(side) != nil {
+		d.joinKeys = d.joinKeys.WithPaths(o.KeyOf(side).Program.Paths()...)
+	}
+	if o.projectsForJoins() {
+		isNoKey := func(name string) bool { return !o.Demand.joinKeys.Has(name) }
+		d.joinKeys = d.joinKeys.Union(o.ReadColumns(side, isNoKey))
+	}
 }
 
 // projectsForJoins reports whether o computes the rows of a table that only joins read.

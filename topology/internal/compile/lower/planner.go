@@ -263,7 +263,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		out.route = unrouted
 	}
 	out.shape.Table = out.shape.Table && (len(o.Compiled.Branches) == 0 || o.PassesTable())
-	p.streams[o.Name] = p.results(o, p.mainOutput(o, out))
+	p.streams[o.Name] = p.results(o, p.splitExcused(o, p.mainOutput(o, out)))
 }
 
 // verbStep returns the step of the verb of o.
@@ -284,7 +284,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	case o.ExpandsTable():
 		st.New = overTable(change.Expand, st.New)
 	case o.DeletesExcusedRows():
-		st.New = overExcusedTable(st.New)
+		st.New = overExcusedTable(st.New, o.SplitsExcusedRows())
 	case o.PassesTable():
 		st.New = overTable(change.Lift, st.New)
 	}
@@ -295,7 +295,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
 	for i, from := range o.From {
-		s := *p.streams[from]
+		s := *p.input(from)
 		if !o.ForwardsChanges() {
 			s = *p.read(o.Name, from, o.ReadsVersions(verb.Left))
 		}

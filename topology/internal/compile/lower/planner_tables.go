@@ -1,10 +1,8 @@
 package lower
 
 import (
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -29,7 +27,7 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 // read returns the stream called from for a reader of its versions, or else of its current rows.
 // name begins the name of the step that selects those changes.
 func (p *planner) read(name, from string, versions bool) *stream {
-	s := p.streams[from]
+	s := p.input(from)
 	if !p.graph.HasVersions(from) {
 		return s
 	}
@@ -54,24 +52,5 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 			ctx.Reject = reject
 			return build(ctx)
 		})
-	}
-}
-
-// overExcusedTable is overTable with change.LiftExcused.
-func overExcusedTable(build dag.Builder) dag.Builder {
-	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
-
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		silent := ctx
-		silent.Reject = func(*record.Record, error) error { return nil }
-		excused, err := buildExcused(silent)
-		if err != nil {
-			return nil, err
-		}
-
-		return change.LiftExcused(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
-			ctx.Reject = reject
-			return build(ctx)
-		}, excused)
 	}
 }

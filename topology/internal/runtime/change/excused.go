@@ -1,6 +1,8 @@
 package change
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -9,14 +11,37 @@ import (
 // LiftExcused is Lift for an operator whose errors a guard may have excused before an edit. If an old
 // row fails, excused computes the result that it had in that case, and that result is deleted.
 //
-// The row may instead have been rejected. All readers must therefore ignore the deletion of a row
-// that they do not have.
+// The row may instead have been rejected. A reader must therefore ignore the deletion of a row that
+// it does not have. If some readers cannot, set marked, and put a SelectExcused before each reader.
 func LiftExcused(
-	reject step.Reject, build func(step.Reject) (verb.Operator, error), excused verb.Operator,
+	reject step.Reject, build func(step.Reject) (verb.Operator, error), excused verb.Operator, marked bool,
 ) (verb.Operator, error) {
-	l := &lifted{excused: &lifted{Operator: excused}}
+	l := &lifted{excused: &excusing{lifted: lifted{Operator: excused}, marked: marked}}
 	l.apply = l.change
 	return l, l.build(reject, build)
+}
+
+// excusing computes the results that old rows had while their errors were excused.
+type excusing struct {
+	lifted
+	marked bool
+}
+
+// excusedHeader is the value of the header that marks a deletion until the next step.
+const excusedHeader = record.InternalPrefix + "excused"
+
+// SelectExcused is a step.Func that keeps or drops the marked deletions of LiftExcused.
+type SelectExcused struct{ Keep bool }
+
+// Apply implements step.Func.
+func (s SelectExcused) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
+	last := len(r.Headers) - 1
+	if last < 0 || string(r.Headers[last].Value) != excusedHeader {
+		return true, nil
+	}
+
+	r.Headers = r.Headers[:last:last]
+	return s.Keep, nil
 }
 
 // deleteExcused handles an old row without a result. The deletion is a change of its own, because an
@@ -25,6 +50,9 @@ func (l *lifted) deleteExcused(b *record.Batch, r *record.Record, before []byte)
 	was, err := l.excused.row(b, r, before, true)
 	if was.Value != nil {
 		was.Value = Pack(b, was.Value, nil)
+		if l.excused.marked {
+			was.Headers = append(slices.Clip(was.Headers), record.Header{Value: []byte(excusedHeader)})
+		}
 		l.out = append(l.out, was)
 	}
 	return err

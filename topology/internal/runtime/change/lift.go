@@ -29,7 +29,7 @@ type lifted struct {
 	retracting bool
 	out, one   []record.Record
 	// excused is set by LiftExcused.
-	excused *lifted
+	excused *excusing
 	// apply adds the results of one change to out.
 	apply func(*record.Batch, *record.Record) error
 }

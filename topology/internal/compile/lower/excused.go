@@ -1,0 +1,57 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// overExcusedTable is overTable with change.LiftExcused.
+func overExcusedTable(build dag.Builder, marked bool) dag.Builder {
+	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
+
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		silent := ctx
+		silent.Reject = func(*record.Record, error) error { return nil }
+		excused, err := buildExcused(silent)
+		if err != nil {
+			return nil, err
+		}
+
+		return change.LiftExcused(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+			ctx.Reject = reject
+			return build(ctx)
+		}, excused, marked)
+	}
+}
+
+// forJoins returns the key in planner.streams of an operator's results with the deletions of
+// excused rows. No operator has such a name.
+func forJoins(operator string) string { return operator + ".for.joins" }
+
+// splitExcused returns the results of o without the deletions that only joins may get.
+func (p *planner) splitExcused(o *dag.OperatorNode, all *stream) *stream {
+	if !o.SplitsExcusedRows() {
+		return all
+	}
+
+	take := func(name, readers string, selection change.SelectExcused) *stream {
+		return p.append(all, physical.Step{
+			Name: name, Role: dag.RoleMain, Does: "take the changes for " + readers,
+			New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(selection, ctx.Reject), nil },
+		})
+	}
+	p.streams[forJoins(o.Name)] = take(forJoins(o.Name), "joins", change.SelectExcused{Keep: true})
+	return take(o.Name+".for.others", "other readers", change.SelectExcused{})
+}
+
+// input returns the stream called from, as the operator that is being planned gets it.
+func (p *planner) input(from string) *stream {
+	s := p.streams[forJoins(from)]
+	if s != nil && p.owner.Kind == dag.OperatorOwner && p.graph.Operator(p.owner.Name).TakesExcusedRows() {
+		return s
+	}
+	return p.streams[from]
+}
