@@ -259,3 +259,19 @@ func TestStoredAndBufferedRowsCannotChangeTheirKeys(t *testing.T) {
 		}
 	}
 }
+
+// A row is out of the table while its key is null. The other rows are not affected.
+func TestAPrimaryKeyThatIsNullForAWhile(t *testing.T) {
+	const one, null, two = `{"id":1,"n":7}`, `{"id":null,"n":7}`, `{"id":2,"n":7}`
+	job, err := offline.Start(cdcCopy(t, idAndNumber, ", 'weir.on_error' = 'drop'"))
+	must(t, err)
+
+	must(t, sendChanges(t, job, `0@1 a c null `+one, `0@2 a u `+one+` `+null))
+	wantCompacted(t, job, "copied", nil)
+
+	must(t, sendChanges(t, job, `0@3 b c null `+one, `0@4 b d `+one+` null`, `0@5 a u `+null+` `+two))
+	wantCompacted(t, job, "copied", map[string]string{`{"id":2}`: `{"n":7}`})
+
+	must(t, sendChanges(t, job, `0@6 a u `+two+` `+null, `0@7 a d `+null+` null`, `0@7 a`))
+	wantCompacted(t, job, "copied", nil)
+}

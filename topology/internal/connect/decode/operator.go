@@ -120,20 +120,19 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 		}
 	}
 	unconverted := value
-	if value, err = o.nullUnfit(r, value); err != nil {
-		return false, err
-	}
-	if value != nil && o.source.declared.Fields != nil {
-		if value, err = o.convertDeclared(b, value); err != nil {
-			return false, err
-		}
+	value, err = o.nullUnfit(r, value)
+	if err == nil && value != nil && o.source.declared.Fields != nil {
+		value, err = o.convertDeclared(b, value)
 	}
 	if o.rekeyer != nil {
-		keep, err = o.rekeyer.apply(o, b, r, unconverted)
+		keep, err = o.rekeyer.apply(o, b, r, unconverted, err)
 		if keep {
 			r.Value = value
 		}
 		return keep, err
+	}
+	if err != nil {
+		return false, err
 	}
 
 	key, err := o.kafkaKey(b, r, unconverted)

@@ -1,6 +1,7 @@
 package decode
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -39,8 +40,11 @@ func (o *Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// apply gives r its key. row is the new row before declared fields are converted, or nil.
-func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []byte) (keep bool, err error) {
+// apply gives r its key. row is the new row before declared fields are converted, or nil. unfit is
+// the error of that conversion.
+//
+// An update deletes its old key even if its new row is refused, because no later event names that key.
+func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []byte, unfit error) (keep bool, err error) {
 	event := o.envelope.Event()
 	if r.Value == nil {
 		event = &k.noEvent
@@ -55,11 +59,17 @@ func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []by
 	var newKey []byte
 	if row != nil {
 		newKey, err = k.keys.newKey(b, row)
-		if err != nil {
-			return false, err
-		}
+		unfit = cmp.Or(unfit, err)
 	}
+	if unfit != nil && !event.Updates() {
+		return false, unfit
+	}
+
 	oldKey, deletion, err := k.keys.oldKey(b, event, newKey)
+	if oldKey != nil && row != nil {
+		k.addDelete(o, b, *r, oldKey, deletion)
+	}
+	err = cmp.Or(unfit, err)
 	if err != nil || oldKey == nil && newKey == nil {
 		return false, err
 	}
@@ -70,15 +80,7 @@ func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []by
 	case newKey == nil:
 		k.setKey(o, b, r, oldKey, deletion)
 		o.dateDelete(r)
-	case oldKey != nil:
-		tombstone := *r
-		k.setKey(o, b, &tombstone, oldKey, deletion)
-		o.dateDelete(&tombstone)
-		tombstone.Value = nil
-		k.deletes = append(k.deletes, addedDelete{k.kept, tombstone})
-
-		k.setKey(o, b, r, newKey, rowkey.Insert)
-	case event.Inserts():
+	case oldKey != nil, event.Inserts(), k.keys.wasNull:
 		k.setKey(o, b, r, newKey, rowkey.Insert)
 	default:
 		k.setKey(o, b, r, newKey, rowkey.Change)
@@ -86,6 +88,17 @@ func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []by
 
 	k.kept++
 	return true, nil
+}
+
+// addDelete puts a tombstone for the old key of an update before the next kept record.
+func (k *rekeyer) addDelete(o *Operator, b *record.Batch, update record.Record, key []byte, kind rowkey.Kind) {
+	o.setHeaders(&update)
+	k.setKey(o, b, &update, key, kind)
+	o.dateDelete(&update)
+
+	update.Group = record.NoGroup
+	update.Value = nil
+	k.deletes = append(k.deletes, addedDelete{k.kept, update})
 }
 
 func (k *rekeyer) setKey(o *Operator, b *record.Batch, r *record.Record, key []byte, kind rowkey.Kind) {

@@ -23,6 +23,8 @@ type rowKeys struct {
 	// covered is true if the Kafka key has all columns, and exact if it has nothing else. bare is
 	// true if it is the value of the only column, which may also be a coincidence.
 	covered, exact, bare bool
+	// wasNull is true for an update whose old row had null in its key, and so is not in the table.
+	wasNull bool
 	// values and text are scratch memory.
 	values [][]byte
 	text   []byte
@@ -40,6 +42,7 @@ func (k *rowKeys) begin(kafkaKey []byte) {
 	k.covered = !slices.ContainsFunc(k.inKey, func(value []byte) bool { return value == nil })
 	k.exact = k.covered && others == 0
 	k.bare = false
+	k.wasNull = false
 }
 
 // newKey returns the key of the new row.
@@ -55,7 +58,7 @@ func (k *rowKeys) newKey(b *record.Batch, row []byte) ([]byte, error) {
 }
 
 // oldKey returns the key that a record deletes, or nil if it deletes none. newKey is nil if the
-// record has no new row.
+// record has no new row, or that row has no key.
 func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]byte, rowkey.Kind, error) {
 	if newKey != nil && !e.Updates() {
 		return nil, 0, nil
@@ -65,10 +68,17 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 	}
 
 	// Debezium sends a delete before each tombstone, and for each change of the Kafka key.
-	tombstone := newKey == nil && !e.Deletes()
+	tombstone := !e.Updates() && !e.Deletes()
+	logged := !slices.ContainsFunc(k.values, func(value []byte) bool { return value == nil })
 	switch i := k.complete(); {
 	case i >= 0 && (tombstone || k.bare):
 		return nil, 0, nil
+	case i >= 0 && logged && e.Updates():
+		k.wasNull = true
+		return nil, 0, nil
+	case i >= 0 && logged: // a delete also has null for the columns that were not logged
+		return nil, 0, fmt.Errorf("column %s: %w; if the row really had null there, skip the event with on_error",
+			k.columns[i], rowkey.ErrNoOldKey)
 	case i >= 0:
 		return nil, 0, fmt.Errorf("column %s: %w", k.columns[i], rowkey.ErrNoOldKey)
 	}
