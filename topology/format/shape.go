@@ -76,6 +76,8 @@ type Shape struct {
 	// Table is true if the records are the changes of a table. Each value then holds the old and the
 	// new row, and the other fields of the shape describe those rows.
 	Table bool
+	// Final is true if some records only declare that a row will not change again.
+	Final bool
 }
 
 // KeyedBy names what the records are keyed by.

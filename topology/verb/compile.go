@@ -152,6 +152,9 @@ type Compiled struct {
 	Tables TableUse
 	// MakesTable declares that each result is the new row of its key in a table, or a tombstone.
 	MakesTable bool
+	// MakesFinal declares that some results make the row of their key final. Only the built-in verbs
+	// can emit those.
+	MakesFinal bool
 	// KeyMeans is set if the operator may change the keys of its results, and describes the new keys.
 	// Checkpoints store it, so the wording must never change. It requires Output and one input.
 	KeyMeans string

@@ -26,7 +26,11 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
 		node.Rows.Build, node.Rows.State.Pairs = stage.NewForgettingRows, true
 	}
+	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
+	if node.Out.Final && node.Rows != nil {
+		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, true
+	}
 	if o.Table == "false" && node.Out.Table {
-		node.Unpacks, node.Out.Table = true, false
+		node.Unpacks, node.Out.Table, node.Out.Final = true, false, false
 	}
 }

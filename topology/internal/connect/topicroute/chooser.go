@@ -78,7 +78,7 @@ func (c *chooser) streamRecord(r *record.Record) error {
 // a topic counts as absent, and is an error only when it is new.
 func (c *chooser) tableChange(r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
-	if err != nil {
+	if err != nil || change.IsFinal(r.Value) {
 		return err
 	}
 	if before == nil && after == nil { // a backfill deletes a key without telling its row

@@ -1,7 +1,7 @@
 // Package change encodes the changes of a table, which travel in the values of records.
 //
 // A change is the length of the old row plus one (uvarint, 0 if there is none), the old row, and, if
-// there is a new row, the byte 1 and that row.
+// there is a new row, the byte 1 and that row. See AppendFinal for the change that makes a row final.
 package change
 
 import (

@@ -29,6 +29,11 @@ func (e *expanded) changes(b *record.Batch, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	final := IsFinal(r.Value)
+	if final {
+		after = nil
+	}
+
 	if e.was, err = e.appendList(e.was[:0], b, r, before, true); err != nil {
 		return err
 	}
@@ -44,7 +49,12 @@ func (e *expanded) changes(b *record.Batch, r *record.Record) error {
 		}
 		e.key = append(strconv.AppendInt(e.key[:prefix], int64(i+1), 10), ']')
 		next := *r
-		next.Key, next.Group, next.Value = append(b.Alloc(len(e.key))[:0], e.key...), record.NoGroup, Pack(b, was, is)
+		next.Key, next.Group = append(b.Alloc(len(e.key))[:0], e.key...), record.NoGroup
+		if final {
+			next.Value = PackFinal(b, was)
+		} else {
+			next.Value = Pack(b, was, is)
+		}
 		e.out = append(e.out, next)
 	}
 	clear(e.was)

@@ -13,11 +13,16 @@ func Pack(b *record.Batch, before, after []byte) []byte {
 	return Append(b.Alloc(Size(before, after))[:0], before, after)
 }
 
-// Unpack is a step.Func that replaces a change by its new row, or by a tombstone.
+// Unpack is a step.Func that replaces a change by its new row, or by a tombstone. It drops a
+// final change.
 type Unpack struct{}
 
 // Apply implements step.Func.
 func (Unpack) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
+	if IsFinal(r.Value) {
+		return false, nil
+	}
+
 	_, r.Value, err = Rows(r.Value)
 	return err == nil, err
 }
@@ -73,6 +78,10 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	if IsFinal(r.Value) {
+		return l.final(b, r, before)
+	}
+
 	was, err := l.row(b, r, before, true)
 	if err == nil && was.Value == nil && l.excused != nil {
 		err = l.deleteExcused(b, r, before)

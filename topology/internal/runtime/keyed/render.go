@@ -88,6 +88,9 @@ func (in Input) appendMembers(dst, value []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if change.IsFinal(value) {
+		return in.appendValue(append(dst, `,"final":`...), before)
+	}
 	if dst, err = in.appendValue(append(dst, `,"old":`...), before); err != nil {
 		return nil, err
 	}

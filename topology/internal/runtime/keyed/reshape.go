@@ -96,6 +96,9 @@ func (r *Reshaping) Change(stored []byte) ([]byte, error) {
 	if err == nil {
 		before, err = r.Row(before)
 	}
+	if err == nil && change.IsFinal(stored) {
+		return change.AppendFinal(nil, before), nil
+	}
 	if err == nil {
 		after, err = r.Row(after)
 	}

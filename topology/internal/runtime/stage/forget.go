@@ -9,11 +9,16 @@ import (
 
 // Forget is the record.Record.Side of a tombstone that declares a row final. The stage Rows then
 // removes the row from its state, and its readers keep it.
-const Forget = 1
+const Forget = keyed.FinalSide
 
 // NewForgettingRows is NewRows behind an operator that uses Forget.
 func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true})
+}
+
+// NewFinalRows is NewForgettingRows for a table whose readers get a final change for each such row.
+func NewFinalRows(ctx *verb.Context) (verb.Operator, error) {
+	return newRows(ctx, &rows{forgets: true, final: true})
 }
 
 // forget ends the step of a key and removes its row. The readers of a backfill get the row first.
@@ -25,6 +30,9 @@ func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
 	}
 	if s.unscanned && h.scan != nil {
 		h.scan.emit(c.Group, c.Key, s)
+	}
+	if h.final && s.row != nil {
+		c.Emit(change.PackFinal(c.Batch, s.row), c.Time)
 	}
 	return h.table.Delete(c.Group, c.Key)
 }

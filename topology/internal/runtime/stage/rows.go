@@ -106,8 +106,8 @@ type rows struct {
 	// claims and encodedClaims are scratch memory.
 	claims        claims
 	encodedClaims []byte
-	// forgets enables Forget.
-	forgets bool
+	// forgets enables Forget, and final passes it on as a final change.
+	forgets, final bool
 	// ofSource is false behind an operator.
 	ofSource  bool
 	reject    step.Reject

@@ -78,7 +78,7 @@ func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
 		r.Timestamp = due
 	}
 	r.Stamp = h.stamps.New(due, h.position[timeSize:])
-	c.Pass(r.Value)
+	c.Forward()
 	if latest == nil {
 		if err := c.SetTimer(due, nil); err != nil {
 			return err

@@ -36,7 +36,12 @@ type State struct {
 	Changes bool `json:"changes,omitempty"`
 	// Pairs is true for the results of a regular join, whose columns may change.
 	Pairs bool `json:"pairs,omitempty"`
+	// Final is true if the stage Rows emits final changes. A release without those refuses this member.
+	Final bool `json:"final,omitempty"`
 }
+
+// Forgets reports whether rows leave the stage while its readers keep them.
+func (s *State) Forgets() bool { return s.Final }
 
 // NewState describes the state of a stage that receives records of the given shape.
 func NewState(kind string, in *format.Shape) *State {
@@ -94,6 +99,9 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
 	case was.Changes != s.Changes:
 		return verb.Comparison{Refusal: "it holds records that wait for the watermark, and its input has changed between a stream and a table"}
+	case was.Final && !s.Final && !s.Pairs:
+		return verb.Comparison{Refusal: "its rows no longer become final, but it lacks those that did; " +
+			"to keep all further rows, use a long TTL such as 36500d"}
 	case was.Timed && !s.Timed:
 		return verb.Comparison{Refusal: "it holds changes that wait for the watermark, and its input no longer has event time"}
 	}
