@@ -135,7 +135,22 @@ func droppedRecords(s *Status) *Diagnosis {
 	if most.AgeSeconds >= 1 {
 		text += fmt.Sprintf(", most recently %v ago", rounded(most.AgeSeconds))
 	}
+	text += otherLosses(drops, most.Node)
 	return &Diagnosis{Level: Degraded, Text: "Results are incomplete: " + text + ".", Advice: dropAdvice(s, most)}
+}
+
+// otherLosses returns a further sentence about the nodes besides named that have lost records, or "".
+func otherLosses(drops []RecordCount, named string) string {
+	nodes := map[string]bool{}
+	for _, c := range drops {
+		nodes[c.Node] = true
+	}
+	delete(nodes, named)
+
+	if len(nodes) == 0 {
+		return ""
+	}
+	return ". Records are also missing at " + counted(int64(len(nodes)), "other step")
 }
 
 // dropAdvice returns the remedy for late records, or "".
