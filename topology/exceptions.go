@@ -63,6 +63,8 @@ func (e *exceptions) source(s *dag.SourceNode) {
 		e.addIf(s.Rows != nil, "table_without_time", path+".table", untimedTable+"Its final rows do not. Give the source a time section to order its changes.")
 		return
 	}
+	e.addIf(s.OrderOnDemand, "arrival_order", path+".time.order",
+		"Tables whose order no reader needs change as records arrive, so their changes can differ in a replay.")
 	e.addIf(s.Time.Idle > 0, "idleness", path+".time.idle",
 		"A record that arrives after its partition was idle can be delayed or late, unlike in a replay. idle: never rules that out.")
 	e.addIf(s.Extraction.Program == nil, "wall_clock_guard", path+".time.ahead",

@@ -139,9 +139,11 @@ func (p *Plan) Meets(source int) (others []int) {
 	return others
 }
 
-// TimedSteps returns the timed steps that the records of a source reach.
+// TimedSteps returns the timed steps that the records of a source reach. With time.order: on_demand,
+// it leaves out the steps in which nothing waits for the watermark.
 func (p *Plan) TimedSteps(source int) []int {
-	return slices.DeleteFunc(p.Downstream(p.Sources[source].Out...), func(step int) bool { return !p.Steps[step].Timed })
+	passive := func(step int) bool { return !physical.NeedsWatermark(&p.Steps[step]) }
+	return slices.DeleteFunc(p.Downstream(p.Sources[source].Out...), passive)
 }
 
 // Downstream returns the indexes of the steps that targets lead to, directly or through other steps

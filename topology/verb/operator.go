@@ -88,6 +88,8 @@ type Context struct {
 	Timed, Stamps bool
 	// Presorted tells a built-in verb that its records arrive by due time, key and origin.
 	Presorted bool
+	// Immediate tells a built-in verb to handle its records on arrival, even if they have event time.
+	Immediate bool
 	// LendsStamps permits a built-in verb to use record.Batch.LendStamp for its results.
 	LendsStamps bool
 	// SecondForm tells a built-in verb to keep its state in form 2.

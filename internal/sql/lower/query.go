@@ -119,7 +119,7 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	if l.timed[in] && !in.Updating && !l.Script.Session.InTimeOrder {
 		o.set("order", "arrival")
 	}
-	if l.timed[in] && (!r.Expires || l.Script.Session.InTimeOrder) {
+	if l.timed[in] && l.Script.Session.InTimeOrder {
 		o.key.HeadComment += "; changes wait for the watermark"
 	}
 	if g.Global && l.Local != nil {

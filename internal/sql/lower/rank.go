@@ -40,7 +40,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 	atOnce := r.Expires || k.Kind == check.Last && !k.Input.Updating
 	if l.timed[r] && (k.OnArrival || atOnce && !l.Script.Session.InTimeOrder) {
 		o.set("order", "arrival")
-	} else if l.timed[r] && k.Window == nil {
+	} else if l.timed[r] && k.Window == nil && (k.Kind == check.First || l.Script.Session.InTimeOrder) {
 		o.key.HeadComment += "; results wait for the watermark"
 	}
 	return s

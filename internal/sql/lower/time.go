@@ -19,9 +19,9 @@ func upstream(list []*check.Relation, r *check.Relation) []*check.Relation {
 	return list
 }
 
-// withEventTime returns the relations whose records get event time. A table with event time waits for
-// the watermark, and GROUP BY should emit at once. A WATERMARK therefore counts only if a connected
-// query needs it.
+// withEventTime returns the relations whose records get event time. A WATERMARK counts only if a
+// connected query needs it. Checkpoints describe their state by this choice, so it must stay.
+// It makes no step wait: the core sorts only for the readers that need the order.
 func withEventTime(outputs []*check.Output, inTimeOrder bool) map[*check.Relation]bool {
 	var all []*check.Relation
 	for _, out := range outputs {
@@ -72,6 +72,9 @@ const localIdle = "2s"
 func (l *lowering) eventTime(s section, t *check.Table) {
 	s.setExpr("from", t.Time)
 	s.set("disorder", duration(t.Disorder))
+	if !l.Script.Session.InTimeOrder {
+		s.setDefault("order", "on_demand")
+	}
 	if l.Local != nil {
 		s.set("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
 		s.set("idle", cmp.Or(t.SourceKey("time.idle"), l.Script.Session.Idle, localIdle))

@@ -116,6 +116,7 @@ func Of(g *dag.Graph) *Blueprint {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern, s.File.Describe()})
 		if s.Rows != nil {
 			rows := ofStage(s.Rows, s.Name, "", []string{s.Name})
+			rows.noteArrival(s.Pace.ImmediateRows)
 			rows.PrimaryKey = s.Decoding.PrimaryKey()
 			b.Operators = append(b.Operators, rows)
 		}
@@ -164,6 +165,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	stored := OperatorBlueprint{
 		Name: o.Name, From: o.Inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
 	}
+	stored.noteArrival(o.Pace.Immediate)
 	stored.Times = scalar.DeclaredTimes(o.Compared...)
 	if o.Stored.Spec != nil {
 		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
@@ -181,14 +183,23 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	}
 	if o.Merge != nil {
 		merge := ofStage(o.Merge, o.Name, o.Previously, []string{o.Name})
+		merge.noteArrival(o.Pace.Immediate)
 		merge.Mirrors = []string{o.Name}
 		list = append(list, merge)
 	}
 	rows := ofStage(o.Rows, o.Name, o.Previously, []string{o.Name})
+	rows.noteArrival(o.Pace.ImmediateRows)
 	if o.Compiled.MakesTable {
 		rows.Mirrors = []string{o.Name}
 	}
 	return append(list, rows)
+}
+
+// noteArrival records that an immediate step leaves no record waiting for the watermark.
+func (o *OperatorBlueprint) noteArrival(immediate bool) {
+	if immediate {
+		o.Does += dag.OnArrivalSuffix
+	}
 }
 
 // declaredTimes returns Blueprint.Times, which is nil if it would be empty.

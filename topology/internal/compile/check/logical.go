@@ -49,7 +49,7 @@ func (b *planBuilder) source(s *dag.SourceNode) {
 	}
 	last := b.Add(n)
 	if s.Rows != nil {
-		last = b.Add(stageNode(s.Name, logical.Materialize, s.Rows, last, !s.Demand.History))
+		last = b.Add(stageNode(s.Name, logical.Materialize, s.Rows, last, s.RowsOnArrival()))
 	}
 	b.streams[s.Name] = last
 }
@@ -74,7 +74,7 @@ func stageNode(owner string, op logical.Op, s *dag.StageNode, in *logical.Node, 
 func (b *planBuilder) operator(o *dag.OperatorNode) {
 	last := b.add(o, verbNode(o, b.inputs(o)))
 	if o.Rows != nil {
-		last = b.Add(stageNode(o.Name, logical.Materialize, o.Rows, last, false))
+		last = b.Add(stageNode(o.Name, logical.Materialize, o.Rows, last, o.Pace.ImmediateRows))
 	}
 	if o.Unpacks {
 		last = b.Add(logical.Node{
@@ -146,7 +146,7 @@ func verbNode(o *dag.OperatorNode, inputs []*logical.Node) logical.Node {
 		n.Exprs = append(n.Exprs, e.Program)
 	}
 	switch sorter, sorts := c.State.(ordering.Sorter); {
-	case n.Op == logical.Extension || c.Arrival || o.ExpandsTable():
+	case n.Op == logical.Extension || c.Arrival || o.Pace.Immediate || o.ExpandsTable():
 	case sorts:
 		n.Sorts, n.InStep = sorter.Sorting()
 	default: // a running aggregate has at most one result for each record, unless it emits at barriers

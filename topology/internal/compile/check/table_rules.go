@@ -38,7 +38,7 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
 		source := graph.Source(name)
 		return stage.NewSourceRows(ctx, stage.SourceOptions{
-			Disorder: disorder, Arrival: !source.Demand.History,
+			Disorder: disorder, Arrival: source.RowsOnArrival(),
 			Versions: source.Versions, DatedDeletes: source.DatesDeletes(),
 		})
 	})

@@ -15,6 +15,8 @@ type Demand struct {
 	Columns logical.Columns
 	// Stamps is true if a keyed step orders the records by their stamps.
 	Stamps bool
+	// Order is true if a step relies on the changes of tables being made in the order of time.
+	Order bool
 	// Expiry is true if an operator removes state by an estimated watermark.
 	Expiry bool
 	// History is false for a table that serves only joins with at: latest. These joins want the
@@ -39,6 +41,7 @@ type Demand struct {
 // Complete derives the facts that depend on the readers of each stream. Call it after the last node
 // has been added.
 func (g *Graph) Complete() {
+	g.spreadOrderSettings()
 	for _, sink := range g.Sinks {
 		for _, name := range sink.From {
 			g.Stream(name).Demand = Demand{
@@ -54,6 +57,7 @@ func (g *Graph) Complete() {
 			}
 		}
 	}
+	g.placeOrder()
 	g.placeValidation()
 }
 
@@ -63,6 +67,7 @@ func (d *Demand) addReader(o *OperatorNode, side int) {
 	d.Columns = d.Columns.Union(o.NeededColumns(side))
 	d.Stamps = d.Stamps || o.In.Timed && (o.Keyed || o.NeedsStamps())
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
+	d.Order = d.Order || o.needsOrder(side)
 	d.History = d.History || o.needsHistory(side)
 	d.addVersionReader(o, side)
 	if o.PassesTombstones() {

@@ -87,6 +87,8 @@ type SourceNode struct {
 	Awaited bool
 	// Versions is true for time.versions: event_time.
 	Versions bool
+	// OrderOnDemand is true for time.order: on_demand.
+	OrderOnDemand bool
 	// PartialWindows is true for time.partial_windows: write.
 	PartialWindows bool
 	// UndatedDeletes is true for time.deletes: partition.

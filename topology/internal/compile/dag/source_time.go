@@ -22,6 +22,11 @@ func TimeProperty() verb.Property {
 			{Name: "idle", Doc: "A partition that is read to its end and has delivered no event time for this long no longer holds the watermark back; 10s by default, or never. Outages and open transactions do not count."},
 			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) follows the partitions with which it shares an operator with state, and counts only records that have been in Kafka for time.idle. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
 			{
+				Name: "order", Enum: []string{"always", "on_demand"},
+				Doc: "When the tables downstream, their readers and top wait for the watermark: always (the default), " +
+					"or on_demand, which is only if an operator after them needs the order of time. SQL sets on_demand.",
+			},
+			{
 				Name: "versions", Enum: []string{"offset", "event_time"},
 				Doc: "Which of two rows of a table a join with at: as_of keeps if they arrive out of order: " +
 					"that with the higher offset (the default), or that with the later event_time.",
@@ -117,6 +122,9 @@ func (s *SourceNode) DescribeTime() string {
 	}
 	if s.Versions {
 		idle += ", versions by event time"
+	}
+	if s.OrderOnDemand {
+		idle += ", order on demand"
 	}
 	if s.PartialWindows {
 		idle += ", partial windows"

@@ -6,6 +6,7 @@ package dag
 type Stream struct {
 	Lineage Lineage
 	Demand  Demand
+	Pace    Pace
 	// Unvalidated is true if the stream may carry values of a JSON source that no step has validated.
 	Unvalidated bool
 }

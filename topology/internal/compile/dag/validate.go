@@ -78,7 +78,8 @@ type StepSetup struct {
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
 	Excused bool
-	// Stamps, Lookup and LookupKeys are those of verb.Context.
+	// Immediate, Stamps, Lookup and LookupKeys are those of verb.Context.
+	Immediate  bool
 	Stamps     bool
 	Lookup     func(key []byte) []byte
 	LookupKeys func() []string

@@ -40,6 +40,14 @@ func OnArrival(o *blueprint.OperatorBlueprint) bool {
 	return o.Does == "pass records on as they arrive" || strings.HasSuffix(orderOption.FindString(o.Does), "arrival")
 }
 
+// Immediate reports whether a step with event time keeps no record and no result waiting.
+func Immediate(o *blueprint.OperatorBlueprint) bool { return strings.HasSuffix(o.Does, ", on arrival") }
+
+// ForgetsRepeats reports whether o is a deduplication whose keys expire.
+func ForgetsRepeats(o *blueprint.OperatorBlueprint) bool {
+	return o.StateKind == "deduplicate" && !strings.Contains(o.Does, "within: forever")
+}
+
 // Computation returns the description of o without what changes no field of a record: the option
 // order, and the name of the right side of a join.
 func Computation(o *blueprint.OperatorBlueprint) string {

@@ -36,6 +36,7 @@ func NewPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int, chec
 	for i := range graph.Sinks {
 		p.sink(&graph.Sinks[i])
 	}
+	p.applyPace()
 	p.watermarkEdge()
 	p.deadLetters()
 	if graph.LacksSecrets {

@@ -61,6 +61,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	out := p.append(&s, physical.Step{
 		Name: name, Role: dag.RoleSide, Does: "key " + key + " as the " + dag.SideNames[side] + " input",
 		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(build, v, &node.Shape),
+		VersionsOf: p.graph.VersionsOf(o, side),
 	})
 	if node.Key != nil || !node.Shape.Table || o.Compiled.TwoInputs.Broadcast { // the step also gives a key to a record without one
 		out.route = unrouted

@@ -56,6 +56,7 @@ func (p *planner) sources() {
 func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source := physical.Source{Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil}
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
+	source.DatesDeletes = node.DatesDeletes()
 	if node.Time == nil && p.checks && node.Demand.Expiry {
 		source.Time = dag.EstimatedTiming()
 	}

@@ -175,6 +175,8 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 			t.add("", verb.Dropped, true, "%v", err)
 		case !o.HasState():
 			t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
+		case sequenceIsObsolete(o, now):
+			t.add("", verb.Dropped, false, "no reader sorts the rows of %s by time any more", stepname.Owner(o.Name))
 		case stepname.Owner(o.Name) != o.Name:
 			t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
 		case replaced[o.Name] != "":

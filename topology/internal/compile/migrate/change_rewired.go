@@ -56,6 +56,8 @@ func waitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 	switch {
 	case !ok || owner == nil: // no path leads around the stage of a source
 		return ordering.Never
+	case described.Immediate(o):
+		return ordering.Never
 	case w.Waiting() != ordering.UnlessArrival:
 		return w.Waiting()
 	case described.OnArrival(o):

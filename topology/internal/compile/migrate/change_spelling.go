@@ -110,7 +110,7 @@ func (r *respeller) descriptions(o *dag.OperatorNode) (list []string) {
 			}
 		}
 	}
-	if slices.Contains(list, o.Does) {
+	if slices.Contains(list, o.Does) || slices.Contains(list, o.Does+dag.OnArrivalSuffix) {
 		return nil
 	}
 	return list

@@ -46,6 +46,7 @@ func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint, conver
 	case was.StateVerb() != is.StateVerb():
 		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
 	default:
+		s.matchEventTime()
 		if converts {
 			s.matchColumns()
 		}

@@ -27,8 +27,16 @@ const topicPrefix = "topic "
 // UnreadMark follows a column that is null in the rows.
 const UnreadMark = " unread"
 
+// UnsortedMark ends Step.Takes of a step whose changes must not be sorted by time, because they
+// were made in their order of arrival. Such a step also accepts changes without the mark.
+const UnsortedMark = " in arrival order"
+
 // Fits says whether what was on its way to a step can go on to one: they take the same, and what is read has not been left out.
 func Fits(was, is string) bool {
+	if !strings.HasSuffix(was, UnsortedMark) {
+		is = strings.TrimSuffix(is, UnsortedMark)
+	}
+
 	before, now := strings.Split(was, ", "), strings.Split(is, ", ")
 	return slices.EqualFunc(before, now, func(was, is string) bool {
 		was, is = strings.TrimSuffix(was, ")"), strings.TrimSuffix(is, ")")

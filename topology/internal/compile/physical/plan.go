@@ -56,6 +56,8 @@ type Source struct {
 	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
 	// before the join takes records of the stream.
 	Awaited bool
+	// DatesDeletes is true if a tombstone without an event time is due at its own timestamp.
+	DatesDeletes bool
 }
 
 // Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where
@@ -110,11 +112,21 @@ type Step struct {
 	Combiner bool
 	// Backfill is set for a table whose stored rows go to new or changed readers.
 	Backfill *backfill.Scan
+	// VersionsOf names the source whose table enters a join with at: as_of through this step.
+	VersionsOf string
 
 	// partials precedes the step's name as a Destination of partial results. It is empty if the
 	// operator merges none.
 	partials string
+	// passive is true if nothing in the step waits for the watermark, although it may be Timed.
+	passive bool
 }
+
+// SetPassive tells whether sources that share only this step can ignore each other's watermarks.
+func SetPassive(s *Step, passive bool) { s.passive = passive }
+
+// NeedsWatermark reports whether results or expiry in a step wait for the watermark.
+func NeedsWatermark(s *Step) bool { return s.Timed && !s.passive }
 
 // SetPartials tells which partial results a step can merge. A method would be public API.
 func SetPartials(s *Step, prefix string) { s.partials = prefix }

@@ -105,7 +105,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime}
 	o.due.handler, _ = h.(step.Ahead)
 	o.due.timers, _ = h.(TimerPrefetcher)
-	if !opts.Ordered || ctx.Presorted {
+	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
 		o.ahead = o.due.handler
 	}
 	var err error
@@ -115,7 +115,11 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	if o.lastDue = record.NoTime; err == nil && o.queue.Sequenced() {
 		o.lastDue = record.EndOfTime // the times of restored records are unknown
 	}
-	if err == nil && opts.Arrival {
+	// Without event time, the queue may still have records from when the input had it.
+	if err == nil && ctx.Immediate && (opts.Ordered || o.queue.Sequenced()) {
+		o.opts.Ordered, o.opts.Arrival = false, true
+	}
+	if err == nil && o.opts.Arrival {
 		err = o.releaseBuffered()
 	}
 	return o, err

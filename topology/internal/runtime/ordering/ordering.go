@@ -29,6 +29,9 @@ func OnArrival(c *verb.Compiler) bool {
 	return a.Text == arrival && c.In.Timed
 }
 
+// InEventTime reports whether the arguments of an operator ask for the order of event time.
+func InEventTime(args []verb.Arg) bool { return verb.Arg{Items: args}.Get(Option).Text == eventTime }
+
 // Refuse reports a validation error if the operator has Option. what names the kind of the operator,
 // and why tells why its order is fixed.
 func Refuse(c *verb.Compiler, what, why string) {

@@ -86,7 +86,8 @@ func (o *rowsOperator) Advance(w record.Watermark, b *record.Batch) (verb.Progre
 	if err != nil {
 		return p, err
 	}
-	s.filling = s.filling && (p.Watermark.Loading || o.ctx.Timed && p.Watermark.Time <= record.Beginning)
+	sorts := o.ctx.Timed && !o.ctx.Immediate
+	s.filling = s.filling && (p.Watermark.Loading || sorts && p.Watermark.Time <= record.Beginning)
 	if p.Watermark = record.NoWatermark(); s.filling {
 		return p, nil
 	}

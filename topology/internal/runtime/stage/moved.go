@@ -48,6 +48,7 @@ func (h *rows) advanceByTimestamp(r *record.Record, s *version) bool {
 	}
 	switch place := cmp.Or(cmp.Compare(v.partition, s.partition), cmp.Compare(v.offset, s.offset)); {
 	case s.partition < 0:
+	case s.offset >= 0 && s.partition == v.partition: // the source had event time when it stored the row
 	case place == 0:
 		v.due = max(v.due, s.due) // so the winner does not depend on how the partitions interleave
 	default:

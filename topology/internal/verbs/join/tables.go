@@ -51,6 +51,8 @@ type foreignKeyJoin struct {
 	right      verb.Table
 	referrers  *btree.Tree
 	owner, buf []byte
+	// inTimer is true during Timer. A join that has gained event time may still have such a timer.
+	inTimer bool
 }
 
 func newForeignKeyJoin(out *output, tables map[string]verb.Table) *foreignKeyJoin {
@@ -80,6 +82,9 @@ func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
 	if len(tag) < timeSize {
 		return errCorrupt
 	}
+
+	h.inTimer = true
+	defer func() { h.inTimer = false }()
 	return h.fanOut(c, &record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1}, tag[timeSize:])
 }
 
@@ -129,7 +134,7 @@ func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, from []byte) er
 	switch {
 	case err != nil || next == nil:
 		return err
-	case h.Ordered:
+	case h.Ordered && !h.inTimer:
 		c.Resume(next)
 		return nil
 	}
@@ -144,7 +149,7 @@ func (h *foreignKeyJoin) send(c *keyed.Call, r *record.Record, pair [2]half, upd
 		return err
 	}
 	h.buf = update.Append(h.buf[:0])
-	if result.Value = format.Copy(c.Batch, h.buf); h.Ordered {
+	if result.Value = format.Copy(c.Batch, h.buf); h.Ordered && !h.inTimer {
 		passAs(c, r, &result, result.Value)
 	} else {
 		c.EmitRecord(result)

@@ -1,0 +1,159 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Event time and waiting for the watermark are separate facts. With time.order: on_demand, a step
+// whose final rows are the same in any order sorts its input only if a reader needs that order, or
+// if the input has waited already. Demand.Order carries the need toward the sources, and Pace
+// carries the result toward the sinks.
+
+// Pace tells when the records of a stream come out.
+type Pace struct {
+	// Fixed is true behind a source with time.order: always. OnDemand is true behind one with
+	// time.order: on_demand.
+	Fixed, OnDemand bool
+	// Waited is true if all records have waited for the watermark, so that sorting delays nothing.
+	Waited bool
+	// Immediate is true if the verb has event time, and leaves out the sorting that it would do with
+	// time.order: always. ImmediateRows is the same for the stage Rows.
+	Immediate, ImmediateRows bool
+}
+
+// OnArrivalSuffix ends the description of an immediate step. Checkpoints store it, and released
+// versions ignore it when they compare operators.
+const OnArrivalSuffix = ", on arrival"
+
+// AnyOrder reports whether the verb asks for no order, and has the same final rows in any.
+func (o *OperatorNode) AnyOrder() bool {
+	c := &o.Compiled
+
+	switch {
+	case !o.Keyed || o.Spec == nil || c.ReportsLate || ordering.InEventTime(o.Spec.Args):
+		return false
+	case c.TwoInputs != nil:
+		return o.Op == logical.Join && c.MakesTable && !c.TwoInputs.ByPair
+	case o.Op == logical.Extension:
+		return o.Merger() != nil
+	}
+	return o.In.Table || o.Op == logical.TopN && !o.expires()
+}
+
+// expires reports whether the verb removes state by the watermark or by an estimate of it.
+func (o *OperatorNode) expires() bool {
+	return o.Compiled.Time == verb.InOrderWithExpiry || o.Compiled.Time == verb.OnArrivalWithExpiry
+}
+
+// looksUp reports whether o is a join with at: latest, which sorts neither side.
+func (o *OperatorNode) looksUp() bool {
+	two := o.Compiled.TwoInputs
+	return two != nil && !o.Compiled.ReportsLate && !o.Compiled.MakesTable && o.Sides[verb.Right].Shape.Table
+}
+
+// waits reports whether the verb waits for the watermark, unless it is Immediate.
+func (o *OperatorNode) waits() bool {
+	return o.In.Timed && o.Keyed && !o.Compiled.Arrival && !o.looksUp()
+}
+
+// needsOrder returns what one side of o adds to Demand.Order of its input.
+func (o *OperatorNode) needsOrder(side int) bool {
+	if !o.In.Timed || o.looksUp() && side == verb.Right {
+		return false
+	}
+	return o.Pace.Fixed || o.Demand.Order || o.waits() && !o.AnyOrder()
+}
+
+// timeInputs returns the streams whose watermarks reach the verb.
+func (o *OperatorNode) timeInputs() []string {
+	if o.looksUp() {
+		return o.From
+	}
+	return o.Inputs()
+}
+
+// spreadOrderSettings sets Pace.Fixed and Pace.OnDemand of all streams.
+func (g *Graph) spreadOrderSettings() {
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		s.Pace = Pace{Fixed: s.Time != nil && !s.OrderOnDemand, OnDemand: s.OrderOnDemand}
+	}
+
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		for _, name := range o.timeInputs() {
+			in := g.Stream(name).Pace
+			o.Pace.Fixed = o.Pace.Fixed || in.Fixed
+			o.Pace.OnDemand = o.Pace.OnDemand || in.OnDemand
+		}
+	}
+}
+
+// placeOrder sets the rest of each Pace. The Demand of all streams must be complete.
+func (g *Graph) placeOrder() {
+	for i := range g.Sources {
+		if s := &g.Sources[i]; s.Rows != nil && s.Time != nil {
+			s.Pace.ImmediateRows = s.OrderOnDemand && !s.Demand.Order
+			s.Pace.Waited = !s.Pace.ImmediateRows
+		}
+	}
+
+	early := func(name string) bool { return !g.Stream(name).Pace.Waited }
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.In.Timed && !o.Pace.Fixed {
+			o.choosePace(!slices.ContainsFunc(o.timeInputs(), early))
+		}
+	}
+}
+
+func (o *OperatorNode) choosePace(inputsWaited bool) {
+	p := &o.Pace
+	p.Immediate = o.waits() && o.AnyOrder() && !inputsWaited && !o.Demand.Order
+	p.Waited = inputsWaited || o.waits() && !p.Immediate
+
+	if o.Rows == nil || !o.Out.Timed {
+		return
+	}
+
+	// Behind the stage Sequence, the changes of each key ascend in time, so a reader can sort them.
+	p.ImmediateRows = !p.Waited && (!o.Demand.Order || o.Sequence != nil)
+	p.Waited = !p.ImmediateRows
+}
+
+// IgnoresWatermarks reports whether neither the results of o nor the expiry of its state depend on
+// the watermark. Sources with time.order: on_demand do not hold each other back in such an operator.
+func (o *OperatorNode) IgnoresWatermarks() bool {
+	p, c := &o.Pace, &o.Compiled
+	if p.Fixed || !p.OnDemand || p.Waited || c.ReportsLate {
+		return false
+	}
+
+	if state, ok := c.State.(interface{ Closes() bool }); ok && state.Closes() {
+		return false
+	}
+	return !o.expires()
+}
+
+// RowsOnArrival reports whether the table of a source with event time does not sort its changes.
+func (s *SourceNode) RowsOnArrival() bool { return !s.Demand.History || s.Pace.ImmediateRows }
+
+// VersionsOf returns the source whose table one side of o reads by event time. It returns "" unless
+// each change of that side is caused by a change of the source with the same due time.
+func (g *Graph) VersionsOf(o *OperatorNode, side int) string {
+	if !o.joinsAsOf(side) {
+		return ""
+	}
+
+	name := o.Sides[side].From[0]
+	for between := g.Operator(name); between != nil; between = g.Operator(name) {
+		if !between.In.Table || len(between.Inputs()) > 1 || between.Keyed && !between.AnyOrder() || between.expires() {
+			return ""
+		}
+		name = between.From[0]
+	}
+	return name
+}

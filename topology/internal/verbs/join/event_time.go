@@ -1,0 +1,18 @@
+package join
+
+import "github.com/weirstream/weir/topology/verb"
+
+// HasEventTime reports whether the state is that of an input with event time.
+func (s *State) HasEventTime() bool { return s.Ordered }
+
+// WithEventTime describes the same entries for an input with or without event time.
+// It returns nil if the join measures that time.
+func (s *State) WithEventTime(timed bool) verb.State {
+	if s.Closes() || s.expires() {
+		return nil
+	}
+
+	other := *s
+	other.Ordered = timed
+	return &other
+}

@@ -1,0 +1,18 @@
+package top
+
+import "github.com/weirstream/weir/topology/verb"
+
+// HasEventTime reports whether the state is that of an input with event time.
+func (s *State) HasEventTime() bool { return s.Timed }
+
+// WithEventTime describes the same entries for an input with or without event time.
+// It returns nil if windows or a TTL measure that time.
+func (s *State) WithEventTime(timed bool) verb.State {
+	if s.Window != nil || s.Expires {
+		return nil
+	}
+
+	other := *s
+	other.Timed = timed
+	return &other
+}
