@@ -56,6 +56,10 @@ type watermarkNode struct {
 	step     int
 	channels []*exchange.Channel
 	more     bool
+	// reader is set if the step is the input of a shared table to a join. buffersFor has the readers
+	// of the table whose changes the step buffers.
+	reader     *sourceclock.Reader
+	buffersFor []*sourceclock.Reader
 }
 
 // buildWatermarks returns nil for a plan without watermarks.
@@ -107,6 +111,7 @@ func (w *watermarks) connect(s *Subtask) {
 		}
 		add(topology.Target{Kind: topology.ToEdge, Index: e}, edge.From, &watermarkNode{step: -1, channels: append(slices.Clip(remote), s.edges[e].local)})
 	}
+	w.connectReaders(nodes)
 	feed := func(from *record.Watermark, targets []topology.Target) {
 		for _, t := range targets {
 			if n := nodes[t]; n != nil {
@@ -131,6 +136,19 @@ func (w *watermarks) connect(s *Subtask) {
 				w.others = append(w.others, &in.watermark)
 			}
 		}
+	}
+}
+
+// connectReaders links the joins that have a watermark of their own for a table.
+func (w *watermarks) connectReaders(nodes map[topology.Target]*watermarkNode) {
+	if w.clock == nil {
+		return
+	}
+
+	for _, r := range w.clock.Readers() {
+		nodes[topology.Target{Kind: topology.ToStep, Index: r.Step}].reader = r
+		rows := nodes[topology.Target{Kind: topology.ToStep, Index: r.Rows}]
+		rows.buffersFor = append(rows.buffersFor, r)
 	}
 }
 
@@ -204,6 +222,14 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 		}
 		next, n.more, worked = p.Watermark, p.More, p.Fired > 0
 		w.wakeAt(p.Alarm)
+		if p.Buffered == 0 {
+			for _, r := range n.buffersFor {
+				r.Emptied(next.Time)
+			}
+		}
+	}
+	if n.reader != nil {
+		next = n.reader.Raise(next)
 	}
 	if next = n.out.Raise(next); next == n.out {
 		return worked, nil

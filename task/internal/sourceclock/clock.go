@@ -56,8 +56,11 @@ type Clock struct {
 	partitions []*partition
 	byAt       map[record.SourcePartition]*partition
 	current    *partition
-	// groups are those of the whole plan.
-	groups []*group
+	// groups and readers are those of the whole plan.
+	groups  []*group
+	readers []*Reader
+	// leads is scratch memory.
+	leads record.Leads
 	// own is the result of Job.
 	own record.Watermark
 	// tick is the longest time between two calls of Update.
@@ -81,6 +84,8 @@ type source struct {
 	// including its own.
 	group *group
 	meets []*group
+	// readers are the joins that have a watermark of their own for this table.
+	readers []*Reader
 	// initial is the stamp of preloaded rows.
 	initial   *record.Stamp
 	watermark record.Watermark
@@ -123,6 +128,7 @@ func New(o Options) *Clock {
 		}
 	}
 	c.formGroups()
+	c.findReaders()
 	for i, planned := range o.Plan.Sources {
 		for number, owner := range planned.Owner {
 			if int(owner) == o.Subtask {
@@ -148,6 +154,7 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock) *partition {
 		p.offset = start.Offset
 	}
 	p.quiet = quiet{silence: silence{since: watch, checked: watch}, offer: offer{time: record.NoTime}}
+	p.shared = newSharing(len(p.source.readers), clock)
 	if p.source.time != nil {
 		p.quiet.idle = p.source.time.Idle
 	}
@@ -195,7 +202,13 @@ func (c *Clock) Read(b *record.Batch) error {
 }
 
 // Stamp implements topology.OperatorContext.Stamp for the batch of the last Read.
-func (c *Clock) Stamp(r *record.Record, hasTime bool) { c.current.stamp(r, hasTime) }
+func (c *Clock) Stamp(r *record.Record, hasTime bool) {
+	if c.current.source.readers != nil {
+		c.stampShared(r, hasTime)
+		return
+	}
+	c.current.stamp(r, hasTime)
+}
 
 // Done must be called when the batch of the last Read is processed. bytes is its size.
 func (c *Clock) Done(bytes int) {
@@ -251,7 +264,9 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	for _, p := range c.partitions {
 		c.look(p, wall, watch)
 	}
-	leads := c.updateGroups(others, watch)
+	c.updateGroups(others, watch)
+	c.updateReaders(others) // idle partitions need the newest change
+	told := c.own.Leads
 	c.own = record.LastWatermark()
 	for i := range c.sources {
 		c.sources[i].watermark = record.LastWatermark()
@@ -259,7 +274,8 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	for _, p := range c.partitions {
 		c.update(p, watch)
 	}
-	c.own.Leads = leads
+	c.updateReaders(others)
+	c.own.Leads = c.ownLeads(told)
 	loading := c.own.Loading || slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Loading })
 	for _, p := range c.partitions {
 		if paused := p.tooFarAhead(loading, c.opts.Budget); paused != p.paused {

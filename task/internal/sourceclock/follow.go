@@ -73,26 +73,34 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 
 // follow raises the watermark of an idle partition.
 func (p *partition) follow(now time.Time) {
+	p.clock.Watermark = max(p.clock.Watermark, p.followed(p.source.group, &p.quiet.offer, now))
+	p.followReaders(now)
+}
+
+// followed returns the watermark to which an idle partition may follow g, or record.NoTime. waiting
+// is the last offer of g.
+func (p *partition) followed(g *group, waiting *offer, now time.Time) int64 {
 	s := p.source
 
 	// This is the horizon on the wall clock. A record from the future raises no partition beyond it.
 	reached := p.caughtUp.Add(p.quiet.horizon().Sub(p.quiet.checked)).UnixMilli()
 	if !s.time.FollowClock {
 		// Going beyond the slowest active partition would close no window, and could make records late.
-		latest := offer{time: min(s.group.job.Slowest, s.group.job.Furthest), arrived: now.Add(-s.time.Idle)}
-		reached = min(reached, p.confirm(latest))
+		latest := offer{time: min(g.job.Slowest, g.job.Furthest), arrived: now.Add(-s.time.Idle)}
+		reached = min(reached, p.confirm(waiting, latest))
 	}
-	if reached != record.NoTime {
-		p.clock.Watermark = max(p.clock.Watermark, reached-s.disorder)
+	if reached == record.NoTime {
+		return record.NoTime
 	}
+	return reached - s.disorder
 }
 
 // confirm returns the event time of the newest offer that the last fetch confirms, or record.NoTime.
 // An offer stays until then: if each update replaced it, no fetch would ever be recent enough.
-func (p *partition) confirm(latest offer) (confirmed int64) {
+func (p *partition) confirm(waiting *offer, latest offer) (confirmed int64) {
 	horizon := p.quiet.horizon()
 
-	switch waiting := p.quiet.offer; {
+	switch {
 	case !horizon.Before(latest.arrived):
 		confirmed = latest.time
 	case !horizon.Before(waiting.arrived):
@@ -100,7 +108,7 @@ func (p *partition) confirm(latest offer) (confirmed int64) {
 	default:
 		return record.NoTime
 	}
-	p.quiet.offer = latest
+	*waiting = latest
 	return confirmed
 }
 

@@ -18,6 +18,8 @@ type group struct {
 	buffers bool
 	// meetsAll is true if the group buffers, and meets every source with event time.
 	meetsAll bool
+	// ofReader is true if only a Reader follows the group. Earlier releases send no lead for it.
+	ofReader bool
 	// own is the lead of this subtask and job is that of all subtasks, as of the last updateGroups.
 	own, job record.Lead
 }
@@ -68,9 +70,8 @@ func combine(a, b record.Lead) record.Lead {
 	return record.Lead{Watermark: min(a.Watermark, b.Watermark), Slowest: min(a.Slowest, b.Slowest), Furthest: max(a.Furthest, b.Furthest)}
 }
 
-// updateGroups recomputes the leads of each group. It returns those of this subtask, at the same
-// address as before if they have not changed.
-func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) *record.Leads {
+// updateGroups recomputes the leads of each group.
+func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) {
 	for _, g := range c.groups {
 		g.own = noLead()
 	}
@@ -79,21 +80,28 @@ func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) *record.
 			g.own = combine(g.own, p.lead(&p.quiet.trails[i], now))
 		}
 	}
-	told, changed := c.own.Leads, false
 	for i, g := range c.groups {
-		g.job, changed = g.own, changed || told == nil || (*told)[i] != g.own
+		g.job = g.own
 		for _, w := range others {
 			g.job = combine(g.job, g.leadIn(w, i))
 		}
 	}
-	if !changed {
+}
+
+// ownLeads returns the leads of this subtask. It returns told if they have not changed.
+func (c *Clock) ownLeads(told *record.Leads) *record.Leads {
+	c.leads = c.leads[:0]
+	for _, g := range c.groups {
+		c.leads = append(c.leads, g.own)
+	}
+	for _, r := range c.readers {
+		c.leads = append(c.leads, r.own.asLead())
+	}
+
+	if len(c.leads) == 0 || told != nil && slices.Equal(*told, c.leads) {
 		return told
 	}
-	leads := make(record.Leads, len(c.groups))
-	for i, g := range c.groups {
-		leads[i] = g.own
-	}
-	return &leads
+	return new(slices.Clone(c.leads))
 }
 
 // leadIn returns what the watermark of another subtask tells about g, which has the given index.
@@ -101,7 +109,7 @@ func (g *group) leadIn(w *record.Watermark, index int) record.Lead {
 	if w.Leads != nil && index < len(*w.Leads) {
 		return (*w.Leads)[index]
 	}
-	if *w == record.NoWatermark() { // the subtask has not reported yet
+	if *w == record.NoWatermark() || g.ofReader { // the subtask has not reported on g
 		return record.Lead{Watermark: record.NoTime, Slowest: record.NoTime, Furthest: record.NoTime}
 	}
 	// An instance below peer.LevelLeads tells one watermark and one event time for all its sources. Its

@@ -18,6 +18,7 @@ type partition struct {
 	// until the consumer knows the end.
 	end, startEnd int64
 	quiet         quiet
+	shared        sharing
 	// counted is the part of Observer.Seen that quiet includes.
 	counted time.Duration
 	// first is the first event time in the last batch, or record.NoTime.

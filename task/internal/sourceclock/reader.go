@@ -1,0 +1,207 @@
+package sourceclock
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Two streams may each be joined with one quiet table by event time. The watermark of the table
+// follows the slower stream, so that a change which is in time for that stream keeps its due time.
+// Each join also has a watermark of its own for the table, which follows only the sources that meet
+// at that join or after it.
+//
+// That watermark does not travel behind the changes. It therefore applies only once the ordinary
+// watermark at the join has passed all changes that were read. To let them out, an idle partition
+// follows its fastest reader as far as the newest change of the table.
+//
+// No checkpoint stores the watermark of a reader. A change of the table causes no result in the join,
+// so it may arrive behind the watermark that the join had.
+
+// Reader is the input through which a join reads a shared table by event time.
+type Reader struct {
+	// Step is the index of that input, and Rows is that of the step which buffers the changes.
+	Step, Rows int
+
+	group *group
+	// restored is a time after which no restored change is due. It is record.EndOfTime until Emptied.
+	restored int64
+	// own is the progress in this subtask, and job is that in all subtasks.
+	own, job progress
+}
+
+// progress tells how far the partitions of a table have got for one reader.
+type progress struct {
+	watermark int64
+	// lastDue is the greatest due time of a change. newest leaves out the deletes that are due at
+	// their Kafka timestamps, because that clock may be far ahead of the event times.
+	lastDue, newest int64
+}
+
+// unknownProgress is that of a subtask which has not reported, or whose release has no readers.
+var unknownProgress = progress{watermark: record.NoTime, lastDue: record.EndOfTime, newest: record.NoTime}
+
+func (p progress) combine(q progress) progress {
+	return progress{min(p.watermark, q.watermark), max(p.lastDue, q.lastDue), max(p.newest, q.newest)}
+}
+
+// asLead returns the form in which subtasks exchange a progress, after the leads of the groups.
+func (p progress) asLead() record.Lead {
+	return record.Lead{Watermark: p.watermark, Slowest: p.lastDue, Furthest: p.newest}
+}
+
+// progressIn returns the progress that another subtask has sent as the lead with the given index.
+func progressIn(w *record.Watermark, index int) progress {
+	if w.Leads == nil || index >= len(*w.Leads) {
+		return unknownProgress
+	}
+
+	lead := (*w.Leads)[index]
+	return progress{watermark: lead.Watermark, lastDue: lead.Slowest, newest: lead.Furthest}
+}
+
+// Readers returns the joins that have a watermark of their own for a table.
+func (c *Clock) Readers() []*Reader { return c.readers }
+
+// Emptied notes that the step Rows of this subtask buffers nothing at the given watermark.
+func (r *Reader) Emptied(watermark int64) {
+	if watermark != record.NoTime {
+		r.restored = min(r.restored, watermark-1)
+	}
+}
+
+// Raise returns the watermark of the table for the reader. w is the one that has arrived at Step.
+func (r *Reader) Raise(w record.Watermark) record.Watermark {
+	if !w.Loading && w.Time > r.job.lastDue {
+		w.Time = max(w.Time, r.job.watermark)
+	}
+	return w
+}
+
+// findReaders adds a reader for each join that meets fewer sources than its table does.
+func (c *Clock) findReaders() {
+	plan := c.opts.Plan
+	for i := range plan.Steps {
+		name := plan.Steps[i].VersionsOf
+		topics := c.followingSources(name)
+		if len(topics) == 0 {
+			continue
+		}
+
+		shared, met := topics[0].group, c.metFrom(i)
+		if slices.Equal(met, shared.met) {
+			continue
+		}
+
+		isRows := func(st topology.Step) bool { return st.Role == topology.RoleRows && st.Owner.Name == name }
+		r := &Reader{
+			Step: i, Rows: slices.IndexFunc(plan.Steps, isRows), restored: record.EndOfTime, job: unknownProgress,
+			group: c.findGroup(&group{met: met, idle: shared.idle, ofReader: true}),
+		}
+		c.readers = append(c.readers, r)
+		for _, s := range topics {
+			s.readers = append(s.readers, r)
+		}
+	}
+}
+
+// followingSources returns a source for each topic of the named one, if it has follow: data.
+func (c *Clock) followingSources(name string) (topics []*source) {
+	for i := 0; name != "" && i < len(c.sources); i++ {
+		s := &c.sources[i]
+		if subscription.SourceOf(s.name) == name && s.timed() && s.time.Idle > 0 && !s.time.FollowClock {
+			topics = append(topics, s)
+		}
+	}
+	return topics
+}
+
+// metFrom returns the sources with event time that reach a timed step after the given step.
+func (c *Clock) metFrom(step int) (met []int) {
+	plan := c.opts.Plan
+	after := plan.Downstream(plan.Steps[step].Out...)
+	isAfter := func(step int) bool { return slices.Contains(after, step) }
+
+	for i := range c.sources {
+		if c.sources[i].timed() && slices.ContainsFunc(plan.TimedSteps(i), isAfter) {
+			met = append(met, i)
+		}
+	}
+	return met
+}
+
+// updateReaders recomputes the progress of each reader.
+func (c *Clock) updateReaders(others []*record.Watermark) {
+	if len(c.readers) == 0 {
+		return
+	}
+
+	for _, r := range c.readers {
+		r.own = progress{watermark: record.EndOfTime, lastDue: r.restored, newest: record.NoTime}
+	}
+	for _, p := range c.partitions {
+		for i, r := range p.source.readers {
+			watermark := max(p.watermark(), p.shared.followers[i].watermark)
+			r.own = r.own.combine(progress{watermark, p.shared.lastDue, p.shared.newest})
+		}
+	}
+
+	for i, r := range c.readers {
+		r.job = r.own
+		for _, w := range others {
+			r.job = r.job.combine(progressIn(w, len(c.groups)+i))
+		}
+	}
+}
+
+// sharing is the part of a partition that serves the readers of its source.
+type sharing struct {
+	// followers has one element for each of source.readers.
+	followers []follower
+	// lastDue and newest are those of progress.
+	lastDue, newest int64
+}
+
+// follower is how far idleness has raised a partition for one reader.
+type follower struct {
+	watermark int64
+	offer     offer
+}
+
+func newSharing(readers int, stored record.Clock) sharing {
+	start := follower{watermark: record.NoTime, offer: offer{time: record.NoTime}}
+	return sharing{
+		followers: slices.Repeat([]follower{start}, readers),
+		lastDue:   record.NoTime, newest: max(stored.Greatest, stored.Watermark),
+	}
+}
+
+// stampShared is Stamp for a partition with readers.
+func (c *Clock) stampShared(r *record.Record, hasTime bool) {
+	p, written := c.current, r.Timestamp
+	p.stamp(r, hasTime)
+
+	due := r.Due()
+	p.shared.newest = max(p.shared.newest, due)
+
+	dated := !hasTime && due != record.Beginning && c.opts.Plan.Sources[p.at.Source].DatesDeletes
+	if dated {
+		due = max(due, written)
+	}
+	p.shared.lastDue = max(p.shared.lastDue, due)
+}
+
+// followReaders raises the watermarks that an idle partition has for its readers.
+func (p *partition) followReaders(now time.Time) {
+	for i, r := range p.source.readers {
+		f := &p.shared.followers[i]
+		f.watermark = max(f.watermark, p.followed(r.group, &f.offer, now))
+
+		// An empty table needs a watermark too, as the proof that no change is on its way.
+		beyondChanges := max(r.job.newest, record.Beginning) + 1
+		p.clock.Watermark = max(p.clock.Watermark, min(f.watermark, beyondChanges))
+	}
+}
