@@ -48,12 +48,18 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 			list.operator(o, &spec.Operators[i])
 		}
 	}
+	for i := range inner.Sinks {
+		k := &inner.Sinks[i]
+		list.addIf(k.Encoding.NetChanges, "emit_on_checkpoint", "sinks."+k.Name+".emit", byCheckpoints)
+	}
 	for _, s := range spec.Sinks {
 		list.clock("sinks."+s.Name+".key", s.Key)
 		list.clock("sinks."+s.Name+".topic_from", verb.Arg{Items: s.Routing}.Get("topic_from").Text)
 	}
 	return list
 }
+
+const byCheckpoints = "The intermediate rows depend on when checkpoints are taken. The last row of each key does not."
 
 const untimedTable = "The table has no event time, so its intermediate rows depend on the order of arrival. "
 
@@ -84,8 +90,7 @@ func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 	}
 	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",
 		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
-	e.addIf(o.Compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit",
-		"The intermediate rows depend on when checkpoints are taken. The last row of each key does not.")
+	e.addIf(o.Compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit", byCheckpoints)
 	e.addIf(o.Compiled.Arrival, "arrival_order", path+".order",
 		"Records are processed as they arrive, so the results can differ in a replay. Without order: arrival, they wait for the watermark.")
 	if n := o.Compiled.Traits.Nondeterminism; n != nil {

@@ -130,6 +130,7 @@ const (
 	RoleNumber     = dag.RoleNumber
 	RoleSequence   = dag.RoleSequence
 	RoleRows       = dag.RoleRows
+	RoleNet        = dag.RoleNet
 	RoleChanges    = dag.RoleChanges
 	RoleTopic      = dag.RoleTopic
 	RoleAttributes = dag.RoleAttributes

@@ -79,23 +79,24 @@ checkpoint store, and lists what it has to assume.`,
 
 func writePlan(w io.Writer, d topology.Description, c *config.Config, output string) error {
 	e, exceptions, tables := c.Graph.Explain(), plannedExceptions(c), plannedTables(c.Graph)
-	others := plannedDestinations(c.Graph)
+	others, net := plannedDestinations(c.Graph), plannedNetExceptions(c)
 	switch output {
 	case "json":
 		return writeJSON(w, struct {
 			topology.Description
 			topology.Explanation
 			Exceptions   []topology.Exception `json:"exceptions,omitzero"`
+			Net          []topology.Exception `json:"net_exceptions,omitempty"`
 			Postgres     []plannedTable       `json:"postgres,omitempty"`
 			Destinations []plannedDestination `json:"destinations,omitempty"`
 			FileTables   []plannedFileTable   `json:"file_tables,omitempty"`
-		}{d, e, exceptions, tables, others, plannedFileTables(c.Graph)})
+		}{d, e, exceptions, net, tables, others, plannedFileTables(c.Graph)})
 	case "mermaid":
 		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err
 	}
 	connectors := fileTablesText(plannedFileTables(c.Graph)) + tablesText(tables) + destinationsText(others)
-	_, err := io.WriteString(w, d.Text()+connectors+"\n"+e.Text()+exceptionsText(exceptions))
+	_, err := io.WriteString(w, d.Text()+connectors+"\n"+e.Text()+exceptionsText(exceptions)+netText(net))
 	return err
 }
 
@@ -108,6 +109,18 @@ func exceptionsText(list []topology.Exception) string {
 	if len(list) == 0 {
 		return promise + ". The pipeline has no exceptions.\n"
 	}
+	return promiseText(promise, list)
+}
+
+// netText is empty for a pipeline whose sinks write every update.
+func netText(list []topology.Exception) string {
+	if list == nil {
+		return ""
+	}
+	return promiseText("\nEach transaction moves a sink with net changes from one correct answer to the next", list)
+}
+
+func promiseText(promise string, list []topology.Exception) string {
 	var b strings.Builder
 	b.WriteString(promise + ", with these exceptions:\n")
 	for _, e := range list {

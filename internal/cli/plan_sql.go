@@ -20,7 +20,16 @@ const orderByTime = "With a WATERMARK on each table and SET 'weir.order' = 'time
 
 // plannedExceptions returns the exceptions of a job. Those of a script have its lines and its words.
 func plannedExceptions(c *config.Config) []topology.Exception {
-	list := c.Graph.Exceptions(c.Spec)
+	return inWordsOfScript(c, c.Graph.Exceptions(c.Spec))
+}
+
+// plannedNetExceptions is plannedExceptions for the promise of net changes.
+func plannedNetExceptions(c *config.Config) []topology.Exception {
+	aligned := c.Checkpoint.Alignment != config.Unaligned && c.Checkpoint.AlignmentTimeout == 0
+	return inWordsOfScript(c, topology.NetExceptions(c.Graph, aligned))
+}
+
+func inWordsOfScript(c *config.Config, list []topology.Exception) []topology.Exception {
 	for i, e := range list {
 		_, below, _ := strings.Cut(e.Path, ".")
 		name, _, _ := strings.Cut(below, ".")

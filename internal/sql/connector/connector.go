@@ -36,6 +36,8 @@ type Table struct {
 	Topic string
 	// Upsert is true for the connector upsert-kafka, and for jdbc with a primary key.
 	Upsert bool
+	// Buffers is true if sink.buffer-flush asks for only the last change of each key.
+	Buffers bool
 	// Format is empty without options, and KeyFormat if the key has no columns.
 	Format, KeyFormat string
 	KeyFields         []string
@@ -108,6 +110,7 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 		idle.Value = idleTimeout(idle, report)
 		t.Source = append(t.Source, setting(idle, "time.idle"))
 	}
+	t.bufferFlush(o)
 	o.ignore(tuning)
 	for _, p := range o.takePrefix("properties.") {
 		t.Job = append(t.Job, Setting{p.Pos, []string{"kafka", "properties", p.Key}, p.Value})

@@ -36,6 +36,7 @@ func parseDestination(name string, def *syntax.CreateTable, o *options) Table {
 	} else {
 		t.filesystem(def, o)
 	}
+	t.bufferFlush(o)
 	o.ignore(destinationTuning)
 	t.ownKeys(o)
 	o.refuseRest()

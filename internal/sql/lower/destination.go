@@ -23,8 +23,14 @@ func (l *lowering) sinkOptions(sink section, out *check.Output) {
 	t := out.Target
 	if t.Destination == nil {
 		sink.apply(t.Sink)
-		return
+	} else {
+		l.destination(sink, out)
 	}
+	l.netChanges(sink, out)
+}
+
+func (l *lowering) destination(sink section, out *check.Output) {
+	t := out.Target
 	// Several statements may insert into one table. The first sink reads their topic back.
 	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *check.Output) bool { return o.Target == t })] == out
 	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {

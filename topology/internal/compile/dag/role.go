@@ -37,6 +37,7 @@ const (
 	RoleNumber     Role = "number"     // numbers the results of each record
 	RoleSequence   Role = "sequence"   // keeps the results of each key in order
 	RoleRows       Role = "rows"       // stores the rows of a table
+	RoleNet        Role = "net"        // holds the last change of each key for a sink
 	RoleChanges    Role = "changes"    // turns the changes of a table into rows and tombstones
 	RoleTopic      Role = "topic"      // chooses the topic of each record, or selects those of one
 	RoleAttributes Role = "attributes" // sets the headers, timestamp and partition for a sink

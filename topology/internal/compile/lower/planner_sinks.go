@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
@@ -21,7 +20,7 @@ func (p *planner) sink(k *dag.SinkNode) {
 	}
 	for i, from := range k.From {
 		name, in := inputName(k, from), k.Inputs[i]
-		s := p.sinkStream(name, from, in.Key)
+		s := p.sinkStream(k, from, in.Key)
 		if in.Attributes != nil {
 			s = p.attributes(name, in.Attributes, s)
 		}
@@ -41,6 +40,9 @@ func inputName(k *dag.SinkNode, from string) string {
 func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *stream) {
 	in, output := *input, p.output(k.Name, k.Topic, false)
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
+	if k.Encoding.NetChanges && !in.Shape.Table {
+		s = p.net(name, s)
+	}
 	if o := in.Omission; o != nil {
 		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
 		s = p.append(s, physical.Step{Name: name + ".omit", Role: dag.RoleAttributes, Does: o.Does(), New: build})
@@ -66,11 +68,7 @@ func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *s
 // attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.
 func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stream {
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
-		var first record.KeyGroup // each subtask begins at a group of its own
-		for int(first) < ctx.Groups-1 && !ctx.Owns(first) {
-			first++
-		}
-		return step.NewEach(a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, first), ctx.Reject), nil
+		return step.NewEach(a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, firstGroup(ctx)), ctx.Reject), nil
 	}
 	s = p.append(s, physical.Step{Name: name + ".attributes", Role: dag.RoleAttributes, Does: a.Does(), New: build})
 	if a.Repartitions() {

@@ -64,9 +64,9 @@ func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, s
 
 	var s *stream
 	if in.Shape.Table {
-		s = p.read("sink."+name, from, false)
+		s = p.sinkChanges(k, from)
 	} else {
-		s = p.sinkStream(name, from, nil)
+		s = p.sinkStream(k, from, nil)
 	}
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		o := shared

@@ -23,8 +23,9 @@ func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) d
 
 // sinkStream returns the stream called from as a sink takes it, with its key change. The values of
 // a JSON source are validated by the key change, or else by a step that the source's sinks share.
-func (p *planner) sinkStream(name, from string, key *dag.KeyChange) *stream {
-	s, v := p.read("sink."+name, from, false), dag.ValidateNone
+func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *stream {
+	name := inputName(k, from)
+	s, v := p.sinkChanges(k, from), dag.ValidateNone
 	if p.graph.Stream(from).Unvalidated {
 		v = dag.ValidateAll
 	}

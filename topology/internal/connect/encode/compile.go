@@ -37,6 +37,11 @@ func Properties() []verb.Property {
 			Name: "partitioner", Enum: []string{murmur2, crc32Partitioner, roundRobin},
 			Doc: "murmur2 (the default) partitions keys as the Java client does, and crc32 as librdkafka does. round_robin ignores keys and spreads records over all partitions.",
 		},
+		{
+			Name: "emit", Enum: []string{"every_update", "on_checkpoint"},
+			Doc: "every_update (the default) writes each change. on_checkpoint writes only the last change of each key " +
+				"in a checkpoint, and nothing for a row of a table that ends as it began.",
+		},
 		csvtext.SinkProperty(),
 	}
 }
@@ -47,6 +52,8 @@ type Sink struct {
 	KeyFormat, Partitioner string
 	// OmitsKey is true with omit_key.
 	OmitsKey bool
+	// NetChanges is true with emit: on_checkpoint.
+	NetChanges bool
 
 	value, key part
 	leftOut    atomic.Pointer[string]
@@ -72,6 +79,11 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	get := func(name string) verb.Arg { return schemas.Get(given, name) }
 	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
 	s.OmitsKey = r.Enum(get("omit_key"), Properties()) == "true"
+	s.NetChanges = r.Enum(get("emit"), Properties()) == "on_checkpoint"
+	if s.NetChanges && (s.OmitsKey || s.Partitioner == roundRobin) {
+		r.Errorf(get("emit"), "on_checkpoint is for a topic in which a record replaces the previous one with its key; "+
+			"remove it, or do without omit_key and partitioner: round_robin")
+	}
 	if s.KeyFormat == "raw" || s.KeyFormat == "string" {
 		s.KeyFormat = ""
 	}

@@ -1,0 +1,25 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+)
+
+// netChanges makes a sink write the last change of each key in a checkpoint, if the script asks for
+// buffers. Statements that share a topic have a buffer each, which would change their order.
+func (l *lowering) netChanges(sink section, out *check.Output) {
+	t := out.Target
+	sharesTopic := func(other *check.Output) bool {
+		return other != out && other.Target != nil && (other.Target == t || t.Topic != "" && other.Target.Topic == t.Topic)
+	}
+
+	switch {
+	case !t.Buffers && (!l.Script.Session.MiniBatch || !out.Relation.Updating), sink.index("emit") >= 0:
+	case slices.ContainsFunc(l.Outputs, sharesTopic):
+		l.report.Warnf(t.Pos, "%s gets every update, because several statements write to it; "+
+			"if they never write the same key, set 'weir.emit' = 'on_checkpoint'", t.Name)
+	default:
+		sink.set("emit", "on_checkpoint")
+	}
+}

@@ -1,0 +1,44 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/netchange"
+)
+
+// sinkChanges returns an input of a sink. The changes of a table are netted here, where they still
+// have their old rows. That needs no exchange, because one subtask has all changes of a row.
+func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
+	name := inputName(k, from)
+	s := p.read("sink."+name, from, false)
+	if k.Encoding.NetChanges && s.shape.Table {
+		return p.net(name, s)
+	}
+	return s
+}
+
+// net adds the step for emit: on_checkpoint.
+func (p *planner) net(name string, s *stream) *stream {
+	plan, table := p.plan, s.shape.Table
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		spill, err := ctx.State("held")
+		return netchange.New(netchange.Options{
+			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,
+			Spill: spill, SpillGroup: firstGroup(ctx),
+		}), err
+	}
+
+	return p.append(s, physical.Step{
+		Name: "sink." + name + ".net", Role: dag.RoleNet, Keyed: true, New: build,
+		Does: "hold the last change of each key until the checkpoint",
+	})
+}
+
+// firstGroup returns the first key group of a subtask.
+func firstGroup(ctx dag.OperatorContext) (first record.KeyGroup) {
+	for int(first) < ctx.Groups-1 && !ctx.Owns(first) {
+		first++
+	}
+	return first
+}
