@@ -19,7 +19,8 @@ CREATE TABLE views (page STRING, status INT, latency_ms DOUBLE) WITH (
 );
 
 CREATE TABLE counts (page STRING PRIMARY KEY NOT ENFORCED, views BIGINT, slowest_ms DOUBLE) WITH (
-  'connector' = 'upsert-kafka', 'topic' = 'page-view-counts', 'key.format' = 'raw', 'value.format' = 'json'
+  'connector' = 'upsert-kafka', 'topic' = 'page-view-counts', 'key.format' = 'raw', 'value.format' = 'json',
+  'weir.emit' = 'on_checkpoint'  -- only the last row of each page and checkpoint
 );
 
 -- State belongs to the name of the view and to the aliases of its aggregates.

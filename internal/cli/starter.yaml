@@ -54,10 +54,10 @@ operators:
       views: count()
       users: count_distinct(user)
       slowest_ms: max(latency_ms)
-    emit: every_update          # or on_checkpoint: only the last row of each key and checkpoint
 
 sinks:
   counts:
     from: per_page
     topic: page-view-counts
     format: json
+    emit: on_checkpoint         # only the last row of each key and checkpoint; or every_update

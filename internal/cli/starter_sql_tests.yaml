@@ -7,7 +7,6 @@ tests:
         - value: {page: /a, status: 200, latency_ms: 30}
     expect:
       counts:
-        - {key: /a, value: {page: /a, views: 1, slowest_ms: 12.5}}
         - {key: /a, value: {page: /a, views: 2, slowest_ms: 30}}
 
   - name: sends invalid JSON to the dead-letter topic

@@ -7,7 +7,6 @@ tests:
         - value: {page: /a, user: ann, status: 200, latency_ms: 30}
     expect:
       counts:
-        - {key: /a, value: {views: 1, users: 1, slowest_ms: 12.5}}
         - {key: /a, value: {views: 2, users: 1, slowest_ms: 30}}
 
   - name: sends invalid JSON to the dead-letter topic

@@ -22,6 +22,8 @@ type Traits struct {
 	// OpaqueValues declares that the operator looks into values only through its expressions. Unlike
 	// with [Compiled.OnlyExpressions], it may store or copy them whole.
 	OpaqueValues bool
+	// LatestWins is for the built-in verbs that keep the latest row of each key of a table.
+	LatestWins bool
 	// Nondeterminism is set if the results can differ between two runs on the same input.
 	Nondeterminism *Nondeterminism
 }

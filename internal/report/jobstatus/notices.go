@@ -135,6 +135,9 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 		return n.Node + " stores rows under Kafka keys that are not their PRIMARY KEY, because the job began " +
 			"that way. Rows with the same Kafka key are merged, and sinks may get wrong keys. Run the script as " +
 			"a new job with empty outputs. If the results are right, give the table 'weir.primary_key' = ''."
+	case notice.KeyShared:
+		return fmt.Sprintf("%s found %s with several rows, and passed on only the latest row of each. To keep all rows, "+
+			"add the columns that tell them apart to the key of the sink.", n.Node, counted(n.Count, "key"))
 	case notice.DeleteDropped:
 		return fmt.Sprintf("%s dropped %s, whose rows stay in PostgreSQL. A tombstone has no fields; "+
 			"remove the sink's key, or compute it from the record's key.", n.Node, counted(n.Count, "tombstone"))

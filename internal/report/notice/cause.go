@@ -71,6 +71,8 @@ const (
 	// KafkaKeyKept counts the batches whose first row is stored under a Kafka key that is not its
 	// primary key.
 	KafkaKeyKept
+	// KeyShared counts the changed keys for which a sink gets only the latest of several rows.
+	KeyShared
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -90,7 +92,7 @@ var names = [causes]string{
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
-	DeleteDropped: "delete_dropped",
+	DeleteDropped: "delete_dropped", KeyShared: "key_shared",
 }
 
 // String returns the published name.

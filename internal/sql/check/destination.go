@@ -13,10 +13,10 @@ func (c *checker) destinationColumns(t *Table) {
 	}
 }
 
-// updatesNeed returns what t lacks to take the changing rows of r.
-func updatesNeed(t *Table, r *Relation) string {
+// updatesNeed returns what t lacks to take changing rows.
+func updatesNeed(t *Table) string {
 	if t.Destination != nil {
-		return "'connector' = 'jdbc' and " + wantedKey(r)
+		return "'connector' = 'jdbc' and a PRIMARY KEY"
 	}
-	return "'connector' = 'upsert-kafka' and " + wantedKey(r)
+	return "'connector' = 'upsert-kafka' and a PRIMARY KEY"
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -18,8 +17,9 @@ type Output struct {
 	Relation *Relation
 	// Target is nil for a SELECT.
 	Target *Table
-	// Key is nil if the target has no key columns. For a table it reads the key alone, because a
-	// tombstone has no more. For a stream it has the same input as the columns.
+	// Key is nil if the target has no key columns, or if the records have their key already. For a table
+	// it reads the key alone, because a tombstone has no more. For a stream it has the same input as the
+	// columns.
 	Key *Expr
 	// Order is set if the caller must sort and limit the final rows. The last column then has a list
 	// of the values to sort by, and is not part of the result.
@@ -81,7 +81,7 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	case t.Format == connector.Debezium:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case r.Updating && !t.Upsert:
-		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s", t.Name, updatesNeed(t, r))
+		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s", t.Name, updatesNeed(t))
 	}
 	if len(c.Errors) > earlier {
 		return nil
@@ -91,23 +91,18 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 		r = c.selectAll(r, "-keyed")
 		c.project(r, r.Query.Input.Columns)
 	}
-	if r.Updating && r.keyForm == pairKey {
-		if r = byPrimaryKey(c, s, t, r); r == nil {
-			return nil
-		}
-	}
 	assigned := c.assign(s, t, r)
 	if len(c.Errors) > earlier || assigned == nil {
 		return nil
 	}
-	if byOwnKey := withOwnKey(c, s, t, r, assigned); byOwnKey != nil {
-		r, assigned = byOwnKey, c.assign(s, t, byOwnKey)
+	if r.Updating {
+		return c.insertChanges(s, t, r)
 	}
-	return c.write(s.Table.Pos, t, r, assigned)
+	return c.write(s.Table.Pos, t, r, assigned, c.sinkKey(t, assigned, func(c Column) *Expr { return c.Value }))
 }
 
 // write replaces the columns of r by the fields of t.
-func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column) *Output {
+func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column, key *Expr) *Output {
 	r.Columns = nil
 	var attributes []syntax.ColumnDef
 	for i, def := range t.columns {
@@ -125,13 +120,10 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column)
 	if len(r.Columns) == len(attributes) {
 		c.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
 	}
-	if r.Updating && !c.keysAgree(at, t, r, assigned) {
-		return nil
-	}
 	if t.Upsert && !r.Updating {
 		checkRepeatedHour(&c.binder, at, t, assigned)
 	}
-	return &Output{Relation: r, Target: t, Key: c.sinkKey(t, assigned, r.Updating), Metadata: attributes}
+	return &Output{Relation: r, Target: t, Key: key, Metadata: attributes}
 }
 
 // assign returns the column of r for each column of t. Those that are not written have no Value.
@@ -174,51 +166,4 @@ func (c *checker) assign(s *syntax.Insert, t *Table, r *Relation) []Column {
 		}
 	}
 	return assigned
-}
-
-func wantedKey(r *Relation) string {
-	if slices.ContainsFunc(r.Key, isHiddenPart) {
-		return "a PRIMARY KEY that tells the rows of the join apart"
-	}
-	if len(r.Key) == 0 {
-		return "a PRIMARY KEY that gets a constant, because the query has one row"
-	}
-	return "a PRIMARY KEY that gets the unique key of the query (" + strings.Join(namesOf(r.Key), ", ") + ") unchanged"
-}
-
-// keysAgree reports whether each row of r has a key of its own in t, which never changes.
-func (c *checker) keysAgree(at syntax.Pos, t *Table, r *Relation, assigned []Column) bool {
-	agree, covered := true, map[string]bool{}
-	var names []string
-	for _, i := range t.key {
-		names = append(names, t.columns[i].Name.Text)
-		if part := assigned[i].fromKey; part == nil {
-			agree = false
-		} else if types.Lossless(part.Type, t.columns[i].Type) {
-			covered[part.Text] = true
-		}
-	}
-	if agree = agree && !slices.ContainsFunc(r.Key, func(part Column) bool { return !covered[part.fromKey.Text] }); !agree {
-		c.Errorf(at, "%s has the PRIMARY KEY (%s), and needs %s",
-			t.Name, strings.Join(names, ", "), wantedKey(r))
-	}
-	return agree
-}
-
-func (c *checker) sinkKey(t *Table, assigned []Column, updating bool) *Expr {
-	var members []*Expr
-	for _, i := range t.key {
-		value := assigned[i].Value
-		if updating {
-			value = assigned[i].fromKey
-		}
-		members = append(members, stringLiteral(t.columns[i].Name.Text), c.written(c.zone.cast(value, t.columns[i].Type), t.ISOKey))
-	}
-	switch {
-	case members == nil:
-		return nil
-	case t.KeyFormat == connector.Raw:
-		return c.place(t.Pos, members[1])
-	}
-	return c.apply(t.Pos, "KEY_OBJECT", members...)
 }

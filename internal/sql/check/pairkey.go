@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -98,32 +97,23 @@ func hasKeyPart(columns []Column, c Column) bool {
 }
 
 // byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an error.
-// A top-1 holds the pairs of each key, so the deletion of one pair cannot remove its successor.
-func byPrimaryKey(c *checker, s *syntax.Insert, t *Table, r *Relation) *Relation {
-	at, assigned := s.Table.Pos, c.assign(s, t, r)
-	if assigned == nil {
-		return nil
-	}
+func byPrimaryKey(c *checker, at syntax.Pos, t *Table, r *Relation, assigned []Column) *Relation {
 	n := &numbering{Order: &syntax.Order{Pos: at, Limit: 1}, candidates: r, number: -1, ranks: map[int]*Relation{}}
-	var primary []Column
 	for _, i := range t.key {
-		primary = append(primary, Column{Name: t.columns[i].Name.Text, fromKey: assigned[i].fromKey})
 		if index := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == assigned[i].Field }); index >= 0 {
 			n.partition = append(n.partition, index)
 		}
 	}
-	switch names := strings.Join(namesOf(primary), ", "); {
-	case slices.ContainsFunc(r.Key, isHiddenPart):
-		c.Warnf(at, "Weir cannot tell whether the join has only one row for each (%s); "+
-			"if it has several, %s gets any one of them, so choose with ROW_NUMBER() = 1", names, t.Name)
-	case slices.ContainsFunc(r.Key, func(part Column) bool { return !hasKeyPart(primary, part) }):
-		c.Errorf(at, "%s has the PRIMARY KEY (%s), and needs %s", t.Name, names, wantedKey(r))
-		return nil
-	}
+
 	const role = "-upsert"
 	numbered := &Relation{Name: r.Name + role, Pos: at, Columns: slices.Clone(r.Columns), numbering: n}
 	if r.Previously != "" {
 		numbered.Previously = r.Previously + role
 	}
-	return c.limited(numbered)
+
+	result := c.limited(numbered)
+	if result != nil {
+		result.Query.Input.Rank.LatestWins = true
+	}
+	return result
 }

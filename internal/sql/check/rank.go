@@ -21,6 +21,8 @@ const (
 	First
 	// Last keeps the last row of a stream in Rank.Aggregates.
 	Last
+	// Rekey gives a table the key of a sink. Rank.Key is that key, and no ROW.
+	Rekey
 )
 
 // Rank is a top-N or a deduplication.
@@ -43,6 +45,8 @@ type Rank struct {
 	Ties string
 	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
 	Deduplicates, OnArrival bool
+	// LatestWins is true if Key is that of a sink, which gets the latest of the rows that share it.
+	LatestWins bool
 	// TTL is as in Group.
 	TTL string
 

@@ -21,7 +21,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 		l.operator(&s, r, "candidates", r.Pos, describe(k.Input.Facts)).setMap(slices.Concat(k.Fields, k.Input.Hidden))
 		l.built[k.Input] = s
 	}
-	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last"}[k.Kind]
+	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last", check.Rekey: "last"}[k.Kind]
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+l.rankBound(r))
 	o.setExpr("key", k.Key)
 	switch k.Kind {
@@ -36,6 +36,8 @@ func (l *lowering) rank(r *check.Relation) stream {
 		o.sub("deduplicate").set("within", within)
 	case check.Last:
 		l.lastRow(&s, r, o)
+	case check.Rekey:
+		o.set("last_row", "true")
 	}
 	atOnce := r.Expires || k.Kind == check.Last && !k.Input.Updating
 	if l.timed[r] && (k.OnArrival || atOnce && !l.Script.Session.InTimeOrder) {
@@ -70,6 +72,8 @@ func (l *lowering) topOptions(r *check.Relation, o section) {
 		o.sub("top").set("place_as", check.PlaceField)
 	}
 	switch {
+	case k.LatestWins:
+		o.sub("top").set("latest", "true")
 	case k.Until != nil:
 		o.sub("top").set("until", expression(k.Until.Text))
 	case k.Window != nil:

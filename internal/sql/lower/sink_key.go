@@ -8,7 +8,7 @@ import (
 
 // omitInternalKey keeps the key of a join or a partition out of a topic without key columns.
 func omitInternalKey(sink section, out *check.Output) {
-	if out.Target.Destination == nil && hasInternalKey(out.Relation) {
+	if out.Target.Destination == nil && !out.Relation.Updating && hasInternalKey(out.Relation) {
 		sink.setDefault("omit_key", "true")
 	}
 }

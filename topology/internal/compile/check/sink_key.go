@@ -2,42 +2,87 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/verbs/lastrow"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-// checkTableKey checks the key of the last input of a sink, which is called from, if that is a table.
-func (c *compilation) checkTableKey(path, from string, sink *dag.SinkNode) {
-	in := &sink.Inputs[len(sink.Inputs)-1]
+// sinkKey compiles the key of a sink for its input i, which has the shape in. If the key could be
+// equal for two rows of a table, an operator last_row sets it and becomes that input. sinkKey returns
+// the key that is left for the sink to set, and the shape that the sink then reads.
+func (c *compilation) sinkKey(
+	s written.SinkSpec, sink *dag.SinkNode, i int, in *format.Shape,
+) (*dag.KeyChange, *format.Shape) {
+	path := "sinks." + s.Name
+	key := c.keyChange(path, "", s.Key, in)
+
 	switch {
-	case !in.Shape.Table:
+	case !in.Table:
 	case sink.Encoding.OmitsKey:
 		c.fault(path+".omit_key", "the sink writes a table, whose rows need their keys; %s", asStream)
-	case in.Key != nil:
-		c.requireDistinctKeys(path+".key", from, in.Key)
+	case key == nil || c.keepsRowsApart(path+".key", s.From[i], key):
+	case sink.Route != nil:
+		c.fault(path+".key", "the sink writes a table to several topics, and this key can be equal for different rows; "+
+			"set the key in an operator with last_row: true, or, %s", asStream)
+	default:
+		if o := c.addLastRow(path, s, s.From[i], in); o != nil {
+			sink.From[i] = o.Name
+			return nil, &o.Out
+		}
 	}
+	return key, in
 }
 
-// requireDistinctKeys checks that each row of the table from, and its tombstone, gets a key of its own.
-func (c *compilation) requireDistinctKeys(path, from string, key *dag.KeyChange) {
+// keepsRowsApart reports whether each row of the table from, and its tombstone, gets a key of its own.
+func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool {
 	isOther := func(name string) bool { return name != dag.RecordKey }
 	if slices.ContainsFunc(key.Program.Names(), isOther) || expression.Lint(key.Program.Written()).Clock {
-		c.fault(path, "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
-		return
+		return false
 	}
 
-	switch keycover.Judge(key.Program, keycover.LayoutOf(c.graph, from)) {
-	case keycover.Merges:
-		c.fault(path, "the sink writes a table, and this key can be equal for different rows, so that a delete "+
-			"removes a live row; keep every part of the key unchanged, aggregate by the new key, or, %s", asStream)
-	case keycover.Unknown:
+	verdict := keycover.Judge(key.Program, keycover.LayoutOf(c.graph, from))
+	if verdict == keycover.Unknown {
 		c.graph.Warnings = append(c.graph.Warnings, written.Fault{
 			Path: path,
 			Message: "the parts of the keys of " + from + " are not declared; if this key leaves one out or " +
 				"rounds it, a delete removes other rows too; give the source key_type or primary_key",
 		})
 	}
+	return verdict != keycover.Merges
+}
+
+// addLastRow adds the operator that gives the table from the key of s. It returns nil after a fault.
+func (c *compilation) addLastRow(path string, s written.SinkSpec, from string, in *format.Shape) *dag.OperatorNode {
+	name := s.Name + "-by-key"
+	if len(s.From) > 1 {
+		name += "-" + strings.ReplaceAll(from, ".", "-")
+	}
+
+	switch {
+	case c.graph.Verbs.Replaces(lastrow.Name):
+		c.fault(path+".key", "needs the built-in verb last_row, which this binary replaces; aggregate by the key instead")
+		return nil
+	case c.streams[name] != nil:
+		c.fault(path+".key", "needs an operator called %s, and that name is taken; rename the sink", name)
+		return nil
+	}
+
+	o := written.OperatorSpec{
+		Name: name, From: []string{from}, Key: s.Key, Args: []verb.Arg{{Name: lastrow.Name, Text: "true"}},
+	}
+	node := &dag.OperatorNode{OperatorView: dag.OperatorView{Name: name, From: o.From}}
+	node.In = *in
+	if !c.verb(path, o, node) {
+		return nil
+	}
+
+	c.streams[name] = &node.Out
+	c.graph.AddOperator(*node)
+	return node
 }

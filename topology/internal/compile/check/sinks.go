@@ -21,14 +21,14 @@ import (
 func (c *compilation) sinks() {
 	for _, s := range c.spec.Sinks {
 		path, faults := "sinks."+s.Name, len(c.faults)
-		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: s.From}}
+		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: slices.Clone(s.From)}}
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
 		node.Route = c.sinkTopics(path, s)
 		f, known := c.format(path, s.Format)
 		for i, in := range c.eachInput(path, s.From) {
 			if in != nil && known {
-				c.sinkInput(path, s, f, in, &node)
-				c.checkTableKey(path, s.From[i], &node)
+				key, read := c.sinkKey(s, &node, i, in)
+				c.sinkInput(s, f, key, read, &node)
 			}
 		}
 		valid := len(c.faults) == faults && len(node.Inputs) == len(s.From)
@@ -48,14 +48,16 @@ func (c *compilation) sinks() {
 	}
 }
 
-func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format, in *format.Shape, node *dag.SinkNode) {
+func (c *compilation) sinkInput(
+	s written.SinkSpec, f format.Format, key *dag.KeyChange, in *format.Shape, node *dag.SinkNode,
+) {
+	path := "sinks." + s.Name
 	if s.Format == "" {
 		f = in.Format
 		if f == format.Row {
 			f = format.JSON
 		}
 	}
-	key := c.keyChange(path, "", s.Key, in)
 	if in.Table && !node.Encoding.KeepsKeysTogether() {
 		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
 	}

@@ -3,6 +3,8 @@ package check
 import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // traceSQLRows gives each field of the rows that SQL unpacks a meaning of its own. The meaning of the
@@ -18,9 +20,24 @@ func (v *verbCompilation) traceSQLRows(made map[string]string) {
 		for field, source := range node.Scope.UnnestSources(p) {
 			made[field] = field + " of UNNEST from " + node.MeaningOf(source)
 		}
-	case node.Op == logical.Project && p.Source() == "top[0]" && before != nil && before.Op == logical.TopN:
+	case node.Op == logical.Project && before != nil && before.Op == logical.TopN && isFirstElement(p.Scalar().Root):
 		for _, c := range before.In.Fields.Columns {
 			made[c.Name] = "top of " + dag.Meaning(&before.In, c.Name)
 		}
 	}
+}
+
+// isFirstElement reports whether n reads the first element of a field that is a list.
+func isFirstElement(n scalar.Node) bool {
+	if whole, ok := n.(scalar.Opaque); ok {
+		n = whole.Syntax
+	}
+	call, ok := n.(scalar.Call)
+	if !ok || call.Fn != "member" {
+		return false
+	}
+
+	list, _ := call.Args[0].(scalar.Column)
+	index, _ := call.Args[1].(scalar.Const)
+	return list.Kind == scalar.Field && index == scalar.Const{Type: row.Int, Text: "0"}
 }

@@ -62,10 +62,13 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	case use == verb.NoTables:
 		v.fault(path+".from", "%s is a table, which %s cannot read; %s", o.From[0], node.Verb, asStream)
 	case use == verb.RowByRow && node.Key != nil:
-		v.fault(path+".key", "%s is a table, and a new key could give it several rows for one key; aggregate by the new key, or, %s", o.From[0], asStream)
+		v.fault(path+".key", "%s is a table, and a new key could give it several rows for one key; use last_row, aggregate by the new key, or, %s", o.From[0], asStream)
 	}
 	if node.Key != nil {
 		v.checkRowExpression(path+".key", node.Key.Program)
+	}
+	if node.Key != nil && node.Compiled.Traits.LatestWins {
+		node.Key.Dating = v.graph.Merged(o.From).Dating
 	}
 	for _, e := range node.Expressions {
 		v.checkRowExpression(e.Arg.Path, e.Program)

@@ -39,10 +39,10 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 	}
 	for i := range graph.Operators {
 		node := &graph.Operators[i]
-		if node.Branch {
+		at := slices.IndexFunc(spec.Operators, func(o written.OperatorSpec) bool { return o.Name == node.Name })
+		if at < 0 { // a branch, or the last_row of a sink
 			l.members[node.Name] = l.members[node.From[0]]
 		} else {
-			at := slices.IndexFunc(spec.Operators, func(o written.OperatorSpec) bool { return o.Name == node.Name })
 			l.operator(&spec.Operators[at], node)
 			l.rankedUpdates(graph, spec, node)
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/filetable"
 	"github.com/weirstream/weir/topology/internal/connect/topicroute"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -242,6 +243,8 @@ type KeyChange struct {
 	Carry *KeyCarry
 	// Deletes is true if tombstones are meant to delete rows of a destination.
 	Deletes bool
+	// Dating is that of the former keys, before a verb with verb.Traits.LatestWins.
+	Dating latest.Dating
 }
 
 // String returns the expression.

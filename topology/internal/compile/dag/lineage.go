@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -31,6 +32,8 @@ type Lineage struct {
 	// Splitters names the operators with branches that the rows of a table have passed, nearest first.
 	Splitters []string
 	Identity  Identity
+	// Dating is nil unless the keys of a table tell the times of its rows.
+	Dating latest.Dating
 }
 
 // Identity tells whether the records of a stream can have idempotency keys.
@@ -68,6 +71,7 @@ func (g *Graph) AddOperator(o OperatorNode) {
 		Rekeyed:  left.Rekeyed || o.Key != nil,
 		Tolerant: !g.FailsOnError(&o),
 		Identity: left.Identity.behind(&o),
+		Dating:   g.datingOf(&o),
 	}
 	l := &o.Lineage
 	if o.Compiled.MakesTable {

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
+	"github.com/weirstream/weir/topology/internal/verbs/lastrow"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
 	"github.com/weirstream/weir/topology/internal/verbs/match"
 	"github.com/weirstream/weir/topology/internal/verbs/merge"
@@ -50,6 +51,7 @@ func registrations(functions []invoke.Function) []registration {
 		{match.Verb(), logical.Extension},
 		{join.Verb(), logical.Join},
 		{top.Verb(), logical.TopN},
+		{lastrow.Verb(), logical.Extension},
 		{over.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},

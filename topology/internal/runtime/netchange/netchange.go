@@ -53,11 +53,14 @@ func New(o Options) verb.Operator {
 func (o *operator) Process(b *record.Batch) error {
 	passed := b.Records[:0]
 	for i := range b.Records {
-		r := &b.Records[i]
-		if r.Key == nil {
+		switch r := &b.Records[i]; {
+		case r.Key == nil:
 			passed = append(passed, *r)
-		} else if err := o.hold(r); err != nil {
-			return err
+		case o.opts.Table && change.IsFinal(r.Value): // the topic keeps its row
+		default:
+			if err := o.hold(r); err != nil {
+				return err
+			}
 		}
 	}
 

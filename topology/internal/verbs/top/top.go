@@ -38,10 +38,11 @@ func Verb() verb.Verb {
 				{Name: "place_as", Doc: "Name of a new field for the place of each row that is an object."},
 				{Name: "output", Enum: []string{listOutput, changesOutput}, Doc: "What a change emits: the whole list (the default), or with changes a stream of records with position and element, one for each position that differs. The element of a position that is no longer filled is null."},
 				{Name: "until", Doc: "Expression for the event time, in epoch milliseconds, at which the list of a record closes, such as the end of an auction. The list is then emitted and removed."},
+				latestProperty(),
 			},
 		},
 		Options:    []verb.Property{window.Property(), ordering.Property(), *args.Property(aggregate.Verb().Options, "ttl")},
-		Compile:    compile,
+		Compile:    compileWithLatest,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },
 	}

@@ -1,0 +1,94 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// insertChanges writes the changing rows of r under the PRIMARY KEY of t. The columns of r must fit t.
+func (c *checker) insertChanges(s *syntax.Insert, t *Table, r *Relation) *Output {
+	if r = withReleasedKeyStep(c, s, t, r); r == nil {
+		return nil
+	}
+
+	at, assigned := s.Table.Pos, c.assign(s, t, r)
+	if keysAgree(t, r, assigned) {
+		return c.write(at, t, r, assigned, c.sinkKey(t, assigned, func(c Column) *Expr { return c.fromKey }))
+	}
+
+	c.requireOldRows(at, r.Facts, "another PRIMARY KEY")
+	r = c.lastRowByKey(t, r, assigned)
+	return c.write(at, t, r, c.assign(s, t, r), nil)
+}
+
+// keysAgree reports whether each row of r has a key of its own in t, which never changes.
+func keysAgree(t *Table, r *Relation, assigned []Column) bool {
+	covered := map[string]bool{}
+	for _, i := range t.key {
+		part := assigned[i].fromKey
+		if part == nil {
+			return false
+		}
+		if types.Lossless(part.Type, t.columns[i].Type) {
+			covered[part.Text] = true
+		}
+	}
+	return !slices.ContainsFunc(r.Key, func(part Column) bool { return !covered[part.fromKey.Text] })
+}
+
+// lastRowByKey returns a query with the latest row of in for each key of t. Its records have that key
+// as it is written, so values that a column's type makes equal share a row.
+func (c *checker) lastRowByKey(t *Table, in *Relation, assigned []Column) *Relation {
+	const role = "-by-key"
+	key := c.sinkKey(t, assigned, func(c Column) *Expr { return c.read })
+
+	r := &Relation{Name: in.Name + role, Pos: in.Pos, Columns: slices.Clone(in.Columns)}
+	r.Rank = &Rank{Kind: Rekey, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: key, LatestWins: true}
+	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches, keyForm: foreignKey}
+	for _, name := range t.KeyNames() {
+		r.Key = append(r.Key, hiddenPart(name))
+	}
+	if in.Previously != "" {
+		r.Previously = in.Previously + role
+	}
+
+	result := c.selectAll(r, "")
+	c.project(result, r.Columns)
+	return result
+}
+
+// sinkKey returns the key of a record of t, or nil if it has none. source selects where a column is read.
+func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr) *Expr {
+	var members []*Expr
+	for _, i := range t.key {
+		value := source(assigned[i])
+		if value == nil { // the INSERT leaves the column out
+			value = assigned[i].Value
+		}
+
+		def := t.columns[i]
+		members = append(members, stringLiteral(def.Name.Text), c.written(c.zone.cast(value, def.Type), t.ISOKey))
+	}
+
+	switch {
+	case members == nil:
+		return nil
+	case t.KeyFormat == connector.Raw:
+		return c.place(t.Pos, members[1])
+	}
+	return c.apply(t.Pos, "KEY_OBJECT", members...)
+}
+
+// withReleasedKeyStep adds the step with which release 23b9540 gives a regular join or a top-N the key
+// of t. Running jobs have its state. The result is r for other queries, and nil after an error.
+func withReleasedKeyStep(c *checker, s *syntax.Insert, t *Table, r *Relation) *Relation {
+	assigned := c.assign(s, t, r)
+	if r.keyForm == pairKey {
+		return byPrimaryKey(c, s.Table.Pos, t, r, assigned)
+	}
+	return cmp.Or(withOwnKey(c, s, t, r, assigned), r)
+}

@@ -1,0 +1,161 @@
+// Package latest keeps the last row for each key of a table that has got a new key.
+//
+// Several rows can share the new key. Even under a unique key they do so for a moment, because the
+// deletion of a row and the insertion of its successor may come from different subtasks. The step
+// therefore stores all current rows of a key, and passes on the one with the greatest version.
+package latest
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Form tells how a verb stores and emits rows.
+type Form interface {
+	// Store returns what tells a row of r from different ones, and the bytes to store. Both are valid
+	// until the next call. An error is a record error.
+	Store(r *record.Record, row []byte) (id, stored []byte, err error)
+	// Result returns the value to emit for stored bytes, in the memory of c.Batch.
+	Result(c *keyed.Call, stored []byte) ([]byte, error)
+}
+
+// maxWatched bounds the keys with several rows that wait for their notice.
+const maxWatched = 4096
+
+type operator struct {
+	*keyed.Operator
+	ctx  *verb.Context
+	form Form
+	rows rows
+	// shared has the keys that have changed lately, and have several rows.
+	shared map[string]sharedKey
+}
+
+type sharedKey struct {
+	example notice.Example
+	// pastBarrier is true if the key had several rows at the last barrier too.
+	pastBarrier bool
+}
+
+// New returns the operator of a verb with verb.Compiled.MakesTable. table has verb.CompositeKeys.
+func New(ctx *verb.Context, table verb.Table, form Form) (_ verb.Operator, err error) {
+	o := &operator{ctx: ctx, form: form, rows: rows{tree: btree.New(table)}, shared: map[string]sharedKey{}}
+	o.Operator, err = keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, o)
+	return o, err
+}
+
+// Ahead implements step.Ahead.
+func (o *operator) Ahead(records []record.Record) int {
+	const atOnce = 256
+	records = records[:min(len(records), atOnce)]
+	o.rows.tree.WarmRoots(records, o.ctx.Group, nil)
+	o.rows.tree.WarmRoots(records, o.ctx.Group, []byte{indexTree})
+	return len(records)
+}
+
+// Record implements keyed.Handler.
+func (o *operator) Record(c *keyed.Call, r *record.Record) error {
+	o.rows.group, o.rows.key = c.Group, c.Key
+	if err := o.apply(r); err != nil {
+		return step.Fatal(err)
+	}
+
+	stored, open, err := o.rows.last()
+	if err != nil {
+		return step.Fatal(err)
+	}
+	o.watch(r, open > 1)
+
+	var result []byte
+	if stored != nil {
+		if result, err = o.form.Result(c, stored); err != nil {
+			return step.Fatal(err)
+		}
+	}
+	c.Pass(result)
+	if open > 0 {
+		return nil
+	}
+
+	if stored != nil {
+		c.EmitFinal()
+	}
+	return step.Fatal(o.rows.forget())
+}
+
+// apply changes the stored rows. If on_error takes the new row, the old one is still removed.
+func (o *operator) apply(r *record.Record) error {
+	before, after, err := change.Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	v, fixed := takeVersion(r)
+
+	was, err := o.remove(r, before)
+	if err != nil || after == nil || change.IsFinal(r.Value) {
+		return err
+	}
+	if fixed && was.sameTime(v) {
+		v = was
+	}
+
+	id, stored, cause := o.form.Store(r, after)
+	if cause != nil {
+		return o.ctx.Reject(r, cause)
+	}
+	return o.rows.add(id, stored, v)
+}
+
+// remove takes an old row out of those that can change, and returns its version.
+func (o *operator) remove(r *record.Record, row []byte) (v version, err error) {
+	if row == nil {
+		return v, nil
+	}
+
+	// A row that cannot be stored was rejected when it was new.
+	if id, stored, cause := o.form.Store(r, row); cause == nil {
+		if v, err = o.rows.remove(id); err == nil && change.IsFinal(r.Value) {
+			err = o.rows.keepFinal(stored, v)
+		}
+	}
+	return v, err
+}
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*operator) Timer(*keyed.Call, []byte) error { return errCorrupt }
+
+func (o *operator) watch(r *record.Record, several bool) {
+	_, watched := o.shared[string(r.Key)]
+	switch {
+	case watched && !several:
+		delete(o.shared, string(r.Key))
+	case !watched && several && len(o.shared) < maxWatched:
+		example := notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset}
+		o.shared[string(r.Key)] = sharedKey{example: example}
+	}
+}
+
+// Barrier implements verb.Operator. It counts a key at its second barrier, because the first one may
+// have overtaken the deletion of the other row.
+func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
+	for key, s := range o.shared {
+		if !s.pastBarrier {
+			o.shared[key] = sharedKey{example: s.example, pastBarrier: true}
+			continue
+		}
+
+		delete(o.shared, key)
+		if o.ctx.Notices.Count(notice.KeyShared) {
+			s.example.Text = fmt.Sprintf("several rows have the key %q", key)
+			o.ctx.Notices.Keep(notice.KeyShared, s.example)
+		}
+	}
+	return o.Operator.Barrier(n, b)
+}

@@ -1,0 +1,98 @@
+// Package lastrow defines the verb last_row, which gives a table another key.
+package lastrow
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Name is the name of the verb.
+const Name = "last_row"
+
+const rowsTable = "rows"
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: Name, Enum: []string{"true"},
+			Doc: "Gives a table the operator's key. If several rows have the same key, the result has the latest of them.",
+		},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	if !c.In.Table {
+		c.Errorf(c.Args.Get(Name), `needs a table; for the last record of each key of a stream, `+
+			`use filter: "true" and table: true`)
+	}
+
+	return verb.Compiled{
+		State:        &State{Form: 1, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)},
+		PassesValues: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final, Time: verb.OnArrival,
+		Traits: verb.Traits{LatestWins: true},
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			table, err := ctx.Table(rowsTable)
+			if err != nil {
+				return nil, err
+			}
+			return latest.New(ctx, table, new(form))
+		},
+	}
+}
+
+// State describes the state. Package latest has the layout of the table "rows".
+type State struct {
+	Form  int          `json:"form"`
+	Timed bool         `json:"timed,omitempty"`
+	Input keyed.Values `json:"input"`
+}
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{
+		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
+		{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
+	}
+}
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
+
+// Recomputable reports whether the current rows of the table determine the state.
+func (*State) Recomputable() bool { return true }
+
+func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	rows, err := latest.Stored(e)
+	if err != nil || rows == nil {
+		return verb.Rendered{}, err
+	}
+
+	text := []byte(`{"candidates":[`)
+	for _, row := range rows {
+		if text, err = s.Input.AppendJSON(text, row); err != nil {
+			return verb.Rendered{}, err
+		}
+		text = append(text, ',')
+	}
+	return verb.Rendered{JSON: append(text[:len(text)-1], "]}"...)}, nil
+}
+
+// form stores and emits rows unchanged.
+type form struct{ id []byte }
+
+// Store implements latest.Form.
+func (f *form) Store(_ *record.Record, row []byte) (id, stored []byte, err error) {
+	f.id = latest.AppendDigest(f.id[:0], row)
+	return f.id, row, nil
+}
+
+// Result implements latest.Form.
+func (*form) Result(c *keyed.Call, stored []byte) ([]byte, error) {
+	return append(c.Batch.Alloc(len(stored))[:0], stored...), nil
+}

@@ -1,0 +1,74 @@
+package top
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// SQL jobs of release 23b9540 give the results of a join the key of their sink with a top-1. With
+// top.latest, such an operator does the work of last_row. Its stored rows and its description stay the
+// same, so those jobs continue in both directions.
+
+const latestKey = "latest"
+
+func latestProperty() verb.Property {
+	return verb.Property{
+		Name: latestKey, Enum: []string{"true"}, Changeable: true,
+		Doc: "Makes a top over a table with n: 1 choose its row as last_row does, and not by the values of by. " +
+			"SQL writes it behind joins. In a pipeline file, use last_row.",
+	}
+}
+
+// compileWithLatest is compile for an operator that may have top.latest.
+func compileWithLatest(c *verb.Compiler) verb.Compiled {
+	own := c.Args.Get(name)
+	if !own.Get(latestKey).Given() {
+		return compile(c)
+	}
+
+	s := compileSettings(c)
+	own.Items = slices.DeleteFunc(slices.Clone(own.Items), func(a verb.Arg) bool { return a.Name == latestKey })
+	if !c.In.Table || s.n != 1 || len(own.Items) != 2 || len(c.Args.Items) != 1 {
+		c.Errorf(c.Args.Get(name).Get(latestKey), "needs a table, n: 1, and no other option than by; use last_row instead")
+	}
+
+	state := &State{Form: 1, Table: true, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)}
+	return verb.Compiled{
+		Does:   args.Describe(name, verb.Arg{Items: []verb.Arg{own}}),
+		Output: &verb.Output{Format: format.Row, Columns: []verb.Column{{Name: name, Type: row.Any}}},
+		State:  state, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
+		Traits: verb.Traits{Results: verb.Rankings, LatestWins: true},
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			r, err := newRanking(ctx, s, state.Input)
+			if err != nil {
+				return nil, err
+			}
+			return latest.New(ctx, r.tree.Table(), listOfOne{&retracting{ranking: r}})
+		},
+	}
+}
+
+// listOfOne stores and emits rows as retracting does.
+type listOfOne struct{ top *retracting }
+
+// Store implements latest.Form.
+func (l listOfOne) Store(r *record.Record, value []byte) (id, stored []byte, err error) {
+	if err := l.top.read(r, value); err != nil {
+		return nil, nil, err
+	}
+	return l.top.key, l.top.text, l.top.values.CheckFinite(value)
+}
+
+// Result implements latest.Form.
+func (l listOfOne) Result(c *keyed.Call, stored []byte) ([]byte, error) {
+	list := &l.top.list
+	list.text = append(append(list.text[:0], '['), stored...)
+	return l.top.result(c)
+}
