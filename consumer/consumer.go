@@ -49,6 +49,9 @@ type Consumer struct {
 
 // partition is one partition of one source.
 type partition struct {
+	// polledFrom is the producer of the last polled record. It belongs to the goroutine of the lane.
+	polledFrom wire.Producer
+
 	at     record.SourcePartition
 	topic  string
 	source string

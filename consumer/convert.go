@@ -157,6 +157,7 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 	f.dropRead(out, had)
 	out.Records = f.partition.bound.trim(out.Records)
 	if n := len(out.Records); n > had {
+		f.partition.noteProducer(b, out.Records[had].Offset)
 		f.from = out.Records[n-1].Offset + 1
 	}
 	if rs.Left() == 0 {
@@ -177,5 +178,15 @@ func (f *fetched) dropRead(out *record.Batch, at int) {
 	}
 	if first > at {
 		out.Records = slices.Delete(out.Records, at, first)
+	}
+}
+
+// noteProducer calls Options.NewProducer if b, which is read from offset on, begins a run.
+func (p *partition) noteProducer(b *wire.Batch, offset int64) {
+	notify := p.lane.consumer.opts.NewProducer
+	producer := wire.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}
+	if notify != nil && producer != p.polledFrom {
+		p.polledFrom = producer
+		notify(p.lane.subtask, offset)
 	}
 }

@@ -37,6 +37,9 @@ type Options struct {
 	// Compacted, unless it is nil, is called when a fetch for the lane of a subtask passes records that
 	// compaction has removed. They were at offset or after it. Several goroutines may call it at once.
 	Compacted func(subtask int, offset int64)
+	// NewProducer, unless it is nil, is called by Lane.Poll with the first offset of each run of records
+	// with one producer ID and epoch. In a topic that only one job writes, such a run is a transaction.
+	NewProducer func(subtask int, offset int64)
 	// Prefetch bounds the memory of the batches that wait in one lane, in bytes. One fetch may go beyond it.
 	Prefetch int
 	// FetchBytes is what one fetch asks of a partition at most. A record batch larger than that is fetched all the same.

@@ -64,7 +64,7 @@ func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.
 			return b, ctx.Err()
 		}
 	}
-	out := destination.Batch{Undecodable: map[int64]error{}}
+	out := destination.Batch{Starts: b.Starts, Undecodable: map[int64]error{}}
 	for i, size := 0, 0; i < len(b.Records) && size < maxDecodedBytes; i++ {
 		r, err := d.record(&b.Records[i])
 		if err != nil {
@@ -72,6 +72,7 @@ func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.
 		}
 		out.Records, size = append(out.Records, r), size+len(r.Key)+len(r.Value)
 	}
+	out.Records = out.Records[:b.Whole(len(out.Records))]
 	out.Next = b.After(len(out.Records))
 	return out, nil
 }

@@ -89,7 +89,7 @@ func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink
 	case sink.Postgres != nil:
 		to := pgsink.New(sink.Postgres, logger)
 		upserts := len(sink.Postgres.Key) > 0
-		return target{to: to, kind: "postgres", batch: sink.Postgres.Batch, keyed: upserts, needsAllKeys: upserts}
+		return target{to: to, kind: "postgres", batch: sink.Postgres.Batch, atomic: true, keyed: upserts, needsAllKeys: upserts}
 	case sink.Files != nil:
 		scratch := func() (filesink.Scratch, error) { return statedir.NewScratch(s) }
 		to := filesink.New(filesink.Options{

@@ -29,8 +29,9 @@ type partition struct {
 	losses  losses
 	// halted belongs to the goroutine of the reader.
 	halted bool
-	// savedHistory, writer, decoder and delay belong to the goroutine of run, while there is one.
+	// savedHistory, collector, writer, decoder and delay belong to the goroutine of run, while there is one.
 	savedHistory history
+	collector    collector
 	writer       destination.Writer
 	decoder      *decoder
 	delay        backoff.Delay
@@ -65,17 +66,18 @@ func newPartition(r *reader, cursor record.Position) *partition {
 // run writes the records of lane until ctx ends or the writer returns destination.ErrMoved. A call
 // in flight goes on until calls ends.
 func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
-	var pending record.Batch
-	defer pending.Reset()
+	p.collector = collector{maxRecords: p.reader.batch, maxBytes: p.reader.prefetch(), whole: p.reader.atomic}
+	defer p.collector.pending.Reset()
 	defer p.flushLast(calls)
 	quiet := time.NewTimer(quietPoll)
 	defer quiet.Stop()
 	next := p.progress().cursor
 	for ctx.Err() == nil {
-		if p.take(lane, &pending) {
-			next.Offset, next.LeaderEpoch = pending.Next, pending.LeaderEpoch
-			p.noteEnd(pending.Next)
-			p.checkMovedKeys(pending.Records)
+		b, took := p.collector.take(lane, next)
+		if took {
+			next = b.Next
+			p.noteEnd(p.collector.pending.Next)
+			p.checkMovedKeys(b.Records)
 		} else {
 			if err := p.flushAtEnd(ctx, calls, next); err != nil {
 				return err
@@ -88,28 +90,13 @@ func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 			case <-quiet.C:
 			}
 		}
-		if err := p.deliver(ctx, calls, destination.Batch{Records: pending.Records, Next: next}); err != nil {
+		if err := p.deliver(ctx, calls, b); err != nil {
 			return err
 		}
-		pending.Reset()
+		p.collector.drop(b)
 		quiet.Reset(quietPoll)
 	}
 	return ctx.Err()
-}
-
-// take copies waiting records into pending, so that one call can carry several small fetches. It
-// reports whether the lane had anything, which may be only a new offset.
-func (p *partition) take(lane *consumer.Lane, pending *record.Batch) (took bool) {
-	for len(pending.Records) < p.reader.batch && pending.Bytes < p.reader.prefetch() {
-		b := lane.Poll()
-		if b == nil {
-			break
-		}
-		pending.KeepAll(b.Records)
-		pending.Next, pending.LeaderEpoch, took = b.Next, b.LeaderEpoch, true
-		lane.Release(b)
-	}
-	return took
 }
 
 // deliver writes all of b. It fails only when ctx ends, or with destination.ErrMoved.

@@ -43,6 +43,8 @@ type target struct {
 	kind string
 	// batch is the number of waiting records that are collected for one write.
 	batch int
+	// atomic is true if a write should hold only whole Kafka transactions.
+	atomic bool
 	// keyed is true if the destination needs only the last record of each key.
 	keyed bool
 	// needsAllKeys is true if a fill halts when the topic has lost its beginning. Otherwise it warns.
@@ -196,7 +198,8 @@ func (r *reader) consumerOptions(active []*partition) consumer.Options {
 	return consumer.Options{
 		Sources:   []consumer.Source{{Name: r.sink.Name, Topic: r.sink.Topic, AcceptLoss: settings.AcceptsLoss(s, r.sink.Topic)}},
 		Positions: cursors, Subtasks: len(active), Wake: func(lane int) { signal(active[lane].fetched) },
-		Compacted: func(lane int, offset int64) { active[lane].noteCompacted(offset) },
+		Compacted:   func(lane int, offset int64) { active[lane].noteCompacted(offset) },
+		NewProducer: func(lane int, offset int64) { active[lane].collector.noteStart(offset) },
 		Owner: func(_, number int32) int {
 			if lane := slices.IndexFunc(active, func(p *partition) bool { return p.number == number }); lane >= 0 {
 				return lane

@@ -7,8 +7,10 @@
 package destination
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -82,6 +84,27 @@ type Batch struct {
 	// Undecodable has, by offset, the errors of records that do not match their schema. Such a record
 	// keeps its bytes, and the writer must refuse it.
 	Undecodable map[int64]error
+	// Starts has the offsets at which Kafka transactions begin, in order. It is empty unless the
+	// destination applies them atomically.
+	Starts []int64
+}
+
+// StartOf returns the index of the first record in the transaction of record i.
+func (b Batch) StartOf(i int) int {
+	earlier, _ := slices.BinarySearch(b.Starts, b.Records[i].Offset+1)
+	if earlier == 0 {
+		return 0
+	}
+	return slices.IndexFunc(b.Records, func(r record.Record) bool { return r.Offset >= b.Starts[earlier-1] })
+}
+
+// Whole rounds a number of first records down to the end of a transaction. It returns n if none ends
+// among them.
+func (b Batch) Whole(n int) int {
+	if n == len(b.Records) {
+		return n
+	}
+	return cmp.Or(b.StartOf(n), n)
 }
 
 // Decodable counts the records before the first undecodable one, up to limit. If that is the first

@@ -63,7 +63,10 @@ func (w *writer) write(ctx context.Context, c *conn, b destination.Batch, began 
 		return w.refuse(ctx, c, t, b, refusal)
 	}
 	rows, stale := &c.batch, t.read.Before(began)
-	refusal = rows.fill(t, b.Records[:n])
+	refusal = rows.fill(t, b.Records[:b.Whole(n)])
+	if whole := b.Whole(rows.taken); whole < rows.taken {
+		refusal = rows.fill(t, b.Records[:whole])
+	}
 	if refusal == nil && (!stale || len(rows.rejected) == 0) {
 		done, err := w.commit(ctx, c, t, b)
 		if !isRefusal(err) || len(rows.runs) == 0 {

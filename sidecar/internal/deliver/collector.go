@@ -1,0 +1,81 @@
+package deliver
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// lane is the part of consumer.Lane that a collector reads.
+type lane interface {
+	Poll() *record.Batch
+	Release(*record.Batch)
+	End(record.SourcePartition) (offset int64, known bool)
+}
+
+// collector copies waiting records, so that one write can carry several small fetches.
+type collector struct {
+	maxRecords, maxBytes int
+	// whole makes a batch end with a Kafka transaction, unless the first one exceeds the limits.
+	whole   bool
+	pending record.Batch
+	// starts has the offsets at which the transactions in pending begin.
+	starts []int64
+}
+
+func (c *collector) noteStart(offset int64) {
+	if c.whole {
+		c.starts = append(c.starts, offset)
+	}
+}
+
+func (c *collector) full() bool {
+	return len(c.pending.Records) >= c.maxRecords || c.pending.Bytes >= c.maxBytes
+}
+
+// take returns the batch that follows the position from, and reports whether there is one. It may
+// have only a new offset. The caller passes the batch to drop once it is written.
+func (c *collector) take(l lane, from record.Position) (b destination.Batch, ok bool) {
+	for ok = c.full(); !c.full(); ok = true {
+		polled := l.Poll()
+		if polled == nil {
+			break
+		}
+		c.pending.KeepAll(polled.Records)
+		c.pending.At, c.pending.Next, c.pending.LeaderEpoch = polled.At, polled.Next, polled.LeaderEpoch
+		l.Release(polled)
+	}
+	if !ok {
+		return destination.Batch{Next: from}, false
+	}
+
+	b = destination.Batch{Records: c.pending.Records, Next: from, Starts: c.starts}
+	b.Next.Offset, b.Next.LeaderEpoch = c.pending.Next, c.pending.LeaderEpoch
+	if end, _ := l.End(c.pending.At); !c.whole || len(b.Records) == 0 || b.Next.Offset >= end {
+		return b, true // the last stable offset is never inside a transaction
+	}
+
+	switch n := b.StartOf(len(b.Records) - 1); {
+	case n > 0:
+		b.Next = b.After(n)
+		b.Records = b.Records[:n]
+	case !c.full(): // the rest of the transaction is committed, and comes with the next fetch
+		return destination.Batch{Next: from}, false
+	}
+	return b, true
+}
+
+// drop removes the records of a result of take.
+func (c *collector) drop(written destination.Batch) {
+	c.starts = slices.DeleteFunc(c.starts, func(offset int64) bool { return offset < written.Next.Offset })
+	if len(written.Records) == len(c.pending.Records) {
+		c.pending.Reset()
+		return
+	}
+
+	rest := record.Batch{At: c.pending.At, Next: c.pending.Next, LeaderEpoch: c.pending.LeaderEpoch}
+	rest.KeepAll(c.pending.Records[len(written.Records):])
+	c.pending.Reset()
+	c.pending = rest
+}
