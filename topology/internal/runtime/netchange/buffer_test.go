@@ -1,0 +1,64 @@
+package netchange
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+type mapTable struct {
+	verb.Table
+	entries map[string][]byte
+}
+
+func (m mapTable) Get(_ record.KeyGroup, key []byte) ([]byte, bool, error) {
+	value, found := m.entries[string(key)]
+	return value, found, nil
+}
+
+func (m mapTable) Put(_ record.KeyGroup, key, value []byte) error {
+	m.entries[string(key)] = slices.Clone(value)
+	return nil
+}
+
+func (m mapTable) Delete(_ record.KeyGroup, key []byte) error {
+	delete(m.entries, string(key))
+	return nil
+}
+
+func TestBufferSpillsAndKeepsTheOrderOfLastChanges(t *testing.T) {
+	const limit = 1000
+	random, table := rand.New(rand.NewPCG(1, 0)), mapTable{entries: map[string][]byte{}}
+	b := newBuffer(limit, table, 0)
+
+	for range 100 {
+		var order []string
+		want := map[string]string{}
+		for n := range random.IntN(80) {
+			key := strings.Repeat("k", random.IntN(20))
+			if got, err := b.get([]byte(key)); err != nil || string(got) != want[key] {
+				t.Fatalf("%q: got %q and %v, want %q", key, got, err, want[key])
+			}
+
+			want[key] = fmt.Sprintf("%*d", 1<<random.IntN(11), n)
+			order = append(slices.DeleteFunc(order, func(k string) bool { return k == key }), key)
+			if err := b.put([]byte(key), []byte(want[key])); err != nil || b.bytes > limit {
+				t.Fatalf("%d bytes are in memory, and the error is %v", b.bytes, err)
+			}
+		}
+
+		for _, next := range order {
+			if key, value, err := b.take(); err != nil || string(key) != next || string(value) != want[next] {
+				t.Fatalf("got %q, %q and %v, want %q and %q", key, value, err, next, want[next])
+			}
+		}
+		if !b.isEmpty() || b.bytes != 0 || len(table.entries) > 0 {
+			t.Fatalf("%d bytes and %d spilled entries are left", b.bytes, len(table.entries))
+		}
+	}
+}
