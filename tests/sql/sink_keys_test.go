@@ -73,24 +73,24 @@ func TestTheSinkOfATableKeepsKeysApart(t *testing.T) {
 		lists = "{from: rows, flat_map: items}"
 	)
 	for _, c := range []struct{ keyType, operator, key, want string }{
-		{"", plain, `key[0:1]`, "refused"},
-		{"", plain, `sql("SUBSTRING(KEY()::STRING, 1, 1)")`, "refused"},
-		{"", plain, `sql("'all'")`, "refused"},
+		{"", plain, `key[0:1]`, "stored"},
+		{"", plain, `sql("SUBSTRING(KEY()::STRING, 1, 1)")`, "stored"},
+		{"", plain, `sql("'all'")`, "stored"},
 		{"", plain, `sql("ROW(KEY()::STRING, NOW())")`, "refused"},
-		{"", plain, `[key, a]`, "refused"},
+		{"", plain, `[key, a]`, "stored"},
 		{"", plain, `"p-" + key`, "accepted"},
 		{"", plain, `{id: key}`, "accepted"},
 		{"", plain, `(sql("'p-' || KEY()::STRING"))`, "accepted"},
 		{"", plain, `sql("KEY('a')::INT")`, "warned"},
 		{"ROW<a INT>", plain, `sql("KEY('a')::INT")`, "accepted"},
-		{"ROW<a INT, b INT>", plain, `sql("KEY('a')::INT")`, "refused"},
-		{"", list, `sql("KEY(1)::STRING")`, "refused"},
-		{"", list, `sql("KEY(1)::STRING || KEY(2)::STRING")`, "refused"},
+		{"ROW<a INT, b INT>", plain, `sql("KEY('a')::INT")`, "stored"},
+		{"", list, `sql("KEY(1)::STRING")`, "stored"},
+		{"", list, `sql("KEY(1)::STRING || KEY(2)::STRING")`, "stored"},
 		{"", list, `sql("ROW(KEY(2)::STRING, KEY(1)::STRING)")`, "accepted"},
 		{"", typed, `sql("ROW(KEY(1)::BIGINT, KEY(2)::DECIMAL(9,2))")`, "accepted"},
-		{"", typed, `sql("ROW(KEY(1)::INT, KEY(2)::DECIMAL(5,1))")`, "refused"},
-		{"", typed, `sql("ROW(KEY(1)::INT, CAST(KEY(2)::DECIMAL(5,2) AS INT))")`, "refused"},
-		{"", lists, `sql("KEY(1)::STRING")`, "refused"},
+		{"", typed, `sql("ROW(KEY(1)::INT, KEY(2)::DECIMAL(5,1))")`, "stored"},
+		{"", typed, `sql("ROW(KEY(1)::INT, CAST(KEY(2)::DECIMAL(5,2) AS INT))")`, "stored"},
+		{"", lists, `sql("KEY(1)::STRING")`, "stored"},
 		{"", lists, `sql("ROW(KEY(1)::STRING, KEY(2)::INT)")`, "accepted"},
 	} {
 		text := fmt.Sprintf(`{version: 1, job: j, sources: {rows: {topic: in, format: json, table: true, key_type: %q}},
@@ -99,10 +99,12 @@ func TestTheSinkOfATableKeepsKeysApart(t *testing.T) {
 
 		got := "accepted"
 		switch {
-		case err != nil && strings.Contains(err.Error(), "the sink writes a table"):
+		case err != nil && strings.Contains(err.Error(), "is not part of a row"):
 			got = "refused"
 		case err != nil:
 			got = err.Error()
+		case parsed.Graph.Blueprint().Operator("out-by-key") != nil:
+			got = "stored"
 		case strings.Contains(fmt.Sprint(parsed.Warnings), "key_type"):
 			got = "warned"
 		}

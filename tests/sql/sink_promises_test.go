@@ -274,3 +274,32 @@ func TestAJoinKeepsTheLatestRowOfItsStream(t *testing.T) {
 		wantCompacted(t, s.Job, "o", want)
 	})
 }
+
+// Without latest, the operator is that of release 23b9540, which does not maintain the index.
+func TestTheKeyOfAJoinContinuesInBothDirections(t *testing.T) {
+	const pipeline = `{version: 1, job: j, sources: {t: {topic: t, format: json, table: true}},
+		operators: {k: {from: t, key: '{b: b}', top: {n: 1, by: ["1"]%s}}, row: {from: k, map: 'top[0]'}},
+		sinks: {o: {from: row, topic: o}}}`
+	versions := []offline.Options{
+		load(t, "job.yaml", fmt.Sprintf(pipeline, "")), load(t, "job.yaml", fmt.Sprintf(pipeline, ", latest: true")),
+	}
+	if was, is := versions[0].Graph.Blueprint().Text(), versions[1].Graph.Blueprint().Text(); was != is {
+		t.Fatalf("the blueprint was\n%s\nand is\n%s", was, is)
+	}
+
+	eachSeed(t, 10, func(t *testing.T, random *rand.Rand) {
+		s := newSinkRun(t, random, 0)
+		s.key = "b"
+		s.start(versions[0])
+
+		for range 30 {
+			s.change()
+			must(t, s.Commit(t.Context()))
+			s.wantAnswer(s.table())
+
+			o := s.Options()
+			o.Graph = versions[random.IntN(2)].Graph
+			must(t, s.Restart(o))
+		}
+	})
+}

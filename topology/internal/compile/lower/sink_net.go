@@ -5,6 +5,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/netchange"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // sinkChanges returns an input of a sink. The changes of a table are netted here, where they still
@@ -12,10 +13,19 @@ import (
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
-	if k.Encoding.NetChanges && s.shape.Table {
+	if k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
 		return p.net(name, s)
 	}
 	return s
+}
+
+// isNet reports whether a table changes each row at most once in a checkpoint, and so needs no buffer.
+func (p *planner) isNet(table string) bool {
+	o := p.graph.Operator(table)
+	for o != nil && o.PassesTable() {
+		o = p.graph.Operator(o.From[0])
+	}
+	return o != nil && o.Compiled.EmitsAtBarriers && o.Compiled.Traits.Results == verb.RunningRows
 }
 
 // net adds the step for emit: on_checkpoint.

@@ -5,13 +5,13 @@ import (
 	"encoding/hex"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/runtime/latest"
+	latestrow "github.com/weirstream/weir/topology/internal/runtime/latest"
 )
 
 // Dating dates a result of a regular join by its latest row of a stream, which results.key has put
 // into its key. A change of a table revises many results at once, and must not reorder them. tables
 // has the Dating of each side that is a table. The result is nil if no stream takes part.
-func (s *State) Dating(tables [2]latest.Dating) latest.Dating {
+func (s *State) Dating(tables [2]latestrow.Dating) latestrow.Dating {
 	sides := tables
 	for side, isTable := range s.OfTable {
 		if !isTable {
