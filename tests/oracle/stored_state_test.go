@@ -32,6 +32,8 @@ operators:
   best: {from: a, key: key, top: {n: 3, by: [v desc]}}
   best_of_window: {from: a, key: key, window: {size: 3s, every: 1s}, top: {n: 1, by: [v desc]}}
   best_of_table: {from: live, key: g, top: {n: 1, by: [v desc]}}
+  rekeyed: {from: live, key: g % 2, last_row: true}
+  rekeyed_by_top: {from: live, key: g % 2, top: {n: 1, by: ["1"], latest: true}}
   totals:
     from: live
     key: g
@@ -53,7 +55,7 @@ sinks:
 var storedSinks = []string{
 	"running", "unique", "tumbling", "hopping", "daily", "sessions", "provisional", "best", "best_of_window", "best_of_table",
 	"totals", "paired", "looked_up", "primary", "foreign", "unique_at_once", "in_sequence", "in_origin_order",
-	"logged", "shared",
+	"logged", "shared", "rekeyed", "rekeyed_by_top",
 }
 
 // storedRecord is an input record. Each topic has one partition.
@@ -125,7 +127,7 @@ func TestStoredStateContinues(t *testing.T) {
 	}
 	for _, path := range []string{
 		"testdata/state-1.json", "testdata/state-2.json", "testdata/state-3.json", "testdata/state-4.json",
-		"testdata/state-049076b.json",
+		"testdata/state-049076b.json", "testdata/state-last-row.json",
 	} {
 		text, err := os.ReadFile(path)
 		must(t, err)

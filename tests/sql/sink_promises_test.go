@@ -276,7 +276,7 @@ func TestAJoinKeepsTheLatestRowOfItsStream(t *testing.T) {
 }
 
 // Without latest, the operator is that of release 23b9540, which does not maintain the index.
-func TestTheKeyOfAJoinContinuesInBothDirections(t *testing.T) {
+func TestLatestContinuesFromTheStateOfATop(t *testing.T) {
 	const pipeline = `{version: 1, job: j, sources: {t: {topic: t, format: json, table: true}},
 		operators: {k: {from: t, key: '{b: b}', top: {n: 1, by: ["1"]%s}}, row: {from: k, map: 'top[0]'}},
 		sinks: {o: {from: row, topic: o}}}`
@@ -292,14 +292,21 @@ func TestTheKeyOfAJoinContinuesInBothDirections(t *testing.T) {
 		s.key = "b"
 		s.start(versions[0])
 
-		for range 30 {
-			s.change()
-			must(t, s.Commit(t.Context()))
-			s.wantAnswer(s.table())
-
+		// The release does not notice each deletion of a row that latest has chosen among several.
+		for _, phase := range []struct{ version, unchecked, checked int }{{0, 0, 8}, {1, 0, 8}, {0, 8, 0}, {1, 30, 8}} {
 			o := s.Options()
-			o.Graph = versions[random.IntN(2)].Graph
+			o.Graph = versions[phase.version].Graph
 			must(t, s.Restart(o))
+
+			for range phase.unchecked {
+				s.change()
+			}
+			must(t, s.Commit(t.Context()))
+			for range phase.checked {
+				s.change()
+				must(t, s.Commit(t.Context()))
+				s.wantAnswer(s.table())
+			}
 		}
 	})
 }

@@ -276,6 +276,9 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	if o.Keyed {
 		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)
 	}
+	if o.Compiled.Traits.LatestWins { // this changes the revision, so no older binary shares the attempt
+		st.Does += "; the latest row wins"
+	}
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
 	st.Timed = o.UsesWatermarks() && (p.checks || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async

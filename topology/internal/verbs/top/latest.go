@@ -14,7 +14,7 @@ import (
 
 // SQL jobs of release 23b9540 give the results of a join the key of their sink with a top-1. With
 // top.latest, such an operator does the work of last_row. Its stored rows and its description stay the
-// same, so those jobs continue in both directions.
+// same, so those jobs continue, and can go back.
 
 const latestKey = "latest"
 
