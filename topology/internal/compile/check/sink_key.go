@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 	"github.com/weirstream/weir/topology/internal/compile/written"
-	"github.com/weirstream/weir/topology/internal/verbs/lastrow"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -65,7 +64,7 @@ func (c *compilation) addLastRow(path string, s written.SinkSpec, from string, i
 	}
 
 	switch {
-	case c.graph.Verbs.Replaces(lastrow.Name):
+	case c.graph.Verbs.Replaces(dag.RekeyVerb):
 		c.fault(path+".key", "needs the built-in verb last_row, which this binary replaces; aggregate by the key instead")
 		return nil
 	case c.streams[name] != nil:
@@ -74,7 +73,7 @@ func (c *compilation) addLastRow(path string, s written.SinkSpec, from string, i
 	}
 
 	o := written.OperatorSpec{
-		Name: name, From: []string{from}, Key: s.Key, Args: []verb.Arg{{Name: lastrow.Name, Text: "true"}},
+		Name: name, From: []string{from}, Key: s.Key, Args: []verb.Arg{{Name: dag.RekeyVerb, Text: "true"}},
 	}
 	node := &dag.OperatorNode{OperatorView: dag.OperatorView{Name: name, From: o.From}}
 	node.In = *in

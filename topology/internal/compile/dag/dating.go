@@ -2,9 +2,13 @@ package dag
 
 import (
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
-	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/verb"
 )
+
+// dater is the verb.State of an operator with two inputs whose keys tell the times of its results.
+type dater interface {
+	Dating(inputs [2]latest.Dating) latest.Dating
+}
 
 // datingOf returns Lineage.Dating for the results of o.
 func (g *Graph) datingOf(o *OperatorNode) latest.Dating {
@@ -13,7 +17,7 @@ func (g *Graph) datingOf(o *OperatorNode) latest.Dating {
 		return left
 	}
 
-	state, joins := o.Compiled.State.(*join.State)
+	state, joins := o.Compiled.State.(dater)
 	if !joins || o.Sides == nil || !o.Out.Table || !o.Compiled.TwoInputs.ByPair {
 		return nil
 	}

@@ -75,6 +75,9 @@ func OpOf(name string) logical.Op {
 	return logical.Extension
 }
 
+// RekeyVerb is the verb that gives a table the key of a sink.
+const RekeyVerb = lastrow.Name
+
 // commonKeys are the keys that every operator may have.
 var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dead_letter"}
 
