@@ -18,13 +18,20 @@ import (
 // repeats the event after a pause, for as long as it takes. The event never goes to on_error for that.
 var Retry = invoke.ErrRetry //nolint:errname // it has the same name in every SDK
 
+// RetryKey is [Retry] for a cause that concerns only the event's key, such as a locked account. The
+// event and the later ones of its key wait in the state, and other keys go on. Weir tries again on
+// the schedule of the operator's option retry, and applies on_error after the last try. In an
+// operator without that option, RetryKey means Retry.
+var RetryKey = invoke.ErrRetryKey //nolint:errname // it has the same name in every SDK
+
 // WithFunc registers a function that a pipeline file runs with "process: name". E is the type of the
 // input values, S that of a key's state, and R that of the results. All three are converted by
 // encoding/json. A number in an interface value is a json.Number, which keeps its digits.
 //
 // Weir calls fn for each record and each timer, in order within a key. Subtasks call it concurrently.
 // State, timers and results count exactly once, and only if fn returns nil. After a panic, or an error
-// other than [Retry], the event goes to on_error. An event may be repeated after a restart; see [Context.ID].
+// other than [Retry] and [RetryKey], the event goes to on_error. An event may be repeated after a
+// restart; see [Context.ID].
 //
 // Main exits with status 2 if fn is nil, or if the name is invalid or taken.
 func WithFunc[E, S, R any](name string, fn func(c *Context[S, R], e Event[E]) error) Option {
@@ -146,6 +153,10 @@ func (c *Context[S, R]) ID() string {
 	}
 	return e.Topic + "/" + strconv.Itoa(int(e.Partition)) + "/" + strconv.FormatInt(e.Offset, 10) + e.Suffix
 }
+
+// Tries returns how often the event has been postponed by [RetryKey]. A restart forgets the tries
+// since the last checkpoint.
+func (c *Context[S, R]) Tries() int { return c.event.Tries }
 
 // Header returns the last header of the record with the given name.
 func (c *Context[S, R]) Header(name string) (value string, ok bool) {

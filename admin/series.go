@@ -24,6 +24,7 @@ type emit func(value float64, labels ...string)
 func table() []series {
 	return slices.Concat(jobSeries(), clusterSeries(), checkpointSeries(), sourceSeries(), inputSeries(), outputSeries(), subtaskSeries(), channelSeries(),
 		stateSeries(), operatorSeries(), clockSeries(), noticeSeries(), serviceSeries(), throttleSeries(), deliverySeries(), savepointSeries(), tracingSeries(),
+		keyRetrySeries(),
 		credentialSeries(), verdictSeries(), diskSeries())
 }
 

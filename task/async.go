@@ -70,8 +70,11 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 // overtakeAsync adds the unfinished records of the asynchronous step of c to a checkpoint. They are
 // older than those in the replay queue and the inputs, so the caller adds these afterwards.
 func overtakeAsync(cp *checkpoint, c *chain, subtask int) {
-	if c.asyncBusy() {
-		cp.overtake(Overtaken{NoEdge, subtask, subtask, []topology.Target{c.asyncTarget()}, c.async.Pending()})
+	if !c.asyncBusy() {
+		return
+	}
+	if pending := c.async.Pending(); len(pending) > 0 {
+		cp.overtake(Overtaken{NoEdge, subtask, subtask, []topology.Target{c.asyncTarget()}, pending})
 	}
 }
 

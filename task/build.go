@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -135,6 +136,8 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		c := s.chains[st.Chain]
 		s.keyed, c.states = append(s.keyed, &s.steps[i]), append(c.states, s.steps[i].state)
 	}
+	s.steps[i].keyRetries = &keyretry.Monitor{Clock: s.opts.Now}
+	s.stats.Steps[i].KeyRetries = s.steps[i].keyRetries
 	var retrier verb.Retrier
 	if st.Retries {
 		retrier = attachRetrier(s, i)
@@ -163,6 +166,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
 		Wake:       s.opts.Waker.Wake,
 		Retrier:    retrier,
+		KeyRetries: s.steps[i].keyRetries,
 		NoRetries:  s.opts.NoRetries,
 		Tracer:     s.opts.Tracer,
 	})

@@ -20,6 +20,7 @@ func (s *Subtask) operatorNow() time.Time {
 // of c, so the answers of all chains describe one consistent cut of the job.
 func (c *chain) settled(steps []step) bool {
 	return len(c.ahead) == 0 && c.paused == 0 && !c.asyncBusy() && !slices.ContainsFunc(c.steps, func(i int) bool {
-		return steps[i].scan != nil || steps[i].timed != nil && !steps[i].settled
+		st := &steps[i]
+		return st.scan != nil || st.timed != nil && (!st.settled || st.keyRetries.Keys.Load() > 0)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/task/internal/sourceclock"
 )
@@ -48,6 +49,8 @@ type StepStats struct {
 	Service *service.Stats
 	// Retries is nil unless the step can ask for a retry.
 	Retries *service.Stats
+	// KeyRetries describes the keys that wait for a retry in the state of the step.
+	KeyRetries *keyretry.Monitor
 }
 
 // The clocks of sources and of their partitions.

@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
@@ -32,6 +33,8 @@ type step struct {
 	watermark int64
 	// retrier is nil unless the operator can ask for a retry.
 	retrier *retrier
+	// keyRetries tells whether keys wait for a retry in the state.
+	keyRetries *keyretry.Monitor
 	// scan is nil unless the step is a table with an unfinished backfill. repeats is true while the
 	// step has scanned rows to which it has applied on_error before.
 	scan    *tableScan

@@ -26,7 +26,7 @@ groups:
           and on (namespace, job, weir_job) (weir_info offset 10m)
           unless on (namespace, job, weir_job) (
             last_over_time(weir_info[10m])
-            and on (job, instance) (max_over_time(weir_job_verdict{verdict=~"healthy|warning"}[10m]) == 1)
+            and on (job, instance) (max_over_time(weir_job_verdict{verdict=~"healthy|warning|retrying"}[10m]) == 1)
           )
         labels: {severity: warning}
         annotations:

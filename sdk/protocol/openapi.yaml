@@ -63,6 +63,7 @@ components:
         operator: {type: string, description: The name of the operator or the sink.}
         now: {$ref: "#/components/schemas/Time", description: Weir's wall clock. Present exactly if timers run on it.}
         raw: {type: boolean, description: The values of the events are raw bytes in base64.}
+        retry: {type: boolean, description: The outcomes may have retry.}
         keys: {type: array, items: {$ref: "#/components/schemas/Entry"}}
     Entry:
       type: object
@@ -81,6 +82,7 @@ components:
         time: {$ref: "#/components/schemas/Time"}
         due: {$ref: "#/components/schemas/Time", description: "The clock of the timers, if it runs on event time and is after time."}
         value: {description: Any JSON. null is a tombstone.}
+        tries: {type: integer, minimum: 1, description: How often a reply has postponed the event.}
         timer: {type: string, description: The name of a due timer.}
         headers: {type: object, additionalProperties: {type: string}}
         headers_base64:
@@ -110,6 +112,14 @@ components:
           additionalProperties: {type: [integer, "null"], format: int64}
         reject: {type: [array, "null"], items: {$ref: "#/components/schemas/Rejection"}}
         handled: {type: [integer, "null"], minimum: 1, description: The number of the entry's first events that the outcome covers.}
+        retry:
+          description: Postpones an event, and the later events of its key. The outcome covers the events before it.
+          type: [object, "null"]
+          required: [of]
+          additionalProperties: false
+          properties:
+            of: {type: integer, minimum: 0, description: The index of the postponed event.}
+            error: {type: [string, "null"]}
     Result:
       type: object
       required: [value]

@@ -56,6 +56,9 @@ func processWithFaults(t *testing.T, random *rand.Rand, graph *topology.Graph, e
 	must(t, err)
 	t.Cleanup(job.Close)
 	disturb := func() {
+		if retriesOf(job) != nil {
+			job.Wait(time.Duration(random.IntN(1500)) * time.Millisecond)
+		}
 		must(t, job.Step(t.Context(), random.IntN(12)))
 		if n := random.IntN(10); n < 4 {
 			job.Trigger()
@@ -76,6 +79,7 @@ func processWithFaults(t *testing.T, random *rand.Rand, graph *topology.Graph, e
 	for range 20 {
 		disturb()
 	}
+	outlastRetries(t, job, disturb)
 	must(t, job.Commit(t.Context()))
 	return job
 }
@@ -216,7 +220,8 @@ sinks:
   fired: {from: p.fired, topic: fired}
   moved: {from: moved, topic: moved}
   windows: {from: windows, topic: windows}
-`, disorder, verb(t, random), option), weir.WithFunc("script", processScript), weir.WithFunc("retrying", retrying(23, processScript))), events)
+`, disorder, verb(t, random), option), weir.WithFunc("script", processScript),
+			weir.WithFunc("retrying", retrying(23, processScript)), weir.WithFunc("postponing", postponingScript)), events)
 
 		out, fired, dead, moved, models, greatest := rows{}, rows{}, rows{}, rows{}, map[string]*processModel{}, int64(math.MinInt64)
 		for _, e := range inOrder(events) {

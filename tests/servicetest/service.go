@@ -32,6 +32,7 @@ type Event struct {
 	ID, Timer string
 	Time      int64
 	Due       *int64
+	Tries     int
 	Value     json.RawMessage
 	Headers   map[string]string
 }
@@ -43,6 +44,7 @@ type Outcome struct {
 	Timers  map[string]*int64 `json:"timers,omitempty"`
 	Reject  []Rejection       `json:"reject,omitempty"`
 	Handled int               `json:"handled,omitempty"`
+	Retry   *Rejection        `json:"retry,omitempty"`
 }
 
 // Result is an emitted record.
@@ -63,6 +65,9 @@ type Rejection struct {
 
 // ErrBug makes the rejection of an event an unexpected one.
 var ErrBug = errors.New("bug in the handler")
+
+// ErrRetryKey postpones an event, and ends its entry.
+var ErrRetryKey = errors.New("the key is locked")
 
 // Invocation is one event with its effects, which count only if the function returns nil.
 type Invocation struct {
@@ -121,7 +126,10 @@ func (s Service) handle(entry *Entry, now int64) Outcome {
 			}
 			o.Handled++
 		}
-		if err := s.Func(&in); err != nil {
+		if err := s.Func(&in); errors.Is(err, ErrRetryKey) {
+			o.Retry, o.Handled = &Rejection{Of: i, Error: err.Error()}, min(o.Handled, i)
+			break
+		} else if err != nil {
 			o.Reject = append(o.Reject, Rejection{Of: i, Error: err.Error(), Unexpected: errors.Is(err, ErrBug)})
 			continue
 		}

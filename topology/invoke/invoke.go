@@ -6,6 +6,7 @@ package invoke
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/weirstream/weir/record"
 )
@@ -13,6 +14,10 @@ import (
 // ErrRetry makes Weir discard the effects of a Func and repeat the event after a pause. It may be
 // wrapped.
 var ErrRetry = errors.New("retry later")
+
+// ErrRetryKey is ErrRetry for one key, on the schedule of the operator's option retry. It wraps
+// ErrRetry, which it means in an operator without that option.
+var ErrRetryKey = fmt.Errorf("%w with this key", ErrRetry)
 
 // The limits. An invocation that exceeds one fails.
 const (
@@ -56,6 +61,8 @@ type Event struct {
 	Offset    int64
 	// Suffix completes that ID with a slash and an index for each flat_map that the record has passed.
 	Suffix string
+	// Tries is how often the event has ended with ErrRetryKey before.
+	Tries int
 	// State is nil if the key has none.
 	State []byte
 }

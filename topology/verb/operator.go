@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -107,6 +108,8 @@ type Context struct {
 	Wake func()
 	// Retrier is nil unless the verb has set [Compiled.Retries].
 	Retrier Retrier
+	// KeyRetries is for the built-in verbs with the option retry. It may be nil.
+	KeyRetries *keyretry.Monitor
 	// NoRetries asks an [Async] operator to fail where it would wait for an outage to end, as in a test.
 	NoRetries bool
 	// Tracer records the calls of the built-in verbs. It is nil if tracing is off.

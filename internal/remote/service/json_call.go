@@ -20,6 +20,9 @@ func appendJSON(dst []byte, call *Call) []byte {
 	if call.Raw {
 		dst = append(dst, `,"raw":true`...)
 	}
+	if call.Retry {
+		dst = append(dst, `,"retry":true`...)
+	}
 	e := jsonEncoder{raw: call.Raw}
 	dst = append(dst, `,"keys":[`...)
 	for i := range call.Entries {
@@ -68,6 +71,9 @@ func (e *jsonEncoder) event(dst []byte, event *Event) []byte {
 		dst = e.id(dst, &event.ID)
 	}
 	dst = strconv.AppendInt(append(dst, `"time":`...), event.Time, 10)
+	if event.Tries > 0 {
+		dst = strconv.AppendInt(append(dst, `,"tries":`...), int64(event.Tries), 10)
+	}
 	if event.late() {
 		dst = strconv.AppendInt(append(dst, `,"due":`...), event.Due, 10)
 	}

@@ -3,6 +3,7 @@ package service
 import (
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"math"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -12,9 +13,10 @@ import (
 // The fields of the objects of a reply. In the first of each, null is not the same as absent.
 var (
 	replyFields     = []string{"keys", "accept", "partial"}
-	outcomeFields   = []string{"state", "emit", "timers", "reject", "handled"}
+	outcomeFields   = []string{"state", "emit", "timers", "reject", "handled", "retry"}
 	resultFields    = []string{"value", "of", "key", "key_base64", "headers", "to"}
 	rejectionFields = []string{"of", "error", "unexpected"}
+	retryFields     = []string{"of", "error"}
 )
 
 type jsonDecoder struct {
@@ -67,6 +69,10 @@ func (d *jsonDecoder) outcome(o *Outcome) error {
 			err = d.object(d.timer)
 		case "reject":
 			err = d.array(d.rejection)
+		case "retry":
+			var r Rejection
+			r, err = d.refusal(retryFields, "postponed")
+			o.Retry = &Retry{Of: r.Of, Error: r.Error}
 		default:
 			var n int64
 			n, err = d.integer(1, math.MaxInt32, "the number of handled events, at least 1")
@@ -147,8 +153,17 @@ func (d *jsonDecoder) timer(name []byte) (err error) {
 }
 
 func (d *jsonDecoder) rejection() error {
+	r, err := d.refusal(rejectionFields, "rejected")
+	if err != nil {
+		return err
+	}
+	return addItem(d.memory, &d.memory.rejections, r)
+}
+
+// refusal reads an object that names an event and a reason. fate describes the event in an error.
+func (d *jsonDecoder) refusal(fields []string, fate string) (Rejection, error) {
 	r := Rejection{Of: -1}
-	err := d.fields(rejectionFields, func(name string) (err error) {
+	err := d.fields(fields, func(name string) (err error) {
 		switch name {
 		case "of":
 			r.Of, err = d.index()
@@ -161,11 +176,8 @@ func (d *jsonDecoder) rejection() error {
 		}
 		return err
 	})
-	if err != nil {
-		return err
+	if err == nil && r.Of < 0 {
+		err = fmt.Errorf(`has no field "of", expected the index of the %s event`, fate)
 	}
-	if r.Of < 0 {
-		return errors.New(`has no field "of", expected the index of the rejected event`)
-	}
-	return addItem(d.memory, &d.memory.rejections, r)
+	return r, err
 }

@@ -29,7 +29,9 @@ type Call struct {
 	// Now is the wall clock. It is 0, and not sent, if timers run on event time.
 	Now int64
 	// Raw is true if the values of the events are raw bytes instead of JSON.
-	Raw     bool
+	Raw bool
+	// Retry is true if the reply may have Outcome.Retry.
+	Retry   bool
 	Entries []Entry
 }
 
@@ -51,6 +53,8 @@ type Event struct {
 	// Timer is the name of the timer, and empty for a record.
 	Timer   string
 	Headers []record.Header
+	// Tries is how often a reply has postponed the event.
+	Tries int
 }
 
 // ID is an idempotency key, which is sent as "topic/partition/offset" followed by Suffix.
@@ -83,6 +87,25 @@ type Outcome struct {
 	// Handled is the number of the entry's first events that the outcome covers. It is 0 if the
 	// service has not stated it, and the outcome then covers all events.
 	Handled int
+	// Retry is nil unless the service postpones an event. The outcome covers the events before that one.
+	Retry *Retry
+}
+
+// Covered returns how many of the entry's events the outcome covers.
+func (o *Outcome) Covered(events int) int {
+	switch {
+	case o.Retry != nil:
+		return o.Retry.Of
+	case o.Handled > 0:
+		return o.Handled
+	}
+	return events
+}
+
+// Retry asks that an event is tried again later, and that the later events of its key wait for it.
+type Retry struct {
+	Of    int
+	Error string
 }
 
 // Result is a record that the service emits.

@@ -12,6 +12,7 @@ const (
 	entryKey, entryState, entryEvents                                  = 1, 2, 3
 	eventID, eventTime, eventValue, eventTimer, eventHeaders, eventDue = 1, 2, 3, 4, 5, 6
 	headerNameField, headerValueField                                  = 1, 2
+	callRetry, eventTries                                              = 6, 7
 )
 
 // appendProtobuf appends the Protobuf of a call to dst.
@@ -25,6 +26,9 @@ func appendProtobuf(dst []byte, call *Call) []byte {
 	}
 	if call.Now != 0 {
 		dst = appendVarint(dst, callNow, call.Now)
+	}
+	if call.Retry {
+		dst = appendVarint(dst, callRetry, 1)
 	}
 	if call.Raw {
 		dst = appendVarint(dst, callRaw, 1)
@@ -57,6 +61,9 @@ func (e *protobufEncoder) event(dst []byte, event *Event) []byte {
 		dst = endLength(id.appendPosition(append(append(dst, 0), id.Topic...)), len(dst))
 	}
 	dst = appendVarint(dst, eventTime, event.Time)
+	if event.Tries > 0 {
+		dst = appendVarint(dst, eventTries, int64(event.Tries))
+	}
 	if event.late() {
 		dst = appendVarint(dst, eventDue, event.Due)
 	}

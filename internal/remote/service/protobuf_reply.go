@@ -34,16 +34,20 @@ type protobufField struct {
 
 // The messages of a reply, as in sdk/protocol/call.proto. The fields are numbered from 1.
 var (
-	replyMessage     = []protobufField{{"keys", listField}, {"accept", stringField}, {"partial", integerField}}
-	outcomeMessage   = []protobufField{{"state", jsonField}, {"emit", listField}, {"timers", listField}, {"reject", listField}, {"handled", countField}}
+	replyMessage   = []protobufField{{"keys", listField}, {"accept", stringField}, {"partial", integerField}}
+	outcomeMessage = []protobufField{
+		{"state", jsonField}, {"emit", listField}, {"timers", listField}, {"reject", listField}, {"handled", countField},
+		{"retry", bytesField},
+	}
 	resultMessage    = []protobufField{{"value", jsonField}, {"key", bytesField}, {"headers", listField}, {"to", stringField}, {"of", countField}}
 	headerMessage    = []protobufField{{"name", stringField}, {"value", bytesField}}
 	timerMessage     = []protobufField{{"name", stringField}, {"at", integerField}}
 	rejectionMessage = []protobufField{{"of", countField}, {"error", stringField}, {"unexpected", integerField}}
+	retryMessage     = []protobufField{{"of", countField}, {"error", stringField}}
 )
 
 // maxFields is the number of fields of the largest message.
-const maxFields = 5
+const maxFields = 6
 
 var errNotProtobuf = errors.New("is not valid Protobuf; a JSON reply needs Content-Type: application/json")
 
@@ -79,6 +83,9 @@ func (m *replyMemory) protobufOutcome(message []byte, o *Outcome) error {
 			return m.protobufTimer(data)
 		case "reject":
 			return m.protobufRejection(data)
+		case "retry":
+			o.Retry = new(Retry)
+			return protobufRetry(data, o.Retry)
 		default:
 			o.Handled = int(n)
 		}
@@ -159,6 +166,17 @@ func (m *replyMemory) protobufRejection(message []byte) error {
 		return err
 	}
 	return addItem(m, &m.rejections, r)
+}
+
+func protobufRetry(message []byte, r *Retry) error {
+	return readMessage(message, retryMessage, func(name string, data []byte, n int64) error {
+		if name == "of" {
+			r.Of = int(n)
+		} else {
+			r.Error = rejectionText(data)
+		}
+		return nil
+	})
 }
 
 // readMessage calls field with the validated bytes or the number of each field. Unlike other readers

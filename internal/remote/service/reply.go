@@ -152,7 +152,10 @@ func (o *Outcome) complete(events int) error {
 	if o.Handled > events {
 		return at("handled", fmt.Errorf("is %d, expected 1 to %d, the number of events in the entry", o.Handled, events))
 	}
-	handled := cmp.Or(o.Handled, events)
+	if err := o.checkRetry(events); err != nil {
+		return at("retry", at("of", err))
+	}
+	handled := o.Covered(events)
 	for i := range o.Results {
 		result := &o.Results[i]
 		if result.Of == lastEvent {
@@ -169,6 +172,19 @@ func (o *Outcome) complete(events int) error {
 		return at("timers", twice(o.Timers[i].Name))
 	}
 	return at("reject", sortRejections(o.Rejections, handled))
+}
+
+func (o *Outcome) checkRetry(events int) error {
+	switch r := o.Retry; {
+	case r == nil:
+	case r.Of >= events:
+		return fmt.Errorf("is %d, expected 0 to %d, the index of an event of the entry", r.Of, events-1)
+	case o.Handled != 0 && o.Handled != r.Of:
+		return fmt.Errorf("is %d, expected %d, the index of the first event that is not handled", r.Of, o.Handled)
+	case r.Of == 0 && len(o.Results)+len(o.Timers)+len(o.Rejections) > 0:
+		return errors.New("is 0, so no event is handled; expected no emit, timers or reject")
+	}
+	return nil
 }
 
 func sortRejections(list []Rejection, handled int) error {

@@ -73,10 +73,28 @@ func TestProtobufReply(t *testing.T) {
 	}
 }
 
+func TestRetryInProtobuf(t *testing.T) {
+	call := &Call{Retry: true, Entries: []Entry{{Events: []Event{{Tries: 2}, {}, {}}}}}
+	d := descriptor(t, "Call")
+	got := dynamicpb.NewMessage(d)
+	must(t, proto.Unmarshal(appendProtobuf(nil, call), got))
+	if !proto.Equal(got, parseText(t, d, `version: 1 retry: true keys {events {tries: 2} events {} events {}}`)) {
+		t.Errorf("the call is %v", got)
+	}
+
+	for text, want := range map[string]Retry{`retry {}`: {}, `retry {of: 2 error: "locked"}`: {2, "locked"}} {
+		var reply Reply
+		must(t, decodeProtobuf(marshal(t, parseText(t, descriptor(t, "Reply"), "keys {"+text+"}")), call, &reply))
+		if got := reply.Outcomes[0].Retry; got == nil || *got != want {
+			t.Errorf("%s: got %v", text, got)
+		}
+	}
+}
+
 func TestInvalidProtobufReplies(t *testing.T) {
 	bodies := map[string]string{
 		"": "keys: has 0 entries", oneOutcome: "needs Content-Type", "\x0a\x05": "keys[0]: is not valid Protobuf",
-		"\x08\x01": "keys[0]: has the wire type 0", "\x0a\x02\x30\x01": "keys[0]: has the unknown field number 6",
+		"\x08\x01": "keys[0]: has the wire type 0", "\x0a\x02\x38\x01": "keys[0]: has the unknown field number 7",
 		"\x0a\x04\x28\x01\x28\x01": `keys[0]: has "handled" twice`, "\x0a\x05\x1a\x03\x0a\x01\xff": "keys[0].timers[0].name: is not UTF-8",
 		string(appendBytes(nil, 1, strings.Repeat("\x12\x00", MaxReplyItems+1))): "more than 500000 results",
 	}

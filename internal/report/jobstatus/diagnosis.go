@@ -41,7 +41,7 @@ const maxCauseBytes = 300
 // also looks slow, and a slow sink also delays checkpoints.
 func diagnose(s *Status) *Diagnosis {
 	for _, find := range []func(*Status) *Diagnosis{
-		notRunning, failingStore, unavailableService, blockedDelivery, expiringInput, unavailableSource,
+		notRunning, failingStore, fullOfRetries, unavailableService, blockedDelivery, expiringInput, unavailableSource,
 		longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, openTransaction, slowFetch,
 		costlyMisses, serviceOfIdleMember,
 	} {

@@ -24,6 +24,8 @@ type Operator struct {
 	Sources []string `json:"sources,omitempty"`
 	// Backfill is absent unless the step is a table with an unfinished backfill.
 	Backfill *Backfill `json:"backfill,omitempty"`
+	// Retries is absent unless the operator has the option retry.
+	Retries *KeyRetries `json:"retries,omitempty"`
 	// Wait tells what the operator waits for. The server fills it in.
 	Wait *Wait `json:"wait,omitempty"`
 }
@@ -123,6 +125,7 @@ func (s *Status) AddOperator(part Operator) {
 	o := &s.Operators[i]
 	o.RecordsIn, o.RecordsOut = o.RecordsIn+part.RecordsIn, o.RecordsOut+part.RecordsOut
 	o.Late, o.BufferedBytes = o.Late+part.Late, o.BufferedBytes+part.BufferedBytes
+	o.Retries = o.Retries.plus(part.Retries)
 	o.Backfill = o.Backfill.plus(part.Backfill)
 	if part.Watermark.State != "" && part.Watermark.compare(o.Watermark) < 0 {
 		o.Watermark = part.Watermark

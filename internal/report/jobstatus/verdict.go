@@ -33,6 +33,7 @@ type VerdictKind string
 const (
 	VerdictHealthy            VerdictKind = "healthy"
 	VerdictNotRunning         VerdictKind = "not_running"
+	VerdictRetriesFull        VerdictKind = "retries_full"
 	VerdictServiceUnavailable VerdictKind = "service_unavailable"
 	VerdictSinkBlocked        VerdictKind = "sink_blocked"
 	VerdictInputExpiring      VerdictKind = "input_expiring"
@@ -42,6 +43,7 @@ const (
 	VerdictDropping           VerdictKind = "dropping_records"
 	VerdictWatermarkBehind    VerdictKind = "watermark_behind"
 	VerdictDiskLow            VerdictKind = "disk_low"
+	VerdictRetrying           VerdictKind = "retrying"
 	VerdictAwaitingCommit     VerdictKind = "awaiting_commit"
 	VerdictWarning            VerdictKind = "warning"
 )
@@ -55,6 +57,7 @@ type healthCheck struct {
 // healthChecks lists the checks of level Blocked first, and causes before their symptoms.
 func healthChecks() []healthCheck {
 	return []healthCheck{
+		{VerdictRetriesFull, fullOfRetries},
 		{VerdictServiceUnavailable, unavailableService},
 		{VerdictSinkBlocked, blockedSink},
 		{VerdictInputExpiring, expiringInput},
@@ -74,7 +77,7 @@ func VerdictKinds() []VerdictKind {
 	for _, check := range healthChecks() {
 		kinds = append(kinds, check.kind)
 	}
-	return append(kinds, VerdictWarning)
+	return append(kinds, VerdictWarning, VerdictRetrying)
 }
 
 // VerdictOf returns the verdict of a completed status. It computes the verdict if the status is from
@@ -128,6 +131,7 @@ func findings(s *Status) (all []Finding) {
 	if len(all) == 0 { // a warning often repeats another finding
 		add(VerdictWarning, firstWarning(s))
 	}
+	add(VerdictRetrying, waitingRetries(s)) // it is routine, so it must hide no other finding
 	return all
 }
 

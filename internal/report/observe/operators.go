@@ -2,6 +2,7 @@ package observe
 
 import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
@@ -30,6 +31,7 @@ func FillOperators(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.St
 			if step.Backfilling.Load() {
 				o.Backfill = &jobstatus.Backfill{KeysLeft: step.BackfillKeys.Load()}
 			}
+			o.Retries = keyRetries(step.KeyRetries)
 			s.AddOperator(o)
 		}
 		for _, source := range stats.Sources() {
@@ -37,6 +39,17 @@ func FillOperators(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.St
 		}
 	}
 	fillNotices(s, subtasks)
+}
+
+// keyRetries returns nil for an operator without a retry schedule.
+func keyRetries(m *keyretry.Monitor) *jobstatus.KeyRetries {
+	if m == nil || !m.Enabled.Load() {
+		return nil
+	}
+	return &jobstatus.KeyRetries{
+		Keys: m.Keys.Load(), Events: m.Events.Load(), Bytes: m.Bytes.Load(),
+		Scheduled: m.Scheduled.Load(), Exhausted: m.Exhausted.Load(), Full: m.Full.Load(),
+	}
 }
 
 // feedingSources returns for each step the sources with event time and the tables upstream of it.

@@ -46,7 +46,7 @@ func (j *Job) Finish(ctx context.Context) error {
 	j.End()
 	for {
 		before := j.recordsMoved()
-		if err := j.Commit(ctx); err != nil || j.recordsMoved() == before {
+		if err := j.CommitAll(ctx); err != nil || j.recordsMoved() == before {
 			return err
 		}
 	}

@@ -106,7 +106,7 @@ func (r *run) step(ctx context.Context, s *step) error {
 		return r.advance(ctx, s.advance)
 	default:
 		r.job.End()
-		return r.job.Commit(ctx)
+		return r.job.CommitAll(ctx)
 	}
 }
 
@@ -115,7 +115,9 @@ func (r *run) step(ctx context.Context, s *step) error {
 func (r *run) advance(ctx context.Context, d time.Duration) error {
 	half := (d / 2).Truncate(time.Millisecond)
 	for _, part := range []time.Duration{0, half, d - half} {
-		r.job.Wait(part)
+		if err := r.job.Elapse(ctx, part); err != nil {
+			return err
+		}
 		if err := r.job.Commit(ctx); err != nil {
 			return err
 		}

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from weir_sdk import App, Reject, Retry
+from weir_sdk import App, Reject, Retry, RetryKey
 
 
 def invalid(kind):
@@ -35,6 +35,8 @@ def apply(ctx, operation):
             raise Reject(text)
         case ["retry"]:
             raise Retry("the database is away")
+        case ["retry_key", text]:
+            raise RetryKey(text)
         case ["throw"]:
             raise RuntimeError("thrown")
         case ["emit_invalid", kind]:
@@ -60,6 +62,7 @@ def describe(ctx, event):
         "value": None if raw else event.value,
         "bytes": event.value.hex() if raw else None,
         "tombstone": event.tombstone or None,
+        "tries": event.tries or None,
         "timer": event.timer,
         "headers": event.headers or None,
         "binary_headers": {k: v.hex() for k, v in event.binary_headers.items()} or None,

@@ -4,7 +4,7 @@ This package is part of Weir and licensed under Apache 2.0. Its manual is docs/b
 """
 
 from ._app import App
-from ._context import Context, Reject, Retry
+from ._context import Context, Reject, Retry, RetryKey
 from ._request import Event
 
-__all__ = ["App", "Context", "Event", "Reject", "Retry"]
+__all__ = ["App", "Context", "Event", "Reject", "Retry", "RetryKey"]

@@ -28,6 +28,14 @@ class Retry(Exception):
     """
 
 
+class RetryKey(Retry):
+    """Raise RetryKey if only this event's key must wait, for example while an account is locked.
+
+    Nothing of the event counts, and other keys go on. Weir tries again on the schedule of the
+    operator's retry, and applies on_error after the last try. Without a schedule, this is Retry.
+    """
+
+
 class Encoded(str):
     """State as JSON text, which no function can change in place."""
 

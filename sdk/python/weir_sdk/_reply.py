@@ -3,7 +3,7 @@
 import logging
 from typing import Any
 
-from ._context import Context, Encoded, Reject, Retry
+from ._context import Context, Encoded, Reject, Retry, RetryKey
 from ._json import Codec, byte_length, quote, to_bytes
 from ._request import CallError, Event
 
@@ -18,11 +18,12 @@ log = logging.getLogger("weir_sdk")
 class Reply:
     """The reply to one call."""
 
-    __slots__ = ("codec", "entries", "now", "size")
+    __slots__ = ("codec", "entries", "now", "retries_keys", "size")
 
-    def __init__(self, codec: Codec, now: int | None, count: int) -> None:
+    def __init__(self, codec: Codec, now: int | None, retries_keys: bool, count: int) -> None:
         self.codec = codec
         self.now = now
+        self.retries_keys = retries_keys
         self.entries = [""] * count
         self.size = 0  # of the results so far
 
@@ -42,6 +43,7 @@ class Outcome:
         "_rejections",
         "_reply",
         "_results",
+        "_retry",
         "_state",
         "_timers",
     )
@@ -53,11 +55,14 @@ class Outcome:
         self._handled = 0
         self._results: list[str] = []
         self._rejections = ""
+        self._retry = ""
         self._timers: dict[str, int | None] | None = None
         self._due: dict[str, int] | None = None  # when each timer set in this entry fires
 
     def begin(self, event: Event[Any]) -> Context[Any] | None:
-        """Return the context for an event, or None if a new timer must fire before the event."""
+        """Return the context for an event, or None if it must wait for a new timer or a retry."""
+        if self._retry:
+            return None
         reply = self._reply
         if reply.size > MAX_REPLY_BYTES:
             raise CallError(500, f"the reply exceeds {MAX_REPLY_BYTES} bytes; lower call.batch")
@@ -106,7 +111,11 @@ class Outcome:
         self._timers.update(changes)
 
     def reject(self, ctx: Context[Any], event: Event[Any], error: BaseException) -> None:
-        """Send an event to on_error. For Retry, end the whole call instead."""
+        """Send an event to on_error. For RetryKey end the entry, and for Retry the call."""
+        if isinstance(error, RetryKey) and self._reply.retries_keys:
+            ctx._results = None
+            self._retry = f',"retry":{{"of":{self._handled},"error":{_reason(str(error))}}}'
+            return
         if isinstance(error, Retry):
             ctx._results = None
             raise not_now(event, error) from None
@@ -115,8 +124,7 @@ class Outcome:
         else:
             log.error("the function failed on %s", describe(event), exc_info=error)
             text, flag = f"{type(error).__name__}: {error}", ',"unexpected":true'
-        text = quote(text[:MAX_ERROR_LENGTH].encode(errors="replace").decode())
-        self._rejections += f',{{"of":{self._handled},"error":{text}{flag}}}'
+        self._rejections += f',{{"of":{self._handled},"error":{_reason(text)}{flag}}}'
         ctx._results = None
         self._handled += 1
 
@@ -132,9 +140,14 @@ class Outcome:
             text += f',"timers":{self._reply.codec.encode(self._timers)}'
         if self._rejections:
             text += f',"reject":[{self._rejections[1:]}]'
-        if self._reply.now is None:
+        text += self._retry
+        if self._reply.now is None and self._handled:
             text += f',"handled":{self._handled}'
         return f"{{{text[1:]}}}"
+
+
+def _reason(text: str) -> str:
+    return quote(text[:MAX_ERROR_LENGTH].encode(errors="replace").decode())
 
 
 def not_now(event: Event[Any], error: Retry) -> CallError:

@@ -58,6 +58,11 @@ class Event(Generic[E]):
         return self._fields.get("id")
 
     @property
+    def tries(self) -> int:
+        """How often RetryKey has postponed the event."""
+        return int(self._fields.get("tries") or 0)
+
+    @property
     def key_bytes(self) -> bytes | None:
         """The bytes of the key, also if they are not UTF-8."""
         return self._key_bytes if self.key is None else self.key.encode()
@@ -78,8 +83,8 @@ Entry = tuple[Any, list[Event[Any]]]
 """The state and the events of one key."""
 
 
-def parse(body: bytes, codec: Codec) -> tuple[int | None, list[Entry]]:
-    """Return the wall clock, if timers run on it, and the entries of a call."""
+def parse(body: bytes, codec: Codec) -> tuple[int | None, bool, list[Entry]]:
+    """Return the wall clock if timers run on it, whether keys can be retried, and the entries."""
     try:
         call = codec.decode(body.decode())
     except (ValueError, ArithmeticError, RecursionError) as error:
@@ -97,7 +102,7 @@ def parse(body: bytes, codec: Codec) -> tuple[int | None, list[Entry]]:
             entries.append(_entry(fields, raw))
     except ValueError as error:
         raise CallError(400, f"keys[{len(entries)}]{error}") from None
-    return now, entries
+    return now, call.get("retry") is True, entries
 
 
 def _entry(fields: Any, raw: bool) -> Entry:

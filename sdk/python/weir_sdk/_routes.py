@@ -40,8 +40,8 @@ class CallRoute(Route):
     concurrency: int
 
     def run(self, body: bytes) -> bytes:
-        now, entries = parse(body, self.codec)
-        reply, function = Reply(self.codec, now, len(entries)), self.function
+        now, retries_keys, entries = parse(body, self.codec)
+        reply, function = Reply(self.codec, now, retries_keys, len(entries)), self.function
         for i, (state, events) in enumerate(entries):
             outcome = Outcome(reply, state)
             for event in events:
@@ -55,8 +55,8 @@ class CallRoute(Route):
         return reply.body()
 
     async def run_async(self, body: bytes) -> bytes:
-        now, entries = parse(body, self.codec)
-        reply, waiting = Reply(self.codec, now, len(entries)), enumerate(entries)
+        now, retries_keys, entries = parse(body, self.codec)
+        reply, waiting = Reply(self.codec, now, retries_keys, len(entries)), enumerate(entries)
         count = min(self.concurrency, len(entries))
         workers = [asyncio.create_task(self._work(reply, waiting)) for _ in range(count)]
         try:
@@ -101,7 +101,7 @@ class DeliverRoute(Route):
         return b'{"keys":[]}'
 
     def _events(self, body: bytes) -> list[Event[Any]]:
-        _, entries = parse(body, self.codec)
+        _, _, entries = parse(body, self.codec)
         return [event for _, events in entries for event in events]
 
 

@@ -20,6 +20,15 @@ export class Retry extends Error {
   override name = "Retry";
 }
 
+/**
+ * Throw RetryKey if only this event's key must wait, for example while an account is locked. Nothing
+ * of the event counts, and other keys go on. Weir tries again on the schedule of the operator's
+ * retry, and applies on_error after the last try. Without a schedule, this is Retry.
+ */
+export class RetryKey extends Retry {
+  override name = "RetryKey";
+}
+
 /** Where a result goes. */
 export interface EmitOptions {
   /** Replaces the key of the event. */

@@ -2,7 +2,7 @@
 
 import { inspect } from "node:util";
 
-import { Effects, Reject, Retry } from "./context.js";
+import { Effects, Reject, Retry, type RetryKey } from "./context.js";
 import { encode } from "./json.js";
 import { CallError, type Event } from "./request.js";
 
@@ -22,12 +22,13 @@ export interface Reply {
   size: number;
 }
 
-/** The reply for one key. Each event passes begin, and then commit or reject. */
+/** The reply for one key. Each event passes begin, and then commit, reject or postpone. */
 export class Outcome {
   readonly #reply: Reply;
   #state: string;
   #changed = false;
   #handled = 0;
+  #retry = "";
   readonly #results: string[] = [];
   readonly #rejections: string[] = [];
   #timers: Map<string, number | null> | undefined;
@@ -88,10 +89,16 @@ export class Outcome {
     }
     const unexpected = error instanceof Reject ? undefined : true;
     if (unexpected) this.#reply.log(`the function failed on ${describe(event)}`, error);
-    const text = Buffer.from(messageOf(error).slice(0, MAX_ERROR_LENGTH)).toString();
+    const text = shorten(messageOf(error));
     this.#rejections.push(encode({ of: this.#handled, error: text, unexpected }));
     effects.ended = true;
     this.#handled++;
+  }
+
+  /** Asks for another try of an event, which must be the last that begins in this entry. */
+  postpone(effects: Effects, error: RetryKey): void {
+    this.#retry = `,"retry":${encode({ of: this.#handled, error: shorten(error.message) })}`;
+    effects.ended = true;
   }
 
   /** Returns the entry as JSON. */
@@ -100,7 +107,8 @@ export class Outcome {
     if (this.#results.length > 0) text += `,"emit":[${this.#results.join(",")}]`;
     if (this.#timers) text += `,"timers":${encode(Object.fromEntries(this.#timers))}`;
     if (this.#rejections.length > 0) text += `,"reject":[${this.#rejections.join(",")}]`;
-    if (this.#reply.eventTime) text += `,"handled":${this.#handled}`;
+    text += this.#retry;
+    if (this.#reply.eventTime && this.#handled > 0) text += `,"handled":${this.#handled}`;
     return `{${text.slice(1)}}`;
   }
 }
@@ -116,6 +124,10 @@ export function notNow(event: Event, error: Retry, log: Log): CallError {
 export function describe(event: Event): string {
   if (event.kind === "timer") return `the timer ${JSON.stringify(event.timer)}`;
   return event.id ? `the record ${event.id}` : "a record";
+}
+
+function shorten(reason: string): string {
+  return Buffer.from(reason.slice(0, MAX_ERROR_LENGTH)).toString();
 }
 
 function messageOf(error: unknown): string {

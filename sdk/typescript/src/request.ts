@@ -19,6 +19,8 @@ interface Common {
   readonly time: number;
   /** An idempotency key for effects outside Weir. It is absent if a replay could change it. */
   readonly id: string | undefined;
+  /** How often RetryKey has postponed the event. It is absent at the first try. */
+  readonly tries?: number | undefined;
   /** The record's headers whose values are UTF-8. */
   readonly headers: Readonly<Record<string, string>>;
   /** The record's other headers. */
@@ -44,6 +46,8 @@ export interface Entry {
 
 export interface Call {
   eventTime: boolean;
+  /** Whether the reply may postpone an event. */
+  retriesKeys: boolean;
   entries: Entry[];
 }
 
@@ -63,7 +67,7 @@ export function parse(call: unknown): Call {
   if (now !== undefined && !isInteger(now)) throw new CallError(400, "now must be an integer");
   const raw = call.raw === true;
   const entries = call.keys.map((fields, i) => parseEntry(fields, `keys[${i}]`, now, raw));
-  return { eventTime: now === undefined, entries };
+  return { eventTime: now === undefined, retriesKeys: call.retry === true, entries };
 }
 
 function parseEntry(fields: unknown, place: string, now: number | undefined, raw: boolean): Entry {
@@ -94,6 +98,7 @@ interface EventFields {
   id?: string;
   time: number | bigint;
   due?: number;
+  tries?: number;
   value?: unknown;
   timer?: string;
   headers?: Record<string, string>;
@@ -136,6 +141,7 @@ function toEvent(
     timer: kind === "timer" ? f.timer : undefined,
     time: Number(f.time),
     id: f.id,
+    tries: f.tries,
     headers: f.headers ?? NONE,
     binaryHeaders: f.headers_base64 ? decodeHeaders(f.headers_base64) : NONE,
   } as Event;

@@ -1,6 +1,6 @@
 // Runs a function on the events of a call.
 
-import { type Context, Retry } from "./context.js";
+import { type Context, Retry, RetryKey } from "./context.js";
 import { describe, type Log, notNow, Outcome, type Reply } from "./reply.js";
 import { type Call, CallError, type Event } from "./request.js";
 
@@ -17,7 +17,7 @@ export type DeliverFunction<E = unknown> = (event: Exclude<Event<E>, { kind: "ti
 export type Route = (call: Call) => Promise<string>;
 
 export function callRoute(fn: CallFunction, concurrency: number, log: Log): Route {
-  return async ({ eventTime, entries }) => {
+  return async ({ eventTime, retriesKeys, entries }) => {
     if (entries.length === 0) return '{"keys":[],"partial":true}';
     const reply: Reply = { eventTime, log, size: 0 };
     const outcomes = new Array<string>(entries.length);
@@ -35,6 +35,10 @@ export function callRoute(fn: CallFunction, concurrency: number, log: Log): Rout
             if (pending) await pending;
             outcome.commit(effects);
           } catch (error) {
+            if (retriesKeys && error instanceof RetryKey) {
+              outcome.postpone(effects, error);
+              break;
+            }
             retries ||= error instanceof Retry;
             outcome.reject(effects, event, error);
           }

@@ -10,6 +10,7 @@ import {
   type Event,
   Reject,
   Retry,
+  RetryKey,
 } from "weir-sdk";
 
 function invalid(kind: string): unknown {
@@ -30,6 +31,7 @@ function operations(ctx: Context): Record<string, (...args: never[]) => unknown>
     cancel: (name: string) => ctx.cancelTimer(name),
     reject: (text: string) => raise(new Reject(text)),
     retry: () => raise(new Retry("the database is away")),
+    retry_key: (text: string) => raise(new RetryKey(text)),
     throw: () => raise(new Error("thrown")),
     emit_invalid: (kind: string) => ctx.emit(invalid(kind)),
     set_invalid: (kind: string) => (ctx.state = invalid(kind)),
@@ -55,6 +57,7 @@ function describe(ctx: Context, event: Event): object {
     now: ctx.now,
     id,
     timer,
+    tries: event.tries,
     ...(value instanceof Uint8Array ? { bytes: hex(value) } : { value: value ?? undefined }),
     tombstone: event.kind === "tombstone" || undefined,
     headers: unlessEmpty(Object.entries(event.headers)),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/eval/scanshare"
@@ -68,6 +69,8 @@ type OperatorContext struct {
 	NoRetries bool
 	Tracer    *tracing.Tracer
 	Notices   *notice.Counters
+	// KeyRetries is that of verb.Context.
+	KeyRetries *keyretry.Monitor
 	// Aligned promises that no barrier of the attempt overtakes records.
 	Aligned bool
 	// Remote is true if the subtask sends records to other instances.

@@ -3,6 +3,7 @@ package managed
 import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -12,7 +13,8 @@ func Options(aggregate *verb.Verb) []verb.Property {
 		Name: "branches", Form: verb.Strings, Changeable: true,
 		Doc: "Names of the further outputs to which a function may send results. Operators and sinks read one with from: OPERATOR.BRANCH.",
 	}
-	return []verb.Property{branches, *args.Property(aggregate.Options, "ttl"), *args.Property(aggregate.Options, "ttl_time")}
+	ttl, ttlTime := args.Property(aggregate.Options, "ttl"), args.Property(aggregate.Options, "ttl_time")
+	return []verb.Property{branches, retry.Option(), *ttl, *ttlTime}
 }
 
 // Compile reads Options and describes the operator, except for its New. Checkpoints store the name of

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -18,7 +20,7 @@ type State struct {
 	Form int `json:"form"`
 	// Timed is true if timers run on event time, and false if they run on the wall clock.
 	Timed bool `json:"timed"`
-	// Buffered describes the records that wait for the watermark. It is zero unless Timed is true.
+	// Buffered describes the records that wait in the state. It is zero unless StoresRecords is true.
 	Buffered keyed.Values `json:"buffered,omitzero"`
 	// TTL is in milliseconds, and 0 if state never expires. ProcessingTTL selects the wall clock.
 	TTL           int64 `json:"ttl,omitempty"`
@@ -27,10 +29,17 @@ type State struct {
 
 const keysTable = "keys"
 
+// retryForm is plainForm with the tables of package retry. Only an operator with the option retry has
+// it. A release that would overlook the waiting events refuses that form.
+const plainForm, retryForm = 1, 2
+
 // NewState describes the state of an operator, whose options ttl and ttl_time it reads.
 func NewState(c *verb.Compiler) *State {
-	s := &State{Form: 1, Timed: c.In.Timed}
-	if s.Timed {
+	s := &State{Form: plainForm, Timed: c.In.Timed}
+	if c.Args.Get("retry").Given() {
+		s.Form = retryForm
+	}
+	if s.StoresRecords() {
 		s.Buffered = keyed.ValuesOf(&c.In)
 	}
 	switch ttl, by := c.Args.Get("ttl"), c.Args.Get("ttl_time"); {
@@ -50,8 +59,8 @@ func (s *State) TimeUse() verb.TimeUse {
 	return verb.OnArrival
 }
 
-// StoresRecords reports whether records wait in the state for the watermark.
-func (s *State) StoresRecords() bool { return s.Timed }
+// StoresRecords reports whether records wait in the state for the watermark or for a retry.
+func (s *State) StoresRecords() bool { return s.Timed || s.Form == retryForm }
 
 // Options returns the options of the keyed operator.
 func (s *State) Options() keyed.Options {
@@ -65,7 +74,11 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) 
 func (s *State) Tables() []verb.TableSpec {
 	queue, alarms := keyed.QueueTable(keyed.Input{Values: s.Buffered}), keyed.AlarmTable()
 	queue.Hidden, alarms.Hidden = !s.Timed, true // the entry of a key shows its timers
-	return []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render, Main: true}}
+	tables := []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render, Main: true}}
+	if s.Form == retryForm {
+		tables = append(tables, retry.Tables()...)
+	}
+	return tables
 }
 
 // render returns {"state":VALUE,"timers":{NAME:TIME}}, without timers if there are none.
@@ -92,7 +105,7 @@ func render(stored verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 // Reshaped implements keyed.Reshaper.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	reshaped := *s
-	if s.Timed {
+	if s.StoresRecords() {
 		reshaped.Buffered = inputs[0].To
 	}
 	return &reshaped
@@ -100,23 +113,36 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 
 // Reshape implements keyed.Reshaper.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
-	return inputs[0].Records(false).Migration(nil)
+	rewrite := keyed.Rewrite(func(r *record.Record) ([]byte, error) {
+		if IsWakeup(r) {
+			return r.Value, nil
+		}
+		return inputs[0].Row(r.Value)
+	})
+	return rewrite.Migration(func(e verb.Entry) ([]byte, error) { return retry.Rewrite(e, rewrite) })
 }
 
 // Compare implements verb.Comparer.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
-	case !ok || was.Form != s.Form:
+	case !ok || was.Form != plainForm && was.Form != retryForm:
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed && !s.Timed:
 		return verb.Comparison{Refusal: "its timers ran on event time and would now run on the wall clock"}
 	case !was.Timed && s.Timed:
 		return verb.Comparison{Refusal: "its timers ran on the wall clock and would now run on event time"}
-	case was.Buffered.String() != s.Buffered.String():
+	case was.StoresRecords() && s.StoresRecords() && was.Buffered.String() != s.Buffered.String():
 		return verb.Comparison{Refusal: "it buffers " + was.Buffered.String() + ", and its input now has " + s.Buffered.String()}
-	case s.TTL != 0 && was.ttlClock() != s.ttlClock():
-		return verb.Comparison{Notes: []string{"its state is restored, and the new ttl applies to a key from its next record on"}}
 	}
-	return verb.Comparison{}
+
+	var c verb.Comparison
+	if s.TTL != 0 && was.ttlClock() != s.ttlClock() {
+		c.Notes = append(c.Notes, "its state is restored, and the new ttl applies to a key from its next record on")
+	}
+	if was.Form == retryForm && s.Form == plainForm {
+		c.Notes = append(c.Notes, "retry is removed, so the start fails if an event still waits for one")
+		c.Migrate = func(_, _ time.Time) verb.Migration { return retry.Removal() }
+	}
+	return c
 }

@@ -76,13 +76,18 @@ func (s *Store) scheduleWakeup() error {
 }
 
 // TakeTimer removes the loaded key's first timer if the time of the call has reached it. It skips a
-// timer that would keep a job from ending; see ended.
-func (s *Store) TakeTimer() (name string, at int64, ok bool) {
+// timer that would keep a job from ending.
+func (s *Store) TakeTimer() (name string, at int64, ok bool) { return s.takeTimer(s.call.Ended()) }
+
+// takeTimer skips the timers that a timer has set beyond greatest, if the input has ended. A periodic
+// timer would otherwise fire for ever.
+func (s *Store) takeTimer(greatest int64, ended bool) (name string, at int64, ok bool) {
 	e, reached := &s.entry, s.call.Time
 	e.wakeups = slices.DeleteFunc(e.wakeups, func(at int64) bool { return at <= reached })
 	for len(e.timers) > 0 && e.timers[0].at <= reached {
 		t := e.timers[0]
-		if e.timers = slices.Delete(e.timers, 0, 1); !s.ended(t) {
+		e.timers = slices.Delete(e.timers, 0, 1)
+		if !ended || !t.chained || t.at <= greatest {
 			s.taken = t
 			return t.name, t.at, true
 		}
@@ -100,15 +105,15 @@ func (s *Store) Postpone() {
 	}
 }
 
+// KeepTimer undoes the last TakeTimer for a caller that keeps the wake-up.
+func (s *Store) KeepTimer() {
+	e := &s.entry
+	e.timers = slices.Insert(e.timers, 0, s.taken)
+	e.wakeups = append(e.wakeups, s.taken.at)
+}
+
 // Postponed is the cursor of a queue item that is handled again from its start.
 const Postponed = "\x01"
-
-// ended reports whether a timer has set t beyond the end of the input. If such timers fired, a
-// periodic timer would fire for ever.
-func (s *Store) ended(t timer) bool {
-	greatest, ended := s.call.Ended()
-	return ended && t.chained && t.at > greatest
-}
 
 // fireTimers fires the timers of the earliest time, if that has come. Later ones get another wake-up,
 // so a key that catches up on many timers does not delay a barrier.

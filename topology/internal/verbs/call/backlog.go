@@ -11,11 +11,12 @@ type backlog struct {
 }
 
 // add appends an item with a copy of r. value replaces the value of r for the service, unless it is nil.
-func (b *backlog) add(r *record.Record, value []byte, hold int64) {
+func (b *backlog) add(r *record.Record, value []byte, hold int64) *item {
 	it := b.pool.take()
 	it.set(r, value)
-	it.hold, it.done = hold, false
+	it.hold, it.done, it.lent = hold, false, false
 	b.items, b.bytes = append(b.items, it), b.bytes+it.size()
+	return it
 }
 
 // sweep removes the items that are done. All of them must be among the first n. It returns the

@@ -58,6 +58,7 @@ func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *di
 	for range s.lanes {
 		l := newLane(&d.pool, s.throttle.NewCaller(ctx.Wake), s.batch, keyed)
 		l.request.call.Operator, l.request.call.Raw = s.operator, s.input.Shape.Format == format.Raw
+		l.request.call.Retry = s.retry != nil
 		d.all = append(d.all, l)
 	}
 	d.client = service.NewClient(s.endpoint, s.lanes, &d.stats)
@@ -83,7 +84,7 @@ func (d *dispatcher) accept(b *record.Batch, r *record.Record, earliest int64) (
 
 // enqueue adds an item to the lane of its key group. Lanes take new key groups in turn, because the
 // groups of a subtask may all have the same remainder.
-func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) {
+func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) *item {
 	if d.laneOf[r.Group] == nil {
 		d.laneOf[r.Group] = d.all[d.assigned%len(d.all)]
 		d.assigned++
@@ -92,7 +93,7 @@ func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) {
 		earliest = record.NoTime
 	}
 	d.hold = min(d.hold, earliest)
-	d.laneOf[r.Group].backlog.add(r, value, earliest)
+	return d.laneOf[r.Group].backlog.add(r, value, earliest)
 }
 
 // holdBack returns w, or less if an item waits.
@@ -129,7 +130,9 @@ func (d *dispatcher) Pending() []record.Record {
 	var own record.Batch // which is never reset
 	for _, l := range d.all {
 		for _, it := range l.backlog.items {
-			own.Keep(&it.record)
+			if !it.lent {
+				own.Keep(&it.record)
+			}
 		}
 	}
 	return own.Records

@@ -16,22 +16,14 @@ type item struct {
 	// hold is the greatest watermark that may leave the operator while the item waits.
 	hold int64
 	done bool
+	// lent is true for the copy of an event that waits for a retry in the state.
+	lent bool
 	// next is the next item of the same entry in the request that is being built.
 	next *item
 	// bytes and headers are the memory of record and value.
 	bytes   []byte
 	headers []record.Header
 }
-
-// A wake-up is an item of package keyed's queues that has become due. Its record has the key, the
-// time, the tag as the value, and one of these sides, which no input record has. Checkpoints store
-// such records, so the numbers never change.
-const (
-	timerSide uint8 = 255 - iota
-	alarmSide
-)
-
-func isWakeup(r *record.Record) bool { return r.Side >= alarmSide }
 
 // set makes it a copy of r; see backlog.add.
 func (it *item) set(r *record.Record, value []byte) {

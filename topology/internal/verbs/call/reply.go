@@ -25,7 +25,7 @@ func (d *dispatcher) land(l *lane) error {
 	kind := l.flight
 	l.flight = idle
 	if kind == calling {
-		defer l.backlog.sweep(l.request.scanned)
+		defer func() { l.backlog.sweep(l.request.scanned) }()
 	}
 	failure, failed := errors.AsType[*service.Error](l.err)
 	if failed && kind == probing {
@@ -132,7 +132,7 @@ func (d *dispatcher) applyReply(l *lane) error {
 		case err == nil:
 			l.changed = true
 			applied.add(&r.entries[i], &outcomes[i])
-		case errors.Is(err, errNeedsKey):
+		case errors.Is(err, errNeedsKey), errors.Is(err, errNeedsRetry):
 			return d.outage(l, &service.Error{Kind: service.Misconfigured, Cause: err})
 		case errors.As(err, new(outcomeError)):
 			invalid = fmt.Errorf("keys[%d] of the reply: %w", i, err)
@@ -153,7 +153,8 @@ func (d *dispatcher) applyReply(l *lane) error {
 // does not stop at timers. That happens if the service was replaced after the last probe.
 func (d *dispatcher) lacksHandled(r *request, outcomes []service.Outcome) bool {
 	for i := 0; d.ctx.Timed && i < len(outcomes); i++ {
-		if e := &r.entries[i]; outcomes[i].Handled == 0 && e.count > 1 && e.first.record.Due() != e.last.record.Due() {
+		e, o := &r.entries[i], &outcomes[i]
+		if o.Handled == 0 && covered(e, o) > 0 && e.count > 1 && e.first.record.Due() != e.last.record.Due() {
 			return true
 		}
 	}
@@ -171,12 +172,7 @@ func (t *tally) add(e *entry, o *service.Outcome) {
 }
 
 // covered returns the number of the entry's events that an outcome covers.
-func covered(e *entry, o *service.Outcome) int {
-	if o.Handled > 0 {
-		return o.Handled
-	}
-	return e.events()
-}
+func covered(e *entry, o *service.Outcome) int { return o.Covered(e.events()) }
 
 func firstUnexpected(outcomes []service.Outcome) string {
 	for i := range outcomes {

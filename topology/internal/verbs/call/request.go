@@ -20,6 +20,8 @@ type entry struct {
 	// timer is the name of the timer, timerAt its time, and firedAt the time of its results.
 	timer            string
 	timerAt, firedAt int64
+	// tries is how often the first event has been postponed.
+	tries int
 	// horizon is the greatest due time of a further record.
 	horizon int64
 	// closed is true if the entry takes no further record.
@@ -28,6 +30,14 @@ type entry struct {
 
 // events returns the number of the entry's events.
 func (e *entry) events() int { return max(e.count, 1) }
+
+// timeOf returns the time of the results of event i.
+func (e *entry) timeOf(i int) int64 {
+	if e.timer != "" {
+		return e.firedAt
+	}
+	return e.items[i].record.Due()
+}
 
 // request is a call with the items that it is made of. A lane reuses its memory for each call.
 type request struct {
@@ -131,7 +141,7 @@ func (r *request) add(e *entry) bool {
 
 // extend adds it to the entry of its key if it may join. It reports false if the call is full.
 func (r *request) extend(e *entry, it *item) bool {
-	if e.closed = e.closed || isWakeup(&it.record) || it.record.Due() > e.horizon; e.closed {
+	if e.closed = e.closed || managed.IsWakeup(&it.record) || it.record.Due() > e.horizon; e.closed {
 		return true
 	}
 	if !r.fits(sizeOf(it)) {
@@ -155,6 +165,7 @@ func (r *request) complete(events *managed.Events) {
 			r.events = append(r.events, service.Event{ID: id, Time: rec.Timestamp, Due: rec.Due(), Value: it.value, Headers: rec.Headers})
 			r.items = append(r.items, it)
 		}
+		r.events[firstEvent].Tries = e.tries
 		e.items = r.items[firstItem:]
 		r.call.Entries = append(r.call.Entries, service.Entry{Key: e.first.record.Key, State: e.state, Events: r.events[firstEvent:]})
 	}

@@ -3,7 +3,6 @@ package call
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -21,6 +21,8 @@ type stateful struct {
 	*dispatcher
 	keyed *keyed.Operator
 	store *managed.Store
+	// held is nil unless the operator has the option retry.
+	held *retry.Keys
 	// call is valid during Poll.
 	call    *keyed.Call
 	effects invoke.Effects
@@ -31,6 +33,9 @@ type stateful struct {
 func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.Async, err error) {
 	o := new(stateful)
 	if o.store, err = managed.Open(ctx, state); err != nil {
+		return nil, err
+	}
+	if o.held, err = retry.Open(ctx, s.retry); err != nil {
 		return nil, err
 	}
 	options := state.Options()
@@ -46,7 +51,7 @@ func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.A
 func (o *stateful) Process(b *record.Batch) error {
 	err := o.keyed.Later(b, func(c *keyed.Call) (err error) {
 		for i := 0; i < len(b.Records) && err == nil; i++ {
-			if r := &b.Records[i]; isWakeup(r) {
+			if r := &b.Records[i]; managed.IsWakeup(r) {
 				err = o.requeue(c, r)
 			}
 		}
@@ -55,14 +60,14 @@ func (o *stateful) Process(b *record.Batch) error {
 	if err != nil {
 		return err
 	}
-	b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return isWakeup(&r) })
+	b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return managed.IsWakeup(&r) })
 	return o.keyed.Process(b)
 }
 
 func (o *stateful) requeue(c *keyed.Call, r *record.Record) error {
 	c.ForTimer(r.Key, o.ctx.Group(r), r.Timestamp, "")
 	switch {
-	case r.Side == timerSide:
+	case r.Side == managed.TimerSide:
 		return c.SetTimer(r.Timestamp, r.Value)
 	case o.ctx.Timed: // the time of the wake-up is a watermark
 		return c.SetAlarm(o.ctx.Now(), r.Value)
@@ -72,25 +77,44 @@ func (o *stateful) requeue(c *keyed.Call, r *record.Record) error {
 
 // Barrier implements verb.Operator.
 func (o *stateful) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
+	if err := o.held.Flush(); err != nil {
+		return false, err
+	}
 	return o.keyed.Barrier(n, b)
 }
 
 // Advance implements verb.Timed.
 func (o *stateful) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	o.watermark = w
+	released, err := o.release(b)
+	if err != nil {
+		return verb.Progress{}, err
+	}
+
 	p, err := o.keyed.Advance(w, b)
-	p.Watermark = o.holdBack(p.Watermark)
+	p.Fired += released
+	p.Watermark = o.held.HoldBack(o.holdBack(p.Watermark))
 	return p, err
 }
 
+// Full implements verb.Async.
+func (o *stateful) Full() bool { return o.dispatcher.Full() || o.held.Full() }
+
 // Poll implements verb.Async.
 func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
+	released := 0
+	if o.held.Full() { // the subtask does not advance a full operator
+		if released, err = o.release(b); err != nil {
+			return false, err
+		}
+	}
+
 	err = o.keyed.Later(b, func(c *keyed.Call) (err error) {
 		o.call = c
 		worked, err = o.poll()
 		return err
 	})
-	return worked, err
+	return worked || released > 0, err
 }
 
 // Ahead implements step.Ahead.
@@ -100,15 +124,17 @@ func (o *stateful) Ahead(records []record.Record) int { return o.store.Ahead(rec
 func (o *stateful) Record(c *keyed.Call, r *record.Record) error {
 	c.Detach(r)
 	r.Group = c.Group
+	if k := o.held.Find(c.Key); k != nil {
+		return o.held.Append(k, r)
+	}
 	return o.accept(c.Batch, r, o.earliest(c))
 }
 
 // Timer implements keyed.Handler.
 func (o *stateful) Timer(c *keyed.Call, tag []byte) error {
-	wakeup := c.Blank()
-	wakeup.Value, wakeup.Side = tag, timerSide
-	if c.IsAlarm() {
-		wakeup.Side = alarmSide
+	wakeup := managed.Wakeup(c, tag)
+	if k := o.held.Find(c.Key); k != nil {
+		return o.held.Append(k, &wakeup)
 	}
 	o.enqueue(&wakeup, nil, o.earliest(c))
 	return nil
@@ -122,77 +148,67 @@ func (o *stateful) earliest(c *keyed.Call) int64 {
 	return o.watermark.Time
 }
 
-// timersUntil returns the greatest time of a timer that fires before r.
-func (o *stateful) timersUntil(r *record.Record) int64 {
-	switch {
-	case o.ctx.Timed && r.Side != timerSide:
-		return r.Due() - 1
-	case o.ctx.Timed, isWakeup(r) && len(r.Value) == 0:
-		return r.Timestamp
-	}
-	return math.MinInt64
-}
-
-// load reads the state of the key of r for a timer with the given time and name.
-func (o *stateful) load(r *record.Record, at int64, timer string) error {
-	o.call.ForTimer(r.Key, r.Group, at, timer)
-	return o.store.Load(o.call)
-}
-
 func (o *stateful) open(e *entry) error {
 	r := &e.first.record
-	if err := o.load(r, r.Due(), ""); err != nil {
+	k := o.held.Find(r.Key)
+	e.tries = k.Tries()
+
+	timer, err := o.store.TimerBefore(o.call, r)
+	switch {
+	case err != nil:
 		return err
-	}
-	for at, ok := o.store.FirstTimer(); ok && at <= o.timersUntil(r); at, ok = o.store.FirstTimer() {
-		if err := o.openTimer(e, at); err != nil || e.timer != "" {
-			return err
-		}
-	}
-	if isWakeup(r) {
+	case timer.Name != "": // the key is not saved, so the timer stays until the reply
+		event := invoke.Event{Timer: timer.Name, Time: timer.At}
+		o.store.Describe(&event)
+		e.timer, e.timerAt, e.firedAt, e.state = timer.Name, timer.At, timer.FiredAt, event.State
+		return nil
+	case managed.IsWakeup(r):
 		e.first.done = true
-		if err := o.store.Wake(r.Value, nil); err != nil { // no timer is due
+		if err := o.store.FinishWakeup(r); err != nil {
 			return err
 		}
-		return o.store.Save()
+		return o.pop(k, 1)
 	}
+
 	event := invoke.Event{Time: r.Timestamp}
 	o.store.Describe(&event)
-	if e.state, e.horizon = event.State, o.store.Horizon(&event); o.ctx.Timed && (o.noPartial || !o.client.Partial()) {
+	e.state, e.horizon = event.State, o.store.Horizon(&event)
+	if o.ctx.Timed && (o.noPartial || !o.client.Partial()) {
 		e.horizon = min(e.horizon, r.Due())
 	}
 	return nil
 }
 
-// openTimer makes e the entry for the key's first timer, whose time is at. If the store skips the
-// timers of that time instead, openTimer saves the key and loads it again for e.first.
-func (o *stateful) openTimer(e *entry, at int64) error {
-	r := &e.first.record
-	if e.firedAt = r.Timestamp; o.ctx.Timed {
-		e.firedAt = at
+func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
+	if outcome.Retry != nil {
+		return o.applyRetry(e, outcome)
 	}
-	if err := o.load(r, e.firedAt, ""); err != nil {
-		return err
-	}
-	if name, at, ok := o.store.TakeTimer(); ok { // the key is not saved, so the timer stays until the reply
-		event := invoke.Event{Timer: name, Time: at}
-		o.store.Describe(&event)
-		e.timer, e.timerAt, e.state = name, at, event.State
-		return nil
-	}
-	if err := o.store.Save(); err != nil {
-		return err
-	}
-	return o.load(r, r.Due(), "")
+	return o.applyHandled(e, outcome)
 }
 
-func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
-	if err := convert(&o.effects, outcome, o.branches); err != nil {
+// applyHandled finishes the events that an outcome covers, of which there is at least one.
+func (o *stateful) applyHandled(e *entry, outcome *service.Outcome) error {
+	err := convert(&o.effects, outcome, o.branches)
+	switch {
+	case err != nil:
+	case e.timer != "":
+		err = o.applyTimer(e, outcome)
+	default:
+		err = o.applyRecords(e, outcome)
+	}
+	if err != nil || !e.first.lent {
 		return err
 	}
+
+	k, events := o.held.Find(e.first.record.Key), covered(e, outcome)
+	o.held.Handled(k, e.timeOf(events-1))
 	if e.timer != "" {
-		return o.applyTimer(e, outcome)
+		return nil
 	}
+	return o.pop(k, events)
+}
+
+func (o *stateful) applyRecords(e *entry, outcome *service.Outcome) error {
 	latest, accepted := latestAccepted(e, outcome)
 	o.call.ForRecord(latest, 0)
 	if err := o.store.Load(o.call); err != nil {
@@ -229,7 +245,7 @@ func latestAccepted(e *entry, o *service.Outcome) (latest *record.Record, found 
 }
 
 func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
-	if err := o.load(&e.first.record, e.firedAt, e.timer); err != nil {
+	if err := o.store.LoadAt(o.call, &e.first.record, e.firedAt, e.timer); err != nil {
 		return err
 	}
 	o.store.RemoveTimer(e.timer)

@@ -46,6 +46,9 @@ func (o *stateless) Poll(b *record.Batch) (worked bool, err error) {
 func (*stateless) open(*entry) error { return nil }
 
 func (o *stateless) apply(e *entry, outcome *service.Outcome) error {
+	if outcome.Retry != nil {
+		return errNeedsRetry
+	}
 	if len(outcome.Timers) > 0 || outcome.State != nil && string(outcome.State) != "null" {
 		return errNeedsKey
 	}

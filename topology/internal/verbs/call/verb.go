@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -41,6 +42,8 @@ type settings struct {
 	batch, lanes int
 	input        managed.Input
 	branches     managed.Branches
+	// retry is nil unless the operator has that option.
+	retry *retry.Policy
 	// throttle is shared by the subtasks of the instance, because they share the service.
 	throttle *service.Throttle
 }
@@ -51,6 +54,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	s := &settings{
 		operator: c.Name, endpoint: endpoint.Parse(c, section), input: managed.InputOf(c), branches: compiled.Branches,
 		batch: count(c, section.Get("batch"), defaultBatch, maxBatch), lanes: count(c, section.Get("lanes"), defaultLanes, maxLanes),
+		retry: retry.ParsePolicy(c),
 	}
 	s.throttle = service.NewThrottle(s.endpoint.Timeout, math.MaxInt, s.batch) // the lanes limit the calls
 	// Each instance has its own service, so instances that differ in the section run the same pipeline.

@@ -7,14 +7,35 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // handler runs a function with state and timers.
 type handler struct {
 	invoker
 	store *managed.Store
+}
+
+// newKeyed returns the operator with key. policy may be nil.
+func newKeyed(v invoker, state *managed.State, policy *retry.Policy) (_ verb.Operator, err error) {
+	h := &handler{invoker: v}
+	if h.store, err = managed.Open(v.ctx, state); err != nil {
+		return nil, err
+	}
+	if h.held, err = retry.Open(v.ctx, policy); err != nil {
+		return nil, err
+	}
+
+	options := state.Options()
+	options.Paused = h.paused
+	o, err := keyed.New(v.ctx, options, h)
+	if err != nil || policy == nil {
+		return o, err
+	}
+	return &retrying{Operator: o, handler: h}, nil
 }
 
 // Ahead implements step.Ahead.
@@ -25,47 +46,91 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if h.events.Numbered() {
 		c.Detach(r)
 	}
+
+	err := h.admit(c)
+	if err == nil {
+		err = h.handleRecord(c, nil, r)
+	}
+
+	switch {
+	case err == nil:
+	case errors.Is(err, errPostponed):
+		c.Detach(r)
+		return h.held.Append(h.held.Find(c.Key), r)
+	case h.ctx.Timed && errors.Is(err, keyed.ErrPaused):
+		c.Resume([]byte(managed.Postponed)) // the record returns to the queue
+		return nil
+	}
+	return err
+}
+
+// handleRecord invokes the function for r, and saves the key. k is nil unless the key is held.
+func (h *handler) handleRecord(c *keyed.Call, k *retry.Key, r *record.Record) error {
 	if err := h.events.Read(&h.event, c.Batch, r); err != nil {
 		return err
 	}
 	if err := h.store.Load(c); err != nil {
 		return err
 	}
-	if err := h.handle(c, r); h.ctx.Timed && errors.Is(err, keyed.ErrPaused) {
-		c.Resume([]byte(managed.Postponed)) // the record returns to the queue
-		return nil
-	} else if err != nil {
+	if err := h.handle(c, k, r); err != nil {
 		return err
 	}
 	return h.store.Save()
 }
 
-// Timer implements keyed.Handler. A timer whose invocation fails goes to on_error and is removed.
+// Timer implements keyed.Handler.
 func (h *handler) Timer(c *keyed.Call, tag []byte) error {
+	if h.held.Find(c.Key) != nil {
+		return h.holdWakeup(c, tag)
+	}
 	if err := h.store.Load(c); err != nil {
 		return err
 	}
+
 	err := h.store.Wake(tag, func(name string, at int64) error {
-		h.event = invoke.Event{Key: c.Key, Timer: name, Time: at}
-		cause := c.Blank()
-		err := h.handle(c, &cause)
-		if err == nil || errors.Is(err, keyed.ErrPaused) {
+		if err := h.admit(c); err != nil {
 			return err
 		}
-		return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
+		return h.fire(c, nil, name, at)
 	})
-	if errors.Is(err, keyed.ErrPaused) {
+
+	switch {
+	case errors.Is(err, keyed.ErrPaused):
 		h.store.Postpone()
-	} else if err != nil {
+	case errors.Is(err, errPostponed):
+		h.store.KeepTimer()
+		if err := h.holdWakeup(c, tag); err != nil {
+			return err
+		}
+	case err != nil:
 		return err
 	}
 	return h.store.Save()
 }
 
+func (h *handler) holdWakeup(c *keyed.Call, tag []byte) error {
+	wakeup := managed.Wakeup(c, tag)
+	return h.held.Append(h.held.Find(c.Key), &wakeup)
+}
+
+// fire invokes the function for a timer of the loaded key. A timer that fails goes to on_error.
+func (h *handler) fire(c *keyed.Call, k *retry.Key, name string, at int64) error {
+	h.event = invoke.Event{Key: c.Key, Timer: name, Time: at}
+	cause := c.Blank()
+	err := h.handle(c, k, &cause)
+	if err == nil || waits(err) {
+		return err
+	}
+	return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
+}
+
 // handle invokes the function for h.event, and applies all its effects or none.
-func (h *handler) handle(c *keyed.Call, cause *record.Record) error {
+func (h *handler) handle(c *keyed.Call, k *retry.Key, cause *record.Record) error {
 	h.store.Describe(&h.event)
-	if err := h.invoke(); err != nil {
+	h.event.Tries = k.Tries()
+	if err := h.invoke(); h.holdsKey(err) {
+		return h.postpone(c, k, err)
+	} else if err != nil {
 		return err
 	}
 	if err := h.store.Apply(&h.event, &h.effects); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -49,7 +50,7 @@ func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
 func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
 	in, branches := managed.InputOf(c), c.Args.Get("branches").Items
 	compiled, state := managed.Compile(c, "process "+f.Name)
-	hasKey := c.HasKey
+	hasKey, policy := c.HasKey, retry.ParsePolicy(c)
 	compiled.Retries = true
 	compiled.Traits = verb.Traits{RejectsCleanly: true, Nondeterminism: &verb.Nondeterminism{
 		Kind: "function", Cause: c.Args.Get("process"),
@@ -64,13 +65,7 @@ func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
 		if !hasKey {
 			return &stateless{invoker: v, validator: ctx.Validator()}, nil
 		}
-		store, err := managed.Open(ctx, state)
-		if err != nil {
-			return nil, err
-		}
-		options := state.Options()
-		options.Paused = func() bool { return ctx.Retrier != nil && ctx.Retrier.Paused() }
-		return keyed.New(ctx, options, &handler{invoker: v, store: store})
+		return newKeyed(v, state, policy)
 	}
 	return compiled
 }
@@ -83,6 +78,8 @@ type invoker struct {
 	branches managed.Branches
 	event    invoke.Event
 	effects  invoke.Effects
+	// held is nil unless the operator has the option retry.
+	held *retry.Keys
 	// retries is true if the last invocation has asked for a retry.
 	retries bool
 }
@@ -96,14 +93,32 @@ func (v *invoker) invoke() (err error) {
 		v.retries = false
 		defer v.recovered()
 	}
-	if err := v.function(&v.event, &v.effects); errors.Is(err, invoke.ErrRetry) && v.ctx.Retrier != nil {
-		v.retries = true
-		return cmp.Or(v.ctx.Retrier.Pause(err), keyed.ErrPaused)
-	} else if err != nil {
+
+	switch err := v.function(&v.event, &v.effects); {
+	case err == nil:
+		return v.branches.Check(v.effects.Results)
+	case errors.Is(err, invoke.ErrRetry) && v.ctx.Retrier != nil && !v.holdsKey(err):
+		return v.pause(err)
+	default:
 		return err
 	}
-	return v.branches.Check(v.effects.Results)
 }
+
+// holdsKey reports whether an error of the function asks for a retry that holds only its key.
+func (v *invoker) holdsKey(err error) bool {
+	return v.held != nil && errors.Is(err, invoke.ErrRetryKey)
+}
+
+// pause makes the whole step wait. It returns keyed.ErrPaused, unless the job cannot wait.
+func (v *invoker) pause(cause error) error {
+	if v.ctx.Retrier == nil {
+		return step.Fatal(cause)
+	}
+	v.retries = true
+	return cmp.Or(v.ctx.Retrier.Pause(cause), keyed.ErrPaused)
+}
+
+func (v *invoker) paused() bool { return v.ctx.Retrier != nil && v.ctx.Retrier.Paused() }
 
 // recovered ends the outage, unless the function has asked for another retry.
 func (v *invoker) recovered() {

@@ -1,0 +1,70 @@
+package offline
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/keyretry"
+	"github.com/weirstream/weir/record"
+)
+
+// retryMonitors returns the monitors of all operators with a retry schedule.
+func (j *Job) retryMonitors() (all []*keyretry.Monitor) {
+	for _, s := range j.attempt.subtasks {
+		steps := s.Stats().Steps
+		for i := range steps {
+			if m := steps[i].KeyRetries; m.Enabled.Load() {
+				all = append(all, m)
+			}
+		}
+	}
+	return all
+}
+
+// nextRetry returns the time until the next try of a waiting event, and reports whether there is one.
+func (j *Job) nextRetry() (wait time.Duration, ok bool) {
+	wait = math.MaxInt64
+	for _, m := range j.retryMonitors() {
+		if next := m.Next.Load(); m.Keys.Load() > 0 && next != record.EndOfTime {
+			wait, ok = min(wait, time.Duration(next-m.Now())*time.Millisecond), true
+		}
+	}
+	return max(wait, time.Millisecond), ok
+}
+
+// Elapse is Wait for a job that has settled. It stops the clock for each try of a waiting event.
+func (j *Job) Elapse(ctx context.Context, d time.Duration) error {
+	for wait, ok := j.nextRetry(); ok && wait < d; wait, ok = j.nextRetry() {
+		j.Wait(wait)
+		d -= wait
+		if err := j.Settle(ctx); err != nil {
+			return err
+		}
+	}
+
+	j.Wait(d)
+	return nil
+}
+
+// CommitAll is Commit for an input that has ended. It skips the pauses of waiting events until none
+// is left. The clock of timers stands still, as at the end of a bounded run.
+func (j *Job) CommitAll(ctx context.Context) error {
+	for {
+		if err := j.Commit(ctx); err != nil {
+			return err
+		}
+		if _, ok := j.nextRetry(); !ok {
+			return nil
+		}
+
+		for wait, ok := j.nextRetry(); ok; wait, ok = j.nextRetry() {
+			for _, m := range j.retryMonitors() {
+				m.Skip(wait)
+			}
+			if err := j.Settle(ctx); err != nil {
+				return err
+			}
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package retry
+
+// holdHeap has the key with the least hold first.
+type holdHeap []*Key
+
+// Len implements heap.Interface.
+func (h *holdHeap) Len() int { return len(*h) }
+
+// Less implements heap.Interface.
+func (h *holdHeap) Less(i, j int) bool { return (*h)[i].hold < (*h)[j].hold }
+
+// Swap implements heap.Interface.
+func (h *holdHeap) Swap(i, j int) {
+	keys := *h
+	keys[i], keys[j] = keys[j], keys[i]
+	keys[i].index, keys[j].index = i, j
+}
+
+// Push implements heap.Interface.
+func (h *holdHeap) Push(key any) {
+	k, _ := key.(*Key)
+	k.index = len(*h)
+	*h = append(*h, k)
+}
+
+// Pop implements heap.Interface.
+func (h *holdHeap) Pop() any {
+	last := len(*h) - 1
+	k := (*h)[last]
+	(*h)[last] = nil
+	*h = (*h)[:last]
+	return k
+}

@@ -1,0 +1,130 @@
+package retry
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/keyretry"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// maxSleep is the longest time in milliseconds for which a schedule does not look at the clock. It
+// also bounds how long the timer of an attempt outlives that attempt.
+const maxSleep = 10_000
+
+// schedule orders the held keys by their next try. A table cannot be scanned, so the queue also tells
+// a restore which keys are held. It may have outdated items besides.
+type schedule struct {
+	queue   *queue.Queue
+	monitor *keyretry.Monitor
+	// released has the keys whose pause is over, and which have left the queue. ready lists those of
+	// them that the operator has given back.
+	released map[*Key]bool
+	ready    []*Key
+
+	// timer wakes the subtask. verb.Progress.Alarm cannot do that, because the subtask does not advance
+	// an operator that is full.
+	timer *time.Timer
+	armed atomic.Bool
+}
+
+func openSchedule(ctx *verb.Context, monitor *keyretry.Monitor) (*schedule, error) {
+	q, err := queue.Open(ctx, scheduleTable)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &schedule{queue: q, monitor: monitor, released: map[*Key]bool{}}
+	s.timer = time.AfterFunc(time.Hour, func() {
+		s.armed.Store(false)
+		if ctx.Wake != nil {
+			ctx.Wake()
+		}
+	})
+	s.timer.Stop()
+	return s, nil
+}
+
+// takeAll empties the restored queue, and visits the key of each item.
+func (s *schedule) takeAll(visit func(record.KeyGroup, []byte) error) error {
+	for !s.queue.Ready() {
+		if err := s.queue.Absorb(); err != nil {
+			return err
+		}
+	}
+
+	for s.queue.Next() != record.EndOfTime {
+		it, err := s.queue.Pop()
+		if err != nil {
+			return err
+		}
+		name, _ := it.Parts()
+		if err := visit(it.Group, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add makes k wait until k.next.
+func (s *schedule) add(k *Key) error {
+	defer s.arm()
+	delete(s.released, k)
+	return s.push(k)
+}
+
+func (s *schedule) push(k *Key) error { return s.queue.Push(k.next, k.group, k.name, nil, nil) }
+
+// next prefers a key whose pause has just ended, so that a key with many events does not delay it.
+func (s *schedule) next(find func([]byte) *Key) (*Key, error) {
+	defer s.arm()
+	for s.queue.Next() != record.EndOfTime && s.queue.Next() <= s.monitor.Now() {
+		it, err := s.queue.Pop()
+		if err != nil {
+			return nil, err
+		}
+		name, _ := it.Parts()
+		if k := find(name); k != nil && k.next == it.Time && !s.released[k] {
+			s.released[k] = true
+			return k, nil
+		}
+	}
+
+	if len(s.ready) == 0 {
+		return nil, nil
+	}
+	k := s.ready[0]
+	s.ready[0] = nil
+	s.ready = s.ready[1:]
+	return k, nil
+}
+
+func (s *schedule) resume(k *Key) {
+	if s.released[k] {
+		s.ready = append(s.ready, k)
+	}
+}
+
+// arm sets the timer for the first item of the queue.
+func (s *schedule) arm() {
+	next := s.queue.Next()
+	moved := s.monitor.Next.Swap(next) != next
+	if next == record.EndOfTime || !moved && s.armed.Load() {
+		return
+	}
+
+	s.armed.Store(true)
+	s.timer.Reset(time.Duration(min(next-s.monitor.Now(), maxSleep)) * time.Millisecond)
+}
+
+// flush stores an item for every held key.
+func (s *schedule) flush() error {
+	for k := range s.released {
+		if err := s.push(k); err != nil {
+			return err
+		}
+	}
+	return s.queue.Flush()
+}

@@ -1,0 +1,131 @@
+package call
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// While a key is held, the backlog has only copies of the key's first waiting events. Checkpoints
+// omit those copies, because the events stay in the state until their reply is applied.
+
+var errNeedsRetry = errors.New("the reply has the field retry, which requires key and retry in the operator, " +
+	"as in retry: {after: [1s, 1m]}")
+
+// release copies events whose pause is over to the backlogs, and returns the number of their keys.
+func (o *stateful) release(b *record.Batch) (keys int, err error) {
+	for ; o.held != nil && !o.dispatcher.Full(); keys++ {
+		k, err := o.held.Next()
+		if err != nil || k == nil {
+			return keys, err
+		}
+		if err := o.lend(k, b); err != nil {
+			return keys, err
+		}
+	}
+	return keys, nil
+}
+
+// lend copies the first events of k to the backlog. An event that has failed before goes alone.
+func (o *stateful) lend(k *retry.Key, b *record.Batch) error {
+	most := min(k.Len(), o.batch)
+	if k.Tries() > 0 {
+		most = 1
+	}
+
+	for ; k.Lent < most && !o.dispatcher.Full(); k.Lent++ {
+		r, err := o.held.Read(k, k.Lent)
+		if err != nil {
+			return err
+		}
+
+		var value []byte
+		if o.events.Converts() && !managed.IsWakeup(&r) {
+			if value, err = o.events.Value(b, &r); err != nil {
+				return o.refuse(k, &r, err)
+			}
+		}
+		o.enqueue(&r, value, record.EndOfTime).lent = true
+	}
+	return nil
+}
+
+// refuse applies on_error to a waiting record that has no JSON form, once it is the first of its key.
+func (o *stateful) refuse(k *retry.Key, r *record.Record, cause error) error {
+	if k.Lent > 0 {
+		return nil
+	}
+	if err := step.Refuse(o.ctx.Reject, r, cause); err != nil {
+		return err
+	}
+
+	k.Lent++
+	return o.pop(k, 1)
+}
+
+// pop removes the first n lent events of k from the state. k may be nil.
+func (o *stateful) pop(k *retry.Key, n int) error {
+	if k == nil {
+		return nil
+	}
+
+	for range n {
+		if err := o.held.Pop(k); err != nil {
+			return err
+		}
+	}
+	k.Lent -= n
+	if k.Lent == 0 {
+		o.held.Continue(k)
+	}
+	return nil
+}
+
+// applyRetry applies an outcome that asks for a retry.
+func (o *stateful) applyRetry(e *entry, outcome *service.Outcome) error {
+	if o.held == nil {
+		return errNeedsRetry
+	}
+
+	reason := cmp.Or(outcome.Retry.Error, "the service has asked for a retry")
+	if outcome.Retry.Of > 0 {
+		if err := o.applyHandled(e, outcome); err != nil {
+			return err
+		}
+	} else if cause := o.held.GiveUp(o.held.Find(e.first.record.Key), errors.New(reason)); cause != nil {
+		return o.applyHandled(e, &service.Outcome{Handled: 1, Rejections: []service.Rejection{{Error: cause.Error()}}})
+	}
+
+	k, err := o.held.Postpone(&e.first.record, e.timeOf(outcome.Retry.Of), reason)
+	if err != nil {
+		return err
+	}
+	return o.withdraw(k, &e.first.record)
+}
+
+// withdraw moves the unfinished items with the key of r from the backlog to k.
+func (o *stateful) withdraw(k *retry.Key, r *record.Record) error {
+	l := o.laneOf[r.Group]
+	l.request.scanned = len(l.backlog.items) // the sweep must reach all of them
+	k.Lent = 0
+
+	for _, it := range l.backlog.items {
+		if it.done || !bytes.Equal(it.record.Key, r.Key) {
+			continue
+		}
+		it.done = true
+		if it.lent {
+			continue
+		}
+		if err := o.held.Append(k, &it.record); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,157 @@
+package process
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
+	"github.com/weirstream/weir/topology/internal/runtime/retry"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// partEvents is the number of waiting events that are handled between two chances for a barrier.
+const partEvents = 4096
+
+var (
+	// errPostponed tells that the key of an event is now held for a retry.
+	errPostponed = errors.New("the event waits for a retry")
+	errFull      = errors.New("the events that wait for a retry have reached their limit; see retry.max_waiting")
+)
+
+// retrying is the operator with the option retry.
+type retrying struct {
+	*keyed.Operator
+	handler *handler
+}
+
+// ProcessPart implements topology.Parted. A full operator pauses its step, and the subtask does not
+// advance a paused step. So the tries that make room happen here.
+func (o *retrying) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
+	if o.handler.held.Full() {
+		rest, b.Records = b.Records, nil
+		if events, err := o.release(b); err != nil || events > 0 {
+			return rest, err
+		}
+		b.Records = rest
+	}
+	return o.Operator.ProcessPart(b, bytes)
+}
+
+// Advance implements verb.Timed.
+func (o *retrying) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
+	p, err := o.Operator.Advance(w, b)
+	if err != nil {
+		return p, err
+	}
+
+	// The timers that released events set count only from the next call on, so this comes first.
+	p.Watermark = o.handler.held.HoldBack(p.Watermark)
+	events, err := o.release(b)
+	p.Fired += events
+	p.More = p.More || events > 0
+	return p, err
+}
+
+// Barrier implements verb.Operator.
+func (o *retrying) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
+	if err := o.handler.held.Flush(); err != nil {
+		return false, err
+	}
+	return o.Operator.Barrier(n, b)
+}
+
+// release tries some events whose pause is over, and returns their number.
+func (o *retrying) release(b *record.Batch) (events int, err error) {
+	h := o.handler
+	err = o.Later(b, func(c *keyed.Call) error {
+		for ; events < partEvents && !c.Full() && !h.paused(); events++ {
+			k, err := h.held.Next()
+			if err != nil || k == nil {
+				return err
+			}
+			if err := h.tryNext(c, k); err != nil && !waits(err) {
+				return err
+			}
+			h.held.Continue(k)
+		}
+		return nil
+	})
+	return events, err
+}
+
+// waits reports whether err means that the event will be repeated.
+func waits(err error) bool { return errors.Is(err, errPostponed) || errors.Is(err, keyed.ErrPaused) }
+
+// tryNext handles the first waiting event of k, or a timer that fires before it.
+func (h *handler) tryNext(c *keyed.Call, k *retry.Key) error {
+	r, err := h.held.Read(k, 0)
+	if err != nil {
+		return err
+	}
+
+	timer, err := h.store.TimerBefore(c, &r)
+	switch {
+	case err != nil:
+	case timer.Name != "":
+		return h.tryTimer(c, k, timer)
+	case managed.IsWakeup(&r):
+		err = h.store.FinishWakeup(&r)
+	default:
+		err = h.tryRecord(c, k, &r)
+	}
+	if err != nil {
+		return err
+	}
+	return h.held.Pop(k)
+}
+
+func (h *handler) tryTimer(c *keyed.Call, k *retry.Key, timer managed.DueTimer) error {
+	c.ForTimer(c.Key, c.Group, timer.FiredAt, timer.Name)
+	if err := h.fire(c, k, timer.Name, timer.At); err != nil {
+		return err
+	}
+
+	h.held.Handled(k, timer.FiredAt)
+	return h.store.Save()
+}
+
+func (h *handler) tryRecord(c *keyed.Call, k *retry.Key, r *record.Record) error {
+	c.ForRecord(r, 0)
+	err := h.handleRecord(c, k, r)
+	if waits(err) {
+		return err
+	}
+
+	h.held.Handled(k, r.Due())
+	if err != nil {
+		return step.Refuse(h.ctx.Reject, r, err)
+	}
+	return nil
+}
+
+// postpone follows a try that has asked for another. It returns errPostponed unless that was the last.
+func (h *handler) postpone(c *keyed.Call, k *retry.Key, cause error) error {
+	if err := h.held.GiveUp(k, cause); err != nil {
+		return err
+	}
+
+	key := c.Blank()
+	if _, err := h.held.Postpone(&key, c.Time, cause.Error()); err != nil {
+		return err
+	}
+	return errPostponed
+}
+
+// admit returns nil if a new event of the key of c may be handled now. Otherwise the event must wait
+// behind those of its key (errPostponed), or in front of the operator (keyed.ErrPaused).
+func (h *handler) admit(c *keyed.Call) error {
+	switch {
+	case h.held.Full():
+		return h.pause(errFull)
+	case h.held.Find(c.Key) != nil:
+		return errPostponed
+	}
+	return nil
+}
