@@ -29,7 +29,7 @@ func tick(t *testing.T, id int, jobs ...*offline.Job) (now int) {
 }
 
 func TestStreamsThatShareAQuietTableAreIndependent(t *testing.T) {
-	eachSeed(t, 6, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
 		first, second := ratesOf("x", "live", "a.n = b.k"), ratesOf("y", "delayed", "a.n = b.k")
 		both, x, y := startShared(t, first+second, random), startShared(t, first, nil), startShared(t, second, nil)
 		tableLag := random.IntN(2) * hourBehind

@@ -108,7 +108,8 @@ func (c *composer) view(depth int) (name string) {
 func composeQuery(random *rand.Rand, topic string, leaves ...[]string) string {
 	c := composer{random: random, topic: topic, leaves: slices.Concat(leaves...)}
 	last := c.view(random.IntN(4))
-	return strings.Join(c.views, "") + insertInto(topic, "SELECT k, n FROM "+last)
+	columns := c.pick("k, n", "4 * n + k, n") // the compiler cannot tell that the second key is unique
+	return strings.Join(c.views, "") + insertInto(topic, "SELECT "+columns+" FROM "+last)
 }
 
 func insertInto(topic, query string) string {
@@ -186,14 +187,14 @@ func wantSameRows(t *testing.T, job, reference *offline.Job, topic string, momen
 	}
 }
 
-func eachSeed(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
+func withSeeds(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
 	for seed := range testrun.Number(t, "SEEDS", quick) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { run(t, rand.New(rand.NewPCG(seed, 0))) })
 	}
 }
 
 func TestQueriesOfOneJobAreIndependent(t *testing.T) {
-	eachSeed(t, 10, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		first := composeQuery(random, "x", formsOnArrival, formsOnArrival, formsInTime, formsWithVersions)
 		second := composeQuery(random, "y", formsOnArrival[:4], formsInTime, formsWithVersions)
 		t.Log(first + second)
@@ -231,7 +232,7 @@ func readsVersionedBy(query, other string) bool {
 }
 
 func TestAQueryContinuesWhileOthersComeAndGo(t *testing.T) {
-	eachSeed(t, 10, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		kept := composeQuery(random, "x", formsOnArrival)
 		other := composeQuery(random, "y", formsInTime)
 		t.Log(kept + other)
@@ -271,7 +272,7 @@ func removeQuery(t *testing.T, job *offline.Job, topic string, o offline.Options
 func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 	always := strings.ReplaceAll(sharedInputs, "'topic' =", "'weir.time.order' = 'always', 'topic' =")
 
-	eachSeed(t, 10, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		queries := composeQuery(random, "x", formsOnArrival) + composeQuery(random, "y", formsInTime, formsWithVersions)
 		t.Log(queries)
 		onDemand := sharedOptions(t, queries, random)

@@ -29,6 +29,15 @@ type Pace struct {
 // versions ignore it when they compare operators.
 const OnArrivalSuffix = ", on arrival"
 
+// TimeNeutral is a verb.State whose entries may mean the same with and without event time.
+type TimeNeutral interface {
+	// HasEventTime reports whether the state is that of an input with event time.
+	HasEventTime() bool
+	// WithEventTime describes the same entries for an input with or without event time. It returns
+	// nil if results depend on the stored times.
+	WithEventTime(timed bool) verb.State
+}
+
 // AnyOrder reports whether the verb asks for no order, and has the same final rows in any.
 func (o *OperatorNode) AnyOrder() bool {
 	c := &o.Compiled
@@ -39,7 +48,8 @@ func (o *OperatorNode) AnyOrder() bool {
 	case c.TwoInputs != nil:
 		return o.Op == logical.Join && c.MakesTable && !c.TwoInputs.ByPair
 	case o.Op == logical.Extension:
-		return o.Merger() != nil
+		_, neutral := c.State.(TimeNeutral)
+		return neutral && c.MakesTable
 	}
 	return o.In.Table || o.Op == logical.TopN && !o.expires()
 }

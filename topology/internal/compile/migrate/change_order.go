@@ -6,25 +6,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // A source gains event time with its first window, and loses it with its last one. The other readers
 // of the source keep their state through that, if they take their records on arrival.
 
-// timeNeutral is a verb.State whose entries may mean the same with and without event time.
-type timeNeutral interface {
-	// HasEventTime reports whether the state is that of an input with event time.
-	HasEventTime() bool
-	// WithEventTime describes the same entries for an input with or without event time. It returns
-	// nil if results depend on the stored times.
-	WithEventTime(timed bool) verb.State
-}
-
 // matchEventTime accepts that the input has gained or lost event time, if the operator ignores it.
 func (s *stateChange) matchEventTime() {
-	stored, wasNeutral := s.stored.(timeNeutral)
-	state, isNeutral := s.state.(timeNeutral)
+	stored, wasNeutral := s.stored.(dag.TimeNeutral)
+	state, isNeutral := s.state.(dag.TimeNeutral)
 	if !wasNeutral || !isNeutral || stored.HasEventTime() == state.HasEventTime() {
 		return
 	}

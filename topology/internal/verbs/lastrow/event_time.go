@@ -1,0 +1,13 @@
+package lastrow
+
+import "github.com/weirstream/weir/topology/verb"
+
+// HasEventTime reports whether the state is that of an input with event time.
+func (s *State) HasEventTime() bool { return s.Timed }
+
+// WithEventTime describes the same entries for an input with or without event time.
+func (s *State) WithEventTime(timed bool) verb.State {
+	other := *s
+	other.Timed = timed
+	return &other
+}
