@@ -32,7 +32,7 @@ func TestTestCommand(t *testing.T) {
 
 	change("views: 2", "views: 3")
 	check(exitFine, "1 of 1 test passed", "--run=JSON", "--update")
-	check(exitFailed, file+":14: counts: expected 2 records", "--junit", junit)
+	check(exitFailed, file+":13: counts: expected 1 record", "--junit", junit)
 	if text, err := os.ReadFile(junit); !strings.Contains(string(text), `<testsuites tests="2" failures="1" errors="0">`) {
 		t.Errorf("JUnit report: %s, error %v", text, err)
 	}
