@@ -137,6 +137,8 @@ type Compiled struct {
 
 	// Time tells how an operator with state uses event time.
 	Time TimeUse
+	// Retimes is set if the operator gives records another event time. It must implement [Timed].
+	Retimes *Retiming
 	// Arrival declares that the operator processes an input with event time as it arrives, so that its
 	// results depend on timing. Weir then buffers nothing for InOrder and InOrderWithExpiry.
 	Arrival bool

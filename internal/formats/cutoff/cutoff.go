@@ -57,3 +57,16 @@ func (c Cutoff) Through(d Delayer) Cutoff {
 	}
 	return c
 }
+
+// Moved returns the cutoff of records whose times have moved by up to the given milliseconds.
+func (c Cutoff) Moved(earlier, later int64) Cutoff {
+	if c.Beyond != None().Beyond {
+		c.Beyond -= earlier
+	}
+	return c.Through(delay(later))
+}
+
+type delay int64
+
+// LastResult implements Delayer.
+func (d delay) LastResult(t int64) int64 { return t + int64(d) }

@@ -31,6 +31,8 @@ type binder struct {
 	zone   sessionZone
 	// around has the columns of the queries that enclose the current subquery.
 	around []*scope
+	// missingBounds counts the errors that a copy of each record for each window would avoid.
+	missingBounds int
 }
 
 func (b *binder) fail(at syntax.Pos, format string, args ...any) *Expr {

@@ -19,6 +19,8 @@ type input struct {
 	times []Column
 	// where is WHERE without the limit of a ROW_NUMBER.
 	where *syntax.Expr
+	// condition is the WHERE of the views between a pending window and the query, or nil.
+	condition *Expr
 	// ttl is the longer TTL of the sides of a regular join, or empty.
 	ttl string
 }
@@ -35,6 +37,8 @@ type fromContext struct {
 // input returns nil after an error.
 func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 	switch {
+	case c.checked[f] != nil && q.joined && c.checked[f].window.onlyGroups():
+		c.refuseUngrouped(c.checked[f].window.call.Pos, c.checked[f].window)
 	case c.checked[f] != nil:
 		in = c.checked.open(f, q.where)
 	case f.Unnest != nil:
@@ -60,10 +64,16 @@ func (c *checker) single(q fromContext, f *syntax.From) *input {
 	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
 		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)
 	}
+	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
+	if r != nil && r.pending != nil && !q.joined && f.Window == nil {
+		in := r.resume(alias)
+		in.names, in.where = c.aliased(f, in.names.columns), where
+		return in
+	}
 	if r = c.complete(r); r == nil {
 		return nil
 	}
-	in := &input{Relation: r, names: newScope("", r.Columns), alias: cmp.Or(f.Alias.Text, f.Table.Text, "subquery")}
+	in := &input{Relation: r, names: newScope("", r.Columns), alias: alias}
 	if f.Window != nil {
 		if in = c.windowed(q, f.Window, in); in == nil {
 			return nil
@@ -82,7 +92,7 @@ func (c *checker) relation(name string, f *syntax.From) *Relation {
 	case f.Query != nil:
 		return c.limited(c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
 	}
-	return c.lookup(f.Table)
+	return inWantedForm(c, c.lookup(f.Table))
 }
 
 // aliased returns columns under the names that f gives them.
@@ -116,7 +126,9 @@ func (c *checker) union(name, op string, branches []*syntax.Select) *Relation {
 	}
 	r.Timed = r.Union[0].Timed
 	for i := range r.Union[0].Columns {
-		r.Columns = append(r.Columns, c.align(r.Union, i))
+		column := c.align(r.Union, i)
+		column.timing = unionTiming(r.Union, r.Columns)
+		r.Columns = append(r.Columns, column)
 	}
 	return r
 }
@@ -124,7 +136,7 @@ func (c *checker) union(name, op string, branches []*syntax.Select) *Relation {
 // align gives column i of all branches one field and one type, and returns the column of the union.
 func (c *checker) align(branches []*Relation, i int) Column {
 	first := branches[0].Columns[i]
-	merged, t := Column{Name: first.Name, read: invalid(), timing: exactly(0), isProcTime: true}, first.Value.Type
+	merged, t := Column{Name: first.Name, read: invalid(), isProcTime: true}, first.Value.Type
 	for _, b := range branches {
 		value := b.Columns[i].Value
 		if value.has(hasError) {
@@ -145,9 +157,7 @@ func (c *checker) align(branches []*Relation, i int) Column {
 		}
 		column.Field, column.Value = first.Field, c.zone.cast(column.Value, t)
 		merged.repeats = merged.repeats || column.repeats
-		if merged.isProcTime = merged.isProcTime && column.isProcTime; !column.timing.isTime() {
-			merged.timing = timing{}
-		}
+		merged.isProcTime = merged.isProcTime && column.isProcTime
 		all.weight += column.Value.weight
 	}
 	merged.read = stored(all, Field, first.Field)

@@ -55,6 +55,8 @@ type grouping struct {
 	aggregates map[string]Aggregate
 	// broken is true if a key has an error.
 	broken bool
+	// filter is a condition that applies to all aggregates, or nil.
+	filter *Expr
 }
 
 // group gives r a Group with the given keys, and completes r.
@@ -62,15 +64,25 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	c.requireOldRows(r.Pos, in.Facts, "GROUP BY or DISTINCT")
 	g := grouping{checker: c, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{}}
 	var available []Column
+	var closing *closingKey
 	if in.window.groups(keys) {
 		group.Window, available = in.window, g.windowColumns(in.window)
+		g.enterWindow(r.Query, in, keys, &group)
+	} else if key := findClosingKey(in, keys, group.sets); key != nil && c.forms.take() {
+		closing = key
+		closing.close(&group)
 	}
+	r.Query.Where = c.withoutHop(r.Query.Where)
+
 	if in.Updating || group.Window != nil { // the input or the window bounds the state
 		group.TTL = connector.Forever
 	}
 	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed}
 	r.branches, r.loadable = in.branches, in.loadable
 	group.Key, r.Key = g.key(r, keys)
+	if closing != nil {
+		closing.describe(r.Key, group.Key.Args, group.sets)
+	}
 	if w := group.Window; w != nil && w.Gap > 0 && in.names.bound == nil {
 		c.requirePartition(group.Key, w)
 	}
@@ -87,20 +99,24 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	if group.sets != nil {
 		group.sets.copyRows(r, &group)
 	}
-	group.saveInputKey()
+	group.saveInputs()
 	r.Query.Group = &group
 	c.project(r, append(available, r.Key...))
 }
 
-// saveInputKey sets Inputs if an aggregate reads the key of its input record. The operator replaces
-// that key by the key of the group before it computes the arguments.
-func (g *Group) saveInputKey() {
-	if !slices.ContainsFunc(g.Aggregates, func(a Aggregate) bool { return a.Argument != nil && readsKey(a.Argument) }) {
+// saveInputs sets Inputs if an aggregate reads the key of its input record. The operator replaces
+// that key by the key of the group before it computes the arguments. Retime does so with the timestamp.
+func (g *Group) saveInputs() {
+	needsKey := func(a Aggregate) bool { return a.Argument != nil && readsKey(a.Argument) }
+	if g.Retime == nil && !slices.ContainsFunc(g.Aggregates, needsKey) {
 		return
 	}
 	input := func(field string, e *Expr) *Expr {
 		g.Inputs = append(g.Inputs, Column{Field: field, Value: e})
 		return stored(e, Field, field)
+	}
+	if g.Retime != nil {
+		g.Retime.From = input("time$$", g.Retime.From)
 	}
 	var parts []*Expr
 	for i, part := range g.Key.Args {
@@ -197,6 +213,9 @@ func (g *grouping) aggregate(field string, e *Expr) *Expr {
 		return g.groupingBit(e)
 	}
 	arg := g.withoutHop(e.Args[0])
+	if g.filter != nil {
+		arg = g.apply(e.Pos, "CASE", g.filter, arg, null())
+	}
 	if g.overTable && e.Name == "collect" {
 		return g.fail(e.Pos, "rows that change have no order; add one, as in ARRAY_AGG(x ORDER BY id)")
 	}

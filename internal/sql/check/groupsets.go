@@ -157,6 +157,9 @@ func (g *groupingSets) copyRows(r *Relation, group *Group) {
 			group.Aggregates[i].Argument = carry(a.Argument)
 		}
 	}
+	if group.Retime != nil {
+		group.Retime.From = carry(group.Retime.From)
+	}
 	if rows.Columns = sortedByField(rows.Columns); rows.Columns == nil {
 		carry(intLiteral(1))
 	}

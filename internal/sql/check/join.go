@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -48,6 +47,8 @@ type Join struct {
 	equal []comparison
 	// readIf has conditions on the left side. The value of a subquery is read only if they all hold.
 	readIf []*Expr
+	// infers lets inferred timings bound the join.
+	infers bool
 }
 
 // join checks a join. It returns nil after an error.
@@ -109,7 +110,15 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 	if c.joinKind(j, def, left.names); len(c.Errors) > earlier || c.exhausted() {
 		return nil
 	}
-	if !c.match(j, def.Pos, on, sync.OnceValue(func() []*Expr { return c.borrowed(q, names) })) {
+	if j.Kind == AsOf && !timingOf(c.bind(left.names, def.Right.AsOf), left.names.columns).isTime() {
+		on = append(on, j.Left.lookUpAt(&c.binder, def.Right.AsOf)...)
+	}
+
+	where := sync.OnceValue(func() []*Expr { return c.borrowed(q, names) })
+	if j.needsInferredBounds(on, where) { // without a TTL, no job can run the regular join
+		j.infers = c.forms.take() || c.script.Session.TTL == "" && ttlEntries(q.hints) == nil
+	}
+	if !c.match(j, def.Pos, on, where) {
 		return nil
 	}
 	if j.Kind == Regular {
@@ -122,7 +131,7 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 		return nil
 	}
 	times := c.eventTimes(j, def.Pos)
-	j.retime()
+	j.describeResults()
 	if _, names = c.using(def, written); j.Filters() {
 		names = scopeOf(j.Left.columns)
 	}
@@ -193,7 +202,7 @@ func (c *checker) temporal(j *Join, at *Expr, left []Column) {
 			c.Unsupported(at.Pos, clause+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
 				"name a table with a PRIMARY KEY, which is loaded before the first lookup")
 		}
-	case !timingOf(at, left).isTime():
+	case !timingOf(at, left).known:
 		c.Errorf(at.Pos, "expected PROCTIME(), or the column of the left side that has its WATERMARK")
 	case !table.versioned:
 		c.Errorf(at.Pos, "%s has no versions; use a table with a PRIMARY KEY and a WATERMARK, "+
@@ -240,8 +249,8 @@ func (c *checker) eventTimes(j *Join, at syntax.Pos) (times []Column) {
 	}
 }
 
-// retime makes the columns of both sides describe the results of the join.
-func (j *Join) retime() {
+// describeResults makes the columns of both sides describe the results of the join.
+func (j *Join) describeResults() {
 	if j.Kind == Regular {
 		return
 	}
@@ -249,19 +258,27 @@ func (j *Join) retime() {
 		j.Right.columns[i].fromKey = nil
 	}
 	if j.Kind == Interval {
-		j.Left.delay(j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
-		j.Right.delay(j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
+		j.delay(j.Left, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
+		j.delay(j.Right, j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
 	}
 }
 
 // delay adds the time from a record to its results. A pair has the later of its two event times. If
 // the side is preserved, a record with a null key has its result at once.
-func (s *Side) delay(other Span, preserved, nullable bool) {
+func (j *Join) delay(s *Side, other Span, preserved, nullable bool) {
 	for i := range s.columns {
 		t := &s.columns[i].timing
 		if t.lag.Upper += max(other.Upper, 0); !preserved {
 			t.lag.Lower += max(other.Lower, 0)
 		}
-		t.nullable = cmp.Or(t.nullable, nullable)
+		if !nullable {
+			continue
+		}
+
+		t.absent = absence{}
+		if preserved && !t.nullable {
+			t.absent = absence{j, s}
+		}
+		t.nullable = true
 	}
 }

@@ -184,6 +184,23 @@ func (j *Join) byKey(conditions []*Expr) *matching {
 	return m
 }
 
+// needsInferredBounds reports whether j is an interval join only by its inferred timings.
+func (j *Join) needsInferredBounds(on []*Expr, where func() []*Expr) bool {
+	trial := *j
+	if j.Kind != Interval || trial.byTime(on) != nil {
+		return false
+	}
+	if j.Type == syntax.Inner {
+		on = slices.Concat(on, where())
+	}
+	if trial.byTime(on) != nil {
+		return false
+	}
+
+	trial.infers = true
+	return trial.byTime(on) != nil
+}
+
 // byTime also sets j.Between.
 func (j *Join) byTime(conditions []*Expr) *matching {
 	m := &matching{}
@@ -196,7 +213,7 @@ func (j *Join) byTime(conditions []*Expr) *matching {
 		if c.op != "=" || !left.pairsWindows(right) {
 			left, right = left.byValue(), right.byValue()
 		}
-		if left.known && right.known {
+		if left.known && right.known && (j.infers || !left.inferred && !right.inferred) {
 			j.Between.narrow(c.op, Span{right.lag.Lower - left.lag.Upper, right.lag.Upper - left.lag.Lower})
 		}
 		if left.isExact() && right.isExact() {

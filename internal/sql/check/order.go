@@ -108,6 +108,10 @@ func (c *checker) limited(r *Relation) *Relation {
 
 // complete is limited for a reader that has no WHERE.
 func (c *checker) complete(r *Relation) *Relation {
+	if r != nil && r.pending != nil {
+		c.refuseUngrouped(r.Pos, r.pending.window)
+		return nil
+	}
 	if r = c.limited(r); r != nil && r.numbering != nil {
 		if all := withoutLimit(c, r); all != nil {
 			return all

@@ -25,6 +25,13 @@ type Over struct {
 	Calls []OverCall
 	// TTL is as in Group.
 	TTL string
+	// Retime is nil if the order is that of arrival, or of the event time of Input.
+	Retime *Retime
+
+	// time is the index of the order among the columns of the query.
+	time int
+	// moves is true if that column has no fixed distance from the event time of the query's input.
+	moves bool
 }
 
 // OverCall is a field of the verb over.
@@ -48,11 +55,13 @@ func (o *Over) stage() int {
 		return leadStage
 	case o.OnArrival:
 		return arrivalStage
+	case o.moves:
+		return otherTimeStage
 	}
 	return timeStage
 }
 
-const arrivalStage, timeStage, leadStage = 0, 1, 2
+const arrivalStage, timeStage, otherTimeStage, leadStage = 0, 1, 2, 3
 
 // overPlanner divides a query into its steps up to HAVING, a chain of Overs, and its SELECT list.
 type overPlanner struct {
@@ -115,7 +124,7 @@ func planOver(c *checker, whole *Relation, ttl string) *Relation {
 			}
 		})
 	}
-	last := p.chain(&inputs, ttl)
+	last := p.chain(&inputs, r.Columns, ttl)
 	r.Query = &Query{Input: last}
 	for i := range r.Columns {
 		column := &r.Columns[i]
@@ -194,13 +203,13 @@ func (p *overPlanner) add(e *Expr, column Column) *Expr {
 	if call.Argument, call.Default = args[0], args[2]; args[1] != nil {
 		call.Offset = args[1].Name
 	}
-	o := p.overFor(e, p.whole.Columns[i].isProcTime)
+	o := p.overFor(e, i)
 	o.Calls = append(o.Calls, call)
 	return call.read
 }
 
-// ordersStream reports whether the column is PROCTIME(), or at a fixed distance from the event time.
-func (c Column) ordersStream() bool { return c.isProcTime || c.timing.isExact() }
+// ordersStream reports whether the column is PROCTIME(), or at a bounded distance from the event time.
+func (c Column) ordersStream() bool { return c.isProcTime || c.timing.known }
 
 func (c Column) isOtherTime() bool { return c.Value.Type.IsTimestamp() && !c.ordersStream() }
 
@@ -208,10 +217,11 @@ func (c Column) isOtherTime() bool { return c.Value.Type.IsTimestamp() && !c.ord
 var roleField = regexp.MustCompile(`^[A-Za-z_]\w{0,23}$`)
 
 // overFor returns the Over of a call. Its role depends on no other call, so that it survives edits.
-func (p *overPlanner) overFor(e *Expr, onArrival bool) *Over {
+func (p *overPlanner) overFor(e *Expr, time int) *Over {
 	const mostNamed = 3
+	by := p.whole.Columns[time]
 	key, role := p.apply(e.Pos, "ROW", keyParts(p.rewriteAll(e.Args[overPartition].Args))...), "over"
-	if onArrival {
+	if by.isProcTime {
 		role = "arrivals"
 	}
 	for i, part := range key.Args {
@@ -221,14 +231,19 @@ func (p *overPlanner) overFor(e *Expr, onArrival bool) *Over {
 		}
 		role += "-" + part.Name
 	}
+
+	moves := !by.isProcTime && !by.timing.isFixed()
+	if moves {
+		role += "-by-" + shortHash(by.Value.Text)
+	}
 	if p.overs[role] == nil {
-		p.overs[role] = &Over{Role: role, Key: key, OnArrival: onArrival}
+		p.overs[role] = &Over{Role: role, Key: key, OnArrival: by.isProcTime, time: time, moves: moves}
 	}
 	return p.overs[role]
 }
 
-// chain connects the Overs behind in, and returns the last.
-func (p *overPlanner) chain(in *Relation, ttl string) *Relation {
+// chain connects the Overs behind in, and returns the last. It updates the timings of results.
+func (p *overPlanner) chain(in *Relation, results []Column, ttl string) *Relation {
 	byStage := func(a, b *Over) int { return cmp.Or(a.stage()-b.stage(), strings.Compare(a.Role, b.Role)) }
 	for _, o := range slices.SortedFunc(maps.Values(p.overs), byStage) {
 		at := o.Calls[0].Pos
@@ -241,6 +256,10 @@ func (p *overPlanner) chain(in *Relation, ttl string) *Relation {
 			p.Unsupported(at, "LEAD over two different partitions", "write one query for each")
 		}
 		o.Input, o.TTL = in, ttl
+		if by := results[o.time]; !o.OnArrival && !by.timing.isFixed() {
+			o.Retime = retimeColumns(results, by.read, by.timing)
+			o.Retime.From = p.rewrite(by.Value)
+		}
 		r := &Relation{Name: in.Name, Previously: in.Previously, Pos: at, Facts: in.Facts, Over: o}
 		for _, column := range in.Columns {
 			r.Columns = append(r.Columns, Column{Field: column.Field, Value: p.place(at, column.read), read: column.read})

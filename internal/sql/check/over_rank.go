@@ -30,7 +30,8 @@ func countsByTime(c *checker, names *scope, s *syntax.Select, e *syntax.Expr) bo
 	time := trial.bind(names, e.Over.By[0].Expr)
 	c.weight += trial.weight
 	_, bound := windowCall(e.Over.By[0].Expr)
-	return bound != "" || timingOf(time, names.columns).known || isProcTime(time, names.columns)
+	t := timingOf(time, names.columns)
+	return bound != "" || t.known && (!t.inferred || c.forms.take()) || isProcTime(time, names.columns)
 }
 
 // withoutLimit returns all rows of a numbered relation, or nil if its order is not that of time.

@@ -47,11 +47,17 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 		return nil
 	}
 	c.where(r, in.names, in.where, "WHERE")
+	if in.condition != nil {
+		r.Query.Where = allTrue(&c.binder, append(operandsOfAnd(in.condition), operandsOfAnd(r.Query.Where)...))
+	}
 	selected := len(r.Columns)
 	n := c.numbering(r, *in.names, s)
 	compute := (*checker).compute
 	if slices.ContainsFunc(r.Columns, usesOver) {
 		compute = computeOver
+	} else if in.window.onlyGroups() && n == nil && !s.Distinct && !aggregatesRows(r, s) {
+		r.pending = in
+		return r
 	}
 	if r = compute(c, r, in, s, Group{Pos: s.Pos, TTL: ttl}); n == nil {
 		return r
@@ -63,15 +69,14 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 // where gives r a condition, unless e is nil.
 func (c *checker) where(r *Relation, names *scope, e *syntax.Expr, clause string) {
 	if e != nil {
-		r.Query.Where = c.withoutHop(c.perRow(c.condition(names, e, clause), clause))
+		r.Query.Where = c.perRow(c.condition(names, e, clause), clause)
 		c.requireOldRows(e.Pos, r.Query.Input.Facts, clause)
 	}
 }
 
 // compute checks GROUP BY, HAVING and DISTINCT, and returns the relation with the final columns.
 func (c *checker) compute(r *Relation, in *input, s *syntax.Select, group Group) *Relation {
-	aggregates := s.Grouped || s.Having != nil ||
-		slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Value.has(hasAggregate) })
+	aggregates, missing := aggregatesRows(r, s), c.missingBounds
 	switch {
 	case aggregates:
 		c.groupBy(r, in, s, group)
@@ -81,10 +86,18 @@ func (c *checker) compute(r *Relation, in *input, s *syntax.Select, group Group)
 		c.project(r, slices.Concat(in.names.columns, in.times))
 	}
 	c.requireWindowGroup(r, in.window)
+	if c.missingBounds > missing && in.window != nil {
+		c.forms.expanded[in.window.call] = true
+	}
 	if aggregates && s.Distinct {
 		return c.distinctOf(r, group)
 	}
 	return r
+}
+
+func aggregatesRows(r *Relation, s *syntax.Select) bool {
+	return s.Grouped || s.Having != nil ||
+		slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Value.has(hasAggregate) })
 }
 
 func valuesOf(columns []Column) (values []*Expr) {

@@ -41,6 +41,8 @@ type Rank struct {
 	// Until is set with a Window if a record may precede the last slide of its window. It computes
 	// the time at which the partition closes.
 	Until *Expr
+	// Retime is set for a first row by another time than the event time.
+	Retime *Retime
 	// Ties is "rank" or "dense_rank" for those functions. PlaceField then has their result.
 	Ties string
 	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
@@ -95,7 +97,9 @@ func (c *checker) rank(numbered *Relation, limit int) *Relation {
 	if k.Kind != First {
 		r.readFromList()
 	}
-	n.ranks[limit] = r
+	if len(c.Errors) == 0 { // a second check of the statement must find the errors again
+		n.ranks[limit] = r
+	}
 	return r
 }
 
@@ -143,7 +147,7 @@ func (c *checker) rankKind(r *Relation, n *numbering) {
 		k.By = append(k.By, Term{column.read, key.Descending})
 	}
 	for _, i := range n.partition {
-		if t := columns[i].timing; t.window != nil && !t.nullable {
+		if t := columns[i].timing; t.window != nil && !t.nullable && (!t.inferred || c.forms.take()) {
 			r.closeWith(t)
 			k.Until = t.deadline(columns[i].read)
 			break
@@ -159,6 +163,10 @@ func (c *checker) rankByTime(r *Relation, n *numbering) {
 	k, last := r.Rank, len(n.by)-1
 	by, descending := n.candidates.Columns[n.by[last]], n.By[last].Descending
 	deduplicates := k.Limit == 1 && last == 0 && n.number >= 0 && (by.timing.isTime() || by.isProcTime)
+	if k.Limit == 1 && k.Window == nil && n.startsByOtherTime() && c.forms.take() {
+		k.Retime = retimeColumns(r.Columns, by.read, by.timing)
+		deduplicates = true
+	}
 	if deduplicates && k.Window == nil {
 		c.deduplicate(r, by, descending)
 	} else if descending && (deduplicates || by.isProcTime) {
@@ -177,16 +185,22 @@ func (r *Relation) closeWith(bound timing) {
 		if t := &r.Columns[i].timing; t.window == w && exact {
 			t.lag = exactly(last - t.fromEnd).lag
 		} else {
-			*t = timing{}
+			*t = t.heldFor(bound.longestWait())
 		}
 	}
 }
 
 // deadline returns Rank.Until for a bound with this timing, or nil if the windows of closeWith suffice.
 func (t timing) deadline(bound *Expr) *Expr {
-	switch w, afterEnd := t.window, t.fromEnd+t.lag.Upper+1; {
-	case t.lag.width() < w.Every && (w.Zone == "" || afterEnd == 0):
+	if w := t.window; t.lag.width() < w.Every && (w.Zone == "" || t.fromEnd+t.lag.Upper+1 == 0) {
 		return nil
+	}
+	return t.end(bound)
+}
+
+// end computes the time that follows the last record with the same value of a column with this timing.
+func (t timing) end(bound *Expr) *Expr {
+	switch w, afterEnd := t.window, t.fromEnd+t.lag.Upper+1; {
 	case t.local == nil:
 		return later(bound, t.lag.Upper+1)
 	case w.Zone == "":

@@ -15,6 +15,8 @@ import (
 type Recognize struct {
 	// Input has a Query with the columns that the clause reads.
 	Input *Relation
+	// Retime is nil if the rows are in the order of their event time.
+	Retime *Retime
 	// Key is a ROW of the partition. ThenBy orders the rows of one time.
 	Key     *Expr
 	ThenBy  []Term
@@ -122,7 +124,10 @@ func (m *recognition) orderRows() bool {
 		}
 		m.result.ThenBy = append(m.result.ThenBy, Term{value, key.Descending})
 	}
-	return m.requireEventTime(m.time, &input{names: m.names})
+
+	t := m.boundedTime(m.time, m.names.columns)
+	m.result.Retime = retimeColumns(m.names.columns, m.time, t)
+	return t.known
 }
 
 // partition sets the key, and returns its columns.
@@ -227,10 +232,7 @@ func (m *recognition) measures(columns []Column) []Column {
 			m.Errorf(item.Alias.Pos, "the result has a column %s already; choose another name", item.Alias.Text)
 		}
 		value := m.storable(m.bind(names, item.Expr))
-		column := Column{Name: item.Alias.Text, Value: value, read: value}
-		if value.Op == Part { // MATCH_ROWTIME
-			column.timing = exactly(0)
-		}
+		column := Column{Name: item.Alias.Text, Value: value, read: value, timing: m.measureTiming(value)}
 		columns = append(columns, column)
 	}
 	if len(names.values) == 0 { // the verb needs a field

@@ -30,6 +30,8 @@ type Relation struct {
 
 	// numbering is set in place of all those while the relation waits for its limit.
 	numbering *numbering
+	// pending is the input of a Query whose window waits for GROUP BY; see window_pending.go.
+	pending *input
 	// untimed is the second source of a table; see checker.current.
 	untimed *Relation
 	// retimed is the result of byKafkaTime.
@@ -154,6 +156,8 @@ type Group struct {
 	Aggregates []Aggregate
 	// Window is nil for a group that never closes.
 	Window *Window
+	// Retime is nil if Window goes by the event time of the input. It follows Inputs.
+	Retime *Retime
 	// Global is true without GROUP BY, where an empty input has a result.
 	Global bool
 	// Total is set if an empty grouping set makes the group Global.

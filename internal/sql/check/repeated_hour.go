@@ -41,7 +41,7 @@ func checkRepeatedHour(b *binder, at syntax.Pos, t *Table, assigned []Column) {
 		case c.repeats:
 			repeats = true
 			if clocks := c.timing.local; clocks != nil && c.timing.lag.width() == 0 && clocks.keepChanging() {
-				certain = true
+				certain = certain || !c.timing.inferred
 			}
 		case c.Value.Type.Kind == types.TimestampLTZ && t.columns[i].Type.Kind == types.TimestampLTZ:
 			if instant = true; c.timing.known {

@@ -40,6 +40,7 @@ type checker struct {
 	// runsOnce is true with final and without EXPLAIN, where no state outlives the query.
 	runsOnce bool
 
+	forms         streamForms
 	checked       checkedInputs
 	derivedTables int
 	// joinHints has the entries of STATE_TTL that a regular join has used.
@@ -65,6 +66,7 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 		c.inputs.Catalog = *catalog
 	}
 	c.checked, c.joinHints, c.runsOnce = checkedInputs{}, map[syntax.Pos]bool{}, final
+	c.forms = streamForms{views: map[*Relation]*declaredView{}, expanded: map[*syntax.Window]bool{}}
 	var settings []syntax.Option
 	undeclared := slices.Clone(c.inputs.Files)
 	for _, s := range statements {
@@ -108,16 +110,18 @@ func (c *checker) statement(statement syntax.Statement) {
 		}
 	case *syntax.View:
 		if c.isNew(s.Name, s.IfNotExists) {
-			c.declare(s.Name, c.view(s.Name.Text, s))
+			declareView(c, s)
 		}
 	case *syntax.Insert:
 		c.addInsert(s)
 	case *syntax.Select:
-		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{c.result(s, c.final)}, s.Pos, false
+		out, _ := inEitherForm(c, func() *Output { return c.result(s, c.final) })
+		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{out}, s.Pos, false
 	case *syntax.Explain:
 		c.script.Last, c.script.LastPos, c.script.Explain = nil, s.Pos, true
 		for _, explained := range s.Statements {
-			c.script.Last = append(c.script.Last, c.output(explained))
+			out, _ := inEitherForm(c, func() *Output { return c.output(explained) })
+			c.script.Last = append(c.script.Last, out)
 		}
 	}
 }

@@ -18,6 +18,8 @@ type Side struct {
 	Key *Expr
 	// TTL is as in Group, for a side of a regular join.
 	TTL string
+	// Retime is nil unless a temporal join reads its table at another time than the event time.
+	Retime *Retime
 
 	alias string
 	// columns read the carried fields, and carried has those that an expression has named.
@@ -56,6 +58,7 @@ var plainField = regexp.MustCompile(`^\w{1,100}$`)
 func newSide(in *input, prefix string, at syntax.Pos) *Side {
 	s := &Side{Input: in.Relation, alias: in.alias, carried: map[string]Column{}, fields: fieldSet{}}
 	windows := map[*Window]*Window{}
+	joins := map[*Join]*Join{}
 	for _, original := range in.names.columns {
 		column, name := original, cmp.Or(original.carriedAs, original.Name)
 		if !plainField.MatchString(name) {
@@ -74,6 +77,10 @@ func newSide(in *input, prefix string, at syntax.Pos) *Side {
 			own := *w
 			windows[w] = cmp.Or(windows[w], &own)
 			column.timing.window = windows[w]
+		}
+		if j := column.timing.absent.join; j != nil { // and they may be different results of one full join
+			joins[j] = cmp.Or(joins[j], new(Join))
+			column.timing.absent.join = joins[j]
 		}
 		s.columns = append(s.columns, column)
 	}

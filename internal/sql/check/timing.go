@@ -28,6 +28,11 @@ type timing struct {
 	lag Span
 	// nullable is true on the side of an outer join that may be absent.
 	nullable bool
+	// absent is set if the column is null only where a full join lacks its side.
+	absent absence
+	// inferred is true for the weaker bounds that follow from a union, a choice among times, a pattern
+	// or a top-N. They must not change the first form of a step; see streams.go.
+	inferred bool
 	// window is set if the column is the end of a fixed window plus fromEnd.
 	window  *Window
 	fromEnd int64
@@ -36,20 +41,32 @@ type timing struct {
 	local *zoneClocks
 }
 
+// absence is a side of a full join.
+type absence struct {
+	join *Join
+	side *Side
+}
+
 // exactly returns the timing of a column that is lag before the event time.
 func exactly(lag int64) timing { return timing{known: true, lag: Span{lag, lag}} }
 
-func (t timing) isExact() bool { return t.known && !t.nullable && t.local == nil && t.lag.width() == 0 }
+// isFixed reports whether the column is always at the same distance from the event time.
+func (t timing) isFixed() bool { return t.known && !t.nullable && t.local == nil && t.lag.width() == 0 }
+
+func (t timing) isExact() bool { return t.isFixed() && !t.inferred }
 
 // isTime reports whether the column holds the event time.
 func (t timing) isTime() bool { return t.isExact() && t.lag.Lower == 0 }
 
-// timingOf returns the timing of a column among inputs that is moved by constant intervals.
+// timingOf returns the timing of an expression over inputs.
 func timingOf(e *Expr, inputs []Column) timing {
 	for _, in := range inputs {
 		if in.timing.known && in.read.Text == e.Text {
 			return in.timing
 		}
+	}
+	if e.calls("COALESCE", "GREATEST", "LEAST") {
+		return timingOfChoice(e, inputs)
 	}
 	moved, by := shiftOf(e)
 	if moved == nil || by > maxShift || by < -maxShift {
@@ -69,8 +86,9 @@ func (t timing) byValue() timing {
 	if t.local == nil {
 		return t
 	}
-	offsets := t.local.offsets
-	return timing{known: t.known, nullable: t.nullable, lag: Span{t.lag.Lower - offsets.Upper, t.lag.Upper - offsets.Lower}}
+	t.lag = t.lag.plus(t.local.offsets.reversed())
+	t.window, t.fromEnd, t.local = nil, 0, nil
+	return t
 }
 
 // pairsWindows reports whether an equality of two local bounds needs no margin for their offsets. The

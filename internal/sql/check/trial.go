@@ -20,7 +20,7 @@ func (c *checker) trial(s *syntax.Insert, t *Table, r *Relation) *Output {
 
 // addInsert adds an INSERT to the script. One into print counts as a SELECT.
 func (c *checker) addInsert(s *syntax.Insert) {
-	out := c.insert(s)
+	out, _ := inEitherForm(c, func() *Output { return c.insert(s) })
 	if out != nil && out.Target.Trial == connector.Print {
 		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{out}, s.Table.Pos, false
 		return

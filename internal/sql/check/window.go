@@ -16,9 +16,13 @@ type Window struct {
 	// Zone is set if the windows are days of its calendar.
 	Zone string
 
-	// kind is TUMBLE, HOP, CUMULATE or SESSION, and of is the event time, as a local time with a Zone.
+	// kind is TUMBLE, HOP, CUMULATE or SESSION, and of is the time, as a local time with a Zone.
 	kind string
 	of   *Expr
+	// by is the time as it is written, and timing is its distance from the event time.
+	by     *Expr
+	timing timing
+	call   *syntax.Window
 	// clocks is set if the bounds are local times; see window_zone.go.
 	clocks *zoneClocks
 	// start, end and time stand for the columns window_start, window_end and window_time.
@@ -29,14 +33,17 @@ type Window struct {
 
 // window checks the time and the intervals of a window. It returns nil after an error.
 func (c *checker) window(call *syntax.Window, in *input) *Window {
-	w := &Window{kind: call.Kind, of: c.bind(in.names, call.Time)}
-	if isProcTime(w.of, in.names.columns) {
-		if !useKafkaTime(c, w.of.Pos, in) {
-			return nil
-		}
-	} else if !c.requireEventTime(w.of, in) {
+	by := c.bind(in.names, call.Time)
+	w := &Window{kind: call.Kind, call: call, of: by, by: by, timing: exactly(0)}
+	if !isProcTime(by, in.names.columns) {
+		w.timing = c.boundedTime(by, slices.Concat(in.names.columns, in.times)).byValue()
+	} else if !useKafkaTime(c, by.Pos, in) {
 		return nil
 	}
+	if !w.timing.known {
+		return nil
+	}
+
 	var millis []int64
 	for _, interval := range call.Intervals {
 		n, ok := millisOf(c.bind(newScope("", nil), interval))
@@ -66,20 +73,6 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 	}
 	w.startAt(start)
 	return w
-}
-
-func (c *checker) requireEventTime(e *Expr, in *input) bool {
-	switch t := timingOf(e, slices.Concat(in.names.columns, in.times)); {
-	case e.has(hasError):
-	case t.isTime():
-		return true
-	case t.known || e.column == "":
-		c.Errorf(e.Pos, "this is not the event time; that is window_time after TUMBLE or HOP, window_end after SESSION, "+
-			"and GREATEST of both times after an inner join")
-	default:
-		c.Errorf(e.Pos, "%s is not the event time of a stream; declare WATERMARK FOR %[1]s, and select it unchanged", e.column)
-	}
-	return false
 }
 
 // measure takes the intervals of the call, and reports whether they are valid.
@@ -121,6 +114,11 @@ func (w *Window) columns(closed bool) []Column {
 	columns := w.columnsInUTC(closed)
 	w.localTimings(&columns[0].timing, &columns[1].timing, &columns[2].timing)
 	columns[0].repeats, columns[1].repeats = w.repeatedBounds()
+	if !closed { // only a group moves its records to the time of the window
+		for i := range columns {
+			columns[i].timing.lag = columns[i].timing.lag.plus(w.timing.lag)
+		}
+	}
 	return columns
 }
 
@@ -148,16 +146,17 @@ func (w *Window) columnsInUTC(closed bool) []Column {
 // windowed applies a window function in FROM. It returns nil after an error.
 func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input {
 	w := c.window(call, in)
+	if w == nil {
+		return nil
+	}
+
+	perRow := !w.onlyGroups() && (q.joined || !q.grouped || c.forms.expanded[call] && c.forms.take())
 	switch {
-	case w == nil:
-	case w.Gap > 0 && (q.joined || q.where != nil):
-		c.Unsupported(call.Pos, "WHERE or a join beside SESSION", "put it into a view before SESSION, or after its GROUP BY")
-	case w.hasElapsedSteps() && (q.joined || !q.grouped):
-		c.Unsupported(call.Pos, "CUMULATE over the days of "+w.Zone+" without GROUP BY or beside a join",
-			"put it into a view with GROUP BY window_start, window_end")
-	case w.Cumulates() && w.needsGroup() && (q.joined || !q.grouped):
+	case w.onlyGroups() && q.joined:
+		c.refuseUngrouped(call.Pos, w)
+	case perRow && w.Cumulates() && w.needsGroup():
 		return c.expand(q, in, w.eachStep(&c.binder, call.Pos), w.columns(false))
-	case w.Every != w.Size && (q.joined || !q.grouped):
+	case perRow && w.needsGroup(), w.timing.nullable && !w.needsGroup(): // a null has no window
 		starts := c.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
 		w.startAt(newExpr(Field, ElementField, w.start.Type))
 		return c.expand(q, in, &Unnest{Alias: "windows", collection: starts}, w.columns(false))
@@ -211,18 +210,31 @@ func (c *checker) boundOf(in *input, call *syntax.Window, bound string) *Expr {
 }
 
 // withoutHop refuses an expression that needs the hopping windows or the session of a single record.
+// e may be nil. The second check of the statement copies the records of a hopping window instead.
 func (b *binder) withoutHop(e *Expr) *Expr {
-	if e.has(readsHop) {
-		return b.refuse(e.Pos, "a bound of HOP, CUMULATE or SESSION before GROUP BY", "read the bounds after GROUP BY window_start, window_end")
+	if e == nil || !e.has(readsHop) {
+		return e
 	}
-	return e
+
+	b.missingBounds++
+	return b.refuse(e.Pos, "a bound of this window beside the columns of a single row",
+		"read the bounds after GROUP BY window_start, window_end")
 }
 
 // requireWindowGroup refuses a query that does not group by a window that needs it.
 func (c *checker) requireWindowGroup(r *Relation, w *Window) {
-	if g := r.Query.Group; w != nil && w.needsGroup() && (g == nil || g.Window == nil) {
-		c.Unsupported(r.Pos, w.kind+" without a group for each window", "add GROUP BY window_start, window_end to this query")
+	if g := r.Query.Group; w != nil && w.needsGroup() && (g == nil || g.Window != w) {
+		c.missingBounds++
+		c.refuseUngrouped(r.Pos, w)
 	}
+}
+
+func (b *binder) refuseUngrouped(at syntax.Pos, w *Window) {
+	kind := w.kind
+	if w.hasElapsedSteps() {
+		kind += " over the days of " + w.Zone
+	}
+	b.Unsupported(at, kind+" without a group for each window", "apply GROUP BY window_start, window_end first")
 }
 
 // requirePartition refuses a key that differs from PARTITION BY of a SESSION in FROM.

@@ -85,6 +85,7 @@ func (l *lowering) side(r *check.Relation, role string, side *check.Side) stream
 	for _, c := range side.Carried() {
 		fields.setExpr(c.Field, c.Value, l.guards.OfCarried(r, side, c)...)
 	}
+	l.retime(&s, r, role, side.Retime)
 	return s
 }
 

@@ -19,6 +19,7 @@ func (l *lowering) over(r *check.Relation) (s stream) {
 		s = l.steps(in)
 		l.operator(&s, r, "operands", r.Pos, describe(r.Facts)).setMap(slices.Concat(in.Columns, in.Hidden))
 	}
+	l.retime(&s, r, v.Role, v.Retime)
 	about, ttl := l.overBound(r)
 	o := l.stateful(&s, r, v.Role, describe(r.Facts)+"; "+about)
 	s.tombstones = false

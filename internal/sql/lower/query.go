@@ -99,6 +99,7 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	if g.Inputs != nil {
 		l.operator(s, r, "inputs", g.Pos, describe(in.Facts)).setMap(g.Inputs)
 	}
+	l.retime(s, r, "group", g.Retime)
 	o := l.stateful(s, r, "group", describe(r.Facts)+"; "+l.bound(r))
 	s.tombstones = false
 	o.setExpr("key", g.Key)

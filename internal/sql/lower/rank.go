@@ -22,6 +22,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 		l.built[k.Input] = s
 	}
 	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last", check.Rekey: "last"}[k.Kind]
+	l.retime(&s, r, role, k.Retime)
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+l.rankBound(r))
 	o.setExpr("key", k.Key)
 	switch k.Kind {

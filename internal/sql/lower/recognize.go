@@ -16,6 +16,7 @@ func (l *lowering) recognize(r *check.Relation) stream {
 	k := r.Recognize
 	s := l.relation(k.Input)
 	l.dropTombstones(&s, r)
+	l.retime(&s, r, "match", k.Retime)
 	within := l.matchWithin(r)
 	o := l.stateful(&s, r, "match", "stream; results wait for the watermark; a partial match may last "+within)
 	o.setExpr("key", k.Key)

@@ -90,6 +90,8 @@ type OperatorBlueprint struct {
 	Kept [][]string `json:"kept,omitempty"`
 	// Times names the entries of Blueprint.Times whose form the state depends on.
 	Times []string `json:"times,omitempty"`
+	// Retimes describes the event time that the operator gives its records, if it changes that time.
+	Retimes string `json:"retimes,omitempty"`
 	// PrimaryKey has the columns under which the rows of a source are stored. It is nil for Kafka
 	// keys. A release that knows only Kafka keys refuses a blueprint with this member.
 	PrimaryKey []string `json:"primary_key,omitempty"`
@@ -167,6 +169,9 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	}
 	stored.noteArrival(o.Pace.Immediate)
 	stored.Times = scalar.DeclaredTimes(o.Compared...)
+	if move := o.Compiled.Retimes; move != nil {
+		stored.Retimes = move.From.Source() + " with a wait of " + move.Earlier.String()
+	}
 	if o.Stored.Spec != nil {
 		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
 		if kind := o.Compiled.StateKind; kind != "" {

@@ -81,7 +81,7 @@ func (o *OperatorNode) InputsBySide() [][]string {
 
 // UsesWatermarks reports whether the operator of the verb is given watermarks.
 func (o *OperatorNode) UsesWatermarks() bool {
-	return o.Compiled.Async || o.Keyed && o.Compiled.Time != verb.InOrder
+	return o.Compiled.Async || o.Compiled.Retimes != nil || o.Keyed && o.Compiled.Time != verb.InOrder
 }
 
 // PassesTable reports whether the verb of o turns the changes of a table into changes of a table.

@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/merge"
 	"github.com/weirstream/weir/topology/internal/verbs/over"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
+	"github.com/weirstream/weir/topology/internal/verbs/retime"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
 	"github.com/weirstream/weir/topology/internal/verbs/set"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
@@ -53,6 +54,7 @@ func registrations(functions []invoke.Function) []registration {
 		{top.Verb(), logical.TopN},
 		{lastrow.Verb(), logical.Extension},
 		{over.Verb(), logical.Extension},
+		{retime.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},
 	}

@@ -159,6 +159,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	refuseOtherTables(before, now, list)
 	keepRetractionsExact(now, list)
 	keepTimeClosed(before, now, list)
+	refuseOtherEventTimes(before, now, list)
 	noteStoredSources(before, list)
 	refuseStaleRecords(before, now, list)
 	reconcileTables(before, now, list)

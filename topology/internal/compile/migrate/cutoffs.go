@@ -103,6 +103,8 @@ func (s *streamCutoffs) of(name string) cutoff.Cutoff {
 		c = s.ofSource(name)
 	} else if delayer, ok := o.Compiled.State.(cutoff.Delayer); ok {
 		c = s.into(o).Through(delayer)
+	} else if move := o.Compiled.Retimes; move != nil {
+		c = s.into(o).Moved(move.Earlier.Milliseconds(), move.Later.Milliseconds())
 	} else {
 		c = s.into(o)
 	}

@@ -1,0 +1,23 @@
+package check
+
+import "slices"
+
+// Only GROUP BY can compute the bounds of some windows, such as sessions. A view or a subquery that
+// merely selects and filters their rows has no steps. The query that groups it takes its place.
+
+// onlyGroups reports whether the bounds of w have no value without GROUP BY. w may be nil.
+func (w *Window) onlyGroups() bool { return w != nil && (w.Gap > 0 || w.hasElapsedSteps()) }
+
+// resume returns the input of a query with a pending window, with the columns of that query.
+func (r *Relation) resume(alias string) *input {
+	columns := slices.Clone(r.Columns)
+	for i := range columns {
+		columns[i].read = columns[i].Value
+		columns[i].timing = timingOf(columns[i].Value, r.pending.names.columns)
+	}
+
+	return &input{
+		Relation: r.pending.Relation, names: newScope("", columns), alias: alias,
+		window: r.pending.window, condition: r.Query.Where,
+	}
+}

@@ -1,0 +1,22 @@
+package lower
+
+import "github.com/weirstream/weir/internal/sql/check"
+
+// retime gives s the event time that the step with the given role reads. move may be nil.
+func (l *lowering) retime(s *stream, r *check.Relation, role string, move *check.Retime) {
+	if move == nil {
+		return
+	}
+
+	about := "stream with another event time"
+	if move.Earlier > 0 {
+		about += "; the next step waits " + duration(move.Earlier) + " longer"
+	}
+
+	verb := l.operator(s, r, role+"-time", r.Pos, about).sub("retime")
+	verb.setExpr("from", move.From)
+	verb.set("earlier", duration(move.Earlier))
+	if move.Later > 0 {
+		verb.set("later", duration(move.Later))
+	}
+}
