@@ -73,7 +73,7 @@ func TestAStepKeepsTheFormInWhichItIsValid(t *testing.T) {
 	)
 	for _, c := range []struct{ view, first, second string }{
 		{"SELECT k FROM (SELECT * FROM TUMBLE(a, ts, INTERVAL '1' HOUR)) GROUP BY k, window_end", "table:", "window:"},
-		{"SELECT k FROM " + paid + " QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts) = 1", "top:", "deduplicate:"},
+		{"SELECT k FROM " + paid + " QUALIFY ROW_NUMBER() OVER (ORDER BY ts) = 1", "top:", "deduplicate:"},
 		{"SELECT u.k FROM " + both + " u LEFT JOIN a ON a.ts = u.ts", "ttl:", "between: [-1h, 0ms]"},
 	} {
 		script := fmt.Sprintf(timedTables, "UTC", "TIMESTAMP(3)") + "CREATE VIEW v AS " + c.view + ";"

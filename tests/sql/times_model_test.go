@@ -279,7 +279,8 @@ func (c *timeComposer) windowRank(in timedView) timedView {
 		rows = append(rows, part[:min(limit, len(part))]...)
 	}
 
-	numbered := c.nested(fmt.Sprintf("SELECT *, ROW_NUMBER() OVER (PARTITION BY k, %s ORDER BY n DESC, ts) AS rn FROM %s",
+	numbered := c.nested(fmt.Sprintf(
+		"SELECT *, ROW_NUMBER() OVER (PARTITION BY k, %s ORDER BY n DESC, ts) AS rn FROM %s",
 		strings.Join(c.bounds(), ", "), c.nested("SELECT * FROM "+windows.name)))
 	return c.view(rows, "SELECT k, n, ts, window_time AS other FROM %s WHERE rn <= %d", numbered, limit)
 }
@@ -300,7 +301,9 @@ func (c *timeComposer) windowJoin(in timedView) timedView {
 func (c *timeComposer) over(in timedView) timedView {
 	in = c.withTimes(in)
 	rows := mapTimed(in.rows, func(r timedRow) timedRow {
-		recent := keepTimed(in.rows, func(p timedRow) bool { return p.k == r.k && p.ts <= r.ts && p.ts >= r.ts-20*minute })
+		recent := keepTimed(in.rows, func(p timedRow) bool {
+			return p.k == r.k && p.ts <= r.ts && p.ts >= r.ts-20*minute
+		})
 		earlier := keepTimed(in.rows, func(p timedRow) bool { return p.k == r.k && p.other <= r.other })
 		return timedRow{r.k, sumTimed(recent) + len(earlier), r.ts, r.other}
 	})

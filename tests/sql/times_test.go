@@ -70,7 +70,8 @@ func (c *timeComposer) inputs(now int) (inputs []timedInput) {
 
 	c.rates = rows["rates"]
 	for _, topic := range []string{"a", "b"} {
-		c.streams = append(c.streams, c.view(rows[topic], "SELECT *, ts AS other FROM %s WHERE k < %d", topic, timedKeys))
+		stream := c.view(rows[topic], "SELECT *, ts AS other FROM %s WHERE k < %d", topic, timedKeys)
+		c.streams = append(c.streams, stream)
 	}
 
 	last := timedRow{k: timedKeys, ts: now + 30*24*60*minute}

@@ -19,7 +19,7 @@ type input struct {
 	times []Column
 	// where is WHERE without the limit of a ROW_NUMBER.
 	where *syntax.Expr
-	// condition is the WHERE of the views between a pending window and the query, or nil.
+	// condition precedes WHERE, and may be nil. It comes from window, or from the views after that.
 	condition *Expr
 	// ttl is the longer TTL of the sides of a regular join, or empty.
 	ttl string
@@ -37,8 +37,6 @@ type fromContext struct {
 // input returns nil after an error.
 func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 	switch {
-	case c.checked[f] != nil && q.joined && c.checked[f].window.onlyGroups():
-		c.refuseUngrouped(c.checked[f].window.call.Pos, c.checked[f].window)
 	case c.checked[f] != nil:
 		in = c.checked.open(f, q.where)
 	case f.Unnest != nil:

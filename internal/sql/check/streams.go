@@ -12,7 +12,8 @@ import (
 //
 // A statement gets the first form wherever it is valid with it, and running jobs have the state of
 // that form. Otherwise it is checked again, and all its steps take the second form. The choice
-// depends on the statement and its views alone, so no other statement changes it.
+// depends on the statement and its views alone, so no other statement changes it. Making a
+// further statement valid in the first form costs the jobs that run it in the second their state.
 
 // streamForms is the state of that choice.
 type streamForms struct {

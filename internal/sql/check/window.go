@@ -156,11 +156,14 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 		c.refuseUngrouped(call.Pos, w)
 	case perRow && w.Cumulates() && w.needsGroup():
 		return c.expand(q, in, w.eachStep(&c.binder, call.Pos), w.columns(false))
-	case perRow && w.needsGroup(), w.timing.nullable && !w.needsGroup(): // a null has no window
+	case perRow && (w.needsGroup() || w.timing.nullable): // a null has no window
 		starts := c.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
 		w.startAt(newExpr(Field, ElementField, w.start.Type))
 		return c.expand(q, in, &Unnest{Alias: "windows", collection: starts}, w.columns(false))
 	default:
+		if w.timing.nullable && !w.needsGroup() { // the query may group by less than the window
+			in.condition = c.isNotNull(w.by)
+		}
 		in.window, in.names = w, scopeOf(slices.Concat(in.names.columns, w.columns(false)))
 		return in
 	}
