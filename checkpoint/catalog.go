@@ -47,6 +47,15 @@ func NewCatalog(store Store, job string) (*Catalog, error) {
 	return &Catalog{store: store, job: job}, nil
 }
 
+// Close closes the connections of the catalog's stores, which the results of Of share.
+func (c *Catalog) Close() {
+	for _, store := range []Store{c.store, c.second} {
+		if connected, ok := store.(interface{ Close() }); ok {
+			connected.Close()
+		}
+	}
+}
+
 // Of returns the catalog of another job in the same store.
 func (c *Catalog) Of(job string) (*Catalog, error) {
 	other, err := NewCatalog(c.store, job)

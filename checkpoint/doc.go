@@ -29,6 +29,9 @@
 // server has no such condition the store looks before and after each write, which misses one thing: of two writers of other
 // content under one name at the same time, both may be told that they won, and the later has. No two runs of a job share a name.
 //
+// In a Kafka topic, a file exists once all in-sync replicas have its entry; see package kafkastore.
+// That package relies on the layout above to tell which names have only one author.
+//
 // # Traps
 //
 //   - A hard link shares bytes. Uploads link files that their owner promises never to change; Pebble keeps that promise

@@ -4,19 +4,28 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/internal/remote/store/s3store"
 )
 
-// Location says where a store is and how it is reached: in a folder, or in a bucket.
+// Location says where a store is and how it is reached: in a folder, a bucket or a topic.
 type Location struct {
 	// Dir is the folder, absolute, of a store on a file system.
 	Dir string
-	// S3 is the store on an S3 server, nil for a folder.
+	// S3 is the store on an S3 server, or nil.
 	S3 *S3Options
+	// Kafka is the store in a topic, or nil.
+	Kafka *KafkaOptions
 }
 
-// String is the folder, or the URL of the bucket.
+// IsDir reports whether the store is on a file system.
+func (l Location) IsDir() bool { return l.S3 == nil && l.Kafka == nil }
+
+// String is the folder, or the URL of the bucket or the topic.
 func (l Location) String() string {
+	if l.Kafka != nil {
+		return "kafka://" + l.Kafka.Topic
+	}
 	if l.S3 == nil {
 		return l.Dir
 	}
@@ -25,7 +34,11 @@ func (l Location) String() string {
 
 // Open opens a store for a job that writes to it: it makes a folder that is not there, and finds out whether an S3 server takes
 // what is written. While that does not answer it tries again until ctx ends. An *S3Error that is Refused says what to change.
+// A topic is created if it is missing, and checked.
 func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
+	if l.Kafka != nil {
+		return openKafka(ctx, *l.Kafka, logger)
+	}
 	if l.S3 == nil {
 		return NewDir(l.Dir)
 	}
@@ -37,8 +50,16 @@ func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 }
 
 // OpenToRead opens a store for looking at it. Nothing is made or written; a folder must be there, a bucket shows at the first
-// reading.
-func OpenToRead(l Location) (Store, error) {
+// reading, and so does a topic.
+func OpenToRead(l Location) (Store, error) { return openExisting(l, kafkastore.Inspecting) }
+
+// OpenToChange is OpenToRead for a caller that writes or removes files because of what it reads.
+func OpenToChange(l Location) (Store, error) { return openExisting(l, kafkastore.Deciding) }
+
+func openExisting(l Location, mode kafkastore.Mode) (Store, error) {
+	if l.Kafka != nil {
+		return kafkastore.New(*l.Kafka, mode)
+	}
 	if l.S3 == nil {
 		return OpenDir(l.Dir)
 	}

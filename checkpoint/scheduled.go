@@ -29,9 +29,9 @@ func IsScheduled(name string) bool {
 // a second store. It must precede any other use of c. That store need not be available yet.
 func (c *Catalog) FindScheduledIn(l Location) error {
 	var store Store = &Dir{root: l.Dir, disk: system{}}
-	if l.S3 != nil {
+	if !l.IsDir() {
 		var err error
-		if store, err = NewS3(*l.S3); err != nil {
+		if store, err = OpenToChange(l); err != nil {
 			return err
 		}
 	}

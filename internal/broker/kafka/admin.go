@@ -117,6 +117,8 @@ type NewTopic struct {
 	Partitions int32
 	Replicas   int16
 	Settings   Settings
+	// ValidateOnly asks whether the brokers would create the topic.
+	ValidateOnly bool
 }
 
 // createTimeout is how long the brokers may take to create a topic.
@@ -129,6 +131,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, t NewTopic) error {
 		detail.ConfigEntries[k] = &v
 	}
 	req := &sarama.CreateTopicsRequest{Version: 5, TopicDetails: map[string]*sarama.TopicDetail{t.Name: detail}, Timeout: createTimeout}
+	req.ValidateOnly = t.ValidateOnly
 	var err error
 	for _, id := range c.BrokerIDs() { // most brokers hand the request on to the controller, some want it to be sent there
 		err = c.createVia(ctx, id, t.Name, req)
@@ -158,6 +161,11 @@ func (c *Cluster) createVia(ctx context.Context, id int32, topic string, req *sa
 
 // ErrTopicExists is the error code for the creation of a topic that exists.
 const ErrTopicExists = sarama.ErrTopicAlreadyExists
+
+// RefusesSettings reports whether the brokers have refused a new topic because of its settings.
+func RefusesSettings(err error) bool {
+	return errors.Is(err, sarama.ErrPolicyViolation) || errors.Is(err, sarama.ErrInvalidConfig)
+}
 
 // AwaitTopic waits until a new topic has a leader, whichever broker is asked next.
 func (c *Cluster) AwaitTopic(ctx context.Context, topic string) error {

@@ -60,7 +60,7 @@ const refreshGap = 50 * time.Millisecond
 // Open connects to the cluster and returns when one of the bootstrap brokers has told of the topics, or, as a
 // *ConnectError, why none did.
 func Open(ctx context.Context, o Options, topics ...string) (*Cluster, error) {
-	c, err := newCluster(o)
+	c, err := New(o)
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +75,8 @@ func Open(ctx context.Context, o Options, topics ...string) (*Cluster, error) {
 	return c, nil
 }
 
-// newCluster returns a cluster that connects at its first request.
-func newCluster(o Options) (*Cluster, error) {
+// New returns a cluster that connects at its first request.
+func New(o Options) (*Cluster, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}

@@ -124,3 +124,9 @@ func (c Class) String() string {
 
 // NameOfCode is CodeName for packages that do not import the Kafka client.
 func NameOfCode(code int16) string { return CodeName(sarama.KError(code)) }
+
+// CodeError returns the *Error for a code in a response of package wire.
+func CodeError(op string, code int16) error { return &Error{Op: op, Code: sarama.KError(code)} }
+
+// HasCode reports whether err carries an error code.
+func HasCode(err error, code int16) bool { return errors.Is(err, sarama.KError(code)) }

@@ -24,7 +24,7 @@ type Remote struct {
 func (c *Cluster) addRemotes() error {
 	c.remotes = map[string]*Cluster{}
 	for name, o := range c.opts.Remotes {
-		r, err := newCluster(o.Options)
+		r, err := New(o.Options)
 		if err != nil {
 			return fmt.Errorf("kafka_clusters.%s: %w", name, err)
 		}

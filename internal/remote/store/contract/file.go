@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/weirstream/weir/internal/base/reuse"
 	"github.com/weirstream/weir/internal/formats/digest"
@@ -29,6 +30,18 @@ func Verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer)
 	}
 	if got := digest.Hex(sum); got != blob.Digest {
 		return &CorruptError{blob.Name, fmt.Errorf("its digest is %s, %s was written", got, blob.Digest)}
+	}
+	return nil
+}
+
+// Download writes from to a new file at path. It removes the file again unless the content is blob.
+func Download(ctx context.Context, blob record.Blob, from io.Reader, path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(Verify(ctx, blob, from, f), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
 	}
 	return nil
 }

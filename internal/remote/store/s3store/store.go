@@ -164,14 +164,7 @@ func (s *S3) fetch(ctx context.Context, blob record.Blob, path string) error {
 		return err
 	}
 	defer from.Close()
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(contract.Verify(ctx, blob, from, f), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path))
-	}
-	return nil
+	return contract.Download(ctx, blob, from, path)
 }
 
 // List implements checkpoint.Store.

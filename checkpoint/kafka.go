@@ -1,0 +1,35 @@
+package checkpoint
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
+)
+
+type (
+	// Kafka is a Store in a compacted Kafka topic.
+	Kafka = kafkastore.Store
+	// KafkaOptions name the topic, and say how its brokers are reached.
+	KafkaOptions = kafkastore.Options
+	// KafkaError is a failure of that topic or of its brokers.
+	KafkaError = kafkastore.Error
+)
+
+func openKafka(ctx context.Context, o KafkaOptions, logger *slog.Logger) (Store, error) {
+	s, err := kafkastore.New(o, kafkastore.Deciding)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Prepare(ctx, logger); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// Kafka returns the catalog's store if that is in Kafka, and nil otherwise.
+func (c *Catalog) Kafka() *Kafka {
+	s, _ := c.store.(*Kafka)
+	return s
+}

@@ -1,0 +1,184 @@
+package kafkastore
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
+	"github.com/weirstream/weir/record"
+)
+
+// The layout of the topic.
+const (
+	sharedPartition     = 0
+	ownedPartition      = 1
+	firstChunkPartition = 2
+	// Partitions is the number of partitions that a store uses.
+	Partitions = 8
+
+	maxInline = 1 << 10
+	chunkSize = 256 << 10
+	// maxFile keeps an entry smaller than a chunk, with up to three bytes for each offset.
+	maxFile = 16 << 30
+)
+
+// The fixed keys and values.
+const (
+	syncKey      = "sync"
+	sweptKey     = "swept"
+	removedValue = "removed"
+	entryMagic   = "WEIR"
+	entryVersion = 1
+)
+
+// id is the key of an entry, or the ID of an upload or a topic.
+type id [16]byte
+
+func newID() (random id) {
+	_, _ = rand.Read(random[:]) // it never fails
+	return random
+}
+
+// partitionOf returns the partition with the entries of a name. It is a part of the format. A name
+// has one author if it contains a run or the token of a pin.
+func partitionOf(name string) int32 {
+	parts := strings.Split(name, "/")
+	if len(parts) < 3 {
+		return sharedPartition
+	}
+
+	kind := parts[1]
+	savepointFile := kind == "savepoints" && len(parts) > 4
+	if kind == "shared" || kind == "pins" || strings.HasPrefix(kind, "chk-") || savepointFile {
+		return ownedPartition
+	}
+	return sharedPartition
+}
+
+// entry makes a file exist. An entry in a view is never changed.
+type entry struct {
+	record.Blob
+	// key is the key of the Kafka record. The other fields are in the value.
+	key   id
+	topic id
+	// at is the end of the partition as the writer knew it. In partition 0, the entry is void at any
+	// other offset. In partition 1, it orders the entries of a name, however late they arrive.
+	at int64
+	// sharedEnd is the offset after the last change in partition 0 that the writer had read.
+	sharedEnd int64
+
+	// inline is the content of a file of up to maxInline bytes. A larger file has the other fields.
+	inline    []byte
+	upload    id
+	partition int32
+	offsets   []int64
+}
+
+func chunkCount(size int64) int { return int((size + chunkSize - 1) / chunkSize) }
+
+// encode returns the value of the entry's record. Numbers are signed varints, a text follows its
+// length, and each offset of a chunk is the difference from the previous one.
+func (e *entry) encode() []byte {
+	b := append([]byte(entryMagic), entryVersion)
+	b = append(b, e.topic[:]...)
+	for _, n := range []int64{e.at, e.sharedEnd, e.Size} {
+		b = binary.AppendVarint(b, n)
+	}
+	for _, text := range []string{e.Name, e.Digest} {
+		b = binary.AppendVarint(b, int64(len(text)))
+		b = append(b, text...)
+	}
+	if e.Size <= maxInline {
+		return append(b, e.inline...)
+	}
+
+	b = append(b, e.upload[:]...)
+	b = binary.AppendVarint(b, int64(e.partition))
+	var previous int64
+	for _, offset := range e.offsets {
+		b = binary.AppendVarint(b, offset-previous)
+		previous = offset
+	}
+	return b
+}
+
+var (
+	errNoEntry   = errors.New("the record is not an entry")
+	errMalformed = errors.New("the entry is malformed")
+)
+
+// decodeEntry reads what encode wrote. The result does not refer to value.
+func decodeEntry(value []byte) (*entry, error) {
+	body, found := bytes.CutPrefix(value, []byte(entryMagic))
+	if !found || len(body) == 0 {
+		return nil, errNoEntry
+	}
+	if body[0] != entryVersion {
+		return nil, fmt.Errorf("the entry has version %d; use the version of Weir that wrote it", body[0])
+	}
+
+	const maxOffset = 1 << 61
+	r := fields{rest: body[1:]}
+	e := new(entry)
+	e.topic = r.id()
+	e.at = r.number(0, maxOffset)
+	e.sharedEnd = r.number(0, maxOffset)
+	e.Size = r.number(0, maxFile)
+	e.Name = r.text()
+	e.Digest = r.text()
+
+	if e.Size <= maxInline {
+		e.inline = bytes.Clone(r.bytes(e.Size))
+	} else {
+		e.upload = r.id()
+		e.partition = int32(r.number(firstChunkPartition, Partitions-1))
+		var offset int64
+		for len(e.offsets) < chunkCount(e.Size) && !r.failed {
+			offset += r.number(-offset, maxOffset-offset)
+			e.offsets = append(e.offsets, offset)
+		}
+	}
+
+	if r.failed || len(r.rest) > 0 || !contract.ValidName(e.Name) || !digest.Valid(e.Digest) {
+		return nil, errMalformed
+	}
+	return e, nil
+}
+
+// fields reads the fields of an entry. A field that is cut or out of range is zero, and sets failed.
+type fields struct {
+	rest   []byte
+	failed bool
+}
+
+func (f *fields) number(least, most int64) int64 {
+	n, size := binary.Varint(f.rest)
+	if size <= 0 || n < least || n > most {
+		f.failed = true
+		return 0
+	}
+	f.rest = f.rest[size:]
+	return n
+}
+
+func (f *fields) bytes(size int64) []byte {
+	if size > int64(len(f.rest)) {
+		f.failed = true
+		return nil
+	}
+	field := f.rest[:size]
+	f.rest = f.rest[size:]
+	return field
+}
+
+func (f *fields) text() string { return string(f.bytes(f.number(0, chunkSize))) }
+
+func (f *fields) id() (field id) {
+	copy(field[:], f.bytes(int64(len(field))))
+	return field
+}

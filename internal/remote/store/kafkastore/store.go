@@ -1,0 +1,217 @@
+package kafkastore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/remote/store/contract"
+	"github.com/weirstream/weir/record"
+)
+
+// Options say where a store is.
+type Options struct {
+	Topic      string
+	Connection kafka.Options
+}
+
+// Mode says what a process does with the results of its reads.
+type Mode int
+
+// The modes. Create and Remove work in both.
+const (
+	// Inspecting reads write nothing, and so may miss the latest changes while a leader is replaced.
+	Inspecting Mode = iota
+	// Deciding reads prove that they are current, which needs the Write ACL.
+	Deciding
+)
+
+// Store implements checkpoint.Store.
+type Store struct {
+	name    string
+	mode    Mode
+	log     topicLog
+	brokers *brokerLog
+	codec   chunkCodec
+	views   [firstChunkPartition]*view
+	// topic is nil until the first request.
+	topic atomic.Pointer[topicInfo]
+	// written counts the bytes of the chunks and entries that this process has written.
+	written atomic.Int64
+	// uploadRate is the recent size of all new files, in bytes per second.
+	uploadRate atomic.Int64
+	// stopWatching ends the goroutine of Prepare, and waits for it.
+	stopWatching func()
+}
+
+// New returns the store in a topic. It connects at its first use, and must be closed.
+func New(o Options, mode Mode) (*Store, error) {
+	brokers, err := newBrokerLog(o)
+	if err != nil {
+		return nil, err
+	}
+	s, err := newStore(o.Topic, brokers, mode)
+	if err != nil {
+		return nil, err
+	}
+	s.brokers = brokers
+	return s, nil
+}
+
+func newStore(name string, log topicLog, mode Mode) (*Store, error) {
+	codec, err := newChunkCodec()
+	if err != nil {
+		return nil, err
+	}
+
+	s := &Store{name: name, mode: mode, log: log, codec: codec, stopWatching: func() {}}
+	for partition := range int32(firstChunkPartition) {
+		s.views[partition] = newView(log, partition, &s.topic)
+	}
+	return s, nil
+}
+
+// Close ends the checks of the topic and closes the connections. A later request connects again, so
+// a savepoint stays readable after the function that created it has returned.
+func (s *Store) Close() {
+	s.stopWatching()
+	s.brokers.disconnect()
+}
+
+// begin checks the name of a request, and looks up the topic if this is the first request.
+func (s *Store) begin(ctx context.Context, name string) error {
+	if !contract.ValidName(name) {
+		return fmt.Errorf("%q is not a valid name in a checkpoint store", name)
+	}
+	if s.topic.Load() != nil {
+		return nil
+	}
+
+	topic, err := s.log.describe(ctx)
+	switch {
+	case errors.Is(err, kafka.ErrTopicMissing):
+		return refusedf("there is no topic %s; the job has not run yet, or checkpoint.store names another topic", s.name)
+	case err != nil:
+		return err
+	case topic.partitions < Partitions:
+		return topic.refusal()
+	}
+	s.topic.CompareAndSwap(nil, topic)
+	return nil
+}
+
+// read calls f once with the index of a partition.
+func (s *Store) read(ctx context.Context, partition int32, need freshness, mode Mode, f func(*index)) error {
+	return retry(ctx, func() error {
+		return s.views[partition].use(ctx, need, mode == Deciding, func(x *index) error {
+			f(x)
+			return nil
+		})
+	})
+}
+
+// lookUp calls f with an index that has a name, or is current (rule 5). It may call f twice.
+func (s *Store) lookUp(ctx context.Context, name string, mode Mode, f func(*index)) error {
+	if err := s.begin(ctx, name); err != nil {
+		return err
+	}
+
+	partition := partitionOf(name)
+	if partition == ownedPartition {
+		var found bool
+		err := s.read(ctx, partition, ownWrites, mode, func(x *index) {
+			found = x.find(name) != nil
+			f(x)
+		})
+		if err != nil || found {
+			return err
+		}
+	}
+	return s.read(ctx, partition, current, mode, f)
+}
+
+// List implements checkpoint.Store.
+func (s *Store) List(ctx context.Context, folder string) (names []string, _ error) {
+	if err := s.begin(ctx, folder); err != nil {
+		return nil, err
+	}
+
+	prefix := folder + "/"
+	for _, v := range s.views {
+		err := s.read(ctx, v.partition, current, s.mode, func(x *index) {
+			for name := range x.byName {
+				if strings.HasPrefix(name, prefix) {
+					names = append(names, name)
+				}
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+// Remove implements checkpoint.Store. It removes the entries before their chunks (rule 6).
+func (s *Store) Remove(ctx context.Context, name string) error {
+	var entries []*entry
+	err := s.lookUp(ctx, name, Deciding, func(x *index) { entries = slices.Clone(x.byName[name]) })
+	if err != nil {
+		return err
+	}
+	return s.removeEntries(ctx, partitionOf(name), entries)
+}
+
+func (s *Store) removeEntries(ctx context.Context, partition int32, entries []*entry) error {
+	removals := make([]record.Record, len(entries))
+	for i, e := range entries {
+		removals[i].Key = e.key[:]
+		if partition == sharedPartition {
+			removals[i].Value = []byte(removedValue)
+		}
+	}
+	if err := s.appendRepeatable(ctx, partition, removals...); err != nil {
+		return err
+	}
+
+	for _, e := range entries {
+		if err := s.removeChunks(ctx, e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Store) removeChunks(ctx context.Context, e *entry) error {
+	tombstones := make([]record.Record, len(e.offsets))
+	for i := range tombstones {
+		tombstones[i].Key = chunkKey(e.upload, i)
+	}
+	return s.appendRepeatable(ctx, e.partition, tombstones...)
+}
+
+// removalsPerBatch keeps a batch of removals smaller than a chunk.
+const removalsPerBatch = 4096
+
+// appendRepeatable writes records whose duplicates do no harm: removals and markers.
+func (s *Store) appendRepeatable(ctx context.Context, partition int32, records ...record.Record) error {
+	for batch := range slices.Chunk(records, removalsPerBatch) {
+		err := retry(ctx, func() (err error) {
+			if partition < firstChunkPartition {
+				_, err = s.views[partition].append(ctx, batch...)
+			} else {
+				_, err = s.log.append(ctx, partition, batch...)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

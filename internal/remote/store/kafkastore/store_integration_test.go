@@ -1,0 +1,173 @@
+//go:build integration
+
+package kafkastore
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/faultproxy"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// CompactingKafka starts brokers whose cleaner hardly pauses. BROKERS=3 selects three.
+func CompactingKafka(t *testing.T) *kafkatest.ProxiedCluster {
+	nodes := int(testrun.Number(t, "BROKERS", 1))
+	return kafkatest.Proxied(t, kafkatest.Nodes(nodes), kafkatest.Properties("log.cleaner.backoff.ms=100"))
+}
+
+// CompactingTopic creates a topic that is compacted twice a second.
+func CompactingTopic(k *kafkatest.ProxiedCluster) string {
+	return k.CreateTopic("store", Partitions, "cleanup.policy=compact", "message.timestamp.type=LogAppendTime",
+		"segment.ms=500", "min.cleanable.dirty.ratio=0")
+}
+
+// awaitCompaction rolls segments until no key but sync has two records, and counts the chunks.
+func awaitCompaction(k *kafkatest.ProxiedCluster, s *Store) (chunks int) {
+	k.Until("the topic is compacted", func(ctx context.Context) error {
+		for partition := range int32(Partitions) {
+			if err := s.appendRepeatable(ctx, partition, marker(syncKey)); err != nil {
+				return err
+			}
+		}
+
+		chunks = 0
+		seen := map[string]bool{}
+		for _, r := range k.ReadAll(s.name) {
+			if seen[string(r.Key)] && string(r.Key) != syncKey {
+				return fmt.Errorf("partition %d has key %x twice", r.Partition, r.Key)
+			}
+			seen[string(r.Key)] = true
+			if len(r.Key) == chunkKeySize && r.Value != nil {
+				chunks++
+			}
+		}
+		return nil
+	})
+	return chunks
+}
+
+func TestSharedNamesOnKafka(t *testing.T) {
+	k := CompactingKafka(t)
+	topic := CompactingTopic(k)
+	var stores []*Store
+	for range 3 {
+		stores = append(stores, prepared(t, topic, k.ProxyBrokers()))
+	}
+
+	seed := testrun.Number(t, "SEED", 1)
+	ctx, stop := context.WithCancel(t.Context())
+	var disturbing sync.WaitGroup
+	for _, proxy := range k.Proxies {
+		disturbing.Go(func() { disturb(ctx, proxy, seed) })
+	}
+	var h history
+	h.compete(t.Context(), seed, 100, stores...)
+	stop()
+	disturbing.Wait()
+
+	awaitCompaction(k, stores[0])
+	must(t, h.check(t.Context(), append(stores, prepared(t, topic, k.Brokers()))...))
+	hits := k.Hits()
+	t.Log(hits)
+	if hits[faultproxy.Late] == 0 || hits[faultproxy.LoseAnswer] == 0 {
+		t.Error("a kind of fault never happened")
+	}
+}
+
+// disturb loses the responses to produce requests, and delivers others late, until ctx ends.
+func disturb(ctx context.Context, proxy *faultproxy.Proxy, seed uint64) {
+	random := rand.New(rand.NewPCG(seed, 0))
+	kinds := []faultproxy.Kind{faultproxy.Late, faultproxy.LoseAnswer}
+	for i := 0; ctx.Err() == nil; i++ {
+		armed := proxy.Inject(faultproxy.Fault{
+			Kind: kinds[i%2], Requests: []kmsg.Key{kmsg.Produce}, After: random.IntN(12), Count: 1,
+			Delay: time.Duration(random.IntN(200)) * time.Millisecond,
+		})
+		select {
+		case <-armed.Done():
+		case <-ctx.Done():
+		}
+		armed.Disarm()
+	}
+}
+
+// agedLog makes all chunks two days older.
+type agedLog struct{ topicLog }
+
+func (l agedLog) fetch(ctx context.Context, partition int32, offset int64, maxBytes int32) (page, error) {
+	p, err := l.topicLog.fetch(ctx, partition, offset, maxBytes)
+	if partition >= firstChunkPartition {
+		for i := range p.records {
+			p.records[i].Timestamp -= 2 * sweepAge.Milliseconds()
+		}
+	}
+	return p, err
+}
+
+func TestSweepOnKafka(t *testing.T) {
+	k := CompactingKafka(t)
+	s := prepared(t, CompactingTopic(k), k.Brokers())
+	const files = 6
+	for i := range files {
+		abandonUpload(t, s, chunkSize+1)
+		put(t, s, fmt.Sprint(stateFile, i), noise(chunkSize+1+i))
+		put(t, s, stateFile, noise(2000))
+		must(t, s.Remove(t.Context(), stateFile))
+	}
+
+	must(t, process(t, agedLog{s.log}).Sweep(t.Context(), "job", time.Now()))
+	if got := awaitCompaction(k, s); got != 2*files {
+		t.Errorf("the topic has %d chunks, want %d", got, 2*files)
+	}
+	reader := prepared(t, s.name, k.Brokers())
+	for i := range files {
+		expect(t, reader, fmt.Sprint(stateFile, i), noise(chunkSize+1+i))
+	}
+}
+
+func TestAMirrorIsRefused(t *testing.T) {
+	k := CompactingKafka(t)
+	put(t, prepared(t, "original", k.Brokers()), stateFile, noise(2000))
+	mirror := CompactingTopic(k)
+	k.Produce(mirror, k.ReadAll("original")...)
+	expectDamage(t, prepare(t, connect(t, mirror, kafka.Options{Brokers: k.Brokers()}, Deciding)), "mirrored")
+}
+
+func TestACLsOfTheTopic(t *testing.T) {
+	if !testrun.Long() {
+		t.Skip("it starts a broker of its own; set LONG=1")
+	}
+	k := kafkatest.Secure(t)
+	put(t, prepared(t, "store", k.Brokers()), stateFile, noise(2000))
+	guest := kafka.Options{
+		Brokers: k.LoginTLS, TLS: kafka.TLS{Enable: true, CA: k.CA},
+		SASL: kafka.SASL{Mechanism: "SCRAM-SHA-512", Username: kafkatest.Guest, Password: kafkatest.Password},
+	}
+	allow := func(op kmsg.ACLOperation) { k.Allow(kafkatest.Guest, kmsg.ACLResourceTypeTopic, "store", op) }
+
+	allow(kmsg.ACLOperationRead)
+	allow(kmsg.ACLOperationDescribeConfigs)
+	reader := connect(t, "store", guest, Inspecting)
+	k.Until("the guest may read", func(ctx context.Context) error {
+		_, err := contentOf(ctx, reader, stateFile)
+		return err
+	})
+
+	writer := connect(t, "store", guest, Deciding)
+	if err := prepare(t, writer); err == nil || isTemporary(err) || !strings.Contains(err.Error(), "Write") {
+		t.Fatalf("got %v, want the missing ACL", err)
+	}
+	allow(kmsg.ACLOperationWrite)
+	k.Until("the guest may write", func(context.Context) error { return prepare(t, writer) })
+	must(t, writer.Remove(t.Context(), stateFile))
+}

@@ -1,0 +1,112 @@
+package kafkastore
+
+import (
+	"bytes"
+	"context"
+	"math"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// sweepAge is the time between two sweeps, and the age of the chunks that a sweep deletes.
+const sweepAge = 24 * time.Hour
+
+// sweep is what one sweep knows of the entries.
+type sweep struct {
+	uploads map[id]bool
+	// offsets has the offsets of live chunks by partition.
+	offsets [Partitions]map[int64]bool
+	void    []record.Record
+	// before is the time, in milliseconds, from which on a chunk may still get an entry.
+	before int64
+	// last is the time of the previous sweep by any process.
+	last int64
+}
+
+// Sweep implements checkpoint.Store (rule 8). Chunks have no names, so it covers the whole topic. It
+// goes by the brokers' clocks and not by the caller's, and does its work once a day.
+func (s *Store) Sweep(ctx context.Context, folder string, _ time.Time) error {
+	if err := s.begin(ctx, folder); err != nil {
+		return err
+	}
+	if err := s.topic.Load().refusal(); err != nil {
+		return err
+	}
+
+	w := &sweep{uploads: map[id]bool{}, before: math.MaxInt64}
+	for partition := range w.offsets {
+		w.offsets[partition] = map[int64]bool{}
+	}
+	for _, v := range s.views {
+		if err := s.read(ctx, v.partition, current, Deciding, w.add); err != nil {
+			return err
+		}
+	}
+	if w.last > w.before {
+		return nil
+	}
+
+	for partition := int32(firstChunkPartition); partition < Partitions; partition++ {
+		if err := s.sweepChunks(ctx, w, partition); err != nil {
+			return err
+		}
+	}
+	// A void entry may take a tombstone: it is still void on a replica that misses the tombstone.
+	if err := s.appendRepeatable(ctx, sharedPartition, w.void...); err != nil {
+		return err
+	}
+	return s.appendRepeatable(ctx, ownedPartition, marker(sweptKey))
+}
+
+func (w *sweep) add(x *index) {
+	w.before = min(w.before, x.synced-sweepAge.Milliseconds())
+	w.last = max(w.last, x.swept)
+	for _, e := range x.byKey {
+		w.uploads[e.upload] = true
+		for _, offset := range e.offsets {
+			w.offsets[e.partition][offset] = true
+		}
+	}
+	for key := range x.void {
+		w.void = append(w.void, record.Record{Key: key[:]})
+	}
+}
+
+// sweepChunks reads the offsets between the live chunks of a partition, up to the first young record.
+func (s *Store) sweepChunks(ctx context.Context, w *sweep, partition int32) error {
+	for offset := int64(0); ; {
+		for w.offsets[partition][offset] {
+			offset++
+		}
+
+		var p page
+		err := retry(ctx, func() (err error) {
+			p, err = s.log.fetch(ctx, partition, offset, chunkSize)
+			return err
+		})
+		if err != nil || p.next == offset {
+			return err
+		}
+
+		tombstones, young := w.abandoned(p.records)
+		if err := s.appendRepeatable(ctx, partition, tombstones...); err != nil || young {
+			return err
+		}
+		offset = p.next
+	}
+}
+
+// abandoned returns a tombstone for each old chunk without an entry. It stops at a young record.
+func (w *sweep) abandoned(records []record.Record) (tombstones []record.Record, young bool) {
+	for i := range records {
+		r := &records[i]
+		if r.Timestamp >= w.before {
+			return tombstones, true
+		}
+		if len(r.Key) == chunkKeySize && r.Value != nil && !w.uploads[id(r.Key)] {
+			tombstones = append(tombstones, record.Record{Key: bytes.Clone(r.Key)})
+		}
+	}
+	return tombstones, false
+}

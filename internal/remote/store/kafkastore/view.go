@@ -1,0 +1,216 @@
+package kafkastore
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// freshness says which changes a view must include.
+type freshness int
+
+const (
+	// ownWrites includes the writes of this process, and all others that are older than maxLag.
+	ownWrites freshness = iota
+	// current includes all writes that were acknowledged before the call.
+	current
+)
+
+const maxLag = 20 * time.Second
+
+// view keeps the index of one entry partition up to date. Any goroutine may use it.
+type view struct {
+	log       topicLog
+	partition int32
+	topic     *atomic.Pointer[topicInfo]
+
+	// end is an offset that the partition is known to have reached.
+	end atomic.Int64
+	// refreshes counts the refreshes that have begun.
+	refreshes atomic.Int64
+	// liveBytes and changed are copies from the index. addedBytes is the size of all files ever read.
+	liveBytes, changed, addedBytes atomic.Int64
+	// damage is set once the partition has lost records. Later writes would hide that.
+	damage atomic.Pointer[error]
+	// sent maps the key of an entry whose outcome is open to an *atomic.Bool, which is set if it counts.
+	sent sync.Map
+
+	// turn is held during requests too, so that callers share them. It guards the fields below.
+	turn  chan struct{}
+	index *index
+	// proven is the number of the last refresh that wrote a sync record and read past it.
+	proven int64
+	// refreshed is when the last complete refresh began.
+	refreshed time.Time
+	// complete is a time before which the index has missed no tombstone.
+	complete time.Time
+	// counted is the offset up to which addedBytes counts, whatever is read again.
+	counted int64
+}
+
+func newView(log topicLog, partition int32, topic *atomic.Pointer[topicInfo]) *view {
+	return &view{log: log, partition: partition, topic: topic, turn: make(chan struct{}, 1), index: newIndex(partition)}
+}
+
+// age returns the time since t. The monotonic clock stands still while a machine is suspended.
+func age(t time.Time) time.Duration { return max(time.Since(t), time.Since(t.Round(0))) }
+
+// use updates the index and calls f with it. If prove is false it writes nothing, and so has to
+// believe the broker that answers.
+func (v *view) use(ctx context.Context, need freshness, prove bool, f func(*index) error) error {
+	before := v.refreshes.Load()
+	select {
+	case v.turn <- struct{}{}:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	defer func() { <-v.turn }()
+
+	if err := v.damage.Load(); err != nil {
+		return *err
+	}
+
+	var err error
+	if need == current && v.proven <= before || age(v.refreshed) > maxLag {
+		err = v.refresh(ctx, prove)
+	} else {
+		err = v.catchUp(ctx)
+	}
+	if err == nil {
+		err = v.index.check()
+	}
+	if err != nil {
+		return err
+	}
+	return f(v.index)
+}
+
+// refresh finds the end of the partition and reads up to it (rule 5).
+func (v *view) refresh(ctx context.Context, prove bool) (err error) {
+	number := v.refreshes.Add(1)
+	began := time.Now()
+	if prove {
+		_, err = v.append(ctx, marker(syncKey))
+	} else {
+		_, err = v.fetchOnce(ctx, 0)
+	}
+	if err == nil {
+		err = v.catchUp(ctx)
+	}
+	if err != nil {
+		return err
+	}
+
+	v.refreshed = began
+	v.complete = began
+	if prove {
+		v.proven = number
+	}
+	return nil
+}
+
+func marker(key string) record.Record { return record.Record{Key: []byte(key), Value: []byte(key)} }
+
+// catchUp reads up to the highest high watermark of any response, because compaction may have
+// replaced a removal by a later duplicate (rule 5).
+func (v *view) catchUp(ctx context.Context) error {
+	for end := v.end.Load(); v.index.next < end; {
+		p, err := v.fetchOnce(ctx, end)
+		if err != nil {
+			return err
+		}
+		end = max(end, p.end)
+	}
+	return nil
+}
+
+// fetchOnce applies one page. It fails if the broker has nothing new although the index is before end.
+func (v *view) fetchOnce(ctx context.Context, end int64) (page, error) {
+	from := v.index.next
+	if from == 0 {
+		v.complete = time.Now()
+	}
+	p, err := v.log.fetch(ctx, v.partition, from, manyBatches)
+	if err != nil {
+		return p, err
+	}
+	v.reached(p.end)
+
+	topic := v.topic.Load()
+	switch {
+	case p.outOfRange && from == 0:
+		return p, lostStart(topic.name, v.partition)
+	case p.outOfRange, age(v.complete) > max(topic.retention(), leastRetention)/2: // rule 6
+		v.index = newIndex(v.partition)
+		return p, temporaryf("partition %d of topic %s must be read again from its start", v.partition, topic.name)
+	case p.next == from && from < end:
+		return p, behind(topic.name, v.partition, end-1)
+	}
+
+	for i := range p.records {
+		v.apply(&p.records[i], topic)
+	}
+	v.index.next = p.next
+	v.counted = max(v.counted, p.next)
+	v.liveBytes.Store(v.index.bytes)
+	v.changed.Store(v.index.changed)
+	return p, nil
+}
+
+func lostStart(topic string, partition int32) error {
+	return lost(topic, partition, "no longer starts at offset 0, so Kafka has deleted entries")
+}
+
+func behind(topic string, partition int32, offset int64) error {
+	return temporaryf("the leader of partition %d of topic %s does not serve offset %d yet", partition, topic, offset)
+}
+
+func (v *view) apply(r *record.Record, topic *topicInfo) {
+	e := v.index.apply(r, topic)
+	if e != nil && r.Offset >= v.counted {
+		v.addedBytes.Add(e.Size)
+	}
+
+	// Only an entry that counted is ever removed, and its removal stays in partition 0.
+	if e != nil || string(r.Value) == removedValue {
+		if counts, open := v.sent.Load(string(r.Key)); open {
+			counts.(*atomic.Bool).Store(true) //nolint:errcheck // the map has no other type
+		}
+	}
+}
+
+// append writes records, which the next use of the view includes. It does not need the turn.
+func (v *view) append(ctx context.Context, records ...record.Record) (int64, error) {
+	known := v.end.Load()
+	offset, err := v.log.append(ctx, v.partition, records...)
+	if err != nil {
+		return 0, err
+	}
+	if offset < known {
+		err := lostTail(v.topic.Load().name, v.partition, offset, known)
+		v.damage.Store(&err)
+		return 0, err
+	}
+
+	v.reached(offset + int64(len(records)))
+	return offset, nil
+}
+
+func lostTail(topic string, partition int32, end, known int64) error {
+	return lost(topic, partition,
+		fmt.Sprintf("ends at offset %d and had reached %d, so it was truncated or recreated", end, known))
+}
+
+// reached raises v.end to end.
+func (v *view) reached(end int64) {
+	for {
+		known := v.end.Load()
+		if known >= end || v.end.CompareAndSwap(known, end) {
+			return
+		}
+	}
+}
