@@ -26,7 +26,7 @@ func diskSeries() []series {
 
 	return []series{
 		{name: "weir_disk_free_bytes", labels: labels,
-			help: "Free space on the file system of state.dir, checkpoint.store or savepoints.store. Absent for S3.",
+			help: "Free space on the file system of state.dir, checkpoint.store or savepoints.store. Absent for S3 and Kafka.",
 			read: each(func(d Disk) float64 { return float64(d.FreeBytes) })},
 		{name: "weir_disk_size_bytes", labels: labels, help: "Size of that file system.",
 			read: each(func(d Disk) float64 { return float64(d.SizeBytes) })},

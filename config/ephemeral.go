@@ -34,9 +34,12 @@ func (c *Config) validateEphemeral(check checker) {
 // validateSharedStore refuses the stores that are known to end with an instance. Whether a
 // directory is really shared shows when the second instance joins.
 func (c *Config) validateSharedStore(check checker) {
-	const shared = "expected s3://BUCKET/PREFIX, or file:///PATH on a volume that all instances share"
+	const shared = "expected s3://BUCKET/PREFIX, kafka://TOPIC, or file:///PATH on a volume that all instances share"
 	if c.Origin("checkpoint.store").Layer == "default" {
 		check(false, "checkpoint.store", "is missing, and the default directory is lost with an ephemeral instance; "+shared)
+		return
+	}
+	if _, inKafka := c.Checkpoint.Topic(); inKafka {
 		return
 	}
 	check(!within(c.Checkpoint.Dir(), c.State.Dir), "checkpoint.store", "%s is in state.dir, which is lost with an ephemeral instance; "+shared, c.Checkpoint.Store)

@@ -56,7 +56,11 @@ func (c *Checkpoint) validateLocation(check checker, key string) bool {
 	bucket, prefix, ok := c.Bucket()
 	if !ok {
 		dir, ok := strings.CutPrefix(c.Store, "file://")
-		check(ok && strings.HasPrefix(dir, "/"), key, "%q is no store, expected file:///PATH or s3://BUCKET/PREFIX", c.Store)
+		expected := "file:///PATH or s3://BUCKET/PREFIX"
+		if key == "checkpoint.store" {
+			expected += " or kafka://TOPIC"
+		}
+		check(ok && strings.HasPrefix(dir, "/"), key, "%q is no store, expected %s", c.Store, expected)
 		return false
 	}
 	check(bucketName.MatchString(bucket) && len(bucket) <= 63, key, "%q is no name of a bucket, expected 3 to 63 small letters, digits, dots and dashes", bucket)

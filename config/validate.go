@@ -84,9 +84,7 @@ func IsAddress(text string) bool {
 type checker func(ok bool, path, message string, args ...any)
 
 func (c *Config) validatePlaces(check checker) {
-	if c.Checkpoint.validateLocation(check, "checkpoint.store") {
-		c.Checkpoint.S3.validate(check)
-	}
+	c.validateStore(check)
 	c.validateSavepoints(check)
 	c.validateFiles(check)
 	c.validateTracing(check)

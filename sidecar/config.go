@@ -38,7 +38,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		Discovery: c.Kafka.PartitionDiscovery,
 		Group:     c.ConsumerGroup(), Ledger: c.LedgerTopic(), Graph: c.Graph, Subtasks: c.JobSubtasks(), Logger: logger,
 		Checkpoint: Checkpointing{
-			Interval: c.Checkpoint.Interval, Store: StoreLocation(&c.Checkpoint), Keep: c.Checkpoint.Keep, InFlight: c.Checkpoint.MaxInFlight,
+			Interval: c.Checkpoint.Interval, Store: CheckpointLocation(c), Keep: c.Checkpoint.Keep, InFlight: c.Checkpoint.MaxInFlight,
 			Transactions: c.Checkpoint.TransactionalID, IdleInterval: c.Checkpoint.IdleInterval,
 			Alignment: task.Alignment{Unaligned: c.Checkpoint.Alignment == config.Unaligned, Timeout: c.Checkpoint.AlignmentTimeout},
 		},
@@ -122,8 +122,12 @@ func connection(c *config.Config, section string) kafka.Options {
 	}
 }
 
-// StoreLocation is where a configuration has the checkpoints.
+// StoreLocation is where a configuration has the checkpoints. For a topic the result lacks the
+// brokers, which CheckpointLocation adds.
 func StoreLocation(c *config.Checkpoint) checkpoint.Location {
+	if topic, ok := c.Topic(); ok {
+		return checkpoint.Location{Kafka: &checkpoint.KafkaOptions{Topic: topic}}
+	}
 	bucket, prefix, ok := c.Bucket()
 	if !ok {
 		return checkpoint.Location{Dir: c.Dir()}

@@ -134,6 +134,9 @@ func (j *Job) Close() {
 	if j.kafka != nil {
 		j.kafka.Close()
 	}
+	if j.catalog != nil {
+		j.catalog.Close()
+	}
 }
 
 // Stop asks for a last checkpoint, after whose commit Run returns nil. Any goroutine may call it, repeatedly.

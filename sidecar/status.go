@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/monitor/load"
 	"github.com/weirstream/weir/sidecar/internal/monitor/trend"
 	"github.com/weirstream/weir/txsink"
@@ -57,6 +58,9 @@ func (j *Job) Own() admin.Status {
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
 	j.cleanup.Fill(&s)
+	if j.status.Connected() {
+		storeio.FillTopic(&s, j.catalog)
+	}
 	j.credentials.Fill(&s)
 	j.backups.Fill(&s)
 	j.trends.Fill(&s)
@@ -75,10 +79,10 @@ func (j *Job) Own() admin.Status {
 // volumes returns the directories that hold the job's state. A bucket has no known capacity.
 func volumes(s *Settings) []*trend.Volume {
 	all := []*trend.Volume{trend.NewVolume("state.dir", s.State.Dir)}
-	if store := s.Checkpoint.Store; store.S3 == nil {
+	if store := s.Checkpoint.Store; store.IsDir() {
 		all = append(all, trend.NewVolume("checkpoint.store", store.Dir))
 	}
-	if store := s.Savepoints.Store; store != nil && store.S3 == nil {
+	if store := s.Savepoints.Store; store != nil && store.IsDir() {
 		all = append(all, trend.NewVolume("savepoints.store", store.Dir))
 	}
 	return all

@@ -3,6 +3,7 @@ name: weir
 
 x-weir-image: &weir-image {context: ../.., dockerfile: deploy/compose/Dockerfile, target: weir}
 x-pipeline: &pipeline ./${PIPELINE:-pipeline.yaml}:/etc/weir/pipeline.yaml:ro
+x-store: &store ${STORE:-file:///var/lib/weir/checkpoints} # or kafka://TOPIC
 
 x-weir: &weir
   build: *weir-image
@@ -60,17 +61,17 @@ services:
 
   weir-0:
     <<: *weir
-    environment: {WEIR__CLUSTER__ID: weir-0, SERVICE: "service-0:8080"}
+    environment: {WEIR__CLUSTER__ID: weir-0, SERVICE: "service-0:8080", CHECKPOINTS: *store}
     ports: ["127.0.0.1:${PORT_0:-8470}:8470"]
     volumes: [*pipeline, "checkpoints:/var/lib/weir/checkpoints", "weir-0:/var/lib/weir/own"]
   weir-1:
     <<: *weir
-    environment: {WEIR__CLUSTER__ID: weir-1, SERVICE: "service-1:8080"}
+    environment: {WEIR__CLUSTER__ID: weir-1, SERVICE: "service-1:8080", CHECKPOINTS: *store}
     ports: ["127.0.0.1:${PORT_1:-8471}:8470"]
     volumes: [*pipeline, "checkpoints:/var/lib/weir/checkpoints", "weir-1:/var/lib/weir/own"]
   weir-2:
     <<: *weir
-    environment: {WEIR__CLUSTER__ID: weir-2, SERVICE: "service-2:8080"}
+    environment: {WEIR__CLUSTER__ID: weir-2, SERVICE: "service-2:8080", CHECKPOINTS: *store}
     ports: ["127.0.0.1:${PORT_2:-8472}:8470"]
     volumes: [*pipeline, "checkpoints:/var/lib/weir/checkpoints", "weir-2:/var/lib/weir/own"]
 

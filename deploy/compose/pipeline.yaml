@@ -9,7 +9,7 @@ kafka:
 
 checkpoint:
   interval: 500ms
-  store: file:///var/lib/weir/checkpoints # one volume for all instances
+  store: ${CHECKPOINTS:file:///var/lib/weir/checkpoints} # one store for all instances
 
 state:
   dir: /var/lib/weir/own/state

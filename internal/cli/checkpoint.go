@@ -19,8 +19,9 @@ func newCheckpoint() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "checkpoint",
 		Short: "Inspect the checkpoint store of a job, running or not",
-		Long: `Inspects the checkpoint store that the pipeline file names. Neither Kafka nor a running job is needed. A manifest
-in the store is a checkpoint that was prepared; whether it was committed is written in the job's ledger topic.`,
+		Long: `Inspects the checkpoint store that the pipeline file names. The job need not run, and only a store in
+Kafka needs the brokers. A manifest in the store is a checkpoint that was prepared; whether it was committed is
+written in the job's ledger topic.`,
 		Example: "  weir checkpoint list pipeline.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -29,9 +30,16 @@ in the store is a checkpoint that was prepared; whether it was committed is writ
 	return cmd
 }
 
-// openCatalog returns the catalog of a job.
-func openCatalog(c *config.Config) (*checkpoint.Catalog, error) {
-	store, err := checkpoint.OpenToRead(sidecar.StoreLocation(&c.Checkpoint))
+// openCatalog returns the catalog of a job for a command that only reads. The caller closes it.
+func openCatalog(c *config.Config) (*checkpoint.Catalog, error) { return openCatalogFor(c, false) }
+
+// openCatalogFor is openCatalog for a command that may change the store.
+func openCatalogFor(c *config.Config, changes bool) (*checkpoint.Catalog, error) {
+	open := checkpoint.OpenToRead
+	if changes {
+		open = checkpoint.OpenToChange
+	}
+	store, err := open(sidecar.CheckpointLocation(c))
 	if err != nil {
 		return nil, fmt.Errorf("there is no checkpoint store: %w; the job has not run yet, or checkpoint.store names another directory", err)
 	}
@@ -67,6 +75,7 @@ func newCheckpointList() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer catalog.Close()
 		list, err := listCheckpoints(cmd.Context(), catalog)
 		if err != nil {
 			return err
@@ -115,6 +124,7 @@ something is missing or damaged, and 3 if the job has no checkpoint yet. weir ch
 		if err != nil {
 			return err
 		}
+		defer catalog.Close()
 		list, err := inspectCheckpoints(cmd.Context(), catalog, c.Job, id)
 		if err == nil && len(list) == 0 {
 			err = noCheckpoint(c)

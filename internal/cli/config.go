@@ -65,6 +65,7 @@ func load(cmd *cobra.Command, file string) (*config.Config, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
+	useHomeForState(c, canCreate)
 	return c, nil
 }
 

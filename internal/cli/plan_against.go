@@ -61,6 +61,7 @@ func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output str
 	if err != nil {
 		return err
 	}
+	defer catalog.Close()
 	comparison, err := sidecar.Compare(cmd.Context(), settings, catalog, against)
 	if errors.Is(err, sidecar.ErrAgainst) {
 		return usageError{fmt.Errorf("--against %w", err)}

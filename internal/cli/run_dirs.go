@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,10 +24,28 @@ func defaultOf(path string) string {
 	return keys[slices.IndexFunc(keys, func(k config.Key) bool { return k.Path == path })].Default
 }
 
+// useHomeForState moves the default state.dir to the user's home if the user cannot create it. It
+// does so only for checkpoints in Kafka, with which a job needs no lasting directory.
+func useHomeForState(c *config.Config, canCreate func(dir string) bool) {
+	_, inKafka := c.Checkpoint.Topic()
+	if !inKafka || c.Origin("state.dir").Layer != "default" || canCreate(c.State.Dir) {
+		return
+	}
+	dir := os.ExpandEnv(userDir + "/state")
+	if !filepath.IsAbs(os.Getenv("HOME")) || !canCreate(dir) {
+		return
+	}
+
+	if below, ok := strings.CutPrefix(c.Cluster.Dir, c.State.Dir+"/"); ok && c.Cluster.Ephemeral {
+		c.Cluster.Dir = filepath.Join(dir, below)
+	}
+	c.State.Dir = dir
+}
+
 // explainDefaultDirs replaces the error of a job that could not create its default directories by
 // one line with all settings to change. It returns other errors unchanged.
 //
-// Weir does not choose another directory itself: a container would lose a store in its home
+// Weir does not choose another store itself: a container would lose a store in its home
 // directory, and a job cannot continue without its store.
 func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) bool) error {
 	state := defaultOf("state.dir")

@@ -33,6 +33,7 @@ another of these, with a changed pipeline, or as a new job beside the old one.`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newSavepointCreate(), newSavepointList(), newSavepointInspect(), newSavepointDelete())
+	cmd.AddCommand(newSavepointCopy())
 	return cmd
 }
 
@@ -55,6 +56,8 @@ type savepointCommand struct {
 	names   []string
 	catalog *checkpoint.Catalog
 	force   bool
+	// changes is true if the command changes the store through catalog.
+	changes bool
 }
 
 // bind gives a command its flags, and do as its work. Only a command that writes may find no store.
@@ -69,9 +72,10 @@ func (s *savepointCommand) bind(cmd *cobra.Command, do func(context.Context) err
 		if s.conf, err = load(cmd, s.file); err != nil {
 			return err
 		}
-		if s.catalog, err = openCatalog(s.conf); err != nil {
+		if s.catalog, err = openCatalogFor(s.conf, s.changes); err != nil {
 			return err
 		}
+		defer s.catalog.Close()
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		return do(ctx)
@@ -104,6 +108,11 @@ The default name is the current time.`,
 		settings, err := s.settings()
 		if err != nil {
 			return err
+		}
+		if s.catalog.Kafka() != nil { // createSavepoint would create a misspelled topic
+			if _, err := s.catalog.List(ctx); err != nil {
+				return err
+			}
 		}
 		saved, err := createSavepoint(ctx, cmd, settings, name)
 		if err != nil {
@@ -200,7 +209,7 @@ the path of a directory that it was copied to. The exit status is 1 if something
 }
 
 func newSavepointDelete() *cobra.Command {
-	var s savepointCommand
+	s := savepointCommand{changes: true}
 	cmd := &cobra.Command{
 		Use:   "delete FILE NAME...",
 		Short: "Delete savepoints",

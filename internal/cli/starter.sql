@@ -12,6 +12,8 @@ SET 'pipeline.name' = 'page-views';
 SET 'weir.kafka.brokers' = '${KAFKA:localhost:9092}';
 SET 'execution.checkpointing.interval' = '1 s';
 SET 'table.exec.state.ttl' = '0';  -- keep every page forever
+-- Checkpoints go to /var/lib/weir. With this line, the job needs only Kafka:
+-- SET 'weir.checkpoint.store' = 'kafka://page-views-weir-checkpoints';
 
 CREATE TABLE views (page STRING, status INT, latency_ms DOUBLE) WITH (
   'connector' = 'kafka', 'topic' = 'page-views', 'format' = 'json',

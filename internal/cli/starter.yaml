@@ -9,7 +9,7 @@
 #   weir produce FILE views   writes records from standard input to the source
 #   weir tail FILE counts     prints the results
 #
-# The job makes its ledger topic by itself, where its user may. Any setting can be given by the
+# The job makes its ledger and checkpoint topics by itself, where its user may. Any setting can be given by the
 # environment instead (kafka.brokers: WEIR__KAFKA__BROKERS), and values may refer to variables: ${NAME} or ${NAME:default}.
 # docs/reference/configuration.md describes every key.
 version: 1
@@ -24,12 +24,12 @@ kafka:
 
 checkpoint:
   interval: 1s                  # results become visible to read_committed readers at each checkpoint
-  store: file:///var/lib/weir/checkpoints
+  store: kafka://page-views-weir-checkpoints    # or file:///PATH, s3://BUCKET/PREFIX
   guarantee: exactly_once       # or at_least_once
 
 state:
   backend: pebble               # or fs, memory
-  dir: /var/lib/weir/state
+  # dir: /var/lib/weir/state    # working files, which may be lost
 
 sources:
   views:

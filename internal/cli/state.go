@@ -74,6 +74,7 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 		if err != nil {
 			return err
 		}
+		defer catalog.Close()
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		signal.Ignore(syscall.SIGPIPE) // a reader that has seen enough, such as head, ends the command in order too

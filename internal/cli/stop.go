@@ -85,6 +85,7 @@ func free(ctx context.Context, c *config.Config, name string) error {
 	if err != nil {
 		return err
 	}
+	defer catalog.Close()
 	switch _, err := catalog.Savepoint(ctx, name); {
 	case err == nil:
 		return usageError{fmt.Errorf("savepoint %s already exists: give another name, or delete it; the job keeps running", name)}

@@ -46,7 +46,8 @@ func newTopicsCreate() *cobra.Command {
 		Short: "Create the missing topics of a pipeline",
 		Long: `Creates the inputs, sinks, dead-letter topics and late topics that do not exist. Existing topics are never changed.
 A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact.
-The job creates its ledger itself.`,
+The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
+min.insync.replicas applies to it. The job creates its ledger itself.`,
 		Example: `  weir topics create pipeline.yaml --dry-run
   weir topics create pipeline.yaml --partitions 12 --replication-factor 3 --config min.insync.replicas=2`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -96,6 +97,7 @@ func (t *topicsCreate) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	defer cluster.Close()
+	t.options.CheckpointTopic, _ = c.Checkpoint.Topic()
 	topics, err := provision.Plan(ctx, cluster, c.Graph, t.options)
 	if err != nil {
 		return err

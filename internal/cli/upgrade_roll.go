@@ -45,6 +45,8 @@ func (r *rollCommand) bind(cmd *cobra.Command, do func(context.Context) (any, er
 		if err := r.open(ctx, args); err != nil {
 			return err
 		}
+		defer r.job.Catalog.Close()
+
 		doc, err := do(ctx)
 		if doc != nil && *r.output == "json" {
 			err = errors.Join(err, writeJSON(cmd.OutOrStdout(), doc))
@@ -109,7 +111,7 @@ func (r *rollCommand) open(ctx context.Context, args []string) (err error) {
 		return err
 	}
 	s.Restore, s.AcceptLoss = sidecar.Restore{DropState: r.dropState, SameKeys: r.sameKeys, AcceptNulls: r.acceptNulls}, r.acceptLoss
-	r.job.Catalog, err = openCatalog(r.conf)
+	r.job.Catalog, err = openCatalogFor(r.conf, true)
 	return err
 }
 

@@ -68,6 +68,8 @@ type pipeline struct {
 	Brokers           []string
 	// S3 is the URL of the server of the checkpoint store, which is a folder in Dir where it is empty.
 	S3 string
+	// KafkaStore replaces that folder by a topic.
+	KafkaStore bool
 	// Peers are the addresses of the instances; none for a job of one.
 	Peers              []string
 	Topics             verify.Topics
@@ -116,6 +118,7 @@ func idleBed(t *testing.T, seed uint64, set ...func(*pipeline)) *bed {
 		Job: fmt.Sprintf("chaos-%08x", rand.Uint32()), Dir: t.TempDir(), Backend: "pebble", Listen: ports.Free(t),
 		TransactionTimeout: time.Minute, Interval: 200 * time.Millisecond, Rate: viewRate, Nodes: int(testrun.Number(t, "BROKERS", 1)),
 		Alignment: cmp.Or(os.Getenv("ALIGNMENT"), "aligned"), Users: verify.DefaultWorkload().Users,
+		KafkaStore: os.Getenv("STORE") == "kafka",
 	}
 	for _, f := range set {
 		f(&b.pipeline)

@@ -9,6 +9,7 @@
 //     it, after the broker has carried it out, or with the request still on its way when the successor is at work.
 //   - TestAtRandom draws faults from all kinds, each once before any comes again. SEED repeats a run's choices, FAULTS sets their number:
 //     FAULTS=150 takes about half an hour. ALIGNMENT=unaligned has barriers overtake records.
+//     STORE=kafka keeps the checkpoints of pipeline.yaml in a topic.
 //
 // LONG=1, which "make chaos" sets, adds the combinations of faults that "make integration" leaves out.
 package chaos

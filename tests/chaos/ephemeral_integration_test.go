@@ -45,9 +45,9 @@ const (
 )
 
 // newDeployment starts three pods under load. finish judges the results and the commit gaps.
-func newDeployment(t *testing.T) (d *deployment, finish func()) {
+func newDeployment(t *testing.T, set ...func(*pipeline)) (d *deployment, finish func()) {
 	seed := testrun.Number(t, "SEED", 1)
-	d = &deployment{bed: idleBed(t, seed)}
+	d = &deployment{bed: idleBed(t, seed, set...)}
 	d.file = d.writePipeline()
 	d.startFeed(seed)
 	d.add(3)

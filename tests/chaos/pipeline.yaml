@@ -15,6 +15,8 @@ checkpoint:
 {{- if .S3}}
   store: s3://weir/{{.Job}}
   s3: {endpoint: "{{.S3}}", access_key: weir-tests, secret_key: not-a-secret, request_timeout: 2s}
+{{- else if .KafkaStore}}
+  store: kafka://{{.Job}}-weir-checkpoints
 {{- else}}
   store: file://{{.Dir}}/checkpoints
 {{- end}}

@@ -41,6 +41,7 @@ func (b *bed) lastCheckpoint(ctx context.Context) (*checkpoint.Catalog, *checkpo
 	if err != nil {
 		return nil, nil, err
 	}
+	b.t.Cleanup(catalog.Close)
 	list, err := catalog.List(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -54,6 +55,11 @@ func (b *bed) lastCheckpoint(ctx context.Context) (*checkpoint.Catalog, *checkpo
 
 // store is where the checkpoints are.
 func (b *bed) store() checkpoint.Location {
+	if b.S3 == "" && b.KafkaStore {
+		topic := &checkpoint.KafkaOptions{Topic: b.Job + "-weir-checkpoints"}
+		topic.Connection.Brokers = b.kafka.Brokers()
+		return checkpoint.Location{Kafka: topic}
+	}
 	if b.S3 == "" {
 		return checkpoint.Location{Dir: filepath.Join(b.Dir, "checkpoints")}
 	}

@@ -20,7 +20,9 @@ func cloneShell(t *testing.T) shell {
 // TestReadme is an integration test because a release build and the demo are slow.
 func TestReadme(t *testing.T) {
 	t.Parallel()
-	cloneShell(t).check(t, readPage(t, "README.md").replacing(t, "localhost:9092", kafkatest.Fake(t).Brokers()[0]))
+	sh := cloneShell(t)
+	sh.env = append(sh.env, "WEIR__STATE__DIR="+t.TempDir()) // the default is outside the clone
+	sh.check(t, readPage(t, "README.md").replacing(t, "localhost:9092", kafkatest.Fake(t).Brokers()[0]))
 }
 
 // TestGettingStarted follows the tutorial as a reader without a broker does.

@@ -151,6 +151,8 @@ func testRefusals(n *namespace) {
 		{pipeline + "cluster: {plaintext: true}", cluster, "remove cluster.plaintext"},
 		{strings.Replace(pipeline, "parallelism: 1", "", 1), cluster, "set parallelism"},
 		{withStore("file:///tmp/checkpoints"), "mode=single", "not on the pod's volume"},
+		{withStore("kafka://topic"), "mode=deployment", "each run would generate another certificate"},
+		{pipeline, "mode=statefulset,replicas=2,store.url=kafka://topic", "at least 3 replicas"},
 		{withStore("s3://bucket"), "mode=deployment", "each run would generate another certificate"},
 		{"", "mode=single", "pipeline is missing"},
 		{"sql: job", "mode=single", "--set-file 'files.job=job'"},

@@ -24,7 +24,7 @@ expect: 0
 
 # The checkpoint store. Either key overrides checkpoint.store of the pipeline.
 store:
-  # s3://BUCKET/PREFIX
+  # kafka://TOPIC or s3://BUCKET/PREFIX. With a topic, upgradeCheck fails while Kafka is down.
   url: ""
   # A PersistentVolumeClaim. A cluster needs the access mode ReadWriteMany.
   existingClaim: ""

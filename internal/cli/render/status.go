@@ -217,6 +217,9 @@ func transactionsText(s jobstatus.Status) string {
 
 func storeText(s jobstatus.Status) string {
 	text := fmt.Sprintf("%s, %s repeated", cmp.Or(s.Store.Path, "?"), Count(int(s.Store.Retries), "write"))
+	if s.Store.LiveBytes > 0 {
+		text += fmt.Sprintf(", %s live, %s written", Size(s.Store.LiveBytes), Size(s.Store.WrittenBytes))
+	}
 	if s.Store.Error != "" {
 		failing := "failing"
 		if s.Store.InStateDir {

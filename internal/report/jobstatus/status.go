@@ -339,6 +339,10 @@ type Store struct {
 	// error. Only the coordinator removes files; all instances show its warning.
 	CleanupFailingSince time.Time `json:"cleanup_failing_since,omitzero"`
 	CleanupError        string    `json:"cleanup_error,omitempty"`
+	// LiveBytes is the size of the files of a store in Kafka, before compression. WrittenBytes is what
+	// this instance has written to that store since its start, after compression.
+	LiveBytes    int64 `json:"live_bytes,omitempty"`
+	WrittenBytes int64 `json:"written_bytes,omitempty"`
 }
 
 // Memory is what an instance takes.

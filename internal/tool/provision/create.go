@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 )
 
 // brokerDefault leaves a count to the brokers.
@@ -31,9 +32,15 @@ func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster) error {
 		return fmt.Errorf("topic %s is missing, and Weir creates no topic in another cluster; create it there", t.Name)
 	}
 	config := t.Config
-	err := cluster.CreateTopic(ctx, kafka.NewTopic{
+	topic := kafka.NewTopic{
 		Name: t.Name, Partitions: cmp.Or(t.Partitions, brokerDefault), Replicas: cmp.Or(t.ReplicationFactor, brokerDefault), Settings: config,
-	})
+	}
+	var err error
+	if t.Role == checkpoints {
+		err = kafkastore.CreateTopic(ctx, cluster, topic)
+	} else {
+		err = cluster.CreateTopic(ctx, topic)
+	}
 	raced := errors.Is(err, kafka.ErrTopicExists)
 	if err != nil && !raced {
 		t.State = Failed

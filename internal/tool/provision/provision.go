@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -16,6 +17,8 @@ type Options struct {
 	Partitions        int32
 	ReplicationFactor int16
 	Config            map[string]string
+	// CheckpointTopic is the topic of a checkpoint store in Kafka, or empty.
+	CheckpointTopic string
 }
 
 // State says whether a topic exists.
@@ -32,7 +35,7 @@ const (
 // Topic is a topic of the pipeline.
 type Topic struct {
 	Name string `json:"topic"`
-	// Role is input, sink, dead_letter or late.
+	// Role is input, sink, dead_letter, late or checkpoints.
 	Role  string `json:"role"`
 	State State  `json:"state"`
 	// Partitions and ReplicationFactor are 0 if the brokers will choose them.
@@ -67,7 +70,28 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 			maps.Copy(t.Config, o.Config)
 		}
 	}
-	return topics, nil
+	if o.CheckpointTopic == "" {
+		return topics, nil
+	}
+
+	store := checkpointTopic(o)
+	if err := store.lookUp(ctx, cluster); err != nil {
+		return nil, err
+	}
+	return append(topics, store), nil
+}
+
+// checkpointTopic returns the topic of the checkpoint store. Only its replication can be chosen.
+func checkpointTopic(o Options) Topic {
+	t := Topic{
+		Name: o.CheckpointTopic, Role: checkpoints, State: Missing,
+		Partitions: kafkastore.Partitions, ReplicationFactor: o.ReplicationFactor, Config: kafkastore.TopicSettings(),
+	}
+	const minInSync = "min.insync.replicas"
+	if n, given := o.Config[minInSync]; given {
+		t.Config[minInSync] = n
+	}
+	return t
 }
 
 // lookUp describes t as the brokers have it, if it exists.

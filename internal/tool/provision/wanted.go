@@ -8,10 +8,11 @@ import (
 
 // The roles of a topic.
 const (
-	input      = "input"
-	sink       = "sink"
-	deadLetter = "dead_letter"
-	late       = "late"
+	input       = "input"
+	sink        = "sink"
+	deadLetter  = "dead_letter"
+	late        = "late"
+	checkpoints = "checkpoints"
 )
 
 // tombstoneRetention is a week in milliseconds. A database may then be behind for as long as Kafka's

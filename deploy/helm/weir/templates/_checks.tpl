@@ -53,7 +53,7 @@
 {{- end }}
 
 {{- define "weir.checkStore" -}}
-{{- if or (contains "@" .Values.store.url) (regexMatch "^s3://.*@" (include "weir.setting" (list . "checkpoint.store"))) }}
+{{- if or (contains "@" .Values.store.url) (regexMatch "^(s3|kafka)://.*@" (include "weir.setting" (list . "checkpoint.store"))) }}
   {{- fail "the URL of the store has a user name or a password: remove them, and pass the credentials with env or secretFiles" }}
 {{- end }}
 {{- if and .Values.store.url .Values.store.existingClaim }}
@@ -61,7 +61,7 @@
 {{- end }}
 {{- if not (include "weir.sharedStore" .) }}
   {{- if ne .Values.mode "single" }}
-    {{- fail (printf "mode %s needs a checkpoint store that all pods share: set store.url to s3://BUCKET/PREFIX, or store.existingClaim to a ReadWriteMany claim" .Values.mode) }}
+    {{- fail (printf "mode %s needs a checkpoint store that all pods share: set store.url to kafka://TOPIC or s3://BUCKET/PREFIX, or store.existingClaim to a ReadWriteMany claim" .Values.mode) }}
   {{- end }}
   {{- $store := include "weir.setting" (list . "checkpoint.store") }}
   {{- if not (regexMatch "^$|/var/lib/weir}?/checkpoints$" $store) }}

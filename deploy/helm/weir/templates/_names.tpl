@@ -38,7 +38,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{/* "true" if the checkpoint store does not depend on one pod's volume. */}}
 {{- define "weir.sharedStore" -}}
-{{- $inPipeline := hasPrefix "s3://" (include "weir.setting" (list . "checkpoint.store")) }}
+{{- $inPipeline := regexMatch "^(s3|kafka)://" (include "weir.setting" (list . "checkpoint.store")) }}
 {{- if or .Values.store.url .Values.store.existingClaim $inPipeline }}true{{ end }}
 {{- end }}
 

@@ -11,7 +11,7 @@ kafka:
   brokers: ["${KAFKA:localhost:9092}"]
 
 checkpoint:
-  store: file://${WEIR_DATA:/var/lib/weir}/checkpoints
+  store: file://${WEIR_DATA:/var/lib/weir}/checkpoints    # or kafka://totals-weir-checkpoints
 
 state:
   dir: ${WEIR_DATA:/var/lib/weir}/state

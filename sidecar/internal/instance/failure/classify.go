@@ -51,7 +51,6 @@ func CauseOf(err error) jobstatus.Cause {
 	var (
 		code  *kafka.Error
 		store *StoreError
-		s3    *checkpoint.S3Error
 		lost  *LostCheckpointError
 		loss  *StateLossError
 		value *StateValueError
@@ -60,7 +59,7 @@ func CauseOf(err error) jobstatus.Cause {
 	switch {
 	case errors.As(err, &other):
 		return jobstatus.CauseFenced
-	case errors.As(err, &store), errors.As(err, &s3):
+	case errors.As(err, &store), OfStoreServer(err):
 		return jobstatus.CauseStore
 	case errors.Is(err, checkpoint.ErrSync):
 		return jobstatus.CauseStore

@@ -43,9 +43,23 @@ func (e *StoreError) Unwrap() error { return e.Last }
 
 // Final says that writing it again, in another attempt too, would fail the same way.
 func (e *StoreError) Final() bool {
-	var s3 *checkpoint.S3Error
-	return errors.As(e.Last, &s3) && s3.Refused || errors.Is(e.Last, fs.ErrPermission) || errors.Is(e.Last, checkpoint.ErrSync) || errors.Is(e.Last, statestore.ErrSync) ||
+	return storeRefused(e.Last) || errors.Is(e.Last, fs.ErrPermission) ||
+		errors.Is(e.Last, checkpoint.ErrSync) || errors.Is(e.Last, statestore.ErrSync) ||
 		errors.Is(e.Last, statestore.ErrInlineLimit) || errors.Is(e.Last, checkpoint.ErrTooLarge)
+}
+
+// OfStoreServer reports whether err comes from the S3 server or the Kafka topic of a store.
+func OfStoreServer(err error) bool {
+	return errors.As(err, new(*checkpoint.S3Error)) || errors.As(err, new(*checkpoint.KafkaError))
+}
+
+// StoreUnavailable reports whether the server of a store has failed, and a retry may succeed.
+func StoreUnavailable(err error) bool { return OfStoreServer(err) && !storeRefused(err) }
+
+func storeRefused(err error) bool {
+	var bucket *checkpoint.S3Error
+	var topic *checkpoint.KafkaError
+	return errors.As(err, &bucket) && bucket.Refused || errors.As(err, &topic) && topic.Refused
 }
 
 // storeHint is what a person can do about an error of the store, where there is something.

@@ -23,6 +23,12 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 	if err != nil {
 		return nil, storeError(err)
 	}
+	if topic, ok := store.(*checkpoint.Kafka); ok {
+		for _, warning := range topic.Report().Warnings {
+			s.Logger.Warn(warning)
+		}
+	}
+
 	catalog, err := checkpoint.NewCatalog(store, s.Job)
 	if err == nil && s.Savepoints.Store != nil {
 		err = catalog.FindScheduledIn(*s.Savepoints.Store)
@@ -32,7 +38,7 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 
 // storeError names the key of a store that cannot be opened.
 func storeError(err error) error {
-	if refused := (*checkpoint.S3Error)(nil); errors.As(err, &refused) {
+	if failure.OfStoreServer(err) {
 		return fmt.Errorf("checkpoint.store: %w", err)
 	}
 	return failure.WrapDirectory("checkpoint.store", err)

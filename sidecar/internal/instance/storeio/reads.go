@@ -2,14 +2,13 @@ package storeio
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 )
 
 // downloadTimeout is how long a file is asked for while the checkpoint store does not answer as it should.
@@ -33,8 +32,7 @@ func (p retryingFiles) Download(ctx context.Context, blob record.Blob, path stri
 	delay := backoff.Delay{Min: storePauseMin, Max: storePauseMax}
 	for {
 		err := p.Files.Download(ctx, blob, path)
-		var s3 *checkpoint.S3Error
-		if !errors.As(err, &s3) || s3.Refused || time.Since(began) > downloadTimeout || delay.Sleep(ctx) != nil {
+		if !failure.StoreUnavailable(err) || time.Since(began) > downloadTimeout || delay.Sleep(ctx) != nil {
 			return err
 		}
 		p.failing.Warn(p.logger, "a download from the checkpoint store failed during the restore; retrying", "file", blob.Name, "error", err)

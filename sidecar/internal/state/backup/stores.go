@@ -13,7 +13,6 @@ import (
 type stores struct {
 	// source has the checkpoints, and target the scheduled savepoints. They may be the same.
 	source, target *checkpoint.Catalog
-	buckets        []*checkpoint.S3
 }
 
 // open opens the stores that are not open yet.
@@ -36,7 +35,7 @@ func (s *stores) open(ctx context.Context, set *settings.Settings) (err error) {
 // checkpoints opens the checkpoint store. It creates no directory: on an unmounted volume, that would
 // let the job write checkpoints below the mount point.
 func (s *stores) checkpoints(ctx context.Context, set *settings.Settings) (*checkpoint.Catalog, error) {
-	if set.Checkpoint.Store.S3 != nil {
+	if !set.Checkpoint.Store.IsDir() {
 		return s.catalog(ctx, set, set.Checkpoint.Store)
 	}
 	store, err := checkpoint.OpenDir(set.Checkpoint.Store.Dir)
@@ -53,8 +52,6 @@ func (s *stores) catalog(ctx context.Context, set *settings.Settings, l checkpoi
 	store, err := checkpoint.Open(ctx, l, set.Logger)
 	if bucket, ok := store.(*checkpoint.S3); ok && err != nil {
 		bucket.Close()
-	} else if ok {
-		s.buckets = append(s.buckets, bucket)
 	}
 	if err != nil {
 		return nil, err
@@ -63,7 +60,9 @@ func (s *stores) catalog(ctx context.Context, set *settings.Settings, l checkpoi
 }
 
 func (s *stores) close() {
-	for _, bucket := range s.buckets {
-		bucket.Close()
+	for _, catalog := range []*checkpoint.Catalog{s.source, s.target} {
+		if catalog != nil {
+			catalog.Close()
+		}
 	}
 }

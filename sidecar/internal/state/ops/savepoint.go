@@ -49,6 +49,8 @@ func createSavepoint(ctx context.Context, s settings.Settings, name string, expo
 	if err != nil {
 		return nil, err
 	}
+	defer catalog.Close()
+
 	if _, err := catalog.SweepSavepoints(ctx, time.Now()); err != nil {
 		return nil, fmt.Errorf("removing the files of unfinished savepoints: %w", err)
 	}

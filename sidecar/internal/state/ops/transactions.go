@@ -100,7 +100,12 @@ func OpenTransactions(ctx context.Context, s settings.Settings) (*JobTransaction
 }
 
 // Close closes the connections to Kafka.
-func (t *JobTransactions) Close() { t.cluster.Close() }
+func (t *JobTransactions) Close() {
+	t.cluster.Close()
+	if t.catalog != nil {
+		t.catalog.Close()
+	}
+}
 
 // openCatalog opens the checkpoint store if it is there. It is not made: looking leaves no traces.
 func (t *JobTransactions) openCatalog() {
@@ -178,7 +183,7 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 		return hint, nil, err
 	}
 	found, err := stored.Prepared(ctx, t.catalog, hint, t.settings.Logger)
-	if s3 := (*checkpoint.S3Error)(nil); errors.As(err, &s3) { // a bucket shows only now whether it is there
+	if failure.OfStoreServer(err) { // a bucket or a topic shows only now whether it is there
 		t.storeErr, err = err, nil
 	}
 	return hint, found, err

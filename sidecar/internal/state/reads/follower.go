@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore/lookup"
@@ -54,7 +55,7 @@ func (r *Reader) follow() {
 		pause, began := pollInterval, time.Now()
 		if err := f.advance(); err != nil {
 			r.fail(err, began)
-			if storeFailed := (*checkpoint.S3Error)(nil); errors.As(err, &storeFailed) && !errors.Is(err, checkpoint.ErrNotFound) {
+			if failure.OfStoreServer(err) && !errors.Is(err, checkpoint.ErrNotFound) {
 				pause = retryInterval
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/view"
 )
 
@@ -92,6 +93,5 @@ func temporary(err error) bool {
 			return true
 		}
 	}
-	var store *checkpoint.S3Error
-	return errors.As(err, &store) && !store.Refused
+	return failure.StoreUnavailable(err)
 }

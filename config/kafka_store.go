@@ -1,0 +1,40 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// Topic returns the topic of a store in Kafka. ok is false for any other store.
+func (c *Checkpoint) Topic() (topic string, ok bool) {
+	topic, ok = strings.CutPrefix(c.Store, "kafka://")
+	if !ok {
+		return "", false
+	}
+	return topic, true
+}
+
+// validateStore checks checkpoint.store. Only this key may name a topic.
+func (c *Config) validateStore(check checker) {
+	const key = "checkpoint.store"
+	topic, inKafka := c.Checkpoint.Topic()
+	if !inKafka {
+		if c.Checkpoint.validateLocation(check, key) {
+			c.Checkpoint.S3.validate(check)
+		}
+		return
+	}
+
+	if topic == "" || !isResourceName(topic) { // the value may hold a password, so it is not repeated
+		check(false, key, "names no topic, expected kafka://TOPIC with letters, digits, dot, dash and underscore; "+
+			"the brokers and the login are those of the section kafka")
+		return
+	}
+	check(topic != c.LedgerTopic(), key, "%s is the job's ledger (commit-log) topic, expected another topic", topic)
+	if c.Graph != nil {
+		existing := []string{topic}
+		used := slices.Concat(c.Graph.Inputs(existing), c.Graph.Outputs(existing))
+		check(!slices.Contains(used, topic), key, "the pipeline reads or writes topic %s, by its name or by a pattern; "+
+			"expected a topic that holds only checkpoints", topic)
+	}
+}

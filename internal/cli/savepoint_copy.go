@@ -1,0 +1,67 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar"
+)
+
+func newSavepointCopy() *cobra.Command {
+	var s savepointCommand
+	cmd := &cobra.Command{
+		Use:   "copy FILE NAME STORE",
+		Short: "Copy a savepoint to another checkpoint store",
+		Long: `Copies a savepoint to STORE, which is file:///PATH, s3://BUCKET/PREFIX or kafka://TOPIC, and verifies it.
+A job with that store then finds the savepoint under the same name. The sections kafka and checkpoint.s3 of FILE say how
+STORE is reached. The command temporarily needs space for the largest file in state.dir.`,
+		Example: "  weir savepoint copy pipeline.yaml moving kafka://page-views-weir-checkpoints",
+		Args:    arguments(cobra.RangeArgs(2, 3)),
+	}
+	return s.bind(cmd, s.copyToStore)
+}
+
+func (s *savepointCommand) copyToStore(ctx context.Context) error {
+	if len(s.names) != 2 {
+		return usageError{errors.New("expected the name of a savepoint and the store to copy it to")}
+	}
+	name, store := s.names[0], s.names[1]
+	target, err := s.settingsWithStore(store)
+	if err != nil {
+		return err
+	}
+	saved, err := sidecar.FindSavepoint(ctx, s.catalog, name)
+	if err != nil {
+		return err
+	}
+
+	err = sidecar.CopySavepoint(ctx, target, saved)
+	if errors.Is(err, checkpoint.ErrExists) {
+		return usageError{fmt.Errorf("%s has another savepoint %s: delete it there first", store, saved.Name)}
+	}
+	if err != nil {
+		return err
+	}
+
+	if *s.output == "json" {
+		return writeJSON(s.cmd.OutOrStdout(), lineOf(saved))
+	}
+	_, err = fmt.Fprintf(s.cmd.OutOrStdout(), "savepoint %s is copied to %s\n", saved.Name, store)
+	return err
+}
+
+// settingsWithStore validates and returns the settings that the job would have with another store.
+func (s *savepointCommand) settingsWithStore(store string) (_ sidecar.Settings, err error) {
+	if err := s.cmd.Flags().Set("checkpoint-store", store); err != nil {
+		return sidecar.Settings{}, err
+	}
+	moved := *s
+	if moved.conf, err = load(s.cmd, s.file); err != nil {
+		return sidecar.Settings{}, err
+	}
+	return moved.settings()
+}
