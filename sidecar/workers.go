@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
@@ -42,8 +43,11 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 
 // requiredLevel returns the peer level that a worker needs to continue from the restored state.
 func (a *attempt) requiredLevel() (level int) {
-	if topology.BackfillOf(a.Transitions) != nil {
+	if work := topology.BackfillOf(a.Transitions); work != nil {
 		level = peer.LevelBackfill
+		if work.Version == backfill.SecondVersion {
+			level = peer.LevelSecondBackfill
+		}
 	}
 	if topology.ContinuesSecondForm(a.Transitions) {
 		level = max(level, peer.LevelStateForms)

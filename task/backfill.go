@@ -12,7 +12,7 @@ import (
 
 // scannable is the operator of a table that can give its stored rows to new readers.
 type scannable interface {
-	// StartBackfill makes later calls of the operator append scanned rows to out, each key once.
+	// StartBackfill makes later calls of the operator append scanned rows to out, each row once.
 	StartBackfill(recomputed bool, out *record.Batch) error
 	// BackfillProgress returns the number of keys that are left, and whether the scan is done.
 	BackfillProgress() (keys int64, done bool)

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
@@ -16,6 +17,19 @@ type Backfill = backfill.Work
 
 // BackfillOf returns the backfill that the result of Compare requires, or nil.
 func BackfillOf(transitions []Transition) *Backfill { return migrate.BackfillOf(transitions) }
+
+// Restores reports whether the operator of t starts with entries. holds tells whether a stored step
+// has any.
+func Restores(t *Transition, holds func(step string) bool) bool { return migrate.Restores(t, holds) }
+
+// ConvertAll emits all entries with which the operator of t starts, including the keys that a backfill
+// takes over from other steps. c is a new Converter of t. walk passes the entries of a stored step to
+// visit, in the order of their tables' names.
+func ConvertAll(
+	t *Transition, c *Converter, walk func(step string, visit func(verb.Entry) error) error, emit func(verb.Entry) error,
+) error {
+	return migrate.ConvertAll(t, c, walk, emit)
+}
 
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
 // is built.

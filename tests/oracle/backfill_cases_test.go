@@ -77,7 +77,7 @@ func TestThePlanOfABackfill(t *testing.T) {
 		"a changed formula":  {f(formula, 2), f(formula, 3), outSink, "out: computed", false, true},
 		"a changed filter":   {kept, changed, outSink, "the topic out is rewritten from the rows of p", false, true},
 		"a respelled filter": {kept, "out: {from: p, filter: (v>1)}", outSink, "p.rows: kept", false, false},
-		"another table":      {kept, countedRows, outSink, "keeps the keys that only its former input", false, true},
+		"another table":      {kept, countedRows, outSink, "the topic out is rewritten from the rows of out", false, true},
 		"a shared topic":     {kept, changed, merged, "the topic out has several inputs", false, false},
 		"shared tombstones":  {countedRows, summedRows, merged, "could delete a row that another input", true, false},
 		"a stream of totals": {countedRows + stream, summedRows + stream, "to: {from: changes, topic: to}", "reads the changes of out as a stream", true, false},

@@ -58,6 +58,7 @@ func TestEditsThatKeepState(t *testing.T) {
 		"new column":     {"item STRING, n INT", "item STRING, n INT, m INT", "item, n FROM", "item, n, m FROM"},
 		"unread column":  {"FROM valid", "FROM valid WHERE unread = 10"},
 		"new INSERT":     {"INSERT", "CREATE VIEW v AS SELECT n FROM valid; INSERT INTO copies SELECT * FROM v; INSERT"},
+		"no hint":        {"totals", "sums"},
 		"new name":       {"totals AS SELECT", "sums AS SELECT /*+ PREVIOUSLY('totals') */", "FROM totals", "FROM sums"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,7 +78,7 @@ func TestANewAggregateNeedsAcceptNulls(t *testing.T) {
 
 func TestEditsThatWouldLoseStateAreRefused(t *testing.T) {
 	for old, changed := range map[string]string{
-		"shop AS key": "UPPER(shop) AS key", "item, n FROM": "shop AS item, n FROM", "SUM(n)": "MAX(n)", "totals": "sums",
+		"shop AS key": "UPPER(shop) AS key", "item, n FROM": "shop AS item, n FROM", "SUM(n)": "MAX(n)",
 	} {
 		if continueWith(t, load(t, "job.sql", strings.ReplaceAll(totals, old, changed))) == nil {
 			t.Errorf("the job continues with %s in place of %s", changed, old)

@@ -34,11 +34,13 @@ const (
 	LevelInternalHeaders = 6
 	// LevelBackfill adds control.Deploy.Backfill. An attempt with one leaves out the instances below it.
 	LevelBackfill = 7
+	// LevelSecondBackfill adds version 2 of control.Deploy.Backfill.
+	LevelSecondBackfill = 8
 	// LevelStateForms adds control.Deploy.SecondForms. An attempt that restores such state leaves out
 	// the instances below it.
 	LevelStateForms = 7
 	// level is that of this binary.
-	level = LevelBackfill
+	level = LevelSecondBackfill
 )
 
 const (

@@ -105,7 +105,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState, acce
 		if t.Empty {
 			continue
 		}
-		if next.states[t.To], err = convert(c.states[t.From], t.Converter(c.groups, plan.Groups, c.taken, now)); err != nil {
+		if next.states[t.To], err = c.convert(&t, t.Converter(c.groups, plan.Groups, c.taken, now)); err != nil {
 			return nil, err
 		}
 	}
@@ -127,18 +127,26 @@ func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Pl
 	return nil
 }
 
-func convert(entries []verb.Entry, converter *topology.Converter) (converted []verb.Entry, err error) {
+func (c *checkpoint) convert(t *topology.Transition, converter *topology.Converter) ([]verb.Entry, error) {
+	var converted []verb.Entry
 	emit := func(e verb.Entry) error {
 		converted = append(converted, verb.Entry{Table: e.Table, Group: e.Group, Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)})
 		return nil
 	}
-	for _, e := range slices.SortedStableFunc(slices.Values(entries), func(a, b verb.Entry) int { return strings.Compare(a.Table, b.Table) }) {
-		if err := converter.Convert(e, emit); err != nil {
-			return nil, err
+
+	err := topology.ConvertAll(t, converter, c.walk, emit)
+	return converted, err
+}
+
+// walk visits the entries of a step in the order of their tables.
+func (c *checkpoint) walk(step string, visit func(verb.Entry) error) error {
+	byTable := func(a, b verb.Entry) int { return strings.Compare(a.Table, b.Table) }
+	for _, e := range slices.SortedStableFunc(slices.Values(c.states[step]), byTable) {
+		if err := visit(e); err != nil {
+			return err
 		}
 	}
-	err = converter.Finish(emit)
-	return converted, err
+	return nil
 }
 
 // State returns the entries of each operator in the last checkpoint.

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -185,10 +186,12 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 		return err
 	}
 	defer func() { err = errors.Join(err, work.Close()) }()
-	o := &takeover{attempt: a, scratch: work, from: s.String(), groups: s.Groups, taken: s.Taken, visit: s.Walk}
+	o := &takeover{
+		attempt: a, scratch: work, from: s.String(), groups: s.Groups, taken: s.Taken, visit: s.Walk, holds: s.Holds,
+	}
 	for i := range list {
 		t := &list[i]
-		if t.Empty || t.From == "" || !s.Holds(t.From) {
+		if !topology.Restores(t, s.Holds) {
 			continue
 		}
 		handles, err := o.operator(ctx, t)

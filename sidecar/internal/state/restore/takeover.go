@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
@@ -29,6 +30,7 @@ type takeover struct {
 	// taken is when it was stored.
 	taken time.Time
 	visit stored.Walker
+	holds func(step string) bool
 	done  int64
 	told  time.Time
 }
@@ -68,16 +70,19 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		}
 		return dumps[subtask].Add(statestore.Entry(e))
 	}
-	err = o.visit(ctx, t.From, o.scratch.Path("in"), func(e statestore.Entry) error {
-		o.tell()
-		return redact.Wrap(converter.Convert(verb.Entry(e), add))
-	})
+	var walkErr error
+	walk := func(step string, visit func(verb.Entry) error) error {
+		walkErr = o.walk(ctx, step, visit)
+		return walkErr
+	}
+
+	err = topology.ConvertAll(t, converter, walk, add)
+	if walkErr == nil { // walk redacts its own errors, except those of the store
+		err = redact.Wrap(err)
+	}
 	var advised interface{ OperatorDecides() bool } // such a cause names its own fix
 	if value := (*topology.MigrationError)(nil); errors.As(err, &value) && !errors.As(err, &advised) {
 		err = &failure.StateValueError{Cause: redact.Wrap(value.Cause)}
-	}
-	if err == nil {
-		err = redact.Wrap(converter.Finish(add))
 	}
 	for subtask, d := range dumps {
 		if d == nil {
@@ -95,6 +100,22 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
 	}
 	return handles, nil
+}
+
+// walk visits the entries of a stored step, if it has any.
+func (o *takeover) walk(ctx context.Context, step string, visit func(verb.Entry) error) error {
+	if !o.holds(step) {
+		return nil
+	}
+
+	dir := o.scratch.Path("in")
+	if err := os.RemoveAll(dir); err != nil { // an operator may read several steps
+		return err
+	}
+	return o.visit(ctx, step, dir, func(e statestore.Entry) error {
+		o.tell()
+		return redact.Wrap(visit(verb.Entry(e)))
+	})
 }
 
 // tell says now and then how far it is.
@@ -117,7 +138,7 @@ func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []
 	}()
 	for i := range list {
 		t := &list[i]
-		if t.Empty || t.From == "" || !c.Holds(t.From) {
+		if !topology.Restores(t, c.Holds) {
 			continue
 		}
 		if !t.Rewrites() {
@@ -129,7 +150,10 @@ func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []
 			if err != nil {
 				return nil, err
 			}
-			o = &takeover{attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created, visit: stored.WalkCheckpoint(c, a.Settings, a.Catalog)}
+			o = &takeover{
+				attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created,
+				visit: stored.WalkCheckpoint(c, a.Settings, a.Catalog), holds: c.Holds,
+			}
 		}
 		migrated, err := o.operator(ctx, t)
 		if err != nil {

@@ -8,7 +8,8 @@ import (
 )
 
 // A conversion of stored values can stop a start: a value may not fit its new type, or the pipeline
-// may read null. A start with --drop-state must succeed, so it drops such state instead.
+// may read null. A start with --drop-state must succeed, so it drops such state instead. The flag
+// also keeps a step with another generated name from taking the state over.
 
 // declineConversions adds the steps whose state is not to be converted to before.Unconverted. It
 // reports whether it has added one.
@@ -23,7 +24,8 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 	for _, t := range list {
 		mayFail := t.ChecksValues() && covers(dropping, t.To)
 		refused := len(t.Nulls()) > 0 && covers(r.DropState, t.To) && !covers(r.AcceptNulls, t.To)
-		if (mayFail || refused) && !slices.Contains(before.Unconverted, t.From) {
+		disowned := t.From != "" && t.To != "" && t.From != t.To && covers(r.DropState, t.From)
+		if (mayFail || refused || disowned) && !slices.Contains(before.Unconverted, t.From) {
 			before.Unconverted, added = append(before.Unconverted, t.From), true
 		}
 	}

@@ -241,7 +241,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	if err := errors.Join(b.checkSQLRules(), b.unpackLacking(), b.unpackCutoffs()); err != nil {
 		return nil, err
 	}
-	if w := b.Backfill; w != nil && w.Version != backfill.Version {
+	if w := b.Backfill; w != nil && w.Version != backfill.Version && w.Version != backfill.SecondVersion {
 		return nil, fmt.Errorf("the unfinished backfill has the unknown version %d: %w", w.Version, ErrVersion)
 	}
 	for _, o := range b.Operators {

@@ -131,8 +131,13 @@ func (p *backfillPlanner) operator(o *dag.OperatorNode) error {
 
 // parts returns the transitions of o and of the stages that store what it has made of its tables.
 func (p *backfillPlanner) parts(o *dag.OperatorNode) (parts []*Transition) {
+	rows := ""
+	if store := p.storeOf(o); store != o {
+		rows = store.Name + stepname.Rows
+	}
+
 	for i := range p.list {
-		if t := &p.list[i]; t.To == o.Name || slices.Contains(p.now.Operator(t.To).Mirrors, o.Name) {
+		if t := &p.list[i]; t.To == o.Name || t.To == rows || slices.Contains(p.now.Operator(t.To).Mirrors, o.Name) {
 			parts = append(parts, t)
 		}
 	}
@@ -185,7 +190,8 @@ func (p *backfillPlanner) sameRows(was, is string) bool {
 	_, did := tablePath(p.before, was)
 	table, does := tablePath(p.now, is)
 	same := func(a, b *blueprint.OperatorBlueprint) bool { return a.Does == b.Does }
-	return p.tables[table] == keptTable && p.sameTable(was, is) && slices.EqualFunc(did, does, same)
+	return p.tables[table] == keptTable && p.sameTable(was, is) && slices.EqualFunc(did, does, same) &&
+		!transitionTo(p.list, table).renamesColumns()
 }
 
 // tableOf returns the stage that stores the rows of a stream, or "" if the stream is no table.

@@ -48,7 +48,7 @@ func (p *backfillPlanner) computeOrLose(o *dag.OperatorNode, stored []string) er
 	}
 	t.add("", verb.Incompatible, true, "it would lose the rows of %s that have expired, because they are no longer stored", table)
 	if t.computedAs == tableMaker { // tombstones would delete the final results from sinks
-		rows := transitionTo(p.list, o.Name+stepname.Rows)
+		rows := transitionTo(p.list, p.storeOf(o).Name+stepname.Rows)
 		rows.migrate = dropEntries
 		rows.note("its former keys get no tombstones")
 	}

@@ -34,6 +34,10 @@ func (p *backfillPlanner) kindOf(b *blueprint.Blueprint, name string) readerKind
 	if o == nil {
 		return notRecomputable
 	}
+	if positionStore(blueprint.VerbsOf(p.now), b, name) != "" {
+		return tableMaker
+	}
+
 	state, err := blueprint.StateOf(blueprint.VerbsOf(p.now), o)
 	if r, ok := state.(recomputer); err != nil || !ok || !r.Recomputable() {
 		return notRecomputable
@@ -62,9 +66,10 @@ func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error
 	if o.Unpacks {
 		return fmt.Errorf("%s passes its results on as a stream", o.Name)
 	}
+	verbs := blueprint.VerbsOf(p.now)
 	for _, t := range p.parts(o) {
 		was := p.before.Operator(t.From)
-		if was != nil && was.HasState() && p.kindOf(p.before, stepname.Owner(t.From)) != tableMaker {
+		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != tableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", t.From)
 		}
 		var cause string
@@ -74,11 +79,13 @@ func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error
 		*t = Transition{From: t.From, To: t.To, Empty: true, computedAs: tableMaker}
 		t.add("", Computed, false, "%s%s", reason, cause)
 	}
-	rows := transitionTo(p.list, o.Name+stepname.Rows)
-	rows.Empty, rows.marking, rows.tables = false, stage.MarkKeys, o.Rows.State.Tables()
+
+	store := p.computeStore(o)
+	rows := transitionTo(p.list, store.Name+stepname.Rows)
+	rows.Empty, rows.marking, rows.tables = false, stage.MarkKeys, store.Rows.State.Tables()
 	rows.Changes[0].Reason = "its rows are replaced, and passed on once they are complete"
 	p.tables[rows.To] = recomputedTable
-	p.scan(o.Name)
+	p.scan(store.Name)
 	return nil
 }
 

@@ -20,6 +20,8 @@ type sinkInput struct {
 	replaces, shared bool
 	// delivered is true if a service receives the topic.
 	delivered bool
+	// inherits is true if the scan of the table also has the former keys of the topic.
+	inherits bool
 }
 
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
@@ -31,11 +33,16 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	writers := p.writers(k.Name)
 	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
 	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
+	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
 	if err := p.checkTombstones(in); err != nil {
 		return err
 	}
+	if p.misreadsFormerKeys(in) {
+		transitionTo(p.list, in.table).migrate = dropEntries
+	}
+
 	p.warnOfMovedRows(in)
-	if p.changesKey(in) {
+	if p.changesKey(in) && !in.inherits {
 		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+
 			"to avoid that, write to a new topic", k.Topic)
 	}
@@ -56,8 +63,9 @@ func (p *backfillPlanner) hasTable(stored []string, stream string) bool {
 func (p *backfillPlanner) checkTombstones(in sinkInput) error {
 	switch {
 	case p.tables[in.table] != recomputedTable:
-	case p.misreadsFormerKeys(in):
-		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", in.Name, stepname.Owner(in.table))
+	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
+		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s; "+
+			"write to a new topic", in.Name, stepname.Owner(in.table))
 	case in.replaces && in.shared:
 		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", in.stream, in.Topic)
 	}
@@ -71,7 +79,7 @@ func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
 	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
 		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
-	case !in.replaces && p.onlyMoved(in):
+	case !in.replaces && !in.inherits && p.onlyMoved(in):
 		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
 	}
 	return "", ""
@@ -80,17 +88,22 @@ func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 // fill gives all rows of a stream to a sink.
 func (p *backfillPlanner) fill(in sinkInput) {
 	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
-	if within := p.lastUnchanged(in.Topic, in.stream); in.replaces && p.losesElements(in, within) {
+	within := ""
+	if !in.inherits {
+		within = p.lastUnchanged(in.Topic, in.stream)
+	}
+
+	if in.replaces && p.losesElements(in, within) {
 		p.warn(in, "the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 			"to avoid that, write to a new topic", in.stream, in.Topic)
-	} else if in.replaces {
+	} else if in.replaces || in.inherits {
 		sink.Tombstones, sink.Within = true, within
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
 	}
 	p.work.Sinks = append(p.work.Sinks, sink)
 	t := transitionTo(p.list, in.table)
 	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream))})
-	if former := writtenTo(p.before, in.Topic); !in.replaces && len(former) > 0 && !in.shared {
+	if former := writtenTo(p.before, in.Topic); !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
 		p.warn(in, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
 			in.Topic, former[0])
 	}
@@ -149,11 +162,17 @@ func (p *backfillPlanner) changesKey(in sinkInput) bool {
 // misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
 // changed. The tombstone of a former key could then delete a new row.
 func (p *backfillPlanner) misreadsFormerKeys(in sinkInput) bool {
-	was := p.before.Operator(stepname.Owner(transitionTo(p.list, in.table).From))
-	if was == nil || was.Key == p.now.Operator(stepname.Owner(in.table)).Key {
+	was := p.before.Operator(transitionTo(p.list, in.table).From)
+	if was == nil || p.tables[in.table] != recomputedTable || p.sameKeyLayout(was, p.now.Operator(in.table)) {
 		return false
 	}
 	return slices.ContainsFunc(blueprint.GraphOf(p.now).Sinks, func(s dag.SinkNode) bool { return s.Name == in.Name && s.Inputs[0].Key != nil })
+}
+
+// sameKeyLayout reports whether the keys of two stages Rows have the same parts.
+func (p *backfillPlanner) sameKeyLayout(was, is *blueprint.OperatorBlueprint) bool {
+	did, does := p.before.Operator(stepname.Owner(was.Name)), p.now.Operator(stepname.Owner(is.Name))
+	return was.Key == is.Key && did.Key == does.Key
 }
 
 // halfWritten reports whether an unfinished backfill writes to a topic.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -49,12 +50,19 @@ func abandonBackfill(before *blueprint.Blueprint, list []Transition) {
 	for i := range list {
 		switch t := &list[i]; {
 		case work == nil || !t.continues:
-		case work.Computes(t.From) || slices.ContainsFunc(before.Operator(t.From).Mirrors, work.Computes):
+		case halfComputed(before, t.From):
 			t.giveUp("its backfill is unfinished")
 		case slices.Contains(work.Tables, t.From):
 			t.marking = stage.ClearMarks
 		}
 	}
+}
+
+// halfComputed reports whether the backfill of before computes the state of a step.
+func halfComputed(before *blueprint.Blueprint, step string) bool {
+	work, owner := before.Backfill, stepname.Owner(step)
+	storesPositions := work.Computes(owner) && !before.Operator(owner).HasState()
+	return storesPositions || work.Computes(step) || slices.ContainsFunc(before.Operator(step).Mirrors, work.Computes)
 }
 
 // BackfillInFlight returns the stored destinations of in-flight records after the start of a

@@ -84,6 +84,8 @@ type Transition struct {
 	overruled bool
 	// marking prepares the stored rows of a table for the backfill.
 	marking stage.Marking
+	// former are the stored tables whose keys the scan of this table takes over.
+	former []formerTable
 }
 
 // Name is what the operator is called now, or was.
@@ -136,7 +138,10 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 }
 
 // compareTexts is Compare for blueprints in which another text means another computation.
-func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
+func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
+	now = withFormerNames(stored, now)
+	before := inCurrentWords(stored, now)
+
 	var list []Transition
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for i := range now.Operators {
@@ -150,8 +155,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 		}
 		keys := compareKeys(before, now, was, o)
 		keys.declaredSame = sameKeys(stepname.Owner(o.Name))
-		converts := was != nil && !slices.Contains(before.Unconverted, was.Name)
-		list = append(list, compareOperator(blueprint.VerbsOf(now), was, o, keys, converts))
+		list = append(list, compareOperator(operatorPair{before, now, was, o}, keys))
 	}
 	refusePrunedRecords(before, now, list)
 	refuseOtherTimeForms(before, now, list)
@@ -165,34 +169,46 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	reconcileTables(before, now, list)
 	announceNulls(before, now, list)
 	warnOfMixedPeriods(before, now, list)
+	warnOfChangedInputs(stored, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {
 			continue
 		}
-		t := Transition{From: o.Name, Empty: true}
-		switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
-		case err != nil:
-			t.add("", verb.Dropped, true, "%v", err)
-		case !o.HasState():
-			t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
-		case sequenceIsObsolete(o, now):
-			t.add("", verb.Dropped, false, "no reader sorts the rows of %s by time any more", stepname.Owner(o.Name))
-		case stepname.Owner(o.Name) != o.Name:
-			t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
-		case replaced[o.Name] != "":
-			t.add("", verb.Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
-		default:
-			t.add("", verb.Dropped, true, "it was removed from the pipeline; if it was renamed, add previously: %s to the new operator "+
-				"to keep the state", o.Name)
-		}
-		list = append(list, t)
+		list = append(list, removal(before, now, list, o, replaced[o.Name]))
 	}
 	return list
 }
 
+// removal says what becomes of a stored step that no step continues. replacement is the stored
+// operator that takes its name, or "".
+func removal(
+	before, now *blueprint.Blueprint, list []Transition, o *blueprint.OperatorBlueprint, replacement string,
+) Transition {
+	t := Transition{From: o.Name, Empty: true}
+	switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
+	case err != nil:
+		t.add("", verb.Dropped, true, "%v", err)
+	case !o.HasState():
+		t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
+	case sequenceIsObsolete(o, now):
+		t.add("", verb.Dropped, false, "no reader sorts the rows of %s by time any more", stepname.Owner(o.Name))
+	case redundant(before, now, list, o):
+		t.add("", verb.Dropped, false, "it was removed from the pipeline, and its state follows from state that is kept")
+	case stepname.Owner(o.Name) != o.Name:
+		t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
+	case replacement != "":
+		t.add("", verb.Dropped, true, "the state of %s replaces it under this name", replacement)
+	default:
+		t.add("", verb.Dropped, true, "it was removed from the pipeline; if it was renamed, "+
+			"add previously: %s to the new operator to keep the state", o.Name)
+	}
+	return t
+}
+
 // compareOperator says what becomes of one operator.
-func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys keyComparison, converts bool) Transition {
+func compareOperator(p operatorPair, keys keyComparison) Transition {
+	was, is := p.was, p.is
 	t := Transition{To: is.Name}
 	if was != nil {
 		t.From = was.Name
@@ -208,13 +224,13 @@ func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys
 		t.add("", verb.New, false, "it had no state and starts with empty state")
 	case !is.HasState():
 		t.Empty = true
-		if _, err := blueprint.StateOf(r, was); err != nil {
+		if _, err := blueprint.StateOf(blueprint.VerbsOf(p.now), was); err != nil {
 			t.add("", verb.Dropped, true, "%v", err)
 			break
 		}
 		t.add("", verb.Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
 	default:
-		t.compareState(compareStates(r, was, is, converts), keys)
+		t.compareState(compareStates(p), keys)
 	}
 	return t
 }

@@ -37,12 +37,12 @@ func storedInputs(o *blueprint.OperatorBlueprint, state verb.State) (inputs []ke
 
 // reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
 // cannot be converted.
-func reshapings(before, now []keyed.Values) (inputs []*keyed.Reshaping) {
+func reshapings(before, now []keyed.Values, renamed map[string]string) (inputs []*keyed.Reshaping) {
 	if len(before) != len(now) {
 		return nil
 	}
 	for side := range now {
-		in, ok := keyed.NewReshaping(before[side], now[side])
+		in, ok := keyed.NewRenaming(before[side], now[side], renamed)
 		if !ok {
 			return nil
 		}
@@ -55,12 +55,13 @@ func reshapings(before, now []keyed.Values) (inputs []*keyed.Reshaping) {
 }
 
 // matchColumns gives the stored rows the columns that the inputs have now, if the state can do that.
-func (s *stateChange) matchColumns() {
+// renamed has the stored names of columns, by their new names.
+func (s *stateChange) matchColumns(renamed map[string]string) {
 	if st, ok := s.state.(*stage.State); ok && !st.Pairs && len(s.is.Mirrors) > 0 { // its rows must be computed again
 		return
 	}
 	r, ok := s.stored.(keyed.Reshaper)
-	inputs := reshapings(storedInputs(s.was, s.stored), storedInputs(s.is, s.state))
+	inputs := reshapings(storedInputs(s.was, s.stored), storedInputs(s.is, s.state), renamed)
 	if !ok || inputs == nil {
 		return
 	}
@@ -82,12 +83,16 @@ func (s *stateChange) matchColumns() {
 			}
 		}
 		note("they get null for %s", in.Added)
+		note("they get the new name of %s", in.Renamed)
 		note("they lose %s", in.Removed)
 		note("they get the new type of %s", in.Retyped)
 		note("the restore fails if a value of %s does not fit", in.Checked)
 	}
 	s.include(c)
 }
+
+// renamesColumns reports whether a column of a table gets the stored values of another one.
+func (t *Transition) renamesColumns() bool { return t.inputs != nil && len(t.inputs[0].Renamed) > 0 }
 
 // qualified returns the names of columns as an expression of the operator has them.
 func qualified(inputs []*keyed.Reshaping, side int, names []string) []string {
@@ -113,7 +118,8 @@ func keepRetractionsExact(now *blueprint.Blueprint, list []Transition) {
 			}
 			retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
 			table := transitionTo(list, name)
-			if retyped || table.inputs != nil && seesReshaping(blueprint.GraphOf(now), t.To, side, table.inputs[0]) {
+			if retyped || table.renamesColumns() ||
+				table.inputs != nil && seesReshaping(blueprint.GraphOf(now), t.To, side, table.inputs[0]) {
 				t.giveUp("its state is computed from fields of %s that have changed", name)
 				break
 			}

@@ -38,8 +38,13 @@ func (t *Transition) announceNulls(now *blueprint.Blueprint, earlier []string) {
 			if len(inputs) > 1 {
 				field = dag.SideNames[side] + "." + name
 			}
+			stored := field
+			if t.renamesColumns() {
+				stored = t.inputs[side].StoredName(name)
+			}
+
 			switch added := t.inputs != nil && slices.Contains(t.inputs[side].Added, name); {
-			case !added && !slices.Contains(earlier, field):
+			case !added && !slices.Contains(earlier, stored):
 			case !read.Has(name):
 				t.lacking = append(t.lacking, field)
 			case added:

@@ -44,7 +44,7 @@ func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
 		case inputs.sameInputs(was.From, is.From):
 		case !storesRecords(blueprint.VerbsOf(now), was):
 			t.note("the steps before it have changed, which applies only to new records")
-		case columns.sameWhereRead(t):
+		case columns.sameWhereRead(t), sameResults(before, now, was, is):
 		case contents.bothSidesChanged(was, is):
 			t.giveUp("the steps before both of its sides have changed, so it would match old records with new ones; " +
 				"dropping the state loses the stored records; to keep them, change one side at a time, " +

@@ -35,7 +35,10 @@ type stateChange struct {
 
 // compareStates tells what becomes of the state of was. Every difference is a refusal unless the verb
 // accepts it.
-func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint, converts bool) *stateChange {
+func compareStates(p operatorPair) *stateChange {
+	r, was, is := blueprint.VerbsOf(p.now), p.was, p.is
+	converts := !slices.Contains(p.before.Unconverted, was.Name)
+
 	stored, err := blueprint.StateOf(r, was)
 	state, second, isErr := continuedState(r, was, is)
 	s := &stateChange{was: was, is: is, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
@@ -48,7 +51,7 @@ func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint, conver
 	default:
 		s.matchEventTime()
 		if converts {
-			s.matchColumns()
+			s.matchColumns(renamedResults(p.before, p.now, was, is))
 		}
 		s.compareArgs()
 		s.include(s.compareRest())

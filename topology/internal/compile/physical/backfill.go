@@ -24,7 +24,8 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 		if err != nil {
 			return err
 		}
-		recomputed := work.Computes(owner) && p.keyRules.Graph.Operator(owner).Compiled.MakesTable
+		o := p.keyRules.Graph.Operator(owner)
+		recomputed := work.Computes(owner) && (o.Compiled.MakesTable || !o.Keyed) // not a lookup
 		p.Steps[i].Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	}
 	return nil

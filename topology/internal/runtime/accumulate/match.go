@@ -9,8 +9,8 @@ import (
 )
 
 // Match returns, for each field, the index of the stored field whose accumulator it would continue, or
-// -1. Fields match by name. An accumulator that a formula uses or has used also matches by its call,
-// because its name depends on the other fields. Several fields may continue one stored field.
+// -1. Fields match by their call, and else by name. A further field with the call of one that stays
+// starts empty, unless a formula uses it. Several fields may continue one stored field.
 func (fs Fields) Match(stored Fields) (sources []int) {
 	for _, is := range fs {
 		sources = append(sources, fs.source(is, stored))
@@ -26,12 +26,19 @@ func (fs Fields) source(is Field, stored Fields) int {
 		},
 		func(was Field) bool { return was.Name == is.UsedBy && was.SameCall(is) },
 		func(was Field) bool { return is.UsedBy != "" && was.SameCall(is) },
+		func(was Field) bool { return was.SameCall(is) && !fs.has(was) },
 	} {
 		if i := slices.IndexFunc(stored, matches); i >= 0 {
 			return i
 		}
 	}
 	return stored.Index(is.Name)
+}
+
+// has reports whether a field has the name and the call of f.
+func (fs Fields) has(f Field) bool {
+	i := fs.Index(f.Name)
+	return i >= 0 && fs[i].SameCall(f)
 }
 
 // Index returns the index of the field called name, or -1.

@@ -17,6 +17,8 @@ type Reshaping struct {
 	Added, Removed, Retyped []string
 	// Checked names those of Retyped whose new type cannot hold every value of the old one.
 	Checked []string
+	// Renamed names the columns that get the values of a stored column with another name.
+	Renamed []string
 
 	same bool
 	// sources has the index in from for each column of to, or -1.
@@ -27,8 +29,13 @@ type Reshaping struct {
 
 // NewReshaping returns the conversion from stored values to those of now. It reports false if the
 // formats differ, or if the values of a column cannot have its new type.
-func NewReshaping(stored, now Values) (*Reshaping, bool) {
-	r := &Reshaping{To: now, same: slices.Equal(stored.Columns, now.Columns)}
+func NewReshaping(stored, now Values) (*Reshaping, bool) { return NewRenaming(stored, now, nil) }
+
+// NewRenaming is NewReshaping with the stored names of some columns, by their new names. AppendObject
+// does not apply them.
+func NewRenaming(stored, now Values, renamed map[string]string) (*Reshaping, bool) {
+	renames := slices.ContainsFunc(now.Columns, func(c [2]string) bool { return renamed[c[0]] != "" })
+	r := &Reshaping{To: now, same: !renames && slices.Equal(stored.Columns, now.Columns)}
 	if r.same || stored.Format != now.Format {
 		return r, stored.Format == now.Format
 	}
@@ -36,18 +43,31 @@ func NewReshaping(stored, now Values) (*Reshaping, bool) {
 	for i := range r.to.Columns {
 		is := &r.to.Columns[i]
 		source := r.from.Index(is.Name)
+		if former := r.from.Index(renamed[is.Name]); former >= 0 {
+			source = former
+			r.Renamed = append(r.Renamed, is.Name)
+		}
+
 		if r.sources = append(r.sources, source); source < 0 {
 			r.Added = append(r.Added, is.Name)
 		} else if !r.match(&r.from.Columns[source], is) {
 			return nil, false
 		}
 	}
-	for _, was := range r.from.Columns {
-		if r.to.Index(was.Name) < 0 {
+	for i, was := range r.from.Columns {
+		if !slices.Contains(r.sources, i) {
 			r.Removed = append(r.Removed, was.Name)
 		}
 	}
 	return r, true
+}
+
+// StoredName returns the name that a column has in the stored rows.
+func (r *Reshaping) StoredName(column string) string {
+	if !slices.Contains(r.Renamed, column) {
+		return column
+	}
+	return r.from.Columns[r.sources[r.to.Index(column)]].Name
 }
 
 // match notes how a column converts, and reports whether it does. A decimal never becomes a float

@@ -70,6 +70,11 @@ type regrouper struct {
 
 // Add implements verb.Regrouper.
 func (r regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
+	return Keys(e, func(key []byte) error { return r.Push(record.GroupOf(key, r.groups), key, emit) })
+}
+
+// Keys passes each key in a stored entry of a list to visit.
+func Keys(e verb.Entry, visit func(key []byte) error) error {
 	if len(e.Key) == 1 && e.Key[0] == sizeKey {
 		return nil
 	}
@@ -78,7 +83,7 @@ func (r regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
 		if rest = after; !ok {
 			return errCorrupt
 		}
-		if err := r.Push(record.GroupOf(key, r.groups), key, emit); err != nil {
+		if err := visit(key); err != nil {
 			return err
 		}
 	}

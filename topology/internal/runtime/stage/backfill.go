@@ -112,6 +112,9 @@ func (h *rows) scanPart() error {
 // scanKey emits the row of a key unless a change has done so. It returns the size of the row.
 func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) {
 	row, err := h.load(group, key)
+	if err == nil && !row.unscanned && row.emitted == nil { // Marker.List may have added the key
+		h.scan.emit(group, key, &row)
+	}
 	if size = len(row.emitted); err != nil || !row.unscanned {
 		return size, err
 	}

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keylist"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -62,6 +63,26 @@ func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 		return err
 	}
 	return m.keys.Push(e.Group, e.Key, emit)
+}
+
+// List adds a key to the scan, which emits a deletion if the key has no row by then.
+func (m *Marker) List(group record.KeyGroup, key []byte, emit func(verb.Entry) error) error {
+	return m.keys.Push(group, key, emit)
+}
+
+// WrittenKeys passes to visit the keys that sinks may have, among those in an entry of the stage Rows.
+func WrittenKeys(e verb.Entry, visit func(key []byte) error) error {
+	switch e.Table {
+	case unscannedTable:
+		return keylist.Keys(e, visit)
+	case rowsTable:
+		row, err := readRow(e.Value)
+		if err != nil || row.emitted == nil || row.unscanned { // the list has each unscanned key
+			return err
+		}
+		return visit(e.Key)
+	}
+	return nil
 }
 
 // Finish emits the remaining entries.

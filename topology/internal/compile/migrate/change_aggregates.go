@@ -1,0 +1,226 @@
+package migrate
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// operatorPair is an operator of a stored pipeline and one of the new pipeline.
+type operatorPair struct {
+	before, now *blueprint.Blueprint
+	was, is     *blueprint.OperatorBlueprint
+}
+
+// accumulators returns the fields of an aggregate over a stream, and nil for any other operator.
+func accumulators(o *blueprint.OperatorBlueprint) (fields accumulate.Fields) {
+	if o == nil || !described.Aggregates(o) || len(o.Mirrors) > 0 {
+		return nil
+	}
+	if o.State != nil {
+		for _, f := range o.State.Fields {
+			fields = append(fields, accumulate.Field(f))
+		}
+		return fields
+	}
+
+	var spec struct{ Fields accumulate.Fields }
+	_ = json.Unmarshal(o.StateSpec, &spec) // compareStates refuses a description that it cannot read
+	return spec.Fields
+}
+
+// setArguments gives a copied operator the arguments of an edited result of accumulators.
+func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
+	if o.State != nil {
+		layout := *o.State
+		layout.Fields = slices.Clone(layout.Fields)
+		for i, f := range fields {
+			layout.Fields[i].Argument = f.Argument
+		}
+		o.State = &layout
+		return
+	}
+
+	// accumulators has read this text, and nothing in it can fail to be written.
+	var spec map[string]json.RawMessage
+	_ = json.Unmarshal(o.StateSpec, &spec)
+	spec["fields"], _ = json.Marshal(fields)
+	o.StateSpec, _ = json.Marshal(spec)
+}
+
+func (p operatorPair) aggregates() bool {
+	return accumulators(p.was) != nil && accumulators(p.is) != nil
+}
+
+// sameSteps reports whether the same steps lead to both operators.
+func (p operatorPair) sameSteps() bool {
+	forward, back := paths{from: p.before, to: p.now}, paths{from: p.now, to: p.before}
+	were, are := bySide(p.was), bySide(p.is)
+	return slices.EqualFunc(were[:], are[:], func(a, b []string) bool {
+		return forward.sameInputs(a, b) && back.sameInputs(b, a)
+	})
+}
+
+func (p operatorPair) selections() (was, is *provenance.Term) {
+	return provenance.Selection(p.before, p.was.From), provenance.Selection(p.now, p.is.From)
+}
+
+// sameRecords reports whether both operators get the same records of the sources.
+func (p operatorPair) sameRecords() bool {
+	was, is := p.selections()
+	return is.Continues(was) || p.sameSteps()
+}
+
+// sameValue reports whether an expression of each operator is known to give the same values.
+func (p operatorPair) sameValue(was, is string) bool {
+	return was == "" && is == "" ||
+		provenance.Value(p.now, p.is.From, is).Continues(provenance.Value(p.before, p.was.From, was))
+}
+
+// inCurrentWords returns a copy of before in which each aggregate over a stream has the key and the
+// arguments of its successor, wherever those give the same values.
+func inCurrentWords(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+	reworded := *before
+	reworded.Operators = slices.Clone(before.Operators)
+
+	for i := range now.Operators {
+		is := &now.Operators[i]
+		p := operatorPair{before, now, blueprint.Predecessor(before, is.Name, is.Previously), is}
+		if !p.aggregates() || p.was.Does == is.Does && p.was.Key == is.Key && p.sameSteps() {
+			continue
+		}
+
+		if fields := p.rewordedFields(); !slices.Equal(fields, accumulators(p.was)) {
+			setArguments(reworded.Operator(p.was.Name), fields)
+		}
+		if p.sameValue(p.was.Key, is.Key) {
+			p.rewordKeys(&reworded)
+		}
+	}
+	return &reworded
+}
+
+// rewordKeys gives the stored operator and its stages the key of the new one.
+func (p operatorPair) rewordKeys(stored *blueprint.Blueprint) {
+	for i := range stored.Operators {
+		if o := &stored.Operators[i]; stepname.Owner(o.Name) == p.was.Name {
+			o.Key, o.KeyMeans = p.is.Key, p.is.KeyMeans
+		}
+	}
+}
+
+// formerInput ends the argument of a stored field that no field with another name may continue.
+const formerInput = " over the former input"
+
+func (p operatorPair) rewordedFields() accumulate.Fields {
+	stored, current := accumulators(p.was), accumulators(p.is)
+	sameRecords, sameSteps := p.sameRecords(), p.sameSteps()
+
+	for i, was := range stored {
+		continues := func(is accumulate.Field) bool {
+			return is.Function == was.Function && is.Parameter == was.Parameter &&
+				(sameRecords || is.Name == was.Name) && p.sameValue(was.Argument, is.Argument)
+		}
+		stays := func(is accumulate.Field) bool {
+			return was.SameCall(is) && (is.Name == was.Name || is.UsedBy != "" || was.UsedBy != "")
+		}
+
+		switch own, other := current.Index(was.Name), slices.IndexFunc(current, continues); {
+		case own >= 0 && continues(current[own]):
+			stored[i].Argument = current[own].Argument
+		case other >= 0:
+			stored[i].Argument = current[other].Argument
+		case !sameSteps && slices.ContainsFunc(current, was.SameCall) && !slices.ContainsFunc(current, stays):
+			stored[i].Argument += formerInput
+		}
+	}
+	return stored
+}
+
+// resultOwners returns the aggregates whose results two stages Rows store. It reports false for any
+// other steps.
+func resultOwners(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (operatorPair, bool) {
+	if was == nil || is.StateKind != stage.Rows {
+		return operatorPair{}, false
+	}
+
+	p := operatorPair{before, now, before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))}
+	return p, p.aggregates()
+}
+
+// renamedResults returns the stored name of each column of a stage Rows whose accumulator is renamed.
+func renamedResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
+	p, ok := resultOwners(before, now, was, is)
+	if !ok {
+		return nil
+	}
+
+	renamed := map[string]string{}
+	stored, current := accumulators(p.was), accumulators(p.is)
+	for i, source := range current.Match(stored) {
+		if source >= 0 && stored[source].Name != current[i].Name {
+			renamed[current[i].Name] = stored[source].Name
+		}
+	}
+	return renamed
+}
+
+// sameResults reports whether each column of a stage Rows is either new, or the result of an
+// accumulator that continues with the same call.
+func sameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+	p, ok := resultOwners(before, now, was, is)
+	if !ok {
+		return false
+	}
+
+	stored, current := accumulators(p.was), accumulators(p.is)
+	did, does := described.FieldsOf(p.was), described.FieldsOf(p.is)
+	inFormula := func(f accumulate.Field) bool { return f.UsedBy != "" }
+	if len(did.Formulas) != len(stored) || len(does.Formulas) != len(current) ||
+		slices.ContainsFunc(slices.Concat(stored, current), inFormula) {
+		return false
+	}
+
+	for i, source := range current.Match(stored) {
+		if source >= 0 && !stored[source].SameCall(current[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// warnOfChangedInputs warns of each accumulator that continues although the steps before it now give
+// it other records or other values. before must be as it was stored.
+func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
+	differ := func(was, is *provenance.Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
+
+	for _, t := range continuing(list) {
+		p := operatorPair{before, now, before.Operator(t.From), now.Operator(t.To)}
+		if !p.aggregates() || described.SQL(p.is.Key) == nil || p.sameSteps() {
+			continue
+		}
+
+		otherRecords := differ(p.selections())
+		for _, f := range accumulators(p.is) {
+			stored := accumulators(p.was)
+			i := stored.Index(f.Name)
+			if i < 0 {
+				continue
+			}
+
+			was, is := provenance.Value(before, p.was.From, f.Argument), provenance.Value(now, p.is.From, f.Argument)
+			if otherRecords || stored[i].SameCall(f) && differ(was, is) {
+				t.warn(f.Name, verb.Kept, fmt.Sprintf("the steps before it have changed, and %s also includes what "+
+					"the former steps gave it; to avoid that, reprocess the input in a new job", f.Name))
+			}
+		}
+	}
+}

@@ -1,0 +1,42 @@
+package migrate
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Restores reports whether the operator starts with entries. holds tells whether a stored step has any.
+func Restores(t *Transition, holds func(step string) bool) bool {
+	own := !t.Empty && t.From != "" && holds(t.From)
+	return own || slices.ContainsFunc(t.former, func(f formerTable) bool { return holds(f.name) })
+}
+
+// Walk passes the entries of a stored step to visit, in the order of their tables' names.
+type Walk = func(step string, visit func(verb.Entry) error) error
+
+// ConvertAll emits all entries with which the operator of t starts. c is a new Converter of t.
+func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	if !t.Empty && t.From != "" {
+		if err := walk(t.From, func(e verb.Entry) error { return c.Convert(e, emit) }); err != nil {
+			return err
+		}
+	}
+
+	for _, table := range t.former {
+		translate := table.keys.start()
+		list := func(former []byte) error {
+			key := translate(former)
+			if key == nil {
+				return nil
+			}
+			return c.marker.List(record.GroupOf(key, c.to), key, emit)
+		}
+		if err := walk(table.name, func(e verb.Entry) error { return stage.WrittenKeys(e, list) }); err != nil {
+			return err
+		}
+	}
+	return c.Finish(emit)
+}

@@ -1,0 +1,141 @@
+package migrate
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// keyTranslation turns a key of a sink's former table into the key of its new table that has the same
+// key in the topic. The zero value leaves keys as they are.
+type keyTranslation struct {
+	scope   *expression.Scope
+	program *expression.Program
+}
+
+// translateKeys solves the new key expression of a sink for the key of its table, which has the given
+// layout. If was is f(KEY('id')) and is is f(KEY(1)), the result is ROW(KEY('id')).
+func translateKeys(was, is string, layout keycover.Layout) (keyTranslation, bool) {
+	if was == "" && is == "" {
+		return keyTranslation{}, true
+	}
+
+	before, now := described.SQL(was), described.SQL(is)
+	if before == nil || now == nil {
+		return keyTranslation{}, false
+	}
+	parts, ok := matchKeyParts(before, now)
+	if !ok {
+		return keyTranslation{}, false
+	}
+	text, ok := composeKey(parts, layout, 0)
+	if !ok {
+		return keyTranslation{}, false
+	}
+
+	scope := expression.NewScope(format.Shape{Format: format.JSON})
+	program, err := scope.Compile("sql(" + strconv.Quote(text) + ")")
+	return keyTranslation{scope, program}, err == nil
+}
+
+// keyPart is a call of KEY on the new table, and its value in terms of the former key.
+type keyPart struct{ read, value *check.Expr }
+
+// matchKeyParts reports whether was equals is, with some expression in place of each call of KEY.
+func matchKeyParts(was, is *check.Expr) (parts []keyPart, ok bool) {
+	if read := provenance.Unwidened(is); read.Op == check.Part && read.Name == "KEY" {
+		value := provenance.Unwidened(was)
+		fits := provenance.Holds(read.Type, value.Type) || read.Type.IsInteger() && value.Type.IsInteger()
+		return []keyPart{{read, value}}, fits
+	}
+	if was.Op != is.Op || was.Name != is.Name || len(was.Args) != len(is.Args) ||
+		was.Type != is.Type && !is.Type.IsNested() {
+		return nil, false
+	}
+
+	for i := range is.Args {
+		inner, ok := matchKeyParts(was.Args[i], is.Args[i])
+		if !ok {
+			return nil, false
+		}
+		parts = append(parts, inner...)
+	}
+	return parts, true
+}
+
+// composeKey returns the expression for the part of a key to which the first depth arguments of the
+// calls of KEY lead. Each of its columns must be read exactly once.
+func composeKey(parts []keyPart, layout keycover.Layout, depth int) (text string, ok bool) {
+	if len(parts) == 1 && len(parts[0].read.Args) == depth {
+		return parts[0].value.Text, hasOneForm(parts[0].read.Type, layout, depth)
+	}
+	isWhole := func(p keyPart) bool { return len(p.read.Args) == depth }
+	if len(parts) == 0 || len(layout.Parts) == 0 || slices.ContainsFunc(parts, isWhole) {
+		return "", false
+	}
+
+	named := parts[0].read.Args[depth].Type.Kind == types.String
+	var arguments []string
+	for i, name := range slices.Sorted(maps.Keys(layout.Parts)) {
+		if !named {
+			name = strconv.Itoa(i + 1)
+		}
+		own := slices.DeleteFunc(slices.Clone(parts), func(p keyPart) bool { return p.read.Args[depth].Name != name })
+		value, ok := composeKey(own, layout.Parts[name], depth+1)
+		if !ok {
+			return "", false
+		}
+
+		if named {
+			arguments = append(arguments, own[0].read.Args[depth].Text)
+		}
+		arguments = append(arguments, value)
+	}
+
+	if named {
+		return "NAMED_ROW(" + strings.Join(arguments, ", ") + ")", true
+	}
+	return "ROW(" + strings.Join(arguments, ", ") + ")", true
+}
+
+// hasOneForm reports whether a value that is read from a key determines its bytes in that key.
+// Otherwise a translated key could miss its row, and its tombstone would delete that row.
+func hasOneForm(read types.Type, layout keycover.Layout, depth int) bool {
+	if layout.Type.Kind != types.Invalid {
+		return layout.Type == read && !read.IsNested()
+	}
+	if read.Kind == types.String {
+		return depth == 0 || layout.IsColumn
+	}
+	return read.IsInteger() && layout.IsColumn
+}
+
+// start returns the function that translates a key. Its result is valid until the next call. It is
+// nil for a key that the sink could not have written.
+func (k keyTranslation) start() func(key []byte) []byte {
+	if k.program == nil {
+		return func(key []byte) []byte { return key }
+	}
+
+	rekey := step.Rekey{Frame: k.scope.Frame(nil), Key: k.program}
+	var memory record.Batch
+	return func(key []byte) []byte {
+		memory.Reset()
+		r := record.Record{Key: key, Value: []byte("{}")}
+		if _, err := rekey.Apply(&memory, &r); err != nil {
+			return nil
+		}
+		return r.Key
+	}
+}
