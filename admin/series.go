@@ -77,6 +77,20 @@ func clusterSeries() []series {
 					emit(float64(s.Peers.Connected))
 				}
 			}},
+		{name: "weir_preload_bytes",
+			help: "Size of the state that the instance preloads for a move or as a standby; absent without any.",
+			read: func(s *Status, emit emit) {
+				if s.Peers != nil && s.Peers.Preload != nil {
+					emit(float64(s.Peers.Preload.Bytes))
+				}
+			}},
+		{name: "weir_preload_missing_bytes",
+			help: "The part of weir_preload_bytes that is not downloaded yet.",
+			read: func(s *Status, emit emit) {
+				if s.Peers != nil && s.Peers.Preload != nil {
+					emit(float64(s.Peers.Preload.MissingBytes))
+				}
+			}},
 		{name: "weir_peer_refused_total", counter: true, labels: []string{"reason"},
 			help: "Connections to the port for peers that were refused: by certificate or role (tls), no hello of Weir (hello), too many at once (handshakes, " +
 				"connections), against the protocol later on (frame), and others.",

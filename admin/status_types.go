@@ -237,6 +237,9 @@ const (
 // Member is an instance of a job of several.
 type Member = jobstatus.Member
 
+// Preload is the progress of an instance that downloads the state of other instances' subtasks.
+type Preload = jobstatus.Preload
+
 // Peers is how an instance and the others get along.
 type Peers = jobstatus.Peers
 

@@ -46,6 +46,9 @@ type Cluster struct {
 	TakeoverAfter time.Duration `key:"takeover_after" default:"5m" min:"0s" max:"24h" doc:"How long a changed pipeline waits before it runs, if at most half of cluster.expect instances have it and none has the job's pipeline. With 0s, a majority of the connected instances is enough."`
 	MemberTimeout time.Duration `key:"member_timeout" default:"1s" min:"50ms" max:"10m" doc:"Time without a heartbeat after which a member is considered lost and its subtasks are reassigned."`
 
+	PreloadTimeout time.Duration `key:"preload_timeout" default:"10m" min:"0s" max:"24h" doc:"How long a planned move waits at most while the receiving instances download state and the job runs on. shutdown_timeout also limits the wait of a stopping instance. With 0s, subtasks move at once."`
+	Standbys       int           `key:"standbys" default:"0" min:"0" max:"1" doc:"With 1, the instance that would inherit a subtask after a crash keeps a current copy of its files in state.dir."`
+
 	ServiceTimeout time.Duration `key:"service_timeout" default:"10s" min:"0s" max:"1h" doc:"Time after which an instance that cannot reach the service of a call or deliver gives its subtasks to instances that can. 0s disables this and the probes."`
 }
 

@@ -34,7 +34,8 @@ func TestClusterDefaults(t *testing.T) {
 		Enabled: true, ID: host, Listen: "0.0.0.0:8471", Advertise: host + ":8471", Peers: []string{"weir-0:1", "weir-1:1", "weir-2:1"},
 		Expect: 3, Dir: "/raft", Plaintext: true, TLS: PeerTLS{Role: "weir"},
 		HeartbeatTimeout: 500 * time.Millisecond, ElectionTimeout: 500 * time.Millisecond, LeaseTimeout: 500 * time.Millisecond,
-		Join: JoinAtOnce, JoinDelay: 3 * time.Second, Wait: 3 * time.Second, MemberTimeout: time.Second, ServiceTimeout: 10 * time.Second,
+		PreloadTimeout: 10 * time.Minute,
+		Join:           JoinAtOnce, JoinDelay: 3 * time.Second, Wait: 3 * time.Second, MemberTimeout: time.Second, ServiceTimeout: 10 * time.Second,
 		GroupTimeout: 6 * time.Second, RemoveAfter: 10 * time.Second, ReformAfter: 30 * time.Second, TakeoverAfter: 5 * time.Minute,
 	}
 	if got := c.Cluster; !reflect.DeepEqual(got, want) {

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/state/preload"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -26,6 +27,8 @@ type checkpoints struct {
 	done    sync.WaitGroup
 	cancel  context.CancelFunc
 	staying seldom.Log
+	// size is that of the state files in the last manifest.
+	size atomic.Int64
 	// replaced is why the job cannot go on, nil where it can: without transactions nobody else tells that another instance has begun.
 	replaced atomic.Pointer[AnotherInstanceError]
 }
@@ -51,6 +54,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	blueprint, states := a.Plan.CheckpointBlueprint(done.States)
+	c.size.Store(preload.Size(states))
 	blueprint.Cutoffs = a.Cutoffs
 	m := &checkpoint.Manifest{
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
@@ -69,6 +73,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 // Committed implements coordinator.Checkpoints.
 func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
+	c.attempt.membership.SetCheckpoint(manifest.Name, c.size.Load())
 	c.attempt.bound.Committed(n)
 	select {
 	case <-c.latest: // superseded

@@ -80,6 +80,7 @@ func clustering(c *config.Cluster) *Clustering {
 	s := &Clustering{
 		Listen: c.Listen, Advertise: c.Advertise, Peers: c.Peers, DNS: c.DNS, Expect: c.Expect, Dir: c.Dir, Plaintext: c.Plaintext,
 		Heartbeat: c.HeartbeatTimeout, Election: c.ElectionTimeout, Lease: c.LeaseTimeout,
+		PreloadTimeout: c.PreloadTimeout, Standbys: c.Standbys,
 		JoinAtOnce: c.Join == config.JoinAtOnce, JoinDelay: c.JoinDelay, Wait: c.Wait, MemberTimeout: c.MemberTimeout, ServiceTimeout: c.ServiceTimeout,
 		Ephemeral: c.Ephemeral, Group: c.Group, GroupTimeout: c.GroupTimeout, RemoveAfter: c.RemoveAfter, ReformAfter: c.ReformAfter,
 		TakeoverAfter: c.TakeoverAfter,

@@ -21,6 +21,9 @@ type departure struct {
 	// begun is closed by StartHandover and by Stop. exit is closed by Stop only.
 	begun, exit     chan struct{}
 	begin, markExit func()
+	// draining is closed after begun, once the other instances need no more time to preload.
+	draining chan struct{}
+	drain    func()
 	// begunAt is set before begun is closed.
 	begunAt time.Time
 	// done is closed when the instance has left the job. err is set before.
@@ -34,6 +37,8 @@ func newDeparture() *departure {
 		d.begunAt = time.Now()
 		close(d.begun)
 	})
+	d.draining = make(chan struct{})
+	d.drain = sync.OnceFunc(func() { close(d.draining) })
 	d.markExit = sync.OnceFunc(func() { close(d.exit) })
 	return d
 }
@@ -52,7 +57,7 @@ func closed(c <-chan struct{}) bool {
 
 // StartHandover implements admin.Handover. The instance leaves the job as after Stop, but Run
 // returns only after Stop. Status and Lookup keep working meanwhile.
-func (j *Job) StartHandover() { j.departure.begin() }
+func (j *Job) StartHandover() { j.beginStop() }
 
 // AwaitHandover implements admin.Handover. It also returns if Run ends for another reason.
 func (j *Job) AwaitHandover(ctx context.Context) (outcome string, err error) {

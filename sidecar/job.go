@@ -83,7 +83,7 @@ func New(s Settings) *Job {
 	j := &Job{started: time.Now(), departure: newDeparture()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
-		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
+		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.draining, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.job = j
@@ -142,7 +142,7 @@ func (j *Job) Close() {
 // Stop asks for a last checkpoint, after whose commit Run returns nil. Any goroutine may call it, repeatedly.
 func (j *Job) Stop() {
 	j.departure.markExit()
-	j.departure.begin()
+	j.beginStop()
 }
 
 // Metrics are what the job reports of itself.
@@ -153,7 +153,7 @@ func (j *Job) Metrics() *admin.Metrics { return j.metrics }
 // *StopError. Run also returns nil when a bounded run has Finished. Run is called once.
 func (j *Job) Run(ctx context.Context) error {
 	err := j.run(ctx)
-	if err != nil && ctx.Err() == nil && j.shutdown.Requested() && !failure.IsFinal(err) {
+	if err != nil && ctx.Err() == nil && closed(j.departure.begun) && !failure.IsFinal(err) {
 		err = j.unfinished(err)
 	}
 	err = j.depart(ctx, err)

@@ -21,6 +21,8 @@ type membership interface {
 	// SelectWorkers returns the workers of the next attempt. The caller closes them, also after an
 	// error. level is the peer level that they need at least.
 	SelectWorkers(ctx context.Context, level int) (worker.Team, error)
+	// SetCheckpoint names the committed checkpoint to preload from, and the size of its files.
+	SetCheckpoint(manifest string, bytes int64)
 	// SetSecondForms tells whether the attempt keeps state in form 2.
 	SetSecondForms(used bool)
 	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
@@ -41,7 +43,7 @@ type membership interface {
 	Leaderless() bool
 }
 
-// peerView is what the admin API needs from the set of instances. noPeers and *cluster.Node
+// peerView is what the admin API and a stop need from the set of instances. noPeers and *cluster.Node
 // implement it.
 type peerView interface {
 	// JobStatus extends the status that own returns to the whole job.
@@ -49,6 +51,10 @@ type peerView interface {
 	Peers(coordinates bool) *admin.Peers
 	// FillOwnOutages adds the outages of services that only probes have found.
 	FillOwnOutages(own *admin.Status)
+	// PlansMoves reports whether a stop should call AwaitPreloads, which returns when the other
+	// instances have the state of this one.
+	PlansMoves() bool
+	AwaitPreloads(context.Context)
 	Describe() (admin.Cluster, bool)
 	Remove(ctx context.Context, instance string) (admin.Removal, error)
 }
@@ -65,6 +71,9 @@ func (s solo) Owner() string { return s.lease.ID() }
 
 // LastAttempt implements membership.
 func (solo) LastAttempt() record.Attempt { return 0 }
+
+// SetCheckpoint implements membership.
+func (solo) SetCheckpoint(string, int64) {}
 
 // SetSecondForms implements membership.
 func (solo) SetSecondForms(bool) {}
@@ -112,6 +121,12 @@ func (noPeers) Peers(bool) *admin.Peers { return nil }
 
 // FillOwnOutages implements peerView.
 func (noPeers) FillOwnOutages(*admin.Status) {}
+
+// PlansMoves implements peerView.
+func (noPeers) PlansMoves() bool { return false }
+
+// AwaitPreloads implements peerView.
+func (noPeers) AwaitPreloads(context.Context) {}
 
 // Describe implements peerView.
 func (noPeers) Describe() (admin.Cluster, bool) { return admin.Cluster{}, false }

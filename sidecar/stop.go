@@ -42,13 +42,41 @@ func (j *Job) drainDeadline() time.Time {
 	return j.departure.begunAt.Add(j.drainTime())
 }
 
+// maxDrainReserve is the most of drainTime that a preload leaves for the final checkpoint.
+const maxDrainReserve = 20 * time.Second
+
+// beginStop begins a stop. The drain begins at once unless state must be preloaded first.
+func (j *Job) beginStop() {
+	j.departure.begin()
+	if !j.peers().PlansMoves() {
+		j.departure.drain()
+	}
+}
+
+// awaitPreloads lets this instance work on while the others download its state.
+func (j *Job) awaitPreloads(ctx context.Context) {
+	peers := j.peers()
+	if !peers.PlansMoves() {
+		return
+	}
+
+	reserve := min(j.drainTime()/2, maxDrainReserve)
+	ctx, cancel := context.WithDeadline(ctx, j.drainDeadline().Add(-reserve))
+	defer cancel()
+
+	peers.AwaitPreloads(ctx)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		j.settings.Logger.Warn("stopping before the preload is complete, so the job pauses for the rest of the download; "+
+			"raise shutdown_timeout and the grace period", "shutdown_timeout", j.settings.Timeouts.Shutdown)
+	}
+}
+
 // boundStop returns a context that ends when a stop has not been carried out in time.
 func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	drain := j.drainTime()
 	go func() {
 		select {
-		case <-j.shutdown:
+		case <-j.departure.begun:
 		case <-ctx.Done():
 			return
 		}
@@ -56,7 +84,11 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 			cancel(errStoppedEarly)
 			return
 		}
-		timer := time.NewTimer(drain)
+
+		j.awaitPreloads(ctx)
+		j.departure.drain()
+
+		timer := time.NewTimer(time.Until(j.drainDeadline()))
 		defer timer.Stop()
 		select {
 		case <-timer.C:

@@ -8,12 +8,14 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
+	"github.com/weirstream/weir/sidecar/internal/state/preload"
 	"github.com/weirstream/weir/topology"
 )
 
 // assignSubtasks selects the workers of the attempt, distributes the subtasks among them, and
 // registers the attempt.
 func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
+	a.membership.SetCheckpoint(a.Base.Manifest.Name, a.preloadableSize())
 	if a.team, err = a.membership.SelectWorkers(ctx, a.requiredLevel()); err != nil {
 		return err
 	}
@@ -24,7 +26,10 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 	}
 	a.Plan.ChooseStateForms(a.Transitions, !a.team.FirstForms)
 	a.membership.SetSecondForms(len(a.Plan.SecondForms()) > 0)
-	in := assign.Input{Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.writtenTo()}
+	a.team.Attempt, a.team.Brokers = a.Number, a.writtenTo()
+	in := assign.Input{
+		Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.team.Brokers, Holdings: a.team.Holdings,
+	}
 	for _, m := range a.team.Members {
 		in.Members = append(in.Members, m.ID)
 	}
@@ -39,6 +44,14 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 	a.status.SetAssignment(a.team.Members, a.Plan.Subtasks)
 	return a.membership.Register(ctx, raftcoord.NewAttempt{Attempt: a.Number, Leader: a.settings.Instance, Members: members},
 		raftcoord.Restored{Attempt: a.Number, Checkpoint: a.Base.Checkpoint})
+}
+
+// preloadableSize returns the size of the restored files, or 0 if they are not a checkpoint's.
+func (a *attempt) preloadableSize() int64 {
+	if a.FromSavepoint {
+		return 0
+	}
+	return preload.Size(a.Base.States)
 }
 
 // requiredLevel returns the peer level that a worker needs to continue from the restored state.

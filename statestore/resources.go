@@ -29,6 +29,13 @@ func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fet
 	return storedir.NewPool(dir, stores, needed, fetch)
 }
 
+// FileCache holds checkpoint files that a later restore may need. Its method Keep selects the
+// files, Load downloads one, and Before returns the Fetcher for the restore.
+type FileCache = storedir.Cache
+
+// NewFileCache returns a cache in dir, an empty directory on the disk of the stores.
+func NewFileCache(dir string) *FileCache { return storedir.NewCache(dir) }
+
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
 const MaxOpenFiles = lsm.MaxOpenFiles
 

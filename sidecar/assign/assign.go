@@ -4,7 +4,8 @@
 //
 // A subtask owns source partitions, key groups and output partitions as the plan says, whoever runs it, so each of those has
 // one owner in every assignment. The assignment is balanced: no instance has two subtasks more than another. It is sticky: a
-// subtask stays where it was, with its state, unless balance moves it. Among those it is one in which few instances write to the
+// subtask stays where it was, with its state, unless balance moves it. A subtask that moves goes to
+// an instance that holds its files, if possible. Among those it is one in which few instances write to the
 // same broker: a broker verifies the first writes of a transaction one at a time, so each further writer waits. It depends on
 // nothing but its input.
 package assign
@@ -24,6 +25,8 @@ type Input struct {
 	Before []string
 	// Brokers are those that lead output partitions of each subtask; nil where that is not known.
 	Brokers [][]string
+	// Holdings are the files that each member has; nil where that is not known.
+	Holdings map[string]Holding
 }
 
 // Assign returns the subtasks of each member, ascending.
@@ -31,6 +34,7 @@ func Assign(in Input) map[string][]int {
 	a := newAssignment(in)
 	a.keep()
 	a.give()
+	a.preferHolders()
 	if in.Brokers != nil {
 		a.gather()
 	}
@@ -52,7 +56,9 @@ type assignment struct {
 	members []string
 	// before and of are the members of each subtask, last and now; load is the number of subtasks that each member has.
 	before, of, load []int
-	writers          writers
+	// costs is the result of restoreCosts.
+	costs   [][]int
+	writers writers
 }
 
 func newAssignment(in Input) *assignment {
@@ -67,6 +73,7 @@ func newAssignment(in Input) *assignment {
 			}
 		}
 	}
+	a.costs = a.restoreCosts(in.Holdings)
 	a.writers = newWriters(in, len(a.members))
 	return a
 }
@@ -138,7 +145,7 @@ func (a *assignment) gather() {
 // try puts x and y where it is said, and takes that back unless it is better.
 func (a *assignment) try(x, toX, y, toY int) bool {
 	fromX, fromY := a.of[x], a.of[y]
-	if fromX == toX || a.staying(x, toX)+a.staying(y, toY) < a.staying(x, fromX)+a.staying(y, fromY) {
+	if fromX == toX || a.costs[x][toX]+a.costs[y][toY] > a.costs[x][fromX]+a.costs[y][fromY] {
 		return false
 	}
 	before := a.writers.cost()
@@ -150,12 +157,4 @@ func (a *assignment) try(x, toX, y, toY int) bool {
 	a.put(x, fromX)
 	a.put(y, fromY)
 	return false
-}
-
-// staying is 1 if a subtask at a member is where it was, else 0.
-func (a *assignment) staying(subtask, member int) int {
-	if a.before[subtask] == member {
-		return 1
-	}
-	return 0
 }

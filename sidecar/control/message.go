@@ -31,6 +31,9 @@ type Message struct {
 	// The worker sends Ended and Services only to a coordinator with peer.LevelHandover.
 	Ended    *Ended    `json:"ended,omitempty"`
 	Services *Services `json:"services,omitempty"`
+	// The coordinator sends Preload and the worker Preloaded, if both have peer.LevelPreload.
+	Preload   *Preload   `json:"preload,omitempty"`
+	Preloaded *Preloaded `json:"preloaded,omitempty"`
 	// View is what the sender shows of itself, or the coordinator of the job, as JSON that only their views read.
 	View json.RawMessage `json:"view,omitempty"`
 	// State is a part of a large Deploy. Only a Conn sends and receives it.
@@ -265,7 +268,8 @@ func decode(text []byte) (Message, error) {
 
 func known(part string) bool {
 	switch part {
-	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view", "state", "flush":
+	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view", "state", "flush",
+		"preload", "preloaded":
 		return true
 	}
 	return false

@@ -102,6 +102,14 @@ declare namespace Weir {
     total_seconds: number;
   }
 
+  interface Preload {
+    subtasks: number[];
+    move: boolean;
+    bytes: number;
+    missing_bytes: number;
+    error?: string;
+  }
+
   interface Member {
     instance: string;
     address?: string;
@@ -112,6 +120,8 @@ declare namespace Weir {
     revision?: string;
     version?: string;
     left_out?: string;
+    stopping?: boolean;
+    preload?: Preload;
   }
 
   interface Partition { source: string; topic: string; partition: number; position: number; high_watermark: number; lag: number; unavailable_seconds?: number }

@@ -85,6 +85,12 @@ func problems(line func(name, format string, args ...any), sc Screen, s jobstatu
 		if m.LeftOut != "" {
 			line("excluded", "%s: %s", m.Instance, m.LeftOut)
 		}
+		if m.Stopping {
+			line("stopping", "%s: works on until its state is preloaded", m.Instance)
+		}
+		if m.Preload != nil {
+			line("preload", "%s: %s", m.Instance, m.Preload)
+		}
 	}
 }
 

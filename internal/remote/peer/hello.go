@@ -39,6 +39,9 @@ const (
 	// LevelStateForms adds control.Deploy.SecondForms. An attempt that restores such state leaves out
 	// the instances below it.
 	LevelStateForms = 7
+	// LevelPreload adds control.Preload, control.Preloaded and control.Idleness. A coordinator plans
+	// moves only while all connected instances have it.
+	LevelPreload = 8
 	// level is that of this binary.
 	level = LevelSecondBackfill
 )

@@ -179,6 +179,10 @@ type Member struct {
 	LeftOut string `json:"left_out,omitempty"`
 	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
 	Unable bool `json:"unable,omitempty"`
+	// Preload is absent unless the instance keeps the files of other instances' subtasks.
+	Preload *Preload `json:"preload,omitempty"`
+	// Stopping is true while the instance waits for the others to preload its state.
+	Stopping bool `json:"stopping,omitempty"`
 }
 
 // Peers is how an instance and the others get along.
@@ -192,6 +196,8 @@ type Peers struct {
 	Lacks string `json:"lacks,omitempty"`
 	// Check is absent while the job runs the revision of this instance.
 	Check RevisionCheck `json:"revision_check,omitzero"`
+	// Preload is Member.Preload of this instance.
+	Preload *Preload `json:"preload,omitempty"`
 }
 
 // RevisionCheck says whether the revision of an instance could take over the job.

@@ -36,6 +36,9 @@ func operationWarnings(s *Status) (texts []string) {
 		if m.LeftOut != "" {
 			texts = append(texts, fmt.Sprintf("Instance %s is excluded: %s", m.Instance, m.LeftOut))
 		}
+		if m.Preload != nil && m.Preload.Error != "" {
+			texts = append(texts, fmt.Sprintf("Instance %s cannot preload state: %s", m.Instance, m.Preload.Error))
+		}
 	}
 	for _, r := range s.Inputs {
 		if r.Level != InputSafe {

@@ -83,7 +83,7 @@ func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path st
 		}
 		return errors.Join(diskio.CopyFile(shared, path), diskio.Remove(shared))
 	}
-	done, read := f.local.link(ctx, blob, path)
+	done, read := f.local.link(ctx, blob, path, path)
 	if !done && !f.verifyAll {
 		var err error
 		if done, err = f.fetch.Link(ctx, blob, path); err != nil {

@@ -66,12 +66,12 @@ func (l *localFiles) add(dir string, trust bool) {
 }
 
 // link makes a blob appear at path if there is one here. It reports whether it did, and had to read
-// it for that.
-func (l *localFiles) link(ctx context.Context, blob record.Blob, path string) (done, read bool) {
+// it for that. name is the file name that its handle gives it.
+func (l *localFiles) link(ctx context.Context, blob record.Blob, name, path string) (done, read bool) {
 	if known, ok := l.listed[blob.Digest]; ok && os.Link(known, path) == nil {
 		return true, false
 	}
-	for _, c := range l.named[filepath.Base(path)] {
+	for _, c := range l.named[filepath.Base(name)] {
 		if same, err := hasContent(ctx, c, blob); err == nil && same {
 			return os.Link(c, path) == nil, true
 		}

@@ -1,6 +1,6 @@
 // Shows the instances of the job and what each owns.
 import { html, show, table } from "./dom.js";
-import { clipped, exact, percent, ranges, unknown } from "./format.js";
+import { bytes, clipped, exact, percent, ranges, unknown } from "./format.js";
 
 const columns = ["Instance", "Role", "Subtask IDs", "Partition IDs|wraps", "Key groups|number", "Busiest subtask|number", "Revision|code", "Version|code"];
 
@@ -27,12 +27,18 @@ function row(s, m) {
   const otherRevision = Boolean(m.revision && s.revision && m.revision !== s.revision);
   return [
     html("span", {}, html("strong", {}, m.instance), " ", html("span", { class: "muted" }, m.address, m.instance === s.instance && " (this one)")),
-    m.role,
-    ranges(m.subtasks) || unknown,
+    m.stopping ? `${m.role}, stopping` : m.role,
+    html("span", {}, ranges(m.subtasks) || unknown, m.preload && progress(m.preload)),
     m.left_out ?? (partitions.join("; ") || unknown),
     m.key_groups === undefined ? (m.subtasks.length > 0 ? "all" : unknown) : exact(m.key_groups),
     busy.length > 0 ? percent(Math.max(...busy)) : unknown,
     html("span", {}, m.revision ?? unknown, " ", otherRevision && html("span", { class: "badge warning" }, "not the job's")),
     m.version ?? unknown,
   ];
+}
+
+/** @param {Weir.Preload} p */
+function progress(p) {
+  const state = p.error ? "failing" : `${bytes(p.bytes - p.missing_bytes)} of ${bytes(p.bytes)}`;
+  return html("div", { class: "muted" }, `${p.move ? "preloads" : "standby for"} ${ranges(p.subtasks)}: ${state}`);
 }

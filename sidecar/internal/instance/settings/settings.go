@@ -181,6 +181,10 @@ type Clustering struct {
 	JoinAtOnce bool
 	// JoinDelay is how long such a member waits for further ones, so that one restart admits them all.
 	JoinDelay time.Duration
+	// PreloadTimeout is how long a planned move waits for downloads at most.
+	PreloadTimeout time.Duration
+	// Standbys is the number of other instances that keep the files of a subtask: 0 or 1.
+	Standbys int
 	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after how long a silent one is
 	// taken for lost.
 	Wait, MemberTimeout time.Duration

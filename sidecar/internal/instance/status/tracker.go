@@ -163,6 +163,11 @@ func (t *Tracker) SetAssignment(members []control.Member, subtasks int) {
 			assignment[s] = m.ID
 		}
 	}
+	t.SetOwners(assignment)
+}
+
+// SetOwners sets the result of Assignment.
+func (t *Tracker) SetOwners(assignment []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.assignment = assignment

@@ -50,7 +50,15 @@ func (c *Node) SelectWorkers(ctx context.Context, level int) (worker.Team, error
 	if services.excludes(c.port.Instance()) {
 		limit++
 	}
-	picked := pickWorkers(here, c.raft.State(), limit)
+
+	excluded := services.excludes(c.port.Instance())
+	picked := c.pickHolders(&team, others, here, !excluded)
+	if len(picked) > 0 {
+		excluded = !slices.Contains(picked, c.port.Instance())
+	} else {
+		picked = pickWorkers(here, c.raft.State(), limit)
+	}
+
 	for _, m := range others {
 		team.FirstForms = team.FirstForms || m.level < peer.LevelStateForms
 		if !slices.Contains(picked, m.id) {
@@ -59,7 +67,7 @@ func (c *Node) SelectWorkers(ctx context.Context, level int) (worker.Team, error
 		team.Add(m, control.Member{ID: m.id, Address: m.address})
 		team.Basic = team.Basic || m.level < peer.LevelChecks
 	}
-	team.CoordinatorExcluded = services.excludes(c.port.Instance()) && len(team.Members) > 1
+	team.CoordinatorExcluded = excluded && len(team.Members) > 1
 	return team, nil
 }
 
@@ -124,15 +132,18 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 // rebalanceReason returns the first cause for a rebalance, or "". here describes all.
 func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberStatus, joinNow bool) string {
 	_, outvoted := c.outvoted(c.survey(all))
+	preloaded := c.planMoves(team, all)
 	switch {
-	case outvoted:
+	case outvoted && preloaded:
 		return "the cluster has chosen another revision"
 	case needsRebalance(here, false) || c.losesMajority(all):
 		return "an instance is leaving"
-	case needsRebalance(here, joinNow):
+	case needsRebalance(here, joinNow && preloaded):
 		return "another instance can take subtasks"
-	case c.servicesNeedRebalance(team, all):
-		return "an instance has lost or regained its service"
+	case c.services(all).needsMove(team.Members):
+		return "an instance has lost its service"
+	case preloaded && c.canRejoin(team):
+		return "the coordinator can take subtasks"
 	}
 	return ""
 }

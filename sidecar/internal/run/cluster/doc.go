@@ -7,7 +7,7 @@
 // an attempt to each other.
 //
 // departure.go has the rules by which instances stop, and services.go those for an instance that
-// cannot reach its services.
+// cannot reach its services. moves.go and preload.go let state move before its subtasks do.
 //
 // The decisions about who takes part are pure functions in members.go. The tests explore them
 // exhaustively in a model of elections, crashes and commits.

@@ -114,6 +114,12 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	watching.Go(func() { f.watch(inner, cancel, leader) })
 	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, func() { f.sendStatus(cancel) }) })
 	watching.Go(func() { f.watchStore(inner) })
+	if raw.Peer().Level >= peer.LevelPreload {
+		send := func(report control.Preloaded) { f.send(cancel, control.Message{Preloaded: &report}) }
+		watching.Go(f.node.reportPreloads(inner, send))
+	} else {
+		f.node.followOrder(control.Preload{})
+	}
 	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
 	if f.toldOfDrains {
 		watching.Go(func() { f.reportServices(inner, cancel) })

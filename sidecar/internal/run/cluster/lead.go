@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -19,6 +20,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 		c.end(gracefulStop(endingSettled))
 		return nil
 	}
+	c.resetMoves()
 	c.registry.open(ctx)
 	defer c.registry.close()
 	stopReleasing := c.releaseSpares()
@@ -70,5 +72,10 @@ func (c *Node) expected() []string {
 	for _, s := range c.raft.Status().Servers {
 		servers = append(servers, s.Instance)
 	}
-	return expectedMembers(c.port.Instance(), c.coordinated, c.raft.State(), servers)
+
+	state := c.raft.State()
+	if order := c.opts.Host.Preloads().Order(); order.Attempt == state.Attempt && tookPart(c.port.Instance(), state) {
+		state.Participants = slices.Concat(state.Participants, order.Receivers) // they have state too
+	}
+	return expectedMembers(c.port.Instance(), c.coordinated, state, servers)
 }

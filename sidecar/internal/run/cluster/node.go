@@ -83,6 +83,9 @@ type Node struct {
 	requiredLevel atomic.Int64
 	// secondForms is true if the last attempt that this instance planned keeps state in form 2.
 	secondForms atomic.Bool
+	moves       movePlanning
+	// stopping is true once AwaitPreloads was called.
+	stopping atomic.Bool
 	// removing is full while an instance is being removed.
 	removing chan struct{}
 	// ended receives the reason why this instance ends: a gracefulStop or an error.
@@ -105,6 +108,10 @@ func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) 
 		return c.raft.Run(ctx, func(ctx context.Context) error { return c.lead(ctx, coordinate) })
 	})
 	g.Go(func() error { return c.follower.run(ctx) })
+	g.Go(func() error {
+		c.runPreloads(ctx)
+		return nil
+	})
 	g.Go(func() error {
 		select {
 		case err := <-c.ended:

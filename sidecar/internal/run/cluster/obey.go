@@ -42,6 +42,8 @@ func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, c
 		t.with(func(s *worker.Deployment) { s.Flush(m.Flush.Checkpoint) })
 	case m.End != nil:
 		return f.ended(conn, t, m.End)
+	case m.Preload != nil:
+		f.node.followOrder(*m.Preload)
 	case m.View != nil:
 		return f.look(m.View)
 	}

@@ -66,6 +66,15 @@ func (s readiness) lacks(job *jobstatus.Status) string {
 	return ""
 }
 
+// lacksState returns the progress of a spare for whose download a move waits, or "".
+func (s readiness) lacksState(job *jobstatus.Status) string {
+	p := job.Peers.Preload
+	if p == nil || !p.Move || memberOf(s.id, job).Role != jobstatus.RoleSpare {
+		return ""
+	}
+	return "it has preloaded " + p.String()
+}
+
 // lacksStore returns why a spare cannot rely on its checkpoint store, or "".
 func (s readiness) lacksStore(job *jobstatus.Status) string {
 	if s.store == nil || memberOf(s.id, job).Role != jobstatus.RoleSpare {

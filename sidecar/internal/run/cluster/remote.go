@@ -29,6 +29,8 @@ type remote struct {
 	revision, version string
 	// changed is called when the instance wants to leave, or reports on its services or its revision.
 	changed func()
+	// order is the last one that was sent, or nil. Node.moves guards it.
+	order *control.Preload
 	// cancel ends the connection, done is closed when it has ended, with cause set.
 	cancel context.CancelCauseFunc
 	done   chan struct{}
@@ -42,7 +44,8 @@ type remote struct {
 		// while no confirmation is due.
 		confirmed chan struct{}
 		// services is the last report of the instance, or nil.
-		services *control.Services
+		services  *control.Services
+		preloaded control.Preloaded
 		// view is what it last showed of itself.
 		view jobstatus.Status
 	}
@@ -112,6 +115,11 @@ func (m *remote) receive(msg control.Message) error {
 	case msg.Services != nil:
 		m.mu.Lock()
 		m.mu.services = msg.Services
+		m.mu.Unlock()
+		m.changed()
+	case msg.Preloaded != nil:
+		m.mu.Lock()
+		m.mu.preloaded = *msg.Preloaded
 		m.mu.Unlock()
 		m.changed()
 	case msg.View != nil:

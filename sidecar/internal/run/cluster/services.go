@@ -77,11 +77,10 @@ func (c *Node) services(here []*remote) serviceMap {
 // lacksService reports whether a spare must not cause a rebalance.
 func (m *remote) lacksService() bool { return m.awaitsReport() || len(m.outages()) > 0 }
 
-// servicesNeedRebalance reports whether subtasks should move away from an instance without its
-// service, or back to a coordinator that has its service again.
-func (c *Node) servicesNeedRebalance(team worker.Team, here []*remote) bool {
-	s := c.services(here)
-	return s.needsMove(team.Members) || team.CoordinatorExcluded && c.settings.JoinAtOnce && len(s[c.port.Instance()]) == 0
+// canRejoin reports whether a coordinator without subtasks should get some.
+func (c *Node) canRejoin(team worker.Team) bool {
+	own, _ := c.probes.Outages()
+	return team.CoordinatorExcluded && c.settings.JoinAtOnce && len(own) == 0
 }
 
 // DrainBlocked reports whether the attempt of team should be aborted instead of drained. A final

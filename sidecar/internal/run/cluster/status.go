@@ -20,7 +20,7 @@ func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
 		c.fillOthers(&s, a.Members())
 	}
 	ready := c.readiness(attempt)
-	s.Peers.Lacks = cmp.Or(ready.lacks(&s), ready.lacksStore(&s))
+	s.Peers.Lacks = cmp.Or(ready.lacksState(&s), ready.lacks(&s), ready.lacksStore(&s))
 	return s
 }
 
@@ -28,6 +28,7 @@ func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
 // coordinates.
 func (c *Node) Peers(coordinates bool) *jobstatus.Peers {
 	p := &jobstatus.Peers{Coordinates: coordinates, Refused: c.refused.counts(), Check: jobstatus.RevisionCheck(c.check.verdict())}
+	p.Preload = c.opts.Host.Preloads().Progress()
 	if coordinates {
 		all, _ := c.registry.present()
 		p.Connected = len(all)
@@ -42,10 +43,12 @@ func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 		s.Members[i].Revision = s.Revision
 	}
 	s.Members[0].Version = s.Version
+	s.Members[0].Preload, s.Members[0].Stopping = s.Peers.Preload, c.stopping.Load()
 	all, _ := c.registry.present()
 	for _, m := range all {
 		if i := slices.IndexFunc(members, func(in jobstatus.Member) bool { return in.Instance == m.id }); i >= 0 {
 			s.Members[i].Revision, s.Members[i].Version = m.revision, m.version
+			m.fillPreload(&s.Members[i])
 			m.fill(s)
 			continue
 		}
@@ -53,6 +56,7 @@ func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 			Instance: m.id, Address: m.address, Role: jobstatus.RoleSpare, Revision: m.revision, Version: m.version, Since: m.since, Subtasks: []int{},
 		}
 		spare.LeftOut, spare.Unable = c.spareReason(m, all, len(members) >= c.opts.Settings.Subtasks)
+		m.fillPreload(&spare)
 		s.Members = append(s.Members, spare)
 		m.fillServices(s)
 	}

@@ -105,12 +105,12 @@ func (c *Node) survey(all []*remote) revision.Cluster {
 	if c.settings.TakeoverAfter > 0 {
 		view.Expect = c.settings.Expect
 	}
-	if !c.opts.Shutdown.Requested() {
+	if !c.opts.Shutdown.Requested() && !c.stopping.Load() {
 		view.Instances = []revision.Instance{{ID: own, Revision: c.revision, Fitness: c.check.verdict().fitness(), CanLead: true}}
 	}
 	view.Connecting, view.Absent = c.registry.missing(own, raft.Servers, all)
 	for _, m := range all {
-		if m.leaves() {
+		if m.preloaded().Stopping {
 			continue
 		}
 		// A new pod cannot work before its service is up, so it does not count until then.

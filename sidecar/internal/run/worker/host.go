@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
+	"github.com/weirstream/weir/sidecar/internal/state/preload"
 	"github.com/weirstream/weir/statestore"
 )
 
@@ -39,8 +40,9 @@ type Env struct {
 
 // Host creates the deployments of one process, one at a time.
 type Host struct {
-	env    Env
-	limits topiclimits.Registry
+	env      Env
+	limits   topiclimits.Registry
+	preloads *preload.Loader
 	// slot is full while a deployment exists, because only one may use the state directory.
 	slot chan struct{}
 	// filesNeeded is the number of files in the last warning. The holder of slot owns it.
@@ -50,7 +52,12 @@ type Host struct {
 }
 
 // NewHost returns a Host without a deployment.
-func NewHost(env Env) *Host { return &Host{env: env, slot: make(chan struct{}, 1)} }
+func NewHost(env Env) *Host {
+	return &Host{env: env, preloads: preload.New(env.Settings, env.Catalog), slot: make(chan struct{}, 1)}
+}
+
+// Preloads returns the loader from whose cache the deployments restore.
+func (h *Host) Preloads() *preload.Loader { return h.preloads }
 
 // Settled reports whether all records that this process has processed are committed.
 func (h *Host) Settled() bool { return !h.uncommitted.Load() }
@@ -123,6 +130,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 		settings: h.env.Settings, plan: dep.plan, local: len(dep.local), run: d.Run, writes: h.env.Writes, restore: d.States,
 		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger),
 	}
+	dep.states.preloaded = h.preloads.ForRestore(dep.states.files)
 	dep.states.makeShared()
 	if dep.restored, err = dep.restoreInFlight(ctx); err == nil {
 		err = dep.addSubtasks(ctx)

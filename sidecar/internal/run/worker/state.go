@@ -4,9 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"maps"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -29,6 +28,8 @@ type states struct {
 	files   storeio.Files
 	writes  *storeio.Writes
 	restore []record.StateHandle
+	// preloaded is files behind the cache of preloads.
+	preloaded statestore.Fetcher
 	// pool is where the stores get their files from while they are opened, in the directory scratch.
 	pool    *statestore.Pool
 	scratch *statedir.Scratch
@@ -48,22 +49,19 @@ func (s *states) findLocalFiles() (err error) {
 	if s.scratch, err = statedir.NewScratch(s.settings); err != nil {
 		return err
 	}
-	s.pool = statestore.NewPool(s.scratch.Dir(), s.dirs(), s.restore, s.files)
+	s.pool = statestore.NewPool(s.scratch.Dir(), s.dirs(), s.restore, s.preloaded)
 	return nil
 }
 
 // dirs are those of the stores that there are or were, of all subtasks. No other process has any there: see lease. Those in a scratch are
 // not among them.
 func (s *states) dirs() []string {
-	dirs, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is valid
-	return slices.DeleteFunc(dirs, func(dir string) bool {
-		return statedir.IsScratch(filepath.Dir(dir)) || !statestore.IsFolder(dir)
-	})
+	return slices.Concat(slices.Collect(maps.Values(statedir.Stores(s.settings)))...)
 }
 
 // dir is that of a store.
 func (s *states) dir(operator string, subtask int) string {
-	return filepath.Join(s.settings.State.Dir, s.settings.Job, operator, strconv.Itoa(subtask))
+	return statedir.Store(s.settings, operator, subtask)
 }
 
 // removeUnused removes what was only needed to open the stores, and the directories of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/control"
 )
 
@@ -44,6 +45,10 @@ type Team struct {
 	FirstForms bool
 	// CoordinatorExcluded is true if the first worker gets no subtasks.
 	CoordinatorExcluded bool
+	// Holdings and Brokers are those of assign.Input.
+	Holdings map[string]assign.Holding
+	Brokers  [][]string
+	Attempt  record.Attempt
 }
 
 // Add appends a worker.

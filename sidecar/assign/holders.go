@@ -1,0 +1,105 @@
+package assign
+
+import "slices"
+
+// Holding lists the subtasks whose files an instance has on its disk.
+type Holding struct {
+	// Current are the subtasks of which it has a recent checkpoint.
+	Current []int `json:"current,omitempty"`
+	// Partial are the subtasks of which it may have some files.
+	Partial []int `json:"partial,omitempty"`
+}
+
+// restoreCosts returns the cost of each subtask at each member. One download costs more than all
+// moves to current copies together, and two partial downloads cost more than a whole one.
+func (a *assignment) restoreCosts(holdings map[string]Holding) [][]int {
+	const current = 1
+	partial, whole := 3*len(a.of), 4*len(a.of)
+
+	costs := make([][]int, len(a.of))
+	for subtask := range costs {
+		costs[subtask] = make([]int, len(a.members))
+		for member, id := range a.members {
+			switch {
+			case a.before[subtask] == member:
+			case slices.Contains(holdings[id].Current, subtask):
+				costs[subtask][member] = current
+			case slices.Contains(holdings[id].Partial, subtask):
+				costs[subtask][member] = partial
+			default:
+				costs[subtask][member] = whole
+			}
+		}
+	}
+	return costs
+}
+
+// transfer is an edge between two members: a subtask moves along it, at a change of the cost. An
+// edge with the subtask nobody lets a chain of transfers begin or end.
+type transfer struct{ from, to, subtask, cost int }
+
+// preferHolders makes a balanced assignment the cheapest balanced one, by cancelling negative
+// cycles. Exchanges of two subtasks are not enough: a new coordinator must find an assignment
+// without downloads whenever its predecessor has prepared one.
+func (a *assignment) preferHolders() {
+	for {
+		cycle := negativeCycle(len(a.members)+1, a.transfers())
+		if cycle == nil {
+			return
+		}
+
+		for _, t := range cycle {
+			if t.subtask != nobody {
+				a.put(t.subtask, t.to)
+			}
+		}
+	}
+}
+
+// transfers returns all edges. An extra node leads from the members with the smaller share to those
+// with the larger one, so every cycle keeps the balance.
+func (a *assignment) transfers() (edges []transfer) {
+	for subtask, from := range a.of {
+		for to, cost := range a.costs[subtask] {
+			edges = append(edges, transfer{from, to, subtask, cost - a.costs[subtask][from]})
+		}
+	}
+
+	extra := len(a.members)
+	for member, load := range a.load {
+		if load > len(a.of)/len(a.members) {
+			edges = append(edges, transfer{from: extra, to: member, subtask: nobody})
+		} else {
+			edges = append(edges, transfer{from: member, to: extra, subtask: nobody})
+		}
+	}
+	return edges
+}
+
+// negativeCycle returns a cycle with a negative cost, or nil. It is the Bellman-Ford algorithm.
+func negativeCycle(nodes int, edges []transfer) []transfer {
+	distance, via := make([]int, nodes), make([]transfer, nodes)
+	var last int
+	for range nodes {
+		last = nobody
+		for _, e := range edges {
+			if d := distance[e.from] + e.cost; d < distance[e.to] {
+				distance[e.to], via[e.to] = d, e
+				last = e.to
+			}
+		}
+		if last == nobody {
+			return nil
+		}
+	}
+
+	for range nodes { // last may be behind the cycle
+		last = via[last].from
+	}
+
+	cycle := []transfer{via[last]}
+	for node := via[last].from; node != last; node = via[node].from {
+		cycle = append(cycle, via[node])
+	}
+	return cycle
+}

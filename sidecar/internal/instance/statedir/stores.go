@@ -1,0 +1,29 @@
+package statedir
+
+import (
+	"path/filepath"
+	"strconv"
+
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/statestore"
+)
+
+// Store returns the directory for the state of an operator in a subtask.
+func Store(s *settings.Settings, operator string, subtask int) string {
+	return filepath.Join(s.State.Dir, s.Job, operator, strconv.Itoa(subtask))
+}
+
+// Stores returns the directories of present and earlier stores, by subtask. Those in a Scratch are
+// not among them.
+func Stores(s *settings.Settings) map[int][]string {
+	dirs, _ := filepath.Glob(filepath.Join(s.State.Dir, s.Job, "*", "*")) // the pattern is valid
+
+	stores := map[int][]string{}
+	for _, dir := range dirs {
+		subtask, err := strconv.Atoi(filepath.Base(dir))
+		if err == nil && !IsScratch(filepath.Dir(dir)) && statestore.IsFolder(dir) {
+			stores[subtask] = append(stores[subtask], dir)
+		}
+	}
+	return stores
+}

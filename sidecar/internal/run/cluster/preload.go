@@ -1,0 +1,118 @@
+package cluster
+
+import (
+	"context"
+	"reflect"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/control"
+)
+
+// preloadPoll is how often an instance looks at the state of its preload.
+const preloadPoll = 100 * time.Millisecond
+
+// preloaded returns the report of this instance.
+func (c *Node) preloaded(onDisk []int) control.Preloaded {
+	report := c.opts.Host.Preloads().Report(onDisk)
+	report.Stopping = c.stopping.Load()
+	return report
+}
+
+// reportPreloads passes the report of this instance to send. The returned function does that again
+// after each change, until ctx ends.
+func (c *Node) reportPreloads(ctx context.Context, send func(control.Preloaded)) (watch func()) {
+	// Directories matter only until the next attempt here, which removes those that it does not use.
+	attempt, onDisk := c.opts.Status.Attempt(), c.opts.Host.Preloads().OnDisk()
+	sent := c.preloaded(onDisk)
+	send(sent)
+
+	return func() {
+		tick := time.NewTicker(preloadPoll)
+		defer tick.Stop()
+		for {
+			select {
+			case <-tick.C:
+			case <-ctx.Done():
+				return
+			}
+
+			if c.opts.Status.Attempt() != attempt {
+				onDisk = nil
+			}
+			if report := c.preloaded(onDisk); !reflect.DeepEqual(report, sent) {
+				sent = report
+				send(report)
+			}
+		}
+	}
+}
+
+// runPreloads fills the cache of this instance until ctx ends.
+func (c *Node) runPreloads(ctx context.Context) {
+	watch := c.reportPreloads(ctx, func(report control.Preloaded) {
+		c.moves.Lock()
+		c.moves.own = report
+		c.moves.Unlock()
+		c.registry.announce()
+	})
+
+	var watching sync.WaitGroup
+	watching.Go(watch)
+	c.opts.Host.Preloads().Run(ctx)
+	watching.Wait()
+}
+
+// followOrder carries out an order of the coordinator. A spare learns the assignment from it, in
+// case it becomes the next coordinator.
+func (c *Node) followOrder(order control.Preload) {
+	if order.Owners != nil {
+		c.opts.Status.SetOwners(order.Owners)
+	}
+	c.opts.Host.Preloads().Follow(order)
+}
+
+// PlansMoves reports whether AwaitPreloads may have anything to wait for.
+func (c *Node) PlansMoves() bool {
+	return c.settings.PreloadTimeout > 0 && c.opts.Host.Preloads().Order().Owners != nil
+}
+
+// AwaitPreloads announces that this instance will stop, and returns when its shutdown should begin:
+// when the others have its state, when the job makes no progress anyway, or when ctx ends.
+func (c *Node) AwaitPreloads(ctx context.Context) {
+	c.stopping.Store(true)
+	c.log().Info("this instance works on until the others have preloaded its state")
+
+	tick := time.NewTicker(preloadPoll / 4)
+	defer tick.Stop()
+
+	// The leave of another instance restarts the job, and may take an election.
+	restart := 2*(c.settings.Heartbeat+c.settings.Election) + c.settings.MemberTimeout
+	for ran := time.Now(); c.PlansMoves() && !c.opts.Host.Preloads().Order().Release; {
+		if c.opts.Status.State() == jobstatus.Running {
+			ran = time.Now()
+		}
+		if outages, _ := c.probes.Outages(); len(outages) > 0 || time.Since(ran) > restart {
+			c.log().Warn("stopping before the preload is complete, because the job or a service of this instance is down")
+			return
+		}
+
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// fillPreload adds the progress of the instance to its entry in the status of the job.
+func (m *remote) fillPreload(member *jobstatus.Member) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	member.Stopping = m.mu.preloaded.Stopping
+	if peers := m.mu.view.Peers; peers != nil {
+		member.Preload = peers.Preload
+	}
+}

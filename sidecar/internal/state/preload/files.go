@@ -1,0 +1,158 @@
+package preload
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/statestore"
+)
+
+const (
+	// downloadsAtOnce is a quarter of what one store's restore uses, to leave room for checkpoints.
+	downloadsAtOnce = 2
+	// The cache leaves a tenth of the disk free, or maxReserve if that is less.
+	reserveShare = 10
+	maxReserve   = 4 << 30
+)
+
+var (
+	errSuperseded = errors.New("the preload is superseded")
+	errNoRoom     = errors.New("state.dir has no room for the preload")
+)
+
+// load makes the cache hold the files of an order, and no others.
+func (l *Loader) load(ctx context.Context, order control.Preload) error {
+	if len(order.Subtasks) == 0 {
+		l.total.Store(0)
+		l.drop()
+		return nil
+	}
+
+	manifest, err := l.store.Read(ctx, order.Manifest, "")
+	if err != nil {
+		return err
+	}
+
+	missing, err := l.keep(ctx, manifest, order.Subtasks)
+	if err != nil {
+		l.drop()
+		return fmt.Errorf("state.dir: %w", err)
+	}
+
+	err = cmp.Or(l.download(ctx, order, missing), l.checkRoom())
+	if errors.Is(err, errNoRoom) {
+		l.drop() // the running subtasks need the space more
+	}
+	return err
+}
+
+// keep reduces the cache to the files of subtasks, and returns those to download.
+func (l *Loader) keep(ctx context.Context, manifest *checkpoint.Manifest, subtasks []int) ([]record.Blob, error) {
+	if l.scratch == nil {
+		scratch, err := statedir.NewScratch(l.settings)
+		if err != nil {
+			return nil, err
+		}
+		l.scratch = scratch
+		l.cache.Store(statestore.NewFileCache(scratch.Dir()))
+	}
+
+	var handles []record.StateHandle
+	var stores []string
+	for _, h := range manifest.States {
+		if slices.Contains(subtasks, h.Subtask) {
+			handles = append(handles, h)
+			stores = append(stores, statedir.Store(l.settings, h.Operator, h.Subtask))
+		}
+	}
+
+	missing, err := l.cache.Load().Keep(ctx, handles, stores)
+	l.missing.Store(sizeOf(missing))
+	l.total.Store(Size(handles))
+	return missing, err
+}
+
+// download loads files into the cache. It goes on after a file that a newer checkpoint has
+// replaced, because the next round needs most of the others.
+func (l *Loader) download(ctx context.Context, order control.Preload, files []record.Blob) error {
+	gone := make([]error, len(files))
+	group, failed := errgroup.WithContext(ctx)
+	group.SetLimit(downloadsAtOnce)
+	for i, blob := range files {
+		group.Go(func() error {
+			if failed.Err() != nil || !slices.Equal(l.Order().Subtasks, order.Subtasks) {
+				return errSuperseded
+			}
+
+			err := l.downloadFile(ctx, blob)
+			if errors.Is(err, checkpoint.ErrNotFound) {
+				gone[i] = err
+				return nil
+			}
+			return err
+		})
+	}
+
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return cmp.Or(gone...)
+}
+
+func (l *Loader) downloadFile(ctx context.Context, blob record.Blob) error {
+	if err := l.checkRoom(); err != nil {
+		return err
+	}
+	if err := l.cache.Load().Load(ctx, l.store, blob); err != nil {
+		return err
+	}
+
+	l.missing.Add(-blob.Size)
+	return nil
+}
+
+// checkRoom returns errNoRoom unless the missing files and the reserve fit on the disk.
+func (l *Loader) checkRoom() error {
+	free, size, known := l.diskSpace(l.scratch.Dir())
+	needed := l.missing.Load() + min(size/reserveShare, maxReserve)
+	if known && free < needed {
+		return fmt.Errorf("%w: %d MiB are free and %d MiB are needed; enlarge the volume", errNoRoom, free>>20, needed>>20)
+	}
+	return nil
+}
+
+// drop removes the cache.
+func (l *Loader) drop() {
+	if l.scratch == nil {
+		return
+	}
+
+	l.cache.Store(nil)
+	l.missing.Store(l.total.Load())
+	_ = l.scratch.Close() // the next scratch directory sweeps what stays
+	l.scratch = nil
+}
+
+// Size returns the bytes in the files of handles.
+func Size(handles []record.StateHandle) (size int64) {
+	for _, h := range handles {
+		size += sizeOf(h.Blobs)
+	}
+	return size
+}
+
+func sizeOf(files []record.Blob) (size int64) {
+	for _, blob := range files {
+		size += blob.Size
+	}
+	return size
+}

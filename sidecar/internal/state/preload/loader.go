@@ -1,0 +1,242 @@
+// Package preload keeps a local cache of the committed files of the subtasks that an instance will
+// or may get.
+//
+// A Loader works in rounds. Each round reads the newest manifest, removes the files that it no
+// longer names, and downloads the new ones. A restore takes from the cache what is there and
+// downloads the rest, so no result depends on this package.
+package preload
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/statestore"
+)
+
+const (
+	// quickRound is the longest round after which little is left to download.
+	quickRound = 500 * time.Millisecond
+	// maxRounds is the number of slow or failed rounds in a row after which a move no longer waits.
+	maxRounds = 6
+)
+
+// Store is the checkpoint store. *checkpoint.Catalog implements it.
+type Store interface {
+	statestore.Fetcher
+	Read(ctx context.Context, location, digest string) (*checkpoint.Manifest, error)
+}
+
+// Loader fills the cache of one process. Any goroutine may call its methods.
+type Loader struct {
+	settings  *settings.Settings
+	store     Store
+	diskSpace func(dir string) (free, size int64, known bool)
+	// wake has a value if a round is due.
+	wake chan struct{}
+	// cache is in scratch. Both are nil while nothing is preloaded. Run owns scratch.
+	cache   atomic.Pointer[statestore.FileCache]
+	scratch *statedir.Scratch
+	// total and missing are the bytes of the present or last round.
+	total, missing atomic.Int64
+	failing        seldom.Log
+	mu             struct {
+		sync.Mutex
+		order control.Preload
+		// paused is true from a restore until the next order.
+		paused bool
+		// cancel ends the present round. began is its start, or zero between rounds.
+		cancel context.CancelFunc
+		began  time.Time
+		// current and ready are those of control.Preloaded.
+		current, ready []int
+		// behind counts the slow or failed rounds in a row, and err is the result of the last round.
+		behind int
+		err    error
+	}
+}
+
+// New returns a Loader with an empty cache.
+func New(s *settings.Settings, store Store) *Loader {
+	l := &Loader{settings: s, store: store, diskSpace: osprocess.DiskSpace, wake: make(chan struct{}, 1)}
+	l.mu.cancel = func() {}
+	return l
+}
+
+// Follow replaces the order. It does not block.
+func (l *Loader) Follow(order control.Preload) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if !slices.Equal(order.Subtasks, l.mu.order.Subtasks) {
+		l.mu.behind, l.mu.err = 0, nil
+		l.mu.current = common(l.mu.current, order.Subtasks)
+		l.mu.ready = common(l.mu.ready, order.Subtasks)
+	}
+	if len(common(order.Subtasks, l.mu.order.Subtasks)) == 0 {
+		l.mu.cancel()
+	}
+
+	l.mu.order, l.mu.paused = order, false
+	l.schedule()
+}
+
+// common returns the elements of a that b has too.
+func common(a, b []int) []int {
+	return slices.DeleteFunc(slices.Clone(a), func(n int) bool { return !slices.Contains(b, n) })
+}
+
+func (l *Loader) schedule() {
+	select {
+	case l.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Order returns the argument of the last Follow.
+func (l *Loader) Order() control.Preload {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.mu.order
+}
+
+// ForRestore returns a Fetcher that tries the cache before store. Preloading pauses until the next
+// order, so that the restore has all the bandwidth.
+func (l *Loader) ForRestore(store statestore.Fetcher) statestore.Fetcher {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.mu.paused = true
+	l.mu.cancel()
+
+	if cache := l.cache.Load(); cache != nil {
+		return cache.Before(store)
+	}
+	return store
+}
+
+// Report returns what the coordinator needs to know of the files on this disk. onDisk is a result
+// of OnDisk.
+func (l *Loader) Report(onDisk []int) (report control.Preloaded) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	report.Current = l.mu.current
+	report.Partial = slices.Concat(onDisk, l.mu.order.Subtasks)
+	if l.mu.began.IsZero() || time.Since(l.mu.began) <= quickRound || l.mu.behind >= maxRounds {
+		report.Ready = l.mu.ready
+	}
+	return report
+}
+
+// OnDisk returns the subtasks that have left files in the state directory.
+func (l *Loader) OnDisk() []int { return slices.Sorted(maps.Keys(statedir.Stores(l.settings))) }
+
+// Progress returns nil while nothing is to be preloaded.
+func (l *Loader) Progress() *jobstatus.Preload {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.mu.order.Subtasks) == 0 {
+		return nil
+	}
+
+	p := &jobstatus.Preload{Subtasks: l.mu.order.Subtasks, Move: l.mu.order.Move, Bytes: l.total.Load()}
+	p.MissingBytes = min(l.missing.Load(), p.Bytes)
+	if l.mu.err != nil {
+		p.Error = l.mu.err.Error()
+	}
+	return p
+}
+
+// Run follows the orders until ctx ends, and then removes the cache.
+func (l *Loader) Run(ctx context.Context) {
+	defer l.drop()
+	defer l.Follow(control.Preload{})
+
+	retry := backoff.Delay{Min: 100 * time.Millisecond, Max: 10 * time.Second}
+	for {
+		select {
+		case <-l.wake:
+		case <-ctx.Done():
+			return
+		}
+
+		err := l.round(ctx)
+		if err == nil {
+			retry.Reset()
+			continue
+		}
+
+		l.failing.Warn(l.settings.Logger, "could not preload state; a restore downloads what is missing", "error", err)
+		if retry.Sleep(ctx) != nil {
+			return
+		}
+	}
+}
+
+// round carries out the present order once. An interrupted round is no error.
+func (l *Loader) round(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	l.mu.Lock()
+	order, paused := l.mu.order, l.mu.paused
+	l.mu.cancel, l.mu.began = cancel, time.Now()
+	l.mu.Unlock()
+
+	err := errSuperseded
+	if !paused {
+		err = l.load(ctx, order)
+	}
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	took := time.Since(l.mu.began)
+	l.mu.began = time.Time{}
+	if ctx.Err() != nil || errors.Is(err, errSuperseded) {
+		return nil
+	}
+
+	l.noteRound(order, took, err)
+	return l.mu.err
+}
+
+// noteRound records the result of a round. The caller holds the lock.
+func (l *Loader) noteRound(order control.Preload, took time.Duration, err error) {
+	subtasks := common(order.Subtasks, l.mu.order.Subtasks)
+
+	l.mu.err = err
+	switch {
+	case err == nil:
+		l.mu.current = subtasks
+	case errors.Is(err, checkpoint.ErrNotFound) && order.Manifest != l.mu.order.Manifest && l.mu.behind < maxRounds:
+		l.mu.err = nil // a newer checkpoint has replaced the file
+	case l.mu.behind >= maxRounds || l.cache.Load() == nil:
+		l.mu.current = nil
+	}
+
+	l.mu.ready = subtasks
+	if err == nil && took <= quickRound {
+		l.mu.behind = 0
+		return
+	}
+
+	l.mu.behind++
+	if l.mu.behind < maxRounds {
+		l.mu.ready = nil
+	}
+	if l.mu.behind < maxRounds || err != nil {
+		l.schedule()
+	}
+}

@@ -1,0 +1,146 @@
+package storedir
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+)
+
+// Cache holds checkpoint files that a later restore may need, under their digests. Any goroutine
+// may call its methods, but Keep must not overlap with Load.
+type Cache struct {
+	dir string
+	// verified maps the digest of each complete file to its FileIdentity.
+	verified sync.Map
+}
+
+// NewCache returns a cache in dir, an empty directory on the disk of the stores.
+func NewCache(dir string) *Cache { return &Cache{dir: dir} }
+
+func (c *Cache) path(blob record.Blob) string { return filepath.Join(c.dir, blob.Digest) }
+
+// has reports whether the file is in the cache, and unchanged since its digest was checked.
+func (c *Cache) has(blob record.Blob) bool {
+	identity, known := c.verified.Load(blob.Digest)
+	if !known {
+		return false
+	}
+
+	info, err := os.Stat(c.path(blob))
+	return err == nil && identity == FileIdentity(info)
+}
+
+// admit records a file whose digest is right.
+func (c *Cache) admit(blob record.Blob) error {
+	info, err := os.Stat(c.path(blob))
+	if err == nil {
+		c.verified.Store(blob.Digest, FileIdentity(info))
+	}
+	return err
+}
+
+// Keep removes all files but those of handles, and returns the missing ones, each once. It links
+// the files that the local copies in the store directories have.
+func (c *Cache) Keep(ctx context.Context, handles []record.StateHandle, stores []string) ([]record.Blob, error) {
+	var local []localFiles
+	for _, dir := range stores {
+		local = append(local, localFilesIn(dir, !IsSuspect(dir)))
+	}
+
+	var missing []record.Blob
+	wanted := map[string]bool{}
+	for _, h := range handles {
+		for i, blob := range h.Blobs[:min(len(h.Blobs), len(h.Paths))] {
+			if !wanted[blob.Digest] && !c.has(blob) && !c.adopt(ctx, local, blob, h.Paths[i]) {
+				missing = append(missing, blob)
+			}
+			wanted[blob.Digest] = true
+		}
+	}
+
+	entries, err := os.ReadDir(c.dir)
+	for _, e := range entries {
+		if !wanted[e.Name()] {
+			c.verified.Delete(e.Name())
+			err = errors.Join(err, os.Remove(filepath.Join(c.dir, e.Name())))
+		}
+	}
+	return missing, err
+}
+
+// adopt links the file with the given name from a local copy, and reports whether it could.
+func (c *Cache) adopt(ctx context.Context, local []localFiles, blob record.Blob, name string) bool {
+	for _, files := range local {
+		if done, _ := files.link(ctx, blob, name, c.path(blob)); done {
+			return c.admit(blob) == nil
+		}
+	}
+	return false
+}
+
+// Load downloads a file that Keep has returned.
+func (c *Cache) Load(ctx context.Context, fetch Fetcher, blob record.Blob) error {
+	c.verified.Delete(blob.Digest)
+	if err := diskio.Remove(c.path(blob)); err != nil {
+		return err
+	}
+
+	if err := fetch.Download(ctx, blob, c.path(blob)); err != nil {
+		return err
+	}
+	return c.admit(blob)
+}
+
+// Before returns a Fetcher that asks fetch only for the files that the cache cannot provide.
+func (c *Cache) Before(fetch Fetcher) Fetcher { return cachedFetcher{c, fetch} }
+
+type cachedFetcher struct {
+	cache *Cache
+	store Fetcher
+}
+
+// link makes a cached file appear at path, and reports whether it could. It checks the new link,
+// because the cache may replace its own at any time.
+func (f cachedFetcher) link(blob record.Blob, path string, intact func() bool) bool {
+	if os.Link(f.cache.path(blob), path) != nil {
+		return false
+	}
+	if intact() {
+		return true
+	}
+
+	_ = os.Remove(path) // if that fails, so does the download
+	return false
+}
+
+// Link implements Fetcher.
+func (f cachedFetcher) Link(ctx context.Context, blob record.Blob, path string) (bool, error) {
+	unchanged := func() bool {
+		identity, _ := f.cache.verified.Load(blob.Digest)
+		info, err := os.Stat(path)
+		return err == nil && identity == FileIdentity(info)
+	}
+	if f.link(blob, path, unchanged) {
+		return true, nil
+	}
+	return f.store.Link(ctx, blob, path)
+}
+
+// Download implements Fetcher. It checks the digest of a cached file again.
+func (f cachedFetcher) Download(ctx context.Context, blob record.Blob, path string) error {
+	matches := func() bool {
+		same, err := hasContent(ctx, path, blob)
+		return err == nil && same
+	}
+	if f.link(blob, path, matches) {
+		return nil
+	}
+
+	f.cache.verified.Delete(blob.Digest)
+	return f.store.Download(ctx, blob, path)
+}
