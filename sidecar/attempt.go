@@ -37,6 +37,7 @@ type attempt struct {
 	team        worker.Team
 	txns        *txsink.Transactions
 	written     written
+	idleness    finalIdleness
 	cursors     *deliver.Cursors
 	tables      *tablefiles.Set
 	checkpoints *checkpoints
@@ -93,6 +94,9 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Cutoffs:            a.Cutoffs,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}
+	if !a.FromSavepoint {
+		d.Idleness = a.membership.Idleness(d.Manifest)
+	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name
 	}
@@ -120,6 +124,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 		a.written.add(r.Identity, r.Written)
 	}
 	a.cursors.Update(r.Cursors)
+	a.idleness.add(r.Idleness)
 	a.bound.Report(&r)
 	return a.coordinator.Report(ctx, r.Report)
 }
@@ -182,6 +187,7 @@ func (a *attempt) work(ctx context.Context) error {
 	err := g.Wait()
 	a.spans.Abandon(a.coordinator.Status().Open)
 	if errors.Is(err, errDrained) {
+		a.membership.KeepIdleness(a.idleness.at(a.coordinator.Status().Last.Manifest.Name))
 		for _, w := range a.team.Workers {
 			w.Drained()
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/task"
 )
 
 // membership is what the coordinator needs from the set of instances. solo and *cluster.Node
@@ -23,6 +24,9 @@ type membership interface {
 	SelectWorkers(ctx context.Context, level int) (worker.Team, error)
 	// SetCheckpoint names the committed checkpoint to preload from, and the size of its files.
 	SetCheckpoint(manifest string, bytes int64)
+	// KeepIdleness and Idleness carry the idleness of partitions from a drained attempt to the next.
+	KeepIdleness(control.Idleness)
+	Idleness(manifest string) []task.Idleness
 	// SetSecondForms tells whether the attempt keeps state in form 2.
 	SetSecondForms(used bool)
 	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
@@ -74,6 +78,12 @@ func (solo) LastAttempt() record.Attempt { return 0 }
 
 // SetCheckpoint implements membership.
 func (solo) SetCheckpoint(string, int64) {}
+
+// KeepIdleness implements membership.
+func (solo) KeepIdleness(control.Idleness) {}
+
+// Idleness implements membership.
+func (solo) Idleness(string) []task.Idleness { return nil }
 
 // SetSecondForms implements membership.
 func (solo) SetSecondForms(bool) {}

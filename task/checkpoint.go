@@ -14,6 +14,7 @@ type checkpoint struct {
 	id        record.CheckpointID
 	barrier   record.Barrier
 	positions []record.Position
+	idleness  []Idleness
 	snapshots []frozen
 	// durable is closed when the state is, nil where nobody waits for that.
 	durable chan struct{}
@@ -134,6 +135,9 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 			p.Clock = s.stats.clock.Stored(at)
 		}
 		cp.positions = append(cp.positions, p)
+	}
+	if b.Final && s.stats.clock != nil {
+		cp.idleness = s.stats.clock.Suspend(s.positions)
 	}
 	s.open = append(s.open, cp)
 	return cp

@@ -160,6 +160,8 @@ type Report struct {
 	Settled bool `json:",omitempty"`
 	// Results counts the records that the subtask has written in this attempt, up to the barrier.
 	Results int64 `json:",omitempty"`
+	// Idleness is set at a final checkpoint, for the partitions with event time.
+	Idleness []Idleness `json:",omitempty"`
 }
 
 // Acknowledges says whether it is the acknowledgement of a checkpoint.
@@ -230,6 +232,8 @@ type Options struct {
 	Logger *slog.Logger
 	// JobPositions are the positions of all subtasks in the restored checkpoint, with their clocks.
 	JobPositions []record.Position
+	// Idleness has Report.Idleness of all subtasks at that checkpoint, or is nil.
+	Idleness []Idleness
 	// StartingWatermarks is the result of topology.StartingWatermarks. If it is nil, an added
 	// source starts at the highest watermark in JobPositions.
 	StartingWatermarks map[string]int64

@@ -16,6 +16,9 @@ import (
 // ClockedSource is what a Source must also implement in a plan with event time or tables.
 type ClockedSource = sourceclock.Input
 
+// Idleness is how long a partition had been quiet at a checkpoint. It can be sent as JSON.
+type Idleness = sourceclock.Idleness
+
 // AddedPartitionError ends an attempt that meets a new partition of a source with event time.
 type AddedPartitionError = sourceclock.AddedPartitionError
 
@@ -80,6 +83,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks, Budget: cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
 			Observer: observer,
 		})
+		w.clock.Resume(s.opts.Idleness)
 		if s.opts.Bounded || s.opts.Finite {
 			w.clock.Bound()
 		}

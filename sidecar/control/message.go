@@ -34,6 +34,8 @@ type Message struct {
 	// The coordinator sends Preload and the worker Preloaded, if both have peer.LevelPreload.
 	Preload   *Preload   `json:"preload,omitempty"`
 	Preloaded *Preloaded `json:"preloaded,omitempty"`
+	// The coordinator sends Idleness after a final checkpoint, at the same level.
+	Idleness *Idleness `json:"idleness,omitempty"`
 	// View is what the sender shows of itself, or the coordinator of the job, as JSON that only their views read.
 	View json.RawMessage `json:"view,omitempty"`
 	// State is a part of a large Deploy. Only a Conn sends and receives it.
@@ -66,6 +68,8 @@ type Deploy struct {
 	KafkaKeys []string `json:"kafka_keys,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
+	// Idleness is task.Options.Idleness. An instance that does not know this field counts from zero.
+	Idleness []task.Idleness `json:"idleness,omitempty"`
 	// Cutoffs is task.Options.Cutoffs. An instance that does not know this field writes all windows.
 	Cutoffs cutoff.ByOperator `json:"cutoffs,omitempty"`
 	// Backfill is topology.Plan.Backfill. Plan covers it, so a worker that ignores it refuses to run.
@@ -145,6 +149,12 @@ type End struct {
 	// Drained is true if the final checkpoint of the attempt is committed. A worker that stays
 	// replies with Ended.
 	Drained bool `json:"drained,omitempty"`
+}
+
+// Idleness has task.Report.Idleness of all subtasks at the checkpoint whose manifest is Manifest.
+type Idleness struct {
+	Manifest   string          `json:"manifest"`
+	Partitions []task.Idleness `json:"partitions,omitempty"`
 }
 
 // Ended confirms an End with Drained.
@@ -269,7 +279,7 @@ func decode(text []byte) (Message, error) {
 func known(part string) bool {
 	switch part {
 	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view", "state", "flush",
-		"preload", "preloaded":
+		"preload", "preloaded", "idleness":
 		return true
 	}
 	return false

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -86,6 +87,8 @@ type Node struct {
 	moves       movePlanning
 	// stopping is true once AwaitPreloads was called.
 	stopping atomic.Bool
+	// idleness is that of the last final checkpoint, or nil.
+	idleness atomic.Pointer[control.Idleness]
 	// removing is full while an instance is being removed.
 	removing chan struct{}
 	// ended receives the reason why this instance ends: a gracefulStop or an error.

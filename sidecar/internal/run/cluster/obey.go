@@ -44,6 +44,8 @@ func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, c
 		return f.ended(conn, t, m.End)
 	case m.Preload != nil:
 		f.node.followOrder(*m.Preload)
+	case m.Idleness != nil:
+		f.node.idleness.Store(m.Idleness)
 	case m.View != nil:
 		return f.look(m.View)
 	}

@@ -237,6 +237,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 	dep.subtasks[i], err = task.New(task.Options{
 		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i), Sink: dep.writer.Lane(i),
 		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
+		Idleness:  dep.deploy.Idleness,
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger, Tracer: dep.env.Settings.Tracer,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,

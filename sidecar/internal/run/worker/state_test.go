@@ -23,6 +23,7 @@ func openStates(t *testing.T, s *settings.Settings, catalog *checkpoint.Catalog,
 		plan.Owners[g] = int32(g * subtasks / 8) //nolint:gosec // below 8
 	}
 	all := &states{settings: s, plan: plan, local: subtasks, run: fmt.Sprintf("run-%d", subtasks), files: catalog, writes: &storeio.Writes{}, restore: restore}
+	all.preloaded = catalog
 	all.makeShared()
 	if err := all.findLocalFiles(); err != nil {
 		t.Fatal(err)

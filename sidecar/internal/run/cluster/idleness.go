@@ -1,0 +1,27 @@
+package cluster
+
+import (
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/task"
+)
+
+// KeepIdleness passes the idleness at a final checkpoint to every instance, because any of them may
+// coordinate the next attempt.
+func (c *Node) KeepIdleness(idleness control.Idleness) {
+	c.idleness.Store(&idleness)
+
+	all, _ := c.registry.present()
+	for _, m := range all {
+		if !m.cannotPreload() {
+			m.send(control.Message{Idleness: &idleness})
+		}
+	}
+}
+
+// Idleness returns what KeepIdleness was given for the checkpoint at manifest, or nil.
+func (c *Node) Idleness(manifest string) []task.Idleness {
+	if kept := c.idleness.Load(); kept != nil && kept.Manifest == manifest {
+		return kept.Partitions
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package sourceclock
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/fifo"
+	"github.com/weirstream/weir/record"
+)
+
+// Idleness is how long a partition had been quiet at a checkpoint, in a form that another process
+// can continue. All its ages count back from At.
+//
+// The wall clocks of two processes may differ. They therefore measure only the outage between the
+// attempts, which delays watermarks. No record grows older by that time.
+type Idleness struct {
+	Source    string `json:"source"`
+	Partition int32  `json:"partition"`
+	// Offset, Greatest and Period must be the same in the attempt that continues.
+	Offset   int64         `json:"offset"`
+	Greatest int64         `json:"greatest"`
+	Period   time.Duration `json:"period"`
+	At       time.Time     `json:"at"`
+	// Age is that of the last event time, and Silence the time in sight since then.
+	Age     time.Duration    `json:"age"`
+	Silence time.Duration    `json:"silence"`
+	Views   []suspendedView  `json:"views,omitempty"`
+	Trails  []suspendedTrail `json:"trails,omitempty"`
+}
+
+type suspendedView struct {
+	Age    time.Duration `json:"age"`
+	Length time.Duration `json:"length"`
+}
+
+type suspendedTrail struct {
+	Age      time.Duration   `json:"age"`
+	Greatest int64           `json:"greatest"`
+	Resumed  int64           `json:"resumed"`
+	Marks    []suspendedMark `json:"marks,omitempty"`
+}
+
+type suspendedMark struct {
+	Age      time.Duration `json:"age"`
+	Greatest int64         `json:"greatest"`
+}
+
+// Suspend returns the idleness of the partitions with event time. positions are those of the
+// checkpoint that is taken now.
+func (c *Clock) Suspend(positions map[record.SourcePartition]record.Position) (all []Idleness) {
+	wall, watch := c.now()
+	for _, p := range c.partitions {
+		if !p.source.timed() {
+			continue
+		}
+
+		saved := Idleness{
+			Source: p.source.name, Partition: p.at.Partition, Offset: positions[p.at].Offset, Greatest: p.clock.Greatest,
+			Period: p.quiet.idle, At: wall, Age: watch.Sub(p.quiet.since), Silence: p.quiet.length,
+		}
+		for _, v := range p.quiet.views.All() {
+			saved.Views = append(saved.Views, suspendedView{watch.Sub(v.from), v.length})
+		}
+		for i := range p.quiet.trails {
+			saved.Trails = append(saved.Trails, p.quiet.trails[i].suspend(watch))
+		}
+		all = append(all, saved)
+	}
+	return all
+}
+
+func (t *trail) suspend(now time.Time) suspendedTrail {
+	saved := suspendedTrail{Age: t.age, Greatest: t.greatest, Resumed: t.resumed}
+
+	greatest := t.greatest
+	for _, m := range t.marks.All() {
+		if m.greatest > greatest {
+			greatest = m.greatest
+			saved.Marks = append(saved.Marks, suspendedMark{now.Sub(m.seen), m.greatest})
+		}
+	}
+	return saved
+}
+
+// Resume continues the idleness that the subtasks had at the restored checkpoint. It must be called
+// right after New.
+func (c *Clock) Resume(all []Idleness) {
+	own := map[partitionName]*partition{}
+	for _, p := range c.partitions {
+		own[partitionName{p.source.name, p.at.Partition}] = p
+	}
+
+	wall, _ := c.now()
+	for _, saved := range all {
+		p := own[partitionName{saved.Source, saved.Partition}]
+		if p == nil || !p.source.timed() {
+			continue
+		}
+		if p.offset == saved.Offset && p.clock.Greatest == saved.Greatest && p.quiet.idle == saved.Period {
+			p.quiet.resume(saved, max(wall.Sub(saved.At), 0))
+		}
+	}
+}
+
+func (q *quiet) resume(saved Idleness, outage time.Duration) {
+	now := q.checked
+	q.since, q.length = now.Add(-saved.Age), saved.Silence
+	for _, v := range saved.Views {
+		q.remember(view{from: now.Add(-v.Age - outage), length: v.Length})
+	}
+
+	for i := range q.trails {
+		t := &q.trails[i]
+		if at := slices.IndexFunc(saved.Trails, func(s suspendedTrail) bool { return s.Age == t.age }); at >= 0 {
+			t.resume(saved.Trails[at], now)
+		}
+	}
+}
+
+// resume puts the saved marks before the one of a new trail. They cover no unread record.
+func (t *trail) resume(saved suspendedTrail, now time.Time) {
+	start, _ := t.marks.First()
+	t.greatest, t.resumed = saved.Greatest, saved.Resumed
+
+	t.marks = fifo.Queue[mark]{}
+	for _, m := range saved.Marks {
+		t.marks.Push(mark{seen: now.Add(-m.Age), end: -1, greatest: m.Greatest})
+	}
+	t.marks.Push(start)
+}
