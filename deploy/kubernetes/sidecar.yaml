@@ -6,6 +6,7 @@ spec:
   template:
     spec:
       # Covers the handover, the service's shutdown and Weir's shutdown, one after the other.
+      # Raise it with shutdown_timeout for a large state; see docs/operate/moves.md.
       terminationGracePeriodSeconds: 90
       containers:
         - name: app # CHANGE: the name of your service's container

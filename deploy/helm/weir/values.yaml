@@ -51,7 +51,9 @@ resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}
 
-# The chart sets shutdown_timeout to ten seconds less.
+# The chart sets shutdown_timeout to ten seconds less. A stopping pod works on while the others download
+# its state, and 40 allows them 12 s. For a longer download, set 35 + 1.25 times its seconds: 160 for
+# 10 GB a pod at 100 MB/s. See docs/operate/moves.md.
 terminationGracePeriodSeconds: 40
 
 podSecurityContext:

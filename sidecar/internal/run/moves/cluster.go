@@ -6,6 +6,7 @@
 package moves
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/weirstream/weir/sidecar/assign"
@@ -53,6 +54,8 @@ func (in Instance) stays() bool { return in.Eligible && !in.Stopping }
 
 func (in Instance) stops() bool { return in.Stopping }
 
+func (in Instance) current() []int { return in.Current }
+
 // works reports whether an instance runs subtasks.
 func (c Cluster) works(id string) bool { return slices.Contains(c.Owners, id) }
 
@@ -64,6 +67,12 @@ func (c Cluster) assign(members []string) map[string][]int {
 	return assign.Assign(assign.Input{
 		Subtasks: len(c.Owners), Members: members, Before: c.Owners, Brokers: c.Brokers, Holdings: c.Holdings(),
 	})
+}
+
+// assignsLike reports whether both clusters have the same owners, candidates and holdings.
+func (c Cluster) assignsLike(other Cluster) bool {
+	return slices.Equal(c.Owners, other.Owners) && slices.Equal(c.ids(Instance.stays), other.ids(Instance.stays)) &&
+		reflect.DeepEqual(c.Holdings(), other.Holdings())
 }
 
 // gains returns the subtasks that would move to each of members.

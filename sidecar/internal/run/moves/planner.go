@@ -20,6 +20,9 @@ type Planner struct {
 	released string
 	// admitted are the instances of a move that waits no longer.
 	admitted []string
+	// standbys is the result of standbysOf.standbys, which is too costly to repeat at each commit.
+	standbys   map[string][]int
+	standbysOf Cluster
 }
 
 // Plan is what the instances should do now.
@@ -85,18 +88,24 @@ func (p *Planner) due(c Cluster, gains map[string][]int, now time.Time) bool {
 	return now.Sub(p.since) >= p.Timeout || c.lacking(gains, func(in Instance) []int { return in.Ready }) == 0
 }
 
-// preloads returns Plan.Preload. During a move, complete copies stay and no new standby begins.
+// preloads returns Plan.Preload. No new standby begins during a move. Complete copies stay until
+// the move is over and their successors are complete.
 func (p *Planner) preloads(c Cluster, gains map[string][]int) map[string][]int {
-	var standbys map[string][]int
+	wanted := gains
 	if p.Standbys && len(gains) == 0 {
-		standbys = c.standbys()
+		if !c.assignsLike(p.standbysOf) {
+			p.standbys, p.standbysOf = c.standbys(), c
+			p.standbysOf.Instances, p.standbysOf.Owners = slices.Clone(c.Instances), slices.Clone(c.Owners)
+		}
+		wanted = p.standbys
 	}
+	keep := len(gains) > 0 || c.lacking(wanted, Instance.current) > 0
 
 	preloads := map[string][]int{}
 	for _, in := range c.Instances {
-		subtasks := standbys[in.ID]
-		if len(gains) > 0 {
-			subtasks = slices.Concat(gains[in.ID], in.Current)
+		subtasks := wanted[in.ID]
+		if keep {
+			subtasks = slices.Concat(subtasks, in.Current)
 		}
 
 		for subtask, owner := range c.Owners {
@@ -129,9 +138,8 @@ func (p *Planner) release(c Cluster, due bool) []string {
 // middle of a move, as after a crash. A joining instance then remains a spare, and a stopping one
 // works on, if that saves downloads.
 func (p *Planner) Workers(c Cluster) []string {
-	prepared := func(in Instance) bool {
-		return !p.JoinAtOnce || c.works(in.ID) || len(in.Current) > 0 || slices.Contains(p.admitted, in.ID)
-	}
+	entitled := func(in Instance) bool { return !p.JoinAtOnce || c.works(in.ID) || slices.Contains(p.admitted, in.ID) }
+	prepared := func(in Instance) bool { return entitled(in) || len(in.Current) > 0 }
 
 	var best []string
 	fewest := math.MaxInt
@@ -139,8 +147,9 @@ func (p *Planner) Workers(c Cluster) []string {
 		c.ids(Instance.stays),
 		c.ids(func(in Instance) bool { return in.stays() && prepared(in) }),
 		c.ids(func(in Instance) bool { return in.Eligible && prepared(in) }),
+		c.ids(func(in Instance) bool { return in.Eligible && entitled(in) }),
 	} {
-		downloads := c.lacking(c.gains(members), func(in Instance) []int { return in.Current })
+		downloads := c.lacking(c.gains(members), Instance.current)
 		if len(members) > 0 && downloads < fewest {
 			best, fewest = members, downloads
 		}

@@ -1,0 +1,132 @@
+package moves
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+// model is a cluster whose downloads complete in random order.
+type model struct {
+	Cluster
+	t       *testing.T
+	random  *rand.Rand
+	planner Planner
+	joined  int
+}
+
+func newModel(t *testing.T, seed uint64, standbys bool) *model {
+	m := &model{t: t, random: rand.New(rand.NewPCG(seed, 0))}
+	m.planner = Planner{JoinAtOnce: true, Standbys: standbys, Timeout: time.Hour}
+	for range 2 + m.random.IntN(3) {
+		m.join()
+	}
+	for subtask := range 1 + m.random.IntN(12) {
+		m.Owners = append(m.Owners, m.Instances[subtask%len(m.Instances)].ID)
+		m.Brokers = append(m.Brokers, []string{fmt.Sprint(m.random.IntN(3))})
+	}
+	return m
+}
+
+func (m *model) join() {
+	m.joined++
+	m.Instances = append(m.Instances, Instance{ID: fmt.Sprint(m.random.IntN(10), "-", m.joined), Eligible: true})
+}
+
+func (m *model) pick() *Instance { return &m.Instances[m.random.IntN(len(m.Instances))] }
+
+// restart begins an attempt without the instances in gone, and fails if that needs a download.
+func (m *model) restart(gone ...string) {
+	m.Instances = slices.DeleteFunc(m.Instances, func(in Instance) bool { return slices.Contains(gone, in.ID) })
+	if m.random.IntN(2) == 0 { // another coordinator
+		m.planner = Planner{JoinAtOnce: true, Standbys: m.planner.Standbys, Timeout: time.Hour}
+	}
+
+	for id, subtasks := range m.gains(m.planner.Workers(m.Cluster)) {
+		for _, subtask := range subtasks {
+			if !slices.Contains(m.Holdings()[id].Current, subtask) {
+				m.t.Fatalf("%s must download subtask %d after %v left: %+v", id, subtask, gone, m.Cluster)
+			}
+			m.Owners[subtask] = id
+		}
+	}
+}
+
+// step carries out one plan, and reports whether anything remained to do.
+func (m *model) step() (busy bool) {
+	plan := m.planner.Plan(m.Cluster, time.Unix(1, 0))
+	for i := range m.Instances {
+		in := &m.Instances[i]
+		in.Partial = plan.Preload[in.ID]
+		busy = busy || !slices.Equal(in.Current, in.Partial)
+		in.Current = slices.DeleteFunc(slices.Clone(in.Current), func(s int) bool { return !slices.Contains(in.Partial, s) })
+		if m.random.IntN(3) == 0 {
+			in.Current = in.Partial
+		}
+		in.Ready = in.Current
+	}
+
+	if plan.Rebalance || len(plan.Release) > 0 {
+		if m.random.IntN(8) == 0 { // during the final checkpoint
+			m.join()
+		}
+		m.restart(plan.Release...)
+		return true
+	}
+	return busy || len(plan.Gains) > 0
+}
+
+func (m *model) settle() {
+	for steps := 0; m.step(); steps++ {
+		if steps > 500 {
+			m.t.Fatalf("the plan does not settle: %+v", m.Cluster)
+		}
+	}
+	if workers := m.ids(func(in Instance) bool { return m.works(in.ID) }); len(workers) != min(len(m.Instances), len(m.Owners)) {
+		m.t.Fatalf("only %v work: %+v", workers, m.Cluster)
+	}
+	if stopping := m.ids(Instance.stops); stopping != nil {
+		m.t.Fatalf("%v were never released", stopping)
+	}
+}
+
+func TestPlannedMovesNeedNoDownloadInThePause(t *testing.T) {
+	for seed := range uint64(150) {
+		m := newModel(t, seed, seed%2 == 0)
+		for range 30 {
+			switch event := m.random.IntN(10); {
+			case event == 0:
+				m.join()
+			case event == 1 && len(m.ids(Instance.stays)) > 1:
+				m.pick().Stopping = true
+			case event == 2: // a failure of the attempt
+				m.restart()
+			}
+			m.step()
+		}
+		m.settle()
+	}
+}
+
+func TestStandbysCoverAnyOneCrash(t *testing.T) {
+	for seed := range uint64(150) {
+		m := newModel(t, seed, true)
+		for range 3 {
+			m.settle()
+			m.join()
+			m.restart(m.pick().ID)
+		}
+	}
+}
+
+func TestAWholeClusterStopsAtOnce(t *testing.T) {
+	m := newModel(t, 0, true)
+	for i := range m.Instances {
+		m.Instances[i].Stopping = true
+	}
+	if plan := m.planner.Plan(m.Cluster, time.Now()); len(plan.Release) != len(m.Instances) || plan.Preload != nil {
+		t.Errorf("got %+v", plan)
+	}
+}

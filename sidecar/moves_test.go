@@ -1,0 +1,335 @@
+package sidecar_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/topology"
+)
+
+// The state of a movingJob has ballastKeys keys of ballastKeySize bytes, in three subtasks.
+const ballastKeys, ballastKeySize = 600, 1000
+
+// gatedBucket can hold preloads back, and counts the bytes that restores download. It recognizes a
+// restore by the marker of the attempt.
+type gatedBucket struct {
+	guardedBucket
+	restoring atomic.Bool
+	restored  atomic.Int64
+	gate      atomic.Pointer[chan struct{}]
+	// held is the number of requests at the gate.
+	held atomic.Int64
+}
+
+func (b *gatedBucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	key := strings.TrimPrefix(r.URL.Path, "/bucket/")
+	content, exists := b.objects.Load(key)
+	gate := b.gate.Load()
+
+	switch {
+	case strings.HasSuffix(key, "/announced"):
+		b.restoring.Store(r.Method != http.MethodDelete)
+	case r.Method != http.MethodGet || !exists || strings.HasSuffix(key, ".json"):
+	case b.restoring.Load():
+		b.restored.Add(int64(len(content.([]byte))))
+	case gate != nil && len(content.([]byte)) > 10*ballastKeySize:
+		b.held.Add(1)
+		select {
+		case <-*gate:
+		case <-r.Context().Done():
+		}
+		b.held.Add(-1)
+	}
+	b.guardedBucket.ServeHTTP(w, r)
+}
+
+// hold makes preloads hang until the returned function is called.
+func (b *gatedBucket) hold() (release func()) {
+	gate := make(chan struct{})
+	b.gate.Store(&gate)
+	return func() { close(gate) }
+}
+
+// movingJob is a deployment whose state is worth a preload.
+type movingJob struct {
+	*deployment
+	bucket           gatedBucket
+	ballast, weighed string
+	configure        func(*instance)
+}
+
+func newMovingJob(t *testing.T, configure func(*instance)) *movingJob {
+	j := &movingJob{deployment: newDeployment(t), configure: configure}
+	j.bucket.mayDelete.Store(true)
+	server := httptest.NewServer(&j.bucket)
+	t.Cleanup(server.Close)
+
+	j.ballast, j.weighed = j.e.CreateTopic("ballast", 1), j.e.CreateTopic("weighed", 1)
+	j.settings.Graph = j.revised(j.addBallast)
+	j.settings.Checkpoint.Interval = 250 * time.Millisecond
+	j.settings.Timeouts.Shutdown = time.Hour
+	j.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Hour,
+		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+	}}
+
+	for range 3 {
+		j.join()
+	}
+	j.awaitWorkers(3)
+	j.countBallast(1)
+	j.processes(50)
+	return j
+}
+
+func (j *movingJob) addBallast(s *topology.Spec) {
+	weigh := counter("weigh")
+	weigh.From = []string{"ballast"}
+	s.Sources = append(s.Sources, topology.SourceSpec{Name: "ballast", Topic: j.ballast, Format: "raw"})
+	s.Operators = append(s.Operators, weigh)
+	s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "weighed", Topic: j.weighed, From: []string{"weigh"}, Format: "int64"})
+}
+
+// countBallast writes each key of the ballast for the nth time, and checks the counts.
+func (j *movingJob) countBallast(n int) {
+	j.t.Helper()
+	random := rand.NewChaCha8([32]byte{})
+	records := make([]kafkatest.Record, ballastKeys)
+	for i := range records {
+		records[i] = kafkatest.Record{Key: make([]byte, ballastKeySize), Value: []byte("v")}
+		_, _ = random.Read(records[i].Key)
+	}
+	j.e.Produce(j.ballast, records...)
+
+	j.await("the counts of the ballast", func() bool { return len(j.e.ReadCommitted(j.weighed)) == n*ballastKeys })
+	for _, r := range j.e.ReadCommitted(j.weighed)[(n-1)*ballastKeys:] {
+		if int(r.Value[7]) != n {
+			j.t.Fatalf("a key has the count %v, want %d", r.Value, n)
+		}
+	}
+}
+
+func (j *movingJob) await(what string, done func() bool) {
+	j.t.Helper()
+	j.e.Until(what, func(context.Context) error {
+		if !done() {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+}
+
+func (j *movingJob) join() *instance {
+	m := j.newPod()
+	m.settings.Cluster.PreloadTimeout = time.Hour
+	j.configure(m)
+	m.start()
+	return m
+}
+
+func (j *movingJob) awaitWorkers(n int) (coordinator *instance) {
+	j.t.Helper()
+	return j.awaitRevision(j.settings.Graph, n)
+}
+
+// processesDuringAPreload checks that results are committed while a download hangs.
+func (j *movingJob) processesDuringAPreload() {
+	j.t.Helper()
+	j.await("a download", func() bool { return j.bucket.held.Load() > 0 })
+	j.processes(20)
+}
+
+// wantPreloaded checks whether the restores since the last call have found the ballast on disk.
+func (j *movingJob) wantPreloaded(want bool) {
+	j.t.Helper()
+	const halfASubtask = ballastKeys * ballastKeySize / 6
+	if n := j.bucket.restored.Swap(0); (n < halfASubtask) != want {
+		j.t.Errorf("%d bytes were downloaded while the job paused; want a preload: %t", n, want)
+	}
+}
+
+func (j *movingJob) checkResults() {
+	j.t.Helper()
+	j.countBallast(2)
+	j.processes(50)
+	j.check()
+}
+
+func TestARollOntoEmptyDisksDownloadsWhileTheJobRuns(t *testing.T) {
+	j := newMovingJob(t, func(*instance) {})
+	for _, old := range j.members[:3] {
+		j.join().ready()
+		release := j.bucket.hold()
+		old.job.StartHandover()
+		j.processesDuringAPreload()
+		j.await("the status", func() bool { return old.place(old.job.Status()).Stopping })
+
+		release()
+		old.stop()
+		j.awaitWorkers(3)
+		j.wantPreloaded(true)
+	}
+	j.checkResults()
+
+	j.await("the removal of the caches", func() bool {
+		return !slices.ContainsFunc(j.members, func(m *instance) bool {
+			caches, _ := filepath.Glob(filepath.Join(m.settings.State.Dir, "*", ".weir-scratch-*"))
+			return len(caches) > 0
+		})
+	})
+}
+
+func TestOverlappingStopsPreloadForAnotherRevision(t *testing.T) {
+	j := newMovingJob(t, func(*instance) {})
+	more := j.e.CreateTopic("more", 1)
+	j.settings.Graph = j.revised(func(s *topology.Spec) {
+		j.addBallast(s)
+		s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "more", Topic: more, From: []string{"src"}})
+	})
+	for _, m := range []*instance{j.join(), j.join(), j.join()} {
+		m.ready()
+	}
+
+	release := j.bucket.hold()
+	for _, old := range j.members[:3] {
+		old.job.Stop()
+	}
+	j.processesDuringAPreload()
+
+	release()
+	for _, old := range j.members[:3] {
+		old.stop()
+	}
+	j.awaitWorkers(3)
+	j.wantPreloaded(true)
+	j.checkResults()
+}
+
+func TestAJoinWaitsForItsPreloadThroughCrashes(t *testing.T) {
+	j := newMovingJob(t, func(*instance) {})
+	j.role(admin.RoleWorker).stop()
+	j.awaitWorkers(2)
+
+	release := j.bucket.hold()
+	joining := j.join()
+	j.processesDuringAPreload()
+	joining.crash()
+	j.processes(20)
+
+	joining = j.join()
+	joining.awaitReason("for the move of subtasks")
+	coordinator := j.awaitWorkers(2)
+	j.await("the progress", func() bool {
+		p := joining.place(coordinator.job.Status()).Preload
+		return p != nil && p.Move && p.MissingBytes > 0
+	})
+
+	release()
+	j.awaitWorkers(3)
+	j.wantPreloaded(true)
+	j.checkResults()
+}
+
+func TestAHangingPreloadBlocksNoMove(t *testing.T) {
+	j := newMovingJob(t, func(m *instance) { m.settings.Cluster.PreloadTimeout = 300 * time.Millisecond })
+	j.bucket.hold()
+
+	j.role(admin.RoleWorker).stop()
+	j.awaitWorkers(2)
+	j.wantPreloaded(false)
+
+	j.join()
+	j.awaitWorkers(3)
+	j.wantPreloaded(false)
+	j.checkResults()
+}
+
+func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
+	j := newMovingJob(t, func(m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
+	j.bucket.hold()
+
+	j.role(admin.RoleWorker).stop()
+	j.awaitWorkers(2)
+	j.wantPreloaded(false)
+	j.checkResults()
+}
+
+// awaitStandbys waits until the instances given have current copies of all subtasks.
+func (j *movingJob) awaitStandbys(standbys ...*instance) {
+	j.t.Helper()
+	j.e.Until("the standbys", func(context.Context) error {
+		var subtasks []int
+		var bytes int64
+		for _, m := range standbys {
+			if peers := m.job.Own().Peers; peers != nil && peers.Preload != nil && peers.Preload.MissingBytes == 0 {
+				subtasks = append(subtasks, peers.Preload.Subtasks...)
+				bytes += peers.Preload.Bytes
+			}
+		}
+		if len(subtasks) != 3 || bytes < ballastKeys*ballastKeySize {
+			return fmt.Errorf("they have %d bytes of the subtasks %v", bytes, subtasks)
+		}
+		return nil
+	})
+	j.processes(20)
+}
+
+func TestAStandbySavesTheDownloadAfterACrash(t *testing.T) {
+	j := newMovingJob(t, func(m *instance) { m.settings.Cluster.Standbys = 1 })
+	workers := j.members[:3]
+	j.awaitStandbys(workers...)
+
+	spare := j.join() // it would inherit from each worker
+	spare.ready()
+	j.awaitStandbys(spare)
+	spare.crash()
+	j.awaitStandbys(workers...)
+
+	spare = j.join()
+	spare.ready()
+	j.awaitStandbys(spare)
+	j.awaitWorkers(3).crash()
+	j.awaitWorkers(3)
+	j.wantPreloaded(true)
+	j.checkResults()
+}
+
+func TestIdlenessOutlastsTheCoordinator(t *testing.T) {
+	const idle = 8 * time.Second
+	d := newDeployment(t)
+	d.settings.Graph = d.inEventTimeOrder(idle.String(), "clock")
+	d.settings.Checkpoint.Interval = 250 * time.Millisecond
+	for range 3 {
+		d.startPod()
+	}
+
+	// The record comes out once all partitions are idle.
+	d.produceAt(0, 1)
+	d.awaitValues("1")
+	d.role(admin.RoleCoordinator).stop()
+
+	next := d.awaitRevision(d.settings.Graph, 2)
+	d.e.Until("an idle partition", func(context.Context) error {
+		clocks := next.job.Own().Clocks
+		if len(clocks) == 0 || len(clocks[0].Partitions) == 0 || !clocks[0].Partitions[0].Idle {
+			return errors.New("none is idle")
+		}
+		return nil
+	})
+	if took := time.Since(next.place(next.job.Status()).Since); took >= idle {
+		t.Errorf("a partition was idle only %v after the move", took)
+	}
+}
