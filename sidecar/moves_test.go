@@ -16,8 +16,11 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/servicetest"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // The state of a movingJob has ballastKeys keys of ballastKeySize bytes, in three subtasks.
@@ -68,16 +71,19 @@ type movingJob struct {
 	*deployment
 	bucket           gatedBucket
 	ballast, weighed string
-	configure        func(*instance)
+	// more is a topic for a further sink.
+	more      string
+	configure func(*movingJob, *instance)
 }
 
-func newMovingJob(t *testing.T, configure func(*instance)) *movingJob {
+func newMovingJob(t *testing.T, configure func(*movingJob, *instance)) *movingJob {
 	j := &movingJob{deployment: newDeployment(t), configure: configure}
 	j.bucket.mayDelete.Store(true)
 	server := httptest.NewServer(&j.bucket)
 	t.Cleanup(server.Close)
 
 	j.ballast, j.weighed = j.e.CreateTopic("ballast", 1), j.e.CreateTopic("weighed", 1)
+	j.more = j.e.CreateTopic("more", 1)
 	j.settings.Graph = j.revised(j.addBallast)
 	j.settings.Checkpoint.Interval = 250 * time.Millisecond
 	j.settings.Timeouts.Shutdown = time.Hour
@@ -100,7 +106,8 @@ func (j *movingJob) addBallast(s *topology.Spec) {
 	weigh.From = []string{"ballast"}
 	s.Sources = append(s.Sources, topology.SourceSpec{Name: "ballast", Topic: j.ballast, Format: "raw"})
 	s.Operators = append(s.Operators, weigh)
-	s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "weighed", Topic: j.weighed, From: []string{"weigh"}, Format: "int64"})
+	sink := topology.SinkSpec{Name: "weighed", Topic: j.weighed, From: []string{"weigh"}, Format: "int64"}
+	s.Sinks = append(s.Sinks, sink)
 }
 
 // countBallast writes each key of the ballast for the nth time, and checks the counts.
@@ -135,7 +142,7 @@ func (j *movingJob) await(what string, done func() bool) {
 func (j *movingJob) join() *instance {
 	m := j.newPod()
 	m.settings.Cluster.PreloadTimeout = time.Hour
-	j.configure(m)
+	j.configure(j, m)
 	m.start()
 	return m
 }
@@ -169,7 +176,7 @@ func (j *movingJob) checkResults() {
 }
 
 func TestARollOntoEmptyDisksDownloadsWhileTheJobRuns(t *testing.T) {
-	j := newMovingJob(t, func(*instance) {})
+	j := newMovingJob(t, func(*movingJob, *instance) {})
 	for _, old := range j.members[:3] {
 		j.join().ready()
 		release := j.bucket.hold()
@@ -193,11 +200,10 @@ func TestARollOntoEmptyDisksDownloadsWhileTheJobRuns(t *testing.T) {
 }
 
 func TestOverlappingStopsPreloadForAnotherRevision(t *testing.T) {
-	j := newMovingJob(t, func(*instance) {})
-	more := j.e.CreateTopic("more", 1)
+	j := newMovingJob(t, func(*movingJob, *instance) {})
 	j.settings.Graph = j.revised(func(s *topology.Spec) {
 		j.addBallast(s)
-		s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "more", Topic: more, From: []string{"src"}})
+		s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "more", Topic: j.more, From: []string{"src"}})
 	})
 	for _, m := range []*instance{j.join(), j.join(), j.join()} {
 		m.ready()
@@ -219,7 +225,7 @@ func TestOverlappingStopsPreloadForAnotherRevision(t *testing.T) {
 }
 
 func TestAJoinWaitsForItsPreloadThroughCrashes(t *testing.T) {
-	j := newMovingJob(t, func(*instance) {})
+	j := newMovingJob(t, func(*movingJob, *instance) {})
 	j.role(admin.RoleWorker).stop()
 	j.awaitWorkers(2)
 
@@ -244,7 +250,9 @@ func TestAJoinWaitsForItsPreloadThroughCrashes(t *testing.T) {
 }
 
 func TestAHangingPreloadBlocksNoMove(t *testing.T) {
-	j := newMovingJob(t, func(m *instance) { m.settings.Cluster.PreloadTimeout = 300 * time.Millisecond })
+	j := newMovingJob(t, func(_ *movingJob, m *instance) {
+		m.settings.Cluster.PreloadTimeout = 300 * time.Millisecond
+	})
 	j.bucket.hold()
 
 	j.role(admin.RoleWorker).stop()
@@ -258,12 +266,40 @@ func TestAHangingPreloadBlocksNoMove(t *testing.T) {
 }
 
 func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
-	j := newMovingJob(t, func(m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
+	testrun.OnlyLong(t, "TestAHangingPreloadBlocksNoMove")
+	j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
 	j.bucket.hold()
 
 	j.role(admin.RoleWorker).stop()
 	j.awaitWorkers(2)
 	j.wantPreloaded(false)
+	j.checkResults()
+}
+
+func TestAnInstanceWhoseServiceEndsStopsWaitingForAPreload(t *testing.T) {
+	services := map[*instance]*httptest.Server{}
+	j := newMovingJob(t, func(j *movingJob, m *instance) {
+		services[m] = httptest.NewServer(servicetest.Service{Func: countEvent})
+		t.Cleanup(services[m].Close)
+
+		m.settings.Cluster.ServiceTimeout = 5 * time.Second
+		m.settings.Graph = j.revised(func(s *topology.Spec) {
+			j.addBallast(s)
+			call := []verb.Arg{{Name: "call", Items: []verb.Arg{{Name: "url", Text: services[m].URL}}}}
+			s.Operators = append(s.Operators, topology.OperatorSpec{Name: "ask", From: []string{"count"}, Key: "key", Args: call})
+			s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "replies", Topic: j.more, From: []string{"ask"}})
+		})
+		j.settings.Graph = m.settings.Graph
+	})
+	j.bucket.hold()
+
+	worker := j.role(admin.RoleWorker)
+	worker.job.StartHandover()
+	j.processesDuringAPreload()
+
+	services[worker].Close()
+	worker.stop()
+	j.awaitWorkers(2)
 	j.checkResults()
 }
 
@@ -288,7 +324,7 @@ func (j *movingJob) awaitStandbys(standbys ...*instance) {
 }
 
 func TestAStandbySavesTheDownloadAfterACrash(t *testing.T) {
-	j := newMovingJob(t, func(m *instance) { m.settings.Cluster.Standbys = 1 })
+	j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Cluster.Standbys = 1 })
 	workers := j.members[:3]
 	j.awaitStandbys(workers...)
 

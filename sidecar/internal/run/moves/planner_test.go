@@ -84,7 +84,9 @@ func (m *model) settle() {
 			m.t.Fatalf("the plan does not settle: %+v", m.Cluster)
 		}
 	}
-	if workers := m.ids(func(in Instance) bool { return m.works(in.ID) }); len(workers) != min(len(m.Instances), len(m.Owners)) {
+
+	workers := m.ids(func(in Instance) bool { return m.works(in.ID) })
+	if len(workers) != min(len(m.Instances), len(m.Owners)) {
 		m.t.Fatalf("only %v work: %+v", workers, m.Cluster)
 	}
 	if stopping := m.ids(Instance.stops); stopping != nil {
