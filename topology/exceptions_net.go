@@ -55,11 +55,12 @@ func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 
 		path := "operators." + o.Name
 		e.addIf(o.Compiled.Async, "call", path, "A reply may reach a later transaction than the record's other effects.")
-		e.addIf(o.In.Timed && o.Keyed && !o.Compiled.Arrival || o.Out.Timed && o.Rows != nil, "watermark", path, waits)
+		sorts := o.In.Timed && o.Keyed && !o.Compiled.Arrival && !o.Pace.Immediate
+		e.addIf(sorts || o.Out.Timed && o.Rows != nil && !o.Pace.ImmediateRows, "watermark", path, waits)
 	}
 
 	for i := range g.Sources {
 		s := &g.Sources[i]
-		e.addIf(feeds[s.Name] && s.Rows != nil && s.Shape.Timed && s.Demand.History, "watermark", "sources."+s.Name, waits)
+		e.addIf(feeds[s.Name] && s.Rows != nil && s.Shape.Timed && !s.RowsOnArrival(), "watermark", "sources."+s.Name, waits)
 	}
 }
