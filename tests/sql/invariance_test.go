@@ -109,21 +109,6 @@ func TestMiniBatchesChangeNothingUnderEventTime(t *testing.T) {
 	}
 }
 
-func TestNoTTLAppliesToExceptAndIntersect(t *testing.T) {
-	for _, operator := range []string{"EXCEPT", "INTERSECT", "EXCEPT ALL", "INTERSECT ALL"} {
-		script := "EXPLAIN SELECT n FROM readings " + operator + " SELECT k FROM readings"
-		expiring := "SET 'table.exec.state.ttl' = '1 s';" + script
-		got, want := readingChanges(t, expiring, false), readingChanges(t, keepForever+script, false)
-		if !maps.EqualFunc(got, want, slices.Equal) {
-			t.Errorf("%s\nwith a TTL: %q\nwithout: %q", operator, got, want)
-		}
-
-		if said := ask(t, readings+expiring, nil, query.Options{}); !strings.Contains(said, "no TTL applies to") {
-			t.Errorf("%s has no warning:\n%s", operator, said)
-		}
-	}
-}
-
 func TestAnAliasDoesNotHideAFieldInOrderBy(t *testing.T) {
 	const script = "EXPLAIN SELECT -n AS n " +
 		"FROM (SELECT n, n AS m, ARRAY[NAMED_ROW('n', n)] AS a FROM readings) r ORDER BY "

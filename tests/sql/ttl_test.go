@@ -14,29 +14,22 @@ import (
 
 const oneDay = "SET 'table.exec.state.ttl' = '1 d';"
 
-func TestAGroupExpiresUnlessItsOldRowsAreNeeded(t *testing.T) {
+func TestAGroupExpiresWhateverFollows(t *testing.T) {
 	const having = " HAVING SUM(n) > 0"
-	for name, c := range map[string]struct {
-		edit    []string
-		expires bool
-	}{
-		"alone":            {[]string{having, ""}, true},
-		"HAVING":           {},
-		"WHERE on the sum": {edit: []string{having, "", "FROM totals", "FROM totals WHERE total > 0"}},
-		"a second group":   {edit: []string{having, "", "total FROM totals", "SUM(total) FROM totals GROUP BY key, item"}},
+	for name, edit := range map[string][]string{
+		"alone":            {having, ""},
+		"HAVING":           nil,
+		"WHERE on the sum": {having, "", "FROM totals", "FROM totals WHERE total > 0"},
+		"a second group":   {having, "", "total FROM totals", "MAX(total) FROM totals GROUP BY key, item"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			loaded, err := config.Parse("job.sql", []byte(strings.NewReplacer(c.edit...).Replace(totals)+oneDay), nil)
+			loaded, err := config.Parse("job.sql", []byte(strings.NewReplacer(edit...).Replace(totals)+oneDay), nil)
 			must(t, err)
-			if warns := strings.Contains(fmt.Sprint(loaded.Warnings), "needs its old rows"); warns == c.expires {
+			if strings.Contains(fmt.Sprint(loaded.Warnings), "forever") {
 				t.Errorf("warnings: %v", loaded.Warnings)
 			}
-			want := `{"n":10}`
-			if c.expires {
-				want = `{"n":5}`
-			}
-			if got := afterOrdersAWeekApart(t, offline.Options{Graph: loaded.Graph}); got != want {
-				t.Errorf("the last result is %s, want %s", got, want)
+			if got := afterOrdersAWeekApart(t, offline.Options{Graph: loaded.Graph}); got != `{"n":5}` {
+				t.Errorf("the last result is %s, want the second order alone", got)
 			}
 		})
 	}

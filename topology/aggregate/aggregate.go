@@ -88,7 +88,9 @@ type Options struct {
 // Operator implements topology.Operator.
 type Operator struct {
 	*step.Each
-	fold *fold
+	// apply is the function of Each without validation.
+	apply step.Func
+	fold  *fold
 	// clock is nil where keys are kept for ever.
 	clock *clock
 }
@@ -115,7 +117,7 @@ func New(o Options) (*Operator, error) {
 	if c != nil && o.Lifetime.By == EventTime {
 		apply = &timed{Func: apply, clock: c}
 	}
-	return &Operator{Each: step.NewEach(o.Validator.Around(apply), o.Reject), fold: f, clock: c}, nil
+	return &Operator{Each: step.NewEach(o.Validator.Around(apply), o.Reject), apply: apply, fold: f, clock: c}, nil
 }
 
 // ProcessPart implements topology.Parted: a small record may bring a long text out of the state.

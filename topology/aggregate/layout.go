@@ -28,6 +28,8 @@ type Layout struct {
 	// Life is nil where keys are kept for ever.
 	Life   *Lifetime `json:"life,omitempty"`
 	Fields []Field   `json:"fields"`
+	// Final is true if each key has a timer that makes its row final.
+	Final bool `json:"final,omitempty"`
 }
 
 // CurrentForm is the form that Layout describes; see also Layout.SecondForm. In form 0 texts had
@@ -85,6 +87,9 @@ func (l *Layout) Bytes() string {
 	}
 	if l.Life != nil {
 		fmt.Fprintf(&b, "life by %s", l.Life.By)
+	}
+	if l.Final {
+		b.WriteString(";timers")
 	}
 	return b.String()
 }

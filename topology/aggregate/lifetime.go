@@ -216,14 +216,11 @@ func (c *clock) step() int64 { return max(1, c.ttl/ClockSteps) }
 
 // turn has the time of all key groups go on, by so much and at least to some time, and lets go of what was last used so long before.
 func (c *clock) turn(by, to, before int64) error {
-	var value [2 * stampSize]byte
 	for _, g := range c.groups {
 		t := &c.times[g]
 		t.now = max(t.now+by, to)
 		t.since = max(t.since, t.now-before+1)
-		binary.BigEndian.PutUint64(value[:], uint64(t.now))            //nolint:gosec // and read as an int64
-		binary.BigEndian.PutUint64(value[stampSize:], uint64(t.since)) //nolint:gosec // and read as an int64
-		if err := c.table.Put(g, nil, value[:]); err != nil {
+		if err := c.save(g); err != nil {
 			return err
 		}
 	}
@@ -233,6 +230,19 @@ func (c *clock) turn(by, to, before int64) error {
 		t.Expire(since)
 	}
 	return nil
+}
+
+// save stores the time of a key group.
+func (c *clock) save(group record.KeyGroup) error {
+	var value [2 * stampSize]byte
+	binary.BigEndian.PutUint64(value[:], uint64(c.times[group].now))
+	binary.BigEndian.PutUint64(value[stampSize:], uint64(c.times[group].since))
+	return c.table.Put(group, nil, value[:])
+}
+
+// expired reports whether an entry that was last used at stamp has expired for a record at now.
+func (c *clock) expired(group record.KeyGroup, stamp, now int64) bool {
+	return now != undated && now-stamp >= c.ttl || stamp < c.times[group].since
 }
 
 // least is how far all key groups have got.
@@ -304,7 +314,7 @@ func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []by
 			value, _, err = m.Table.Upsert(group, key, stampSize+size) // date may have called the table
 		}
 	}
-	if err == nil && found && (now != undated && now-stamp >= m.clock.ttl || stamp < since) {
+	if err == nil && found && m.clock.expired(group, stamp, now) {
 		found = false
 		value, err = m.blank(group, key, stampSize+size)
 	}

@@ -94,6 +94,10 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 		}
 		return value, m.to.Life != nil && m.to.Life.table() == table, nil
 	}
+	if table == timers.Name {
+		return value, m.to.Final, nil
+	}
+
 	used := m.since
 	if m.from.Life != nil {
 		if len(value) < stampSize {

@@ -22,6 +22,9 @@ func (l *Layout) Tables() []verb.TableSpec {
 	if l.Life != nil {
 		tables = append(tables, verb.TableSpec{Name: l.Life.table(), Keys: verb.GroupKey, Merge: Earlier, Unchecked: true})
 	}
+	if l.Final {
+		tables = append(tables, timers)
+	}
 	return tables
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/combine"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/verbs/retract"
 	"github.com/weirstream/weir/topology/verb"
@@ -23,7 +24,8 @@ func Verb() verb.Verb {
 		Property: verb.Property{Name: "aggregate", Form: verb.Map, Changeable: true, Doc: "Named aggregate functions over the records of a key: " + strings.Join(Names(), ", ") + ". A field may be an expression over them, such as sum(amount) / count(). count takes an optional condition. percentile(x, 95) takes a number from 0 to 100, and collect(x, 10) an optional limit of up to 1000 values. Null arguments are ignored, and so are the tombstones of a stream. Over a table, a changed or deleted row is retracted."},
 		Options: []verb.Property{
 			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate emits its row: after every record (the default), or once per changed key at each checkpoint."},
-			{Name: "ttl", Changeable: true, Doc: "How long an aggregate or a top keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
+			expiry.Property(),
+			expiry.FinalProperty(),
 			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), which compares the timestamps of a key's records, or processing, which uses the wall clock."},
 			combine.Property(),
 			ordering.Property(),
@@ -53,6 +55,8 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	for i := range layout.Fields {
 		layout.Fields[i].UsedBy = shared[i].UsedBy
 	}
+	layout.Final = compileFinal(c, layout)
+	compiled.MakesFinal = layout.Final
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
 	if compiled.Arrival, compiled.Supersedes = ordering.OnArrival(c), true; compiled.Arrival {
 		compiled.Does += ", on arrival"
@@ -68,17 +72,21 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
-func build(ctx *verb.Context, columns []Column, results accumulate.Results, layout *Layout) (*Operator, error) {
+func build(ctx *verb.Context, columns []Column, results accumulate.Results, layout *Layout) (verb.Operator, error) {
 	columns = slices.Clone(columns)
 	for i := range columns {
 		columns[i].Argument = ctx.Program(columns[i].Argument)
 	}
-	return New(Options{
+	o, err := New(Options{
 		Columns: columns, Schema: ctx.Output, Frame: ctx.Frame, Validator: ctx.Validator(), OnCheckpoint: layout.Time,
 		Reject: ctx.Reject, Lifetime: layout.Life, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Group: ctx.Group,
 		notices: ctx.Notices, Timed: ctx.Timed, Open: func(name string) (Table, error) { return ctx.Table(name) },
 		formulas: results.Evaluator(), secondForm: ctx.SecondForm,
 	})
+	if err != nil || !layout.Final {
+		return o, err
+	}
+	return newFinalizing(ctx, o)
 }
 
 // describe returns verb.Compiled.Does. Instances of different versions compare this text.
@@ -89,6 +97,9 @@ func describe(args verb.Arg, layout *Layout) string {
 	}
 	if layout.Life != nil {
 		does += ", kept for " + args.Get("ttl").Text
+	}
+	if layout.Final {
+		does += ", then final"
 	}
 	if args.Get(combine.Option).Text == "true" {
 		does += ", pre-aggregated"

@@ -61,7 +61,6 @@ type grouping struct {
 
 // group gives r a Group with the given keys, and completes r.
 func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
-	c.requireOldRows(r.Pos, in.Facts, "GROUP BY or DISTINCT")
 	g := grouping{checker: c, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{}}
 	var available []Column
 	var closing *closingKey
@@ -74,7 +73,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	}
 	r.Query.Where = c.withoutHop(r.Query.Where)
 
-	if in.Updating || group.Window != nil { // the input or the window bounds the state
+	if group.Window != nil { // the window bounds the state
 		group.TTL = connector.Forever
 	}
 	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed}

@@ -169,8 +169,6 @@ func (c *checker) using(def *syntax.Join, sides [2]*Side) (equalities []*Expr, n
 // joinKind sets j.Kind. left has the columns for FOR SYSTEM_TIME AS OF.
 func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
 	l, r := j.Left.Input, j.Right.Input
-	c.requireOldRows(def.Pos, l.Facts, "a join")
-	c.requireOldRows(def.Pos, r.Facts, "a join")
 	switch {
 	case def.Right.AsOf != nil:
 		c.temporal(j, c.bind(left, def.Right.AsOf), left.columns)

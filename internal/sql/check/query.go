@@ -70,7 +70,6 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 func (c *checker) where(r *Relation, names *scope, e *syntax.Expr, clause string) {
 	if e != nil {
 		r.Query.Where = c.perRow(c.condition(names, e, clause), clause)
-		c.requireOldRows(e.Pos, r.Query.Input.Facts, clause)
 	}
 }
 
@@ -231,12 +230,4 @@ func (c *checker) hints(s *syntax.Select) (ttl, previously string) {
 		}
 	}
 	return ttl, previously
-}
-
-// requireOldRows refuses a step that would have to take back the rows of a table that expires.
-func (c *checker) requireOldRows(at syntax.Pos, in Facts, step string) {
-	if in.Expires {
-		c.Unsupported(at, step+" after a last row with a TTL",
-			"use a window, or keep that state forever with /*+ STATE_TTL('table' = '0') */")
-	}
 }

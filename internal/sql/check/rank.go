@@ -80,7 +80,6 @@ func (c *checker) rank(numbered *Relation, limit int) *Relation {
 		c.Errorf(n.Pos, "the limit is %d rows, expected 1 to %d", limit, function.MaxRanks)
 		return nil
 	}
-	c.requireOldRows(n.Pos, in.Facts, "ROW_NUMBER or LIMIT")
 	var partition []*Expr
 	for _, i := range n.partition {
 		partition = append(partition, in.Columns[i].read)
@@ -217,8 +216,9 @@ func (c *checker) deduplicate(r *Relation, by Column, last bool) {
 		k.Kind, r.Updating, r.Key = First, false, nil
 		return
 	}
-	if r.Expires = connector.Expires(k.TTL); !r.Expires && !k.OnArrival {
-		r.versioned = true
+
+	r.versioned = !k.OnArrival
+	if r.versioned && !connector.Expires(k.TTL) {
 		c.preferLater(k)
 		return
 	}

@@ -16,7 +16,7 @@ func withOwnKey(c *checker, s *syntax.Insert, t *Table, r *Relation, assigned []
 			key = append(key, assigned[i])
 		}
 	}
-	if !r.Updating || r.Expires || !slices.ContainsFunc(key, func(c Column) bool { return c.fromKey == nil }) {
+	if !r.Updating || !slices.ContainsFunc(key, func(c Column) bool { return c.fromKey == nil }) {
 		return nil
 	}
 	switch k, candidates := rankedColumns(r, key); {
@@ -69,6 +69,7 @@ func regroup(c *checker, in *Relation, key []Column) *Relation {
 		parts = append(parts, column.read)
 	}
 	k := &Rank{Kind: Last, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: c.apply(in.Pos, "ROW", keyParts(parts)...)}
+	k.TTL = "1ms" // a key leaves with its last final row
 	k.storeVersion(&c.binder, in.Pos, cast(null(), types.Of(types.Timestamp)), intLiteral(0))
 	r := &Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
 	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches}

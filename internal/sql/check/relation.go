@@ -66,9 +66,6 @@ type Facts struct {
 	Key []Column
 	// Timed is true if the tables behind the relation have a WATERMARK.
 	Timed bool
-	// Expires is true behind a last row with a TTL. Such a table does not store its old rows. Package
-	// lower sets it for groups and top-N, where it depends on the later steps.
-	Expires bool
 	// Grows is true behind a regular join or a set operation whose result can get a further row for
 	// each record of a stream.
 	Grows bool

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -27,10 +26,6 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 	}
 	r := &Relation{Name: name + "-set", Pos: all.Pos, Query: &Query{Input: all}, Columns: s.copies(all.Pos, all.Columns)}
 	keys, group := valuesOf(r.Columns), Group{Pos: all.Pos, TTL: s.script.Session.TTL}
-	if s.op != syntax.Union && connector.Expires(group.TTL) && !all.Updating {
-		s.Warnf(all.Pos, "no TTL applies to %s, which keeps each different row forever", s.op)
-		group.TTL = connector.Forever
-	}
 	switch s.op {
 	case syntax.Except, syntax.Intersect:
 		r.Query.Having = s.apply(r.Pos, ">", s.occurrences(all), intLiteral(0))
@@ -59,7 +54,6 @@ func (s setOperation) grows(branches []*Relation) bool {
 func (s setOperation) describe(all *Relation) {
 	all.loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*Relation).grows)
 	for _, b := range all.Union {
-		s.requireOldRows(b.Pos, b.Facts, s.op)
 		all.Updating, all.Timed, all.loadable = all.Updating || b.Updating, all.Timed && b.Timed, all.loadable && b.loadable
 	}
 	if !all.Updating {

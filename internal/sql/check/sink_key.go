@@ -20,7 +20,6 @@ func (c *checker) insertChanges(s *syntax.Insert, t *Table, r *Relation) *Output
 		return c.write(at, t, r, assigned, c.sinkKey(t, assigned, func(c Column) *Expr { return c.fromKey }))
 	}
 
-	c.requireOldRows(at, r.Facts, "another PRIMARY KEY")
 	r = c.lastRowByKey(t, r, assigned)
 	return c.write(at, t, r, c.assign(s, t, r), nil)
 }

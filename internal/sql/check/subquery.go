@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -70,17 +69,10 @@ func (s *subquery) context(role string) fromContext {
 // the result is nil and the enclosing query has failed.
 func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *input) *input {
 	c, q := s.outer.c, s.context(role)
-	hint := func(name, key, value string) syntax.Hint {
-		return syntax.Hint{Name: syntax.Name{Text: name}, Args: []syntax.Option{{Pos: step.Pos, Key: key, Value: value}}}
+	previously := syntax.Hint{
+		Name: syntax.Name{Text: "PREVIOUSLY"}, Args: []syntax.Option{{Pos: step.Pos, Key: q.previously}},
 	}
-	step.From, step.Hints = c.checked.from(in), append(q.hints, hint("PREVIOUSLY", q.previously, ""))
-	if ttl, _ := c.hints(&step); connector.Expires(ttl) { // a join cannot read groups that expire
-		step.Hints = append(step.Hints, hint("STATE_TTL", anyTable, "0"))
-		if !in.Updating && in.window == nil && (step.GroupBy != nil || step.Distinct || step.Qualify != nil) {
-			c.Warnf(s.expr.Pos, "the subquery keeps a result for every key forever, and no TTL applies to that; "+
-				"accept it with /*+ STATE_TTL('table' = '0') */ in the subquery")
-		}
-	}
+	step.From, step.Hints = c.checked.from(in), append(q.hints, previously)
 	result := t.input(c.query(q.name, &step), s.alias+role)
 	if result == nil {
 		s.outer.in = nil

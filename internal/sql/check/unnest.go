@@ -80,7 +80,7 @@ func (c *checker) expand(q fromContext, parent *input, u *Unnest, added []Column
 		columns[i].read = weighing(columns[i].read, weight)
 	}
 	r := &Relation{Name: q.name, Pos: at, Facts: parent.Facts, Unnest: u}
-	if c.requireOldRows(at, r.Facts, "UNNEST"); r.Updating {
+	if r.Updating {
 		r.keyByPosition(columns)
 	}
 	return &input{Relation: r, names: scopeOf(columns), alias: parent.alias}

@@ -96,6 +96,9 @@ func (l *lowering) rekey(s *stream, r *check.Relation, role string) {
 	o := l.stateful(s, r, role+"-key", describe(side.Input.Facts)+"; state is bounded by the rows of the input")
 	o.setExpr("key", side.Key)
 	top(o, 1, nil)
+	if l.expiry.final[side.Input] != "" { // a key that returns replaces its final row
+		o.sub("top").set("latest", "true")
+	}
 	l.operator(s, r, role+"-row", r.Pos, describe(side.Input.Facts)).set("map", onlyRow)
 }
 

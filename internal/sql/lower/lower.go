@@ -71,6 +71,7 @@ type lowering struct {
 	built map[*check.Relation]stream
 	// timed has the relations with event time.
 	timed  map[*check.Relation]bool
+	expiry *expiry
 	demand demand
 	guards *check.Guards
 }
@@ -86,8 +87,8 @@ type stream struct {
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
-	applyTTL(o.Outputs)
-	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
+	l.expiry = newExpiry(o.Outputs, o.Script.Session.TTL)
+	l.timed = withEventTime(o.Outputs, l.expiry, o.Script.Session.InTimeOrder)
 	l.demand = newDemand(o.Outputs, l.timed)
 	l.guards = check.NewGuards(l.demand.readers)
 	l.root.set("version", "1")
@@ -104,7 +105,6 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
 	for _, out := range o.Outputs {
 		l.output(out)
-		l.warnOfOutlivingRows(out)
 	}
 	if len(report.Errors) > 0 {
 		return nil

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/internal/sql/connector"
 )
 
 // merge writes a union with rows that change. The tag of a branch is the name of its input. The tags
@@ -23,16 +22,25 @@ func (l *lowering) merge(r *check.Relation) (s stream) {
 		if inputs[tag] = l.relation(branch).names[0]; branch.Updating {
 			continue
 		}
-		if bound = "the rows of streams are kept forever"; l.Local == nil && l.Script.Session.TTL != connector.Forever {
+		if bound = "the rows of streams are kept forever"; l.Local == nil && l.Script.Session.TTL == "" {
 			l.report.Errorf(branch.Pos, "beside rows that change, each row of this stream would be kept forever; "+
-				"group it first, or SET 'table.exec.state.ttl' = '0' to accept that")
+				"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
 		}
 	}
 	tags := slices.Sorted(maps.Keys(inputs))
 	for _, tag := range tags {
 		s.names = append(s.names, inputs[tag])
 	}
-	l.stateful(&s, r, "union", "table with the key (branch, key); "+bound).setList("merge", tags...)
+
+	ttl := l.expiry.ttl[r]
+	if ttl != "" {
+		bound = "the rows of streams expire after " + ttl
+	}
+	o := l.stateful(&s, r, "union", "table with the key (branch, key); "+bound)
+	o.setList("merge", tags...)
+	if ttl != "" {
+		o.set("ttl", ttl)
+	}
 	return s
 }
 

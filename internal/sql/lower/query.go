@@ -104,16 +104,13 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	s.tombstones = false
 	o.setExpr("key", g.Key)
 	aggregates(o, g.Aggregates)
-	switch {
-	case g.Window != nil:
+	if g.Window != nil {
 		window(o.sub("window"), g.Window)
 		l.inEventTime(r)
 		return
-	case r.Expires: // the stored rows of a table would outlive the TTL
-		o.set("ttl", g.TTL)
-	case !in.Updating:
-		o.set("table", "true")
 	}
+
+	l.expiry.writeAggregate(o, r)
 	if l.batches(r) {
 		o.set("emit", "on_checkpoint")
 	}
@@ -132,10 +129,10 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 }
 
 // batches reports whether a group without a window emits only at checkpoints. Such rows have no event
-// time, and the verb cannot do that over a table.
+// time, and the verb cannot do that over a table or with final rows.
 func (l *lowering) batches(r *check.Relation) bool {
 	in := r.Query.Input
-	return l.Script.Session.MiniBatch && l.Local == nil && !in.Updating && !l.timed[in]
+	return l.Script.Session.MiniBatch && l.Local == nil && !in.Updating && !l.timed[in] && l.expiry.final[r] == ""
 }
 
 // bound describes what limits the state of a group, and warns if nothing does.
@@ -143,14 +140,11 @@ func (l *lowering) bound(r *check.Relation) string {
 	switch g := r.Query.Group; {
 	case g.Window != nil:
 		return "state ends with its window"
-	case r.Query.Input.Updating:
+	case !l.expiry.grows(r):
 		return "state is bounded by the rows of the input"
-	case r.Expires:
+	case l.expiry.ttl[r] != "":
 		return "state expires after " + g.TTL
 	case g.TTL == connector.Forever, len(r.Key) == 0, l.Local != nil:
-	case g.TTL != "":
-		l.report.Warnf(g.Pos, "the query keeps every key forever, because HAVING or a later step needs its old rows; "+
-			"use a window, or accept that with /*+ STATE_TTL('table' = '0') */")
 	default:
 		l.report.Warnf(g.Pos, "the query keeps every key forever; SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
 	}

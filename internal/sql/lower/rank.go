@@ -40,7 +40,8 @@ func (l *lowering) rank(r *check.Relation) stream {
 	case check.Rekey:
 		o.set("last_row", "true")
 	}
-	atOnce := r.Expires || k.Kind == check.Last && !k.Input.Updating
+	atOnce := (l.expiry.ttl[r] != "" || k.Kind == check.Last) && !k.Input.Updating &&
+		!slices.Contains(l.expiry.versions, r)
 	if l.timed[r] && (k.OnArrival || atOnce && !l.Script.Session.InTimeOrder) {
 		o.set("order", "arrival")
 	} else if l.timed[r] && k.Window == nil && (k.Kind == check.First || l.Script.Session.InTimeOrder) {
@@ -84,9 +85,8 @@ func (l *lowering) topOptions(r *check.Relation, o section) {
 	}
 	if k.Window != nil {
 		l.inEventTime(r)
-	} else if r.Expires {
-		o.set("ttl", k.TTL)
 	}
+	l.expiry.write(o, r)
 }
 
 // topRows makes a record of each row that the verb top emits. A position that has lost its row
@@ -99,7 +99,7 @@ func (l *lowering) topRows(s *stream, r *check.Relation) {
 		}
 	}
 	var ranks section
-	if r.Updating && !r.Expires && (k.Several() || !k.Input.Updating) {
+	if r.Updating && !l.expiry.silent(r) && (k.Several() || !k.Input.Updating) {
 		ranks = l.stateful(s, r, "ranks", describe(r.Facts))
 		ranks.set("table", "true")
 	} else {
@@ -114,11 +114,8 @@ func (l *lowering) topRows(s *stream, r *check.Relation) {
 // lastRow completes the operator o for check.Last.
 func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
 	k := r.Rank
-	if aggregates(o, k.Aggregates); r.Expires {
-		o.set("ttl", k.TTL)
-	} else if !k.Input.Updating {
-		o.set("table", "true")
-	}
+	aggregates(o, k.Aggregates)
+	l.expiry.writeAggregate(o, r)
 	if !k.OnArrival {
 		l.operator(s, r, "row", r.Pos, describe(r.Facts)).set("map", expression(k.Unpacked()))
 	}
@@ -130,20 +127,17 @@ func (l *lowering) rankBound(r *check.Relation) string {
 	switch k := r.Rank; {
 	case k.Window != nil:
 		return "state ends with its window"
-	case k.Input.Updating:
+	case k.LatestWins, !l.expiry.grows(r):
 		return "state is bounded by the rows of the input"
-	case r.Expires, k.Deduplicates && connector.Expires(k.TTL):
+	case l.expiry.ttl[r] != "", k.Deduplicates && connector.Expires(k.TTL):
 		return "state expires after " + k.TTL
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:
 		l.report.Errorf(r.Pos, "the deduplication would keep every key forever; "+
 			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
-	case k.TTL == "":
+	default:
 		l.report.Warnf(r.Pos, "the top-N keeps every partition forever; "+
 			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
-	default:
-		l.report.Warnf(r.Pos, "the top-N keeps every partition forever, because a later step takes its rows back; "+
-			"partition by a window, or accept that with /*+ STATE_TTL('table' = '0') */")
 	}
 	return "state is kept forever"
 }

@@ -2,7 +2,6 @@ package lower
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
@@ -12,21 +11,21 @@ import (
 func expires(side *check.Side) bool { return connector.Expires(side.TTL) }
 
 // sideTTL returns an entry of join.ttl.
-func sideTTL(side *check.Side) string {
-	if expires(side) {
-		return side.TTL
+func (l *lowering) sideTTL(side *check.Side) string {
+	if ttl := l.expiry.ofSide(side); connector.Expires(ttl) {
+		return ttl
 	}
 	return "forever"
 }
 
 // sideBound describes what limits the stored rows of a side. If nothing does, it refuses a job.
 func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
-	switch {
-	case expires(side) && side.Grows():
-		return "expire after " + side.TTL
-	case !side.Grows():
+	switch ttl := l.expiry.ofSide(side); {
+	case !side.Grows() && l.expiry.final[side.Input] == "":
 		return "are bounded by their table"
-	case side.TTL == "" && l.Local == nil:
+	case connector.Expires(ttl):
+		return "expire after " + ttl
+	case ttl == "" && l.Local == nil:
 		l.report.Errorf(r.Pos, "the join would keep every row of %s forever; SET 'table.exec.state.ttl' to a duration, "+
 			"or to '0' to accept that; time bounds or FOR SYSTEM_TIME AS OF need no TTL", side.Alias())
 	}
@@ -43,26 +42,14 @@ func (l *lowering) regular(o section, r *check.Relation) {
 	if !j.Broadcast {
 		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
 	}
-	verb.setList("ttl", sideTTL(j.Left), sideTTL(j.Right))
+	verb.setList("ttl", l.sideTTL(j.Left), l.sideTTL(j.Right))
+	if final := l.expiry.final; final[r] != "" && final[j.Left.Input] == "" && final[j.Right.Input] == "" {
+		o.set("final", "true")
+	}
 	if j.OnArrival && l.timed[j.Left.Input] && l.timed[j.Right.Input] {
 		o.set("order", "arrival")
 	}
 	if j.Type == syntax.Semi && !r.Updating { // a row of a stream never loses its match
 		o.set("table", "false")
-	}
-}
-
-// warnOfOutlivingRows warns about each step that stores the changing rows of a join with a TTL.
-// Expiry emits nothing, so such a step never removes them.
-func (l *lowering) warnOfOutlivingRows(out *check.Output) {
-	hasTTL := func(r *check.Relation) bool { return r.Join != nil && (expires(r.Join.Left) || expires(r.Join.Right)) }
-	for _, r := range upstream(nil, out.Relation) {
-		if stores := r.Rank != nil || r.Query != nil && r.Query.Group != nil; !stores || l.Local != nil {
-			continue
-		}
-		if in := r.Inputs()[0]; in.Updating && in.Grows && slices.ContainsFunc(upstream(nil, in), hasTTL) {
-			l.report.Warnf(r.Pos, "this step keeps every key forever, because the TTL of the join before it deletes no result; "+
-				"to bound the state, give the join time bounds")
-		}
 	}
 }

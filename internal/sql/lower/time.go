@@ -22,14 +22,14 @@ func upstream(list []*check.Relation, r *check.Relation) []*check.Relation {
 // withEventTime returns the relations whose records get event time. A WATERMARK counts only if a
 // connected query needs it. Checkpoints describe their state by this choice, so it must stay.
 // It makes no step wait: the core sorts only for the readers that need the order.
-func withEventTime(outputs []*check.Output, inTimeOrder bool) map[*check.Relation]bool {
+func withEventTime(outputs []*check.Output, e *expiry, inTimeOrder bool) map[*check.Relation]bool {
 	var all []*check.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
 	}
 	timed := map[*check.Relation]bool{}
 	for _, r := range all {
-		timed[r] = r.Timed && (inTimeOrder || r.Expires || needsTime(r))
+		timed[r] = r.Timed && (inTimeOrder || e.needsEventTime(r) || needsTime(r))
 	}
 	for _, r := range all {
 		if r.Join == nil {

@@ -1,43 +1,154 @@
 package lower
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 )
 
-// applyTTL sets Expires for each group and top-N of a stream to which its TTL can apply. It cannot if
-// a later step must take rows back, because the table that stores those would outlive the TTL.
-func applyTTL(outputs []*check.Output) {
-	var all, retracted []*check.Relation
+// expiry tells what the TTLs of a script do to the relations with changing rows.
+type expiry struct {
+	// ttl has the TTL of each group, top-N, last row and union whose keys expire.
+	ttl map[*check.Relation]string
+	// final has, for each relation whose rows become final, the TTL that causes that. If no later step
+	// needs its old rows, a step over a stream stores none, and so has none to make final.
+	final map[*check.Relation]string
+	// retracted are the relations whose old rows a later step needs.
+	retracted []*check.Relation
+	// versions are the relations that a join reads by event time.
+	versions []*check.Relation
+	// session is the TTL of the script.
+	session string
+}
+
+func newExpiry(outputs []*check.Output, session string) *expiry {
+	e := &expiry{ttl: map[*check.Relation]string{}, final: map[*check.Relation]string{}, session: session}
+	var all []*check.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
 	}
+
 	for _, r := range all {
-		if q := r.Query; q != nil && q.Group == nil && (q.Where == nil || readsOnlyKey(q.Where)) {
-			continue
-		}
-		for _, in := range r.Inputs() {
-			retracted = upstream(retracted, in)
-		}
+		e.addReader(r)
 	}
 	for _, r := range all {
-		if ttl := optionalTTL(r); connector.Expires(ttl) {
-			r.Expires = !slices.Contains(retracted, r)
+		e.derive(r)
+	}
+	return e
+}
+
+// addReader notes what r needs of the relations before it.
+func (e *expiry) addReader(r *check.Relation) {
+	switch q := r.Query; {
+	case q != nil && q.Having != nil:
+		e.retracted = upstream(e.retracted, r)
+	case q == nil, q.Group != nil, q.Where != nil && !readsOnlyKey(q.Where):
+		for _, in := range r.Inputs() {
+			e.retracted = upstream(e.retracted, in)
 		}
+	}
+
+	if r.Join != nil && r.Join.Kind == check.AsOf {
+		e.versions = upstream(e.versions, r.Join.Right.Input)
 	}
 }
 
-// optionalTTL returns the TTL that r has unless a later relation takes its rows back.
-func optionalTTL(r *check.Relation) string {
-	switch k, q := r.Rank, r.Query; {
-	case k != nil && k.Kind == check.Top && r.Updating && !k.Input.Updating && len(k.Key.Args) > 0:
-		return k.TTL
-	case q != nil && q.Group != nil && q.Having == nil:
-		return q.Group.TTL
+// derive sets the entries of r, and returns that in final.
+func (e *expiry) derive(r *check.Relation) (final string) {
+	if final, done := e.final[r]; done || !r.Updating {
+		return final
 	}
-	return ""
+	for _, in := range r.Inputs() {
+		final = cmp.Or(final, e.derive(in))
+	}
+
+	switch {
+	case r.Query != nil && r.Query.Group != nil:
+		// A single total that other rows are compared with must not start again.
+		final = e.ofKeys(r, r.Query.Group.TTL, len(r.Key) > 0 || !e.storesRows(r))
+	case r.Rank != nil && !r.Rank.LatestWins:
+		final = e.ofKeys(r, r.Rank.TTL, len(r.Rank.Key.Args) > 0 || r.Rank.Deduplicates)
+	case r.Join != nil:
+		final = e.ofJoin(r, final)
+	case slices.ContainsFunc(r.Union, isStream) && connector.Expires(e.session):
+		e.ttl[r], final = e.session, e.session
+	}
+	e.final[r] = final
+	return final
+}
+
+func isStream(r *check.Relation) bool { return !r.Updating }
+
+// storesRows reports whether a group or a rank keeps its results as a table, even with a TTL.
+func (e *expiry) storesRows(r *check.Relation) bool {
+	return r.Inputs()[0].Updating || slices.Contains(e.retracted, r)
+}
+
+// grows reports whether a group or a rank gets rows that are never deleted.
+func (e *expiry) grows(r *check.Relation) bool {
+	in := r.Inputs()[0]
+	return !in.Updating || e.final[in] != ""
+}
+
+// ofKeys gives a group or a rank its TTL, and returns its entry in final.
+func (e *expiry) ofKeys(r *check.Relation, ttl string, applies bool) string {
+	if !applies || !connector.Expires(ttl) || !e.grows(r) {
+		return ""
+	}
+
+	e.ttl[r] = ttl
+	if !e.storesRows(r) {
+		return ""
+	}
+	return ttl
+}
+
+// ofJoin returns the entry of a join in final. inherited is that of its inputs.
+func (e *expiry) ofJoin(r *check.Relation, inherited string) string {
+	if r.Join.Kind != check.Regular {
+		return e.final[r.Join.Left.Input]
+	}
+
+	for _, side := range []*check.Side{r.Join.Left, r.Join.Right} {
+		if isStream(side.Input) && expires(side) && slices.Contains(e.retracted, r) {
+			return side.TTL
+		}
+	}
+	return inherited
+}
+
+// ofSide returns the TTL of a side of a regular join. Final rows have that of their step by default.
+func (e *expiry) ofSide(side *check.Side) string { return cmp.Or(side.TTL, e.final[side.Input]) }
+
+// silent reports whether the keys of r expire and no reader is told.
+func (e *expiry) silent(r *check.Relation) bool { return e.ttl[r] != "" && e.final[r] == "" }
+
+// needsEventTime reports whether the TTL of r gives its sources event time. Any other TTL uses event
+// time only if it is there anyway, because a running job cannot always gain it.
+func (e *expiry) needsEventTime(r *check.Relation) bool {
+	return e.silent(r) || e.ttl[r] != "" && r.Rank != nil && r.Rank.Deduplicates
+}
+
+// write gives the operator of a group or a rank its TTL.
+func (e *expiry) write(o section, r *check.Relation) {
+	if e.ttl[r] == "" {
+		return
+	}
+
+	o.set("ttl", e.ttl[r])
+	if e.final[r] != "" {
+		o.set("final", "true")
+	}
+}
+
+// writeAggregate is write for the verb aggregate, whose results over a stream are no table yet.
+func (e *expiry) writeAggregate(o section, r *check.Relation) {
+	e.write(o, r)
+	if isStream(r.Inputs()[0]) && !e.silent(r) {
+		o.set("table", "true")
+	}
 }
 
 // readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.

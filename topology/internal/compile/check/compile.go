@@ -34,6 +34,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.requireLatePolicies()
 	c.refusePreloadedStreams()
 	c.requireReaders()
+	c.requireTablesForFinalRows()
 	c.refuseRejoinedTables()
 	c.refuseRejoinedRoutes()
 	c.refuseRoutedReadBack()
@@ -41,6 +42,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
+	c.warnOfUnboundedState()
 	c.graph.Complete()
 	c.graph.Logical = logicalPlan(c.graph)
 	c.markUnreadColumns()
@@ -162,6 +164,7 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 					"%s has %v, and %s has %v; expected the same fields in the same order: align them with a map", from[0], shape, from[i], in)
 				return nil
 			}
+			both.Final = shape.Final || in.Final
 			shape = both
 		}
 	}

@@ -152,6 +152,7 @@ func verbNode(o *dag.OperatorNode, inputs []*logical.Node) logical.Node {
 	default: // a running aggregate has at most one result for each record, unless it emits at barriers
 		n.InStep = !o.Keyed || o.Order != nil && c.Traits.Results == verb.RunningRows
 	}
+	n.InStep = n.InStep && !c.MakesFinal // timers add results between those of the records
 	if n.Op == logical.Project || n.Op == logical.Join {
 		n.Copies = copiedFields(o)
 	}

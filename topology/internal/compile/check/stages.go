@@ -28,7 +28,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	}
 	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
 	if node.Out.Final && node.Rows != nil {
-		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, true
+		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, !continuesWithoutFinalRows(node)
 	}
 	if o.Table == "false" && node.Out.Table {
 		node.Unpacks, node.Out.Table, node.Out.Final = true, false, false

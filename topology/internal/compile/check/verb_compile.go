@@ -270,7 +270,7 @@ func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
 
 // anyOrigin returns the origin of a result that may depend on every argument and the whole input.
 func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
-	origin := &verb.Origin{Means: name + " of " + v.describe()}
+	origin := &verb.Origin{Means: name + " of " + v.describeResults()}
 	for _, e := range v.node.Expressions {
 		origin.From = append(origin.From, e.Program)
 	}

@@ -48,15 +48,24 @@ func ForgetsRepeats(o *blueprint.OperatorBlueprint) bool {
 	return o.StateKind == "deduplicate" && !strings.Contains(o.Does, "within: forever")
 }
 
-// Computation returns the description of o without what changes no field of a record: the option
-// order, and the name of the right side of a join.
+// timingOptions matches the options at the end of a description that only tell when a result is
+// emitted or expires. sideTTLs matches join.ttl.
+var (
+	timingOptions = regexp.MustCompile(
+		`([;,] ((order:|ttl:|final:|kept for|final after) [\w.]+|on arrival|then final|emitted at checkpoints))+$`)
+	sideTTLs = regexp.MustCompile(`, ttl: \{[\w.]+, [\w.]+\}`)
+)
+
+// Computation returns the description of o without what changes no field of a record: its order,
+// its expiry, and the name of the right side of a join.
 func Computation(o *blueprint.OperatorBlueprint) string {
 	if !o.HasState() {
 		return o.Does
 	}
-	does := orderOption.ReplaceAllString(o.Does, "")
+	does := timingOptions.ReplaceAllString(o.Does, "")
 	if _, joins := o.StateArgs["the second input"]; joins && len(o.From) > 1 {
 		does = strings.Replace(does, "with: "+o.From[len(o.From)-1], "with:", 1)
+		does = sideTTLs.ReplaceAllString(does, ", ttl")
 	}
 	return does
 }

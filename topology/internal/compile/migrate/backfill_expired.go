@@ -18,7 +18,20 @@ type forgetter interface {
 
 // lacksExpired reports whether a scan of a stream misses rows that its readers have received.
 func (p *backfillPlanner) lacksExpired(stream string) bool {
-	was := p.before.Operator(stepname.Owner(transitionTo(p.list, tableOf(p.now, stream)).From))
+	table := tableOf(p.now, stream)
+	rows := transitionTo(p.list, table).From
+
+	// Some tables have final rows although their description does not say so.
+	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
+	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
+		return true
+	}
+	return p.forgets(rows) || p.forgets(stepname.Owner(rows))
+}
+
+// forgets reports whether the stored state of an operator or a stage says that rows have left.
+func (p *backfillPlanner) forgets(name string) bool {
+	was := p.before.Operator(name)
 	if was == nil {
 		return false
 	}

@@ -57,7 +57,15 @@ func keepTablesWhole(before, now *blueprint.Blueprint, list []Transition) {
 // refuseIncompleteTables reports a table that starts empty behind a source or an operator that continues.
 func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range list {
-		if name := t.To + stepname.Rows; t.continues && now.Operator(name) != nil && transitionTo(list, name).From == "" {
+		name := t.To + stepname.Rows
+		switch {
+		case !t.continues || now.Operator(name) == nil || transitionTo(list, name).From != "":
+		case startsWithFinalRows(before.Operator(t.From), now.Operator(t.To)):
+			rows := transitionTo(list, name)
+			rows.add("", verb.New, false, "its readers get each key of %s with the key's next record, "+
+				"and the results that are already written are not taken back", t.To)
+			rows.Changes[len(rows.Changes)-1].Warning = true
+		default:
 			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results", t.To)
 		}
 	}
@@ -66,6 +74,12 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition)
 			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows")
 		}
 	}
+}
+
+// startsWithFinalRows reports whether an aggregate with a TTL has gained final: true. Its table never
+// has the rows of expired keys, so one that starts empty is complete after a TTL.
+func startsWithFinalRows(was, is *blueprint.OperatorBlueprint) bool {
+	return was.State != nil && was.State.Life != nil && is.State != nil && is.State.Final
 }
 
 // explainMissingRows sets Transition.Resuming of each table that loses its rows permanently.

@@ -85,7 +85,10 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	if stored != nil {
-		c.EmitFinal()
+		// Release 23b9540 may find this record in a checkpoint, and takes it for the same row again.
+		final := c.Blank()
+		final.Value = result
+		c.EmitTo(keyed.FinalSide, final)
 	}
 	return step.Fatal(o.rows.forget())
 }

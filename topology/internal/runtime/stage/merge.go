@@ -31,11 +31,14 @@ type Update struct {
 	// Moved marks both halves of a change of the foreign key: the end at the old owner, and the first
 	// update of the new one.
 	Moved bool
+	// Final, in place of a Row, tells that the left row is final. Its result is final with Ends, or
+	// as soon as another owner has a new row for the key.
+	Final bool
 	// Row is the joined row, and nil if there is none.
 	Row []byte
 }
 
-const endsFlag, movedFlag, rowFlag = 1, 2, 4
+const endsFlag, movedFlag, rowFlag, finalFlag = 1, 2, 4, 8
 
 // Append appends a byte of flags, the owner with its length, and the row.
 func (u *Update) Append(dst []byte) []byte {
@@ -45,6 +48,9 @@ func (u *Update) Append(dst []byte) []byte {
 	}
 	if u.Moved {
 		flags |= movedFlag
+	}
+	if u.Final {
+		flags |= finalFlag
 	}
 	if u.Row != nil {
 		flags |= rowFlag
@@ -62,7 +68,7 @@ func readUpdate(b []byte) (Update, error) {
 	if !ok {
 		return Update{}, errCorruptUpdate
 	}
-	u := Update{Owner: owner, Ends: b[0]&endsFlag != 0, Moved: b[0]&movedFlag != 0}
+	u := Update{Owner: owner, Ends: b[0]&endsFlag != 0, Moved: b[0]&movedFlag != 0, Final: b[0]&finalFlag != 0}
 	if b[0]&rowFlag != 0 {
 		u.Row = rest
 	}
@@ -80,10 +86,13 @@ type owners struct {
 	// openMoves is the number of ends by a move minus the number of first updates after a move.
 	openMoves int64
 	live      []Update
+	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
+	// their updates are ignored until they end.
+	replaced []Update
 }
 
 func (o *owners) read(stored []byte) error {
-	o.openMoves, o.live = 0, o.live[:0]
+	o.openMoves, o.live, o.replaced = 0, o.live[:0], o.replaced[:0]
 	if len(stored) == 0 {
 		return nil
 	}
@@ -98,13 +107,33 @@ func (o *owners) read(stored []byte) error {
 		if err != nil {
 			return err
 		}
-		o.live = append(o.live, u)
+		if u.Ends {
+			o.replaced = append(o.replaced, u)
+		} else {
+			o.live = append(o.live, u)
+		}
 	}
 	return nil
 }
 
-func (o *owners) apply(u Update) {
-	o.live = slices.DeleteFunc(o.live, func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) })
+// apply applies an update, and returns the results that are final by it.
+func (o *owners) apply(u Update) (final [][]byte) {
+	sameOwner := func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) }
+	if slices.ContainsFunc(o.replaced, sameOwner) {
+		if u.Ends {
+			o.replaced = slices.DeleteFunc(o.replaced, sameOwner)
+		}
+		return nil
+	}
+
+	if i := slices.IndexFunc(o.live, sameOwner); i >= 0 {
+		if u.Final {
+			u.Row = o.live[i].Row
+		}
+		u.Final = u.Final || o.live[i].Final
+		o.live = slices.Delete(o.live, i, i+1)
+	}
+
 	switch {
 	case u.Moved && u.Ends:
 		o.openMoves++
@@ -112,8 +141,25 @@ func (o *owners) apply(u Update) {
 		o.openMoves--
 	}
 	if !u.Ends {
-		o.live = append(o.live, Update{Owner: u.Owner, Row: u.Row})
+		o.live = append(o.live, Update{Owner: u.Owner, Row: u.Row, Final: u.Final})
+	} else if u.Final {
+		final = append(final, u.Row)
 	}
+	return o.replaceFinal(final)
+}
+
+// replaceFinal ends the final rows beside which the key has a new one, and appends their results.
+func (o *owners) replaceFinal(results [][]byte) [][]byte {
+	for o.openMoves == 0 && len(o.live) > 1 {
+		i := slices.IndexFunc(o.live, func(u Update) bool { return u.Final })
+		if i < 0 {
+			break
+		}
+		results = append(results, o.live[i].Row)
+		o.replaced = append(o.replaced, Update{Owner: o.live[i].Owner, Ends: true})
+		o.live = slices.Delete(o.live, i, i+1)
+	}
+	return results
 }
 
 func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
@@ -164,19 +210,27 @@ func (h *merge) Record(c *keyed.Call, r *record.Record) error {
 	if err := o.read(stored); err != nil {
 		return err
 	}
-	switch o.apply(u); {
+	for _, row := range o.apply(u) {
+		if row != nil {
+			row = format.Copy(c.Batch, row)
+		}
+		c.Pass(row)
+		c.EmitFinal()
+	}
+
+	switch {
 	case o.openMoves != 0 || len(o.live) > 1:
-	case len(o.live) == 0:
+	case len(o.live) == 0 && len(o.replaced) == 0:
 		c.Pass(nil)
 		return h.table.Delete(c.Group, c.Key)
-	case o.live[0].Row == nil:
+	case len(o.live) == 0, o.live[0].Row == nil:
 		c.Pass(nil)
 	default:
 		c.Pass(format.Copy(c.Batch, o.live[0].Row))
 	}
 	h.buf = binary.AppendVarint(h.buf[:0], o.openMoves)
-	for i := range o.live {
-		h.field = o.live[i].Append(h.field[:0])
+	for _, owner := range append(o.live, o.replaced...) {
+		h.field = owner.Append(h.field[:0])
 		h.buf = btree.AppendField(h.buf, h.field)
 	}
 	return h.table.Put(c.Group, c.Key, h.buf)

@@ -36,7 +36,8 @@ type State struct {
 	Changes bool `json:"changes,omitempty"`
 	// Pairs is true for the results of a regular join, whose columns may change.
 	Pairs bool `json:"pairs,omitempty"`
-	// Final is true if the stage Rows emits final changes. A release without those refuses this member.
+	// Final is true if the stage Rows emits final changes that release 23b9540 could not continue
+	// from. That release refuses this member.
 	Final bool `json:"final,omitempty"`
 }
 
@@ -99,7 +100,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
 	case was.Changes != s.Changes:
 		return verb.Comparison{Refusal: "it holds records that wait for the watermark, and its input has changed between a stream and a table"}
-	case was.Final && !s.Final && !s.Pairs:
+	case was.Final && !s.Final:
 		return verb.Comparison{Refusal: "its rows no longer become final, but it lacks those that did; " +
 			"to keep all further rows, use a long TTL such as 36500d"}
 	case was.Timed && !s.Timed:

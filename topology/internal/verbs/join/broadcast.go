@@ -52,7 +52,7 @@ func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	if s.side == verb.Left {
 		keys = keys[record.Hash(out.Key)%replicas:][:1]
 	}
-	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag))
+	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag)|flag(e.final, finalFlag))
 	if e.key != nil {
 		s.buf = btree.AppendField(s.buf, e.key)
 	}
@@ -97,6 +97,9 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		old, err := h.store.load(c, verb.Right, e.key)
 		if err != nil {
 			return err
+		}
+		if e.final {
+			e.row = nil
 		}
 		return h.store.save(c, &storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}, old.Value != nil)
 	case h.Kind == asOf && c.Time > r.Timestamp:

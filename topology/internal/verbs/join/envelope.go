@@ -25,6 +25,8 @@ type envelope struct {
 	nullPart bool
 	// moved is stage.Update.Moved.
 	moved bool
+	// final is true if row is the current one of its table, and will never change.
+	final bool
 }
 
 const (
@@ -35,6 +37,7 @@ const (
 	nullKeyFlag
 	movedFlag
 	nullPartFlag
+	finalFlag
 )
 
 func flag(set bool, bit byte) byte {
@@ -50,6 +53,7 @@ func (e *envelope) sizeBound() int { return 1 + binary.MaxVarintLen32 + len(e.ke
 // append appends the envelope for a record with the key joinKey.
 func (e *envelope) append(dst, joinKey []byte) []byte {
 	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.moved, movedFlag) | flag(e.nullPart, nullPartFlag)
+	flags |= flag(e.final, finalFlag)
 	switch {
 	case e.key == nil:
 		dst = append(dst, flags)
@@ -76,7 +80,7 @@ func (e *envelope) read(joinKey, value []byte) error {
 		return errCorrupt
 	}
 	flags, rest := value[0], value[1:]
-	e.key, e.row = nil, nil
+	e.key, e.row, e.final = nil, nil, flags&finalFlag != 0
 	e.nullKey, e.nullPart, e.moved = flags&nullKeyFlag != 0, flags&nullPartFlag != 0, flags&movedFlag != 0
 	if flags&sameKeyFlag != 0 {
 		e.key = joinKey

@@ -3,21 +3,59 @@ package join
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// ttlOf returns the TTL of a row, or 0 if it has none.
+func (h *regularJoin) ttlOf(row *storedRow) int64 {
+	side := row.tree.side()
+	if h.TTL[side] == 0 && row.isFinal() {
+		return h.FinalTTL[side]
+	}
+	return h.TTL[side]
+}
+
+// markFinal notes that h.old will never change. It then stays for the rest of its TTL, as a row of
+// a stream does.
+func (h *regularJoin) markFinal(c *keyed.Call) error {
+	if h.old.Value == nil {
+		return nil
+	}
+
+	h.old.wrapped[0] |= finalFlag // rowStore.load has made a copy
+	if ttl := h.FinalTTL[h.old.tree.side()]; ttl > 0 {
+		h.old.since = max(h.old.since, c.Time-ttl)
+		if err := h.setExpiry(c, &h.old); err != nil {
+			return err
+		}
+	}
+	return h.store.save(c, &h.old, true)
+}
+
+// replaceFinal handles a new row with the key of the final row h.old, which expires first.
+func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
+	h.row = h.old
+	if done, err := h.expire(c); err != nil || !done {
+		return err
+	}
+
+	c.Cursor = nil
+	return h.Record(c, r)
+}
+
 // setExpiry sets the timer of a row.
 func (h *regularJoin) setExpiry(c *keyed.Call, row *storedRow) error {
 	h.tag = append(append(h.tag[:0], byte(row.tree)), row.id...)
-	return c.SetTimer(row.since+h.TTL[row.tree.side()], h.tag)
+	return c.SetTimer(row.since+h.ttlOf(row), h.tag)
 }
 
 // skipExpired reports whether h.other has expired. On arrival, a record can come before an overdue
 // timer, or between two calls of a timer. It must not revise a result that readers take as final.
 func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	if other := &h.other; !other.expired {
-		ttl, now := h.TTL[other.tree.side()], c.Time
+		ttl, now := h.ttlOf(other), c.Time
 		if !h.Ordered || h.arrival {
 			now = min(now, c.Estimate())
 		}
@@ -43,7 +81,7 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	}
 	name := treeName(tag[0])
 	h.row, err = h.store.load(c, name, tag[1:])
-	switch ttl := h.TTL[name.side()]; {
+	switch ttl := h.ttlOf(&h.row); {
 	case err != nil || h.row.Value == nil:
 		return err
 	case h.row.expired:
@@ -51,20 +89,29 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 		return nil
 	case h.row.since+ttl > c.Time:
 		return c.Postpone(h.row.since + ttl)
+	default:
+		c.Cursor = nil // any cursor is that of an earlier row with this key
 	}
-	if h.standsAlone(name.side(), h.row.matches) {
+
+	_, err = h.expire(c)
+	return err
+}
+
+// expire removes h.row, and makes its results final. done is false if a later call continues.
+func (h *regularJoin) expire(c *keyed.Call) (done bool, err error) {
+	if h.standsAlone(h.row.tree.side(), h.row.matches) {
 		h.forget(c, &h.row, nil)
 	} else if h.makesTable() && !h.filters() {
 		h.cause = c.Blank()
 		if done, err := h.scan(c, h.forgetPair); err != nil {
-			return err
+			return false, err
 		} else if !done {
 			h.row.expired = true
-			return h.store.save(c, &h.row, true)
+			return false, h.store.save(c, &h.row, true)
 		}
 	}
 	h.row.Value = nil
-	return h.store.save(c, &h.row, true)
+	return true, h.store.save(c, &h.row, true)
 }
 
 func (h *regularJoin) forgetPair(c *keyed.Call) error {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/verb"
@@ -59,7 +60,7 @@ func Verb() verb.Verb {
 			Name: "join", Form: verb.Section, Keys: keys,
 			Doc: "Joins two streams within a time interval, a stream with a table, two tables, or with ttl any two inputs. The operator's key is the join key of the left side.",
 		},
-		Options:  []verb.Property{ordering.Property()},
+		Options:  []verb.Property{expiry.FinalProperty(), ordering.Property()},
 		Second:   &verb.SecondInput{Name: "with"},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
@@ -106,13 +107,21 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from the file at that moment."
 	}
 	timing := verb.OnArrival
-	if j.expires() && !j.Ordered {
+	if j.expires() && !j.Ordered || j.FinalRows {
 		timing = verb.OnArrivalWithExpiry
 	}
 	return verb.Compiled{
 		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: timing,
 		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(), Arrival: j.arrival, Traits: traits,
+		MakesFinal: c.makesFinal(),
 	}
+}
+
+// makesFinal returns verb.Compiled.MakesFinal.
+func (c *compiler) makesFinal() bool {
+	j := c.join
+	left, right := j.sides[verb.Left].Shape.Final, j.sides[verb.Right].Shape.Final
+	return expiry.Final(c.Compiler, j.Forgets()) || left || right && j.Kind == regular
 }
 
 // kind chooses the kind of the join, and compiles its arguments.
@@ -246,6 +255,7 @@ func (c *compiler) twoTables(two *verb.TwoInputs) {
 	c.refuse("two tables", "at", "preload")
 	j := c.join
 	j.Kind, j.Ordered = primaryKey, j.sides[verb.Left].Shape.Timed && j.sides[verb.Right].Shape.Timed
+	j.FinalRows = j.sides[verb.Left].Shape.Final || j.sides[verb.Right].Shape.Final
 	if two.Timed = j.Ordered; j.sides[verb.Left].Key != nil {
 		j.Kind, two.ByLeftKey = foreignKey, true
 	}
@@ -309,6 +319,11 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 		}
 		if !j.File { // a file is loaded before the attempt begins
 			opts.Holds = isLeft
+		}
+	}
+	if inner, ok := h.(tableJoin); ok && j.FinalRows {
+		h = &finalTables{
+			tableJoin: inner, right: tables[rightTable], marks: tables[finalTable], deferred: tables[deferredTable],
 		}
 	}
 	readable := *ctx

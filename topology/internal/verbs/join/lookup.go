@@ -31,6 +31,8 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	switch {
 	case err != nil:
 		return err
+	case e.final:
+		return store(c, h.rows, nil)
 	case !isLeft(r):
 		return store(c, h.rows, e.row)
 	case h.Kind == asOf && c.Time > r.Timestamp:

@@ -55,8 +55,17 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	if e.nullKey {
 		h.cause.Key = nil
 	}
-	if err := h.loadVersions(c, r, name, &e); err != nil || h.old.expired || h.old.Value == nil && h.row.Value == nil {
+	if err := h.loadVersions(c, r, name, &e); err != nil {
 		return err
+	}
+
+	switch {
+	case e.final:
+		return h.markFinal(c)
+	case h.old.isFinal():
+		return h.replaceFinal(c, r)
+	case h.old.expired, h.old.Value == nil && h.row.Value == nil:
+		return nil
 	}
 	if done, err := h.meetAll(c); err != nil || !done {
 		return err

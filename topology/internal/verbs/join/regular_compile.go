@@ -49,6 +49,11 @@ func (j *join) outlastChanges() (warnings []string) {
 		if !j.OfTable[side] || ttl == 0 || final > 0 && ttl >= final.Milliseconds() {
 			continue
 		}
+		if final == 0 && j.sides[side].Shape.Final {
+			j.TTL[side], j.FinalTTL[side] = 0, ttl
+			continue
+		}
+
 		effect := "at any time, so the join keeps them until they are deleted"
 		if j.TTL[side] = final.Milliseconds(); final > 0 {
 			effect = fmt.Sprintf("for %v, so the join keeps them that long", final)
@@ -112,7 +117,7 @@ func (s *State) compareTTL(was *State) (c verb.Comparison) {
 		return c
 	}
 	for side, name := range sideNames {
-		switch before, now := was.TTL[side], s.TTL[side]; {
+		switch before, now := cmp.Or(was.TTL[side], was.FinalTTL[side]), cmp.Or(s.TTL[side], s.FinalTTL[side]); {
 		case before == now:
 		case before == 0:
 			c.Warnings = append(c.Warnings, fmt.Sprintf("the %s side has gained a join.ttl, but the rows that are already stored may stay", name))

@@ -86,6 +86,13 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	if change.IsFinal(r.Value) {
+		if key, takesPart, _ := s.rowKey(b, r, before); takesPart {
+			s.send(b, r, key, &envelope{row: before, final: true})
+		}
+		return nil
+	}
+
 	if s.key == nil {
 		s.send(b, r, joinKey{text: r.Key}, &envelope{row: after})
 		return nil

@@ -27,6 +27,10 @@ const (
 	countsTable = "counts"
 	// storedTable holds the rows of a regular join or a broadcast; see treeName.
 	storedTable = "stored"
+	// finalTable marks the keys in rightTable whose rows are final.
+	finalTable = "final"
+	// deferredTable has the time of each final change that waits, by join key, side and row key.
+	deferredTable = "deferred"
 )
 
 // The values of State.Form.
@@ -63,6 +67,10 @@ type State struct {
 	TTL [2]int64 `json:"ttl,omitzero"`
 	// OfTable is true for each side of a regular join that is a table.
 	OfTable [2]bool `json:"of_table,omitzero"`
+	// FinalTTL is join.ttl for the final rows of a table whose other rows have no TTL.
+	FinalTTL [2]int64 `json:"final_ttl,omitzero"`
+	// FinalRows is true for a join of two tables whose rows can become final; see finalTable.
+	FinalRows bool `json:"final_rows,omitempty"`
 }
 
 func (s *State) makesTable() bool {
@@ -72,7 +80,7 @@ func (s *State) makesTable() bool {
 	return s.Kind == primaryKey || s.Kind == foreignKey
 }
 
-func (s *State) expires() bool { return s.TTL != [2]int64{} }
+func (s *State) expires() bool { return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} }
 
 // Forgets reports whether the stored table lacks the results of expired rows.
 func (s *State) Forgets() bool { return s.makesTable() && s.expires() }
@@ -112,7 +120,11 @@ func (s *State) Tables() []verb.TableSpec {
 }
 
 func (s *State) ownTables() []verb.TableSpec {
-	right := verb.TableSpec{Name: rightTable, Render: s.renderRow(verb.Right)}
+	right := []verb.TableSpec{{Name: rightTable, Render: s.renderRow(verb.Right)}}
+	if s.FinalRows {
+		right = append(right, verb.TableSpec{Name: finalTable, Hidden: true},
+			verb.TableSpec{Name: deferredTable, Keys: verb.CompositeKeys, Hidden: true})
+	}
 	stored := verb.TableSpec{Name: storedTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendStored)}
 	if s.Broadcast {
 		return []verb.TableSpec{stored, {Name: countsTable, Hidden: true}}
@@ -126,11 +138,12 @@ func (s *State) ownTables() []verb.TableSpec {
 			{Name: countsTable, Hidden: true, Unchecked: true},
 		}
 	case primaryKey:
-		return []verb.TableSpec{{Name: leftTable, Render: s.renderRow(verb.Left)}, right}
+		return append([]verb.TableSpec{{Name: leftTable, Render: s.renderRow(verb.Left)}}, right...)
 	case foreignKey:
-		return []verb.TableSpec{{Name: referrersTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendReferrer)}, right}
+		referrers := verb.TableSpec{Name: referrersTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendReferrer)}
+		return append([]verb.TableSpec{referrers}, right...)
 	}
-	return []verb.TableSpec{right}
+	return right
 }
 
 // Compare implements verb.Comparer.
@@ -168,7 +181,9 @@ func (s *State) compareArguments(was *State) (c verb.Comparison) {
 		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, and the stored rows of its table would not change", was.Select, s.Select)
 	case was.On != s.On:
 		c.Refusal = fmt.Sprintf("join.on was {%s} and is now {%s}, and the stored rows of its table would not change", was.On, s.On)
-	case was.TTL != s.TTL:
+	case was.FinalRows && !s.FinalRows:
+		c.Refusal = "its rows no longer become final, but it lacks those that did"
+	case was.TTL != s.TTL || was.FinalTTL != s.FinalTTL:
 		return s.compareTTL(was)
 	case was.Lower != s.Lower || was.Upper != s.Upper:
 		return s.compareBetween(was)

@@ -42,6 +42,9 @@ type storedRow struct {
 	wrapped []byte
 }
 
+// isFinal reports whether the table of the row has declared it final.
+func (s *storedRow) isFinal() bool { return len(s.wrapped) > 0 && s.wrapped[0]&finalFlag != 0 }
+
 // expiredFlag is added to the stored tree of a row for storedRow.expired.
 const expiredFlag = 4
 

@@ -26,7 +26,7 @@ func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	if err := store(c, h.rows[r.Side], e.row); err != nil {
 		return err
 	}
-	if last, err := c.LastOfStep(); err != nil || !last {
+	if last, err := c.LastOfStep(); err != nil || !last && !h.FinalRows { // a final change may end the step
 		return err
 	}
 	var pair [2]half

@@ -20,7 +20,7 @@ func (o *output) openInto(e *envelope, r *record.Record) error {
 	if r.Side > verb.Right {
 		return errCorrupt
 	}
-	if err := e.read(r.Key, r.Value); o.hasMatched || err != nil || e.row == nil {
+	if err := e.read(r.Key, r.Value); o.hasMatched || err != nil || e.row == nil || e.final {
 		return err
 	}
 	cause := [...]notice.Cause{verb.Left: notice.LeftBeforeMatch, verb.Right: notice.RightBeforeMatch}[r.Side]

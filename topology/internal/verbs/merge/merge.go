@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/step"
@@ -28,8 +29,9 @@ func Verb() verb.Verb {
 		Property: verb.Property{
 			Name: Name, Form: verb.Strings,
 			Doc: "Makes one table of the tables and streams in from, and lists a tag for each. " +
-				"The key of a row is a list of its tag and its former key. A record of a stream is a row that stays forever.",
+				"The key of a row is a list of its tag and its former key. A record of a stream is a row that is never deleted.",
 		},
+		Options:  []verb.Property{expiry.Property()},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}
@@ -43,15 +45,17 @@ func compile(c *verb.Compiler) verb.Compiled {
 		}
 		state.Tags = append(state.Tags, tag.Text)
 	}
+
+	ttl := expiry.Compile(c)
 	return verb.Compiled{
-		PassesValues: true, State: state, MakesTable: true, Time: verb.OnArrival,
+		PassesValues: true, State: state, MakesTable: true, MakesFinal: c.In.Final || ttl.Expires(), Time: ttl.TimeUse(),
 		Traits: verb.Traits{RejectsCleanly: true, OpaqueValues: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			table, err := ctx.Table(originsTable)
 			if err != nil {
 				return nil, err
 			}
-			return keyed.New(ctx, keyed.Options{Ordered: state.Timed}, &numberer{table: table})
+			return keyed.New(ctx, keyed.Options{Ordered: state.Timed}, &numberer{table: table, ttl: ttl})
 		},
 	}
 }
@@ -115,31 +119,63 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 // numberer completes the keys of the rows of streams.
 type numberer struct {
 	table verb.Table
+	ttl   expiry.TTL
 	buf   []byte
 }
 
 // Record implements keyed.Handler.
 func (n *numberer) Record(c *keyed.Call, r *record.Record) error {
-	prefix, ofStream := cutNumber(c.Key)
-	if !ofStream {
-		c.Pass(r.Value)
+	if _, ofStream := cutNumber(c.Key); !ofStream {
+		c.Forward()
 		return nil
 	}
-	stored, found, err := n.table.Get(c.Group, c.Key)
+
+	rows, err := n.count(c)
+	if err == nil && rows == 0 && n.ttl.Expires() {
+		err = n.ttl.Start(c)
+	}
 	if err != nil {
 		return step.Fatal(err)
 	}
-	rows, size := binary.Uvarint(stored)
-	if found && size <= 0 {
-		return errCorrupt
-	}
-	numbered := *r
-	n.buf = append(strconv.AppendUint(append(n.buf[:0], prefix...), rows+1, 10), ']')
-	numbered.Key, numbered.Group = format.Copy(c.Batch, n.buf), record.NoGroup
-	c.EmitRecord(numbered)
+
+	c.EmitRecord(n.numbered(c, *r, rows+1))
 	n.buf = binary.AppendUvarint(n.buf[:0], rows+1)
 	return step.Fatal(n.table.Put(c.Group, c.Key, n.buf))
 }
 
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*numberer) Timer(*keyed.Call, []byte) error { return nil }
+// count returns the number of rows with the origin of the call.
+func (n *numberer) count(c *keyed.Call) (uint64, error) {
+	stored, found, err := n.table.Get(c.Group, c.Key)
+	rows, size := binary.Uvarint(stored)
+	if err == nil && found && size <= 0 {
+		return 0, errCorrupt
+	}
+	return rows, err
+}
+
+// numbered returns r with the key of one row of the call's origin.
+func (n *numberer) numbered(c *keyed.Call, r record.Record, number uint64) record.Record {
+	prefix, _ := cutNumber(c.Key)
+	n.buf = append(strconv.AppendUint(append(n.buf[:0], prefix...), number, 10), ']')
+	r.Key, r.Group = format.Copy(c.Batch, n.buf), record.NoGroup
+	return r
+}
+
+// Timer implements keyed.Handler. It makes the rows of an origin final, the last one first.
+func (n *numberer) Timer(c *keyed.Call, _ []byte) error {
+	rows, err := n.count(c)
+	if err != nil || !n.ttl.Expires() {
+		return step.Fatal(err)
+	}
+
+	for ; rows > 0 && !c.Full(); rows-- {
+		c.EmitTo(keyed.FinalSide, n.numbered(c, c.Blank(), rows))
+	}
+	if rows == 0 {
+		return step.Fatal(n.table.Delete(c.Group, c.Key))
+	}
+
+	n.buf = binary.AppendUvarint(n.buf[:0], rows)
+	c.Resume(n.buf)
+	return step.Fatal(n.table.Put(c.Group, c.Key, n.buf))
+}

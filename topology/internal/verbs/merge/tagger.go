@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // Tagger is the step.Func for one input. It gives the verb new rows and tombstones with these keys:
@@ -36,6 +37,9 @@ func (t *Tagger) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 	switch {
 	case t.Table:
 		t.key = append(change.AppendKey(t.key, r.Key), ']')
+		if change.IsFinal(r.Value) {
+			r.Side = keyed.FinalSide
+		}
 		_, r.Value, err = change.Rows(r.Value)
 	case r.Value == nil:
 		return false, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/row"
@@ -36,19 +37,27 @@ func Compile(c *verb.Compiler) verb.Compiled {
 	for _, column := range output {
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: column.Name, Type: column.Type})
 	}
-	timed := c.In.Timed
+	timed, ttl := c.In.Timed, expiry.Compile(c)
+	expiry.RequireFinalRows(c)
+	expiry.Final(c, ttl.Expires())
+
+	does := "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows"
+	if ttl.Expires() {
+		does += ", final after " + c.Args.Get("ttl").Text
+	}
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: output},
 		State: &State{
 			Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape), Formulas: results.Formulas(),
+			Expires: ttl.Expires(),
 		},
 		StateKind: Kind,
-		Does:      "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows",
+		Does:      does,
 		// Only an operator that buffers records stores their values.
-		OnlyExpressions: !timed, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true,
+		OnlyExpressions: !timed, Time: ttl.TimeUse(), Tables: verb.Changes, MakesTable: true, MakesFinal: ttl.Expires(),
 		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas(), OpaqueValues: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			h, err := newHandler(ctx, columns)
+			h, err := newHandler(ctx, columns, ttl)
 			if err != nil {
 				return nil, err
 			}
@@ -72,10 +81,8 @@ func check(c *verb.Compiler, results accumulate.Results) {
 	if emit := c.Args.Get("emit"); emit.Given() && emit.Text != "every_update" {
 		c.Errorf(emit, "the input is a table, and its aggregate emits every change; remove emit, or, %s", asStream)
 	}
-	for _, name := range []string{"ttl", "ttl_time"} {
-		if arg := c.Args.Get(name); arg.Given() {
-			c.Errorf(arg, "the input is a table, and a group is kept for as long as it has rows; remove %s, or, %s", name, asStream)
-		}
+	if arg := c.Args.Get("ttl_time"); arg.Given() {
+		c.Errorf(arg, "the input is a table, whose rows become final by event time; remove ttl_time, or, %s", asStream)
 	}
 }
 
@@ -90,6 +97,8 @@ type State struct {
 	Results keyed.Values `json:"results"`
 	// Formulas are the results that are expressions over Fields.
 	Formulas []string `json:"formulas,omitempty"`
+	// Expires is true with a ttl; see expiry.Table.
+	Expires bool `json:"expires,omitempty"`
 }
 
 const groupsTable, countedTable = "groups", "counted"
@@ -105,9 +114,13 @@ func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	return []verb.TableSpec{
+	tables := []verb.TableSpec{
 		keyed.QueueTable(), {Name: groupsTable, Render: s.render}, {Name: countedTable, Keys: verb.CompositeKeys, Hidden: true},
 	}
+	if s.Expires {
+		tables = append(tables, expiry.Table())
+	}
+	return tables
 }
 
 func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
@@ -127,6 +140,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed != s.Timed:
 		return verb.Comparison{Refusal: "its input has gained or lost event time"}
+	case was.Expires && !s.Expires:
+		return verb.Comparison{Refusal: "its TTL has timers, which cannot be removed; set a long TTL instead"}
 	case was.Formulas != nil || s.Formulas != nil:
 		return s.compareFormulas(was)
 	}
@@ -153,9 +168,11 @@ func (s *State) compareFormulas(was *State) verb.Comparison {
 }
 
 // group is the state of a key. It is stored as the number of rows (varint), the accumulator as
-// btree.AppendField writes it, and the result as the new row of a change.
+// btree.AppendField writes it, and the result as the new row of a change. If the group has final
+// rows, their number (varint) takes the place of the old row.
 type group struct {
-	rows        int64
+	// rows includes the final ones.
+	rows, final int64
 	accumulator []byte
 	// result is the last row that was emitted, or nil.
 	result []byte
@@ -164,7 +181,11 @@ type group struct {
 var errCorrupt = step.Fatal(errors.New("a group of an aggregate in the state is corrupt"))
 
 func (g *group) append(dst []byte) []byte {
-	return change.Append(btree.AppendField(binary.AppendVarint(dst, g.rows), g.accumulator), nil, g.result)
+	var final []byte
+	if g.final > 0 {
+		final = binary.AppendVarint(make([]byte, 0, binary.MaxVarintLen64), g.final)
+	}
+	return change.Append(btree.AppendField(binary.AppendVarint(dst, g.rows), g.accumulator), final, g.result)
 }
 
 // readGroup returns a group with views into stored.
@@ -177,6 +198,7 @@ func readGroup(stored []byte) (g group, err error) {
 	if !ok {
 		return g, errCorrupt
 	}
-	_, result, err := change.Rows(rest)
-	return group{rows, accumulator, result}, err
+	counted, result, err := change.Rows(rest)
+	final, _ := binary.Varint(counted)
+	return group{rows, final, accumulator, result}, err
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/row"
@@ -21,6 +22,7 @@ import (
 type handler struct {
 	ctx          *verb.Context
 	groups       verb.Table
+	keys         *expiry.Keys
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
 	formulas     *accumulate.Evaluator
@@ -36,9 +38,12 @@ type handler struct {
 	buf     []byte
 }
 
-func newHandler(ctx *verb.Context, columns accumulate.Columns) (h *handler, err error) {
+func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (h *handler, err error) {
 	h = &handler{ctx: ctx, arguments: columns.Bind(ctx), results: make([]row.Value, len(columns))}
 	if h.groups, err = ctx.Table(groupsTable); err != nil {
+		return nil, err
+	}
+	if h.keys, err = expiry.Open(ctx, ttl); err != nil {
 		return nil, err
 	}
 	table, err := ctx.Table(countedTable)
@@ -66,17 +71,21 @@ func (h *handler) Ahead(records []record.Record) int {
 			field.tree.WarmRoots(records[:n], h.ctx.Group, field.name)
 		}
 	}
-	return n
+	return h.keys.Ahead(records[:n])
 }
-
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*handler) Timer(*keyed.Call, []byte) error { return nil }
 
 // Record implements keyed.Handler.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
 		return err
+	}
+	if change.IsFinal(r.Value) {
+		return step.Fatal(h.makeFinal(c, r, before))
+	}
+
+	if _, err := h.keys.Renew(c); err != nil {
+		return step.Fatal(err)
 	}
 	return step.Fatal(h.change(c, r, before, after))
 }
@@ -100,6 +109,10 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 			return err
 		}
 	}
+	return h.save(c)
+}
+
+func (h *handler) save(c *keyed.Call) error {
 	if h.group.rows == 0 {
 		return h.groups.Delete(c.Group, c.Key)
 	}

@@ -3,9 +3,9 @@ package top
 import (
 	"encoding/json"
 	"strings"
-	"time"
 	"unicode"
 
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,8 +19,9 @@ type settings struct {
 	changes bool
 	// until is nil without top.until.
 	until *verb.Expression
-	// ttl is in milliseconds, or 0.
-	ttl int64
+	ttl   expiry.TTL
+	// final is true if the results of an expired key become final.
+	final bool
 }
 
 // term is one element of by.
@@ -61,9 +62,8 @@ func compileSettings(c *verb.Compiler) (s settings) {
 		until := c.Expression(a)
 		s.until = &until
 	}
-	if a := c.Args.Get("ttl"); a.Given() {
-		s.ttl = c.Duration(a, time.Millisecond).Milliseconds()
-	}
+	s.ttl = expiry.Compile(c)
+	s.final = expiry.Final(c, s.ttl.Expires()) || s.ttl.Expires() && c.In.Table && !s.changes
 	s.checkCombinations(c)
 	return s
 }
@@ -77,7 +77,6 @@ func (s *settings) checkCombinations(c *verb.Compiler) {
 		c.Errorf(arg.Get("output"), "a list that closes is emitted once and has no changes; remove output, and split the list with flat_map")
 	case closes && ttl.Given():
 		c.Errorf(ttl, "cannot be used with window or top.until, which remove a list when it closes; remove ttl")
-	case c.In.Table && ttl.Given():
-		c.Errorf(ttl, "cannot be used over a table, whose rows stay until they are deleted; remove ttl")
 	}
+	expiry.RequireFinalRows(c)
 }

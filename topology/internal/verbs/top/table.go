@@ -8,13 +8,14 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// retracting is the handler for a table. It keeps every row, because any of them may move up when a
-// better one is taken back.
+// retracting is the handler for a table. It keeps every row that may move up when a better one is
+// taken back.
 type retracting struct {
 	*ranking
 	// key and text are those of the row at work.
@@ -23,6 +24,26 @@ type retracting struct {
 	rankSize int
 	// first is the least key that the current change has touched.
 	first, value []byte
+	// finals has the trees of finalTable, and is nil without State.FinalRows.
+	finals *btree.Tree
+	keys   *expiry.Keys
+}
+
+func newRetracting(s *State, r *ranking) (verb.Operator, error) {
+	keys, err := expiry.Open(r.ctx, r.ttl)
+	if err != nil {
+		return nil, err
+	}
+
+	h := &retracting{ranking: r, keys: keys}
+	if s.FinalRows {
+		table, err := r.ctx.Table(finalTable)
+		if err != nil {
+			return nil, err
+		}
+		h.finals = btree.New(table)
+	}
+	return keyed.New(r.ctx, keyed.Options{Ordered: s.Timed}, h)
 }
 
 // Recomputable reports whether the current rows of a table determine the state.
@@ -68,6 +89,13 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	h.tree.SelectKey(c.Group, c.Key, nil)
+	if change.IsFinal(r.Value) {
+		return step.Fatal(h.makeFinal(c, r, before))
+	}
+	if _, err := h.keys.Renew(c); err != nil {
+		return step.Fatal(err)
+	}
+
 	h.first = h.first[:0]
 	if h.changes {
 		_, err = h.readList()
@@ -126,7 +154,7 @@ func (h *retracting) retract(c *keyed.Call, value []byte) error {
 func (h *retracting) countRejected(c *keyed.Call, delta int64) (found bool, err error) {
 	h.tree.SelectKey(c.Group, c.Key, []byte{rejectedTree})
 	defer h.tree.SelectKey(c.Group, c.Key, nil)
-	return h.add(delta)
+	return h.add(h.tree, delta)
 }
 
 func (h *retracting) read(r *record.Record, value []byte) (err error) {
@@ -151,14 +179,14 @@ func (h *retracting) count(delta int64) error {
 	if len(h.first) == 0 || bytes.Compare(h.key, h.first) < 0 {
 		h.first = append(h.first[:0], h.key...)
 	}
-	_, err := h.add(delta)
+	_, err := h.add(h.tree, delta)
 	return err
 }
 
-// add changes the count of the row at work in the selected tree, and reports whether it had one.
-func (h *retracting) add(delta int64) (found bool, err error) {
+// add changes the count of the row at work in a tree, and reports whether it had one.
+func (h *retracting) add(tree *btree.Tree, delta int64) (found bool, err error) {
 	var count uint64
-	stored, found, err := h.tree.Get(h.key)
+	stored, found, err := tree.Get(h.key)
 	if err == nil && found {
 		count, _, err = readCounted(stored)
 	}
@@ -166,10 +194,10 @@ func (h *retracting) add(delta int64) (found bool, err error) {
 		return false, err
 	}
 	if delta += int64(count); delta <= 0 {
-		return found, h.tree.Delete(h.key)
+		return found, tree.Delete(h.key)
 	}
 	h.value = append(binary.AppendUvarint(h.value[:0], uint64(delta)), h.text...)
-	return found, h.tree.Put(btree.Entry{Key: h.key, Value: h.value})
+	return found, tree.Put(btree.Entry{Key: h.key, Value: h.value})
 }
 
 // readList lists the best rows, and reports whether the current change is below all of them.
@@ -186,6 +214,3 @@ func (h *retracting) readList() (below bool, err error) {
 	})
 	return below, err
 }
-
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*retracting) Timer(*keyed.Call, []byte) error { return errCorrupt }

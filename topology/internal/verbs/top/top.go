@@ -5,10 +5,9 @@ import (
 	"bytes"
 	"errors"
 
-	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
@@ -41,7 +40,7 @@ func Verb() verb.Verb {
 				latestProperty(),
 			},
 		},
-		Options:    []verb.Property{window.Property(), ordering.Property(), *args.Property(aggregate.Verb().Options, "ttl")},
+		Options:    []verb.Property{window.Property(), ordering.Property(), expiry.Property(), expiry.FinalProperty()},
 		Compile:    compileWithLatest,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },
@@ -62,10 +61,12 @@ type State struct {
 	Timed bool `json:"timed,omitempty"`
 	// Input describes the input rows.
 	Input keyed.Values `json:"input"`
-	// Expires is true with a ttl; see usedTable.
+	// Expires is true with a ttl; see expiry.Table.
 	Expires bool `json:"expires,omitempty"`
 	// Changes is true if the results depend on the previous list.
 	Changes bool `json:"changes,omitempty"`
+	// FinalRows is true if rows of the input can become final; see finalTable.
+	FinalRows bool `json:"final_rows,omitempty"`
 }
 
 const rowsTable, listsTable = "rows", "lists"
@@ -109,16 +110,18 @@ func (s *State) Tables() []verb.TableSpec {
 		return verb.Rendered{JSON: text}, err
 	}}
 	queue := keyed.QueueTable(keyed.Input{Values: s.Input, Changes: s.Table})
+	tables := []verb.TableSpec{queue, rows}
 	switch {
 	case s.Window != nil:
 		rows.Render = s.Window.RenderByPane(s.renderRows)
 		return append(s.Window.Tables(s.Input, renderCell), rows)
-	case s.Table:
-		return []verb.TableSpec{queue, rows}
+	case !s.Table:
+		tables = append(tables, verb.TableSpec{Name: listsTable, Unchecked: true, Hidden: true})
+	case s.FinalRows:
+		tables = append(tables, verb.TableSpec{Name: finalTable, Keys: verb.CompositeKeys, Hidden: true})
 	}
-	tables := []verb.TableSpec{queue, rows, {Name: listsTable, Unchecked: true, Hidden: true}}
 	if s.Expires {
-		tables = append(tables, verb.TableSpec{Name: usedTable, Unchecked: true, Render: renderUsed})
+		tables = append(tables, expiry.Table())
 	}
 	return tables
 }
@@ -149,7 +152,10 @@ func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 
 func compile(c *verb.Compiler) verb.Compiled {
 	s := compileSettings(c)
-	state := &State{Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In), Expires: s.ttl > 0, Changes: s.changes}
+	state := &State{
+		Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In),
+		Expires: s.ttl.Expires(), Changes: s.changes, FinalRows: c.In.Final,
+	}
 	columns := []verb.Column{{Name: name, Type: row.Any}}
 	switch {
 	case c.Args.Get(window.Option).Given():
@@ -164,14 +170,11 @@ func compile(c *verb.Compiler) verb.Compiled {
 	} else if state.Table {
 		ordering.RefuseForTable(c)
 	}
-	arrival, time := ordering.OnArrival(c), verb.OnArrival
-	if state.Expires {
-		time = verb.OnArrivalWithExpiry
-	}
+	arrival := ordering.OnArrival(c)
 	return verb.Compiled{
-		Output: &verb.Output{Format: format.Row, Columns: columns}, State: state, Time: time,
+		Output: &verb.Output{Format: format.Row, Columns: columns}, State: state, Time: s.ttl.TimeUse(),
 		ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table && !s.changes,
-		Arrival: arrival, Supersedes: true,
+		Arrival: arrival, Supersedes: true, MakesFinal: s.final,
 		Traits: verb.Traits{Results: verb.Rankings},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			r, err := newRanking(ctx, s, state.Input)
@@ -190,7 +193,7 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 	case s.Window != nil:
 		return window.New(ctx, *s.Window, &lists{ranking: r, slack: r.n})
 	case s.Table:
-		return keyed.New(ctx, keyed.Options{Ordered: s.Timed}, &retracting{ranking: r})
+		return newRetracting(s, r)
 	}
 	cells, err := ctx.Table(listsTable)
 	if err != nil {
@@ -201,9 +204,9 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 	if !s.Expires {
 		return keyed.New(ctx, options, h)
 	}
-	used, err := ctx.Table(usedTable)
+	keys, err := expiry.Open(ctx, r.ttl)
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, options, &expiring{running: h, used: used})
+	return keyed.New(ctx, options, &expiring{running: h, keys: keys})
 }

@@ -6,21 +6,12 @@ import (
 	"reflect"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
-
-// usedTable has the greatest time of each key's records, as record.AppendTime writes it.
-const usedTable, timeSize = "used", 8
-
-func renderUsed(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
-	if len(e.Value) != timeSize {
-		return verb.Rendered{}, errCorrupt
-	}
-	return verb.Rendered{JSON: fmt.Appendf(nil, `{"last_record":%q}`, eventtime.Format(record.ReadTime(e.Value)))}, nil
-}
 
 // Compare implements verb.Comparer. A ttl may be added. Weir names the keys of window that have changed.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
@@ -32,7 +23,10 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	if !reflect.DeepEqual(was.Window, s.Window) { // other windows may lack form 2
 		same.Form = s.Form
 	}
-	switch same.Window, same.Expires = s.Window, s.Expires; {
+	same.Window, same.Expires = s.Window, s.Expires
+	same.FinalRows = was.FinalRows || s.FinalRows
+
+	switch {
 	case !reflect.DeepEqual(&same, s):
 		before, _ := json.Marshal(was) // nothing in a State can fail to be written
 		now, _ := json.Marshal(s)
@@ -45,17 +39,15 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	return c
 }
 
-// expiring is running with a ttl. Each key in used has one timer. A record compares the times itself,
-// so that its result does not depend on whether that timer has fired.
+// expiring is running with a ttl.
 type expiring struct {
 	*running
-	used verb.Table
-	buf  []byte
+	keys *expiry.Keys
 }
 
 // Ahead implements step.Ahead.
 func (h *expiring) Ahead(records []record.Record) int {
-	return h.used.Warm(records[:h.running.Ahead(records)], h.ctx.Group)
+	return h.keys.Ahead(records[:h.running.Ahead(records)])
 }
 
 // Record implements keyed.Handler.
@@ -69,62 +61,35 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.Read(c, r); err != nil {
 		return err
 	}
-	if err := h.renew(c); err != nil {
+
+	expired, err := h.keys.Renew(c)
+	if err == nil && expired {
+		err = h.expire(c)
+	}
+	if err != nil {
 		return step.Fatal(err)
 	}
 	return h.apply(c, r)
 }
 
-// renew notes the time of a record, and removes the list of its key if that has expired.
-func (h *expiring) renew(c *keyed.Call) error {
-	last, found, err := h.lastUse(c)
-	switch {
-	case err != nil, found && c.Time <= last:
-		return err
-	case !found && h.ctx.Timed:
-		err = c.SetTimer(h.removal(c.Time), nil)
-	case !found: // the list of a record far behind the estimate must not go at once
-		err = c.SetTimer(h.removal(max(c.Time, min(c.Estimate(), record.MaxTime))), nil)
-	case c.Time-last >= h.ttl:
-		err = h.forget(c)
-	}
-	if err != nil {
-		return err
-	}
-	h.buf = record.AppendTime(h.buf[:0], c.Time)
-	return h.used.Put(c.Group, c.Key, h.buf)
-}
-
-func (h *expiring) lastUse(c *keyed.Call) (at int64, found bool, err error) {
-	stored, found, err := h.used.Get(c.Group, c.Key)
-	if err != nil || !found {
-		return 0, false, err
-	}
-	if len(stored) != timeSize {
-		return 0, false, errCorrupt
-	}
-	return record.ReadTime(stored), true, nil
-}
-
-// removal returns the time of a key's timer. An estimated watermark gets a margin of one ttl.
-func (h *expiring) removal(last int64) int64 {
-	if h.ctx.Timed {
-		return last + h.ttl - 1
-	}
-	return last + 2*h.ttl
-}
-
-// Timer implements keyed.Handler. Expiry emits nothing.
+// Timer implements keyed.Handler.
 func (h *expiring) Timer(c *keyed.Call, _ []byte) error {
-	last, found, err := h.lastUse(c)
-	if found && h.removal(last) > c.Time {
-		return c.SetTimer(h.removal(last), nil)
-	}
-	if err == nil {
-		err = h.forget(c)
-	}
-	if err == nil {
-		err = h.used.Delete(c.Group, c.Key)
+	due, err := h.keys.Due(c)
+	if err == nil && due {
+		err = h.expire(c)
 	}
 	return step.Fatal(err)
+}
+
+// expire removes the list of the key. With final: true, the readers learn of that.
+func (h *expiring) expire(c *keyed.Call) error {
+	if h.final {
+		if _, err := h.readList(&window.Pane{Group: c.Group, Key: c.Key}); err != nil {
+			return err
+		}
+		if err := h.publishFinal(c); err != nil {
+			return err
+		}
+	}
+	return h.forget(c)
 }

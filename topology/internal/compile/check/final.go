@@ -1,0 +1,102 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// requireTablesForFinalRows reports an operator with final: true whose results are read as a stream.
+// A reader would take the records that make rows final for data.
+func (c *compilation) requireTablesForFinalRows() {
+	if len(c.faults) > 0 {
+		return
+	}
+
+	refuse := func(reader string, streams []string) {
+		for _, name := range streams {
+			if shape := c.streams[name]; shape.Final && !shape.Table {
+				c.fault("operators."+name, "only the rows of a table can be final, and %s reads a stream; "+
+					"set table: true here, or in a map that follows directly", reader)
+			}
+		}
+	}
+	for i := range c.graph.Operators {
+		if o := &c.graph.Operators[i]; o.Op != logical.Project || o.Rows == nil {
+			refuse(o.Name, o.Inputs())
+		}
+	}
+	for i := range c.graph.Sinks {
+		refuse(c.graph.Sinks[i].Name, c.graph.Sinks[i].From)
+	}
+}
+
+// continuesWithoutFinalRows reports whether a release without final changes reads the state of o's
+// table correctly. That lets a SQL job with a join into an upsert topic go back to such a release.
+func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
+	return o.Rows.State.Pairs || o.Compiled.Traits.LatestWins
+}
+
+// describeResults is describe for the meaning of results, which stays the same when they become final.
+func (v *verbCompilation) describeResults() string {
+	plain := *v
+	if v.node.Compiled.MakesFinal {
+		timing := func(a verb.Arg) bool { return a.Name == "ttl" || a.Name == "final" || a.Name == "order" }
+		plain.args.Items = slices.DeleteFunc(slices.Clone(v.args.Items), timing)
+	}
+	return plain.describe()
+}
+
+// valueKeeper is a verb.State with fields that need the value of every final row.
+type valueKeeper interface{ KeepsAllValues() (functions []string) }
+
+// forgetter is a verb.State that tells whether rows expire from its table.
+type forgetter interface{ Forgets() bool }
+
+// warnOfUnboundedState names the state that a TTL leaves unbounded.
+func (c *compilation) warnOfUnboundedState() {
+	for i := range c.graph.Operators {
+		o := &c.graph.Operators[i]
+		warn := func(message string, values ...any) {
+			warning := written.Fault{Path: "operators." + o.Name, Message: fmt.Sprintf(message, values...)}
+			c.graph.Warnings = append(c.graph.Warnings, warning)
+		}
+
+		if state, ok := o.Compiled.State.(valueKeeper); ok && o.In.Final {
+			for _, function := range state.KeepsAllValues() {
+				warn("%s keeps each different value until its group expires, so a group that never rests grows; "+
+					"add a period such as the day to its key", function)
+			}
+		}
+
+		if o.Rows != nil && !o.Compiled.MakesFinal && (verb.Arg{Items: o.Spec.AllArgs()}).Get("ttl").Given() {
+			warn("its table keeps the rows of expired keys forever; final: true removes them")
+		}
+		if join := c.silentJoinBefore(o); join != "" {
+			warn("it keeps the expired rows of %s forever; give that join final: true", join)
+		}
+	}
+}
+
+// silentJoinBefore names a join that does not tell o which of the rows that o stores have expired.
+func (c *compilation) silentJoinBefore(o *dag.OperatorNode) string {
+	if !o.Keyed || o.Sides != nil {
+		return ""
+	}
+
+	for _, name := range c.graph.Merged(o.From).Stores {
+		maker := c.graph.Operator(stepname.Owner(name))
+		if maker == nil || maker.Compiled.MakesFinal {
+			continue
+		}
+		if state, ok := maker.Compiled.State.(forgetter); ok && state.Forgets() {
+			return maker.Name
+		}
+	}
+	return ""
+}

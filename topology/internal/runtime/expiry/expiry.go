@@ -1,0 +1,107 @@
+// Package expiry decides when a key with a TTL leaves the state of an operator.
+//
+// A key over a stream expires a TTL after its last record. A key over a table also waits until all
+// its rows are final, because it must be able to take the others back.
+package expiry
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The names of the options.
+const ttlOption, finalOption = "ttl", "final"
+
+// Property returns the definition of the option ttl.
+func Property() verb.Property {
+	return verb.Property{
+		Name: ttlOption, Changeable: true,
+		Doc: "How long an aggregate or a top keeps a key after its last record, such as 24h or 7d; forever by default. " +
+			"After that, the next record of the key starts from empty state. " +
+			"Over a table, a key also stays until all its rows are final. " +
+			"For merge, the time after which a record of a stream is final.",
+	}
+}
+
+// FinalProperty returns the definition of the option final.
+func FinalProperty() verb.Property {
+	return verb.Property{
+		Name: finalOption, Enum: []string{"true", "false"}, Changeable: true,
+		Doc: "true makes the rows of an expired key final, so that the operators downstream free their state too. " +
+			"A final row stays in all results, and a later row with its key is a new one.",
+	}
+}
+
+// Final reports whether the operator has final: true. That is an error unless its keys expire.
+func Final(c *verb.Compiler, expires bool) bool {
+	final := c.Args.Get(finalOption)
+	if final.Text == "true" && !expires {
+		c.Errorf(final, "has no effect, because no row of a table expires here; set a ttl, or remove final")
+	}
+	return final.Text == "true"
+}
+
+// TTL is the time for which a key stays after its last record.
+type TTL struct {
+	// Millis is 0 if keys stay forever.
+	Millis int64
+	// Timed is true for event time. Otherwise the watermark is estimated from Kafka timestamps.
+	Timed bool
+}
+
+// Compile reads the option ttl.
+func Compile(c *verb.Compiler) TTL {
+	arg := c.Args.Get(ttlOption)
+	if !arg.Given() {
+		return TTL{}
+	}
+	return TTL{Millis: c.Duration(arg, time.Millisecond).Milliseconds(), Timed: c.In.Timed}
+}
+
+// RequireFinalRows reports a ttl over a table whose keys could never expire.
+func RequireFinalRows(c *verb.Compiler) {
+	if arg := c.Args.Get(ttlOption); arg.Given() && c.In.Table && !c.In.Final {
+		c.Errorf(arg, "the input is a table whose rows stay until they are deleted; remove ttl, "+
+			"or give the operator that makes the table a ttl and final: true")
+	}
+}
+
+// Expires reports whether the TTL is set.
+func (t TTL) Expires() bool { return t.Millis > 0 }
+
+// TimeUse returns verb.Compiled.Time for an operator of package keyed.
+func (t TTL) TimeUse() verb.TimeUse {
+	if t.Expires() {
+		return verb.OnArrivalWithExpiry
+	}
+	return verb.OnArrival
+}
+
+// Removal returns the time of a key's timer. An estimated watermark gets a margin of one TTL.
+func (t TTL) Removal(last int64) int64 {
+	if t.Timed {
+		return last + t.Millis - 1
+	}
+	return last + 2*t.Millis
+}
+
+// Start sets the first timer of the call's key.
+func (t TTL) Start(c *keyed.Call) error {
+	from := c.Time
+	if !t.Timed { // the key of a record far behind the estimate must not go at once
+		from = min(max(from, c.Estimate()), record.MaxTime)
+	}
+	return c.SetTimer(t.Removal(from), nil)
+}
+
+// Due reports, in the call for a timer, whether a key with the given last record has expired. If
+// not, it sets the timer again.
+func (t TTL) Due(c *keyed.Call, last int64) (bool, error) {
+	if at := t.Removal(last); at > c.Time {
+		return false, c.SetTimer(at, nil)
+	}
+	return true, nil
+}

@@ -1,0 +1,114 @@
+package expiry
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// usedTable has the greatest time of each key's records, as record.AppendTime writes it.
+const usedTable, timeSize = "used", 8
+
+var errCorrupt = step.Fatal(errors.New("the time of a key's last record in the state is corrupt"))
+
+// Table describes the table of Keys.
+func Table() verb.TableSpec { return verb.TableSpec{Name: usedTable, Unchecked: true, Render: render} }
+
+func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	if len(e.Value) != timeSize {
+		return verb.Rendered{}, errCorrupt
+	}
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"last_record":%q}`, eventtime.Format(record.ReadTime(e.Value)))}, nil
+}
+
+// Keys stores when each key was last used, and keeps a timer for it. The methods of a nil *Keys
+// let no key expire.
+type Keys struct {
+	ttl   TTL
+	used  verb.Table
+	group func(*record.Record) record.KeyGroup
+	buf   []byte
+}
+
+// Open returns the keys of an operator whose state includes Table, or nil if ttl is not set.
+func Open(ctx *verb.Context, ttl TTL) (keys *Keys, err error) {
+	if ttl.Expires() {
+		keys = &Keys{ttl: ttl, group: ctx.Group}
+		keys.used, err = ctx.Table(usedTable)
+	}
+	return keys, err
+}
+
+// Ahead implements step.Ahead.
+func (k *Keys) Ahead(records []record.Record) int {
+	if k == nil {
+		return len(records)
+	}
+	return k.used.Warm(records, k.group)
+}
+
+// Renew notes the time of a record. It reports whether that is a TTL or more after the previous
+// one, so that a result need not depend on whether the timer has fired.
+func (k *Keys) Renew(c *keyed.Call) (expired bool, err error) {
+	if k == nil {
+		return false, nil
+	}
+
+	now := min(c.Time, record.MaxTime)
+	last, found, err := k.lastUse(c)
+	if err != nil || found && now <= last {
+		return false, err
+	}
+	if !found {
+		if err := k.ttl.Start(c); err != nil {
+			return false, err
+		}
+	}
+
+	k.buf = record.AppendTime(k.buf[:0], now)
+	return found && now-last >= k.ttl.Millis, k.used.Put(c.Group, c.Key, k.buf)
+}
+
+// Due reports, in the call for a timer, whether the key has had no record for the TTL. The key then
+// has no further timer until Renew or Recheck is called.
+func (k *Keys) Due(c *keyed.Call) (bool, error) {
+	if k == nil {
+		return false, nil
+	}
+
+	last, found, err := k.lastUse(c)
+	if err != nil || !found {
+		return err == nil, err
+	}
+	if due, err := k.ttl.Due(c, last); !due {
+		return false, err
+	}
+	return true, k.used.Delete(c.Group, c.Key)
+}
+
+// Recheck sets a timer for a key that has outlived its TTL, because one of its rows is now final.
+func (k *Keys) Recheck(c *keyed.Call) error {
+	if k == nil {
+		return nil
+	}
+	if _, found, err := k.lastUse(c); err != nil || found {
+		return err
+	}
+	return c.SetTimer(c.Time, nil)
+}
+
+func (k *Keys) lastUse(c *keyed.Call) (at int64, found bool, err error) {
+	stored, found, err := k.used.Get(c.Group, c.Key)
+	if err != nil || !found {
+		return 0, false, err
+	}
+	if len(stored) != timeSize {
+		return 0, false, errCorrupt
+	}
+	return record.ReadTime(stored), true, nil
+}

@@ -1,0 +1,175 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// tableJoin is the handler of a join of two tables.
+type tableJoin interface {
+	keyed.Handler
+	step.Ahead
+	// announceLeft is called when a final change of a left row arrives.
+	announceLeft(c *keyed.Call, e *envelope)
+	// endLeft removes a left row, and makes its result final.
+	endLeft(c *keyed.Call, key []byte) error
+	// isReferred reports whether the join key has a left row.
+	isReferred(c *keyed.Call) (bool, error)
+}
+
+// finalTables is a tableJoin whose inputs have final rows.
+//
+// Each left row has one result, which is final when that row is. A final right row stays while a left
+// row refers to it, or until a new row takes its key. A final change waits for the watermark, because
+// the other side may be behind.
+type finalTables struct {
+	tableJoin
+	right, marks, deferred verb.Table
+	// tag has the side and the key of a row.
+	tag, key []byte
+}
+
+// Record implements keyed.Handler.
+func (h *finalTables) Record(c *keyed.Call, r *record.Record) error {
+	e, err := open(r)
+	if err != nil {
+		return err
+	}
+	if c.Cursor != nil {
+		return h.tableJoin.Record(c, r)
+	}
+
+	h.tag = append(append(h.tag[:0], r.Side), e.key...)
+	if e.final {
+		return step.Fatal(h.postpone(c, r, &e))
+	}
+	if err := h.applyDeferred(c, record.EndOfTime); err != nil { // the row is a new one with the same key
+		return step.Fatal(err)
+	}
+	if err := h.tableJoin.Record(c, r); err != nil {
+		return err
+	}
+
+	switch {
+	case !isLeft(r):
+		err = h.marks.Delete(c.Group, c.Key)
+	case e.row == nil:
+		err = h.dropUnreferred(c)
+	}
+	return step.Fatal(err)
+}
+
+// postpone stores a final change until the watermark has passed it.
+func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) error {
+	if isLeft(r) {
+		h.announceLeft(c, e)
+	}
+	if e.nullKey || e.nullPart { // the row is not stored
+		return nil
+	}
+
+	at := max(c.Time, record.Beginning+1)
+	if err := c.SetTimer(at, h.tag); err != nil {
+		return err
+	}
+	h.key = verb.AppendKey(h.key[:0], c.Key, h.tag)
+	return h.deferred.Put(c.Group, h.key, record.AppendTime(nil, at))
+}
+
+// Timer implements keyed.Handler.
+func (h *finalTables) Timer(c *keyed.Call, tag []byte) error {
+	if c.Time == record.Beginning {
+		return h.tableJoin.Timer(c, tag)
+	}
+
+	h.tag = append(h.tag[:0], tag...)
+	return step.Fatal(h.applyDeferred(c, c.Time))
+}
+
+// applyDeferred applies the final change of the row in h.tag, if it has one that is due at now.
+func (h *finalTables) applyDeferred(c *keyed.Call, now int64) error {
+	h.key = verb.AppendKey(h.key[:0], c.Key, h.tag)
+	at, found, err := h.deferred.Get(c.Group, h.key)
+	switch {
+	case err != nil || !found:
+		return err
+	case len(at) != timeSize:
+		return errCorrupt
+	case record.ReadTime(at) > now:
+		return nil
+	case h.tag[0] == verb.Left:
+		err = h.endLeft(c, h.tag[1:])
+	default:
+		err = h.marks.Put(c.Group, c.Key, []byte{1})
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := h.deferred.Delete(c.Group, h.key); err != nil {
+		return err
+	}
+	return h.dropUnreferred(c)
+}
+
+// dropUnreferred removes a final right row that no left row refers to.
+func (h *finalTables) dropUnreferred(c *keyed.Call) error {
+	if _, final, err := h.marks.Get(c.Group, c.Key); err != nil || !final {
+		return err
+	}
+	if referred, err := h.isReferred(c); err != nil || referred {
+		return err
+	}
+
+	if err := h.marks.Delete(c.Group, c.Key); err != nil {
+		return err
+	}
+	return h.right.Delete(c.Group, c.Key)
+}
+
+func (*primaryKeyJoin) announceLeft(*keyed.Call, *envelope) {}
+
+func (h *primaryKeyJoin) endLeft(c *keyed.Call, _ []byte) error {
+	c.EmitFinal()
+	return store(c, h.rows[verb.Left], nil)
+}
+
+func (h *primaryKeyJoin) isReferred(c *keyed.Call) (bool, error) {
+	_, found, err := h.rows[verb.Left].Get(c.Group, c.Key)
+	return found, err
+}
+
+func (h *foreignKeyJoin) announceLeft(c *keyed.Call, e *envelope) {
+	update := stage.Update{Final: true, Ends: e.nullKey || e.nullPart}
+	if !e.nullKey {
+		update.Owner = h.ownerOf(c)
+	}
+	h.sendFinal(c, e.key, update)
+}
+
+func (h *foreignKeyJoin) endLeft(c *keyed.Call, key []byte) error {
+	h.sendFinal(c, key, stage.Update{Owner: h.ownerOf(c), Final: true, Ends: true})
+	return h.referrers.SelectKey(c.Group, c.Key, nil).Delete(key)
+}
+
+func (h *foreignKeyJoin) sendFinal(c *keyed.Call, key []byte, update stage.Update) {
+	h.buf = update.Append(h.buf[:0])
+	result := c.Blank()
+	result.Key, result.Group, result.Value = format.Copy(c.Batch, key), record.NoGroup, format.Copy(c.Batch, h.buf)
+	c.EmitRecord(result)
+}
+
+func (h *foreignKeyJoin) isReferred(c *keyed.Call) (found bool, err error) {
+	err = h.referrers.SelectKey(c.Group, c.Key, nil).Scan(nil, func(btree.Entry) (bool, error) {
+		found = true
+		return false, nil
+	})
+	return found, err
+}
+
+var _, _ tableJoin = (*primaryKeyJoin)(nil), (*foreignKeyJoin)(nil)

@@ -1,0 +1,155 @@
+package retract
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// makeFinal notes that a row will never be taken back. The result of its group stays the same.
+func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error {
+	if err := h.load(c); err != nil {
+		return err
+	}
+
+	values, rejected := h.evaluate(r, value)
+	if rejected == nil && h.group.final < h.group.rows {
+		if err := h.countFinal(c, values); err != nil {
+			return err
+		}
+	}
+
+	if err := h.endStep(c, r); err != nil {
+		return err
+	}
+	return h.save(c)
+}
+
+func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
+	for _, field := range h.counted {
+		if err := field.keepBest(c, values[field.column]); err != nil {
+			return err
+		}
+	}
+
+	h.group.final++
+	if h.group.final < h.group.rows {
+		return nil
+	}
+	return h.keys.Recheck(c)
+}
+
+// endStep emits the result of the changes that precede a final one with the same due time.
+func (h *handler) endStep(c *keyed.Call, r *record.Record) error {
+	last, err := c.LastOfStep()
+	if err != nil || !last {
+		return err
+	}
+
+	if h.group.rows > 0 {
+		result, _ := h.result(c) // a result that failed before is not reported again
+		if bytes.Equal(result, h.group.result) {
+			return nil
+		}
+	}
+	return h.emit(c, r)
+}
+
+// Timer implements keyed.Handler.
+func (h *handler) Timer(c *keyed.Call, _ []byte) error {
+	due, err := h.keys.Due(c)
+	if err == nil && due {
+		err = h.expire(c)
+	}
+	return step.Fatal(err)
+}
+
+// expire makes a group final and removes it, unless one of its rows can still change.
+func (h *handler) expire(c *keyed.Call) error {
+	if err := h.load(c); err != nil || h.group.rows == 0 || h.group.final < h.group.rows {
+		return err
+	}
+
+	for _, field := range slices.Concat(h.counted, h.folded) {
+		if err := field.drop(c); err != nil {
+			return err
+		}
+	}
+	c.EmitFinal()
+	return h.groups.Delete(c.Group, c.Key)
+}
+
+// bestTrees plus a column names a second tree of min or max. Its only entry has an empty key, and
+// as its value the key of the best final value in the first tree.
+const bestTrees = 1 << 30
+
+func (f *counted) bestTree(c *keyed.Call) *btree.Tree {
+	return f.tree.SelectKey(c.Group, c.Key, binary.AppendUvarint(nil, uint64(bestTrees+f.column)))
+}
+
+// keepBest handles a value that has become final. min and max need only the best of those.
+func (f *counted) keepBest(c *keyed.Call, v row.Value) error {
+	if !f.keepsValues() || v.IsNull() {
+		return nil
+	}
+	key, err := f.appendKey(nil, accumulate.Comparable(v))
+	if err != nil {
+		return err
+	}
+
+	best, found, err := f.bestTree(c).Get(nil)
+	if err != nil {
+		return err
+	}
+	if found && bytes.Compare(best, key) <= 0 {
+		return f.removeOne(c, key)
+	}
+
+	if found {
+		if err := f.removeOne(c, bytes.Clone(best)); err != nil {
+			return err
+		}
+	}
+	return f.bestTree(c).Put(btree.Entry{Key: []byte{}, Value: key})
+}
+
+// removeOne takes one row from an entry of the first tree.
+func (f *counted) removeOne(c *keyed.Call, key []byte) error {
+	stored, _, err := f.tree.SelectKey(c.Group, c.Key, f.name).Get(key)
+	if err != nil {
+		return err
+	}
+
+	rows, n := binary.Varint(stored)
+	if rows <= 1 {
+		return f.tree.Delete(key)
+	}
+	f.value = append(binary.AppendVarint(f.value[:0], rows-1), stored[n:]...)
+	return f.tree.Put(btree.Entry{Key: key, Value: f.value})
+}
+
+// drop removes the trees of the call's key.
+func (f *counted) drop(c *keyed.Call) error {
+	err := f.tree.SelectKey(c.Group, c.Key, f.name).DeleteRange(nil, nil)
+	if err != nil || !f.keepsValues() {
+		return err
+	}
+	return f.bestTree(c).DeleteRange(nil, nil)
+}
+
+// KeepsAllValues returns the functions that need the value of every final row.
+func (s *State) KeepsAllValues() (functions []string) {
+	for _, field := range s.Fields {
+		if f, _ := accumulate.Parse(field.Function); f.Distinct() || f.Sorts() {
+			functions = append(functions, field.Function)
+		}
+	}
+	return functions
+}

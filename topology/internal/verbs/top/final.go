@@ -1,0 +1,133 @@
+package top
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// finalTable has a tree for each key over a table. It repeats the entries of the key's final rows,
+// of which only those are kept that would fill the list on their own.
+const finalTable = "final"
+
+// publishFinal declares the current list final, or each of its positions.
+func (k *ranking) publishFinal(c *keyed.Call) (err error) {
+	if !k.changes {
+		c.EmitFinal()
+		return nil
+	}
+
+	for i := range k.list.ends {
+		position := c.Blank()
+		position.Value, err = k.encode(c, k.list.row(i), row.OfInt(int64(i+1)))
+		if err != nil {
+			return err
+		}
+		c.EmitTo(keyed.FinalSide, position)
+	}
+	return nil
+}
+
+// makeFinal notes that a row will never be taken back.
+func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) error {
+	ranked := h.read(r, value) == nil
+	if !ranked || h.finals == nil {
+		return nil
+	}
+	if h.values.CheckFinite(value) != nil {
+		_, err := h.countRejected(c, -1)
+		return err
+	}
+
+	if _, err := h.add(h.finals.SelectKey(c.Group, c.Key, nil), 1); err != nil {
+		return err
+	}
+	if err := h.dropOutranked(); err != nil {
+		return err
+	}
+	return h.keys.Recheck(c)
+}
+
+// dropOutranked removes the final rows that better final rows keep out of the list.
+func (h *retracting) dropOutranked() error {
+	type rows struct {
+		key, text []byte
+		count     int64
+	}
+	var outranked []rows
+
+	h.restart()
+	err := h.finals.Scan(nil, func(e btree.Entry) (bool, error) {
+		count, text, err := readCounted(e.Value)
+		for count > 0 && h.admits(e.Key) {
+			count--
+		}
+		if count > 0 {
+			outranked = append(outranked, rows{bytes.Clone(e.Key), bytes.Clone(text), int64(count)})
+		}
+		return true, err
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, out := range outranked {
+		h.key, h.text = out.key, out.text
+		for _, tree := range [...]*btree.Tree{h.tree, h.finals} {
+			if _, err := h.add(tree, -out.count); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Timer implements keyed.Handler.
+func (h *retracting) Timer(c *keyed.Call, _ []byte) error {
+	due, err := h.keys.Due(c)
+	if err == nil && due {
+		err = h.expire(c)
+	}
+	return step.Fatal(err)
+}
+
+// expire removes the list of the key, unless one of its rows can still change.
+func (h *retracting) expire(c *keyed.Call) error {
+	final, err := countRows(h.finals.SelectKey(c.Group, c.Key, nil), math.MaxUint64)
+	if err != nil || final == 0 {
+		return err
+	}
+	all, err := countRows(h.tree.SelectKey(c.Group, c.Key, nil), final)
+	if err != nil || all > final {
+		return err
+	}
+
+	if h.final {
+		if _, err := h.readList(); err != nil {
+			return err
+		}
+		if err := h.publishFinal(c); err != nil {
+			return err
+		}
+	}
+
+	if err := h.finals.DeleteRange(nil, nil); err != nil {
+		return err
+	}
+	return h.tree.DeleteRange(nil, nil)
+}
+
+// countRows counts the rows in a tree, and stops once there are more than limit.
+func countRows(tree *btree.Tree, limit uint64) (rows uint64, err error) {
+	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		count, _, err := readCounted(e.Value)
+		rows += count
+		return rows <= limit, err
+	})
+	return rows, err
+}
