@@ -3,6 +3,7 @@ package sidecar_test
 import (
 	"context"
 	"fmt"
+	"net/http/httptest"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/servicetest"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -60,4 +62,41 @@ func TestABoundedRunWaitsForAKeyThatIsRetried(t *testing.T) {
 	b.settings.Subtasks = 3
 	b.finishes()
 	b.wantCopies("1", "2", "3")
+}
+
+func TestACallStopsGracefullyAtTheLimitOfRetries(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(servicetest.Service{Partial: true, Func: func(in *servicetest.Invocation) error {
+		if string(in.Value) == "1" && in.Tries == 0 {
+			return servicetest.ErrRetryKey
+		}
+		in.Results = []servicetest.Result{{Value: in.Value}}
+		return nil
+	}})
+	t.Cleanup(server.Close)
+
+	const pipeline = `
+sources: {src: {topic: %s, format: json}}
+operators: {copy: {from: src, key: key, call: {url: %q}, retry: {after: %s, max_waiting: 1}}}
+sinks: {copies: {from: copy, topic: %s}}
+`
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+	b.settings.Graph = b.graphOf(pipeline, b.in, server.URL, "1h", b.copies)
+	b.e.Produce(b.in, keyedText(0, "locked", "1"))
+	b.start()
+	b.e.Until("a full operator", func(context.Context) error {
+		full := func(o admin.Operator) bool { return o.Retries != nil && o.Retries.Full }
+		if s := b.job.Status(); !slices.ContainsFunc(s.Operators, full) {
+			return fmt.Errorf("operators %+v", s.Operators)
+		}
+		return nil
+	})
+	b.e.Produce(b.in, keyedText(0, "locked", "2"))
+	b.stop()
+
+	b.settings.Graph = b.graphOf(pipeline, b.in, server.URL, "1ms", b.copies)
+	b.start()
+	b.awaitRows(b.copies, 2)
+	b.stop()
+	b.wantCopies("1", "2")
 }

@@ -18,6 +18,13 @@ func attachAsync(s *Subtask, i int) {
 	}
 }
 
+// announceStop tells the asynchronous step of c that the final barrier is on its way.
+func (c *chain) announceStop() {
+	if o, ok := c.async.(interface{ PrepareStop() }); ok {
+		o.PrepareStop()
+	}
+}
+
 // asyncFull reports whether the asynchronous step of c takes no records.
 func (c *chain) asyncFull() bool { return c.async != nil && c.async.Full() }
 

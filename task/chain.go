@@ -105,8 +105,12 @@ func (c *chain) blocked() blocker {
 func (c *chain) ready() bool { return c.blocked() == notBlocked }
 
 // mayReplay is ready for records that the chain has taken already. A paused step holds those.
-func (c *chain) mayReplay() bool {
+// Records that have passed a full asynchronous step must go on, because that step waits for them.
+func (c *chain) mayReplay(to topology.Target) bool {
 	b := c.blocked()
+	if b == blockedByCalls {
+		return to != c.asyncTarget()
+	}
 	return b == notBlocked || b == blockedByRetry
 }
 

@@ -154,7 +154,7 @@ func (s *Subtask) gathered(cp *checkpoint) bool {
 
 // replay processes the next of what comes before the inputs.
 func (s *Subtask) replay(c *chain) (worked bool, err error) {
-	if !c.mayReplay() {
+	if !c.mayReplay(c.ahead[0].Target) {
 		return false, nil
 	}
 	r := c.ahead[0]

@@ -109,7 +109,7 @@ func (s *Subtask) retry() (worked bool, err error) {
 			continue
 		}
 		c := r.chain
-		if c.ended || len(c.ahead) > 0 || !c.mayReplay() {
+		if c.ended || len(c.ahead) > 0 || !c.mayReplay(topology.Target{Kind: topology.ToStep, Index: i}) {
 			continue
 		}
 		b := &record.Batch{Records: r.held.Records}

@@ -227,6 +227,9 @@ func (s *Subtask) obey() (bool, error) {
 		s.seen, s.urged = b.Checkpoint, false
 		for _, c := range s.chains {
 			c.triggered = b.Checkpoint
+			if b.Final {
+				c.announceStop()
+			}
 		}
 		s.checkpointOf(b).idle = s.opts.ReportIdle && s.activity.barrier()
 		if err := s.pass(s.chains[0], b); err != nil {

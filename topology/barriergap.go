@@ -20,9 +20,9 @@ func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
 }
 
 // AlignmentTimeout returns the configured timeout of aligned barriers, or a second if that is 0 and an
-// operator makes barriers wait for I/O; see verb.Async. A slow service must not keep a transaction open.
+// operator can make barriers wait for I/O or for a retry. Neither may keep a transaction open.
 func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
-	if configured <= 0 && g.HasAsync() {
+	if configured <= 0 && (g.HasAsync() || slices.ContainsFunc(g.inner().Operators, retriesKeys)) {
 		return time.Second
 	}
 	return configured
@@ -31,4 +31,9 @@ func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
 // HasAsync reports whether an operator makes barriers wait for I/O.
 func (g *Graph) HasAsync() bool {
 	return slices.ContainsFunc(g.inner().Operators, func(o dag.OperatorNode) bool { return o.Compiled.Async })
+}
+
+func retriesKeys(o dag.OperatorNode) bool {
+	state, ok := o.Compiled.State.(interface{ RetriesKeys() bool })
+	return ok && state.RetriesKeys()
 }

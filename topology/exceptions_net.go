@@ -25,7 +25,7 @@ func NetExceptions(g *Graph, aligned bool) []Exception {
 
 		list.addIf(true, "input_partitions", "sources",
 			"A checkpoint may have read one partition further than another, and may end inside a producer's transaction.")
-		list.addIf(!aligned || g.HasAsync(), "unaligned", "checkpoint.alignment",
+		list.addIf(!aligned || g.AlignmentTimeout(0) > 0, "unaligned", "checkpoint.alignment",
 			"A barrier may overtake some effects of a record, which then reach the next transaction.")
 		list.addIf(sharesTopic(inner, k), "shared_topic", "sinks."+k.Name,
 			"The topic has several inputs. If two of them change one key in a checkpoint, either may win.")

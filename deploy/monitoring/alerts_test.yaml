@@ -524,7 +524,7 @@ tests:
               summary: Job orders has missed a scheduled savepoint.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints
 
-  - name: orders is unhealthy for two causes in turn and recovers, while views has a warning
+  - name: orders is unhealthy for two causes in turn and recovers, while views has a warning and then retries
     interval: 1m
     input_series:
       - *a
@@ -533,7 +533,8 @@ tests:
       - {series: 'weir_job_verdict{job="pods", instance="a", verdict="healthy"}', values: 1x9 0x14 1x9}
       - {series: 'weir_job_verdict{job="pods", instance="a", verdict="not_running"}', values: 0x9 1x7 0x16}
       - {series: 'weir_job_verdict{job="pods", instance="a", verdict="dropping_records"}', values: 0x17 1x6 0x9}
-      - {series: 'weir_job_verdict{job="pods", instance="c", verdict="warning"}', values: 1x34}
+      - {series: 'weir_job_verdict{job="pods", instance="c", verdict="warning"}', values: 1x18 0x15}
+      - {series: 'weir_job_verdict{job="pods", instance="c", verdict="retrying"}', values: 0x18 1x15}
     alert_rule_test:
       - {alertname: WeirJobUnhealthy, eval_time: 18m, exp_alerts: []}
       - alertname: WeirJobUnhealthy
@@ -544,6 +545,7 @@ tests:
               summary: Job orders has the verdict dropping_records.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#the-verdict
       - {alertname: WeirJobUnhealthy, eval_time: 25m, exp_alerts: []}
+      - {alertname: WeirJobUnhealthy, eval_time: 33m, exp_alerts: []}
 
   - name: one instance of orders is cut off, and views starts with a long interval
     interval: 1m

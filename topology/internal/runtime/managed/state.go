@@ -62,6 +62,9 @@ func (s *State) TimeUse() verb.TimeUse {
 // StoresRecords reports whether records wait in the state for the watermark or for a retry.
 func (s *State) StoresRecords() bool { return s.Timed || s.Form == retryForm }
 
+// RetriesKeys reports whether the operator has the option retry.
+func (s *State) RetriesKeys() bool { return s.Form == retryForm }
+
 // Options returns the options of the keyed operator.
 func (s *State) Options() keyed.Options {
 	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true}

@@ -122,8 +122,11 @@ func (d *dispatcher) Full() bool {
 	for _, l := range d.all {
 		bytes += l.backlog.bytes
 	}
-	return d.Waiting() >= 2*d.lanes*d.batch || bytes >= 2*d.lanes*service.MaxCallBytes
+	return d.Waiting() >= d.capacity() || bytes >= 2*d.lanes*service.MaxCallBytes
 }
+
+// capacity returns the number of items at which the backlogs are full.
+func (d *dispatcher) capacity() int { return 2 * d.lanes * d.batch }
 
 // Pending implements verb.Async.
 func (d *dispatcher) Pending() []record.Record {

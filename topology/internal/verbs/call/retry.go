@@ -18,28 +18,35 @@ import (
 var errNeedsRetry = errors.New("the reply has the field retry, which requires key and retry in the operator, " +
 	"as in retry: {after: [1s, 1m]}")
 
-// release copies events whose pause is over to the backlogs, and returns the number of their keys.
-func (o *stateful) release(b *record.Batch) (keys int, err error) {
-	for ; o.held != nil && !o.dispatcher.Full(); keys++ {
+// release copies events whose pause is over to the backlogs, until those have limit items. It returns
+// the number of the events' keys.
+func (o *stateful) release(b *record.Batch, limit int) (keys int, err error) {
+	if o.held == nil || o.stopping {
+		return 0, nil
+	}
+
+	for ; o.hasRoom(limit); keys++ {
 		k, err := o.held.Next()
 		if err != nil || k == nil {
 			return keys, err
 		}
-		if err := o.lend(k, b); err != nil {
+		if err := o.lend(k, b, limit); err != nil {
 			return keys, err
 		}
 	}
 	return keys, nil
 }
 
+func (o *stateful) hasRoom(limit int) bool { return o.Waiting() < limit && !o.dispatcher.Full() }
+
 // lend copies the first events of k to the backlog. An event that has failed before goes alone.
-func (o *stateful) lend(k *retry.Key, b *record.Batch) error {
+func (o *stateful) lend(k *retry.Key, b *record.Batch, limit int) error {
 	most := min(k.Len(), o.batch)
 	if k.Tries() > 0 {
 		most = 1
 	}
 
-	for ; k.Lent < most && !o.dispatcher.Full(); k.Lent++ {
+	for ; k.Lent < most && o.hasRoom(limit); k.Lent++ {
 		r, err := o.held.Read(k, k.Lent)
 		if err != nil {
 			return err

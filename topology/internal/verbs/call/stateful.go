@@ -23,6 +23,8 @@ type stateful struct {
 	store *managed.Store
 	// held is nil unless the operator has the option retry.
 	held *retry.Keys
+	// stopping is true after PrepareStop.
+	stopping bool
 	// call is valid during Poll.
 	call    *keyed.Call
 	effects invoke.Effects
@@ -86,7 +88,7 @@ func (o *stateful) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 // Advance implements verb.Timed.
 func (o *stateful) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	o.watermark = w
-	released, err := o.release(b)
+	released, err := o.release(b, o.capacity())
 	if err != nil {
 		return verb.Progress{}, err
 	}
@@ -98,22 +100,32 @@ func (o *stateful) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 }
 
 // Full implements verb.Async.
-func (o *stateful) Full() bool { return o.dispatcher.Full() || o.held.Full() }
+func (o *stateful) Full() bool { return o.dispatcher.Full() || o.held.Full() && !o.stopping }
+
+// PrepareStop ends the retries and lifts the limit of waiting events, because the final barrier cannot
+// overtake records. The sources have stopped, so only the contents of the channels can still arrive.
+func (o *stateful) PrepareStop() { o.stopping = true }
 
 // Poll implements verb.Async.
 func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
-	released := 0
-	if o.held.Full() { // the subtask does not advance a full operator
-		if released, err = o.release(b); err != nil {
-			return false, err
-		}
-	}
-
+	wasFull := o.held != nil && o.Full()
 	err = o.keyed.Later(b, func(c *keyed.Call) (err error) {
 		o.call = c
 		worked, err = o.poll()
 		return err
 	})
+	if err != nil || !wasFull {
+		return worked, err
+	}
+
+	// The results in b still refer to the items that have just returned to the pool.
+	inUse := o.pool
+	o.pool = pool{}
+	defer func() { o.pool = inUse }()
+
+	// The subtask does not advance a full operator, and a backlog fills it again at once. So the
+	// retries get half of the free room here.
+	released, err := o.release(b, (o.Waiting()+o.capacity()+1)/2)
 	return worked || released > 0, err
 }
 
