@@ -20,7 +20,8 @@ type index struct {
 	unusable map[id]error
 	// bytes is the size of all files.
 	bytes int64
-	// changed is the offset after the last entry or removal that counted.
+	// changed is the offset after the last entry that counted, or the last value "removed". In
+	// partition 0, compaction never lowers it and sync records never raise it.
 	changed int64
 	// synced and swept are the broker's times of the last records with those keys, in milliseconds.
 	synced, swept int64
@@ -55,9 +56,11 @@ func (x *index) apply(r *record.Record, topic *topicInfo) *entry {
 	}
 
 	key := id(r.Key)
-	x.remove(key, r.Offset) // as compaction will
+	x.remove(key) // as compaction will
 	e, err := decodeEntry(r.Value)
 	switch {
+	case string(r.Value) == removedValue:
+		x.changed = r.Offset + 1
 	case errors.Is(err, errNoEntry):
 	case err != nil:
 		x.unusable[key] = damagedf("offset %d in partition %d of the checkpoint topic %s: %v",
@@ -78,7 +81,7 @@ func (x *index) apply(r *record.Record, topic *topicInfo) *entry {
 	return nil
 }
 
-func (x *index) remove(key id, offset int64) {
+func (x *index) remove(key id) {
 	delete(x.void, key)
 	delete(x.unusable, key)
 	e := x.byKey[key]
@@ -92,7 +95,6 @@ func (x *index) remove(key id, offset int64) {
 		delete(x.byName, e.Name)
 	}
 	x.bytes -= e.Size
-	x.changed = offset + 1
 }
 
 // check fails while there is an unusable entry, which could be that of any name.

@@ -270,6 +270,27 @@ func TestLostTails(t *testing.T) {
 	})
 }
 
+// Running instances and commands go on writing sync records at the offsets that were lost.
+func TestSyncRecordsHideNoLostRemoval(t *testing.T) {
+	onModel(t, func(t *testing.T, m *model, s *Store) {
+		put(t, s, sharedNames[0], nil)
+		must(t, s.Remove(t.Context(), sharedNames[0]))
+		removal := m.partitions[sharedPartition].end - 1
+		expectNames(t, s)
+		put(t, s, stateFile, nil)
+
+		whole := m.partitions
+		m.compact()
+		must(t, process(t, m).load(t.Context()))
+
+		m.partitions = whole
+		m.truncate(sharedPartition, removal)
+		_, err := s.List(t.Context(), "job")
+		expectDamage(t, err, "partition 0")
+		expectDamage(t, process(t, m).load(t.Context()), "partition 0")
+	})
+}
+
 // restore reads the files of TestLostTails.
 func restore(ctx context.Context, s *Store) error {
 	if err := s.load(ctx); err != nil {

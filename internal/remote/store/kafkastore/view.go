@@ -191,18 +191,14 @@ func (v *view) append(ctx context.Context, records ...record.Record) (int64, err
 		return 0, err
 	}
 	if offset < known {
-		err := lostTail(v.topic.Load().name, v.partition, offset, known)
+		err := lost(v.topic.Load().name, v.partition,
+			fmt.Sprintf("ends at offset %d and had reached %d, so it was truncated or recreated", offset, known))
 		v.damage.Store(&err)
 		return 0, err
 	}
 
 	v.reached(offset + int64(len(records)))
 	return offset, nil
-}
-
-func lostTail(topic string, partition int32, end, known int64) error {
-	return lost(topic, partition,
-		fmt.Sprintf("ends at offset %d and had reached %d, so it was truncated or recreated", end, known))
 }
 
 // reached raises v.end to end.

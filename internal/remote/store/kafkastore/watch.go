@@ -72,18 +72,19 @@ func (s *Store) load(ctx context.Context) error {
 	return s.loadShared(ctx, sharedEnd)
 }
 
-// loadShared reads partition 0, which must reach the offset known. The ledger shows the loss of a
-// checkpoint, but only this check shows the loss of a note or of a removal. It writes no sync record,
-// because repeated starts would fill the gap with them.
+// loadShared reads partition 0, whose changes must reach the offset known. The ledger shows the loss
+// of a checkpoint, but only this check shows the loss of a note or of a removal. It writes no sync
+// record, because repeated starts would fill the gap by which running instances notice the loss.
 func (s *Store) loadShared(ctx context.Context, known int64) error {
 	for began := time.Now(); ; {
-		var end int64
-		err := s.read(ctx, sharedPartition, current, Inspecting, func(x *index) { end = x.next })
-		if err != nil || end >= known {
+		var changed int64
+		err := s.read(ctx, sharedPartition, current, Inspecting, func(x *index) { changed = x.changed })
+		if err != nil || changed >= known {
 			return err
 		}
 		if time.Since(began) > leaderLag {
-			return lostTail(s.name, sharedPartition, end, known)
+			return lost(s.name, sharedPartition,
+				fmt.Sprintf("has lost the record at offset %d, so it was truncated", known-1))
 		}
 
 		if err := sleep.For(ctx, leaderLag/10); err != nil {
