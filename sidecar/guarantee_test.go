@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -136,6 +137,25 @@ func TestAStoreThatIsNotMounted(t *testing.T) {
 	var empty *sidecar.EmptyStoreError
 	b.fails(&empty)
 	b.settings.AcceptLoss = []string{empty.Loss()}
+	b.start()
+	b.running()
+	b.stop()
+}
+
+// Without transactions and on an empty disk, only the damaged manifests show that the job has run.
+func TestDamagedCheckpointsAreNoNewJob(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+	b.settings.Checkpoint.Transactions = 0
+	b.process(300)
+	b.damage("manifest", func(text []byte) []byte { return text[:len(text)/2] })
+	b.settings.State.Dir = t.TempDir()
+
+	b.start()
+	var damaged *failure.DamagedStoreError
+	b.fails(&damaged)
+
+	b.settings.AcceptLoss = []string{damaged.Loss()}
 	b.start()
 	b.running()
 	b.stop()

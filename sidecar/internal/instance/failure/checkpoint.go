@@ -88,6 +88,25 @@ func (e *EmptyStoreError) OperatorDecides() bool { return true }
 // Loss is what may be given up.
 func (e *EmptyStoreError) Loss() string { return Checkpoints }
 
+// DamagedStoreError means that a job without transactions has checkpoints, and can read none of them.
+type DamagedStoreError struct {
+	Job, Store string
+	// Newest is the damage of the newest checkpoint.
+	Newest error
+}
+
+// Error names the damage and the remedy.
+func (e *DamagedStoreError) Error() string {
+	return fmt.Sprintf("checkpoint.store: all checkpoints of job %s in %s are damaged: %v. %s. Otherwise the job starts "+
+		"from scratch, with empty state", e.Job, e.Store, e.Newest, restoreBackup)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *DamagedStoreError) OperatorDecides() bool { return true }
+
+// Loss returns the value of --accept-loss with which the job starts.
+func (e *DamagedStoreError) Loss() string { return Checkpoints }
+
 // Checkpoints stands for all that there were where their loss is accepted.
 const Checkpoints = "checkpoints"
 

@@ -97,14 +97,32 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 // emptyStore fails where a job without transactions has lost its checkpoints.
 func (a *attempt) emptyStore(ctx context.Context) error {
 	s := a.Settings
-	if !a.Lease.HasCommitted() || s.Restore.Savepoint != "" || settings.AcceptsLoss(s, failure.Checkpoints) {
+	if s.Restore.Savepoint != "" || settings.AcceptsLoss(s, failure.Checkpoints) {
 		return nil
 	}
+	if err := a.damagedStore(ctx); err != nil || !a.Lease.HasCommitted() {
+		return err
+	}
+
 	last, err := a.Catalog.LastAttempt(ctx)
 	if err != nil || last > 0 {
 		return err
 	}
 	return &failure.EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+}
+
+// damagedStore is for a job that has found no readable checkpoint. It fails if there are damaged ones.
+func (a *attempt) damagedStore(ctx context.Context) error {
+	refs, err := a.Catalog.List(ctx)
+	if err != nil || len(refs) == 0 {
+		return err
+	}
+
+	_, err = a.Catalog.Read(ctx, refs[0].Location, "")
+	if errors.As(err, new(*checkpoint.CorruptError)) {
+		return &failure.DamagedStoreError{Job: a.Settings.Job, Store: a.Settings.Checkpoint.Store.String(), Newest: err}
+	}
+	return err
 }
 
 // resolveTimeoutFactor is how many times kafka.start_timeout the transactions of before may take, which as a rule are ended within a second. A partition may be without a
