@@ -163,8 +163,8 @@ func (s *Store) corrupt(e *entry, number int, cause error) error {
 	return &contract.CorruptError{File: e.Name, Cause: cause}
 }
 
-// fetchChunk returns the value of a chunk. A fetch of a deleted offset returns the next record, so it
-// checks the key (rule 7).
+// fetchChunk returns the value of a chunk. A fetch of a deleted offset returns the next record,
+// which may be the chunk's own tombstone. So it checks the offset and the key (rule 7).
 func (s *Store) fetchChunk(ctx context.Context, e *entry, number int) ([]byte, error) {
 	offset := e.offsets[number]
 	p, err := s.log.fetch(ctx, e.partition, offset, oneBatch)
@@ -178,7 +178,7 @@ func (s *Store) fetchChunk(ctx context.Context, e *entry, number int) ([]byte, e
 	if p.next == offset && offset < p.end {
 		return nil, behind(s.name, e.partition, offset)
 	}
-	if len(p.records) == 0 || !bytes.Equal(p.records[0].Key, chunkKey(e.upload, number)) {
+	if len(p.records) == 0 || p.records[0].Offset != offset || !bytes.Equal(p.records[0].Key, chunkKey(e.upload, number)) {
 		return nil, errChunkGone
 	}
 	return p.records[0].Value, nil
