@@ -45,10 +45,11 @@ func (p *Pattern) Matches(topic string) bool {
 	return p != nil && cluster == p.cluster && topic != "" && !isInternal(topic) && len(p.re.FindString(topic)) == len(topic)
 }
 
-// isInternal reports whether a topic belongs to Kafka, or holds the commits or the redrive progress
-// of any job.
+// isInternal reports whether a topic belongs to Kafka, or holds the commits, the checkpoints or the
+// redrive progress of any job.
 func isInternal(topic string) bool {
-	return strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "-weir-ledger") || strings.HasSuffix(topic, "-weir-redrive")
+	return strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "-weir-ledger") ||
+		strings.HasSuffix(topic, "-weir-checkpoints") || strings.HasSuffix(topic, "-weir-redrive")
 }
 
 // separator occurs neither in the name of a source nor in that of a topic.

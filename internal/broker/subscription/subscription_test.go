@@ -20,6 +20,7 @@ func TestMatches(t *testing.T) {
 		{`.*`, "__consumer_offsets", false},
 		{`orders.*`, "orders-weir-ledger", false},
 		{`orders.*`, "orders-weir-redrive", false},
+		{`orders.*`, "orders-copy-weir-checkpoints", false},
 		{`.*`, "", false},
 	} {
 		p, err := Compile(c.pattern)
