@@ -29,20 +29,18 @@ func tick(t *testing.T, id int, jobs ...*offline.Job) (now int) {
 }
 
 func TestStreamsThatShareAQuietTableAreIndependent(t *testing.T) {
-	withSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 4, func(t *testing.T, random *rand.Rand) {
 		first, second := ratesOf("x", "live", "a.n = b.k"), ratesOf("y", "delayed", "a.n = b.k")
 		both, x, y := startShared(t, first+second, random), startShared(t, first, nil), startShared(t, second, nil)
-		tableLag := random.IntN(2) * hourBehind
+
+		for k := range random.IntN(5) {
+			sharedRow{"rates", k, k, k, sharedClock - 2*hourBehind}.sendTo(t, both, x, y)
+		}
 
 		for id := range 80 {
-			now := tick(t, id, both, x, y)
-			if random.IntN(8) == 0 {
-				sharedRow{"rates", id, random.IntN(4), id, now - tableLag}.sendTo(t, both, x, y)
-			}
+			tick(t, id, both, x, y)
+			wantSameRows(t, both, x, "x", id)
 			wantSameRows(t, both, y, "y", id)
-			if tableLag == 0 { // otherwise the changes are late for x, and apply whenever they arrive
-				wantSameRows(t, both, x, "x", id)
-			}
 
 			if random.IntN(25) == 0 { // all jobs crash, because a restart delays idleness
 				for _, job := range []*offline.Job{both, x, y} {
@@ -53,6 +51,37 @@ func TestStreamsThatShareAQuietTableAreIndependent(t *testing.T) {
 
 		if n := len(both.Output("x")); n < 40 {
 			t.Errorf("%d of 80 live records have come out", n)
+		}
+	})
+}
+
+// A change may delay the live join, so only the final rows of that join are compared.
+func TestChangesOfASharedTableGiveEachJoinItsOwnResults(t *testing.T) {
+	withSeeds(t, 4, func(t *testing.T, random *rand.Rand) {
+		first, second := ratesOf("x", "live", "a.n = b.k"), ratesOf("y", "delayed", "a.n = b.k")
+
+		for _, lags := range [][]int{{0}, {hourBehind}, {hourBehind, hourBehind - 60_000}, {hourBehind, 0}} {
+			both, x, y := startShared(t, first+second, random), startShared(t, first, nil), startShared(t, second, nil)
+
+			for id := range 60 {
+				now := tick(t, id, both, x, y)
+				if k := random.IntN(24); k < 4 { // each partition has its own lag
+					sharedRow{"rates", id, k, id, now - lags[k%len(lags)]}.sendTo(t, both, x, y)
+				}
+				wantSameRows(t, both, y, "y", id)
+
+				if random.IntN(25) == 0 {
+					for _, job := range []*offline.Job{both, x, y} {
+						must(t, job.Restart(job.Options()))
+					}
+				}
+			}
+
+			if lags[0] == 0 { // otherwise the changes are late for x, and apply whenever they arrive
+				both.End()
+				x.End()
+				wantSameRows(t, both, x, "x", 60)
+			}
 		}
 	})
 }

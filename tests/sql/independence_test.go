@@ -59,6 +59,9 @@ var (
 			"QUALIFY ROW_NUMBER() OVER (PARTITION BY k, n ORDER BY ts) = 1) GROUP BY k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN $S b " +
 			"ON a.k = b.k AND b.ts BETWEEN a.ts AND a.ts + INTERVAL '9' SECOND GROUP BY a.k",
+		"SELECT k, SUM(n) AS n FROM (SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY ts) AS n FROM (" +
+			"SELECT a.k, a.ts, COALESCE(b.n, 1) AS n FROM $S a LEFT JOIN $S b " +
+			"ON a.k = b.n AND b.ts BETWEEN a.ts AND a.ts + INTERVAL '9' SECOND)) GROUP BY k",
 		"SELECT /*+ STATE_TTL('live' = '1 d') */ k, SUM(n) AS n FROM live GROUP BY k",
 	}
 	formsWithVersions = []string{

@@ -154,7 +154,7 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock) *partition {
 		p.offset = start.Offset
 	}
 	p.quiet = quiet{silence: silence{since: watch, checked: watch}, offer: offer{time: record.NoTime}}
-	p.shared = newSharing(len(p.source.readers), clock)
+	p.shared = newSharing(len(p.source.readers))
 	if p.source.time != nil {
 		p.quiet.idle = p.source.time.Idle
 	}
@@ -265,7 +265,6 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 		c.look(p, wall, watch)
 	}
 	c.updateGroups(others, watch)
-	c.updateReaders(others) // idle partitions need the newest change
 	told := c.own.Leads
 	c.own = record.LastWatermark()
 	for i := range c.sources {

@@ -15,8 +15,8 @@ import (
 // at that join or after it.
 //
 // That watermark does not travel behind the changes. It therefore applies only once the ordinary
-// watermark at the join has passed all changes that were read. To let them out, an idle partition
-// follows its fastest reader as far as the newest change of the table.
+// watermark at the join has passed all changes that were read. A faster reader must not raise
+// the ordinary watermark to let them out, because that would change the results of the slower one.
 //
 // No checkpoint stores the watermark of a reader. A change of the table causes no result in the join,
 // so it may arrive behind the watermark that the join had.
@@ -36,21 +36,20 @@ type Reader struct {
 // progress tells how far the partitions of a table have got for one reader.
 type progress struct {
 	watermark int64
-	// lastDue is the greatest due time of a change. newest leaves out the deletes that are due at
-	// their Kafka timestamps, because that clock may be far ahead of the event times.
-	lastDue, newest int64
+	// lastDue is the greatest due time of a change.
+	lastDue int64
 }
 
 // unknownProgress is that of a subtask which has not reported, or whose release has no readers.
-var unknownProgress = progress{watermark: record.NoTime, lastDue: record.EndOfTime, newest: record.NoTime}
+var unknownProgress = progress{watermark: record.NoTime, lastDue: record.EndOfTime}
 
 func (p progress) combine(q progress) progress {
-	return progress{min(p.watermark, q.watermark), max(p.lastDue, q.lastDue), max(p.newest, q.newest)}
+	return progress{min(p.watermark, q.watermark), max(p.lastDue, q.lastDue)}
 }
 
 // asLead returns the form in which subtasks exchange a progress, after the leads of the groups.
 func (p progress) asLead() record.Lead {
-	return record.Lead{Watermark: p.watermark, Slowest: p.lastDue, Furthest: p.newest}
+	return record.Lead{Watermark: p.watermark, Slowest: p.lastDue, Furthest: record.NoTime}
 }
 
 // progressIn returns the progress that another subtask has sent as the lead with the given index.
@@ -60,7 +59,7 @@ func progressIn(w *record.Watermark, index int) progress {
 	}
 
 	lead := (*w.Leads)[index]
-	return progress{watermark: lead.Watermark, lastDue: lead.Slowest, newest: lead.Furthest}
+	return progress{watermark: lead.Watermark, lastDue: lead.Slowest}
 }
 
 // Readers returns the joins that have a watermark of their own for a table.
@@ -140,12 +139,12 @@ func (c *Clock) updateReaders(others []*record.Watermark) {
 	}
 
 	for _, r := range c.readers {
-		r.own = progress{watermark: record.EndOfTime, lastDue: r.restored, newest: record.NoTime}
+		r.own = progress{watermark: record.EndOfTime, lastDue: r.restored}
 	}
 	for _, p := range c.partitions {
 		for i, r := range p.source.readers {
 			watermark := max(p.watermark(), p.shared.followers[i].watermark)
-			r.own = r.own.combine(progress{watermark, p.shared.lastDue, p.shared.newest})
+			r.own = r.own.combine(progress{watermark, p.shared.lastDue})
 		}
 	}
 
@@ -161,8 +160,8 @@ func (c *Clock) updateReaders(others []*record.Watermark) {
 type sharing struct {
 	// followers has one element for each of source.readers.
 	followers []follower
-	// lastDue and newest are those of progress.
-	lastDue, newest int64
+	// lastDue is that of progress.
+	lastDue int64
 }
 
 // follower is how far idleness has raised a partition for one reader.
@@ -171,12 +170,9 @@ type follower struct {
 	offer     offer
 }
 
-func newSharing(readers int, stored record.Clock) sharing {
+func newSharing(readers int) sharing {
 	start := follower{watermark: record.NoTime, offer: offer{time: record.NoTime}}
-	return sharing{
-		followers: slices.Repeat([]follower{start}, readers),
-		lastDue:   record.NoTime, newest: max(stored.Greatest, stored.Watermark),
-	}
+	return sharing{followers: slices.Repeat([]follower{start}, readers), lastDue: record.NoTime}
 }
 
 // stampShared is Stamp for a partition with readers.
@@ -185,8 +181,6 @@ func (c *Clock) stampShared(r *record.Record, hasTime bool) {
 	p.stamp(r, hasTime)
 
 	due := r.Due()
-	p.shared.newest = max(p.shared.newest, due)
-
 	dated := !hasTime && due != record.Beginning && c.opts.Plan.Sources[p.at.Source].DatesDeletes
 	if dated {
 		due = max(due, written)
@@ -199,9 +193,5 @@ func (p *partition) followReaders(now time.Time) {
 	for i, r := range p.source.readers {
 		f := &p.shared.followers[i]
 		f.watermark = max(f.watermark, p.followed(r.group, &f.offer, now))
-
-		// An empty table needs a watermark too, as the proof that no change is on its way.
-		beyondChanges := max(r.job.newest, record.Beginning) + 1
-		p.clock.Watermark = max(p.clock.Watermark, min(f.watermark, beyondChanges))
 	}
 }
