@@ -37,9 +37,13 @@ func (c Checkpoint) String() string { return fmt.Sprintf("checkpoint %d", c.Chec
 // Blueprint implements State.
 func (c Checkpoint) Blueprint() []byte { return []byte(c.Plan) }
 
-// Holds implements State.
+// Holds implements State. A handle also lists the key groups that were only read, so it must have
+// content too.
 func (c Checkpoint) Holds(operator string) bool {
-	return slices.ContainsFunc(c.States, func(h record.StateHandle) bool { return h.Operator == operator && len(h.KeyGroups) > 0 })
+	return slices.ContainsFunc(c.States, func(h record.StateHandle) bool {
+		hasContent := len(h.Blobs) > 0 || len(h.Inline) > 0
+		return h.Operator == operator && len(h.KeyGroups) > 0 && hasContent
+	})
 }
 
 // Offsets implements State.
