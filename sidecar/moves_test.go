@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,30 +34,40 @@ type gatedBucket struct {
 	restoring atomic.Bool
 	restored  atomic.Int64
 	gate      atomic.Pointer[chan struct{}]
-	// held is the number of requests at the gate.
+	// attemptGate holds the markers of attempts, as gate holds preloads.
+	attemptGate atomic.Pointer[chan struct{}]
+	// held is the number of requests at the gates.
 	held atomic.Int64
 }
 
 func (b *gatedBucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	key := strings.TrimPrefix(r.URL.Path, "/bucket/")
 	content, exists := b.objects.Load(key)
-	gate := b.gate.Load()
 
 	switch {
 	case strings.HasSuffix(key, "/announced"):
 		b.restoring.Store(r.Method != http.MethodDelete)
+		b.waitAt(b.attemptGate.Load(), r)
 	case r.Method != http.MethodGet || !exists || strings.HasSuffix(key, ".json"):
 	case b.restoring.Load():
 		b.restored.Add(int64(len(content.([]byte))))
-	case gate != nil && len(content.([]byte)) > 10*ballastKeySize:
-		b.held.Add(1)
-		select {
-		case <-*gate:
-		case <-r.Context().Done():
-		}
-		b.held.Add(-1)
+	case len(content.([]byte)) > 10*ballastKeySize:
+		b.waitAt(b.gate.Load(), r)
 	}
 	b.guardedBucket.ServeHTTP(w, r)
+}
+
+func (b *gatedBucket) waitAt(gate *chan struct{}, r *http.Request) {
+	if gate == nil {
+		return
+	}
+
+	b.held.Add(1)
+	defer b.held.Add(-1)
+	select {
+	case <-*gate:
+	case <-r.Context().Done():
+	}
 }
 
 // hold makes preloads hang until the returned function is called.
@@ -273,6 +284,27 @@ func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
 	j.role(admin.RoleWorker).stop()
 	j.awaitWorkers(2)
 	j.wantPreloaded(false)
+	j.checkResults()
+}
+
+// A coordinator plans no moves between attempts, so a spare must not wait for its plan.
+func TestASpareStopsWhileTheJobRecovers(t *testing.T) {
+	j := newMovingJob(t, func(*movingJob, *instance) {})
+	worker := j.role(admin.RoleWorker)
+	spare := j.join()
+	spare.ready()
+
+	gate := make(chan struct{})
+	release := sync.OnceFunc(func() { close(gate) })
+	defer release()
+	j.bucket.attemptGate.Store(&gate)
+
+	worker.stop()
+	j.await("the next attempt", func() bool { return j.bucket.held.Load() > 0 })
+	spare.stop()
+
+	release()
+	j.awaitWorkers(2)
 	j.checkResults()
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -73,9 +74,11 @@ func (c *Node) followOrder(order control.Preload) {
 	c.opts.Host.Preloads().Follow(order)
 }
 
-// PlansMoves reports whether AwaitPreloads may have anything to wait for.
+// PlansMoves reports whether AwaitPreloads may have anything to wait for. An instance without
+// subtasks has no state to pass on.
 func (c *Node) PlansMoves() bool {
-	return c.settings.PreloadTimeout > 0 && c.opts.Host.Preloads().Order().Owners != nil
+	owners := c.opts.Host.Preloads().Order().Owners
+	return c.settings.PreloadTimeout > 0 && slices.Contains(owners, c.port.Instance())
 }
 
 // AwaitPreloads announces that this instance will stop, and returns when its shutdown should begin:
@@ -89,12 +92,25 @@ func (c *Node) AwaitPreloads(ctx context.Context) {
 
 	// The leave of another instance restarts the job, and may take an election.
 	restart := 2*(c.settings.Heartbeat+c.settings.Election) + c.settings.MemberTimeout
-	for ran := time.Now(); c.PlansMoves() && !c.opts.Host.Preloads().Order().Release; {
-		if c.opts.Status.State() == jobstatus.Running {
-			ran = time.Now()
+	worked := time.Now()
+	for {
+		order := c.opts.Host.Preloads().Order()
+		if order.Owners == nil || order.Release {
+			return
 		}
-		if outages, _ := c.probes.Outages(); len(outages) > 0 || time.Since(ran) > restart {
-			c.log().Warn("stopping before the preload is complete, because the job or a service of this instance is down")
+
+		// An instance whose subtasks have moved only waits for its turn to leave. As a spare, its
+		// state is Running even while the job is down.
+		owns := slices.Contains(order.Owners, c.port.Instance())
+		if owns && c.opts.Status.State() == jobstatus.Running {
+			worked = time.Now()
+		}
+
+		if outages, _ := c.probes.Outages(); len(outages) > 0 || time.Since(worked) > restart {
+			if owns {
+				c.log().Warn("stopping before the preload is complete, " +
+					"because the job or a service of this instance is down")
+			}
 			return
 		}
 
