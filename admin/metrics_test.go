@@ -68,6 +68,23 @@ func TestMetricsShowTheStatus(t *testing.T) {
 	}
 }
 
+func TestMetricsShowAPreload(t *testing.T) {
+	status := healthy()
+	metrics := func() string { return scrape(t, &Server{opts: Options{Job: jobWith(status), Metrics: NewMetrics()}}) }
+
+	status.Peers = &Peers{}
+	if strings.Contains(metrics(), "weir_preload") {
+		t.Error("an instance without a preload has its metrics")
+	}
+
+	status.Peers.Preload = &Preload{Bytes: 10, MissingBytes: 7}
+	for _, line := range []string{"weir_preload_bytes 10", "weir_preload_missing_bytes 7"} {
+		if !strings.Contains(metrics(), "\n"+line+"\n") {
+			t.Errorf("missing: %s", line)
+		}
+	}
+}
+
 func TestMetricsBeforeTheFirstCommit(t *testing.T) {
 	body := scrape(t, &Server{opts: Options{Job: jobWith(Status{State: Starting}), Metrics: NewMetrics()}})
 	for _, name := range []string{"weir_checkpoint_age_seconds", "weir_checkpoint_committed_id", "weir_transaction_oldest_seconds"} {

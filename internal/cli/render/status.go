@@ -91,6 +91,9 @@ func problems(line func(name, format string, args ...any), sc Screen, s jobstatu
 		if m.Preload != nil {
 			line("preload", "%s: %s", m.Instance, m.Preload)
 		}
+		if m.Preload != nil && m.Preload.Error != "" {
+			line("warning", "%s", sc.Paint(Yellow, m.Instance+" cannot preload state: "+m.Preload.Error))
+		}
 	}
 }
 

@@ -116,3 +116,25 @@ func TestAJobWhoseCheckpointHangsIsNotCalledIdle(t *testing.T) {
 		t.Errorf("the checkpoint line is %q", got)
 	}
 }
+
+func TestTheSummaryShowsPreloads(t *testing.T) {
+	move := &jobstatus.Preload{Subtasks: []int{2, 5}, Move: true, Bytes: 10 << 20, MissingBytes: 7 << 20}
+	standby := &jobstatus.Preload{Subtasks: []int{1}, Bytes: 1 << 20, MissingBytes: 1 << 20, Error: "no room"}
+	got := summaryOf(t, func(s *jobstatus.Status) {
+		s.Members = []jobstatus.Member{
+			{Instance: "a", Stopping: true}, {Instance: "b", Preload: move}, {Instance: "c", Preload: standby},
+		}
+	})
+
+	for _, want := range []string{
+		"stopping      a: works on until its state is preloaded",
+		"preload       b: 3.0 MiB of 10 MiB for the move of subtasks [2 5]",
+		"preload       c: 0 B of 1.0 MiB as the standby of subtasks [1]",
+		"warning       c cannot preload state: no room",
+		"Instance c cannot preload state: no room",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("missing %q in:\n%s", want, got)
+		}
+	}
+}
