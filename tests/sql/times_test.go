@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +49,11 @@ func (in timedInput) send(t *testing.T, job *offline.Job) {
 		Partition: in.partition, Timestamp: int64(r.ts),
 	})
 	must(t, err)
+}
+
+// isReplacedByIdleness reports whether in only moves a watermark that can follow another partition.
+func (in timedInput) isReplacedByIdleness() bool {
+	return in.row.k == timedKeys && (in.partition == 1 || in.topic == "rates")
 }
 
 // inputs returns about two hours of records, and declares their streams. Many lie on the edge of a
@@ -122,6 +128,14 @@ func runTimed(t *testing.T, graph *topology.Graph, inputs []timedInput, random *
 		}
 	}
 	must(t, job.Commit(t.Context()))
+
+	if slices.Contains(topics, "a") && !slices.ContainsFunc(inputs, timedInput.isReplacedByIdleness) {
+		must(t, job.Restart(job.Options()))
+		for range 4 {
+			job.Wait(time.Minute)
+			must(t, job.Commit(t.Context()))
+		}
+	}
 	return timedResults(t, job)
 }
 
@@ -141,6 +155,10 @@ func TestEveryBoundedTimeFeedsEveryTimeOperation(t *testing.T) {
 			setting := settings[int(seed)%len(settings)]
 			c := &timeComposer{Rand: rand.New(rand.NewPCG(seed, 0)), repeatsHour: setting.start.Equal(autumn)}
 			inputs := c.inputs(int(setting.start.UnixMilli()))
+			if seed%3 == 0 {
+				inputs = slices.DeleteFunc(inputs, timedInput.isReplacedByIdleness)
+			}
+
 			last := c.streams[0]
 			for range 2 + c.IntN(4) {
 				last = c.level(last)
@@ -150,6 +168,10 @@ func TestEveryBoundedTimeFeedsEveryTimeOperation(t *testing.T) {
 
 			queries++
 			tables := fmt.Sprintf(timedTables, setting.zone, setting.timeType)
+			if seed%5 < 2 { // all rows lie within this TTL
+				tables = strings.Replace(tables, "ttl' = '0'", "ttl' = '12 h'", 1)
+			}
+
 			parsed, err := config.Parse("job.sql", []byte(tables+script), nil)
 			if err != nil {
 				refused++

@@ -10,8 +10,11 @@ import (
 )
 
 const (
-	// maxWeight limits Expr.weight, which can double with each view.
+	// maxWeight limits Expr.weight.
 	maxWeight = 1 << 20
+	// maxInherited limits what earlier steps add to Expr.weight. The stored meaning of a column quotes
+	// those steps and can double with each, but the compiler replaces a long one by its digest.
+	maxInherited = 64 << 10
 	// maxTotalWeight limits the sum over all expressions of a script and their parts.
 	maxTotalWeight = 64 << 20
 )
@@ -50,16 +53,27 @@ func (b *binder) exhausted() bool { return b.Full() || b.weight > maxTotalWeight
 
 // place returns a copy of e with a position, and counts it towards the limits.
 func (b *binder) place(at syntax.Pos, e *Expr) *Expr {
-	if b.exhausted() {
+	placed := *e
+	placed.Pos, placed.weight = at, min(e.weight, len(e.Text)+maxInherited)
+	if !b.spend(at, placed.weight) {
 		return invalid()
 	}
-	if b.weight += e.weight; e.weight > maxWeight || b.weight > maxTotalWeight {
-		return b.fail(at, "with the views and computed columns written out, the expression exceeds 1MiB, "+
-			"or all expressions and their parts 64MiB; split the job at a topic")
-	}
-	placed := *e
-	placed.Pos = at
 	return &placed
+}
+
+// spend counts the weight of one expression, and reports whether the script is within its limits.
+func (b *binder) spend(at syntax.Pos, weight int) bool {
+	if b.exhausted() {
+		return false
+	}
+
+	b.weight += weight
+	if weight > maxWeight || b.weight > maxTotalWeight {
+		b.Errorf(at, "with the views and computed columns written out, the expression exceeds 1MiB, "+
+			"or all expressions and their parts 64MiB; split the job at a topic")
+		return false
+	}
+	return true
 }
 
 func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {

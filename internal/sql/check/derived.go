@@ -216,12 +216,12 @@ func (l *selectList) add(item syntax.Item) {
 // repeat returns item i for a further use, which counts towards the limit of the script.
 func (l *selectList) repeat(i int, at syntax.Pos) *syntax.Expr {
 	const weightOfPart = 64
-	size := &Expr{}
+	weight := 0
 	l.items[i].Expr.Contains(func(*syntax.Expr) bool {
-		size.weight += weightOfPart
+		weight += weightOfPart
 		return l.exhausted()
 	})
-	if l.place(at, size).has(hasError) {
+	if !l.spend(at, weight) {
 		return literalAt(at, types.Null, "NULL")
 	}
 	return l.items[i].Expr

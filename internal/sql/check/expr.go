@@ -43,6 +43,7 @@ type Expr struct {
 	column string
 	traits traits
 	// weight is the length that Text would have with the expressions of views in place of their columns.
+	// Those count up to maxInherited.
 	weight int
 }
 
@@ -116,7 +117,7 @@ func stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 		return null()
 	}
 	read := newExpr(op, name, e.Type, args...)
-	read.weight += e.weight
+	read.weight += min(e.weight, maxInherited)
 	read.traits |= e.traits & fromClock
 	return read
 }

@@ -150,6 +150,8 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 		return nil
 	}
 
+	warnOfNullTimes(c, q, w, in)
+
 	perRow := !w.onlyGroups() && (q.joined || !q.grouped || c.forms.expanded[call] && c.forms.take())
 	switch {
 	case w.onlyGroups() && q.joined:
@@ -195,6 +197,7 @@ func (c *checker) groupWindow(in *input, s *syntax.Select) bool {
 		if in.window = c.window(call, in); in.window == nil {
 			return false
 		}
+		warnOfNullTimes(c, fromContext{where: in.where}, in.window, in)
 		in.names.bound = func(call *syntax.Window, bound string) *Expr { return c.boundOf(in, call, bound) }
 	}
 	return true

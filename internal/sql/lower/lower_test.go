@@ -58,7 +58,7 @@ func TestGolden(t *testing.T) {
 
 func TestViewsCannotGrowWithoutBound(t *testing.T) {
 	script := "CREATE VIEW v0 AS SELECT id a, id b FROM orders;"
-	for i := range 60 {
+	for i := range 400 {
 		script += fmt.Sprintf("CREATE VIEW v%d AS SELECT a + b a, a - b b FROM v%d;", i+1, i)
 	}
 	if got := lowered(t, script); !strings.Contains(got, "exceeds 1MiB") {
