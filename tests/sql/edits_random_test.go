@@ -77,13 +77,21 @@ func TestRandomEditsWithCrashesGiveTheRowsOfAFreshJob(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			timed := seed%4 == 3
 			job := newBank(t, uint64(seed))
-			script := job.randomScript(timed)
+			emit := ""
+			if seed%3 == 2 {
+				emit = ", 'weir.emit' = 'on_checkpoint'"
+			}
+			next := func() string {
+				return strings.Replace(job.randomScript(timed), "'res')", "'res'"+emit+")", 1)
+			}
+
+			script := next()
 			job.start(script)
 			job.feed(30)
 			job.commit()
 
 			for range 3 {
-				script = job.randomScript(timed)
+				script = next()
 				warnings, err := job.edit(script)
 				must(t, err)
 				if len(warnings) > 0 {

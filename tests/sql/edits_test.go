@@ -8,6 +8,7 @@ import (
 
 const (
 	balances   = "SELECT a.id, balance FROM accounts a"
+	byBalance  = "SELECT balance, id FROM accounts"
 	withOwner  = balances + " JOIN owners o ON o.id = a.owner"
 	ownerless  = balances + " WHERE NOT EXISTS (SELECT 1 FROM owners o WHERE o.id = a.owner)"
 	ownerSums  = "SELECT owner, SUM(balance) AS total FROM accounts GROUP BY owner"
@@ -21,6 +22,9 @@ const (
 		"SELECT payer, SUM(due) AS total FROM paid GROUP BY payer"
 	firstPaid = "SELECT payer, amount FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY payer ORDER BY pt) AS n " +
 		"FROM payments) WHERE n = 1"
+	expiring = "CREATE VIEW sums AS SELECT /*+ STATE_TTL('payments' = '1 min') */ payer, SUM(amount) AS total " +
+		"FROM payments GROUP BY payer; "
+	largeSums   = "SELECT * FROM sums WHERE total > 0"
 	ownerLookup = "FROM payments LEFT JOIN owners FOR SYSTEM_TIME AS OF pt o ON o.id = payer"
 )
 
@@ -67,6 +71,10 @@ var exactEdits = map[string]scriptEdit{
 	"function over a table":   replaced(ownerSums, "SUM", "MAX"),
 	"groups of a table":       replaced(ownerSums, "SELECT owner", "SELECT owner / 2", "BY owner", "BY owner / 2"),
 	"join before a group":     rewritten(ownerSums, tierSums),
+	"new last row":            rewritten(balances, byBalance),
+	"filter of a last row":    rewritten(byBalance, byBalance+" WHERE owner > 3"),
+	"key of a last row":       replaced(byBalance, "SELECT balance", "SELECT balance + 1"),
+	"last row with old keys":  rewritten(balances, "SELECT id + 5, balance FROM accounts"),
 	"longer top":              rewritten(richest(2), richest(4)),
 	"shorter top":             rewritten(richest(4), richest(2)),
 	"order of a top":          replaced(richest(3), "DESC", "ASC"),
@@ -147,6 +155,8 @@ func TestEditsThatNeedEarlierRecordsAreRefused(t *testing.T) {
 		"longer top":         rewritten(largest(2), largest(4)),
 		"alias and argument": replaced(paidSums, "+ 1", "* 100", "total", "cents"),
 		"view and filter":    replaced(bestPayers(2), "sums", "large", "GROUP BY", "WHERE amount > 5000 GROUP BY"),
+		"alias and constant": replaced(paidSums, "+ 1", "+ 2", "total", "other"),
+		"sum behind a TTL":   rewritten(expiring+"SELECT 0, SUM(total) FROM sums", expiring+largeSums),
 		"key from a lookup": replaced(payerSums, "FROM payments", ownerLookup,
 			"SELECT payer", "SELECT o.id", "BY payer", "BY o.id"),
 	} {
@@ -162,6 +172,9 @@ func TestEditsThatApplyFromNowOnWarn(t *testing.T) {
 	for name, e := range map[string]scriptEdit{
 		"argument":           replaced(payerSums, "SUM(amount)", "SUM(amount * 2)"),
 		"argument in a view": replaced(paidSums, "+ 1", "* 100"),
+		"constant in a view": replaced(paidSums, "+ 1", "+ 2"),
+		"filter of a total":  replaced("SELECT 0, SUM(amount) FROM payments WHERE amount > 1", "> 1", "> 5000"),
+		"new source":         rewritten(balances, "SELECT id, 0 FROM blocked"),
 		"filter":             replaced(payerSums, "GROUP BY", "WHERE amount > 5000 GROUP BY"),
 		"inner lookup":       replaced(payerSums, "FROM payments", strings.Replace(ownerLookup, "LEFT ", "", 1)),
 	} {

@@ -9,10 +9,10 @@ import (
 
 // A conversion of stored values can stop a start: a value may not fit its new type, or the pipeline
 // may read null. A start with --drop-state must succeed, so it drops such state instead. The flag
-// also keeps a step with another generated name from taking the state over.
+// also keeps a renamed field, or a step with another generated name, from taking the state over.
 
-// declineConversions adds the steps whose state is not to be converted to before.Unconverted. It
-// reports whether it has added one.
+// declineConversions adds the steps whose state is not to be converted to before.Unconverted, and
+// those that get the flag to before.Dropping. It reports whether it has added one.
 func declineConversions(r settings.Restore, before *topology.Blueprint, list []topology.Transition) (added bool) {
 	// A step that loses state will get the flag, so a plan without flags must show its whole effect.
 	dropping := slices.Clone(r.DropState)
@@ -21,11 +21,17 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 			dropping = append(dropping, t.Name())
 		}
 	}
+
+	for _, name := range dropping {
+		if !slices.Contains(before.Dropping, name) {
+			before.Dropping, added = append(before.Dropping, name), true
+		}
+	}
+
 	for _, t := range list {
 		mayFail := t.ChecksValues() && covers(dropping, t.To)
 		refused := len(t.Nulls()) > 0 && covers(r.DropState, t.To) && !covers(r.AcceptNulls, t.To)
-		disowned := t.From != "" && t.To != "" && t.From != t.To && covers(r.DropState, t.From)
-		if (mayFail || refused || disowned) && !slices.Contains(before.Unconverted, t.From) {
+		if (mayFail || refused) && !slices.Contains(before.Unconverted, t.From) {
 			before.Unconverted, added = append(before.Unconverted, t.From), true
 		}
 	}

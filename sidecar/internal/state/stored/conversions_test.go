@@ -1,6 +1,8 @@
 package stored
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -40,3 +42,51 @@ INSERT INTO counts SELECT * FROM NAME`
 		}
 	}
 }
+
+func TestDropStateResetsARenamedField(t *testing.T) {
+	const pipeline = `version: 1
+job: shop
+sources: {orders: {topic: orders, format: json, on_late: drop, time: {from: at, disorder: 1m}}}
+operators: {totals: {from: orders, key: shop, %s aggregate: {%s}}}
+sinks: {out: {from: totals, topic: out}}`
+
+	for _, window := range []string{"", "window: {size: 1h},"} {
+		graph := func(fields string) *topology.Graph {
+			c, err := config.Parse("job.yaml", fmt.Appendf(nil, pipeline, window, fields), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c.Graph
+		}
+		from := allHeld{Checkpoint{&checkpoint.Manifest{Plan: graph("a: sum(x), b: sum(y)").Blueprint().Text()}}}
+
+		for _, c := range []struct{ fields, flag, lost string }{
+			{"c: sum(x), b: sum(y)", "other", ""},
+			{"c: sum(x), b: sum(y)", "totals", "a"},
+			{"c: sum(x)", "other", "ab"},          // the plan shows the effect of the flag that it asks for
+			{"a: sum(y), b: sum(z)", "other", ""}, // two changed arguments
+		} {
+			s := &settings.Settings{Graph: graph(c.fields)}
+			s.Restore.DropState = []string{c.flag}
+			list, err := Transitions(s, from)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			lost := ""
+			for _, transition := range list {
+				for _, loss := range transition.Losses() {
+					lost += cmp.Or(loss.Field, loss.Operator)
+				}
+			}
+			if lost != c.lost {
+				t.Errorf("%s %s with --drop-state=%s loses %q, want %q", window, c.fields, c.flag, lost, c.lost)
+			}
+		}
+	}
+}
+
+// allHeld is a checkpoint in which every step has entries.
+type allHeld struct{ Checkpoint }
+
+func (allHeld) Holds(string) bool { return true }

@@ -33,6 +33,9 @@ type Blueprint struct {
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
 	// windows must not get a type that a value may fail. Compare gives that state up.
 	Unconverted []string `json:"-"`
+	// Dropping names the operators whose state the user gives up. Compare then takes a new name of such
+	// an operator, or of one of its fields, as a request to start empty.
+	Dropping []string `json:"-"`
 	// Cutoffs is stored with the operators; see cutoffsEntry.
 	Cutoffs cutoff.ByOperator `json:"-"`
 

@@ -24,7 +24,10 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}
 	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
-		node.Rows.Build, node.Rows.State.Pairs = stage.NewForgettingRows, true
+		node.Rows.State.Pairs = true
+		if state, ok := compiled.State.(forgetter); ok && state.Forgets() {
+			node.Rows.Build = stage.NewForgettingRows
+		}
 	}
 	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
 	if node.Out.Final && node.Rows != nil {

@@ -26,16 +26,22 @@ func (p *backfillPlanner) lacksExpired(stream string) bool {
 	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
 		return true
 	}
-	return p.forgets(rows) || p.forgets(stepname.Owner(rows))
+	return p.forgets(p.before.Operator(rows)) || p.forgets(p.before.Operator(stepname.Owner(rows)))
 }
 
-// forgets reports whether the stored state of an operator or a stage says that rows have left.
-func (p *backfillPlanner) forgets(name string) bool {
-	was := p.before.Operator(name)
-	if was == nil {
+// followsExpiry reports whether rows expire from a stream of b, or from a table that it is made of.
+func (p *backfillPlanner) followsExpiry(b *blueprint.Blueprint, stream string) bool {
+	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
+		return blueprint.Reaches(b, stepname.Owner(o.Name), []string{stream}) && p.forgets(&o)
+	})
+}
+
+// forgets reports whether the state of an operator or a stage says that rows leave it. o may be nil.
+func (p *backfillPlanner) forgets(o *blueprint.OperatorBlueprint) bool {
+	if o == nil {
 		return false
 	}
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), was) // the table would not continue after an error
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o) // the table would not continue after an error
 	f, ok := state.(forgetter)
 	return ok && f.Forgets()
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 )
 
@@ -24,7 +23,10 @@ type formerTable struct {
 // inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
 func (p *backfillPlanner) inherit(in sinkInput) bool {
 	streams := writtenTo(p.before, in.Topic)
-	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) || p.missesRows(in.stream) {
+	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
+		return false
+	}
+	if p.followsExpiry(p.now, in.stream) { // a key without a row may have a final result in the topic
 		return false
 	}
 
@@ -36,6 +38,9 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 	i := slices.IndexFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool { return k.Topic == in.Topic })
 	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
 	keys, ok := translateKeys(p.before.Sinks[i].TableKey, in.TableKey, layout)
+	if maker := p.now.Operator(stepname.Owner(in.table)); !ok && in.TableKey == "" && maker != nil {
+		keys, ok = translateToTopicKeys(p.before.Sinks[i].TableKey, maker.Key)
+	}
 	if !ok {
 		return false
 	}
@@ -43,16 +48,20 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 	t := transitionTo(p.list, in.table)
 	t.former = append(slices.Clip(t.former), formerTable{name: table, topic: in.Topic, keys: keys})
 	p.work.Version = backfill.SecondVersion
-	if forgetsRows(blueprint.VerbsOf(p.now), p.before, table) {
-		p.warn(in, "the topic %s keeps the rows of %s that have expired", in.Topic, streams[0])
+	if p.followsExpiry(p.before, streams[0]) {
+		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, streams[0])
 	}
 	return true
 }
 
 // needsFormerKeys reports whether a topic may have keys that the stored rows of its table do not show.
 func (p *backfillPlanner) needsFormerKeys(in sinkInput) bool {
-	listed := p.halfWritten(in.Topic) && p.before.Backfill.Version == backfill.SecondVersion
-	return !in.replaces || listed || p.changesKey(in) || p.misreadsFormerKeys(in)
+	return !in.replaces || p.listsFormerKeys(in.Topic) || p.changesKey(in) || p.misreadsFormerKeys(in)
+}
+
+// listsFormerKeys reports whether an unfinished backfill may still have former keys of a topic.
+func (p *backfillPlanner) listsFormerKeys(topic string) bool {
+	return p.halfWritten(topic) && p.before.Backfill.Version == backfill.SecondVersion
 }
 
 // mixesKeys reports whether one sink of a table computes its keys and another does not. The former
@@ -64,26 +73,20 @@ func (p *backfillPlanner) mixesKeys(in sinkInput) bool {
 	})
 }
 
-// missesRows reports whether a stream is made from a table that lacks its expired rows. A key without
-// a row may then have a final result in the topic.
-func (p *backfillPlanner) missesRows(stream string) bool {
-	return slices.ContainsFunc(p.list, func(t Transition) bool {
-		owner := stepname.Owner(t.To)
-		return p.tables[t.To] != emptyTable && blueprint.Reaches(p.now, owner, []string{stream}) &&
-			forgetsRows(blueprint.VerbsOf(p.now), p.before, t.From)
-	})
-}
-
-// forgetsRows reports whether rows have left a stored table while its readers have kept them.
-func forgetsRows(verbs *dag.Registry, b *blueprint.Blueprint, table string) bool {
-	return slices.ContainsFunc([]string{table, stepname.Owner(table)}, func(name string) bool {
-		o := b.Operator(name)
-		if o == nil {
-			return false
+// warnOfFormerKeys warns a sink that moves from a table which the job keeps to one that starts empty.
+// Such a table has no scan. If the former table is removed, that is reported as a loss.
+func (p *backfillPlanner) warnOfFormerKeys(in sinkInput) {
+	for _, former := range writtenTo(p.before, in.Topic) {
+		table, _ := tablePath(p.before, former)
+		stays := slices.ContainsFunc(p.list, func(t Transition) bool { return t.From == table && !t.Empty })
+		stillWrites := slices.ContainsFunc(writtenTo(p.now, in.Topic), func(stream string) bool {
+			return tableOf(p.now, stream) != "" && p.sameTable(former, stream)
+		})
+		if table != "" && stays && !stillWrites {
+			p.warn(in, keepsFormerKeys, in.Topic, former)
 		}
-
-		state, _ := blueprint.StateOf(verbs, o) // the table would not continue after an error
-		f, ok := state.(forgetter)
-		return ok && f.Forgets()
-	})
+	}
 }
+
+const keepsFormerKeys = "the topic %s keeps the keys that only its former input %s had; " +
+	"to avoid that, write to a new topic"

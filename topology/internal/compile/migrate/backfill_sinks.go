@@ -27,6 +27,9 @@ type sinkInput struct {
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
 func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	in := sinkInput{SinkBlueprint: k, stream: stream, table: tableOf(p.now, stream)}
+	if in.table != "" && p.tables[in.table] == emptyTable {
+		p.warnOfFormerKeys(in)
+	}
 	if p.tables[in.table] == emptyTable || p.written(k, stream) {
 		return nil
 	}
@@ -45,6 +48,10 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	if p.changesKey(in) && !in.inherits {
 		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+
 			"to avoid that, write to a new topic", k.Topic)
+	}
+	if in.replaces && !in.inherits && p.listsFormerKeys(in.Topic) {
+		p.warn(in, "the topic %s may keep keys that the unfinished backfill would have deleted; "+
+			"to avoid that, let it end first", k.Topic)
 	}
 	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
 		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, stream, remedy)
@@ -104,8 +111,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	t := transitionTo(p.list, in.table)
 	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream))})
 	if former := writtenTo(p.before, in.Topic); !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
-		p.warn(in, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
-			in.Topic, former[0])
+		p.warn(in, keepsFormerKeys, in.Topic, former[0])
 	}
 	if p.lacksExpired(in.stream) {
 		p.warn(in, "the rows of %s that have expired are not written", in.stream)

@@ -170,6 +170,7 @@ func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator strin
 	announceNulls(before, now, list)
 	warnOfMixedPeriods(before, now, list)
 	warnOfChangedInputs(stored, now, list)
+	hideTies(list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
@@ -117,17 +118,28 @@ func (p operatorPair) rewordKeys(stored *blueprint.Blueprint) {
 	}
 }
 
-// formerInput ends the argument of a stored field that no field with another name may continue.
-const formerInput = " over the former input"
+// tiedToName ends the argument of a stored field that no field with another name may continue.
+const tiedToName = " tied to its name"
+
+// hideTies removes tiedToName from the calls that the reasons quote.
+func hideTies(list []Transition) {
+	for _, t := range list {
+		for i, c := range t.Changes {
+			t.Changes[i].Reason = strings.ReplaceAll(c.Reason, tiedToName, "")
+		}
+	}
+}
 
 func (p operatorPair) rewordedFields() accumulate.Fields {
 	stored, current := accumulators(p.was), accumulators(p.is)
-	sameRecords, sameSteps := p.sameRecords(), p.sameSteps()
+	resets := slices.Contains(p.before.Dropping, p.is.Name)
+	followsValues := !resets && p.sameRecords()
+	followsTexts := !resets && p.sameSteps()
 
 	for i, was := range stored {
 		continues := func(is accumulate.Field) bool {
 			return is.Function == was.Function && is.Parameter == was.Parameter &&
-				(sameRecords || is.Name == was.Name) && p.sameValue(was.Argument, is.Argument)
+				(followsValues || is.Name == was.Name) && p.sameValue(was.Argument, is.Argument)
 		}
 		stays := func(is accumulate.Field) bool {
 			return was.SameCall(is) && (is.Name == was.Name || is.UsedBy != "" || was.UsedBy != "")
@@ -138,8 +150,8 @@ func (p operatorPair) rewordedFields() accumulate.Fields {
 			stored[i].Argument = current[own].Argument
 		case other >= 0:
 			stored[i].Argument = current[other].Argument
-		case !sameSteps && slices.ContainsFunc(current, was.SameCall) && !slices.ContainsFunc(current, stays):
-			stored[i].Argument += formerInput
+		case !followsTexts && slices.ContainsFunc(current, was.SameCall) && !slices.ContainsFunc(current, stays):
+			stored[i].Argument += tiedToName
 		}
 	}
 	return stored

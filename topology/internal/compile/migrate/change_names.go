@@ -55,7 +55,7 @@ func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.Opera
 		was := &before.Operators[i]
 		claims := func(is blueprint.OperatorBlueprint) bool { return is.Name == was.Name || is.Previously == was.Name }
 		if ownsState(before, was) && !slices.ContainsFunc(now.Operators, claims) &&
-			!slices.Contains(before.Unconverted, was.Name) {
+			!slices.Contains(before.Dropping, was.Name) {
 			removed = append(removed, was)
 		}
 	}

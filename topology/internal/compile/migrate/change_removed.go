@@ -37,7 +37,7 @@ func (p *backfillPlanner) derived(step string) bool {
 	computed := func(o *blueprint.OperatorBlueprint) bool {
 		return p.kindOf(p.before, makerOf(verbs, p.before, o.Name)) == tableMaker
 	}
-	if !computed(p.before.Operator(step)) || p.leavesKeys(step) {
+	if !computed(p.before.Operator(step)) || p.leavesKeys(step) || p.followsExpiry(p.before, stepname.Owner(step)) {
 		return false
 	}
 
@@ -46,8 +46,7 @@ func (p *backfillPlanner) derived(step string) bool {
 	})
 	return !slices.ContainsFunc(origins, func(origin string) bool {
 		table := origin + stepname.Rows
-		continues := slices.ContainsFunc(p.list, func(t Transition) bool { return t.From == table && t.continues })
-		return !continues || forgetsRows(verbs, p.before, table)
+		return !slices.ContainsFunc(p.list, func(t Transition) bool { return t.From == table && t.continues })
 	})
 }
 

@@ -43,7 +43,26 @@ func translateKeys(was, is string, layout keycover.Layout) (keyTranslation, bool
 	if !ok {
 		return keyTranslation{}, false
 	}
+	return translateBy(text)
+}
 
+// translateToTopicKeys is translateKeys for a sink that writes the keys of its table as they are. is
+// computes those keys, and must give the columns that was has given.
+func translateToTopicKeys(was, is string) (keyTranslation, bool) {
+	before, now := described.SQL(was), described.SQL(is)
+	if before == nil || now == nil || before.Op != now.Op || before.Name != now.Name {
+		return keyTranslation{}, false
+	}
+
+	sameColumn := func(a, b *check.Expr) bool { return a.Type == b.Type && (!a.Constant() || a.Text == b.Text) }
+	if before.Type != now.Type || !slices.EqualFunc(before.Args, now.Args, sameColumn) {
+		return keyTranslation{}, false
+	}
+	return translateBy(before.Text)
+}
+
+// translateBy returns the translation that evaluates a SQL expression.
+func translateBy(text string) (keyTranslation, bool) {
 	scope := expression.NewScope(format.Shape{Format: format.JSON})
 	program, err := scope.Compile("sql(" + strconv.Quote(text) + ")")
 	return keyTranslation{scope, program}, err == nil

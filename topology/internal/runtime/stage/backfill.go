@@ -112,9 +112,13 @@ func (h *rows) scanPart() error {
 // scanKey emits the row of a key unless a change has done so. It returns the size of the row.
 func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) {
 	row, err := h.load(group, key)
-	if err == nil && !row.unscanned && row.emitted == nil { // Marker.List may have added the key
+
+	// Marker.List adds keys that may have no row, but never to a table that forgets. There, the row
+	// has expired since the scan began, and sinks must keep it.
+	if err == nil && !h.forgets && !row.unscanned && row.emitted == nil {
 		h.scan.emit(group, key, &row)
 	}
+
 	if size = len(row.emitted); err != nil || !row.unscanned {
 		return size, err
 	}

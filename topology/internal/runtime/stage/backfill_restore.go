@@ -65,7 +65,8 @@ func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 	return m.keys.Push(e.Group, e.Key, emit)
 }
 
-// List adds a key to the scan, which emits a deletion if the key has no row by then.
+// List adds a key to the scan, which emits a deletion if the key has no row by then. The rows of
+// the table must not expire.
 func (m *Marker) List(group record.KeyGroup, key []byte, emit func(verb.Entry) error) error {
 	return m.keys.Push(group, key, emit)
 }

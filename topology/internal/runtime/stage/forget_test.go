@@ -31,6 +31,11 @@ func TestAForgottenRowIsScannedAndRemoved(t *testing.T) {
 	if _, found, err := o.handler.table.Get(0, key); err != nil || found {
 		t.Errorf("the row is still stored, or the error is %v", err)
 	}
+
+	// The scan still has the key, and must not delete its row from the sinks.
+	if _, err := o.handler.scanKey(0, key); err != nil {
+		t.Fatal(err)
+	}
 	if len(out.Records) != 1 || !change.Same(out.Records[0].Value, change.Append(nil, nil, stored.row)) {
 		t.Errorf("the new readers get %v, want the row", out.Records)
 	}
