@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // tripleScript takes a PRIMARY KEY and what follows FROM.
@@ -309,4 +311,46 @@ func TestLatestContinuesFromTheStateOfATop(t *testing.T) {
 			}
 		}
 	})
+}
+
+// sumsByGroup writes the sum of each k under the key k / 10.
+const sumsByGroup = `SET 'pipeline.name' = 'j'; SET 'table.exec.state.ttl' = '10 s';
+CREATE TABLE e (k INT, n INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+WITH ('topic' = 'e', 'connector' = 'kafka', 'format' = 'json');
+CREATE TABLE o (g INT PRIMARY KEY, n INT) WITH ('topic' = 'o', ` + cdcResults + `);
+INSERT INTO o SELECT k / 10, SUM(n) FROM e GROUP BY k HAVING SUM(n) > 0;`
+
+// startSums returns a job of sumsByGroup, and a function that commits one event.
+func startSums(t *testing.T, script string) (*offline.Job, func(second int64, k, n int)) {
+	o := load(t, "job.sql", script)
+	o.Start = time.Unix(1000, 0)
+	job, err := offline.Start(o)
+	must(t, err)
+
+	return job, func(second int64, k, n int) {
+		value := fmt.Appendf(nil, `{"k":%d,"n":%d,"ts":%d}`, k, n, 1000*second)
+		_, err := job.Append("e", record.Record{Value: value, Timestamp: 1000 * second})
+		must(t, err)
+		must(t, job.Commit(t.Context()))
+	}
+}
+
+func TestAFinalRowOutlastsTheOtherRowsOfItsKey(t *testing.T) {
+	for _, settings := range []string{"", miniBatch, miniBatch + "SET 'weir.order' = 'time';"} {
+		job, event := startSums(t, settings+sumsByGroup)
+		event(1, 1, 5)
+		for second := int64(2); second < 60; second += 3 { // the row of 1 becomes final
+			event(second, 2, 1)
+		}
+		event(60, 2, -100)
+		event(61, 2, 0)
+
+		wantCompacted(t, job, "o", map[string]string{`{"g":0}`: `{"n":5}`})
+		isRow := func(e verb.Entry) bool { return e.Table == "rows" }
+		for _, step := range []string{"o-by-key-last", "o-by-key-last.rows"} {
+			if job.Options().Graph.Blueprint().Operator(step) == nil || slices.ContainsFunc(job.State()[step], isRow) {
+				t.Errorf("with %q, %s is missing or still has rows", settings, step)
+			}
+		}
+	}
 }
