@@ -31,7 +31,7 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, database){
 		"values": testValues, "create": testCreate, "checks": testChecks, "upserts": testUpserts, "defaults": testDefaults,
 		"blocking": testBlocking, "rejects": testRejects, "lost_commits": testLostCommits, "stalled": testStalledWriter,
-		"grown": testGrownTopic, "uneven": testUnevenGrowth,
+		"grown": testGrownTopic, "uneven": testUnevenGrowth, "checkpoints": testWholeCheckpoints,
 		"stalled_pooled": func(t *testing.T, db database) { testStalledWriter(t, db.Pooled()) },
 		"replaced":       testReplacedTable, "pooled": testCompetingWriters, "password": testPassword, "deadlock": testDeadlock,
 		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable, "bystander": testOtherSessionsSurvive,
@@ -60,6 +60,7 @@ type driver struct {
 	ends      []int64
 	sink      *Sink
 	topicID   record.TopicID
+	starts    []int64
 }
 
 var rejects = postgres.Name{Table: "rejects"}
@@ -106,7 +107,7 @@ func (d *driver) try() error {
 	end := d.at
 	end.Offset = int64(len(d.log))
 	for {
-		done, err := d.writer.Write(ctx, ctx, destination.Batch{Records: d.log[d.at.Offset:], Next: end})
+		done, err := d.writer.Write(ctx, ctx, destination.Batch{Records: d.log[d.at.Offset:], Next: end, Starts: d.starts})
 		if errors.Is(err, destination.ErrMoved) {
 			d.at = record.Position{}
 		}
@@ -142,6 +143,23 @@ func wantRows(t *testing.T, db database, query string, want ...string) {
 	t.Helper()
 	if got := db.Query(query); !slices.Equal(got, want) {
 		t.Errorf("%s\n got %q\nwant %q", query, got, want)
+	}
+}
+
+// The batch ends inside the second checkpoint, first by its records and then by its bytes.
+func testWholeCheckpoints(t *testing.T, db database) {
+	for batch, size := range map[int]int{4: 1, 100: maxBatchBytes / 4} {
+		name := fmt.Sprint("t", batch)
+		db.Query("CREATE TABLE " + name + " (v text)")
+		d := open(t, db.URL(), postgres.Target{Table: postgres.Name{Table: name}, Batch: batch})
+		for range 7 {
+			d.add("", fmt.Sprintf(`{"v":%q}`, strings.Repeat("x", size)))
+		}
+
+		d.starts = []int64{0, 2, 5}
+		d.succeeds()
+		wantRows(t, db, "SELECT count(*) FROM "+name+" GROUP BY xmin::text::bigint ORDER BY xmin::text::bigint",
+			"2", "3", "2")
 	}
 }
 
