@@ -26,7 +26,14 @@ func plannedExceptions(c *config.Config) []topology.Exception {
 // plannedNetExceptions is plannedExceptions for the promise of net changes.
 func plannedNetExceptions(c *config.Config) []topology.Exception {
 	aligned := c.Checkpoint.Alignment != config.Unaligned && c.Checkpoint.AlignmentTimeout == 0
-	return inWordsOfScript(c, topology.NetExceptions(c.Graph, aligned))
+	list := topology.NetExceptions(c.Graph, aligned)
+	if len(list) > 0 && c.Checkpoint.Guarantee == "at_least_once" {
+		list = append(list, topology.Exception{
+			Kind: "at_least_once", Path: "checkpoint.guarantee",
+			Text: "Without transactions, a failure can leave a part of a checkpoint's changes in the topic.",
+		})
+	}
+	return inWordsOfScript(c, list)
 }
 
 func inWordsOfScript(c *config.Config, list []topology.Exception) []topology.Exception {

@@ -41,7 +41,7 @@ func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *s
 	in, output := *input, p.output(k.Name, k.Topic, false)
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
 	if k.Encoding.NetChanges && !in.Shape.Table {
-		s = p.net(name, s)
+		s = p.net(name, k, s)
 	}
 	if o := in.Omission; o != nil {
 		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }

@@ -14,7 +14,7 @@ func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
 	if k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
-		return p.net(name, s)
+		return p.net(name, k, s)
 	}
 	return s
 }
@@ -29,12 +29,13 @@ func (p *planner) isNet(table string) bool {
 }
 
 // net adds the step for emit: on_checkpoint.
-func (p *planner) net(name string, s *stream) *stream {
+func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	plan, table := p.plan, s.shape.Table
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		spill, err := ctx.State("held")
 		return netchange.New(netchange.Options{
 			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,
+			AtLeastOnce: plan.AtLeastOnce, Routed: k.Route != nil,
 			Spill: spill, SpillGroup: firstGroup(ctx),
 		}), err
 	}

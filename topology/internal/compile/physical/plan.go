@@ -28,6 +28,8 @@ type Plan struct {
 	Outputs []Output
 	// Backfill is nil unless SetBackfill has set it.
 	Backfill *backfill.Work
+	// AtLeastOnce is true for a job without transactions, which sets it before it builds the steps.
+	AtLeastOnce bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
 

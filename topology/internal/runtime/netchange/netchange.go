@@ -30,6 +30,10 @@ type Options struct {
 	Table bool
 	// Backfills is true if the step may get scanned rows, which replace unknown rows in the topic.
 	Backfills bool
+	// AtLeastOnce is true if the topic may have rows from a checkpoint that has failed.
+	AtLeastOnce bool
+	// Routed is true if each row of the table chooses its topic.
+	Routed bool
 	// Sources are the names behind record.Record.Source.
 	Sources []string
 	// Spill takes the changes that do not fit in memory, all in the key group SpillGroup.
@@ -50,70 +54,85 @@ func New(o Options) verb.Operator {
 }
 
 // Process implements verb.Operator. A record without a key replaces no other, and passes at once.
-func (o *operator) Process(b *record.Batch) error {
-	passed := b.Records[:0]
-	for i := range b.Records {
-		switch r := &b.Records[i]; {
+func (o *operator) Process(b *record.Batch) (err error) {
+	in := b.Records
+	b.Records = in[:0] // each record adds at most one
+	for _, r := range in {
+		switch {
 		case r.Key == nil:
-			passed = append(passed, *r)
-		case o.opts.Table && change.IsFinal(r.Value): // the topic keeps its row
-		default:
-			if err := o.hold(r); err != nil {
-				return err
-			}
+			b.Records = append(b.Records, r)
+		case !o.opts.Table:
+			err = o.hold(&r, always)
+		case !change.IsFinal(r.Value): // the topic keeps a final row
+			err = o.merge(b, &r)
+		}
+		if err != nil {
+			return err
 		}
 	}
 
-	clear(b.Records[len(passed):])
-	b.Records = passed
+	clear(in[len(b.Records):])
 	return nil
 }
 
-// A held record has one of these bytes after its key group.
+// A held record has one of these bytes after its key group. A merged change has the greater one.
 const (
 	// ifChanged marks a change whose old row is the one that the topic has.
 	ifChanged byte = iota
 	always
 )
 
-func (o *operator) hold(r *record.Record) (err error) {
-	when := always
-	if o.opts.Table {
-		if when, err = o.merge(r); err != nil {
-			return err
-		}
-	}
-
+func (o *operator) hold(r *record.Record, when byte) error {
 	o.encoded = binary.BigEndian.AppendUint32(o.encoded[:0], uint32(r.Group))
 	o.encoded = keyed.AppendRecord(append(o.encoded, when), r, o.opts.Sources)
 	return o.held.put(r.Key, o.encoded)
 }
 
-// merge gives r the old row of its key's first change since the barrier.
-func (o *operator) merge(r *record.Record) (when byte, err error) {
+// merge holds r with the old row of its key's held change. If one change cannot stand for both, it
+// releases the earlier one to b.
+func (o *operator) merge(b *record.Batch, r *record.Record) error {
+	when := ifChanged
+	if o.opts.AtLeastOnce || o.opts.Backfills && r.Source < 0 {
+		when = always
+	}
+
 	earlier, err := o.held.get(r.Key)
-	switch {
-	case err != nil:
-		return 0, err
-	case earlier == nil && o.opts.Backfills && r.Source < 0:
-		return always, nil
-	case earlier == nil:
-		return ifChanged, nil
+	if err != nil {
+		return err
+	}
+	if earlier == nil {
+		return o.hold(r, when)
 	}
 
-	_, first, err := keyed.ReadValue(earlier[groupBytes+1:])
+	first, last, err := heldRows(earlier)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	before, _, err := change.Rows(first)
+	before, after, err := change.Rows(r.Value)
 	if err != nil {
-		return 0, err
+		return err
 	}
 
-	_, after, err := change.Rows(r.Value)
-	o.merged = change.Append(o.merged[:0], before, after)
+	// The row between the two changes may concern a topic that neither end does. That topic may have
+	// the row already, or must keep it because it is final.
+	if o.opts.Routed && (earlier[groupBytes] == always || !change.Same(last, before)) {
+		if err := o.release(b, r.Key, earlier); err != nil {
+			return err
+		}
+		return o.hold(r, when)
+	}
+
+	o.merged = change.Append(o.merged[:0], first, after)
 	r.Value = o.merged
-	return earlier[groupBytes], err
+	return o.hold(r, max(when, earlier[groupBytes]))
+}
+
+func heldRows(held []byte) (before, after []byte, err error) {
+	_, value, err := keyed.ReadValue(held[groupBytes+1:])
+	if err != nil {
+		return nil, nil, err
+	}
+	return change.Rows(value)
 }
 
 // Barrier implements verb.Operator.
