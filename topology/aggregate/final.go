@@ -78,6 +78,13 @@ func (f *finalizing) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
 	}
+
+	// A key far behind the estimated watermark would otherwise be a new row with each record.
+	if !f.ttl.Timed && r.Timestamp >= 0 {
+		f.clock.floor = max(c.Estimate(), 0) - f.ttl.Millis
+		c.Time = max(c.Time, f.clock.floor)
+	}
+
 	if err := f.startIfExpired(c); err != nil {
 		return step.Fatal(err)
 	}

@@ -68,6 +68,8 @@ type clock struct {
 	times  []groupTime
 	// now is the time of the record at work; by event time only.
 	now int64
+	// floor is the earliest time that a Kafka timestamp counts as.
+	floor int64
 	// watermark is the last one that the operator was given, and record.EndOfTime if it gets none.
 	watermark int64
 	// earliest is the first due time since the last barrier, for an input with event time.
@@ -271,7 +273,7 @@ func (t *timed) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	case r.Timestamp < 0:
 		c.now = undated
 	default:
-		c.now, t.input = r.Timestamp, c.input(r, t.input)
+		c.now, t.input = max(r.Timestamp, c.floor), c.input(r, t.input)
 		in := &c.inputs[t.input]
 		in.earliest = min(in.earliest, r.Timestamp)
 	}
