@@ -113,7 +113,7 @@ func TestRegistryRefusesIncompleteVerbs(t *testing.T) {
 		"requires the form Section":         func(v *verb.Verb) { v.Form = verb.Map },
 		"requires the form String":          func(v *verb.Verb) { v.Enum = []string{"a"} },
 		"filter belongs to the verb filter": func(v *verb.Verb) { v.Name = "filter" },
-		"ttl belongs to the verb merge": func(v *verb.Verb) { v.Options = []verb.Property{{Name: "ttl", Doc: "Other."}} },
+		"ttl belongs to the verb merge":     func(v *verb.Verb) { v.Options = []verb.Property{{Name: "ttl", Doc: "Other."}} },
 		"every operator has the key from":   func(v *verb.Verb) { v.Name = "from" },
 	} {
 		v := once(nil)

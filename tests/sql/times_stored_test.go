@@ -85,3 +85,26 @@ func TestRetimeHoldsBackAnIdlePartitionAcrossRestarts(t *testing.T) {
 		wantCompacted(t, job, "out", map[string]string{"all": `{"n":2}`})
 	}
 }
+
+// Both times of the pair have the same wait, and reach retime in the same field.
+func TestAWindowByAnotherTimeDoesNotContinue(t *testing.T) {
+	const script = `SET 'pipeline.name' = 'shop';
+		CREATE TABLE a (ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+		  WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
+		CREATE TABLE counts (n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+		CREATE VIEW pairs AS SELECT a.ts AS placed, b.ts AS paid
+		  FROM a JOIN a b ON b.ts BETWEEN a.ts - INTERVAL '1' HOUR AND a.ts + INTERVAL '1' HOUR;
+		INSERT INTO counts SELECT COUNT(*) FROM pairs WHERE placed <> paid GROUP BY TUMBLE(%s, INTERVAL '1' DAY)`
+
+	job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(script, "placed")))
+	must(t, err)
+	for second := range 3 {
+		commitRecord(t, job, "k", fmt.Sprintf(`{"ts":%d}`, second*1000))
+	}
+
+	must(t, job.Restart(load(t, "job.sql", fmt.Sprintf(script, "placed"))))
+	err = job.Restart(load(t, "job.sql", fmt.Sprintf(script, "paid")))
+	if err == nil || !strings.Contains(err.Error(), "event time") {
+		t.Errorf("got %v, want a refusal because of the event time", err)
+	}
+}

@@ -173,7 +173,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	stored.noteArrival(o.Pace.Immediate)
 	stored.Times = scalar.DeclaredTimes(o.Compared...)
 	if move := o.Compiled.Retimes; move != nil {
-		stored.Retimes = move.From.Source() + " with a wait of " + move.Earlier.String()
+		stored.Retimes = o.MeaningOf(dag.ProgramOf(move.From)) + " with a wait of " + move.Earlier.String()
 	}
 	if o.Stored.Spec != nil {
 		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
