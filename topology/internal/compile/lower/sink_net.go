@@ -35,7 +35,7 @@ func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 		spill, err := ctx.State("held")
 		return netchange.New(netchange.Options{
 			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,
-			AtLeastOnce: plan.AtLeastOnce, Routed: k.Route != nil,
+			OutputsAhead: plan.OutputsAhead, Routed: k.Route != nil,
 			Spill: spill, SpillGroup: firstGroup(ctx),
 		}), err
 	}

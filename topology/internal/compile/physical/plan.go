@@ -28,8 +28,9 @@ type Plan struct {
 	Outputs []Output
 	// Backfill is nil unless SetBackfill has set it.
 	Backfill *backfill.Work
-	// AtLeastOnce is true for a job without transactions, which sets it before it builds the steps.
-	AtLeastOnce bool
+	// OutputsAhead is true if the outputs may have newer rows than the state: without transactions, or
+	// after a rollback. The job sets it before it builds the steps.
+	OutputsAhead bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
 

@@ -30,8 +30,8 @@ type Options struct {
 	Table bool
 	// Backfills is true if the step may get scanned rows, which replace unknown rows in the topic.
 	Backfills bool
-	// AtLeastOnce is true if the topic may have rows from a checkpoint that has failed.
-	AtLeastOnce bool
+	// OutputsAhead is true if the topic may have rows from a checkpoint that has failed or was rolled back.
+	OutputsAhead bool
 	// Routed is true if each row of the table chooses its topic.
 	Routed bool
 	// Sources are the names behind record.Record.Source.
@@ -92,7 +92,7 @@ func (o *operator) hold(r *record.Record, when byte) error {
 // releases the earlier one to b.
 func (o *operator) merge(b *record.Batch, r *record.Record) error {
 	when := ifChanged
-	if o.opts.AtLeastOnce || o.opts.Backfills && r.Source < 0 {
+	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 {
 		when = always
 	}
 

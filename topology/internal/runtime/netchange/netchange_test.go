@@ -32,8 +32,8 @@ func TestTheChangesOfOneCheckpoint(t *testing.T) {
 		in, want string
 	}{
 		"undone":                  {Options{}, "a>b b>a", ""},
-		"undone at least once":    {Options{AtLeastOnce: true}, "a>b b>a", "a>a"},
-		"transient at least once": {Options{AtLeastOnce: true}, ">a a>", ">"},
+		"undone at least once":    {Options{OutputsAhead: true}, "a>b b>a", "a>a"},
+		"transient at least once": {Options{OutputsAhead: true}, ">a a>", ">"},
 		"scanned first":           {Options{Backfills: true}, "scan:>a a>", ">"},
 		"scanned last":            {Options{Backfills: true}, ">a a> scan:>", ">"},
 		"final":                   {Options{}, "a>b final:b", "a>b"},
