@@ -70,3 +70,23 @@ FROM (SELECT k, MAX(n) AS n, COUNT(DISTINCT n) AS d FROM events GROUP BY k) WHER
 	}
 	requireSameRows(t, lifeResult(job), map[string]string{`{"k":0,"place":0}`: `{"text":"1 2"}`})
 }
+
+// A pair and the row with nulls that it replaces reach the sink's key through different subtasks.
+func TestAFinalPairThatOvertakesItsUnmatchedRowStaysInTheSink(t *testing.T) {
+	const keys = 30
+	o := load(t, "job.sql", fmt.Sprintf(lifeTables, "")+`INSERT INTO result SELECT a.k, 0, CAST(b.n AS STRING)
+FROM (SELECT k FROM events WHERE n = 0) a LEFT JOIN (SELECT k, n FROM events WHERE n = 1) b ON a.k = b.k;`)
+
+	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
+		o.Random, o.Subtasks, o.Groups = rand.New(rand.NewPCG(seed, 0)), 3, 6
+		job, want := startLives(t, o), map[string]string{}
+		for k := range keys {
+			lifeEvent{lifeRow{k: k}, 3 * lifeTTL * k}.appendTo(t, job, 1)
+			lifeEvent{lifeRow{k: k, n: 1}, 3*lifeTTL*k + 1}.appendTo(t, job, 1)
+			want[fmt.Sprintf(`{"k":%d,"place":0}`, k)] = `{"text":"1"}`
+		}
+
+		must(t, job.Finish(t.Context()))
+		requireSameRows(t, lifeResult(job), want)
+	}
+}

@@ -37,7 +37,8 @@ func (c *compilation) requireTablesForFinalRows() {
 }
 
 // continuesWithoutFinalRows reports whether a release without final changes reads the state of o's
-// table correctly. That lets a SQL job with a join into an upsert topic go back to such a release.
+// table correctly. That lets a SQL job with a join into an upsert topic go back to such a release,
+// until its first rows expire.
 func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
 	return o.Rows.State.Pairs || o.Compiled.Traits.LatestWins
 }

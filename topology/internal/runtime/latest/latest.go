@@ -67,6 +67,12 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 		return step.Fatal(err)
 	}
 
+	if change.IsFinal(r.Value) {
+		if err := o.rows.waitUntil(c.Time); err != nil {
+			return step.Fatal(err)
+		}
+	}
+
 	stored, open, err := o.rows.last()
 	if err != nil {
 		return step.Fatal(err)
@@ -80,17 +86,16 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 		}
 	}
 	c.Pass(result)
-	if open > 0 {
-		return nil
-	}
 
-	if stored != nil {
-		// Release 23b9540 may find this record in a checkpoint, and takes it for the same row again.
-		final := c.Blank()
-		final.Value = result
-		c.EmitTo(keyed.FinalSide, final)
+	switch {
+	case stored == nil:
+		return step.Fatal(o.rows.forget())
+	case open > 0:
+		return nil
+	case c.InOrder():
+		return step.Fatal(o.end(c, stored))
 	}
-	return step.Fatal(o.rows.forget())
+	return step.Fatal(o.awaitWatermark(c))
 }
 
 // apply changes the stored rows. If on_error takes the new row, the old one is still removed.
@@ -130,9 +135,6 @@ func (o *operator) remove(r *record.Record, row []byte) (v version, err error) {
 	}
 	return v, err
 }
-
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*operator) Timer(*keyed.Call, []byte) error { return errCorrupt }
 
 func (o *operator) watch(r *record.Record, several bool) {
 	_, watched := o.shared[string(r.Key)]

@@ -18,6 +18,7 @@ import (
 //	'v', digest of the ID        the version
 //	'o', inverted version, ID    nothing; written only while the key has different rows
 //	'f'                          the version and the stored row of the latest final row
+//	'w'                          the greatest time of a final change, as record.AppendTime writes it
 //
 // Release 23b9540 maintains only the first tree. So a row may have no version, which makes it the
 // oldest, and the index may name a row that is gone.

@@ -34,7 +34,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 
 	return verb.Compiled{
 		State:        &State{Form: 1, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)},
-		PassesValues: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final, Time: verb.OnArrival,
+		PassesValues: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
+		Time:   latest.TimeUse(c),
 		Traits: verb.Traits{LatestWins: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			table, err := ctx.Table(rowsTable)

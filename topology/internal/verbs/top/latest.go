@@ -43,7 +43,7 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	return verb.Compiled{
 		Does:   args.Describe(name, verb.Arg{Items: []verb.Arg{own}}),
 		Output: &verb.Output{Format: format.Row, Columns: []verb.Column{{Name: name, Type: row.Any}}},
-		State:  state, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
+		State:  state, Time: latest.TimeUse(c), Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
 		Traits: verb.Traits{Results: verb.Rankings, LatestWins: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			r, err := newRanking(ctx, s, state.Input)

@@ -1,0 +1,76 @@
+package latest
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A row and its final change can overtake the row that it replaces, which comes from another subtask.
+// The deletion of that row would then delete the key from a sink. So a key whose rows are all final
+// stays until the watermark has passed their final changes.
+
+const waitEntry = 'w'
+
+// TimeUse returns verb.Compiled.Time.
+func TimeUse(c *verb.Compiler) verb.TimeUse {
+	if c.In.Final {
+		return verb.OnArrivalWithExpiry
+	}
+	return verb.OnArrival
+}
+
+// awaitWatermark sets the timer of a key whose rows are all final.
+func (o *operator) awaitWatermark(c *keyed.Call) error {
+	at, err := o.rows.endOfWait()
+	if err != nil {
+		return err
+	}
+	return c.SetTimer(at, nil)
+}
+
+// Timer implements keyed.Handler. It does nothing if the key has got another row since.
+func (o *operator) Timer(c *keyed.Call, _ []byte) error {
+	o.rows.group, o.rows.key = c.Group, c.Key
+	if at, err := o.rows.endOfWait(); err != nil || at > c.Time {
+		return step.Fatal(err)
+	}
+
+	stored, open, err := o.rows.last()
+	if err != nil || stored == nil || open > 0 {
+		return step.Fatal(err)
+	}
+	return step.Fatal(o.end(c, stored))
+}
+
+// end makes the result of the key final, and removes the key.
+func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
+	// Release 23b9540 may find this record in a checkpoint, and takes it for the same row again.
+	final := c.Blank()
+	if final.Value, err = o.form.Result(c, stored); err != nil {
+		return err
+	}
+
+	c.EmitTo(keyed.FinalSide, final)
+	return o.rows.forget()
+}
+
+func (s *rows) endOfWait() (int64, error) {
+	value, found, err := s.index().Get([]byte{waitEntry})
+	switch {
+	case err != nil || !found:
+		return record.Beginning + 1, err
+	case len(value) != timeBytes:
+		return 0, errCorrupt
+	}
+	return record.ReadTime(value), nil
+}
+
+func (s *rows) waitUntil(at int64) error {
+	if end, err := s.endOfWait(); err != nil || end >= at {
+		return err
+	}
+	return s.index().Put(btree.Entry{Key: []byte{waitEntry}, Value: record.AppendTime(nil, at)})
+}
