@@ -57,9 +57,9 @@ func TestPlanAgainstSaysWhatIsLost(t *testing.T) {
 	if status, _, errOut := weir(t, "savepoint", "create", file, "v1"); status != exitFine {
 		t.Fatal(errOut)
 	}
-	r.file("count: count()", "seen: count()")
+	r.file("count: count()", "seen: sum(1)")
 	status, out, errOut := weir(t, "plan", file, "--against=savepoint:v1")
-	for _, want := range []string{"count seen new count() starts with empty state", "count count dropped "} {
+	for _, want := range []string{"count seen new sum(1) starts with empty state", "count count dropped "} {
 		if !strings.Contains(squeezed(out), want) {
 			t.Errorf("missing %q in\n%s", want, out)
 		}
@@ -72,7 +72,7 @@ func TestPlanAgainstSaysWhatIsLost(t *testing.T) {
 	if status != exitDecide || !strings.Contains(errOut, "under the name in") || !strings.Contains(errOut, "--accept-loss=other would continue anyway") {
 		t.Errorf("with a renamed source: status %d: %s", status, errOut)
 	}
-	r.file("count: count()", "seen: count()")
+	r.file("count: count()", "seen: sum(1)")
 	status, out, _ = weir(t, "plan", file, "--against=savepoint:v1", "-o", "json")
 	var c sidecar.Comparison
 	if err := json.Unmarshal([]byte(out), &c); err != nil || status != exitDecide || len(c.Changes) != 4 {
@@ -118,7 +118,7 @@ func TestBackToASavepoint(t *testing.T) {
 	if status, _, errOut := weir(t, "savepoint", "create", file, "v1"); status != exitFine {
 		t.Fatal(errOut)
 	}
-	r.file("count: count()", "seen: count()")
+	r.file("count: count()", "seen: sum(1)")
 	r.goesOn([]string{"run", file, "--from-savepoint=v1", "--drop-state=count"})
 
 	r.file()

@@ -125,7 +125,7 @@ func decoded[T any](t *testing.T, text []byte) (doc T) {
 func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 	r := newRollRig(t)
 	before, after := r.pipeline("old.yaml"), r.pipeline("new.yaml", "count: count()", "count: count(), again: count()", ", format: int64", "")
-	bad := r.pipeline("bad.yaml", "count: count()", "seen: count()")
+	bad := r.pipeline("bad.yaml", "count: count()", "seen: sum(1)")
 	says := func(line string, status int, texts ...string) []byte {
 		t.Helper()
 		args := strings.Fields(line)
