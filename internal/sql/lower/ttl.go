@@ -151,6 +151,23 @@ func (e *expiry) writeAggregate(o section, r *check.Relation) {
 	}
 }
 
+// hasReturningKeys reports whether r comes from a group or a rank whose keys can start again.
+func (e *expiry) hasReturningKeys(r *check.Relation) bool {
+	startsAgain := func(r *check.Relation) bool { return e.ttl[r] != "" && r.Union == nil }
+	return e.final[r] != "" && slices.ContainsFunc(upstream(nil, r), startsAgain)
+}
+
+// warnOfReturningKeys warns if the final results of a job's join depend on the order of arrival.
+func (l *lowering) warnOfReturningKeys(join *check.Relation) {
+	sorted := l.Script.Session.InTimeOrder && l.timed[join]
+	if l.Local != nil || sorted || !join.Updating || !slices.ContainsFunc(join.Inputs(), l.expiry.hasReturningKeys) {
+		return
+	}
+
+	l.report.Warnf(join.Pos, "if a key returns after its TTL, its matches in this join depend on the order of arrival; "+
+		"give the tables a WATERMARK and SET 'weir.order' = 'time', or choose a TTL that is longer than the life of a key")
+}
+
 // readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.
 func readsOnlyKey(e *check.Expr) bool {
 	if e.Op == check.Part {
