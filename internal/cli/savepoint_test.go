@@ -135,7 +135,7 @@ func TestBackToASavepoint(t *testing.T) {
 	if n := r.goesOn(command); n != 140 { // as a supervisor does
 		t.Errorf("%d copies after a restart, want 10 more", n)
 	}
-	r.file("count: count()", "other: count()")
+	r.file("count: count()", "other: sum(1)")
 	r.start("run", file, "--from-savepoint=v1")
 	if command := r.decides("To go back to the savepoint, add --replay="); command[len(command)-1] != "--drop-state=count" {
 		t.Errorf("a pipeline that does not fit the savepoint either: %v", command)

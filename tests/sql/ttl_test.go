@@ -69,7 +69,7 @@ func TestAJoinOfExpiringKeysWarnsUnlessItIsInTimeOrder(t *testing.T) {
 		CREATE VIEW counts AS SELECT k, COUNT(*) AS n FROM a GROUP BY k;
 		INSERT INTO pairs SELECT x.k, y.n FROM counts x JOIN counts y ON x.k + 1 = y.k;`
 
-	for settings, want := range map[string]bool{"": false, oneDay: true, oneDay + ";SET 'weir.order' = 'time';": false} {
+	for settings, want := range map[string]bool{"": false, oneDay: true, oneDay + "SET 'weir.order' = 'time';": false} {
 		loaded, err := config.Parse("job.sql", []byte(settings+script), nil)
 		must(t, err)
 		if strings.Contains(fmt.Sprint(loaded.Warnings), "returns after its TTL") != want {

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/topology"
 )
@@ -73,6 +74,7 @@ func (in *testInstance) start(topic string, coordinates func(context.Context, *t
 	view := new(peersView)
 	node, err := Join(Options{
 		Settings: &s, Status: status.NewTracker(s.Logger), View: view, Catalog: in.catalog, Check: func(context.Context) error { return nil },
+		Host: worker.NewHost(worker.Env{Settings: &s, Catalog: in.catalog}),
 	})
 	if err != nil {
 		in.t.Fatal(err)
