@@ -4,11 +4,12 @@ package chaos
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os/exec"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -39,10 +40,12 @@ func (b *bed) resumed(l *ledger, attempt int64, began time.Time) time.Duration {
 // load feeds ballast: so many entries of 1 KB of state, and waits until they are in checkpoints.
 func (b *bed) load(entries int) {
 	b.t.Helper()
-	pad := strings.Repeat("x", 1000)
+	random, noise := rand.NewChaCha8([32]byte{}), make([]byte, 750)
 	for at := 0; at < entries; {
 		var batch []kafkatest.Record
 		for ; at < entries && len(batch) < 5000; at++ {
+			_, _ = random.Read(noise) // so that the files do not compress
+			pad := base64.StdEncoding.EncodeToString(noise)
 			id := fmt.Sprintf("entry-%d", at)
 			batch = append(batch, kafkatest.Record{Partition: int32(at % partitions), Key: []byte(id), Value: fmt.Appendf(nil, `{"id":%q,"pad":%q}`, id, pad)})
 		}
