@@ -42,7 +42,7 @@ demo: build ## a job that is killed again and again, and the proof that nothing 
 # Many tests wait for most of their time, so that two cores have room for more than two.
 AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors, and the linker would compete with their deadlines.
-LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./statestore ./checkpoint ./txsink
+LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
 # "make race" and "make integration" use the disk, except in tests/compat.
@@ -59,11 +59,13 @@ RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd
 # The packages in which goroutines share data, except those with slow tests.
 RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task/... ./admin ./internal/report/jobstatus ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
 	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call ./internal/report/observe \
-	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing
+	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing \
+	./internal/remote/store/kafkastore
 # Of the packages with slow tests, each part that has goroutines runs once: whole jobs, the background work of a store, and calls.
 RACE_JOBS := TestJobOnFake|TestClusterOnFake|TestUnalignedCheckpointsPassASlowOperator|TestAClusterAddsAPartitionWithEventTime
 RACE_JOBS := $(RACE_JOBS)|TestJoinsWithTablesContinueAtAnotherParallelism|TestEachPartitionIsDeliveredByOneInstance|TestSubtasksFollowTheService
 RACE_JOBS := $(RACE_JOBS)|TestReadsShowCommittedState|TestTheNextCoordinatorContinuesTheSchedule|TestEphemeralInstancesAreReplacedOneByOne
+RACE_JOBS := $(RACE_JOBS)|TestARollOntoEmptyDisksDownloadsWhileTheJobRuns|TestAStandbySavesTheDownloadAfterACrash
 RACE_STORES := TestHolesAreFilledBesideSnapshots|TestCheckpointsDoNotWaitForAFlush|TestDeltasAreMerged|TestABaseIsStoredBehindTheStream
 RACE_STORES := $(RACE_STORES)|TestMissesAreFetchedTogether|TestClosingEndsCompactions
 RACE_CALLS := TestCallOnTheWallClock|TestCallWithoutKey|TestCallTakesCheckpointsDuringAnOutage|TestCallIsolatesAPoisonRecord
