@@ -76,7 +76,7 @@ func TestRandomEditsWithCrashesGiveTheRowsOfAFreshJob(t *testing.T) {
 	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			timed := seed%4 == 3
-			job := newBank(t, uint64(seed))
+			job := newBank(t, seed)
 			emit := ""
 			if seed%3 == 2 {
 				emit = ", 'weir.emit' = 'on_checkpoint'"

@@ -178,7 +178,7 @@ func (v *view) apply(r *record.Record, topic *topicInfo) {
 	// Only an entry that counted is ever removed, and its removal stays in partition 0.
 	if e != nil || string(r.Value) == removedValue {
 		if counts, open := v.sent.Load(string(r.Key)); open {
-			counts.(*atomic.Bool).Store(true) //nolint:errcheck // the map has no other type
+			counts.(*atomic.Bool).Store(true)
 		}
 	}
 }

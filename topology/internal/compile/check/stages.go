@@ -23,17 +23,24 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}
+	handleExpiredRows(node)
+	if o.Table == "false" && node.Out.Table {
+		node.Unpacks, node.Out.Table, node.Out.Final = true, false, false
+	}
+}
+
+// handleExpiredRows tells whether the results of an operator become final, and lets its table drop them.
+func handleExpiredRows(node *dag.OperatorNode) {
+	compiled := &node.Compiled
 	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
 		node.Rows.State.Pairs = true
 		if state, ok := compiled.State.(forgetter); ok && state.Forgets() {
 			node.Rows.Build = stage.NewForgettingRows
 		}
 	}
+
 	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
 	if node.Out.Final && node.Rows != nil {
 		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, !continuesWithoutFinalRows(node)
-	}
-	if o.Table == "false" && node.Out.Table {
-		node.Unpacks, node.Out.Table, node.Out.Final = true, false, false
 	}
 }
