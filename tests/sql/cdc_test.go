@@ -106,12 +106,13 @@ func TestChangeEventsWithDatesAndDottedColumns(t *testing.T) {
 func TestAChangeEventWithoutItsKeyIsAnError(t *testing.T) {
 	const identity = "REPLICA IDENTITY FULL"
 	for event, want := range map[string]string{
-		`d null null`:              identity,
-		`d {"n":7} null`:           identity,
-		`d {"id":null,"n":7} null`: identity,
-		`d {"id":0,"n":7} null`:    identity,
-		`u null {"id":2,"n":7}`:    identity,
-		`c null {"id":null,"n":7}`: "no value in the column id",
+		`d null null`:                        identity,
+		`d {"n":7} null`:                     identity,
+		`d {"id":null,"n":7} null`:           identity,
+		`d {"id":0,"n":7} null`:              identity,
+		`u {"id":null,"n":7} {"id":2,"n":7}`: identity,
+		`u null {"id":2,"n":7}`:              identity,
+		`c null {"id":null,"n":7}`:           "no value in the column id",
 	} {
 		job, err := offline.Start(cdcCopy(t, idAndNumber, ""))
 		must(t, err)

@@ -56,7 +56,7 @@ func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) 
 		fields = s.envelopeFields()
 	}
 	if s.primaryKey != nil {
-		o.rekeyer = &rekeyer{keys: newRowKeys(s.primaryKey)}
+		o.rekeyer = &rekeyer{keys: newRowKeys(s.primaryKey), reject: reject}
 	}
 	if o.values, err = s.value.decoder(fields, wake); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package decode
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,11 +12,13 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/step"
 )
 
 // rekeyer gives the change events of a source with primary_key the keys of their rows.
 type rekeyer struct {
-	keys *rowKeys
+	keys   *rowKeys
+	reject step.Reject
 	// kept counts the records of the batch that have passed.
 	kept int
 	// deletes has a tombstone for each update in the batch that has changed a key.
@@ -44,6 +47,7 @@ func (o *Operator) Process(b *record.Batch) error {
 // the error of that conversion.
 //
 // An update deletes its old key even if its new row is refused, because no later event names that key.
+// An update from a null key goes to on_error, and still inserts its new row.
 func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []byte, unfit error) (keep bool, err error) {
 	event := o.envelope.Event()
 	if r.Value == nil {
@@ -70,6 +74,10 @@ func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []by
 		k.addDelete(o, b, *r, oldKey, deletion)
 	}
 	err = cmp.Or(unfit, err)
+	fromNull := newKey != nil && errors.Is(err, errNullOldKey)
+	if fromNull {
+		err = step.Fatal(k.reject(r, err))
+	}
 	if err != nil || oldKey == nil && newKey == nil {
 		return false, err
 	}
@@ -80,7 +88,7 @@ func (k *rekeyer) apply(o *Operator, b *record.Batch, r *record.Record, row []by
 	case newKey == nil:
 		k.setKey(o, b, r, oldKey, deletion)
 		o.dateDelete(r)
-	case oldKey != nil, event.Inserts(), k.keys.wasNull:
+	case oldKey != nil, event.Inserts(), fromNull:
 		k.setKey(o, b, r, newKey, rowkey.Insert)
 	default:
 		k.setKey(o, b, r, newKey, rowkey.Change)

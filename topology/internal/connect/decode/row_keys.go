@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
 )
 
+// errNullOldKey is the error of an event whose old row has null in its key. Debezium also writes null
+// for a column that the database has not logged.
+var errNullOldKey = fmt.Errorf("%w; if the row really had null there, let on_error take the event", rowkey.ErrNoOldKey)
+
 // rowKeys finds the primary keys in one change event at a time.
 type rowKeys struct {
 	columns rowkey.Columns
@@ -23,8 +27,6 @@ type rowKeys struct {
 	// covered is true if the Kafka key has all columns, and exact if it has nothing else. bare is
 	// true if it is the value of the only column, which may also be a coincidence.
 	covered, exact, bare bool
-	// wasNull is true for an update whose old row had null in its key, and so is not in the table.
-	wasNull bool
 	// values and text are scratch memory.
 	values [][]byte
 	text   []byte
@@ -42,7 +44,6 @@ func (k *rowKeys) begin(kafkaKey []byte) {
 	k.covered = !slices.ContainsFunc(k.inKey, func(value []byte) bool { return value == nil })
 	k.exact = k.covered && others == 0
 	k.bare = false
-	k.wasNull = false
 }
 
 // newKey returns the key of the new row.
@@ -69,16 +70,12 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 
 	// Debezium sends a delete before each tombstone, and for each change of the Kafka key.
 	tombstone := !e.Updates() && !e.Deletes()
-	logged := !slices.ContainsFunc(k.values, func(value []byte) bool { return value == nil })
+	listed := !slices.ContainsFunc(k.values, func(value []byte) bool { return value == nil })
 	switch i := k.complete(); {
 	case i >= 0 && (tombstone || k.bare):
 		return nil, 0, nil
-	case i >= 0 && logged && e.Updates():
-		k.wasNull = true
-		return nil, 0, nil
-	case i >= 0 && logged: // a delete also has null for the columns that were not logged
-		return nil, 0, fmt.Errorf("column %s: %w; if the row really had null there, skip the event with on_error",
-			k.columns[i], rowkey.ErrNoOldKey)
+	case i >= 0 && listed:
+		return nil, 0, fmt.Errorf("column %s: %w", k.columns[i], errNullOldKey)
 	case i >= 0:
 		return nil, 0, fmt.Errorf("column %s: %w", k.columns[i], rowkey.ErrNoOldKey)
 	}
