@@ -99,7 +99,6 @@ func (a *attempt) deploy(ctx context.Context) error {
 	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name
-		d.Rewound = a.Base.Savepoint.Replayed != 0
 	}
 	if len(a.team.Workers) > 1 {
 		if err := a.catalog.Announce(ctx, a.Run); err != nil {

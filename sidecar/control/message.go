@@ -83,8 +83,6 @@ type Deploy struct {
 	// of it is committed since.
 	Savepoint string `json:"savepoint,omitempty"`
 	Restoring bool   `json:"restoring,omitempty"`
-	// Rewound is true if the job had committed results after that savepoint.
-	Rewound bool `json:"rewound,omitempty"`
 	// InFlight is what was on its way between subtasks at that checkpoint.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// Cursors has an entry for each partition of each sink that delivers.

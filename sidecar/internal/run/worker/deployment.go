@@ -110,7 +110,7 @@ func (dep *Deployment) makePlan() (err error) {
 	dep.plan.SetSecondForms(d.SecondForms)
 	dep.plan.SetKafkaKeys(d.KafkaKeys)
 	dep.plan.KeepSourceNames(d.Positions)
-	dep.plan.OutputsAhead = d.Rewound || !dep.env.Settings.ExactlyOnce()
+	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
 	}

@@ -29,7 +29,7 @@ type Plan struct {
 	// Backfill is nil unless SetBackfill has set it.
 	Backfill *backfill.Work
 	// OutputsAhead is true if the outputs may have newer rows than the state: without transactions, or
-	// after a rollback. The job sets it before it builds the steps.
+	// after the restore of a savepoint. The job sets it before it builds the steps.
 	OutputsAhead bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
