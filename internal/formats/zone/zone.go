@@ -24,7 +24,7 @@ var zoneRules string
 // loaded caches the zones that exist, by name. An expression may take the name from each record.
 var loaded sync.Map
 
-// Load returns the embedded rules of a time zone.
+// Load returns the embedded rules of a time zone, or those of an offset such as GMT+08:00.
 func Load(name string) (*time.Location, error) {
 	if zone, ok := loaded.Load(name); ok {
 		return zone.(*time.Location), nil
@@ -46,9 +46,17 @@ func read(name string) (*time.Location, error) {
 	}
 	rules, err := fs.ReadFile(archive, name)
 	if err != nil {
+		if zone := fixed(name); zone != nil {
+			return zone, nil
+		}
+
 		var names []string
 		for _, f := range archive.File {
-			names = append(names, f.Name)
+			// A similar abbreviation or offset, such as EST for PST, is another zone.
+			isPlace := strings.Contains(f.Name, "/") && !strings.HasPrefix(f.Name, "Etc/")
+			if isPlace || strings.EqualFold(f.Name, name) {
+				names = append(names, f.Name)
+			}
 		}
 		return nil, fmt.Errorf("%q is not a time zone%s, expected an IANA name such as Europe/Berlin or UTC", name, nearest.Hint(name, names))
 	}
