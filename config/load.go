@@ -110,6 +110,9 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 		c.Kafka.TLS = TLS{} // what is given beside it counts for nothing, as with Kafka's own clients
 	}
 	c.Cluster.resolve(l, c.Job, c.State.Dir)
+	if d.script != nil {
+		d.script.pipeline.NameTopics(c.Job)
+	}
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets
 	c.Spec.NoRules, c.Spec.PruneState = !c.Optimizer.Rules, c.Optimizer.PruneState

@@ -66,6 +66,7 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 		return nil, invalid(whole.faults)
 	}
 	whole.verbs = verbs
+	whole.nameTrial()
 	deployed, _ := whole.config(nil) // the errors are in whole.faults
 	l := &Local{doc: newDocument(file), registry: deployed.SchemaRegistry, registryFaults: registryFaults(whole.faults)}
 	l.doc.root, l.doc.local, l.doc.verbs, l.doc.script = whole.root, true, verbs, whole.script

@@ -77,6 +77,14 @@ func (d *document) lowerScript(name string, text syntax.Source, file *yaml.Node)
 	return s.pipeline.Root
 }
 
+// nameTrial gives a name to the trial run of a script that gets its real name from --job.
+func (d *document) nameTrial() {
+	if d.script != nil && keyIndex(d.root, "job") < 0 {
+		d.root.Content = append(d.root.Content,
+			&yaml.Node{Kind: yaml.ScalarNode, Value: "job"}, &yaml.Node{Kind: yaml.ScalarNode, Value: "trial"})
+	}
+}
+
 // keyIndex returns the index of a key in the content of a mapping, or -1.
 func keyIndex(mapping *yaml.Node, name string) int {
 	for i := 0; i < len(mapping.Content); i += 2 {
@@ -147,7 +155,7 @@ func (d *document) inScript(f Fault) Fault {
 	at, found := d.script.pipeline.Locate(f.Key)
 	if !found {
 		if f.Key == "job" {
-			f.Message += "; a script sets it with SET 'pipeline.name' = 'NAME'"
+			f.Message += "; give --job, or SET 'pipeline.name' = 'NAME' in the script"
 		}
 		return f
 	}

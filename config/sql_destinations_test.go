@@ -43,7 +43,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		{"'parquet'", "'orc'", "use 'parquet' or 'json'"},
 		{"rolling-policy.file-size", "partition-commit.delay", "committing partitions"},
 		{"-n FROM t", "n FROM lake", "reading the connector filesystem"},
-		{"pipeline.name", "weir.instance", "name it with 'topic'"},
+		{"pipeline.name", "weir.instance", "give --job"},
 	} {
 		_, err := Parse("job.sql", []byte(strings.Replace(destinationsScript, c[0], c[1], 1)), nil)
 		if got := fmt.Sprint(err); !strings.Contains(got, c[2]) || strings.Contains(got, "HUSH") {

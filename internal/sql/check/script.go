@@ -33,8 +33,9 @@ type checker struct {
 	script Script
 	inputs discovery
 	// visible has the tables and views, and then the entries of the enclosing WITH clauses.
-	visible   []binding
-	relations int
+	visible    []binding
+	viewInputs viewInputs
+	relations  int
 	// final is true if the caller sorts the rows of a SELECT statement.
 	final bool
 	// runsOnce is true with final and without EXPLAIN, where no state outlives the query.
@@ -67,19 +68,17 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	}
 	c.checked, c.joinHints, c.runsOnce = checkedInputs{}, map[syntax.Pos]bool{}, final
 	c.forms = streamForms{views: map[*Relation]*declaredView{}, expanded: map[*syntax.Window]bool{}}
-	var settings []syntax.Option
+	c.viewInputs = newViewInputs()
 	undeclared := slices.Clone(c.inputs.Files)
 	for _, s := range statements {
 		switch s := s.(type) {
-		case *syntax.Option:
-			settings = append(settings, *s)
 		case *syntax.Explain:
 			c.runsOnce = false
 		case *syntax.CreateTable:
 			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return name == c.inputs.fileOf(s.Name) })
 		}
 	}
-	c.script.Session = connector.ParseSession(settings, report)
+	c.script.Session = connector.ParseSession(connector.Settings(statements, report), report)
 	c.zone = sessionZone(c.script.Session.Zone)
 	for _, name := range undeclared {
 		c.statement(&syntax.CreateTable{Name: syntax.Name{Text: name}})
@@ -103,14 +102,16 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 }
 
 func (c *checker) statement(statement syntax.Statement) {
+	c.viewInputs.current = nil
 	switch s := statement.(type) {
 	case *syntax.CreateTable:
-		if c.isNew(s.Name, s.IfNotExists) {
-			c.declare(s.Name, c.table(s))
-		}
+		createTable(c, s)
+	case *syntax.Drop:
+		dropName(c, s)
 	case *syntax.View:
 		if c.isNew(s.Name, s.IfNotExists) {
 			declareView(c, s)
+			c.viewInputs.of[c.visible[len(c.visible)-1].relation] = c.viewInputs.current
 		}
 	case *syntax.Insert:
 		c.addInsert(s)
@@ -149,7 +150,7 @@ func (c *checker) lookup(name syntax.Name) *Relation {
 		return c.inputs.topic(name, names, c.table)
 	}
 	if i := c.find("table", name, names); i >= 0 {
-		return byName[names[i]]
+		return c.viewInputs.use(name, byName[names[i]], c.Report)
 	}
 	return nil
 }

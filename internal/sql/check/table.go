@@ -29,7 +29,8 @@ type Table struct {
 	// KeyType is the ROW type to which the source converts the JSON keys of a table, or empty.
 	KeyType string
 
-	columns []syntax.ColumnDef
+	definition *syntax.CreateTable
+	columns    []syntax.ColumnDef
 	// key has the indexes of the columns in the key of a record.
 	key []int
 }
@@ -73,7 +74,7 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	earlier := len(c.Errors)
 	t := &Table{
 		Table: connector.Parse(def, c.Report), Name: def.Name.Text, Pos: def.Name.Pos,
-		File: c.inputs.inputOf(def), columns: def.Columns,
+		File: c.inputs.inputOf(def), definition: def, columns: def.Columns,
 	}
 	if len(c.Errors) == earlier {
 		c.inputs.infer(t, def)

@@ -98,13 +98,17 @@ func (o *options) require(key string, values ...string) string {
 	return o.choose(key, values...)
 }
 
-// ignore takes the given keys with a warning. A key with a final dot is a prefix.
+// isListed reports whether key is in a list, in which an entry with a final dot is a prefix.
+func isListed(list []string, key string) bool {
+	return slices.ContainsFunc(list, func(entry string) bool {
+		return key == entry || strings.HasSuffix(entry, ".") && strings.HasPrefix(key, entry)
+	})
+}
+
+// ignore takes the listed keys. It warns of each key once in a script.
 func (o *options) ignore(keys []string) {
-	for _, k := range keys {
-		matches := func(key string) bool { return key == k || strings.HasSuffix(k, ".") && strings.HasPrefix(key, k) }
-		for _, option := range o.takeFunc(matches) {
-			o.report.Warnf(option.Pos, "'%s' is ignored", option.Key)
-		}
+	for _, option := range o.takeFunc(func(key string) bool { return isListed(keys, key) }) {
+		o.report.WarnOnce(option.Pos, "'"+option.Key+"' is ignored")
 	}
 }
 

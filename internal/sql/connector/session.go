@@ -34,6 +34,11 @@ func Expires(ttl string) bool { return ttl != "" && ttl != Forever }
 var sessionTuning = []string{
 	"table.exec.mini-batch.", "table.optimizer.", "table.dml-sync", "sql-client.", "state.", "execution.checkpointing.",
 	"restart-strategy", "restart-strategy.", "taskmanager.", "jobmanager.", "pipeline.",
+	"execution.attached", "execution.target", "execution.result-mode", "execution.buffer-timeout",
+	"execution.buffer-timeout.", "execution.shutdown-on-attached-exit", "table.display.", "table.generated-code.",
+	"table.dynamic-table-options.enabled", "table.exec.resource.", "table.exec.async-lookup.", "table.exec.async-state.",
+	"table.exec.sink.upsert-materialize", "table.exec.sink.keyed-shuffle", "table.exec.source.cdc-events-duplicate",
+	"table.exec.uid.", "table.exec.rank.", "classloader.", "heartbeat.", "metrics.", "rest.", "yarn.", "kubernetes.",
 }
 
 // ParseSession reads the SET statements of a script.
@@ -48,7 +53,9 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 		}
 	}
 	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
-	o.choose("execution.runtime-mode", "streaming")
+	o.choose("execution.runtime-mode", "streaming", "automatic")
+	o.choose("execution.type", "streaming")
+	o.choose("table.sql-dialect", "default")
 	if name, ok := o.take("pipeline.name"); ok {
 		s.Job = append(s.Job, setting(name, "job"))
 	}

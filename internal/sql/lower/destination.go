@@ -39,7 +39,7 @@ func (l *lowering) destination(sink section, out *check.Output) {
 	if job := l.root.index("job"); job >= 0 {
 		sink.setDefault("topic", l.Root.Content[job+1].Value+"-"+itemName(t.Name))
 	} else if sink.index("topic") < 0 {
-		l.report.Errorf(t.Pos, "the rows pass through a topic; name it with 'topic', or SET 'pipeline.name'")
+		l.unnamed = append(l.unnamed, sink.put("topic", scalar(itemName(t.Name))).value)
 	}
 	switch {
 	case !first:
@@ -55,6 +55,15 @@ func (l *lowering) destination(sink section, out *check.Output) {
 	if first && t.Destination.Connector == connector.JDBC {
 		declareColumns(sink.sub("postgres"), t)
 	}
+}
+
+// NameTopics completes the default topics of a script that leaves the name of its job to a flag, to
+// the environment or to a pipeline file. Only the first call has an effect.
+func (d *Document) NameTopics(job string) {
+	for _, topic := range d.unnamed {
+		topic.Value = job + "-" + topic.Value
+	}
+	d.unnamed = nil
 }
 
 func fileColumns(files section, t *check.Table) {

@@ -21,6 +21,8 @@ type Document struct {
 
 	positions map[string]syntax.Pos
 	report    *syntax.Report
+	// unnamed has the topics that wait for NameTopics.
+	unnamed []*yaml.Node
 }
 
 // Locate returns the place in the script of a key such as operators.totals-group.key, and reports

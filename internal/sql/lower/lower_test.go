@@ -81,6 +81,10 @@ func FuzzJob(f *testing.F) {
 			f.Add(script)
 		}
 	}
+	for _, text := range statementSpellings {
+		script, _ := bothScripts(text)
+		f.Add(script)
+	}
 	f.Fuzz(func(t *testing.T, script string) {
 		if lowered(t, script) == "" {
 			t.Error("there is neither a pipeline nor an error")

@@ -13,12 +13,10 @@ func Settings(text syntax.Source) *yaml.Node {
 	d := newDocument(new(syntax.Report))
 	root := section{doc: &d, value: d.Root}
 	statements, _ := syntax.Parse(text)
+	root.apply(connector.ParseSession(connector.Settings(statements, d.report), d.report).Job)
 	for _, statement := range statements {
-		switch s := statement.(type) {
-		case *syntax.Option:
-			root.apply(connector.ParseSession([]syntax.Option{*s}, d.report).Job)
-		case *syntax.CreateTable:
-			root.apply(connector.Parse(s, d.report).Job)
+		if table, ok := statement.(*syntax.CreateTable); ok {
+			root.apply(connector.Parse(table, d.report).Job)
 		}
 	}
 	return d.Root

@@ -14,7 +14,8 @@ type Name struct {
 	Quoted bool
 }
 
-// Statement is a *CreateTable, a *View, an *Insert, a *Select, an *Option for SET, or an *Explain.
+// Statement is a *CreateTable, a *View, a *Drop, an *Insert, a *Select, an *Option for SET, or
+// an *Explain.
 type Statement interface{ statement() }
 
 func (*CreateTable) statement() {}
@@ -36,6 +37,10 @@ type CreateTable struct {
 	Options    []Option
 	// PartitionedBy is nil without that clause.
 	PartitionedBy []Name
+	Distributed   bool
+	// Like and Query are nil without LIKE and AS.
+	Like  *Like
+	Query *Select
 }
 
 // ColumnDef declares a column. It has either Type or Computed.

@@ -90,6 +90,9 @@ func (l *lexer) step() *Error {
 		return l.quoted(stringToken)
 	case r == '"', r == '`':
 		return l.quoted(quotedToken)
+	case l.bareSetting(rest) != "":
+		text := l.bareSetting(rest)
+		return l.emit(token{kind: stringToken, text: text}, len(text))
 	case startsWord(r):
 		word := rest[:len(rest)-len(strings.TrimLeftFunc(rest, continuesWord))]
 		return l.emit(token{kind: wordToken, text: word, key: strings.ToUpper(word)}, len(word))

@@ -35,6 +35,7 @@ type parser struct {
 	at           int
 	depth, limit int
 	err          *Error
+	namespace    namespace
 }
 
 func newParser(text Source, limit int) *parser {
@@ -42,7 +43,7 @@ func newParser(text Source, limit int) *parser {
 		return &parser{tokens: []token{{}}, err: Errorf(0, "the SQL text is larger than 1MiB; split it into several jobs")}
 	}
 	tokens, err := lex(string(text))
-	return &parser{tokens: tokens, limit: limit, err: err}
+	return &parser{tokens: tokens, limit: limit, err: err, namespace: newNamespace()}
 }
 
 // Parse returns the statements of a script, or its first error. A statement set becomes its inserts.

@@ -2,8 +2,9 @@ package syntax
 
 import "slices"
 
-// maxReported limits the errors of a Report, and also its warnings.
-const maxReported = 20
+// maxReported limits the errors of a Report. maxWarnings is higher, so that the notes on ignored
+// options leave room for the warnings about queries.
+const maxReported, maxWarnings = 20, 200
 
 // Report collects the errors and the warnings about a script, each once.
 type Report struct {
@@ -12,24 +13,31 @@ type Report struct {
 
 // Errorf adds an error.
 func (r *Report) Errorf(at Pos, format string, args ...any) {
-	r.Errors = add(r.Errors, Errorf(at, format, args...))
+	r.Errors = add(r.Errors, maxReported, Errorf(at, format, args...))
 }
 
 // Warnf adds a warning.
 func (r *Report) Warnf(at Pos, format string, args ...any) {
-	r.Warnings = add(r.Warnings, Errorf(at, format, args...))
+	r.Warnings = add(r.Warnings, maxWarnings, Errorf(at, format, args...))
+}
+
+// WarnOnce adds a warning, unless the report has it for another position.
+func (r *Report) WarnOnce(at Pos, message string) {
+	if !slices.ContainsFunc(r.Warnings, func(w Error) bool { return w.Message == message }) {
+		r.Warnf(at, "%s", message)
+	}
 }
 
 // Unsupported adds the error for a construct that Weir cannot run.
 func (r *Report) Unsupported(at Pos, what, instead string) {
-	r.Errors = add(r.Errors, unsupported(at, what, instead))
+	r.Errors = add(r.Errors, maxReported, unsupported(at, what, instead))
 }
 
 // Full reports whether further errors are left out.
 func (r *Report) Full() bool { return len(r.Errors) == maxReported }
 
-func add(list []Error, e *Error) []Error {
-	if len(list) == maxReported || slices.Contains(list, *e) {
+func add(list []Error, limit int, e *Error) []Error {
+	if len(list) == limit || slices.Contains(list, *e) {
 		return list
 	}
 	return append(list, *e)

@@ -2,6 +2,14 @@ package syntax
 
 import "github.com/weirstream/weir/internal/report/nearest"
 
+// Drop is DROP TABLE or DROP VIEW.
+type Drop struct {
+	Name           Name
+	View, IfExists bool
+}
+
+func (*Drop) statement() {}
+
 func (p *parser) statement() []Statement {
 	p.refuse(unsupportedStatements)
 	switch at := p.pos(); {
@@ -9,6 +17,22 @@ func (p *parser) statement() []Statement {
 		return []Statement{p.createTable()}
 	case p.accept("CREATE VIEW", "CREATE TEMPORARY VIEW", "CREATE MATERIALIZED VIEW"):
 		return []Statement{p.createView()}
+	case p.accept("CREATE DATABASE IF NOT EXISTS", "CREATE DATABASE"):
+		p.database()
+		p.comment()
+		return nil
+	case p.accept("USE CATALOG"):
+		p.useCatalog()
+		return nil
+	case p.accept("USE"):
+		p.namespace.current = p.database()
+		return nil
+	case p.accept("ADD JAR"): // connectors are built in, and CREATE FUNCTION has its own error
+		p.text()
+		return nil
+	case p.is("DROP"):
+		c := p.command()
+		return []Statement{&Drop{Name: c.Name, View: c.Action == DropView, IfExists: c.IfExists}}
 	case p.accept("CREATE"):
 		p.expected("TABLE or VIEW")
 	case p.accept("SET"):
@@ -57,17 +81,6 @@ func (p *parser) insert() *Insert {
 	return s
 }
 
-func (p *parser) tableName() Name {
-	name := p.name()
-	if p.is(".") {
-		p.unsupported("a catalog or a database", "name the table alone")
-	}
-	if p.is("-") {
-		p.fail(name.Pos, "a name with a dash needs backquotes")
-	}
-	return name
-}
-
 func (p *parser) createView() *View {
 	v := &View{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName(), Columns: p.names()}
 	p.comment()
@@ -102,19 +115,25 @@ func (p *parser) createTable() *CreateTable {
 		}
 	}
 	p.comment()
+	p.distribution(t)
 	if p.accept("PARTITIONED BY") {
 		if !p.is("(") {
 			p.expected("(")
 		}
 		t.PartitionedBy = p.names()
 	}
-	p.refuse(unsupportedInTable)
+	p.distribution(t)
 	if p.accept("WITH (") && !p.accept(")") {
 		if t.Options = commaList(p, p.option); !p.accept(")") {
 			p.fail(p.pos(), "expected a comma or ) after the value")
 		}
 	}
-	p.refuse(unsupportedInTable)
+
+	if p.accept("LIKE") {
+		t.Like = p.like()
+	} else if p.accept("AS") {
+		t.Query = p.query()
+	}
 	return t
 }
 

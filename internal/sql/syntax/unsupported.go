@@ -26,18 +26,13 @@ const (
 var (
 	unsupportedStatements = []construct{
 		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
-		{"ALTER|CREATE OR REPLACE", "", "edit the CREATE statement, or in the shell use DROP and CREATE"},
-		{"DROP|RESET", "DROP or RESET in a script", "remove it, because a script starts without tables and settings"},
+		{"ALTER|CREATE OR REPLACE", "", "edit the CREATE statement, or use DROP and CREATE"},
+		{"RESET", "RESET in a script", "remove it, because each SET applies to the whole script"},
 		{"SHOW|DESCRIBE|DESC", "SHOW or DESCRIBE in a script", "type or pipe it into the shell, which weir sql starts without a query"},
 		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
-		{"USE|CREATE CATALOG|CREATE DATABASE", "", "declare each topic with CREATE TABLE"},
-		{"CREATE FUNCTION|CREATE TEMPORARY FUNCTION|CREATE TEMPORARY SYSTEM FUNCTION|ADD JAR|LOAD MODULE|CALL", "", useProcess},
+		{"CREATE CATALOG", "", "remove it, and declare each topic with CREATE TABLE"},
+		{"CREATE FUNCTION|CREATE TEMPORARY FUNCTION|CREATE TEMPORARY SYSTEM FUNCTION|LOAD MODULE|USE MODULES|CALL", "", useProcess},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},
-	}
-	unsupportedInTable = []construct{
-		{"AS", "CREATE TABLE AS", "use CREATE TABLE with columns, and INSERT INTO"},
-		{"LIKE", "CREATE TABLE LIKE", "repeat the columns and options"},
-		{"DISTRIBUTED", "", "the key decides the partition, so set 'key.fields'"},
 	}
 	unsupportedInputs = []construct{
 		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},

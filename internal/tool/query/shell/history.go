@@ -90,9 +90,16 @@ var (
 // text that does not parse, such as a mistyped option or a pasted password.
 func mayHoldSecret(line syntax.Source) bool {
 	command, bad := syntax.ParseCommand(line)
+	var statements []syntax.Statement
 	if command == nil {
-		_, bad = syntax.Parse(line)
+		statements, bad = syntax.Parse(line)
 	}
+	for _, s := range statements { // SET needs no quotes
+		if set, ok := s.(*syntax.Option); ok && !slices.Contains(plainOptions, set.Key) {
+			return true
+		}
+	}
+
 	return bad != nil || credentials.MatchString(string(line)) ||
 		slices.ContainsFunc(optionKey.FindAllStringSubmatch(string(line), -1), func(match []string) bool {
 			return !slices.Contains(plainOptions, match[1])

@@ -47,6 +47,7 @@ func TestTheHistoryHasNoSecrets(t *testing.T) {
 	h := history{filepath.Join(t.TempDir(), "history"), func(text string) { t.Error(text) }}
 	for _, text := range []syntax.Source{
 		"CREATE TABLE t WITH ('topic' = 't', 'password'\n= /**/ 'hush');", "SET 'weir.kafka.sasl.password'='hush';", "hush;",
+		"SET weir.kafka.sasl.password=hush;",
 		"SET 'password' 'hush';", "SELECT /*+ OPTIONS('token' = 'hush') */ 1;", "SELECT 'postgres://u:hush@db';",
 		"CREATE TABLE t -- hush\n WITH ('topic' = 't');", "SET 'table.local-time-zone' = 'UTC';",
 	} {

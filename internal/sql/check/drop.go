@@ -1,0 +1,66 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// viewInputs tracks what each view reads. Flink resolves the names in a view at each use, and Weir
+// does so once. A view therefore cannot be used after one of its inputs was dropped.
+type viewInputs struct {
+	// current has the relations that the current statement has named.
+	current []*Relation
+	of      map[*Relation][]*Relation
+	// dropped has the name of a dropped table or view, for itself and for each view that reads it.
+	dropped map[*Relation]string
+}
+
+func newViewInputs() viewInputs {
+	return viewInputs{of: map[*Relation][]*Relation{}, dropped: map[*Relation]string{}}
+}
+
+// use notes that a statement names r. It returns r, or nil after an error.
+func (v *viewInputs) use(name syntax.Name, r *Relation, report *syntax.Report) *Relation {
+	if input := v.dropped[r]; input != "" && r != nil {
+		report.Errorf(name.Pos, "%s reads %s, which was dropped; drop the view too, and create it again", name.Text, input)
+		return nil
+	}
+
+	v.current = append(v.current, r)
+	return r
+}
+
+// dropName checks DROP. Earlier INSERT statements stay in the job.
+func dropName(c *checker, s *syntax.Drop) {
+	var names []string
+	for _, b := range c.visible {
+		names = append(names, b.name)
+	}
+	if s.IfExists && !slices.Contains(names, s.Name.Text) {
+		return
+	}
+	i := c.find("table", s.Name, names)
+	if i < 0 {
+		return
+	}
+
+	switch r := c.visible[i].relation; {
+	case r == nil:
+	case s.View && r.Table != nil:
+		c.Errorf(s.Name.Pos, "%s is a table; write DROP TABLE", names[i])
+	case !s.View && r.Table == nil:
+		c.Errorf(s.Name.Pos, "%s is a view; write DROP VIEW", names[i])
+	default:
+		c.viewInputs.dropped[r] = names[i]
+	}
+	c.visible = slices.Delete(c.visible, i, i+1)
+
+	for _, b := range c.visible { // a view comes after its inputs
+		for _, input := range c.viewInputs.of[b.relation] {
+			if name := c.viewInputs.dropped[input]; name != "" {
+				c.viewInputs.dropped[b.relation] = name
+			}
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package syntax
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	bareKey = regexp.MustCompile(`^[A-Za-z][\w.-]*`)
+	// A bare value ends with its statement, with its line, or before a comment.
+	afterBareValue = regexp.MustCompile(`[;\n]|\s(--|/\*)`)
+)
+
+// bareSetting returns the key or the value of SET key=value with which rest begins, or "". Both
+// become strings, so no message shows the value.
+func (l *lexer) bareSetting(rest string) string {
+	switch n := len(l.tokens); {
+	case l.beginsSet(n - 1):
+		return bareKey.FindString(rest)
+	case !l.beginsSet(n-3) || l.tokens[n-1].key != "=":
+		return ""
+	}
+
+	if end := afterBareValue.FindStringIndex(rest); end != nil {
+		rest = rest[:end[0]]
+	}
+	return strings.TrimSpace(rest)
+}
+
+// beginsSet reports whether the token with index i is the first of a SET statement.
+func (l *lexer) beginsSet(i int) bool {
+	return i >= 0 && l.tokens[i].key == "SET" && (i == 0 || l.tokens[i-1].key == ";")
+}
