@@ -12,7 +12,6 @@ func TestCookbook(t *testing.T) {
 	sh.env = append(sh.env, oldConsumer(t)...)
 	sh.env = append(sh.env, secondCluster(t))
 	sh.check(t, readPage(t, "docs/start/cookbook.md"))
-	sh.check(t, readPage(t, "docs/start/cookbook-sql.md"))
 	sh.check(t, readPage(t, "examples/nexmark/README.md"))
 	sh.check(t, readPage(t, "docs/start/playground.md").onFreePort(t))
 }

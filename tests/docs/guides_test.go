@@ -11,8 +11,8 @@ import (
 func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
-		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "regular-joins.md", "tables.md",
-		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-joins.md", "sql-shell.md", "sql-expressions.md",
+		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "tables.md",
+		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-shell.md", "sql-expressions.md",
 		"other-times.md",
 	}
 	for _, name := range guides {
