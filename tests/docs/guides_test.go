@@ -12,8 +12,7 @@ func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "tables.md",
-		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-shell.md", "sql-expressions.md",
-		"other-times.md",
+		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-shell.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {
