@@ -29,7 +29,7 @@ type lostLedgerMarker struct {
 
 // testLostLedgerMarkers runs one job for each case. All of them share one outage of a node.
 func testLostLedgerMarkers(t *testing.T, c *kafkatest.Cluster) {
-	const node = 3
+	node := spareNode(t, c)
 	cases := []*lostLedgerMarker{
 		{name: "KilledBeforeTheRepair", outputToo: true, then: (*leaderless).nextIdentity},
 		{name: "KilledAfterInitProducerId", then: (*leaderless).nextIdentity},
@@ -41,10 +41,8 @@ func testLostLedgerMarkers(t *testing.T, c *kafkatest.Cluster) {
 	}
 	for _, k := range cases {
 		l := &leaderless{t: t, c: c, node: node, ledger: topicOn(c, node, true), out: topicOn(c, node, k.outputToo)}
-		l.open()
-		if !l.chooseJob() {
-			t.Fatalf("node %d coordinates all transactions", node)
-		}
+		l.open(l.out, l.ledger)
+		l.chooseJob()
 		l.start()
 		k.job = l
 	}

@@ -31,14 +31,32 @@ type leaderless struct {
 }
 
 func newLeaderless(t *testing.T, c *kafkatest.Cluster) *leaderless {
-	l := &leaderless{t: t, c: c, ledger: c.CreateTopic("ledger", 1)}
-	for l.out == "" || !l.chooseJob() { // after some restarts one node may coordinate everything
-		l.out = c.CreateTopic("out", 1, "replication=1")
-		l.node = c.Leader(l.out, 0)
-		l.open()
-	}
+	node := spareNode(t, c)
+	l := &leaderless{t: t, c: c, node: node, ledger: c.CreateTopic("ledger", 1), out: topicOn(c, node, true)}
+	l.open(l.out, l.ledger)
+	l.chooseJob()
 	l.start()
 	return l
+}
+
+// spareNode returns a node that a job can lose without losing a transaction coordinator.
+//
+// Not every node qualifies. The two transactional ids of a job hash to adjacent partitions of
+// __transaction_state, and Kafka's random placement may give one node every second partition.
+// But one job has at most two coordinators, so it leaves one of three nodes free.
+func spareNode(t *testing.T, c *kafkatest.Cluster) int {
+	t.Helper()
+	probe := &leaderless{t: t, c: c, job: "probe"}
+	probe.open()
+
+	for node := 1; node <= c.Nodes(); node++ {
+		if !probe.coordinatedBy(node) {
+			return node
+		}
+	}
+
+	t.Fatalf("each of %d nodes coordinates one of two ids", c.Nodes())
+	return 0
 }
 
 // start runs the writer, and recovers the job for the first time.
@@ -65,24 +83,30 @@ func (l *leaderless) start() {
 func (l *leaderless) outputs() []Output { return []Output{{Topic: l.out, Partitions: 1}} }
 
 // open connects, which a node that has not heard of the new topics yet refuses.
-func (l *leaderless) open() {
+func (l *leaderless) open(topics ...string) {
 	l.t.Helper()
 	l.c.Until("the topics on every node", func(ctx context.Context) (err error) {
-		l.cluster, err = kafka.Open(ctx, kafka.Options{Brokers: l.c.Brokers()}, l.out, l.ledger)
+		l.cluster, err = kafka.Open(ctx, kafka.Options{Brokers: l.c.Brokers()}, topics...)
 		return err
 	})
 	l.t.Cleanup(l.cluster.Close)
 }
 
 // chooseJob finds a name whose ids are coordinated elsewhere: the coordinator must live for the marker to be skipped.
-func (l *leaderless) chooseJob() bool {
+func (l *leaderless) chooseJob() {
+	l.t.Helper()
 	for i := range 30 {
 		l.job = fmt.Sprintf("%s-job%d", l.out, i)
-		if l.coordinator(0) != l.c.Addr(l.node) && l.coordinator(1) != l.c.Addr(l.node) {
-			return true
+		if !l.coordinatedBy(l.node) {
+			return
 		}
 	}
-	return false
+
+	l.t.Fatalf("node %d coordinates a transaction of every job", l.node)
+}
+
+func (l *leaderless) coordinatedBy(node int) bool {
+	return l.coordinator(0) == l.c.Addr(node) || l.coordinator(1) == l.c.Addr(node)
 }
 
 // coordinator is the address of that of a slot.
