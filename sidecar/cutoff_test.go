@@ -330,7 +330,7 @@ func TestALaterStartNamesTheOperatorsWithoutWindowsOnce(t *testing.T) {
 func TestEveryInstanceSkipsACutWindowUnderANewCoordinator(t *testing.T) {
 	t.Parallel()
 	b := newSalesBench(t)
-	g := newEnsemble(t, b.e, 3, 3)
+	g := newEnsemble(t, b.e, 3, 3).steady()
 	b.skip(100)
 	b.use("latest", "w", `w: {from: s, key: at % 20, window: {size: 100s}, aggregate: {n: count()}}`)
 	for _, m := range g.members {
@@ -342,6 +342,7 @@ func TestEveryInstanceSkipsACutWindowUnderANewCoordinator(t *testing.T) {
 	first.ready()
 	first.stop()
 	first.start()
+	first.ready() // the other two could finish the test before it has rejoined
 
 	for second := 101; second <= 120; second++ {
 		b.sell(second)
