@@ -389,15 +389,17 @@ func TestIdlenessOutlastsTheCoordinator(t *testing.T) {
 	d.awaitValues("1")
 	d.role(admin.RoleCoordinator).stop()
 
+	// A partition that began a new idle period would be caught up long before it is idle.
 	next := d.awaitRevision(d.settings.Graph, 2)
-	d.e.Until("an idle partition", func(context.Context) error {
+	d.e.Until("a partition that is caught up", func(context.Context) error {
 		clocks := next.job.Own().Clocks
-		if len(clocks) == 0 || len(clocks[0].Partitions) == 0 || !clocks[0].Partitions[0].Idle {
-			return errors.New("none is idle")
+		if len(clocks) == 0 || len(clocks[0].Partitions) == 0 || !clocks[0].Partitions[0].CaughtUp {
+			return errors.New("none is caught up")
+		}
+
+		if p := clocks[0].Partitions[0]; !p.Idle {
+			t.Errorf("partition %d is no longer idle after the move", p.Partition)
 		}
 		return nil
 	})
-	if took := time.Since(next.place(next.job.Status()).Since); took >= idle {
-		t.Errorf("a partition was idle only %v after the move", took)
-	}
 }
