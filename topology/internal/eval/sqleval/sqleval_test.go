@@ -152,7 +152,7 @@ func TestAllFunctionsKeepTheirTypes(t *testing.T) {
 	}
 }
 
-const referenceHead = "<!-- Generated from internal/sql/function/table.go: go test ./topology/internal/eval/sqleval -run TestReference -update -->\n\n" +
+const referenceHead = "<!-- Generated from internal/sql/function: go test ./topology/internal/eval/sqleval -run TestReference -update -->\n\n" +
 	"# SQL functions\n\n[SQL](../build/sql.md) has these operators and functions. A null argument gives null, unless the table says otherwise.\n" +
 	"`[int]` is optional, and `any...` may be repeated. `||` is `CONCAT`, `MOD` is `%`, and `IFNULL` is `COALESCE`. `SUBSTR`, `CEILING` and\n" +
 	"`CHARACTER_LENGTH` are further names.\n"

@@ -1,0 +1,30 @@
+package function
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+func generated() Group {
+	return Group{"Functions that EXPLAIN prints", "", append([]Function{{
+		Name: "ROW", Params: "[value...]", result: gives(types.Row),
+		Doc:     "In a pipeline file, a key, which is a JSON array",
+		Example: "ROW('a', NULL)", Gives: `["a",null]`,
+	}, {
+		Name: "KEY_OBJECT", Params: "string, value...", result: gives(types.String),
+		Doc: "The JSON key of a sink, from names and values", Example: "KEY_OBJECT('id', 7)", Gives: `{"id":7}`,
+	}, {
+		Name: "JSON_TIME", Params: "value, 'literal'", result: written,
+		Doc:     "A time as a sink writes it, with the text between date and hour",
+		Example: "JSON_TIME(TO_TIMESTAMP_LTZ(500), 'T')", Gives: "1970-01-01T00:00:00.5Z",
+	}, {
+		Name: "TO_LOCAL", Params: "time, 'literal'", result: toLocal,
+		Doc:     "The time that the clocks of a zone show at an instant",
+		Example: "TO_LOCAL(TO_TIMESTAMP_LTZ(0), 'Asia/Tokyo')", Gives: "1970-01-01 09:00:00.000",
+	}, {
+		Name: "FROM_LOCAL", Params: "any, 'literal'", result: fromLocal,
+		Doc:     "The reverse, for a time or a string",
+		Example: "FROM_LOCAL('1970-01-01 09:00:00', 'Asia/Tokyo')", Gives: "1970-01-01 00:00:00.000",
+	}, {
+		Name: "WINDOW_START", Params: "time, int, int", result: gives(types.Timestamp),
+		Doc:     "The start of the window with a size and an offset in milliseconds",
+		Example: "WINDOW_START(TO_TIMESTAMP_LTZ(2500), 1000, 100)", Gives: "1970-01-01 00:00:02.100",
+	}}, append(rowFunctions(), groupFunctions()...)...)}
+}

@@ -1,0 +1,125 @@
+package function
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+func operators() Group {
+	const doc = "An operator gives null if an operand is null, unless the table says otherwise. `NOT IN`, `IS NOT NULL` and the like negate."
+	return Group{"Operators", doc, slices.Concat(arithmeticOperators(), comparisons(), predicates(), selectors())}
+}
+
+func arithmeticOperators() []Function {
+	return []Function{{
+		Name: "+", Params: "operand, [operand]", result: arithmetic('+'),
+		Doc: "The sum, or a later time", Example: "DATE '2026-01-31' + INTERVAL '1' MONTH", Gives: "2026-02-28",
+	}, {
+		Name: "-", Params: "operand, [operand]", result: arithmetic('-'),
+		Doc: "The difference, or an earlier time", Example: "5.00 - 0.1", Gives: "4.90",
+	}, {
+		Name: "*", Params: "operand, operand", result: arithmetic('*'),
+		Doc: "The product", Example: "0.908 * 50", Gives: "45.400",
+	}, {
+		Name: "/", Params: "number, number", result: arithmetic('/'),
+		Doc: "The quotient. That of integers is truncated", Example: "-7 / 2", Gives: "-3",
+	}, {
+		Name: "%", Params: "number, number", result: arithmetic('%'),
+		Doc: "The remainder, with the sign of the dividend", Example: "-7 % 2", Gives: "-1",
+	}}
+}
+
+func comparisons() []Function {
+	return []Function{{
+		Name: "=", Params: "any, any", result: compare,
+		Doc: "Equal", Example: "1 = 1.0", Gives: "TRUE",
+	}, {
+		Name: "<>", Params: "any, any", result: compare,
+		Doc: "Not equal; also `!=`", Example: "1 <> NULL", Gives: "NULL",
+	}, {
+		Name: "<", Params: "any, any", result: compare,
+		Doc: "Less. Strings are ordered by code point", Example: "'Z' < 'a'", Gives: "TRUE",
+	}, {
+		Name: "<=", Params: "any, any", result: compare,
+		Doc: "Less or equal", Example: "FALSE <= TRUE", Gives: "TRUE",
+	}, {
+		Name: ">", Params: "any, any", result: compare,
+		Doc:     "Greater. A string beside a time is read as a time",
+		Example: "DATE '2026-02-01' > '2026-01-31'", Gives: "TRUE",
+	}, {
+		Name: ">=", Params: "any, any", result: compare,
+		Doc: "Greater or equal", Example: "2 >= 3", Gives: "FALSE",
+	}}
+}
+
+func predicates() []Function {
+	return []Function{{
+		Name: "AND", Params: "boolean, boolean", result: gives(types.Boolean),
+		Doc: "False if either side is false", Example: "NULL AND FALSE", Gives: "FALSE",
+	}, {
+		Name: "OR", Params: "boolean, boolean", result: gives(types.Boolean),
+		Doc: "True if either side is true", Example: "NULL OR TRUE", Gives: "TRUE",
+	}, {
+		Name: "NOT", Params: "boolean", result: gives(types.Boolean),
+		Doc: "The opposite", Example: "NOT NULL", Gives: "NULL",
+	}, {
+		Name: "IS NULL", Params: "value", result: gives(types.Boolean),
+		Doc: "Never null", Example: "NULL IS NULL", Gives: "TRUE",
+	}, {
+		Name: "IS TRUE", Params: "boolean", result: gives(types.Boolean),
+		Doc: "Never null", Example: "NULL IS TRUE", Gives: "FALSE",
+	}, {
+		Name: "IS FALSE", Params: "boolean", result: gives(types.Boolean),
+		Doc: "Never null", Example: "NULL IS NOT FALSE", Gives: "TRUE",
+	}, {
+		Name: "IS DISTINCT FROM", Params: "any, any", result: compare,
+		Doc: "Not equal, where null equals null", Example: "1 IS DISTINCT FROM NULL", Gives: "TRUE",
+	}, {
+		Name: "IN", Params: "any, any...", result: compare,
+		Doc: "`=` with each element, joined by `OR`", Example: "1 IN (2, NULL)", Gives: "NULL",
+	}, {
+		Name: "BETWEEN", Params: "any, any, any", result: compare,
+		Doc: "`>=` and `<=`, joined by `AND`", Example: "5 BETWEEN NULL AND 4", Gives: "FALSE",
+	}, {
+		Name: "LIKE", Params: "string, string, ['literal']", result: gives(types.Boolean),
+		Doc: "`%` matches any text, and `_` one character", Example: "'5%' LIKE '_!%' ESCAPE '!'", Gives: "TRUE",
+	}, {
+		Name: "ILIKE", Params: "string, string, ['literal']", result: gives(types.Boolean),
+		Doc: "`LIKE` in any case", Example: "'Tea' ILIKE 't%'", Gives: "TRUE",
+	}}
+}
+
+func selectors() []Function {
+	return []Function{{
+		Name: "CASE", Params: "value...", result: choice(0, conditions),
+		Doc:     "The first branch whose condition is true. No other is computed",
+		Example: "CASE WHEN 1 > 2 THEN 1 / 0 ELSE 7 END", Gives: "7",
+	}, {
+		Name: "CASE OF", Params: "value...", result: choice(1, compare),
+		Doc: "The first branch with an equal value", Example: "CASE 2 WHEN 1 THEN 'a' WHEN 2 THEN 'b' END", Gives: "b",
+	}, {
+		Name: "->>", Params: "string, string", result: gives(types.String),
+		Doc: "A member of a JSON object, or null", Example: `'{"a":{"b":1}}' ->> 'a' ->> 'b'`, Gives: "1",
+	}}
+}
+
+func choices() Group {
+	return Group{"Choice", "", []Function{{
+		Name: "COALESCE", Params: "value...", result: unify,
+		Doc:     "The first argument that is not null. Later ones are not computed",
+		Example: "COALESCE(NULL, 1, 2.5)", Gives: "1.0",
+	}, {
+		Name: "NULLIF", Params: "any, any", result: nullIf,
+		Doc: "Null if both are equal, and otherwise the first", Example: "NULLIF(1, NULL)", Gives: "1",
+	}, {
+		Name: "IF", Params: "boolean, value, value", result: choice(0, conditions),
+		Doc: "A `CASE` with one condition", Example: "IF(NULL, 'a', 'b')", Gives: "b",
+	}, {
+		Name: "GREATEST", Params: "any...", result: unify,
+		Doc: "The greatest argument", Example: "GREATEST(1, 3, 2)", Gives: "3",
+	}, {
+		Name: "LEAST", Params: "any...", result: unify,
+		Doc: "The least argument", Example: "LEAST(1, NULL)", Gives: "NULL",
+	}}}
+}

@@ -1,0 +1,76 @@
+package function
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+func times() Group {
+	const doc = "Times are in the years 1 to 9999. A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
+		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones)."
+	return Group{"Time", doc, []Function{{
+		Name: "EXTRACT", Params: "unit, time", result: gives(types.BigInt),
+		Doc:     "One of the next ten parts, `DAY`, `DOY`, `DOW`, `ISODOW`, `ISOYEAR`, `MILLISECOND` or `EPOCH`",
+		Example: "EXTRACT(EPOCH FROM DATE '1970-01-02')", Gives: "86400",
+	}, {
+		Name: "YEAR", Params: "time", result: gives(types.BigInt),
+		Doc: "The year", Example: "YEAR(DATE '2026-05-17')", Gives: "2026",
+	}, {
+		Name: "QUARTER", Params: "time", result: gives(types.BigInt),
+		Doc: "1 to 4", Example: "QUARTER(DATE '2026-05-17')", Gives: "2",
+	}, {
+		Name: "MONTH", Params: "time", result: gives(types.BigInt),
+		Doc: "1 to 12", Example: "MONTH(DATE '2026-05-17')", Gives: "5",
+	}, {
+		Name: "WEEK", Params: "time", result: gives(types.BigInt),
+		Doc: "The ISO week", Example: "WEEK(DATE '2027-01-01')", Gives: "53",
+	}, {
+		Name: "DAYOFYEAR", Params: "time", result: gives(types.BigInt),
+		Doc: "1 to 366", Example: "DAYOFYEAR(DATE '2026-02-01')", Gives: "32",
+	}, {
+		Name: "DAYOFMONTH", Params: "time", result: gives(types.BigInt),
+		Doc: "1 to 31", Example: "DAYOFMONTH(DATE '2026-05-17')", Gives: "17",
+	}, {
+		Name: "DAYOFWEEK", Params: "time", result: gives(types.BigInt),
+		Doc: "1 for Sunday to 7 for Saturday", Example: "DAYOFWEEK(DATE '2026-05-17')", Gives: "1",
+	}, {
+		Name: "HOUR", Params: "time", result: gives(types.BigInt),
+		Doc: "0 to 23", Example: "HOUR(TIMESTAMP '2026-05-17 08:09:10')", Gives: "8",
+	}, {
+		Name: "MINUTE", Params: "time", result: gives(types.BigInt),
+		Doc: "0 to 59", Example: "MINUTE(TIMESTAMP '2026-05-17 08:09:10')", Gives: "9",
+	}, {
+		Name: "SECOND", Params: "time", result: gives(types.BigInt),
+		Doc: "0 to 59", Example: "SECOND(TIMESTAMP '2026-05-17 08:09:10')", Gives: "10",
+	}, {
+		Name: "TIMESTAMPADD", Params: "unit, int, time", result: timestampAdd,
+		Doc: "A later time", Example: "TIMESTAMPADD(WEEK, 2, DATE '2026-05-17')", Gives: "2026-05-31",
+	}, {
+		Name: "TIMESTAMPDIFF", Params: "unit, time, time", result: timestampDiff,
+		Doc:     "The whole units from the first time to the second",
+		Example: "TIMESTAMPDIFF(MONTH, DATE '2026-05-17', DATE '2026-07-16')", Gives: "1",
+	}, {
+		Name: "DATE_FORMAT", Params: "any, 'literal', ['literal']", result: dateFormat,
+		Doc: "The time in a pattern", Example: "DATE_FORMAT(DATE '2026-05-07', 'd MMM yyyy')", Gives: "7 May 2026",
+	}, {
+		Name: "TO_TIMESTAMP", Params: "string, ['literal']", result: gives(types.Timestamp),
+		Doc: "Reads a timestamp, or gives null", Example: "TO_TIMESTAMP('17.05.2026', 'dd.MM.yyyy')", Gives: "2026-05-17 00:00:00.000",
+	}, {
+		Name: "TO_DATE", Params: "string, ['literal']", result: gives(types.Date),
+		Doc: "Reads a date, or gives null", Example: "TO_DATE('2026-05-17')", Gives: "2026-05-17",
+	}, {
+		Name: "TO_TIMESTAMP_LTZ", Params: "number, [int]", result: gives(types.TimestampLTZ),
+		Doc:     "Reads epoch seconds with 0, and milliseconds with 3 or by default",
+		Example: "TO_TIMESTAMP_LTZ(1.5, 0)", Gives: "1970-01-01 00:00:01.500",
+	}, {
+		Name: "UNIX_TIMESTAMP", Params: "string, ['literal'], ['literal']", result: gives(types.BigInt),
+		Doc: "Reads a time as epoch seconds", Example: "UNIX_TIMESTAMP('1970-01-01 00:01:00')", Gives: "60",
+	}, {
+		Name: "FROM_UNIXTIME", Params: "int, ['literal'], ['literal']", result: gives(types.String),
+		Doc: "Writes epoch seconds", Example: "FROM_UNIXTIME(60)", Gives: "1970-01-01 00:01:00",
+	}, {
+		Name: "CONVERT_TZ", Params: "string, string, string", result: gives(types.String),
+		Doc:     "Moves a local time between IANA zones",
+		Example: "CONVERT_TZ('2026-05-17 08:00:00', 'UTC', 'Asia/Tokyo')", Gives: "2026-05-17 17:00:00",
+	}, {
+		Name: "NOW", Params: "", result: gives(types.TimestampLTZ),
+		Doc: "The [wall clock](sql.md#the-wall-clock)", Example: "NOW() > DATE '2020-01-01'", Gives: "TRUE",
+	}}}
+}
