@@ -3,7 +3,6 @@ package check
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -152,7 +151,7 @@ func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
 	case f == nil && function.Missing(e.Text) != "":
 		return b.refuse(e.Pos, e.Text, function.Missing(e.Text))
 	case f == nil:
-		return b.fail(e.Pos, "unknown function %s%s", e.Text, nearest.Hint(e.Text, function.Names()))
+		return b.fail(e.Pos, "unknown function %s%s", e.Text, function.Hint(e.Text))
 	case e.Listing != nil:
 		return listing{b, e}.check(names)
 	case f.Aggregate == groupingCall:

@@ -146,7 +146,8 @@ func literalText(value string, t types.Type) string {
 
 func callText(name string, args []string) string {
 	switch name {
-	case "+", "-", "*", "/", "%", "=", "<>", "<", "<=", ">", ">=", "->>", "AND", "OR", "IS DISTINCT FROM", "LIKE", "ILIKE":
+	case "+", "-", "*", "/", "%", "=", "<>", "<", "<=", ">", ">=", "->>", "AND", "OR", "IS DISTINCT FROM",
+		"LIKE", "ILIKE", "SIMILAR TO":
 		if len(args) == 1 {
 			return "(" + name + "(" + args[0] + "))"
 		}
@@ -158,6 +159,8 @@ func callText(name string, args []string) string {
 		return "(NOT " + args[0] + ")"
 	case "IS NULL", "IS TRUE", "IS FALSE":
 		return "(" + args[0] + " " + name + ")"
+	case "IS JSON":
+		return "(" + args[0] + " IS JSON " + strings.Trim(args[1], "'") + ")"
 	case "IN":
 		return "(" + args[0] + " IN (" + strings.Join(args[1:], ", ") + "))"
 	case "BETWEEN":

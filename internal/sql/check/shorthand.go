@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -13,6 +15,12 @@ func (b *binder) shorthand(names resolver, e *syntax.Expr) *Expr {
 		return b.apply(e.Pos, "OR", b.apply(e.Pos, "BETWEEN", x, one, other), b.apply(e.Pos, "BETWEEN", x, other, one))
 	case syntax.CaseIn:
 		return b.caseIn(names, e)
+	case "OVERLAPS":
+		return b.overlaps(names, e)
+	case "UNIX_TIMESTAMP":
+		if len(e.Args) == 0 {
+			return b.apply(e.Pos, "EXTRACT", stringLiteral("EPOCH"), b.apply(e.Pos, "NOW"))
+		}
 	case "CURRENT_DATE", "LOCALTIMESTAMP":
 		if len(e.Args) > 0 {
 			return b.fail(e.Pos, "%s takes no argument", e.Text)
@@ -37,4 +45,27 @@ func (b *binder) caseIn(names resolver, e *syntax.Expr) *Expr {
 		args = append(args, b.place(at, b.apply(at, "IN", values...)), b.bind(names, rest[1]))
 	}
 	return b.apply(e.Pos, "CASE", append(args, b.bind(names, rest[0]))...)
+}
+
+// overlaps compares two periods. Each has a start, and an end or a length. Its ends may be swapped.
+func (b *binder) overlaps(names resolver, e *syntax.Expr) *Expr {
+	var args []*Expr
+	for _, arg := range e.Args {
+		args = append(args, b.bind(names, arg))
+	}
+	if checked := b.apply(e.Pos, e.Text, args...); checked.has(hasError) {
+		return checked
+	}
+
+	var starts, ends []*Expr
+	for period := range slices.Chunk(args, 2) {
+		from, to := period[0], period[1]
+		if to.Type.IsInterval() {
+			to = b.apply(e.Pos, "+", from, to)
+		}
+		ascends := b.apply(e.Pos, "<=", from, to)
+		starts = append(starts, b.apply(e.Pos, "CASE", ascends, from, to))
+		ends = append(ends, b.apply(e.Pos, "CASE", ascends, to, from))
+	}
+	return b.apply(e.Pos, "AND", b.apply(e.Pos, ">=", ends[0], starts[1]), b.apply(e.Pos, ">=", ends[1], starts[0]))
 }

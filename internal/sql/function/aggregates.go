@@ -3,7 +3,8 @@ package function
 import "github.com/weirstream/weir/internal/sql/types"
 
 func aggregates() Group {
-	const doc = "Aggregates skip nulls. Without a value, `COUNT` gives 0 and the others give null. Each takes `FILTER (WHERE ...)`."
+	const doc = "Aggregates skip nulls. Without a value, `COUNT` gives 0 and the others give null, " +
+		"unless the table says otherwise. Each takes `FILTER (WHERE ...)`."
 	return Group{"Aggregates", doc, append([]Function{{
 		Name: "COUNT", Params: "[value]", result: gives(types.BigInt),
 		Doc: "The number of values; also `COUNT(*)` and `COUNT(DISTINCT x)`", Aggregate: "count",

@@ -1,9 +1,17 @@
 package function
 
-import "github.com/weirstream/weir/internal/sql/types"
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
 
 func documents() Group {
-	const doc = "A path starts with `$`, and has the steps `.name`, `[\"name\"]` and `[0]`. Invalid JSON has nothing at any path."
+	const doc = "A path starts with `$`, and has the steps `.name`, `[\"name\"]` and `[0]`. Invalid JSON has nothing at any path." +
+		"\n\n`JSON_VALUE(doc, 'lax $.a' DEFAULT 'none' ON EMPTY ERROR ON ERROR)` says what a missing value gives.\n" +
+		"`ON EMPTY` applies if the path starts with `lax`, and otherwise `ON ERROR` does.\n" +
+		"`JSON_QUERY` takes `EMPTY ARRAY` or `EMPTY OBJECT` there, after `WITH [CONDITIONAL] ARRAY WRAPPER`.\n" +
+		"`JSON_EXISTS` takes `TRUE`, `FALSE`, `UNKNOWN` or `ERROR` before `ON ERROR`."
 	return Group{"JSON", doc, []Function{{
 		Name: "JSON_VALUE", Params: "string, 'literal'", result: gives(types.String),
 		Doc:     "The string, number or boolean at a path, or null. `RETURNING type` converts it",
@@ -21,5 +29,37 @@ func documents() Group {
 	}, {
 		Name: "JSON_ARRAY", Params: "[value...]", result: gives(types.String),
 		Doc: "The text of an array. `NULL ON NULL` keeps nulls", Example: "JSON_ARRAY(1, NULL, 'a')", Gives: `[1,"a"]`,
+	}, {
+		Name: "JSON", Params: "string", result: gives(types.String),
+		Doc:     "Marks text as JSON, so that the two functions above do not quote it",
+		Example: "JSON_ARRAY(JSON('[1, 2]'))", Gives: "[[1,2]]",
+	}, {
+		Name: "JSON_STRING", Params: "value", result: gives(types.String),
+		Doc: "A value as JSON, sorted by key", Example: "JSON_STRING(MAP['a', 1])", Gives: `{"a":1}`,
+	}, {
+		Name: "JSON_QUOTE", Params: "string", result: gives(types.String),
+		Doc: "A JSON string in ASCII", Example: "JSON_QUOTE('thé')", Gives: `"th\u00e9"`,
+	}, {
+		Name: "JSON_UNQUOTE", Params: "string", result: gives(types.String),
+		Doc:     "The content of a JSON string. Other text stays as it is",
+		Example: `JSON_UNQUOTE('"tea"')`, Gives: "tea",
 	}}}
+}
+
+// jsonPath converts the values for ON EMPTY and ON ERROR to the type of the result.
+func jsonPath(args []Arg) (types.Type, error) {
+	result := types.Of(types.String)
+	switch args[2].Text {
+	case "VALUE", "QUERY", "ARRAY", "WRAPPED":
+	case "EXISTS":
+		result = types.Of(types.Boolean)
+	default:
+		return result, errors.New("the third argument of JSON_PATH is VALUE, QUERY, ARRAY, WRAPPED or EXISTS")
+	}
+
+	if !types.Castable(args[3].Type, result) || !types.Castable(args[4].Type, result) {
+		return result, errTypes
+	}
+	args[3].Type, args[4].Type = result, result
+	return result, nil
 }

@@ -54,6 +54,8 @@ var classes = map[string]class{
 	"value":      {types.Type.IsStorable, types.Null},
 	"collection": {func(t types.Type) bool { return t.Kind == types.Array || t.Kind == types.Map }, types.Null},
 	"operand":    {func(t types.Type) bool { return t.IsScalar() || t.IsInterval() }, types.Null},
+	"array":      {is(types.Array), types.Null},
+	"map":        {is(types.Map), types.Null},
 	"boolean":    {is(types.Boolean), types.Boolean},
 	"int":        {types.Type.IsInteger, types.Int},
 	"number":     {types.Type.IsNumber, types.Int},
@@ -78,16 +80,6 @@ var index = sync.OnceValue(func() map[string]*Function {
 
 // Find returns the function with a name in upper case, or nil.
 func Find(name string) *Function { return index()[name] }
-
-// Missing returns what to write in place of a known function that Weir lacks, and otherwise "".
-func Missing(name string) string {
-	for names, instead := range missing {
-		if slices.Contains(strings.Fields(names), name) {
-			return instead
-		}
-	}
-	return ""
-}
 
 // Names lists the names that Find knows.
 func Names() []string { return slices.Sorted(maps.Keys(index())) }

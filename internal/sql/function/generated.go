@@ -15,6 +15,10 @@ func generated() Group {
 		Doc:     "A time as a sink writes it, with the text between date and hour",
 		Example: "JSON_TIME(TO_TIMESTAMP_LTZ(500), 'T')", Gives: "1970-01-01T00:00:00.5Z",
 	}, {
+		Name: "JSON_PATH", Params: "string, 'literal', 'literal', any, any, 'literal'", result: jsonPath,
+		Doc:     "Reads a path, with the values for `ON EMPTY` and `ON ERROR`, and the cases that fail",
+		Example: "JSON_PATH('{}', 'lax $.a', 'VALUE', 'none', NULL, 'ERROR')", Gives: "none",
+	}, {
 		Name: "TO_LOCAL", Params: "time, 'literal'", result: toLocal,
 		Doc:     "The time that the clocks of a zone show at an instant",
 		Example: "TO_LOCAL(TO_TIMESTAMP_LTZ(0), 'Asia/Tokyo')", Gives: "1970-01-01 09:00:00.000",

@@ -27,6 +27,16 @@ func groupAggregates() []Function {
 		Name: "LISTAGG", Params: "string, ['literal']", result: gives(types.String), Aggregate: "collect",
 		Doc: "Such a list as one string, with a comma or another separator",
 	}, {
+		Name: "COLLECT", Params: "any", result: counts,
+		Doc: "Such a list as a map from each value, as a string, to its count. It is empty without a value", Aggregate: "collect",
+	}, {
+		Name: "JSON_ARRAYAGG", Params: "value", result: gives(types.String),
+		Doc: "Such a list as the text of a JSON array, or `[]`. It takes `ORDER BY`, and then `NULL ON NULL`", Aggregate: "collect",
+	}, {
+		Name: "JSON_OBJECTAGG", Params: "string, value", result: gives(types.String),
+		Doc:       "Such a list of `k VALUE v` as the text of a JSON object, or `{}`. A repeated key is an error",
+		Aggregate: "collect",
+	}, {
 		Name: "GROUPING", Params: "value...", result: gives(types.BigInt), Aggregate: "grouping",
 		Doc: "A bit for each argument, which is 1 if the [grouping set](../build/tables.md#subtotals) of the row lacks it",
 	}}
@@ -42,6 +52,13 @@ func groupFunctions() []Function {
 	}, {
 		Name: "JOINED_VALUES", Params: "collection, string", result: joinedValues,
 		Doc: "The strings of an array with a separator", Example: "JOINED_VALUES(ARRAY['a', 'b'], '-')", Gives: "a-b",
+	}, {
+		Name: "VALUE_COUNTS", Params: "array", result: valueCounts,
+		Doc: "How often each string occurs", Example: "VALUE_COUNTS(ARRAY['a', 'a'])", Gives: `{"a":2}`,
+	}, {
+		Name: "JSON_MEMBERS", Params: "array", result: joinedValues,
+		Doc:     "Merges JSON objects with different keys",
+		Example: `JSON_MEMBERS(ARRAY['{"b":1}', '{"a":2}'])`, Gives: `{"a":2,"b":1}`,
 	}, {
 		Name: "ROW_COPIES", Params: "int", result: rowCopies,
 		Doc: "The numbers from 1, up to 10,000", Example: "ROW_COPIES(3)", Gives: "[1,2,3]",
@@ -73,3 +90,13 @@ func joinedValues(args []Arg) (types.Type, error) {
 }
 
 func rowCopies([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Int)), nil }
+
+func counts(args []Arg) (types.Type, error) {
+	args[0].Type = types.Of(types.String)
+	return mapOf(types.Of(types.Int)), nil
+}
+
+func valueCounts(args []Arg) (types.Type, error) {
+	_, err := joinedValues(args)
+	return mapOf(types.Of(types.Int)), err
+}

@@ -1,5 +1,7 @@
 package function
 
+import "github.com/weirstream/weir/internal/sql/types"
+
 func numbers() Group {
 	const doc = "A result that is infinite or not a number is a record error."
 	return Group{"Numbers", doc, []Function{{
@@ -12,6 +14,9 @@ func numbers() Group {
 		Name: "ROUND", Params: "number, [int]", result: round,
 		Doc:     "Rounds to a literal number of places, and a tie away from zero",
 		Example: "ROUND(-2.675, 2)", Gives: "-2.68",
+	}, {
+		Name: "TRUNCATE", Params: "number, [int]", result: round,
+		Doc: "Cuts off the digits after a literal number of places", Example: "TRUNCATE(-2.679, 2)", Gives: "-2.67",
 	}, {
 		Name: "FLOOR", Params: "any, [unit]", result: floor,
 		Doc:     "Rounds a number or a time down. A week starts on Sunday",
@@ -26,13 +31,70 @@ func numbers() Group {
 		Name: "SQRT", Params: "number", result: doubles,
 		Doc: "The square root", Example: "SQRT(2.25)", Gives: "1.5",
 	}, {
+		Name: "E", Params: "", result: gives(types.Double),
+		Doc: "Euler's number", Example: "E()", Gives: "2.718281828459045",
+	}, {
 		Name: "EXP", Params: "number", result: doubles,
 		Doc: "The power of e", Example: "EXP(0)", Gives: "1.0",
 	}, {
 		Name: "LN", Params: "number", result: doubles,
 		Doc: "The natural logarithm", Example: "LN(1)", Gives: "0.0",
 	}, {
+		Name: "LOG", Params: "number, [number]", result: doubles,
+		Doc:     "The natural logarithm, or that to the base in the first of two arguments",
+		Example: "LOG(2, 4)", Gives: "2.0",
+	}, {
+		Name: "LOG2", Params: "number", result: doubles,
+		Doc: "The binary logarithm", Example: "LOG2(8)", Gives: "3.0",
+	}, {
 		Name: "LOG10", Params: "number", result: doubles,
 		Doc: "The decimal logarithm", Example: "LOG10(100)", Gives: "2.0",
+	}}}
+}
+
+func trigonometry() Group {
+	const doc = "Angles are in radians. Each result is a `DOUBLE`."
+	return Group{"Trigonometry", doc, []Function{{
+		Name: "PI", Params: "", result: gives(types.Double),
+		Doc: "The number π", Example: "PI()", Gives: "3.141592653589793",
+	}, {
+		Name: "DEGREES", Params: "number", result: doubles,
+		Doc: "Converts radians to degrees", Example: "DEGREES(PI())", Gives: "180.0",
+	}, {
+		Name: "RADIANS", Params: "number", result: doubles,
+		Doc: "Converts degrees to radians", Example: "RADIANS(180) / PI()", Gives: "1.0",
+	}, {
+		Name: "SIN", Params: "number", result: doubles,
+		Doc: "The sine", Example: "SIN(0)", Gives: "0.0",
+	}, {
+		Name: "COS", Params: "number", result: doubles,
+		Doc: "The cosine", Example: "COS(0)", Gives: "1.0",
+	}, {
+		Name: "TAN", Params: "number", result: doubles,
+		Doc: "The tangent", Example: "ROUND(TAN(1), 3)", Gives: "1.557",
+	}, {
+		Name: "COT", Params: "number", result: doubles,
+		Doc: "The cotangent", Example: "ROUND(COT(1), 3)", Gives: "0.642",
+	}, {
+		Name: "ASIN", Params: "number", result: doubles,
+		Doc: "The arc sine", Example: "DEGREES(ASIN(1))", Gives: "90.0",
+	}, {
+		Name: "ACOS", Params: "number", result: doubles,
+		Doc: "The arc cosine", Example: "ACOS(1)", Gives: "0.0",
+	}, {
+		Name: "ATAN", Params: "number", result: doubles,
+		Doc: "The arc tangent", Example: "DEGREES(ATAN(1))", Gives: "45.0",
+	}, {
+		Name: "ATAN2", Params: "number, number", result: doubles,
+		Doc: "The angle of the point with the coordinates y and x", Example: "DEGREES(ATAN2(1, 0))", Gives: "90.0",
+	}, {
+		Name: "SINH", Params: "number", result: doubles,
+		Doc: "The hyperbolic sine", Example: "SINH(0)", Gives: "0.0",
+	}, {
+		Name: "COSH", Params: "number", result: doubles,
+		Doc: "The hyperbolic cosine", Example: "COSH(0)", Gives: "1.0",
+	}, {
+		Name: "TANH", Params: "number", result: doubles,
+		Doc: "The hyperbolic tangent", Example: "TANH(100)", Gives: "1.0",
 	}}}
 }

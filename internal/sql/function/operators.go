@@ -7,7 +7,11 @@ import (
 )
 
 func operators() Group {
-	const doc = "An operator gives null if an operand is null, unless the table says otherwise. `NOT IN`, `IS NOT NULL` and the like negate."
+	const doc = "An operator gives null if an operand is null, unless the table says otherwise. " +
+		"`NOT IN`, `IS NOT NULL` and the like negate.\n\n" +
+		"`code > 100` reads the string `code` as a number, and so do `<`, `<=`, `>=` and `BETWEEN`.\n" +
+		"As in Flink, the string keeps only the places of the number: `'100.5' > 100` is false.\n" +
+		"Write a `CAST` to keep more. `IN` converts its list to the type on its left. `=` and `<>` need a `CAST`."
 	return Group{"Operators", doc, slices.Concat(arithmeticOperators(), comparisons(), predicates(), selectors())}
 }
 
@@ -38,17 +42,17 @@ func comparisons() []Function {
 		Name: "<>", Params: "any, any", result: compare,
 		Doc: "Not equal; also `!=`", Example: "1 <> NULL", Gives: "NULL",
 	}, {
-		Name: "<", Params: "any, any", result: compare,
+		Name: "<", Params: "any, any", result: compareOrder,
 		Doc: "Less. Strings are ordered by code point", Example: "'Z' < 'a'", Gives: "TRUE",
 	}, {
-		Name: "<=", Params: "any, any", result: compare,
+		Name: "<=", Params: "any, any", result: compareOrder,
 		Doc: "Less or equal", Example: "FALSE <= TRUE", Gives: "TRUE",
 	}, {
-		Name: ">", Params: "any, any", result: compare,
+		Name: ">", Params: "any, any", result: compareOrder,
 		Doc:     "Greater. A string beside a time is read as a time",
 		Example: "DATE '2026-02-01' > '2026-01-31'", Gives: "TRUE",
 	}, {
-		Name: ">=", Params: "any, any", result: compare,
+		Name: ">=", Params: "any, any", result: compareOrder,
 		Doc: "Greater or equal", Example: "2 >= 3", Gives: "FALSE",
 	}}
 }
@@ -76,10 +80,10 @@ func predicates() []Function {
 		Name: "IS DISTINCT FROM", Params: "any, any", result: compare,
 		Doc: "Not equal, where null equals null", Example: "1 IS DISTINCT FROM NULL", Gives: "TRUE",
 	}, {
-		Name: "IN", Params: "any, any...", result: compare,
+		Name: "IN", Params: "any, any...", result: compareList,
 		Doc: "`=` with each element, joined by `OR`", Example: "1 IN (2, NULL)", Gives: "NULL",
 	}, {
-		Name: "BETWEEN", Params: "any, any, any", result: compare,
+		Name: "BETWEEN", Params: "any, any, any", result: compareOrder,
 		Doc: "`>=` and `<=`, joined by `AND`", Example: "5 BETWEEN NULL AND 4", Gives: "FALSE",
 	}, {
 		Name: "LIKE", Params: "string, string, ['literal']", result: gives(types.Boolean),
@@ -87,6 +91,18 @@ func predicates() []Function {
 	}, {
 		Name: "ILIKE", Params: "string, string, ['literal']", result: gives(types.Boolean),
 		Doc: "`LIKE` in any case", Example: "'Tea' ILIKE 't%'", Gives: "TRUE",
+	}, {
+		Name: "SIMILAR TO", Params: "string, string, ['literal']", result: gives(types.Boolean),
+		Doc:     "`LIKE` with the classes, groups, alternatives, repetitions and dot of a regular expression",
+		Example: "'404 gone' SIMILAR TO '4[0-9]{2}%'", Gives: "TRUE",
+	}, {
+		Name: "IS JSON", Params: "string, 'literal'", result: gives(types.Boolean),
+		Doc:     "Whether a string is JSON. `OBJECT`, `ARRAY` or `SCALAR` may follow. Never null",
+		Example: "'[1]' IS JSON OBJECT", Gives: "FALSE",
+	}, {
+		Name: "OVERLAPS", Params: "time, operand, time, operand", result: gives(types.Boolean),
+		Doc:     "Whether two periods have a moment in common. A period includes both ends",
+		Example: "(DATE '2026-05-01', INTERVAL '2' DAY) OVERLAPS (DATE '2026-05-03', DATE '2026-05-09')", Gives: "TRUE",
 	}}
 }
 
@@ -122,4 +138,36 @@ func choices() Group {
 		Name: "LEAST", Params: "any...", result: unify,
 		Doc: "The least argument", Example: "LEAST(1, NULL)", Gives: "NULL",
 	}}}
+}
+
+// compareOrder is compare, except that a string beside numbers is read as a number with their scale.
+func compareOrder(args []Arg) (types.Type, error) {
+	number, err := unify(slices.DeleteFunc(slices.Clone(args), func(a Arg) bool { return a.Type.Kind == types.String }))
+	switch {
+	case err != nil, !number.IsNumber():
+		return compare(args)
+	case number.IsInteger():
+		number = types.Of(types.BigInt)
+	case number.Kind == types.Decimal:
+		number = types.DecimalOf(types.MaxPrecision, number.Scale)
+	}
+
+	convertEach(args, is(types.String), number)
+	return compare(args)
+}
+
+// compareList is the rule of IN. The first argument decides between strings and numbers.
+func compareList(args []Arg) (types.Type, error) {
+	if args[0].Type.Kind == types.String {
+		convertEach(args, types.Type.IsNumber, args[0].Type)
+	}
+	return compareOrder(args)
+}
+
+func convertEach(args []Arg, selects func(types.Type) bool, to types.Type) {
+	for i := range args {
+		if selects(args[i].Type) {
+			args[i].Type = to
+		}
+	}
 }

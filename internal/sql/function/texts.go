@@ -3,7 +3,7 @@ package function
 import "github.com/weirstream/weir/internal/sql/types"
 
 func texts() Group {
-	const doc = "Positions count code points from 1. A result has at most 16 MiB. Patterns have RE2 syntax."
+	const doc = "Positions count code points from 1. A result has at most 16 MiB."
 	return Group{"Text", doc, []Function{{
 		Name: "CONCAT", Params: "string...", result: gives(types.String),
 		Doc: "The strings in a row", Example: "CONCAT('a', 'b')", Gives: "ab",
@@ -21,7 +21,8 @@ func texts() Group {
 		Doc: "The number of code points", Example: "CHAR_LENGTH('thé')", Gives: "3",
 	}, {
 		Name: "TRIM", Params: "string, [string]", result: gives(types.String),
-		Doc: "Removes spaces, or the given characters, at both ends", Example: "TRIM(BOTH '0' FROM '0100')", Gives: "1",
+		Doc:     "Removes spaces, or the given characters, at both ends; also `BTRIM`",
+		Example: "TRIM(BOTH '0' FROM '0100')", Gives: "1",
 	}, {
 		Name: "LTRIM", Params: "string, [string]", result: gives(types.String),
 		Doc: "The same at the start; also `TRIM(LEADING ...)`", Example: "LTRIM('0100', '0')", Gives: "100",
@@ -54,33 +55,58 @@ func texts() Group {
 	}, {
 		Name: "SPLIT_INDEX", Params: "string, string, int", result: gives(types.String),
 		Doc: "A part between separators, counted from 0, or null", Example: "SPLIT_INDEX('a/b', '/', 1)", Gives: "b",
+	}}}
+}
+
+func textEdits() Group {
+	return Group{"Searching and editing text", "", []Function{{
+		Name: "STARTSWITH", Params: "string, string", result: gives(types.Boolean),
+		Doc: "Whether the first string starts with the second", Example: "STARTSWITH('green', 'gr')", Gives: "TRUE",
 	}, {
-		Name: "REGEXP", Params: "string, string", result: gives(types.Boolean),
-		Doc: "Whether the pattern matches a part", Example: `REGEXP('a17', '\d+')`, Gives: "TRUE",
+		Name: "ENDSWITH", Params: "string, string", result: gives(types.Boolean),
+		Doc: "Whether the first string ends with the second", Example: "ENDSWITH('green', 'gr')", Gives: "FALSE",
 	}, {
-		Name: "REGEXP_EXTRACT", Params: "string, string, [int]", result: gives(types.String),
-		Doc: "The first match or a group of it, or null", Example: `REGEXP_EXTRACT('a17', '(\d)\d')`, Gives: "17",
+		Name: "LOCATE", Params: "string, string, [int]", result: gives(types.Int),
+		Doc:     "`POSITION`, with a position at which the search starts",
+		Example: "LOCATE('a', 'banana', 3)", Gives: "4",
 	}, {
-		Name: "REGEXP_REPLACE", Params: "string, string, string", result: gives(types.String),
-		Doc:     "Replaces each match by plain text. `regexReplace` takes groups",
-		Example: `REGEXP_REPLACE('a17', '\d', '$')`, Gives: "a$$",
+		Name: "INSTR", Params: "string, string, [int], [int]", result: gives(types.Int),
+		Doc:     "The position of the second string, with a start and an occurrence. A negative start searches backwards",
+		Example: "INSTR('banana', 'a', -1, 2)", Gives: "4",
 	}, {
-		Name: "MD5", Params: "string", result: gives(types.String),
-		Doc: "32 hexadecimal digits", Example: "LEFT(MD5('abc'), 8)", Gives: "90015098",
+		Name: "OVERLAY", Params: "string, string, int, [int]", result: gives(types.String),
+		Doc:     "Replaces a part. As in Flink, a length below 1 removes the rest",
+		Example: "OVERLAY('green' PLACING 'ai' FROM 3 FOR 2)", Gives: "grain",
 	}, {
-		Name: "SHA256", Params: "string", result: gives(types.String),
-		Doc: "64 hexadecimal digits", Example: "LEFT(SHA256('abc'), 8)", Gives: "ba7816bf",
+		Name: "TRANSLATE", Params: "string, string, string", result: gives(types.String),
+		Doc:     "Replaces characters by their counterparts, or removes them. A null list counts as empty",
+		Example: "TRANSLATE('1.234,5', ',.', '.')", Gives: "1234.5",
 	}, {
-		Name: "hmacSHA256", Params: "string, string", result: gives(types.String),
-		Doc:     "HMAC-SHA-256 with a [secret key](sql.md#variables-and-secrets). Here the key is `key`",
-		Example: "LEFT(hmacSHA256('abc', secretEnv('MASK_KEY')), 8)", Gives: "9c196e32",
+		Name: "INITCAP", Params: "string", result: gives(types.String),
+		Doc:     "Capitalizes each run of ASCII letters and digits",
+		Example: "INITCAP('green TEA')", Gives: "Green Tea",
 	}, {
-		Name: "secretEnv", Params: "'literal'", result: gives(types.String),
-		Doc:     "The key of `hmacSHA256`, from an environment variable",
-		Example: "CHAR_LENGTH(hmacSHA256('abc', secretEnv('MASK_KEY')))", Gives: "64",
+		Name: "REVERSE", Params: "string", result: gives(types.String),
+		Doc: "The characters in reverse order", Example: "REVERSE('thé')", Gives: "éht",
 	}, {
-		Name: "secretFile", Params: "'literal'", result: gives(types.String),
-		Doc:     "The key of `hmacSHA256`, from a file",
-		Example: "LEFT(hmacSHA256('abc', secretFile('mask.key')), 8)", Gives: "9c196e32",
+		Name: "REPEAT", Params: "string, int", result: gives(types.String),
+		Doc: "The string a number of times", Example: "REPEAT('ab', 2)", Gives: "abab",
+	}, {
+		Name: "ELT", Params: "int, string...", result: gives(types.String),
+		Doc: "The string with a number, or null. The others may be null", Example: "ELT(2, NULL, 'b')", Gives: "b",
+	}, {
+		Name: "PRINTF", Params: "'literal', [any...]", result: gives(types.String),
+		Doc:     "Formats with Java's `%s %d %x %f %n %%`. A missing value or one of the wrong type gives null",
+		Example: "PRINTF('%03d: %,.2f', 7, 1234.565)", Gives: "007: 1,234.57",
+	}, {
+		Name: "IS_DIGIT", Params: "string", result: gives(types.Boolean),
+		Doc:     "Whether there are only digits, and at least one. False for null",
+		Example: "IS_DIGIT('-7')", Gives: "FALSE",
+	}, {
+		Name: "IS_ALPHA", Params: "string", result: gives(types.Boolean),
+		Doc: "The same for letters", Example: "IS_ALPHA('thé')", Gives: "TRUE",
+	}, {
+		Name: "IS_DECIMAL", Params: "string", result: gives(types.Boolean),
+		Doc: "Whether the string is a number. False for null", Example: "IS_DECIMAL('-7.5')", Gives: "TRUE",
 	}}}
 }

@@ -1,13 +1,21 @@
 package function
 
-import "github.com/weirstream/weir/internal/sql/types"
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
 
 func times() Group {
 	const doc = "Times are in the years 1 to 9999. A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
-		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones)."
+		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones).\n" +
+		"`E` is `EEE`. Except in `UNIX_TIMESTAMP` and `FROM_UNIXTIME`, `uuuu` is `yyyy`, and `S` may stand\n" +
+		"1 to 9 times. A pattern that writes also has `D DDD` for the day of the year, `w ww` for the week, and\n" +
+		"`YYYY YY` for the year of that week. These weeks start on Sunday, and week 1 contains January 1."
 	return Group{"Time", doc, []Function{{
 		Name: "EXTRACT", Params: "unit, time", result: gives(types.BigInt),
-		Doc:     "One of the next ten parts, `DAY`, `DOY`, `DOW`, `ISODOW`, `ISOYEAR`, `MILLISECOND` or `EPOCH`",
+		Doc: "One of the next ten parts, `DAY`, `DOY`, `DOW`, `ISODOW`, `ISOYEAR`, `DECADE`, `CENTURY`, " +
+			"`MILLENNIUM`, `MILLISECOND`, `MICROSECOND`, `NANOSECOND` or `EPOCH`",
 		Example: "EXTRACT(EPOCH FROM DATE '1970-01-02')", Gives: "86400",
 	}, {
 		Name: "YEAR", Params: "time", result: gives(types.BigInt),
@@ -56,12 +64,14 @@ func times() Group {
 		Name: "TO_DATE", Params: "string, ['literal']", result: gives(types.Date),
 		Doc: "Reads a date, or gives null", Example: "TO_DATE('2026-05-17')", Gives: "2026-05-17",
 	}, {
-		Name: "TO_TIMESTAMP_LTZ", Params: "number, [int]", result: gives(types.TimestampLTZ),
-		Doc:     "Reads epoch seconds with 0, and milliseconds with 3 or by default",
+		Name: "TO_TIMESTAMP_LTZ", Params: "any, [any], ['literal']", result: toInstant,
+		Doc: "Reads epoch seconds with 0, and milliseconds with 3 or by default. " +
+			"Reads a string with a pattern and a zone, by default UTC, or gives null",
 		Example: "TO_TIMESTAMP_LTZ(1.5, 0)", Gives: "1970-01-01 00:00:01.500",
 	}, {
 		Name: "UNIX_TIMESTAMP", Params: "string, ['literal'], ['literal']", result: gives(types.BigInt),
-		Doc: "Reads a time as epoch seconds", Example: "UNIX_TIMESTAMP('1970-01-01 00:01:00')", Gives: "60",
+		Doc:     "Reads a time as epoch seconds. Without an argument, it reads the wall clock",
+		Example: "UNIX_TIMESTAMP('1970-01-01 00:01:00')", Gives: "60",
 	}, {
 		Name: "FROM_UNIXTIME", Params: "int, ['literal'], ['literal']", result: gives(types.String),
 		Doc: "Writes epoch seconds", Example: "FROM_UNIXTIME(60)", Gives: "1970-01-01 00:01:00",
@@ -73,4 +83,16 @@ func times() Group {
 		Name: "NOW", Params: "", result: gives(types.TimestampLTZ),
 		Doc: "The [wall clock](sql.md#the-wall-clock)", Example: "NOW() > DATE '2020-01-01'", Gives: "TRUE",
 	}}}
+}
+
+// toInstant is the rule of TO_TIMESTAMP_LTZ.
+func toInstant(args []Arg) (types.Type, error) {
+	form := Function{Params: "number, [int]"}
+	if args[0].Type.Kind == types.String {
+		form.Params = "string, ['literal'], ['literal']"
+	}
+	if !form.fits(args) {
+		return types.Type{}, errors.New("TO_TIMESTAMP_LTZ takes (number, [precision]) or (string, ['pattern'], ['zone'])")
+	}
+	return types.Of(types.TimestampLTZ), nil
 }

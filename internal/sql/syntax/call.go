@@ -20,11 +20,14 @@ func (p *parser) function() (e *Expr) {
 		return e
 	case "JSON_OBJECT", "JSON_ARRAY":
 		e = p.document(t)
-	case "JSON_VALUE":
-		if e = p.call(t.pos, t.key, p.arguments(t.key)...); p.accept("RETURNING") {
-			e = p.cast(token{pos: t.pos, key: "TRY_CAST"}, e)
-		}
-	case "LISTAGG", "ARRAY_AGG":
+	case "JSON_VALUE", "JSON_QUERY", "JSON_EXISTS":
+		e = p.pathCall(t)
+	case "JSON_ARRAYAGG":
+		e = p.jsonListing(t)
+	case "JSON_OBJECTAGG":
+		e = p.document(t)
+		e.Listing = &Listing{}
+	case "LISTAGG", "ARRAY_AGG", "COLLECT":
 		return p.afterCall(p.listing(t))
 	case "TRIM":
 		e = p.trim(t.pos)
@@ -67,6 +70,8 @@ func (p *parser) arguments(function string) (args []*Expr) {
 		args, keywords = []*Expr{p.above(predicateLevel)}, []string{"IN"}
 	case "SUBSTRING":
 		args, keywords = []*Expr{p.expr()}, []string{"FROM", "FOR"}
+	case "OVERLAY":
+		args, keywords = []*Expr{p.expr()}, []string{"PLACING", "FROM", "FOR"}
 	case "FLOOR", "CEIL", "CEILING":
 		if args = []*Expr{p.expr()}; p.accept("TO") {
 			return append(args, p.unit())

@@ -26,6 +26,14 @@ var levels = map[string]int{
 	"::": postfixLevel, "->>": postfixLevel, "[": postfixLevel, ".": postfixLevel,
 }
 
+// level returns the precedence of the operator that comes next, or 0.
+func (p *parser) level() int {
+	if p.is("SIMILAR TO") { // SIMILAR alone is a name
+		return predicateLevel
+	}
+	return levels[p.peek(0).key]
+}
+
 func (p *parser) expr() *Expr { return p.above(0) }
 
 // above reads an expression whose operators bind tighter than level.
@@ -35,7 +43,7 @@ func (p *parser) above(level int) *Expr {
 	e := p.prefixed()
 	for {
 		p.refuse(unsupportedOperators)
-		if levels[p.peek(0).key] <= level {
+		if p.level() <= level {
 			return e
 		}
 		e = p.operator(e)
@@ -74,7 +82,7 @@ func (p *parser) prefixed() *Expr {
 }
 
 func (p *parser) operator(left *Expr) *Expr {
-	if levels[p.peek(0).key] == predicateLevel {
+	if p.level() == predicateLevel {
 		return p.negatable(left, p.predicate)
 	}
 	t := p.next()
@@ -108,6 +116,8 @@ func (p *parser) test(left *Expr) *Expr {
 		return p.call(t.pos, "IS NULL", left)
 	case p.accept("TRUE", "FALSE"):
 		return p.call(t.pos, "IS "+t.key, left)
+	case p.accept("JSON"):
+		return p.jsonTest(t.pos, left)
 	case p.accept("DISTINCT FROM"):
 		return p.call(t.pos, "IS DISTINCT FROM", left, p.above(comparisonLevel))
 	}
@@ -131,7 +141,10 @@ func (p *parser) predicate(left *Expr) *Expr {
 		args = append(args, p.above(predicateLevel))
 		p.expect("AND")
 		args = append(args, p.above(predicateLevel))
-	case p.accept("LIKE", "ILIKE"):
+	case p.accept("LIKE", "ILIKE", "SIMILAR TO"):
+		if t.key == "SIMILAR" {
+			t.key = "SIMILAR TO"
+		}
 		if args = append(args, p.above(predicateLevel)); p.accept("ESCAPE") {
 			args = append(args, p.above(predicateLevel))
 		}

@@ -1,13 +1,13 @@
 package syntax
 
-// Listing has the clauses of LISTAGG or ARRAY_AGG.
+// Listing has the clauses of an aggregate that keeps a list, such as LISTAGG.
 type Listing struct {
 	// By has the direction of each term of ORDER BY. The terms are the last arguments of the call.
 	By          []Direction
 	IgnoreNulls bool
 }
 
-// listing reads the rest of LISTAGG or ARRAY_AGG, up to FILTER.
+// listing reads the rest of LISTAGG, ARRAY_AGG or COLLECT, up to FILTER.
 func (p *parser) listing(name token) *Expr {
 	distinct := !p.accept("ALL") && p.accept("DISTINCT")
 	args, l := commaList(p, p.expr), &Listing{}

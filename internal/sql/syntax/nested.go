@@ -82,10 +82,10 @@ func (p *parser) part(t token, of *Expr) *Expr {
 	return e
 }
 
-// document reads the arguments of JSON_OBJECT or JSON_ARRAY. It returns a call whose first argument
-// tells whether nulls are written.
+// document reads the arguments of JSON_OBJECT, JSON_ARRAY or JSON_OBJECTAGG. It returns a call
+// whose first argument tells whether nulls are written.
 func (p *parser) document(t token) *Expr {
-	isObject, args := t.key == "JSON_OBJECT", []*Expr{nil}
+	isObject, args := t.key == "JSON_OBJECT" || t.key == "JSON_OBJECTAGG", []*Expr{nil}
 	for more := !p.is(")") && !p.is("NULL ON") && !p.is("ABSENT ON"); more; more = p.accept(",") {
 		if isObject {
 			if next := p.peek(1).key; next != "VALUE" && next != "::" && next != ":" { // a column may be called key
@@ -97,7 +97,12 @@ func (p *parser) document(t token) *Expr {
 		}
 		args = append(args, p.expr())
 	}
-	nulls := p.accept("NULL ON NULL") || !p.accept("ABSENT ON NULL") && isObject
-	args[0] = constant(t.pos, types.Boolean, strings.ToUpper(strconv.FormatBool(nulls)))
+	args[0] = p.onNull(t.pos, isObject)
 	return p.call(t.pos, t.key, args...)
+}
+
+// onNull reads an optional NULL ON NULL or ABSENT ON NULL, and returns whether nulls are written.
+func (p *parser) onNull(at Pos, byDefault bool) *Expr {
+	nulls := p.accept("NULL ON NULL") || !p.accept("ABSENT ON NULL") && byDefault
+	return constant(at, types.Boolean, strings.ToUpper(strconv.FormatBool(nulls)))
 }

@@ -27,7 +27,9 @@ func (p *parser) atClock() bool {
 
 // ReadsClock reports whether e calls NOW() or one of its synonyms.
 func (e *Expr) ReadsClock() bool {
-	return e.Kind == Call && (e.Text == "NOW" || clockWords[e.Text]) || slices.ContainsFunc(e.Args, (*Expr).ReadsClock)
+	isClock := e.Text == "NOW" || e.Text == "CURRENT_ROW_TIMESTAMP" || clockWords[e.Text] ||
+		e.Text == "UNIX_TIMESTAMP" && len(e.Args) == 0
+	return e.Kind == Call && isClock || slices.ContainsFunc(e.Args, (*Expr).ReadsClock)
 }
 
 // withLength applies the length of VARCHAR(n) or CHAR(n) to a cast. typeName and length are the first

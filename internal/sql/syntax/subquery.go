@@ -74,6 +74,11 @@ func (p *parser) parenthesized(at Pos) *Expr {
 	}
 	values := append([]*Expr{e}, commaList(p, p.expr)...)
 	p.expect(")")
+	if len(values) == 2 && p.accept("OVERLAPS (") {
+		values = append(values, commaList(p, p.expr)...)
+		p.expect(")")
+		return p.call(at, "OVERLAPS", values...)
+	}
 	if compared := p.is("IN") && p.atSubquery(1) || p.is("NOT IN") && p.atSubquery(2); !compared && p.err == nil {
 		p.err = unsupported(comma, "a list in parentheses", "write ROW(...), or compare the values one by one")
 	}

@@ -57,7 +57,6 @@ var (
 		{"->", "", "use ->> or JSON_QUERY"},
 		{"==", "", "write ="},
 		{"&&", "", "write AND"},
-		{"SIMILAR TO|NOT SIMILAR TO", "", "use REGEXP(text, pattern)"},
 		{"AT TIME ZONE", "", "use CONVERT_TZ"},
 	}
 	unsupportedAfterCall = []construct{{"WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}

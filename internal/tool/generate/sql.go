@@ -107,6 +107,10 @@ func (c constants) addSQL(expression string) {
 		case "FROM_UNIXTIME":
 			c.epochUnits[field] = "s"
 		case "TO_TIMESTAMP_LTZ":
+			if e.Args[0].Type.Kind == types.String {
+				c.parsedAs[field] = sqlcolumns.SchemaType(e.Type)
+				break
+			}
 			c.epochUnits[field] = "ms"
 			if e.Args[len(e.Args)-1].Text == "0" {
 				c.epochUnits[field] = "s"

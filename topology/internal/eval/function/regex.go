@@ -17,18 +17,27 @@ const maxMatches, maxGroups = 100_000, 100
 
 func regexParam() param {
 	return compiled("pattern", func(source string) (*pattern, error) {
-		re, err := regexp.Compile(source)
-		if invalid, ok := errors.AsType[*syntax.Error](err); ok {
-			return nil, fmt.Errorf("not a regular expression: %s in %s", invalid.Code, quote([]byte(invalid.Expr)))
-		}
+		re, err := CompileRegexp(source)
 		if err != nil {
 			return nil, err
 		}
-		if re.NumSubexp() > maxGroups {
-			return nil, fmt.Errorf("it has %d groups, expected at most %d", re.NumSubexp(), maxGroups)
-		}
 		return newPattern(re), nil
 	})
+}
+
+// CompileRegexp compiles a user's pattern, and limits its groups. The caller limits its length.
+func CompileRegexp(source string) (*regexp.Regexp, error) {
+	re, err := regexp.Compile(source)
+	if invalid, ok := errors.AsType[*syntax.Error](err); ok {
+		return nil, fmt.Errorf("not a regular expression: %s in %s", invalid.Code, quote([]byte(invalid.Expr)))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if re.NumSubexp() > maxGroups {
+		return nil, fmt.Errorf("it has %d groups, expected at most %d", re.NumSubexp(), maxGroups)
+	}
+	return re, nil
 }
 
 func groupParam() param {
@@ -95,12 +104,18 @@ func submatch(text []byte, match []int, group int) row.Value {
 	return row.OfText(text[match[2*group]:match[2*group+1]:match[2*group+1]])
 }
 
-func allMatches(args []Arg) ([][]int, error) {
-	matches := args[1].prepared.(*pattern).FindAllSubmatchIndex(args[0].Text(), maxMatches+1)
+// Matches returns the positions of all matches and their groups, unless there are too many.
+func Matches(re *regexp.Regexp, text []byte) ([][]int, error) {
+	matches := re.FindAllSubmatchIndex(text, maxMatches+1)
 	if len(matches) > maxMatches {
-		return nil, inArgument(0, fmt.Errorf("the pattern matches more than %d times", maxMatches))
+		return nil, fmt.Errorf("the pattern matches more than %d times", maxMatches)
 	}
 	return matches, nil
+}
+
+func allMatches(args []Arg) ([][]int, error) {
+	matches, err := Matches(args[1].prepared.(*pattern).Regexp, args[0].Text())
+	return matches, inArgument(0, err)
 }
 
 func regexExtractAll(args []Arg) (row.Value, error) {

@@ -108,7 +108,12 @@ func builderOf(e *check.Expr) builder {
 	case check.Cast:
 		return typed(cast)
 	}
-	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested, rows, groups} {
+
+	families := []map[string]builder{
+		logic, numbers, trigonometry, texts, textEdits, regexps, encodings, times,
+		documents, jsonTexts, nested, arrayFunctions, mapFunctions, rows, groups,
+	}
+	for _, group := range families {
 		if b := group[e.Name]; b != nil {
 			return b
 		}

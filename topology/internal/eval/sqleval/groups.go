@@ -34,7 +34,7 @@ func sortedValues(e *check.Expr) body {
 			return null, err
 		}
 		if count := v[1].Int(); count > function.MaxListed && len(items) == function.MaxListed {
-			return null, fmt.Errorf("a group has %d values for LISTAGG or ARRAY_AGG, and the limit is %d; "+
+			return null, fmt.Errorf("a group has %d values for a list such as LISTAGG, and the limit is %d; "+
 				"group by more columns, or keep the first rows with ROW_NUMBER", count, function.MaxListed)
 		}
 		first := len(members) - len(directions)

@@ -1,18 +1,21 @@
 package sqleval
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
 
-const maxLikePattern = 4 << 10
+const maxPattern = 4 << 10
 
-// like builds LIKE and ILIKE. It compiles a pattern that is no literal for each record.
+// like builds LIKE, ILIKE and SIMILAR TO. It compiles a pattern that is no literal for each record.
 func like(e *check.Expr, args []Eval) (_ Eval, err error) {
 	escape := ""
 	if len(args) > 2 {
@@ -22,21 +25,28 @@ func like(e *check.Expr, args []Eval) (_ Eval, err error) {
 	}
 	var constant *regexp.Regexp
 	if e.Args[1].Op == check.Literal {
-		constant, err = compileLike(e.Args[1].Name, escape, e.Name == "ILIKE")
+		constant, err = compileWildcards(e.Name, e.Args[1].Name, escape)
 	}
 	return call(args, true, func(v []row.Value) (row.Value, error) {
 		if constant != nil {
 			return row.OfBool(constant.Match(v[0].Text())), nil
 		}
-		pattern, err := compileLike(string(v[1].Text()), escape, e.Name == "ILIKE")
+		pattern, err := compileWildcards(e.Name, string(v[1].Text()), escape)
 		return row.OfBool(err == nil && pattern.Match(v[0].Text())), err
 	}), err
 }
 
-func compileLike(pattern, escape string, anyCase bool) (*regexp.Regexp, error) {
-	if len(pattern) > maxLikePattern {
-		return nil, errors.New("the pattern of LIKE is longer than 4KiB")
+func compileWildcards(operator, pattern, escape string) (*regexp.Regexp, error) {
+	if len(pattern) > maxPattern {
+		return nil, fmt.Errorf("the pattern of %s is longer than 4KiB", operator)
 	}
+	if operator == "SIMILAR TO" {
+		return compileSimilar(pattern, escape)
+	}
+	return compileLike(pattern, escape, operator == "ILIKE")
+}
+
+func compileLike(pattern, escape string, anyCase bool) (*regexp.Regexp, error) {
 	var b strings.Builder
 	if anyCase {
 		b.WriteString("(?i)")
@@ -59,4 +69,42 @@ func compileLike(pattern, escape string, anyCase bool) (*regexp.Regexp, error) {
 		return nil, errors.New("the pattern of LIKE ends with its escape character; double that character")
 	}
 	return regexp.Compile("(?s)^" + b.String() + "$")
+}
+
+// similarPiece matches a named class or one character.
+var similarPiece = regexp.MustCompile(`(?s)\[:[A-Za-z]+:\]|.`)
+
+// similarMeanings has the pieces of SIMILAR TO that a regular expression writes differently. As in
+// Flink, a dot is not among them, so it matches any character.
+var similarMeanings = map[string]string{
+	"%": "(?s:.*)", "_": "(?s:.)", `\`: `\\`, "$": `\$`,
+	"[:ALPHA:]": "[:alpha:]", "[:ALNUM:]": "[:alnum:]", "[:DIGIT:]": "[:digit:]",
+	"[:UPPER:]": "[:upper:]", "[:LOWER:]": "[:lower:]",
+	"[:SPACE:]": " ", "[:space:]": " ", "[:WHITESPACE:]": `\s`, "[:whitespace:]": `\s`,
+}
+
+func compileSimilar(pattern, escape string) (*regexp.Regexp, error) {
+	var source strings.Builder
+	var escaped, inClass bool
+	for _, piece := range similarPiece.FindAllString(pattern, -1) {
+		switch {
+		case !escaped && piece == escape:
+			escaped = true
+		case escaped, inClass && (piece == "%" || piece == "_"):
+			source.WriteString(strings.ReplaceAll(regexp.QuoteMeta(piece), "-", `\-`))
+			escaped = false
+		default:
+			source.WriteString(cmp.Or(similarMeanings[piece], piece))
+			inClass = piece == "[" || inClass && piece != "]"
+		}
+	}
+	if escaped {
+		return nil, errors.New("the pattern of SIMILAR TO ends with its escape character; double that character")
+	}
+
+	// The parentheses that anchor the pattern would hide a mistake such as a)(b.
+	if _, err := function.CompileRegexp(source.String()); err != nil {
+		return nil, fmt.Errorf("the pattern of SIMILAR TO: %w", err)
+	}
+	return regexp.Compile("^(?:" + source.String() + ")$")
 }

@@ -38,3 +38,45 @@ func TestTheLongestText(t *testing.T) {
 		}
 	}
 }
+
+func TestGrowingResultsHaveALimit(t *testing.T) {
+	for _, text := range []string{
+		"REPEAT('ab', 9223372036854775807)", "REPEAT(BIG, 2)", "HEX(BIG)", "TO_BASE64(BIG)",
+		"OVERLAY(BIG PLACING BIG FROM 1 FOR 1)", "PRINTF('%s%1$s', BIG)", "ARRAY_APPEND(ARRAY[BIG], BIG)",
+		"ARRAY_JOIN(ARRAY['a', 'b', 'c'], BIG)", "JSON_STRING(REPEAT(CHR(1), 3000000))",
+	} {
+		got := evaluate(t, "("+strings.ReplaceAll(text, "BIG", "REPEAT('a', 13000000)")+") IS NULL")
+		if !strings.Contains(got, "than 16MiB") {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}
+
+func TestExtremeAndInvalidArguments(t *testing.T) {
+	extremes := strings.NewReplacer("LOWEST", "-9223372036854775808", "HIGHEST", "9223372036854775807")
+	for _, c := range [][2]string{
+		{"INSTR('aa', 'a', LOWEST) + INSTR('aa', 'a', HIGHEST) + INSTR('aa', 'a', 1, HIGHEST)", "0"},
+		{"LOCATE('a', 'ba', LOWEST)", "2"},
+		{"OVERLAY('abc' PLACING 'x' FROM 2 FOR HIGHEST) || REPEAT('', HIGHEST)", "ax"},
+		{"ARRAY_SLICE(ARRAY[x], LOWEST, HIGHEST)", "[2]"},
+		{"PRINTF('%,d %x', LOWEST, -1)", "-9,223,372,036,854,775,808 ffffffff"},
+		{"ARRAY_POSITION(ARRAY[1.50, 0.00], -0.0) + ARRAY_POSITION(ARRAY[1e0, 2e0], x)", "4"},
+		{"ARRAY_POSITION(ARRAY[CAST(2 AS DECIMAL(5))], x) + ARRAY_POSITION(ARRAY[x::DATE], x::TIMESTAMP)", "1"},
+		{"INSTR('a', 'a', 1, 0)", "error: the fourth argument"},
+		{"MAP_FROM_ARRAYS(ARRAY['a'], ARRAY[1, 2])", "error: MAP_FROM_ARRAYS has 1 keys"},
+		{"JSON('{')", "error: the argument of JSON"},
+		{"JSON_VALUE('[1]', '$[0]' DEFAULT 1 / 0 ON ERROR)", "1"},
+		{"JSON_VALUE('[true]', '$[0]' RETURNING INT ERROR ON ERROR)", "error: "},
+		{"JSON_VALUE('1', '$' NULL)", "invalid: expected ON ERROR"},
+		{"'a' SIMILAR TO 'a)(b'", "invalid: the pattern of SIMILAR TO"},
+		{"'-_' SIMILAR TO '[a!-z][_]' ESCAPE '!'", "TRUE"},
+		{"SHA2('a', 1)", "invalid: SHA2 takes"},
+		{"PRINTF('%tY', 1)", "invalid: PRINTF takes"},
+		{"FROM_UNIXTIME(1, 'SSSSSS')", "invalid: FROM_UNIXTIME"},
+	} {
+		got, want := evaluate(t, extremes.Replace(c[0])), c[1]
+		if got != want && !(strings.Contains(want, ": ") && strings.HasPrefix(got, want)) {
+			t.Errorf("%s is %q, want %q", c[0], got, want)
+		}
+	}
+}

@@ -228,7 +228,7 @@ func document(e *check.Expr, args []Eval) (Eval, error) {
 	for i := width; i < len(args); i += width {
 		arg := e.Args[i]
 		args[i] = then(args[i], func(v row.Value) (row.Value, error) {
-			if arg.Op == check.Call && (arg.Name == "JSON_OBJECT" || arg.Name == "JSON_ARRAY") {
+			if givesJSON(arg) {
 				return row.FromJSON(v.Text())
 			}
 			return written(v, arg.Type, []byte("T"))

@@ -32,7 +32,22 @@ var numbers = map[string]builder{
 	"ABS": typed(abs), "SIGN": typed(sign), "ROUND": rounding(decimal.HalfUp, math.Round),
 	"FLOOR": rounding(decimal.Floor, math.Floor), "CEIL": rounding(decimal.Ceiling, math.Ceil),
 	"SQRT": ofDouble(math.Sqrt), "EXP": ofDouble(math.Exp), "LN": ofDouble(math.Log), "LOG10": ofDouble(log10),
+	"TRUNCATE": rounding(decimal.Down, math.Trunc), "LOG": plain(logarithm), "LOG2": ofDouble(log2),
+	"E": constantDouble(math.E),
+
 	"POWER": plain(func(v []row.Value) (row.Value, error) { return finite(math.Pow(v[0].Float(), v[1].Float())) }),
+}
+
+var trigonometry = map[string]builder{
+	"SIN": ofDouble(math.Sin), "COS": ofDouble(math.Cos), "TAN": ofDouble(math.Tan),
+	"ASIN": ofDouble(math.Asin), "ACOS": ofDouble(math.Acos), "ATAN": ofDouble(math.Atan),
+	"SINH": ofDouble(math.Sinh), "COSH": ofDouble(math.Cosh), "TANH": ofDouble(math.Tanh),
+
+	"PI":      constantDouble(math.Pi),
+	"COT":     ofDouble(func(x float64) float64 { return 1 / math.Tan(x) }),
+	"DEGREES": ofDouble(func(x float64) float64 { return x * (180 / math.Pi) }),
+	"RADIANS": ofDouble(func(x float64) float64 { return x * (math.Pi / 180) }),
+	"ATAN2":   plain(func(v []row.Value) (row.Value, error) { return finite(math.Atan2(v[0].Float(), v[1].Float())) }),
 }
 
 var zero = row.OfInt(0)
@@ -138,3 +153,17 @@ func log10(x float64) float64 {
 	}
 	return y
 }
+
+func logarithm(v []row.Value) (row.Value, error) {
+	if len(v) == 1 {
+		return finite(math.Log(v[0].Float()))
+	}
+	return finite(math.Log(v[1].Float()) / math.Log(v[0].Float()))
+}
+
+func constantDouble(x float64) builder {
+	return plain(func([]row.Value) (row.Value, error) { return row.OfFloat(x), nil })
+}
+
+// log2 rounds as Flink does, which math.Log2 does not.
+func log2(x float64) float64 { return math.Log(x) / math.Ln2 }

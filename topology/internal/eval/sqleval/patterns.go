@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
@@ -14,44 +16,61 @@ import (
 // directives translates Java's pattern letters into the directives of package function.
 var directives = map[string]string{
 	"yyyy": "%Y", "yy": "%y", "MMMM": "%B", "MMM": "%b", "MM": "%m", "M": "%-m", "dd": "%d", "d": "%-d",
-	"EEEE": "%A", "EEE": "%a", "HH": "%H", "H": "%-H", "hh": "%I", "h": "%-I", "mm": "%M", "m": "%-M",
+	"EEEE": "%A", "EEE": "%a", "E": "%a",
+	"HH": "%H", "H": "%-H", "hh": "%I", "h": "%-I", "mm": "%M", "m": "%-M",
 	"ss": "%S", "s": "%-S", "SSS": "%L", "a": "%p", "XXX": "%:z", "Z": "%z", "%": "%%", "''": "'",
 }
 
-var patternPiece = regexp.MustCompile(`''|'([^']|'')+'|y+|M+|d+|E+|H+|h+|m+|s+|S+|X+|Z+|[A-Za-z%']`)
+var patternPiece = regexp.MustCompile(`''|'([^']|'')+'|y+|M+|d+|E+|H+|h+|m+|s+|S+|X+|Z+|Y+|w+|D+|u+|[A-Za-z%']`)
 
 const secondsPattern = "%F %T"
 
 // patternOf translates the second argument of a call, if it has one.
-func patternOf(e *check.Expr) (_ operand, err error) {
+func patternOf(e *check.Expr) (operand, error) {
 	if len(e.Args) < 2 {
 		return fixed(row.OfString(secondsPattern)), nil
 	}
-	pattern := patternPiece.ReplaceAllStringFunc(e.Args[1].Name, func(piece string) string {
-		if len(piece) > 2 && piece[0] == '\'' {
-			return strings.NewReplacer("''", "'", "%", "%%").Replace(piece[1 : len(piece)-1])
-		}
-		if directives[piece] == "" && err == nil {
-			err = fmt.Errorf("%s: %.10q is not supported in a pattern, expected one such as yyyy-MM-dd HH:mm:ss.SSS", e.Name, piece)
-		}
-		return directives[piece]
-	})
+	pattern, err := translatePattern(e, e.Args[1].Name)
 	return fixed(row.OfString(pattern)), err
 }
 
+// translatePattern translates the pattern of the call e, or a part of it.
+func translatePattern(e *check.Expr, source string) (_ string, err error) {
+	pattern := patternPiece.ReplaceAllStringFunc(source, func(piece string) string {
+		switch {
+		case len(piece) > 2 && piece[0] == '\'':
+			return strings.NewReplacer("''", "'", "%", "%%").Replace(piece[1 : len(piece)-1])
+		case piece == "uuuu" && !hasOldPatterns(e):
+			return "%Y"
+		case isFraction(piece) && e.Type.IsTime(): // the parser takes any number of digits
+			return "%L"
+		case directives[piece] == "" && err == nil:
+			err = fmt.Errorf("%s: %.10q is not supported in a pattern, expected one such as yyyy-MM-dd HH:mm:ss.SSS",
+				e.Name, piece)
+		}
+		return directives[piece]
+	})
+	return pattern, err
+}
+
+// hasOldPatterns reports whether Flink computes e with SimpleDateFormat, where S and u differ.
+func hasOldPatterns(e *check.Expr) bool { return isCall(e, "FROM_UNIXTIME", "UNIX_TIMESTAMP") }
+
+func isFraction(piece string) bool { return piece[0] == 'S' && len(piece) <= 9 }
+
 // formatTime builds DATE_FORMAT and FROM_UNIXTIME.
 func formatTime(e *check.Expr, args []Eval) (Eval, error) {
-	pattern, err := patternOf(e)
-	if err != nil {
-		return nil, err
-	}
 	millis := operandsOf(e, args)[0]
 	if e.Args[0].Type.IsInteger() {
 		millis = operand{eval: then(args[0], func(v row.Value) (row.Value, error) {
 			return addUnits(zero, types.Of(types.Timestamp), v.Int(), types.Unit{Kind: types.Millis, Size: 1000})
 		})}
 	}
-	return delegate("formatTime", withZone(e, millis, pattern)...)
+
+	if pattern, err := patternOf(e); err == nil {
+		return delegate("formatTime", withZone(e, millis, pattern)...)
+	}
+	return formatInPieces(e, millis.eval)
 }
 
 // withZone appends the third argument of a call, if it has one.
@@ -96,6 +115,22 @@ func parseTime(e *check.Expr, args []Eval) (Eval, error) {
 		}
 		return timeValue(v.Int(), e.Type)
 	}), err
+}
+
+// parseInstant builds TO_TIMESTAMP_LTZ of a string. An offset in the string wins over the zone.
+func parseInstant(e *check.Expr, args []Eval) (Eval, error) {
+	isOffset := func(piece string) bool { return piece[0] == 'X' || piece[0] == 'Z' }
+	if len(args) < 3 || slices.ContainsFunc(patternPiece.FindAllString(e.Args[1].Name, -1), isOffset) {
+		return parseTime(e, args)
+	}
+
+	inUTC := *e
+	inUTC.Args = e.Args[:2]
+	local, patternErr := parseTime(&inUTC, args[:2])
+	rules, zoneErr := zone.Load(e.Args[2].Name)
+	return then(local, func(v row.Value) (row.Value, error) {
+		return timeValue(instantOf(rules, v.Int()), e.Type)
+	}), cmp.Or(patternErr, zoneErr)
 }
 
 func convertZone(e *check.Expr, args []Eval) (Eval, error) {

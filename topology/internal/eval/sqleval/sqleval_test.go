@@ -127,7 +127,7 @@ var edgeCases = map[string]string{
 	"CEIL(TIMESTAMP '2026-12-01 00:00:01' TO MONTH)":                         "2027-01-01 00:00:00",
 	"TIMESTAMPDIFF(DAY, DATE '2026-01-03', TIMESTAMP '2026-01-01 01:00:00')": "-1",
 	"DATE_FORMAT(DATE '2026-01-02', 'yy''T''H:m:s% h a')":                    "26T0:0:0% 12 AM",
-	"DATE_FORMAT(DATE '2026-01-02', 'YYYY')":                                 "invalid: DATE_FORMAT",
+	"DATE_FORMAT(DATE '2026-01-02', 'GGGG')":                                 "invalid: DATE_FORMAT",
 }
 
 func TestEdgeCases(t *testing.T) {
@@ -140,7 +140,10 @@ func TestEdgeCases(t *testing.T) {
 
 // Every function must refuse, or give a value of its type for, every pair of these arguments.
 func TestAllFunctionsKeepTheirTypes(t *testing.T) {
-	values := []string{"NULL", "x", "-1.50", "2e0", "'DAY'", "TRUE", "x::DATE", "x::TIMESTAMP", "INTERVAL '1' HOUR"}
+	values := []string{
+		"NULL", "x", "-1.50", "2e0", "'DAY'", "TRUE", "x::DATE", "x::TIMESTAMP", "INTERVAL '1' HOUR",
+		"ARRAY['a', NULL]", "MAP['a', 1.5]",
+	}
 	for _, name := range function.Names() {
 		for _, a := range values {
 			evaluate(t, fmt.Sprintf("%s(%s)", name, a))
@@ -187,6 +190,8 @@ func TestReference(t *testing.T) {
 			want += fmt.Sprintf("| `%s` | %s | %s |\n", name, f.Doc, example)
 		}
 	}
+	want += lacksSection()
+
 	if *update {
 		if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -195,6 +200,19 @@ func TestReference(t *testing.T) {
 	if got, err := os.ReadFile(page); err != nil || string(got) != want {
 		t.Errorf("%s is not current; run this test with -update (%v)", page, err)
 	}
+}
+
+func lacksSection() string {
+	text := "\n## Functions that Weir lacks\n\n| Name | Advice | Example |\n|---|---|---|\n"
+	for _, lack := range function.Lacks() {
+		example := ""
+		if lack.Example != "" {
+			example = "Write `" + lack.Example + "`."
+		}
+		advice := strings.ToUpper(lack.Advice[:1]) + lack.Advice[1:]
+		text += fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(lack.Names, " ", "`, `"), advice, example)
+	}
+	return text
 }
 
 func FuzzExpression(f *testing.F) {

@@ -18,7 +18,7 @@ import (
 var times = map[string]builder{
 	"EXTRACT": extract, "YEAR": extract, "QUARTER": extract, "MONTH": extract, "WEEK": extract, "DAYOFYEAR": extract,
 	"DAYOFMONTH": extract, "DAYOFWEEK": extract, "HOUR": extract, "MINUTE": extract, "SECOND": extract,
-	"TIMESTAMPADD": typed(timestampAdd), "TIMESTAMPDIFF": typed(timestampDiff), "TO_TIMESTAMP_LTZ": fromEpoch,
+	"TIMESTAMPADD": typed(timestampAdd), "TIMESTAMPDIFF": typed(timestampDiff), "TO_TIMESTAMP_LTZ": toInstant,
 	"DATE_FORMAT": formatTime, "FROM_UNIXTIME": formatTime, "CONVERT_TZ": convertZone,
 	"TO_TIMESTAMP": orNull(parseTime), "TO_DATE": orNull(parseTime), "UNIX_TIMESTAMP": parseTime,
 	"NOW": plain(now), "TO_LOCAL": toLocal, "FROM_LOCAL": fromLocal,
@@ -158,6 +158,11 @@ var timeParts = map[string]func(time.Time) int{
 	"ISOYEAR":     func(t time.Time) int { year, _ := t.ISOWeek(); return year },
 	"ISODOW":      func(t time.Time) int { return int(t.Weekday()+6)%7 + 1 },
 	"MILLISECOND": func(t time.Time) int { return t.Nanosecond() / 1e6 },
+	"MICROSECOND": func(t time.Time) int { return t.Nanosecond() / 1e3 },
+	"NANOSECOND":  time.Time.Nanosecond,
+	"DECADE":      func(t time.Time) int { return t.Year() / 10 },
+	"CENTURY":     func(t time.Time) int { return (t.Year() + 99) / 100 },
+	"MILLENNIUM":  func(t time.Time) int { return (t.Year() + 999) / 1000 },
 	"EPOCH":       func(t time.Time) int { return int(t.Unix()) },
 }
 
@@ -175,6 +180,13 @@ func extract(e *check.Expr, args []Eval) (Eval, error) {
 	return then(args[last], func(v row.Value) (row.Value, error) {
 		return row.OfInt(int64(part(timeOf(v, e.Args[last].Type)))), nil
 	}), nil
+}
+
+func toInstant(e *check.Expr, args []Eval) (Eval, error) {
+	if e.Args[0].Type.Kind == types.String {
+		return orNull(parseInstant)(e, args)
+	}
+	return fromEpoch(e, args)
 }
 
 func fromEpoch(e *check.Expr, args []Eval) (Eval, error) {

@@ -1,0 +1,65 @@
+package function
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+)
+
+// Lack is a group of functions that Flink or another dialect has, and Weir lacks.
+type Lack struct {
+	// Names has spaces between the names.
+	Names, Advice string
+	// Example is an expression to write in place of a call. It may be empty.
+	Example string
+}
+
+// Lacks lists the functions that Weir refuses with advice.
+func Lacks() []Lack {
+	const replay = "a replay must give the same result, so derive it from a unique column"
+	return []Lack{
+		{"RAND RANDOM", replay, "hashBucket(id, 1000000) / 1e6"},
+		{"RAND_INTEGER", replay, "hashBucket(id, 10)"},
+		{"UUID", replay, "uuid5('url', id)"},
+		{"CURRENT_TIME LOCALTIME", "use a string for the time of day", "DATE_FORMAT(NOW(), 'HH:mm:ss')"},
+		{"CURRENT_WATERMARK", "remove the call; 'weir.on_late' decides what happens to late records", ""},
+		{"ENCODE DECODE UNHEX", "there is no type BYTES, so keep the value in a STRING, which is UTF-8", ""},
+		{"PARSE_JSON TRY_PARSE_JSON", "there is no type VARIANT, so read the string", "JSON_VALUE(s, '$.name')"},
+		{"OBJECT_OF OBJECT_UPDATE", "use a row", "NAMED_ROW('id', id)"},
+		{"TYPEOF", "DESCRIBE in the shell shows the types of a view", ""},
+		{"CURRENT_DATABASE", "write the name as a string", "'default_database'"},
+		{"PERCENTILE", "use the approximate aggregate percentile in a pipeline file", ""},
+		{"LENGTH LEN", "use CHAR_LENGTH", ""},
+		{"DATE_TRUNC", "use FLOOR(time TO unit)", ""},
+	}
+}
+
+// Missing returns what to write in place of a known function that Weir lacks, and otherwise "".
+func Missing(name string) string {
+	if name == "PROCTIME" { // the checker takes it only where it declares a column
+		return "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' for the time of the record"
+	}
+
+	for _, lack := range Lacks() {
+		if !slices.Contains(strings.Fields(lack.Names), name) {
+			continue
+		}
+		if lack.Example == "" {
+			return lack.Advice
+		}
+		return lack.Advice + ", as in " + lack.Example
+	}
+	return ""
+}
+
+// Hint returns ", did you mean NAME?" for an unknown function, or "". It suggests only names that a
+// user would call, and none that is less than half or more than twice as long.
+func Hint(name string) string {
+	hidden := slices.Concat(operators().Functions, generated().Functions)
+	candidates := slices.DeleteFunc(Names(), func(known string) bool {
+		isHidden := slices.ContainsFunc(hidden, func(f Function) bool { return f.Name == known })
+		return isHidden || 2*len(known) < len(name) || len(known) > 2*len(name)
+	})
+	return nearest.Hint(name, candidates)
+}

@@ -1,0 +1,109 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// jsonTest reads what follows IS JSON.
+func (p *parser) jsonTest(at Pos, text *Expr) *Expr {
+	kind := p.peek(0).key
+	if !p.accept("VALUE", "OBJECT", "ARRAY", "SCALAR") {
+		kind = "VALUE"
+	}
+	return p.call(at, "IS JSON", text, constant(at, types.String, kind))
+}
+
+// pathCall reads the arguments of JSON_VALUE, JSON_QUERY or JSON_EXISTS. A call with a wrapper, with
+// ON EMPTY or with ON ERROR becomes a call of JSON_PATH.
+func (p *parser) pathCall(name token) *Expr {
+	at := name.pos
+	e := p.call(at, name.key, p.arguments(name.key)...)
+	result := e
+	if name.key == "JSON_VALUE" && p.accept("RETURNING") {
+		result = p.cast(token{pos: at, key: "TRY_CAST"}, e)
+	}
+	if p.is(")") || len(e.Args) != 2 {
+		return result
+	}
+
+	wanted := p.wrapper(strings.TrimPrefix(name.key, "JSON_"))
+	fallbacks := map[string]*Expr{"EMPTY": constant(at, types.Null, "NULL"), "ERROR": constant(at, types.Null, "NULL")}
+	var failures []string
+	for !p.is(")") && !p.done() {
+		value := p.fallback(name.key)
+		event := p.peek(1).key
+		if name.key == "JSON_EXISTS" || !p.accept("ON EMPTY") {
+			p.expect("ON ERROR")
+		}
+		if value == nil {
+			failures = append(failures, event)
+		} else {
+			fallbacks[event] = value
+		}
+	}
+
+	// The cast of RETURNING already points to e.
+	*e = *p.call(at, "JSON_PATH", e.Args[0], e.Args[1], constant(at, types.String, wanted),
+		fallbacks["EMPTY"], fallbacks["ERROR"], constant(at, types.String, strings.Join(failures, " ")))
+	if result.Kind == Cast && slices.Contains(failures, "ERROR") {
+		result.Text = "CAST"
+	}
+	return result
+}
+
+// wrapper reads the clause WRAPPER of JSON_QUERY, and returns the third argument of JSON_PATH.
+func (p *parser) wrapper(wanted string) string {
+	switch {
+	case wanted != "QUERY":
+		return wanted
+	case p.accept("WITH CONDITIONAL"):
+		wanted = "ARRAY"
+	case p.accept("WITH UNCONDITIONAL", "WITH"):
+		wanted = "WRAPPED"
+	case !p.accept("WITHOUT"):
+		return wanted
+	}
+
+	p.accept("ARRAY")
+	p.expect("WRAPPER")
+	return wanted
+}
+
+// fallback reads the value before ON EMPTY or ON ERROR. It returns nil for ERROR.
+func (p *parser) fallback(name string) *Expr {
+	switch t := p.peek(0); {
+	case p.accept("ERROR"):
+	case p.accept("NULL", "UNKNOWN"):
+		return constant(t.pos, types.Null, "NULL")
+	case name == "JSON_VALUE" && p.accept("DEFAULT"):
+		return p.expr()
+	case name == "JSON_QUERY" && p.accept("EMPTY ARRAY"):
+		return constant(t.pos, types.String, "[]")
+	case name == "JSON_QUERY" && p.accept("EMPTY OBJECT"):
+		return constant(t.pos, types.String, "{}")
+	case name == "JSON_EXISTS" && p.accept("TRUE", "FALSE"):
+		return constant(t.pos, types.Boolean, t.key)
+	default:
+		p.expected(") or a clause such as NULL ON ERROR")
+	}
+	return nil
+}
+
+// jsonListing reads the arguments of JSON_ARRAYAGG. The first tells whether nulls are written.
+func (p *parser) jsonListing(name token) *Expr {
+	args, listing := []*Expr{nil, p.expr()}, &Listing{}
+	if p.accept("ORDER BY") {
+		for _, key := range commaList(p, p.sortKey) {
+			args = append(args, key.Expr)
+			listing.By = append(listing.By, key.Direction)
+		}
+	}
+	args[0] = p.onNull(name.pos, false)
+
+	e := p.call(name.pos, name.key, args...)
+	e.Listing = listing
+	return e
+}

@@ -1,0 +1,67 @@
+package sql
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/tool/query"
+)
+
+// finalRowsOver returns the result or the error of a query over the table t.
+func finalRowsOver(t *testing.T, columns, lines, text string) string {
+	script := "CREATE TABLE t (" + columns + "); " + text
+	options := query.Options{Final: true, JSON: true, Warn: quiet}
+	return strings.TrimSpace(ask(t, script, map[string]string{"t": lines}, options))
+}
+
+func TestAdviceForAMissingFunctionGivesAValue(t *testing.T) {
+	answer := func(expression string) string {
+		return finalRowsOver(t, "id INT, s STRING", `{"id":1,"s":{"name":"a"}}`,
+			"SELECT ("+expression+") IS NOT NULL AS ok FROM t")
+	}
+	for _, lack := range function.Lacks() {
+		for name := range strings.FieldsSeq(lack.Names) {
+			if got := answer(name + "()"); !strings.Contains(got, lack.Advice) || !strings.Contains(got, lack.Example) {
+				t.Errorf("%s gives %s", name, got)
+			}
+		}
+		if lack.Example == "" {
+			continue
+		}
+		if got := answer(lack.Example); got != `{"ok":true}` {
+			t.Errorf("%s gives %s", lack.Example, got)
+		}
+	}
+}
+
+func TestHintsNameOnlyFunctions(t *testing.T) {
+	for name, want := range map[string]string{
+		"INITCAPS": ", did you mean INITCAP?", "STARTS_WITH": ", did you mean STARTSWITH?",
+		"INET_ATON": "", "ORD": "", "LOGIN_COUNT": "", "ROW_COPY": "",
+	} {
+		if got := function.Hint(name); got != want {
+			t.Errorf("the hint for %s is %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestTheWordsOfFunctionsAreNotReserved(t *testing.T) {
+	for name := range strings.FieldsSeq("similar overlaps placing json scalar e pi log element collect empty error") {
+		text := fmt.Sprintf("SELECT (%s) %[1]s FROM t %[1]s WHERE %[1]s.%[1]s SIMILAR TO %[1]s GROUP BY %[1]s", name)
+		line := fmt.Sprintf(`{%q:"a"}`, name)
+		if got := finalRowsOver(t, name+" STRING", line, text); got != line {
+			t.Errorf("%s gives %s", text, got)
+		}
+	}
+}
+
+func TestCollectionAggregatesFollowUpdates(t *testing.T) {
+	lines := `{"id":"a","n":1}` + "\n" + `{"id":"b","n":2}` + "\n" + `{"id":"a","n":2}`
+	got := finalRowsOver(t, "id STRING PRIMARY KEY, n INT", lines,
+		"SELECT COLLECT(n) c, JSON_ARRAYAGG(n ORDER BY id) a, JSON_OBJECTAGG(id VALUE n) o FROM t")
+	if want := `{"c":{"2":2},"a":"[2,2]","o":"{\"a\":2,\"b\":2}"}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -1,0 +1,4 @@
+CREATE TABLE links (
+  id INT,
+  u STRING
+)

@@ -1,0 +1,4 @@
+CREATE TABLE payloads (
+  id INT,
+  j STRING
+)

@@ -1,0 +1,6 @@
+CREATE TABLE phrases (
+  id INT,
+  s STRING,
+  p STRING,
+  n INT
+)

@@ -1,0 +1,100 @@
+package sqleval
+
+import (
+	"bytes"
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/sha512"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var encodings = map[string]builder{
+	"ASCII": plain(firstByte), "CHR": plain(character), "BIN": plain(binaryDigits), "HEX": plain(hexDigits),
+	"TO_BASE64": plain(toBase64), "FROM_BASE64": plain(fromBase64),
+	"URL_ENCODE": plain(encodeURL), "URL_DECODE": plain(decodeURL), "PARSE_URL": plain(parseURL),
+	"SHA1": hashing(sha1.New), "SHA224": hashing(sha256.New224), "SHA384": hashing(sha512.New384),
+	"SHA512": hashing(sha512.New), "SHA2": sha2,
+}
+
+func firstByte(v []row.Value) (row.Value, error) {
+	if text := v[0].Text(); len(text) > 0 {
+		return row.OfInt(int64(int8(text[0]))), nil
+	}
+	return zero, nil
+}
+
+func character(v []row.Value) (row.Value, error) {
+	if v[0].Int() < 0 {
+		return row.OfString(""), nil
+	}
+	return row.OfString(string(rune(v[0].Int() % 256))), nil
+}
+
+func binaryDigits(v []row.Value) (row.Value, error) {
+	return row.OfString(strconv.FormatUint(uint64(v[0].Int()), 2)), nil
+}
+
+func hexDigits(v []row.Value) (row.Value, error) {
+	if v[0].Kind() == row.IsInt {
+		return row.OfText(fmt.Appendf(nil, "%X", uint64(v[0].Int()))), nil
+	}
+	return limited(fmt.Appendf(nil, "%X", v[0].Text()))
+}
+
+func toBase64(v []row.Value) (row.Value, error) {
+	return limited(base64.StdEncoding.AppendEncode(nil, v[0].Text()))
+}
+
+func fromBase64(v []row.Value) (row.Value, error) {
+	text, err := base64.RawStdEncoding.AppendDecode(nil, bytes.TrimRight(v[0].Text(), "=\r\n"))
+	if err != nil {
+		return null, fmt.Errorf("FROM_BASE64: %w", err)
+	}
+	return decodedText(text)
+}
+
+// decodedText replaces each byte that is not UTF-8, because a string must survive being stored as JSON.
+func decodedText(text []byte) (row.Value, error) {
+	if !utf8.Valid(text) {
+		text = []byte(string(bytes.Runes(text)))
+	}
+	return limited(text)
+}
+
+func digest(h hash.Hash, text row.Value) row.Value {
+	h.Write(text.Text())
+	return row.OfText(hex.AppendEncode(nil, h.Sum(nil)))
+}
+
+func hashing(newHash func() hash.Hash) builder {
+	return plain(func(v []row.Value) (row.Value, error) { return digest(newHash(), v[0]), nil })
+}
+
+var (
+	sha2ByBits = map[int64]func() hash.Hash{224: sha256.New224, 256: sha256.New, 384: sha512.New384, 512: sha512.New}
+
+	errSHA2Bits = errors.New("SHA2 takes 224, 256, 384 or 512 bits")
+)
+
+func sha2(e *check.Expr, args []Eval) (Eval, error) {
+	if bits := operandsOf(e, args)[1].constant; !bits.IsNull() && sha2ByBits[bits.Int()] == nil {
+		return nil, errSHA2Bits
+	}
+
+	return call(args, true, func(v []row.Value) (row.Value, error) {
+		newHash := sha2ByBits[v[1].Int()]
+		if newHash == nil {
+			return null, errSHA2Bits
+		}
+		return digest(newHash(), v[0]), nil
+	}), nil
+}

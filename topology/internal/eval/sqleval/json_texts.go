@@ -1,0 +1,169 @@
+package sqleval
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var jsonTexts = map[string]builder{
+	"IS JSON": withNulls(test(isJSON)), "JSON": plain(asJSON), "JSON_STRING": typed(jsonString),
+	"JSON_QUOTE": plain(quoteJSON), "JSON_UNQUOTE": plain(unquoteJSON), "JSON_PATH": pathWithClauses,
+}
+
+// givesJSON reports whether the string e goes into a document without quotes.
+func givesJSON(e *check.Expr) bool { return isCall(e, "JSON_OBJECT", "JSON_ARRAY", "JSON") }
+
+func isJSON(v []row.Value) bool {
+	document := follow(v[0])
+	if len(document) == 0 {
+		return false
+	}
+
+	switch string(v[1].Text()) {
+	case "OBJECT":
+		return document[0] == '{'
+	case "ARRAY":
+		return document[0] == '['
+	case "SCALAR":
+		return document[0] != '{' && document[0] != '['
+	}
+	return true
+}
+
+func asJSON(v []row.Value) (row.Value, error) {
+	if len(bytes.TrimSpace(v[0].Text())) == 0 {
+		return null, nil
+	}
+	if follow(v[0]) == nil {
+		return null, errors.New("the argument of JSON is not valid JSON; test it with IS JSON")
+	}
+	return sortedJSON(v[0].Text())
+}
+
+// sortedJSON returns a document without spaces, and with the members of each object sorted.
+func sortedJSON(text []byte) (row.Value, error) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	var document any
+	if err := decoder.Decode(&document); err != nil {
+		return null, err
+	}
+
+	var sorted bytes.Buffer
+	encoder := json.NewEncoder(&sorted)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(document); err != nil {
+		return null, err
+	}
+	return limited(bytes.TrimSpace(sorted.Bytes()))
+}
+
+func jsonString(e *check.Expr) body {
+	arg := e.Args[0]
+	return func(v []row.Value) (row.Value, error) {
+		if givesJSON(arg) {
+			return v[0], nil
+		}
+
+		value, err := written(v[0], arg.Type, []byte("T"))
+		if err != nil {
+			return null, err
+		}
+		if arg.Type.IsNested() {
+			return sortedJSON(value.Text())
+		}
+
+		text, err := value.AppendJSON(nil)
+		if err != nil {
+			return null, err
+		}
+		return limited(text)
+	}
+}
+
+func quoteJSON(v []row.Value) (row.Value, error) {
+	const special, letters = "\"\\/\b\f\n\r\t", `"\/bfnrt`
+	quoted := []byte{'"'}
+	for _, r := range string(v[0].Text()) {
+		switch i := strings.IndexRune(special, r); {
+		case len(quoted) > function.MaxResult:
+			return null, errTooLong
+		case i >= 0:
+			quoted = append(quoted, '\\', letters[i])
+		case r >= ' ' && r <= unicode.MaxASCII:
+			quoted = append(quoted, byte(r))
+		default:
+			for _, unit := range utf16.AppendRune(nil, r) {
+				quoted = fmt.Appendf(quoted, `\u%04x`, unit)
+			}
+		}
+	}
+	return limited(append(quoted, '"'))
+}
+
+func unquoteJSON(v []row.Value) (row.Value, error) {
+	if document := follow(v[0]); len(document) == len(v[0].Text()) && bytes.HasPrefix(document, []byte(`"`)) {
+		return row.FromJSON(document)
+	}
+	return v[0], nil
+}
+
+// pathWithClauses builds JSON_PATH. It computes a fallback only when that is needed.
+func pathWithClauses(e *check.Expr, args []Eval) (Eval, error) {
+	source, wanted := e.Args[1].Name, e.Args[2].Name
+	fallback := func(event string, value Eval) Eval {
+		if !slices.Contains(strings.Fields(e.Args[5].Name), event) {
+			return value
+		}
+		err := fmt.Errorf("the JSON has no such value at %.60q, and the call has ERROR ON %s", source, event)
+		return func(*Frame) (row.Value, error) { return null, err }
+	}
+	onEmpty, onError := fallback("EMPTY", args[3]), fallback("ERROR", args[4])
+	if wanted == "EXISTS" {
+		onEmpty = fixed(row.OfBool(false)).eval
+	}
+
+	isLax := strings.HasPrefix(source, "lax ")
+	path, err := parsePath(source)
+	return func(f *Frame) (row.Value, error) {
+		text, err := args[0](f)
+		if err != nil || text.IsNull() {
+			return null, err
+		}
+
+		switch v, err := selectPart(follow(text, path...), wanted); {
+		case err != nil, !v.IsNull():
+			return v, err
+		case isLax && string(bytes.TrimSpace(text.Text())) != "null": // Flink cannot search that document
+			return onEmpty(f)
+		}
+		return onError(f)
+	}, err
+}
+
+// selectPart returns a part of a document in the form wanted, or null if it is of another kind.
+func selectPart(part []byte, wanted string) (row.Value, error) {
+	switch v, err := row.FromJSON(part); {
+	case err != nil, v.IsNull():
+		return null, err
+	case wanted == "EXISTS":
+		return row.OfBool(true), nil
+	case wanted == "WRAPPED", wanted == "ARRAY" && part[0] != '[':
+		return limited(fmt.Appendf(nil, "[%s]", part))
+	case (v.Kind() == row.IsJSON) == (wanted == "VALUE"):
+		return null, nil
+	default:
+		return convert(v, types.Of(types.String))
+	}
+}

@@ -1,0 +1,148 @@
+package sqleval
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// printfPiece matches plain text, a specifier of Java's Formatter, or a % that starts no known one.
+var printfPiece = regexp.MustCompile(`[^%]+|%[%n]|%(?:([1-9]\d?)\$)?([-+0,]*)(\d{0,4})(?:\.(\d\d?))?([sdxXf])|%`)
+
+// specifier is a piece of the format of PRINTF. If verb is 0, it stands for text.
+type specifier struct {
+	text, flags string
+	verb        byte
+	// precision is -1 if there is none.
+	argument, width, precision int
+}
+
+func parseFormat(format string) ([]specifier, error) {
+	var pieces []specifier
+	next := 1
+	for _, m := range printfPiece.FindAllStringSubmatch(format, -1) {
+		switch {
+		case m[0] == "%":
+			return nil, errors.New("PRINTF takes %s, %d, %x, %X, %f, %n and %%, with the flags -+0, as in %,10.2f")
+		case m[5] == "":
+			pieces = append(pieces, specifier{text: strings.NewReplacer("%%", "%", "%n", "\n").Replace(m[0])})
+			continue
+		}
+
+		pieces = append(pieces, specifier{
+			argument: numberOr(m[1], next), flags: m[2],
+			width: numberOr(m[3], 0), precision: numberOr(m[4], -1), verb: m[5][0],
+		})
+		if m[1] == "" {
+			next++
+		}
+	}
+	return pieces, nil
+}
+
+func numberOr(digits string, otherwise int) int {
+	if n, err := strconv.Atoi(digits); err == nil {
+		return n
+	}
+	return otherwise
+}
+
+func printf(e *check.Expr, args []Eval) (Eval, error) {
+	pieces, err := parseFormat(e.Args[0].Name)
+	return call(args, false, func(v []row.Value) (row.Value, error) {
+		var result []byte
+		for _, s := range pieces {
+			if s.argument >= len(v) || !s.takes(v[s.argument], e.Args[s.argument].Type) {
+				return null, nil
+			}
+
+			text, err := s.write(v[s.argument], e.Args[s.argument].Type)
+			if err != nil {
+				return null, err
+			}
+			result = append(result, text...)
+			if len(result) > function.MaxResult {
+				return null, errTooLong
+			}
+		}
+		return row.OfText(result), nil
+	}), err
+}
+
+func (s specifier) takes(v row.Value, t types.Type) bool {
+	return s.verb == 0 || s.verb == 's' || v.IsNull() || t.IsNumber() && t.IsInteger() == (s.verb != 'f')
+}
+
+func (s specifier) write(v row.Value, t types.Type) (string, error) {
+	switch {
+	case s.verb == 0:
+		return s.text, nil
+	case v.IsNull() && s.verb == 'X':
+		return s.word([]byte("NULL")), nil
+	case v.IsNull():
+		return s.word([]byte("null")), nil
+	case t.Kind == types.Boolean:
+		return s.word(strconv.AppendBool(nil, v.Bool())), nil
+	case s.verb == 's':
+		text, err := format(v, t)
+		return s.word(text.Text()), err
+	case s.verb == 'd':
+		return s.number(v.Int() < 0, strconv.FormatInt(v.Int(), 10)), nil
+	case s.verb == 'f':
+		if s.precision < 0 {
+			s.precision = 6
+		}
+		rounded, err := function.Round(v, int64(s.precision), decimal.HalfUp)
+		return s.number(less(v, zero), string(rounded.Text())), err
+	}
+
+	bits := uint64(v.Int())
+	if v.Int()>>(t.Bits()-1) == -1 { // a negative number has as many digits as its type
+		bits &= math.MaxUint64 >> (64 - t.Bits())
+	}
+	return s.number(false, fmt.Sprintf("%"+string(s.verb), bits)), nil
+}
+
+func (s specifier) word(text []byte) string {
+	if s.precision >= 0 {
+		text, _ = cut(text, int64(s.precision))
+	}
+	return s.padded(string(text))
+}
+
+func (s specifier) number(negative bool, digits string) string {
+	sign := ""
+	if negative {
+		sign = "-"
+	} else if strings.Contains(s.flags, "+") {
+		sign = "+"
+	}
+
+	digits = strings.TrimPrefix(digits, "-")
+	if strings.Contains(s.flags, ",") {
+		whole, _, _ := strings.Cut(digits, ".")
+		for at := len(whole) - 3; at > 0; at -= 3 {
+			digits = digits[:at] + "," + digits[at:]
+		}
+	}
+	if strings.Contains(s.flags, "0") {
+		digits = strings.Repeat("0", max(s.width-len(sign)-len(digits), 0)) + digits
+	}
+	return s.padded(sign + digits)
+}
+
+func (s specifier) padded(text string) string {
+	if strings.Contains(s.flags, "-") {
+		return fmt.Sprintf("%-*s", s.width, text)
+	}
+	return fmt.Sprintf("%*s", s.width, text)
+}

@@ -1,0 +1,130 @@
+package sqleval
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var regexps = map[string]builder{
+	"REGEXP": regexpMatches, "REGEXP_EXTRACT": regexpExtract, "REGEXP_SUBSTR": regexpExtract,
+	"REGEXP_REPLACE": regexpReplace, "REGEXP_COUNT": searching(countMatches), "REGEXP_INSTR": searching(matchPosition),
+	"REGEXP_EXTRACT_ALL": searching(extractAll), "STR_TO_MAP": stringToMap,
+}
+
+// patternArgument returns the regular expression among the arguments of a call.
+type patternArgument func(v []row.Value) (*regexp.Regexp, error)
+
+// patternAt compiles argument i once if it is a literal, and otherwise for each record. A call
+// without that argument gets the pattern otherwise.
+func patternAt(e *check.Expr, i int, otherwise string) (patternArgument, error) {
+	compile := func(source string) (*regexp.Regexp, error) {
+		if len(source) > maxPattern {
+			return nil, fmt.Errorf("the pattern of %s is longer than 4KiB", e.Name)
+		}
+		re, err := function.CompileRegexp(source)
+		if err != nil {
+			return nil, fmt.Errorf("the pattern of %s: %w", e.Name, err)
+		}
+		return re, nil
+	}
+
+	source := otherwise
+	if i < len(e.Args) {
+		if e.Args[i].Op != check.Literal {
+			return func(v []row.Value) (*regexp.Regexp, error) { return compile(string(v[i].Text())) }, nil
+		}
+		source = e.Args[i].Name
+	}
+	re, err := compile(source)
+	return func([]row.Value) (*regexp.Regexp, error) { return re, nil }, err
+}
+
+// searching builds a function whose second argument is a pattern.
+func searching(search func(*regexp.Regexp, []row.Value) (row.Value, error)) builder {
+	return func(e *check.Expr, args []Eval) (Eval, error) {
+		pattern, err := patternAt(e, 1, "")
+		return call(args, true, func(v []row.Value) (row.Value, error) {
+			re, err := pattern(v)
+			if err != nil {
+				return null, err
+			}
+			return search(re, v)
+		}), err
+	}
+}
+
+// submatch returns null for a group that has no part in the match.
+func submatch(text []byte, match []int, group int) row.Value {
+	if start, end := match[2*group], match[2*group+1]; start >= 0 {
+		return row.OfText(text[start:end])
+	}
+	return null
+}
+
+func countMatches(re *regexp.Regexp, v []row.Value) (row.Value, error) {
+	matches, err := function.Matches(re, v[0].Text())
+	return row.OfInt(int64(len(matches))), err
+}
+
+func matchPosition(re *regexp.Regexp, v []row.Value) (row.Value, error) {
+	if match := re.FindIndex(v[0].Text()); match != nil {
+		return row.OfInt(length(v[0].Text()[:match[0]]) + 1), nil
+	}
+	return zero, nil
+}
+
+func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
+	group := intOr(v, 2, 1)
+	if group < 0 || group > int64(re.NumSubexp()) {
+		return null, nil
+	}
+
+	matches, err := function.Matches(re, v[0].Text())
+	parts := composer{err: err}
+	for _, match := range matches {
+		parts.add("", submatch(v[0].Text(), match, int(group)))
+	}
+	return parts.value()
+}
+
+func stringToMap(e *check.Expr, args []Eval) (Eval, error) {
+	outer, outerErr := patternAt(e, 1, ",")
+	inner, innerErr := patternAt(e, 2, "=")
+	return call(args, true, func(v []row.Value) (row.Value, error) {
+		betweenPairs, err := outer(v)
+		if err != nil {
+			return null, err
+		}
+		afterKey, err := inner(v)
+		if err != nil {
+			return null, err
+		}
+		return splitPairs(string(v[0].Text()), betweenPairs, afterKey)
+	}), cmp.Or(outerErr, innerErr)
+}
+
+func splitPairs(text string, betweenPairs, afterKey *regexp.Regexp) (row.Value, error) {
+	const maxPairs = 100_000
+	parts := betweenPairs.Split(text, maxPairs+1)
+	if len(parts) > maxPairs {
+		return null, fmt.Errorf("the string of STR_TO_MAP has more than %d pairs", maxPairs)
+	}
+	for len(parts) > 0 && parts[len(parts)-1] == "" { // Flink ignores separators at the end
+		parts = parts[:len(parts)-1]
+	}
+
+	var pairs []row.Value
+	for _, part := range parts {
+		if halves := afterKey.Split(part, 2); len(halves) == 2 {
+			pairs = append(pairs, row.OfString(halves[0]), row.OfString(halves[1]))
+		} else {
+			pairs = append(pairs, row.OfString(part), null)
+		}
+	}
+	return mapping(pairs)
+}

@@ -1,0 +1,168 @@
+package sqleval
+
+import (
+	"bytes"
+	"errors"
+	"math"
+	"regexp"
+	"slices"
+	"unicode"
+
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var textEdits = map[string]builder{
+	"STARTSWITH": plain(test(func(v []row.Value) bool { return bytes.HasPrefix(v[0].Text(), v[1].Text()) })),
+	"ENDSWITH":   plain(test(func(v []row.Value) bool { return bytes.HasSuffix(v[0].Text(), v[1].Text()) })),
+	"IS_DECIMAL": withNulls(test(func(v []row.Value) bool { return decimalNumber.Match(v[0].Text()) })),
+
+	"IS_DIGIT": consistsOf(unicode.IsDigit), "IS_ALPHA": consistsOf(unicode.IsLetter),
+	"LOCATE": plain(locate), "INSTR": plain(instr), "OVERLAY": plain(overlay), "TRANSLATE": withNulls(translate),
+	"INITCAP": ofText(capitalize), "REVERSE": ofText(reversed), "REPEAT": plain(repeat), "ELT": withNulls(nthString),
+	"PRINTF": printf,
+}
+
+var decimalNumber = regexp.MustCompile(`^\s*[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?\s*$`)
+
+// limited returns text as a value, unless it is too long.
+func limited(text []byte) (row.Value, error) {
+	if len(text) > function.MaxResult {
+		return null, errTooLong
+	}
+	return row.OfText(text), nil
+}
+
+// intOr returns the optional argument i, or its default.
+func intOr(v []row.Value, i int, otherwise int64) int64 {
+	if i < len(v) {
+		return v[i].Int()
+	}
+	return otherwise
+}
+
+func consistsOf(class func(rune) bool) builder {
+	return withNulls(test(func(v []row.Value) bool {
+		return len(v[0].Text()) > 0 && len(bytes.TrimLeftFunc(v[0].Text(), class)) == 0
+	}))
+}
+
+// occurrence returns the position of the nth part in text, not before start, or 0. Occurrences may
+// overlap. An empty part is always at position 1, as in Flink.
+func occurrence(text, part []byte, start, n int64) int64 {
+	if len(part) == 0 {
+		return 1
+	}
+
+	skipped, _ := cut(text, max(start, 1)-1)
+	at := len(skipped) - 1
+	for range n {
+		distance := bytes.Index(text[at+1:], part)
+		if distance < 0 {
+			return 0
+		}
+		at += 1 + distance
+	}
+	return length(text[:at]) + 1
+}
+
+func locate(v []row.Value) (row.Value, error) {
+	return row.OfInt(occurrence(v[1].Text(), v[0].Text(), intOr(v, 2, 1), 1)), nil
+}
+
+func instr(v []row.Value) (row.Value, error) {
+	text, part := v[0].Text(), v[1].Text()
+	start, n := intOr(v, 2, 1), intOr(v, 3, 1)
+	switch {
+	case n < 1:
+		return null, errors.New("the fourth argument of INSTR counts occurrences, and must be at least 1")
+	case start == 0, start == math.MinInt64: // the latter cannot be negated
+		return zero, nil
+	case start > 0:
+		return row.OfInt(occurrence(text, part, start, n)), nil
+	}
+
+	fromEnd := occurrence(reversed(text), reversed(part), -start, n)
+	if fromEnd == 0 {
+		return zero, nil
+	}
+	return row.OfInt(length(text) - length(part) - fromEnd + 2), nil
+}
+
+func overlay(v []row.Value) (row.Value, error) {
+	text, with, start := v[0].Text(), v[1].Text(), v[2].Int()
+	if start < 1 || start > length(text) {
+		return v[0], nil
+	}
+
+	replaced := intOr(v, 3, length(with))
+	before, rest := cut(text, start-1)
+	_, after := cut(rest, replaced)
+	if replaced < 1 {
+		after = nil
+	}
+	return limited(slices.Concat(before, with, after))
+}
+
+func translate(v []row.Value) (row.Value, error) {
+	if v[0].IsNull() {
+		return null, nil
+	}
+
+	const removed = -1 // by bytes.Map
+	targets := bytes.Runes(v[2].Text())
+	counterparts := map[rune]rune{}
+	for i, r := range slices.Backward(bytes.Runes(v[1].Text())) { // the first of equal characters wins
+		counterparts[r] = removed
+		if i < len(targets) {
+			counterparts[r] = targets[i]
+		}
+	}
+
+	return limited(bytes.Map(func(r rune) rune {
+		if counterpart, ok := counterparts[r]; ok {
+			return counterpart
+		}
+		return r
+	}, v[0].Text()))
+}
+
+func capitalize(text []byte) []byte {
+	inWord := false
+	return bytes.Map(func(r rune) rune {
+		continues := inWord
+		inWord = r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
+		switch {
+		case !inWord:
+			return r
+		case continues:
+			return unicode.ToLower(r)
+		}
+		return unicode.ToUpper(r)
+	}, text)
+}
+
+func reversed(text []byte) []byte {
+	result := make([]byte, len(text))
+	for len(text) > 0 {
+		first, rest := cut(text, 1)
+		copy(result[len(rest):], first)
+		text = rest
+	}
+	return result
+}
+
+func repeat(v []row.Value) (row.Value, error) {
+	text, count := v[0].Text(), max(v[1].Int(), 0)
+	if len(text) > 0 && count > int64(function.MaxResult/len(text)) {
+		return null, errTooLong
+	}
+	return row.OfText(bytes.Repeat(text, int(count))), nil
+}
+
+func nthString(v []row.Value) (row.Value, error) {
+	if v[0].IsNull() || v[0].Int() < 1 || v[0].Int() >= int64(len(v)) {
+		return null, nil
+	}
+	return v[v[0].Int()], nil
+}
