@@ -7,7 +7,8 @@ import (
 )
 
 func documents() Group {
-	const doc = "A path starts with `$`, and has the steps `.name`, `[\"name\"]` and `[0]`. Invalid JSON has nothing at any path." +
+	const doc = "A path starts with `$`, and has the steps `.name`, `[\"name\"]` and `[0]`. " +
+		"Invalid JSON has nothing at any path." +
 		"\n\n`JSON_VALUE(doc, 'lax $.a' DEFAULT 'none' ON EMPTY ERROR ON ERROR)` says what a missing value gives.\n" +
 		"`ON EMPTY` applies if the path starts with `lax`, and otherwise `ON ERROR` does.\n" +
 		"`JSON_QUERY` takes `EMPTY ARRAY` or `EMPTY OBJECT` there, after `WITH [CONDITIONAL] ARRAY WRAPPER`.\n" +

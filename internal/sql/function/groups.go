@@ -28,10 +28,12 @@ func groupAggregates() []Function {
 		Doc: "Such a list as one string, with a comma or another separator",
 	}, {
 		Name: "COLLECT", Params: "any", result: counts,
-		Doc: "Such a list as a map from each value, as a string, to its count. It is empty without a value", Aggregate: "collect",
+		Doc:       "Such a list as a map from each value, as a string, to its count. It is empty without a value",
+		Aggregate: "collect",
 	}, {
 		Name: "JSON_ARRAYAGG", Params: "value", result: gives(types.String),
-		Doc: "Such a list as the text of a JSON array, or `[]`. It takes `ORDER BY`, and then `NULL ON NULL`", Aggregate: "collect",
+		Doc:       "Such a list as the text of a JSON array, or `[]`. It takes `ORDER BY`, and then `NULL ON NULL`",
+		Aggregate: "collect",
 	}, {
 		Name: "JSON_OBJECTAGG", Params: "string, value", result: gives(types.String),
 		Doc:       "Such a list of `k VALUE v` as the text of a JSON object, or `{}`. A repeated key is an error",

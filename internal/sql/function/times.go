@@ -7,7 +7,8 @@ import (
 )
 
 func times() Group {
-	const doc = "Times are in the years 1 to 9999. A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
+	const doc = "Times are in the years 1 to 9999. " +
+		"A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
 		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones).\n" +
 		"`E` is `EEE`. Except in `UNIX_TIMESTAMP` and `FROM_UNIXTIME`, `uuuu` is `yyyy`, and `S` may stand\n" +
 		"1 to 9 times. A pattern that writes also has `D DDD` for the day of the year, `w ww` for the week, and\n" +
@@ -59,7 +60,8 @@ func times() Group {
 		Doc: "The time in a pattern", Example: "DATE_FORMAT(DATE '2026-05-07', 'd MMM yyyy')", Gives: "7 May 2026",
 	}, {
 		Name: "TO_TIMESTAMP", Params: "string, ['literal']", result: gives(types.Timestamp),
-		Doc: "Reads a timestamp, or gives null", Example: "TO_TIMESTAMP('17.05.2026', 'dd.MM.yyyy')", Gives: "2026-05-17 00:00:00.000",
+		Doc:     "Reads a timestamp, or gives null",
+		Example: "TO_TIMESTAMP('17.05.2026', 'dd.MM.yyyy')", Gives: "2026-05-17 00:00:00.000",
 	}, {
 		Name: "TO_DATE", Params: "string, ['literal']", result: gives(types.Date),
 		Doc: "Reads a date, or gives null", Example: "TO_DATE('2026-05-17')", Gives: "2026-05-17",

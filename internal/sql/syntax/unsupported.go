@@ -66,7 +66,8 @@ var (
 	}
 	unsupportedTypes = []construct{
 		{"MULTISET|VARIANT", "", useJSON},
-		{"TIME|BYTES|BINARY|VARBINARY|RAW|INTERVAL", "", "use STRING or BIGINT"},
+		{"TIME", "", "use a STRING, such as DATE_FORMAT(ts, 'HH:mm:ss')"},
+		{"BYTES|BINARY|VARBINARY|RAW|INTERVAL", "", "use STRING or BIGINT"},
 		{"WITH TIME ZONE", "", "use TIMESTAMP_LTZ"},
 	}
 )

@@ -1,6 +1,7 @@
 package sqleval
 
 import (
+	_ "embed" // for differencesSection
 	"flag"
 	"fmt"
 	"os"
@@ -155,10 +156,14 @@ func TestAllFunctionsKeepTheirTypes(t *testing.T) {
 	}
 }
 
-const referenceHead = "<!-- Generated from internal/sql/function: go test ./topology/internal/eval/sqleval -run TestReference -update -->\n\n" +
+const referenceHead = "<!-- Generated from internal/sql/function and sqleval/testdata: " +
+	"go test ./topology/internal/eval/sqleval -run TestReference -update -->\n\n" +
 	"# SQL functions\n\n[SQL](../build/sql.md) has these operators and functions. A null argument gives null, unless the table says otherwise.\n" +
 	"`[int]` is optional, and `any...` may be repeated. `||` is `CONCAT`, `MOD` is `%`, and `IFNULL` is `COALESCE`. `SUBSTR`, `CEILING` and\n" +
 	"`CHARACTER_LENGTH` are further names.\n"
+
+//go:embed testdata/differences.txt
+var differencesSection string
 
 // TestReference also runs the examples.
 func TestReference(t *testing.T) {
@@ -190,7 +195,7 @@ func TestReference(t *testing.T) {
 			want += fmt.Sprintf("| `%s` | %s | %s |\n", name, f.Doc, example)
 		}
 	}
-	want += lacksSection()
+	want += lacksSection() + differencesSection
 
 	if *update {
 		if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
