@@ -5,7 +5,9 @@ package kafkastore
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -32,26 +34,32 @@ func CompactingTopic(k *kafkatest.ProxiedCluster) string {
 }
 
 // awaitCompaction rolls segments until no key but sync has two records, and counts the chunks.
+//
+// It writes only to the partitions that still need compaction. Kafka cleans the partition with the
+// greatest share of new bytes first, so steady writes to the small ones would starve the large ones.
 func awaitCompaction(k *kafkatest.ProxiedCluster, s *Store) (chunks int) {
 	k.Until("the topic is compacted", func(ctx context.Context) error {
-		for partition := range int32(Partitions) {
-			if err := s.appendRepeatable(ctx, partition, marker(syncKey)); err != nil {
-				return err
-			}
-		}
-
 		chunks = 0
-		seen := map[string]bool{}
+		seen, dirty := map[string]bool{}, map[int32]bool{}
 		for _, r := range k.ReadAll(s.name) {
 			if seen[string(r.Key)] && string(r.Key) != syncKey {
-				return fmt.Errorf("partition %d has key %x twice", r.Partition, r.Key)
+				dirty[r.Partition] = true
 			}
 			seen[string(r.Key)] = true
 			if len(r.Key) == chunkKeySize && r.Value != nil {
 				chunks++
 			}
 		}
-		return nil
+		if len(dirty) == 0 {
+			return nil
+		}
+
+		for partition := range dirty {
+			if err := s.appendRepeatable(ctx, partition, marker(syncKey)); err != nil {
+				return err
+			}
+		}
+		return fmt.Errorf("the partitions %v have a key twice", slices.Sorted(maps.Keys(dirty)))
 	})
 	return chunks
 }
