@@ -58,6 +58,15 @@ func (c *Config) ScriptTable(source string) *check.Table {
 	return nil
 }
 
+// ScriptBound returns the end that 'scan.bounded.mode' gives the input of a script, as weir run --until
+// takes it. It is empty for other pipelines.
+func (c *Config) ScriptBound() string {
+	if c.doc == nil || c.doc.script == nil {
+		return ""
+	}
+	return c.doc.script.pipeline.Until
+}
+
 // lowerScript returns the top-level mapping for a script, or nil after an error. file is the
 // mapping that names the script, or nil.
 func (d *document) lowerScript(name string, text syntax.Source, file *yaml.Node) *yaml.Node {
@@ -156,6 +165,8 @@ func (d *document) inScript(f Fault) Fault {
 	if !found {
 		if f.Key == "job" {
 			f.Message += "; give --job, or SET 'pipeline.name' = 'NAME' in the script"
+		} else if d.name == d.script.name && strings.HasPrefix(f.Key, "kafka.sasl.") && d.nodes[f.Key] == nil {
+			f.Message += "; a script sets it with SET 'weir." + f.Key + "' = '...'"
 		}
 		return f
 	}

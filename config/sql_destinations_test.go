@@ -39,7 +39,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		{", PRIMARY KEY (s) NOT ENFORCED", "", "needs 'connector' = 'jdbc' and a PRIMARY KEY"},
 		{"ENFORCED)", "ENFORCED) PARTITIONED BY (s)", "PARTITIONED BY needs"},
 		{"BY (s)", "BY (z)", "column z"},
-		{"(22, 2)", "(22, 2), PRIMARY KEY (s) NOT ENFORCED", "only be appended"},
+		{"(22, 2)", "(22, 2), PRIMARY KEY (s) NOT ENFORCED", "only append"},
 		{"'parquet'", "'orc'", "use 'parquet' or 'json'"},
 		{"rolling-policy.file-size", "partition-commit.delay", "committing partitions"},
 		{"-n FROM t", "n FROM lake", "reading the connector filesystem"},

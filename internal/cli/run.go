@@ -58,7 +58,7 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 			return err
 		}
 		settings.TakeOver, settings.AcceptLoss = *takeOver, *acceptLoss
-		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings), until(&settings)); err != nil {
+		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings), until(&settings, c.ScriptBound())); err != nil {
 			return err
 		}
 		defer c.CloseSchemas()

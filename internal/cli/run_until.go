@@ -8,15 +8,20 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// untilFlag adds --until, and returns the function that puts it into the settings.
-func untilFlag(cmd *cobra.Command) func(*sidecar.Settings) error {
+// untilFlag adds --until, and returns the function that puts it into the settings. The flag
+// overrides the bound of a script.
+func untilFlag(cmd *cobra.Command) func(s *sidecar.Settings, ofScript string) error {
 	text := cmd.Flags().String("until", "", "exit once the input is processed up to this bound: end, or a time such as 2026-01-31T08:00:00Z")
-	return func(s *sidecar.Settings) (err error) {
-		if !cmd.Flags().Changed("until") {
+	return func(s *sidecar.Settings, ofScript string) (err error) {
+		bound, origin := ofScript, "'scan.bounded.timestamp-millis'"
+		if cmd.Flags().Changed("until") {
+			bound, origin = *text, "--until"
+		} else if bound == "" {
 			return nil
 		}
-		if s.Until, err = sidecar.ParseUntil(*text); err != nil {
-			return usageError{fmt.Errorf("--until %w", err)}
+
+		if s.Until, err = sidecar.ParseUntil(bound); err != nil {
+			return usageError{fmt.Errorf("%s %w", origin, err)}
 		}
 		return nil
 	}

@@ -1,13 +1,16 @@
 package sql
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/tool/query"
 )
 
 func TestTheFlagJobIsEnoughAsAName(t *testing.T) {
@@ -28,6 +31,53 @@ func TestTheFlagJobIsEnoughAsAName(t *testing.T) {
 	for want, c := range map[string]*config.Config{"shop-b": deployed, "trial-b": local.Config} {
 		if sinks := c.Spec.Sinks; sinks[0].Topic != want || sinks[1].Topic != want {
 			t.Errorf("the topics are %s and %s, want %s", sinks[0].Topic, sinks[1].Topic, want)
+		}
+	}
+}
+
+// withLogins returns a job with the given sasl.jaas.config and basic-auth.user-info.
+func withLogins(jaas, userInfo string) string {
+	return `SET 'pipeline.name' = 'shop';
+		CREATE TABLE a (n INT) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'avro-confluent',
+		  'properties.security.protocol' = 'SASL_SSL', 'properties.sasl.mechanism' = 'PLAIN',
+		  'properties.sasl.jaas.config' = '` + jaas + `', 'scan.bounded.mode' = 'latest-offset',
+		  'avro-confluent.url' = 'http://127.0.0.1:1', 'avro-confluent.basic-auth.user-info' = '` + userInfo + `');
+		CREATE TABLE b WITH ('topic' = 'b') LIKE a;
+		INSERT INTO b SELECT n FROM a;`
+}
+
+func TestLoginsReachTheSettingsAndNoOutput(t *testing.T) {
+	const module, password = "a.b.PlainLoginModule required username=me password=", `hunter2":; \${x}`
+	t.Setenv("PASSWORD", password)
+	t.Setenv("JAAS", module+`"hunter2\":; \\${x}";`)
+	t.Setenv("USER_INFO", "me:"+password)
+
+	for jaas, userInfo := range map[string]string{
+		module + `"hunter2\":; \\$${x}";`: `me:hunter2":; \$${x}`,
+		module + `''${PASSWORD}''`:        "${NO_SUCH_USER:me}:${PASSWORD}",
+		"${JAAS}":                         "${USER_INFO}",
+	} {
+		c, err := config.Parse("job.sql", []byte(withLogins(jaas, userInfo)), nil)
+		must(t, err)
+		got := [...]string{c.Kafka.SASL.Username, c.Kafka.SASL.Password, c.SchemaRegistry.Username, c.SchemaRegistry.Password}
+		if got != [...]string{"me", password, "me", password} || !c.Kafka.TLS.Enable || c.ScriptBound() != "end" {
+			t.Errorf("%s gives %q, TLS %v and the bound %q", jaas, got, c.Kafka.TLS.Enable, c.ScriptBound())
+		}
+
+		shown := ask(t, withLogins(jaas, userInfo)+"EXPLAIN", nil, query.Options{}) + fmt.Sprint(c.Spec, c.Warnings)
+		if strings.Contains(shown, "hunter2") || !strings.Contains(shown, "--until end") {
+			t.Errorf("%s shows\n%s", jaas, shown)
+		}
+	}
+
+	for _, script := range []string{
+		withLogins("hunter2", "a:b"), withLogins("hunter2 required", "a:b"), withLogins(module+`"hunter2`, "a:b"),
+		withLogins(module+`"a" hunter2="b"`, "a:b"), withLogins(module+`"${hunter2!}"`, "a:b"),
+		withLogins(module+"a password=hunter2", "a:b"), withLogins(module+"a", "hunter2"),
+		withLogins(module+"a", "a:${hunter2!}"),
+	} {
+		if _, err := config.Parse("job.sql", []byte(script), nil); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: the error is missing or shows the secret: %v", script, err)
 		}
 	}
 }

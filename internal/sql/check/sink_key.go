@@ -69,8 +69,11 @@ func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr
 			value = assigned[i].Value
 		}
 
-		def := t.columns[i]
-		members = append(members, stringLiteral(def.Name.Text), c.written(c.zone.cast(value, def.Type), t.ISOKey))
+		value = c.zone.cast(value, t.columns[i].Type)
+		if t.KeyFormat != connector.Avro || t.NamesKeySchema() { // a derived schema takes days and milliseconds
+			value = c.written(value, t.ISOKey)
+		}
+		members = append(members, stringLiteral(t.nameInKey(i)), value)
 	}
 
 	switch {

@@ -26,7 +26,7 @@ type Table struct {
 	Disorder int64
 	// LineKey computes the primary key of a line in a file, and is otherwise nil.
 	LineKey *Expr
-	// KeyType is the ROW type to which the source converts the JSON keys of a table, or empty.
+	// KeyType is the ROW type to which the source converts the keys, or empty.
 	KeyType string
 
 	definition *syntax.CreateTable
@@ -93,8 +93,12 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	c.readColumns(r)
 	if t.Destination == nil {
 		c.checkRaw(t)
+		t.checkKeyFormat(c.Report)
 	} else if len(c.Errors) == earlier {
 		c.destinationColumns(t)
+	}
+	if t.KeyEncoding() != "" && !t.onLines() {
+		t.KeyType = t.keyType()
 	}
 	if r.Updating {
 		c.uniqueKey(r)
@@ -133,10 +137,10 @@ func (c *checker) keyColumns(r *Relation, names []syntax.Name) {
 // keyPart reads the column with an index from the key of a Kafka record.
 func (t *Table) keyPart(i int) *Expr {
 	// Debezium's keys are decoded, which replaces an object with one member by that member.
-	if t.KeyFormat == connector.Raw || t.Format == connector.Debezium && len(t.key) == 1 {
+	if t.hasTextKey() || t.Format == connector.Debezium && len(t.key) == 1 {
 		return newExpr(Part, "KEY", t.columns[i].Type)
 	}
-	return newExpr(Part, "KEY", t.columns[i].Type, stringLiteral(t.columns[i].Name.Text))
+	return newExpr(Part, "KEY", t.columns[i].Type, stringLiteral(t.nameInKey(i)))
 }
 
 func (t *Table) onlyInKey(i int) bool { return t.ExceptKey && slices.Contains(t.key, i) }
@@ -189,9 +193,8 @@ func (c *checker) metadata(def syntax.ColumnDef, updating bool) *Expr {
 }
 
 func (c *checker) checkRaw(t *Table) {
-	badKey := t.KeyFormat == connector.Raw && (len(t.key) != 1 || t.columns[t.key[0]].Type.Kind != types.String)
-	badValue := t.Format == connector.Raw && !t.onLines() && (len(t.Fields) != 1 || t.Fields[0].Type.Kind != types.String)
-	if badKey || badValue {
+	isOneString := len(t.Fields) == 1 && t.Fields[0].Type.Kind == types.String
+	if t.Format == connector.Raw && !t.onLines() && !isOneString {
 		c.Errorf(t.Pos, "the format raw takes exactly one column, of type STRING; use json for others")
 	}
 }
@@ -209,23 +212,15 @@ func (c *checker) uniqueKey(r *Relation) {
 	switch r.loadable = true; {
 	case t.onLines():
 		t.LineKey = c.apply(t.Pos, "ROW", parts...)
-	case t.KeyFormat == connector.Raw && len(parts) == 1:
+	case t.hasTextKey() && len(parts) == 1:
 		r.keyForm = textKey
-	case t.KeyFormat == connector.JSON && t.Format != connector.Debezium:
-		r.keyForm, t.KeyType = objectKey, keyType(r.Key)
-	default:
+	case t.Format == connector.Debezium:
 		r.keyForm = foreignKey
+	case t.KeyPrefix != "": // the members lack the names of their columns
+		r.keyForm, t.KeyType = foreignKey, t.keyType()
+	default:
+		r.keyForm, t.KeyType = objectKey, t.keyType()
 	}
-}
-
-// keyType sorts the parts by name, so that their order in PRIMARY KEY may change.
-func keyType(parts []Column) string {
-	var members []types.Member
-	for _, part := range parts {
-		members = append(members, types.Member{Name: part.Name, Type: part.read.Type})
-	}
-	slices.SortFunc(members, func(a, b types.Member) int { return strings.Compare(a.Name, b.Name) })
-	return types.Nest(types.Struct, members...).String()
 }
 
 func (c *checker) watermark(r *Relation, def *syntax.CreateTable) {

@@ -41,6 +41,10 @@ type Table struct {
 	// Format is empty without options, and KeyFormat if the key has no columns.
 	Format, KeyFormat string
 	KeyFields         []string
+	// KeyPrefix begins the names of the key's columns, and is not part of their names in the key.
+	KeyPrefix string
+	// Until is UntilEnd, a time in RFC 3339, or empty for an input that does not end.
+	Until string
 	// ExceptKey is true if the value lacks the columns of the key.
 	ExceptKey bool
 	// IgnoresParseErrors is true if a field that does not fit its type is null.
@@ -70,11 +74,22 @@ func (t *Table) NamesSchema() bool {
 	return t.SourceKey("schema.file") != "" || t.SourceKey("schema.version") != ""
 }
 
+// NamesKeySchema is NamesSchema for the keys.
+func (t *Table) NamesKeySchema() bool {
+	return t.SourceKey("key_schema.file") != "" || t.SourceKey("key_schema.version") != ""
+}
+
+// setOnBoth sets a key of the source and of the sink.
+func (t *Table) setOnBoth(s Setting) {
+	t.Source = append(t.Source, s)
+	t.Sink = append(t.Sink, s)
+}
+
 // tuning lists the options of a table that are ignored. An entry with a final dot is a prefix.
 var tuning = []string{
 	"scan.parallelism", "scan.topic-partition-discovery.interval", "scan.watermark.alignment.", "sink.parallelism",
 	"sink.buffer-flush.", "sink.delivery-guarantee", "sink.semantic", "sink.transactional-id-prefix", "sink.partitioner",
-	"properties.group.id", "properties.auto.offset.reset", "properties.isolation.level", "properties.enable.auto.commit",
+	"sink.transaction-naming-strategy", "scan.watermark.emit.strategy",
 }
 
 // derivedKeys are the keys of sources and sinks that the columns and the other options decide.
@@ -101,8 +116,10 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	}
 	t := Table{Upsert: name == "upsert-kafka"}
 	t.topic(o)
-	t.formats(o)
+	t.valueFormat(o)
+	t.keyFormat(o)
 	t.start(o)
+	t.end(o)
 	if brokers, ok := o.take("properties.bootstrap.servers"); ok {
 		t.Job = append(t.Job, setting(brokers, "kafka.brokers"))
 	}
@@ -112,9 +129,7 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	}
 	t.bufferFlush(o)
 	o.ignore(tuning)
-	for _, p := range o.takePrefix("properties.") {
-		t.Job = append(t.Job, Setting{p.Pos, []string{"kafka", "properties", p.Key}, p.Value})
-	}
+	t.clientProperties(o)
 	t.ownKeys(o)
 	o.refuseRest()
 	return t
@@ -127,7 +142,7 @@ func (t *Table) ownKeys(o *options) {
 		if slices.Contains(derivedKeys, s.Path[0]) {
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
 		}
-		t.Source, t.Sink = append(t.Source, s), append(t.Sink, s)
+		t.setOnBoth(s)
 	}
 }
 
@@ -140,48 +155,11 @@ func (t *Table) topic(o *options) {
 	case matched:
 		t.Source = append(t.Source, setting(pattern, "topic_pattern"))
 	case strings.Contains(topic.Value, ";"):
-		o.report.Unsupported(topic.Pos, "a list of topics", "write 'topic-pattern' = 'a|b'")
+		o.report.Unsupported(topic.Pos, "a list of topics", "to read them, write 'topic-pattern' = 'a|b'; "+
+			"to write them, use a table and an INSERT for each, or topic_from in a pipeline file")
 	default:
 		t.Topic = topic.Value
-		t.Source, t.Sink = append(t.Source, setting(topic, "topic")), append(t.Sink, setting(topic, "topic"))
-	}
-}
-
-func (t *Table) formats(o *options) {
-	prefix := ""
-	if o.has("value.format") {
-		prefix = "value."
-	}
-	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV)
-	if fields, ok := o.take("key.fields"); ok {
-		t.KeyFields = strings.FieldsFunc(fields.Value, func(r rune) bool { return r == ';' })
-	}
-	if t.Upsert || len(t.KeyFields) > 0 {
-		t.KeyFormat = o.require("key.format", JSON, Raw)
-	} else if format, ok := o.take("key.format"); ok {
-		o.report.Errorf(format.Pos, "'key.format' needs 'key.fields'")
-	}
-	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
-	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
-	prefix += t.Format + "."
-	if t.Format == CSV {
-		t.csv(o, prefix)
-	}
-	t.ISOValue = o.choose(prefix+"timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
-	o.choose(prefix+"fail-on-missing-field", "false")
-	o.choose(prefix+"encode.decimal-as-plain-number", "true")
-	o.choose(prefix+"schema-include", "true", "false") // the envelope recognizes both
-	t.IgnoresParseErrors = o.choose(prefix+"ignore-parse-errors", "true", "false") == "true"
-	if t.IgnoresParseErrors && !o.has("weir.on_error") {
-		o.report.Warnf(o.at, "'%signore-parse-errors' also drops a record for which an expression fails; "+
-			"choose 'weir.on_error' = 'drop', 'dead_letter' or 'fail'", prefix)
-	}
-	if subject, ok := o.take(prefix + "subject"); ok {
-		s := setting(subject, "schema.subject")
-		t.Source, t.Sink = append(t.Source, s), append(t.Sink, s)
-	}
-	if url, ok := o.take(prefix + "url"); ok {
-		t.Job = append(t.Job, setting(url, "schema_registry.url"))
+		t.setOnBoth(setting(topic, "topic"))
 	}
 }
 
@@ -203,12 +181,7 @@ func (t *Table) start(o *options) {
 	case "latest-offset":
 		set("latest", "start")
 	case "timestamp":
-		given, _ := o.take("scan.startup.timestamp-millis")
-		millis, err := strconv.ParseInt(given.Value, 10, 64)
-		if err != nil {
-			o.report.Errorf(given.Pos, "the table needs a number in 'scan.startup.timestamp-millis'")
-		}
-		set(time.UnixMilli(millis).UTC().Format(time.RFC3339Nano), "start")
+		set(o.instant("scan.startup.timestamp-millis"), "start")
 	case "group-offsets":
 		group, ok := o.take("properties.group.id")
 		if !ok {
@@ -219,4 +192,27 @@ func (t *Table) start(o *options) {
 			set(reset, "start", "otherwise")
 		}
 	}
+}
+
+// UntilEnd is Table.Until for the offsets at which a topic ends when the reading starts.
+const UntilEnd = "end"
+
+func (t *Table) end(o *options) {
+	switch o.choose("scan.bounded.mode", "latest-offset", "timestamp", "unbounded") {
+	case "latest-offset":
+		t.Until = UntilEnd
+	case "timestamp":
+		t.Until = o.instant("scan.bounded.timestamp-millis")
+	}
+}
+
+// instant takes a required option in epoch milliseconds, and returns it in RFC 3339.
+func (o *options) instant(key string) string {
+	given, _ := o.take(key)
+	millis, err := strconv.ParseInt(given.Value, 10, 64)
+	at, outOfRange := time.UnixMilli(millis).UTC().MarshalText()
+	if err != nil || outOfRange != nil {
+		o.report.Errorf(given.Pos, "the table needs a number of milliseconds since 1970 in '%s'", key)
+	}
+	return string(at)
 }

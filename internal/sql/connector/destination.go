@@ -99,6 +99,7 @@ func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 		o.report.Unsupported(option.Pos, "committing partitions", "remove the option; Weir writes to no metastore and no success file")
 	}
 	if def.PrimaryKey != nil {
-		o.report.Errorf(def.PrimaryKey[0].Pos, "files can only be appended to; remove the PRIMARY KEY")
+		o.report.Errorf(def.PrimaryKey[0].Pos, "SQL can only append to files; to write them, remove the PRIMARY KEY; "+
+			"to look rows up, use a source with file in a pipeline file")
 	}
 }

@@ -18,6 +18,8 @@ type Document struct {
 	Root *yaml.Node
 	// Given has, by path, the values that the script's options give. They may be secrets.
 	Given map[string]*yaml.Node
+	// Until is the bound of the job, as weir run --until takes it, or empty. The file has no key for it.
+	Until string
 
 	positions map[string]syntax.Pos
 	report    *syntax.Report

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,7 +82,7 @@ func FuzzJob(f *testing.F) {
 			f.Add(script)
 		}
 	}
-	for _, text := range statementSpellings {
+	for _, text := range slices.Concat(statementSpellings, optionSpellings) {
 		script, _ := bothScripts(text)
 		f.Add(script)
 	}

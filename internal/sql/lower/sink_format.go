@@ -30,13 +30,18 @@ func (l *lowering) writeAvro(sink section, t *check.Table) {
 	if sink.set("format", "avro"); t.NamesSchema() {
 		return
 	}
-	derived := sink.sub("schema")
+	l.deriveAvro(sink.sub("schema"), t.Name, t.Fields)
+}
+
+// deriveAvro fills the section schema or key_schema of a sink.
+func (l *lowering) deriveAvro(derived section, record string, columns []syntax.ColumnDef) {
 	// Several INSERT statements must register one schema, so its name cannot be that of the sink.
-	derived.setDefault("record", "weir."+strings.ReplaceAll(itemName(t.Name), "-", "_"))
-	for _, c := range t.Fields {
+	derived.setDefault("record", "weir."+strings.ReplaceAll(itemName(record), "-", "_"))
+	for _, c := range columns {
 		name, ok := avroType(c.Type)
 		if !ok {
-			l.report.Unsupported(c.Name.Pos, "deriving an Avro schema for ROW", "name one with 'weir.schema.file' or 'weir.schema.version'")
+			l.report.Unsupported(c.Name.Pos, "deriving an Avro schema for ROW",
+				fmt.Sprintf("name one with 'weir.%s.file' or 'weir.%[1]s.version'", derived.key.Value))
 		}
 		derived.sub("fields").at(c.Name.Pos).set(c.Name.Text, name)
 	}

@@ -18,8 +18,10 @@ func (l *lowering) source(r *check.Relation) stream {
 	t := r.Table
 	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
+	l.endWith(l.Sources[len(l.Sources)-1])
 	if t.Destination != nil && t.File == "" {
-		l.report.Unsupported(t.Pos, "reading the connector "+t.Destination.Connector, "read a topic, such as one that Debezium writes")
+		l.report.Unsupported(t.Pos, "reading the connector "+t.Destination.Connector,
+			"read a topic, such as one that Debezium writes; weir sql reads a file with --input "+t.Name+"=FILE")
 	}
 	local := l.Local != nil || t.File != ""
 	if local {
@@ -36,9 +38,8 @@ func (l *lowering) source(r *check.Relation) stream {
 	}))
 	ignoreParseErrors(s, r)
 	l.refuseNestedCSV(t)
-	if l.decoding(s, t); t.KeyType != "" {
-		s.set("key_type", t.KeyType)
-	}
+	l.decoding(s, t)
+	l.decodeKeys(s, t)
 	l.primaryKey(s, t)
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)
@@ -137,6 +138,7 @@ func (l *lowering) output(out *check.Output) {
 	sink.setFrom(s.names)
 	l.sinkOptions(sink, out)
 	writeMetadata(sink, out)
+	l.encodeKeys(sink, t)
 	if t.Format == connector.Avro {
 		l.writeAvro(sink, t)
 	}

@@ -31,3 +31,26 @@ func (l *lowering) versionsByTime(table *check.Relation) {
 		}
 	}
 }
+
+// decodeKeys makes a source convert its keys to their declared types.
+func (l *lowering) decodeKeys(s section, t *check.Table) {
+	if t.KeyType == "" {
+		return
+	}
+
+	s.set("key_type", t.KeyType)
+	arriveAsJSON := l.Local != nil && t.KeyFormat == connector.Avro
+	if t.KeyEncoding() != "" && !arriveAsJSON {
+		s.set("key_format", t.KeyEncoding())
+	}
+}
+
+// encodeKeys gives a sink the key format of its table.
+func (l *lowering) encodeKeys(sink section, t *check.Table) {
+	if t.KeyEncoding() != "" {
+		sink.set("key_format", t.KeyEncoding())
+	}
+	if t.KeyFormat == connector.Avro && !t.NamesKeySchema() {
+		l.deriveAvro(sink.sub("key_schema"), t.Name+"_key", t.KeyColumns())
+	}
+}

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/weirstream/weir/internal/formats/intkey"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/sql/check"
@@ -21,6 +23,10 @@ type columns struct {
 	fields, key map[string]types.Type
 	// rawKey is true if the key is the text of its only member. unique is true for a table.
 	rawKey, unique bool
+	// csvKey has the members of a CSV key in order, and is otherwise nil.
+	csvKey []types.Member
+	// prefix turns the name of a member of the key into that of its column.
+	prefix string
 }
 
 // columnsOf takes the columns from the table of a script. If table is nil, as for the file of an
@@ -28,7 +34,13 @@ type columns struct {
 func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *check.Table) columns {
 	c := columns{unique: source.Table == "true"}
 	c.fields, c.key = statedTypes(spec, source)
+	options := verb.Arg{Items: source.Decoding}
+	if options.Get("key_format").Text == "csv" {
+		c.csvKey = parseType(options.Get("key_type").Text).Members()
+	}
+
 	if table != nil {
+		c.prefix = table.KeyPrefix
 		for _, def := range table.Fields {
 			c.fields[def.Name.Text] = def.Type
 		}
@@ -39,7 +51,7 @@ func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *check.Ta
 		return c
 	}
 
-	options := verb.Arg{Items: source.Decoding}
+	c.rawKey = intkey.IsFormat(options.Get("key_format").Text)
 	if t := parseType(options.Get("key_type").Text); t.Kind == types.Struct {
 		for _, m := range t.Members() {
 			c.key[m.Name] = m.Type
@@ -66,13 +78,13 @@ func (c columns) refine(record *schema.Type) {
 func (c columns) keyOf(row map[string]any, v *values) ([]byte, error) {
 	key := map[string]any{}
 	for i, name := range slices.Sorted(maps.Keys(c.key)) {
-		value, inRow := row[name]
+		value, inRow := row[c.prefix+name]
 		t := sqlcolumns.SchemaType(c.key[name])
 		if !inRow || c.unique && t.Kind != schema.Any {
 			value = v.keyPart(name, t, i)
 		}
 		if inRow {
-			row[name] = value
+			row[c.prefix+name] = value
 		}
 
 		if c.rawKey {
@@ -80,5 +92,13 @@ func (c columns) keyOf(row map[string]any, v *values) ([]byte, error) {
 		}
 		key[name] = value
 	}
-	return json.Marshal(key)
+	if c.csvKey == nil {
+		return json.Marshal(key)
+	}
+
+	var cells []string
+	for _, m := range c.csvKey {
+		cells = append(cells, `"`+strings.ReplaceAll(fmt.Sprint(key[m.Name]), `"`, `""`)+`"`)
+	}
+	return []byte(strings.Join(cells, ",")), nil
 }

@@ -119,7 +119,10 @@ func (s *Source) fillKey(r *embedded.Record, value any) (err error) {
 	if len(s.columns.key) > 0 {
 		row, _ := value.(map[string]any)
 		r.Key, err = s.columns.keyOf(row, &s.values)
-		return err
+		if err != nil || s.options.Get("envelope").Given() {
+			return err
+		}
+		return dev.Encode(s.encoder, r, trialschema.Raw{})
 	}
 
 	turn := s.values.turn(0)

@@ -125,6 +125,8 @@ func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader
 	if err != nil {
 		return nil, err
 	}
-	f.live, f.endless = !in.Final, !in.Final
+	if !in.Final && table.Until == "" {
+		f.live, f.endless = true, true
+	}
 	return newTopicReader(ctx, t, table, !in.Final)
 }

@@ -30,6 +30,9 @@ func (s *session) explain() error {
 	if err != nil {
 		return err
 	}
+	if p.Until != "" {
+		text = fmt.Appendf(text, "# The input is bounded: run this file with --until %s\n", p.Until)
+	}
 	if c.Graph != nil {
 		for _, exception := range c.Graph.Exceptions(c.Spec) {
 			text = fmt.Appendf(text, "# Timing can affect %s: %s\n", exception.Path, exception.Text)

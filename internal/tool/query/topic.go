@@ -53,6 +53,8 @@ type topic struct {
 // mistake is an error that the script or the command line must fix.
 type mistake struct{ error }
 
+var errNoRegistry = mistake{errors.New("reading avro-confluent needs the registry; give --schema-registry")}
+
 func (c *Cluster) topic(ctx context.Context, name string) (*topic, error) {
 	names, err := c.Topics(ctx)
 	if err != nil {
@@ -105,16 +107,19 @@ func (t *topic) inspect(ctx context.Context) error {
 
 // schemaFor returns the schema with which a table reads the topic, or nil for other formats.
 func (t *topic) schemaFor(ctx context.Context, table *check.Table) (*serde.Reader, error) {
+	catalog := t.cluster.Schemas
 	switch {
 	case table.Format == "":
 		err := t.inspect(ctx)
 		return t.schema, err
 	case table.Format != connector.Avro:
 		return nil, nil
+	case t.cluster.Schemas == nil && table.SourceKey("schema.framing") == serde.NoFraming:
+		catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close
 	case t.cluster.Schemas == nil:
-		return nil, mistake{errors.New("reading avro-confluent needs the registry; give --schema-registry")}
+		return nil, errNoRegistry
 	}
-	r, err := t.cluster.Schemas.Reader(ctx, sqlcolumns.Options(t.Name, &table.Table, t.dir))
+	r, err := catalog.Reader(ctx, sqlcolumns.Options(t.Name, &table.Table, t.dir))
 	if errors.As(err, new(*serde.OptionError)) {
 		err = mistake{err}
 	}

@@ -8,7 +8,9 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/tool/tail"
 	"github.com/weirstream/weir/record"
 )
@@ -24,34 +26,69 @@ type topicReader struct {
 	// spans has the initial content of each partition.
 	spans      []scan.Span
 	partitions []*lane
-	// decoder is nil unless the values have a schema.
-	decoder *tail.Decoder
-	checked time.Time
+	// keys and values are nil for a format without schemas.
+	keys, values *tail.Decoder
+	checked      time.Time
 	// startsLater is true if the topic has records before the start of the query.
 	startsLater bool
 }
 
 func newTopicReader(ctx context.Context, t *topic, table *check.Table, follow bool) (reader, error) {
-	r := &topicReader{topic: t, table: table, follow: follow, spans: slices.Clone(t.Spans), checked: time.Now()}
-	values, err := t.schemaFor(ctx, table)
-	if err != nil {
+	r := &topicReader{topic: t, table: table, follow: follow && table.Until == "", checked: time.Now()}
+	if err := r.openDecoders(ctx); err != nil {
 		return nil, err
 	}
-	if values != nil {
-		r.decoder = tail.NewSchemaDecoder(t.cluster.Schemas, values)
+	if err := r.findSpans(ctx); err != nil {
+		return nil, err
 	}
-	start := table.SourceKey("start")
-	if since, invalid := time.Parse(time.RFC3339Nano, start); invalid == nil {
-		r.spans, err = t.cluster.Client.Since(ctx, t.Topic, since)
-	}
+
 	for p, s := range r.spans {
-		if follow && start == "latest" {
+		if follow && table.SourceKey("start") == "latest" {
 			s.From = s.To
 		}
 		r.startsLater = r.startsLater || s.From > t.Spans[p].From
-		r.partitions = append(r.partitions, &lane{polled: s.From, next: s.From, end: s.To, ended: !follow && s.From >= s.To})
+		ended := !r.follow && s.From >= s.To
+		r.partitions = append(r.partitions, &lane{polled: s.From, next: s.From, end: s.To, ended: ended})
 	}
-	return r, err
+	return r, nil
+}
+
+func (r *topicReader) openDecoders(ctx context.Context) error {
+	values, err := r.schemaFor(ctx, r.table)
+	if err != nil {
+		return err
+	}
+	if values != nil {
+		r.values = tail.NewSchemaDecoder(r.cluster.Schemas, values)
+	}
+
+	switch {
+	case r.table.KeyFormat != connector.Avro:
+		return nil
+	case r.cluster.Schemas == nil:
+		return errNoRegistry
+	}
+	r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, serde.Options{Topic: r.Name, Format: serde.Avro, Key: true})
+	return err
+}
+
+// findSpans sets r.spans, within the times at which the table starts and ends.
+func (r *topicReader) findSpans(ctx context.Context) (err error) {
+	r.spans = slices.Clone(r.Spans)
+	if since, invalid := time.Parse(time.RFC3339Nano, r.table.SourceKey("start")); invalid == nil {
+		if r.spans, err = r.cluster.Client.Since(ctx, r.Topic, since); err != nil {
+			return err
+		}
+	}
+
+	var later []scan.Span
+	if until, invalid := time.Parse(time.RFC3339Nano, r.table.Until); invalid == nil {
+		later, err = r.cluster.Client.Since(ctx, r.Topic, until)
+	}
+	for p, s := range later {
+		r.spans[p].To = max(r.spans[p].From, min(s.From, s.To))
+	}
+	return err
 }
 
 func (r *topicReader) lanes() []*lane { return r.partitions }
@@ -90,8 +127,11 @@ func (r *topicReader) fill(ctx context.Context, now time.Time) error {
 }
 
 func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error {
-	if r.decoder != nil {
-		if err := r.decoder.Prepare(ctx, records); err != nil {
+	for _, decoder := range []*tail.Decoder{r.keys, r.values} {
+		if decoder == nil {
+			continue
+		}
+		if err := decoder.Prepare(ctx, records); err != nil {
 			return err
 		}
 	}
@@ -99,11 +139,15 @@ func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error
 		if in.Value == nil && r.table.Format == "" { // a table without options expects no tombstones
 			continue
 		}
-		value, err := r.decode(in)
+		key, err := r.decode(r.keys, in, in.Key)
 		if err != nil {
 			return err
 		}
-		out := record.Record{Key: in.Key, Value: value, Offset: in.Offset, Timestamp: in.Timestamp.UnixMilli()}
+		value, err := r.decode(r.values, in, in.Value)
+		if err != nil {
+			return err
+		}
+		out := record.Record{Key: key, Value: value, Offset: in.Offset, Timestamp: in.Timestamp.UnixMilli()}
 		for _, h := range in.Headers {
 			out.Headers = append(out.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
 		}
@@ -113,12 +157,12 @@ func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error
 	return nil
 }
 
-// decode returns a value with a schema as JSON, and any other value as it is.
-func (r *topicReader) decode(in *scan.Record) ([]byte, error) {
-	if r.decoder == nil {
-		return in.Value, nil
+// decode returns data, the key or the value of a record, as JSON. Without a decoder it stays as it is.
+func (r *topicReader) decode(decoder *tail.Decoder, in *scan.Record, data []byte) ([]byte, error) {
+	if decoder == nil {
+		return data, nil
 	}
-	d := r.decoder.Decode(in)
+	d := decoder.Decode(in)
 	if d.Err == nil {
 		return d.Bytes, nil
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -232,4 +234,48 @@ func TestColumnsComeFromTheRegistry(t *testing.T) {
 	const table = "CREATE TABLE o WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'avro-confluent'"
 	wantFinal(t, o, table+"); SELECT * FROM o", "offset 1 of orders-0 fails")
 	wantFinal(t, o, table+", 'weir.on_error' = 'drop'); SELECT COUNT(*) n FROM o", `{"n":1}`)
+}
+
+func TestABoundedTableEndsTheQuery(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	k.CreateExactTopic("views", 1)
+	k.Produce("views", at(0, `{"n":1}`))
+	o := connect(t, k)
+
+	for bound, want := range map[string]int{
+		"'latest-offset'": 1,
+		"'timestamp', 'scan.bounded.timestamp-millis' = '0'":              0,
+		"'timestamp', 'scan.bounded.timestamp-millis' = '99999999999999'": 1,
+	} {
+		var out strings.Builder
+		runInto(t.Context(), &out, "CREATE TABLE v (n INT) WITH ('connector' = 'kafka', 'topic' = 'views', "+
+			"'format' = 'json', 'scan.bounded.mode' = "+bound+"); SELECT n FROM v", o)
+		if out.String() != strings.Repeat("+ {\"n\":1}\n", want) {
+			t.Errorf("%s gives %q, want %d rows", bound, &out, want)
+		}
+	}
+}
+
+func TestAQueryReadsAvroKeysAndUnframedValues(t *testing.T) {
+	t.Parallel()
+	const schema = `{"type":"record","name":"r","fields":[{"name":"id","type":"int"}]}`
+	file := filepath.Join(t.TempDir(), "r.avsc")
+	must(t, os.WriteFile(file, []byte(schema), 0o600))
+	k, server := kafkatest.Fake(t), srfake.New()
+	defer server.Close()
+	server.SeedSchema("in-key", 1, 1, sr.Schema{Schema: schema})
+	k.CreateExactTopic("in", 1)
+	k.Produce("in", kafkatest.Record{Key: []byte{0, 0, 0, 0, 1, 14}, Value: []byte{6}})
+
+	o := connect(t, k)
+	table := "CREATE TABLE t (k_id INT, id INT) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'avro', " +
+		"'weir.schema.file' = " + syntax.QuoteString(file)
+	wantFinal(t, o, table+"); SELECT id FROM t", `{"id":3}`)
+
+	client, err := registry.New(registry.Options{URLs: []string{server.URL()}, Timeout: kafkatest.Patience})
+	must(t, err)
+	o.Cluster.Schemas = serde.NewCatalog(client, nil)
+	wantFinal(t, o, table+", 'key.format' = 'avro-confluent', 'key.fields' = 'k_id', 'key.fields-prefix' = 'k_', "+
+		"'value.fields-include' = 'EXCEPT_KEY'); SELECT * FROM t", `{"k_id":7,"id":3}`)
 }

@@ -35,7 +35,7 @@ func Properties() []verb.Property {
 			Doc: "Format of the keys, which are decoded to text. The default is raw, or the format of the values with envelope: debezium.",
 		},
 		{Name: "key_schema", Form: verb.Section, Keys: schemas.SourceKeyKeys(), Doc: "Schema of the keys."},
-		{Name: "key_type", Doc: "SQL type of JSON keys, such as `ROW<id INT>`. Keys with equal values in these members become one key."},
+		{Name: "key_type", Doc: "SQL type of the keys, such as `ROW<id INT>`. They are JSON, or have key_format; csv takes its columns from this type. Keys with equal values in these members become one key."},
 		{
 			Name: "envelope", Enum: envelope.Kinds(),
 			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
@@ -118,6 +118,9 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.compileKeyType(r, get("key_type"))
 	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
 	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
+	if s.typedKey != nil { // the keys no longer have the type of their schema
+		s.KeyType = nil
+	}
 	s.compileEnvelope(r, spec, get)
 	s.compilePrimaryKey(r, get("primary_key"))
 	s.csv = compileCSV(r, spec)
@@ -261,7 +264,7 @@ func (s *Source) Format() string { return strings.TrimSpace(s.Envelope + " " + s
 func (s *Source) Does() string {
 	var parts []string
 	if s.typedKey != nil {
-		parts = append(parts, s.typedKey.Type.String()+" keys")
+		parts = append(parts, strings.TrimSpace(s.key.format+" "+s.typedKey.Type.String())+" keys")
 	} else if s.DecodesKeys() {
 		parts = append(parts, s.key.format+" keys")
 	}

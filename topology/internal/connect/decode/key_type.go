@@ -1,9 +1,15 @@
 package decode
 
 import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/intkey"
 	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -17,15 +23,52 @@ func (s *Source) DeclaredKey() types.Type {
 
 // compileKeyType sets s.typedKey if the source has key_type.
 func (s *Source) compileKeyType(r *schemas.Resolver, a verb.Arg) {
-	if !a.Given() {
-		return
+	switch {
+	case !a.Given() && s.key.format == csvtext.Name:
+		r.Errorf(a, "is missing, expected the columns of key_format: csv, such as ROW<shop STRING, id BIGINT>")
+	case !a.Given():
+	case s.IsTable(), s.key.format != "" && s.Envelope != "":
+		r.Errorf(a, "does not read the keys of an envelope; remove it")
+	case s.key.format == "raw", s.key.format == "string":
+		r.Errorf(a, "does not read plain text; remove it, or remove key_format")
+	default:
+		var err error
+		if s.typedKey, err = sqleval.NewKeyReader(a.Text); err != nil {
+			r.Errorf(a, "%v", err)
+		}
 	}
-	if s.key.format != "" {
-		r.Errorf(a, "reads plain JSON keys; remove it, or remove key_format and envelope: debezium")
-		return
+}
+
+// newCSVKeys returns the decoder of one subtask for key_format: csv, and otherwise nil.
+func (s *Source) newCSVKeys() *csvtext.Decoder {
+	if s.key.format != csvtext.Name {
+		return nil
 	}
-	var err error
-	if s.typedKey, err = sqleval.NewKeyReader(a.Text); err != nil {
-		r.Errorf(a, "%v", err)
+
+	var columns []row.Column
+	for _, m := range s.typedKey.Type.Members() {
+		columns = append(columns, row.Column{Name: m.Name, Type: row.String})
 	}
+	return csvtext.NewDecoder(csvtext.Dialect{}, columns)
+}
+
+// typedKey decodes the key of r to JSON, and converts that to key_type.
+func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
+	text := r.Key
+	switch keyFormat := o.source.key.format; {
+	case o.csvKeys != nil:
+		text, err = o.csvKeys.Decode(r.Key)
+	case o.keys != nil:
+		o.decoded, err = o.keys.Decode(o.decoded[:0], r)
+		text = o.decoded
+	case intkey.IsFormat(keyFormat):
+		var n int64
+		n, err = intkey.Decode(keyFormat, r.Key)
+		o.decoded = strconv.AppendInt(o.decoded[:0], n, 10)
+		text = o.decoded
+	}
+	if err != nil {
+		return row.Value{}, err
+	}
+	return o.source.typedKey.Read(text)
 }

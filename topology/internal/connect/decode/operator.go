@@ -39,8 +39,8 @@ type Operator struct {
 	converted, field []byte
 	// originals holds the headers of serde.Decoder.Original for the current record.
 	originals []record.Header
-	// csv is set by csvValue.
-	csv *csvtext.Decoder
+	// csv is set by csvValue. csvKeys is nil without key_format: csv.
+	csv, csvKeys *csvtext.Decoder
 	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
 	rekeyer *rekeyer
 	// compared is true once checkKeptKey has compared a row of the current batch.
@@ -49,7 +49,7 @@ type Operator struct {
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
 func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
-	o = &Operator{source: s, notices: notices}
+	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys()}
 	o.Each = step.NewEach(o, reject)
 	fields := s.Fields
 	if s.Envelope != "" {
@@ -251,7 +251,7 @@ func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	switch {
 	case o.source.typedKey != nil:
-		return o.source.typedKey.Read(r.Key)
+		return o.typedKey(r)
 	case intkey.IsFormat(o.source.key.format):
 		n, err := intkey.Decode(o.source.key.format, r.Key)
 		return row.OfInt(n), err

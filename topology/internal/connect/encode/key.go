@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -46,14 +47,31 @@ func hasMember(text []byte, name string) bool {
 	return len(text) > 0 && text[0] == '{' && lazyjson.Fields(text, []string{name}, found[:]) == nil && found[0] != nil
 }
 
-// appendPlainKey appends a key in the format int32, int64 or json.
+// appendPlainKey appends a key in the format int32, int64, json or csv.
 func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
 	if s.KeyFormat == "json" {
 		return appendKeyJSON(dst, key, s.key.known)
+	}
+	if s.KeyFormat == csvtext.Name {
+		return appendCSVKey(dst, key)
 	}
 	v, err := row.ParseText(key, row.Int)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not an %s", clip.Middle(string(key), maxShownKey), s.KeyFormat)
 	}
 	return intkey.Append(dst, s.KeyFormat, v.Int())
+}
+
+// appendCSVKey uses the end of dst for the key as JSON, and then replaces that by the row.
+func appendCSVKey(dst, key []byte) ([]byte, error) {
+	withJSON, err := appendKeyJSON(dst, key, &schema.Type{})
+	if err != nil {
+		return nil, err
+	}
+
+	withRow, err := csvtext.AppendKey(withJSON, withJSON[len(dst):])
+	if err != nil {
+		return nil, err
+	}
+	return append(withRow[:len(dst)], withRow[len(withJSON):]...), nil
 }

@@ -3,11 +3,12 @@ package encode
 import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 )
 
 // Options implements topology.SinkNode.SchemaOptions.
 func (s *Sink) Options() (key, value serde.Options) {
-	if s.plainKey() {
+	if s.plainKey() && s.KeyFormat != csvtext.Name { // CSV is readable as it is
 		return serde.Options{Format: s.KeyFormat, Key: true}, s.value.options
 	}
 	return s.key.options, s.value.options

@@ -17,7 +17,7 @@ func IsFormat(name string) bool { return slices.Contains(serde.Formats(), name) 
 
 // KeyFormats lists the values of key_format.
 func KeyFormats() []string {
-	return append([]string{"raw", "string", "int32", "int64", "json"}, serde.Formats()...)
+	return append([]string{"raw", "string", "int32", "int64", "json", "csv"}, serde.Formats()...)
 }
 
 func commonKeys(version, framing string) []verb.Property {

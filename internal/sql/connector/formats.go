@@ -1,0 +1,86 @@
+package connector
+
+import "strings"
+
+// plainAvro is Avro without the ID of a registered schema.
+const plainAvro = "avro"
+
+// keyFormat takes the options that describe the key of a record.
+func (t *Table) keyFormat(o *options) {
+	if fields, ok := o.take("key.fields"); ok {
+		t.KeyFields = strings.FieldsFunc(fields.Value, func(r rune) bool { return r == ';' })
+	}
+	if t.Upsert || len(t.KeyFields) > 0 {
+		t.KeyFormat = o.require("key.format", JSON, Raw, CSV, Avro)
+	} else if format, ok := o.take("key.format"); ok {
+		o.report.Errorf(format.Pos, "'key.format' needs 'key.fields'")
+	}
+
+	prefix, _ := o.take("key.fields-prefix")
+	t.KeyPrefix = prefix.Value
+	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
+	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+
+	own := "key." + t.KeyFormat + "."
+	if t.KeyFormat == Avro {
+		t.registry(o, own, "key_schema")
+	}
+	o.choose("key.csv.field-delimiter", ",")
+	o.choose("key.json.fail-on-missing-field", "true", "false") // a key that is read needs all its members
+	checkEncoding(o, own)
+	if o.choose(own+"ignore-parse-errors", "true", "false") == "true" && !o.has("weir.on_error") {
+		o.report.Warnf(o.at, "'%signore-parse-errors' is ignored, because a null key would merge different rows; "+
+			"'weir.on_error' = 'drop' skips a record with an invalid key", own)
+	}
+}
+
+// valueFormat takes the options that describe the value of a record.
+func (t *Table) valueFormat(o *options) {
+	prefix := ""
+	if o.has("value.format") {
+		prefix = "value."
+	}
+	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro)
+	if o.has("format") && t.Format != "" {
+		o.choose("format", t.Format)
+	}
+
+	prefix += t.Format + "."
+	switch t.Format {
+	case CSV:
+		t.csv(o, prefix)
+	case plainAvro:
+		t.unframedAvro(o)
+	}
+	t.registry(o, prefix, "schema")
+
+	t.ISOValue = o.choose(prefix+"timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+	o.choose(prefix+"fail-on-missing-field", "false")
+	o.choose(prefix+"schema-include", "true", "false") // the envelope recognizes both
+	checkEncoding(o, prefix)
+
+	t.IgnoresParseErrors = o.choose(prefix+"ignore-parse-errors", "true", "false") == "true"
+	if t.IgnoresParseErrors && !o.has("weir.on_error") {
+		o.report.Warnf(o.at, "'%signore-parse-errors' also drops a record for which an expression fails; "+
+			"choose 'weir.on_error' = 'drop', 'dead_letter' or 'fail'", prefix)
+	}
+}
+
+// checkEncoding takes the options of a format for which Weir has only one value.
+func checkEncoding(o *options, prefix string) {
+	o.choose(prefix+"encode.decimal-as-plain-number", "true")
+	o.choose(prefix+"encode.ignore-null-fields", "false")
+	o.choose(prefix+"charset", "UTF-8")
+	o.choose(prefix+"endianness", "big-endian")
+	o.choose(prefix+"quote-character", `"`)
+	o.ignore([]string{prefix + "decode.json-parser.enabled"})
+}
+
+func (t *Table) unframedAvro(o *options) {
+	if !o.has("weir.schema.file") {
+		o.report.Errorf(o.at, "the format avro needs the schema of its records; name a file with it in 'weir.schema.file'")
+	}
+
+	t.Format = Avro
+	t.setOnBoth(Setting{o.at, []string{"schema", "framing"}, "none"})
+}

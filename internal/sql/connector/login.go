@@ -1,0 +1,129 @@
+package connector
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// jaasKeys has the key below kafka.sasl for each option of each login module.
+var jaasKeys = map[string]map[string]string{
+	"PlainLoginModule":       {"username": "username", "password": "password"},
+	"ScramLoginModule":       {"username": "username", "password": "password"},
+	"OAuthBearerLoginModule": {"clientId": "username", "clientSecret": "password", "scope": "scopes"},
+	"IAMLoginModule": {
+		"awsProfileName": "aws.profile", "awsRoleArn": "aws.role_arn", "awsRoleExternalId": "aws.external_id",
+	},
+}
+
+var (
+	jaasModule = regexp.MustCompile(`^\s*([\w.$]+)\s+(?i:required|requisite|sufficient|optional)\b`)
+	// A quoted value may escape a quote or a backslash. Java's other escapes are refused.
+	jaasOption = regexp.MustCompile(
+		`^\s+([\w.]+)\s*=\s*(?:"((?:[^"\\]|\\["'\\])*)"|'((?:[^'\\]|\\["'\\])*)'|([^\s;"'\\]+))`)
+	jaasEscape = regexp.MustCompile(`\\(.)`)
+)
+
+// These errors quote nothing, because a stray quote makes a part of a password look like a name.
+var (
+	errJAASSyntax = errors.New(`expected one entry such as PlainLoginModule required username="NAME" password="SECRET";`)
+	errJAASModule = errors.New("the login module is not supported; " +
+		"use PlainLoginModule, ScramLoginModule, OAuthBearerLoginModule or IAMLoginModule")
+	errJAASOption = errors.New("an option is not supported; keep only username and password, for OAuth clientId, " +
+		"clientSecret, scope and extension_NAME, or for IAM awsProfileName, awsRoleArn and awsRoleExternalId")
+)
+
+// parseJAAS returns the settings for the value of sasl.jaas.config.
+func parseJAAS(at syntax.Pos, text string) (settings []Setting, err error) {
+	module := jaasModule.FindStringSubmatch(text)
+	if module == nil {
+		return nil, errJAASSyntax
+	}
+	keys := jaasKeys[simpleName(module[1])]
+	if keys == nil {
+		return nil, errJAASModule
+	}
+
+	var extensions []string
+	rest := text[len(module[0]):]
+	for m := jaasOption.FindStringSubmatch(rest); m != nil; m = jaasOption.FindStringSubmatch(rest) {
+		rest = rest[len(m[0]):]
+		name, value := m[1], jaasEscape.ReplaceAllString(m[2]+m[3]+m[4], "$1")
+
+		switch extension, isExtension := strings.CutPrefix(name, "extension_"); {
+		case name == "serviceName": // only Kerberos reads it
+		case isExtension:
+			extensions = append(extensions, extension+"="+value)
+		case keys[name] == "":
+			return nil, errJAASOption
+		default:
+			settings = append(settings, Setting{at, strings.Split("kafka.sasl."+keys[name], "."), value})
+		}
+	}
+	if strings.Trim(rest, "; \t\r\n") != "" {
+		return nil, errJAASSyntax
+	}
+
+	if extensions != nil {
+		settings = append(settings, Setting{at, []string{"kafka", "sasl", "extensions"}, strings.Join(extensions, ",")})
+	}
+	return settings, nil
+}
+
+// login takes properties.sasl.jaas.config.
+func (t *Table) login(o *options) {
+	jaas, ok := o.takeCredentials("properties.sasl.jaas.config")
+	if !ok {
+		return
+	}
+
+	// Kafka's client sends no password with another protocol, and Weir would send it without TLS.
+	if !slices.ContainsFunc(o.rest, asksForSASL) || !o.has("properties.sasl.mechanism") {
+		o.report.Errorf(jaas.Pos, "a login needs 'properties.sasl.mechanism', "+
+			"and 'properties.security.protocol' = 'SASL_SSL' or 'SASL_PLAINTEXT'")
+	}
+
+	settings, err := parseJAAS(jaas.Pos, jaas.Value)
+	if err != nil {
+		o.report.Errorf(jaas.Pos, "'%s': %v", jaas.Key, err)
+	}
+	t.Job = append(t.Job, settings...)
+}
+
+func asksForSASL(option syntax.Option) bool {
+	protocol, unset := envref.Expand(option.Value) // loading the job reports an unset variable
+	return option.Key == "properties.security.protocol" && (unset != nil || strings.HasPrefix(protocol, "SASL_"))
+}
+
+// takeCredentials takes an option that holds several settings. Variables stay in their parts, so their
+// values need no escapes. Only a variable that stands for the whole option is expanded here.
+func (o *options) takeCredentials(key string) (syntax.Option, bool) {
+	option, ok := o.takeSecret(key)
+	if !ok || envref.Pattern.FindString(option.Value) != option.Value {
+		return option, ok
+	}
+
+	text, err := envref.Expand(option.Value)
+	if err != nil {
+		o.report.Errorf(option.Pos, "'%s': %v", key, err)
+	}
+	option.Value = envref.Pattern.ReplaceAllStringFunc(text, func(ref string) string { return "$" + ref })
+	return option, err == nil
+}
+
+// takeSecret takes an option. It reports an invalid reference to a variable, which package config
+// would quote.
+func (o *options) takeSecret(key string) (syntax.Option, bool) {
+	option, ok := o.take(key)
+	for _, reference := range envref.Pattern.FindAllString(option.Value, -1) {
+		if _, err := envref.Expand(reference); errors.Is(err, envref.ErrSyntax) {
+			o.report.Errorf(option.Pos, "'%s': %v", key, envref.ErrSyntax)
+			return option, false
+		}
+	}
+	return option, ok
+}

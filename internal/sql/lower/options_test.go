@@ -1,0 +1,50 @@
+package lower
+
+import "testing"
+
+// reading returns a job that reads a topic with further options.
+func reading(options string) string {
+	return "CREATE TABLE t (k STRING, n BIGINT) WITH (KAFKA, " + options + "); READ;"
+}
+
+const (
+	withSASL = "AS_JSON, 'properties.security.protocol' = 'SASL_SSL', 'properties.sasl.mechanism' = 'PLAIN'"
+	withJAAS = ", 'properties.sasl.jaas.config' = "
+)
+
+var optionSpellings = []string{
+	reading("AS_JSON«, 'properties.session.timeout.ms' = '1', 'properties.acks' = '0', " +
+		"'properties.ssl.truststore.type' = 'PEM', 'scan.bounded.mode' = 'unbounded'¦»"),
+	reading("'format' = 'avro-confluent', 'avro-confluent.«schema-registry.¦»url' = 'http://127.0.0.1:1'"),
+	reading("'format' = 'avro-confluent'«, 'avro-confluent.basic-auth.user-info' = 'a:b:c'¦»") +
+		"«¦SET weir.schema_registry.username=a; SET weir.schema_registry.password=b:c»",
+	reading(withSASL+"«"+withJAAS+`'x.OAuthBearerLoginModule required clientId = "a" extension_b=c extension_d="e";'¦»`) +
+		"«¦SET weir.kafka.sasl.username=a; SET weir.kafka.sasl.extensions=b=c,d=e»",
+	reading(withSASL+"«"+withJAAS+`'x.IAMLoginModule required awsProfileName="p";', `+
+		"'properties.sasl.client.callback.handler.class' = 'x.IAMClientCallbackHandler'¦»") +
+		"«¦SET weir.kafka.sasl.aws.profile=p»",
+	reading("AS_JSON, 'key.fields' = 'n;k', 'key.format' = 'csv'«, 'key.csv.ignore-parse-errors' = 'true'¦»"),
+}
+
+func TestOptionsEqualTheirPlainForms(t *testing.T) { wantSamePipelines(t, optionSpellings) }
+
+func TestAdviceOnOptionsCanBeFollowed(t *testing.T) {
+	wantUsefulAdvice(t, map[string]string{
+		"'SASL_SSL'": reading("AS_JSON, 'properties.sasl.mechanism' = 'PLAIN', " +
+			"'properties.security.protocol' = '«PLAINTEXT¦SASL_SSL»'" + withJAAS + "'PlainLoginModule required'"),
+		"use PlainLoginModule":  reading(withSASL + withJAAS + "'«Krb5¦Plain»LoginModule required'"),
+		"keep only username":    reading(withSASL + withJAAS + "'ScramLoginModule required username=a «tokenauth=true¦»'"),
+		"= 'PEM'":               reading("AS_JSON, 'properties.ssl.keystore.type' = '«JKS¦PEM»'"),
+		"truststore.location'":  reading("AS_JSON, 'properties.ssl.truststore.«certificates¦location»' = 'x'"),
+		"limit the versions":    reading("AS_JSON«, 'properties.ssl.enabled.protocols' = 'TLSv1.3'¦»"),
+		"remove the option":     reading("AS_JSON«, 'properties.interceptor.classes' = 'x.Encrypt'¦»"),
+		"'weir.schema.file'":    reading("'format' = 'avro'«¦, 'weir.schema.file' = 't.avsc'»"),
+		"'key.format' = 'json'": reading("AS_JSON, 'key.fields' = 'k;n', 'key.format' = '«raw¦json»'"),
+		"the same options":      reading("AS_JSON«, 'scan.bounded.mode' = 'latest-offset'¦»") + "COPY",
+		"'topic-pattern' = 'a|b'": "CREATE TABLE t (k STRING, n BIGINT) " +
+			"WITH ('connector' = 'kafka', AS_JSON, «'topic' = 'a;b'¦'topic-pattern' = 'a|b'»); READ",
+		"= 'latest-offset'": "CREATE TABLE t WITH ('topic' = 't', 'scan.bounded.mode' = " +
+			"«'timestamp', 'scan.bounded.timestamp-millis' = '1'¦'latest-offset'») LIKE counts;" +
+			"INSERT INTO counts SELECT * FROM t",
+	})
+}

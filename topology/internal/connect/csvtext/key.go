@@ -1,0 +1,55 @@
+package csvtext
+
+import (
+	"bytes"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+)
+
+// maxBareKey is the most characters that a string in a key has without quotes.
+const maxBareKey = 24
+
+// AppendKey appends a key as a row: the members of a JSON object in their order, or any other JSON
+// value as one column. The bytes choose the partition, so the rules for quotes must not change.
+func AppendKey(dst, key []byte) ([]byte, error) {
+	if key[0] != '{' {
+		return appendKeyCell(dst, key)
+	}
+
+	separator := ""
+	err := lazyjson.Members(key, func(_, value []byte) (err error) {
+		dst, err = appendKeyCell(append(dst, separator...), value)
+		separator = ","
+		return err
+	})
+	return dst, err
+}
+
+func appendKeyCell(dst, value []byte) (_ []byte, err error) {
+	start := len(dst)
+	switch value[0] {
+	case 'n':
+		return dst, nil
+	case '"':
+		dst, err = lazyjson.Unquote(dst, value)
+	case '{', '[':
+		dst = append(dst, value...)
+	default:
+		return append(dst, value...), nil
+	}
+	if err != nil || !needsQuotesInKey(dst[start:]) {
+		return dst, err
+	}
+
+	escaped := bytes.ReplaceAll(dst[start:], []byte(`"`), []byte(`""`))
+	dst = append(dst[:start], '"')
+	dst = append(dst, escaped...)
+	return append(dst, '"'), nil
+}
+
+// needsQuotesInKey follows Flink, except that the empty string gets quotes to differ from null.
+func needsQuotesInKey(text []byte) bool {
+	isSpecial := func(r rune) bool { return r <= ',' || r == '\ufeff' }
+	return len(text) == 0 || utf8.RuneCount(text) > maxBareKey || bytes.ContainsFunc(text, isSpecial)
+}
