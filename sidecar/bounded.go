@@ -40,6 +40,9 @@ func (j *Job) checkBound(ctx context.Context) error {
 	if j.settings.Until == "" {
 		return nil
 	}
+	if err := bounded.CheckInputs(j.settings); err != nil {
+		return err
+	}
 	j.completion = &completion{settings: j.settings, catalog: j.catalog, revision: j.revision, cancel: func(error) {}}
 	if err := j.completion.check(ctx); err != nil {
 		return err

@@ -37,3 +37,7 @@ func (g *Graph) SinksBySubject() (sinks []*SinkNode) {
 	}
 	return sinks
 }
+
+// IntermediateTopics lists the topics that g both writes and reads. Each comes after those that it
+// depends on.
+func (g *Graph) IntermediateTopics() []string { return g.inner().IntermediateTopics() }

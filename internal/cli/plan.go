@@ -164,7 +164,7 @@ func complete(ctx context.Context, c *config.Config, partitions topology.Partiti
 	_, outputs := c.Graph.Topics()
 	var missing []string
 	for _, t := range append(inputs, outputs...) {
-		if partitions[t] == 0 {
+		if partitions[t] == 0 && !slices.Contains(missing, t) {
 			missing = append(missing, t)
 		}
 	}

@@ -31,7 +31,7 @@ type namedGenerator struct {
 func newFeed(c *config.Config, o dev.Options, rate int, messages io.Writer) *generatedFeed {
 	f := &generatedFeed{map[string]namedGenerator{}, rate, o.Partitions, messages}
 	for _, topic := range slices.Sorted(maps.Keys(o.Inputs)) {
-		if rate == 0 || len(o.Inputs[topic].Records()) > 0 {
+		if rate == 0 || len(o.Inputs[topic].Records()) > 0 || slices.Contains(c.Graph.IntermediateTopics(), topic) {
 			continue
 		}
 		i := slices.IndexFunc(c.Graph.Sources, func(s topology.SourceNode) bool { return s.Reads(topic) })

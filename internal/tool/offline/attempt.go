@@ -171,6 +171,9 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 	}
 	for _, s := range a.sinks {
 		for topic, records := range s.sealed {
+			if err := a.job.passOn(topic, records); err != nil {
+				return err
+			}
 			if earlier := a.job.committed[topic]; earlier != nil { // the first records need no copy
 				records = append(earlier, records...)
 			}

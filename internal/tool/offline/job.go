@@ -75,6 +75,8 @@ type Job struct {
 	committed map[string][]record.Record
 	last      *checkpoint
 	attempt   *attempt
+
+	intermediates intermediates
 }
 
 type topicPartition struct {
@@ -125,6 +127,7 @@ func (j *Job) Restart(o Options) (err error) {
 		j.inputs[topic] = append(j.inputs[topic], make([][]record.Record, max(0, counts[topic]-len(j.inputs[topic])))...)
 	}
 	j.opts = o
+	j.intermediates = intermediates{topics: o.Graph.IntermediateTopics()}
 	j.Close()
 	previous := j.attempt
 	if j.attempt, err = newAttempt(j, counts); err == nil && o.IdleByWaiting && previous != nil {
@@ -238,10 +241,11 @@ func (j *Job) Checkpoint(ctx context.Context) error {
 // Commit processes all input and commits all results, including those that operators emit at barriers.
 func (j *Job) Commit(ctx context.Context) error {
 	for {
+		passed := j.intermediates.passed
 		if err := j.Settle(ctx); err != nil {
 			return err
 		}
-		if err := j.Checkpoint(ctx); err != nil || len(j.last.inFlight) == 0 {
+		if err := j.Checkpoint(ctx); err != nil || len(j.last.inFlight) == 0 && j.intermediates.passed == passed {
 			return err
 		}
 	}

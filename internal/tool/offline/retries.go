@@ -55,7 +55,10 @@ func (j *Job) CommitAll(ctx context.Context) error {
 			return err
 		}
 		if _, ok := j.nextRetry(); !ok {
-			return nil
+			if len(j.stillOpen()) == 0 {
+				return nil
+			}
+			j.intermediates.ended++
 		}
 
 		for wait, ok := j.nextRetry(); ok; wait, ok = j.nextRetry() {

@@ -88,6 +88,9 @@ func (s *source) CaughtUp(at record.SourcePartition) time.Time {
 	if log, reachable := s.log(at); !reachable || s.next[at] < int64(len(log)) {
 		return time.Time{}
 	}
+	if slices.Contains(s.job.stillOpen(), s.plan.Sources[at.Source].Topic) {
+		return time.Time{}
+	}
 	return s.job.now
 }
 

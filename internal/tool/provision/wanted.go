@@ -21,8 +21,8 @@ const tombstoneRetention = "604800000"
 
 // wanted returns the topics that g names and those of existing that it matches, each once and Missing.
 func wanted(g *topology.Graph, existing []string) (topics []Topic) {
-	inputs := g.Inputs(existing)
 	outputs := g.Outputs(existing)
+	inputs := slices.DeleteFunc(g.Inputs(existing), func(name string) bool { return slices.Contains(outputs, name) })
 	for _, name := range slices.Concat(inputs, outputs) {
 		t := Topic{Name: name, Role: input, State: Missing, Config: map[string]string{}}
 		if !slices.Contains(inputs, name) {

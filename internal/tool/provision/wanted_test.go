@@ -32,3 +32,15 @@ sinks:
 		t.Errorf("the settings are %v", got)
 	}
 }
+
+func TestAnIntermediateTopicIsWantedOnce(t *testing.T) {
+	c, err := config.Parse("p.yaml", []byte(`{version: 1, job: j, sources: {a: {topic: a}, b: {topic: b}},
+  sinks: {first: {from: a, topic: b}, second: {from: b, topic: c}}}`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if got := wanted(c.Graph, nil); len(got) != 3 || got[1].Role != sink {
+		t.Errorf("the topics are %v, want b once, as a sink", got)
+	}
+}

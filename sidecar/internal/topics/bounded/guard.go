@@ -36,6 +36,15 @@ func Check(s *settings.Settings, b *checkpoint.Bound) error {
 		"closed its last windows. Continue it with --until %[2]s, or use another name (--job) for a new run", s.Job, b.Until)
 }
 
+// CheckInputs fails if a bounded run would read a topic that it writes, whose end is unknown at the start.
+func CheckInputs(s *settings.Settings) error {
+	if topics := s.Graph.IntermediateTopics(); len(topics) > 0 {
+		return refuse("job %s writes and reads %s, so a bounded run would end before it has read its own results; "+
+			"read those results directly, in SQL through a view, or run two jobs one after the other", s.Job, topics[0])
+	}
+	return nil
+}
+
 // CheckStore is Check for the newest readable checkpoint in the store. It changes nothing, so it
 // can refuse a run before that run fences a live job or joins its cluster.
 func CheckStore(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog) error {

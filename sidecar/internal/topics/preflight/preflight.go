@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/backoff"
@@ -93,9 +94,10 @@ func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Setting
 		return err
 	}
 	_, outputs := s.Graph.Topics()
+	read = slices.DeleteFunc(read, func(topic string) bool { return slices.Contains(outputs, topic) })
 	o := txsink.PreflightOptions{
 		Inputs: read, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
-		AllowUnverified: s.AllowUnverified,
+		AllowUnverified: s.AllowUnverified, ReadBack: s.Graph.IntermediateTopics(),
 	}
 	for _, sink := range s.Graph.ReadingBack() {
 		o.ReadBack = append(o.ReadBack, sink.Topic)

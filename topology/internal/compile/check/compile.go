@@ -14,7 +14,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/row"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // Compile checks a spec with the verbs of r. It returns a graph, or else all faults.
@@ -44,6 +43,10 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	}
 	c.warnOfUnboundedState()
 	c.graph.Complete()
+	c.watermarkLoops()
+	if len(c.faults) > 0 {
+		return nil, c.faults
+	}
 	c.graph.Logical = logicalPlan(c.graph)
 	c.markUnreadColumns()
 	c.skipUnreadFields()
@@ -240,28 +243,4 @@ func commonObjects(a, b *format.Shape) map[string]row.Schema {
 		}
 	}
 	return objects
-}
-
-// loops refuses a sink or dead letters that go to a topic which a source reads: the job would feed itself for ever.
-func (c *compilation) loops() {
-	refuse := func(path, topic string) {
-		for _, source := range c.spec.Sources {
-			if topic == source.Topic && topic != "" {
-				c.fault(path, "source %s reads %s as well and the job would feed itself, expected another topic", source.Name, topic)
-			}
-		}
-	}
-	for _, s := range c.spec.Sinks {
-		refuse("sinks."+s.Name+".topic", s.Topic)
-		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
-			refuse("sinks."+s.Name+".topics", listed.Text)
-		}
-	}
-	for _, s := range c.spec.Sources {
-		refuse("sources."+s.Name+".dead_letter", s.DeadLetter)
-		refuse("sources."+s.Name+".late_topic", s.LateTopic)
-	}
-	for _, o := range c.spec.Operators {
-		refuse("operators."+o.Name+".dead_letter", o.DeadLetter)
-	}
 }

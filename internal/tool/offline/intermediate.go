@@ -1,0 +1,42 @@
+package offline
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// intermediates is the state of the topics that the job both writes and reads.
+type intermediates struct {
+	// topics is Graph.IntermediateTopics. After End, they end in this order, and ended counts them.
+	topics []string
+	ended  int
+	// passed counts the records that checkpoints have made readable.
+	passed int
+}
+
+// passOn lets the sources of a topic read the records that a checkpoint has committed to it.
+func (j *Job) passOn(topic string, records []record.Record) error {
+	if !slices.Contains(j.intermediates.topics, topic) {
+		return nil
+	}
+
+	for _, r := range records {
+		stored := record.Record{
+			Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp, Partition: r.Partition,
+		}
+		if _, err := j.Append(topic, stored); err != nil {
+			return err
+		}
+	}
+	j.intermediates.passed += len(records)
+	return nil
+}
+
+// stillOpen returns the topics that may get further records although the input has ended.
+func (j *Job) stillOpen() []string {
+	if !j.bounded {
+		return nil
+	}
+	return j.intermediates.topics[j.intermediates.ended:]
+}

@@ -1,0 +1,48 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// loops refuses a sink whose records can return to it, and dead letters in a topic that the job reads.
+func (c *compilation) loops() {
+	for _, s := range c.spec.Sinks {
+		returns := func(source string) bool { return c.graph.Feeding(s.From)[source] }
+		c.refuseReaders("sinks."+s.Name+".topic", s.Topic, returns)
+		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
+			c.refuseReaders("sinks."+s.Name+".topics", listed.Text, returns)
+		}
+	}
+
+	every := func(string) bool { return true }
+	for _, s := range c.spec.Sources {
+		c.refuseReaders("sources."+s.Name+".dead_letter", s.DeadLetter, every)
+		c.refuseReaders("sources."+s.Name+".late_topic", s.LateTopic, every)
+	}
+	for _, o := range c.spec.Operators {
+		c.refuseReaders("operators."+o.Name+".dead_letter", o.DeadLetter, every)
+	}
+}
+
+// refuseReaders reports the sources of an output topic for which closesLoop is true.
+func (c *compilation) refuseReaders(path, topic string, closesLoop func(source string) bool) {
+	for _, s := range c.spec.Sources {
+		if topic == s.Topic && topic != "" && closesLoop(s.Name) {
+			c.fault(path, "source %s reads %s as well and the job would feed itself, expected another topic", s.Name, topic)
+		}
+	}
+}
+
+// watermarkLoops refuses an intermediate topic whose writer would pause for the watermark of its reader.
+// The reader would then become idle, and its next records would be late. The graph must be complete.
+func (c *compilation) watermarkLoops() {
+	intermediate := c.graph.IntermediateTopics()
+	for _, s := range c.graph.Sources {
+		if slices.Contains(intermediate, s.Topic) && c.graph.AwaitedBy(s.Topic)[s.Name] {
+			c.fault("sources."+s.Name+".topic", "the job writes %s from an input that waits for the watermark of this source; "+
+				"read the results directly, in SQL through a view, or read the topic in a second job", s.Topic)
+		}
+	}
+}

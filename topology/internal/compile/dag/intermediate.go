@@ -1,0 +1,92 @@
+package dag
+
+import (
+	"cmp"
+	"slices"
+)
+
+// An intermediate topic is one that a sink of a job writes and a source of the same job reads. The
+// source gets the records once their checkpoint is committed, as another job would.
+
+// IntermediateTopics lists those topics. Each comes after the ones for which its records may wait.
+func (g *Graph) IntermediateTopics() (topics []string) {
+	awaited := map[string]int{}
+	for _, s := range g.Sources {
+		if len(g.writersOf(s.Topic)) > 0 && !slices.Contains(topics, s.Topic) {
+			topics = append(topics, s.Topic)
+			awaited[s.Topic] = len(g.AwaitedBy(s.Topic))
+		}
+	}
+
+	// Without a cycle, a later topic awaits all that an earlier one does, and also its reader.
+	slices.SortStableFunc(topics, func(a, b string) int { return cmp.Compare(awaited[a], awaited[b]) })
+	return topics
+}
+
+// writersOf returns the streams that sinks write to a topic.
+func (g *Graph) writersOf(topic string) (streams []string) {
+	for _, s := range g.Sinks {
+		if topic != "" && slices.Contains(s.NamedTopics(), topic) {
+			streams = append(streams, s.From...)
+		}
+	}
+	return streams
+}
+
+// inputEdges returns the inputs of each operator.
+func (g *Graph) inputEdges() map[string][]string {
+	edges := map[string][]string{}
+	for i := range g.Operators {
+		edges[g.Operators[i].Name] = g.Operators[i].Inputs()
+	}
+	return edges
+}
+
+// recordEdges adds to inputEdges the streams that reach each source through its topic.
+func (g *Graph) recordEdges() map[string][]string {
+	edges := g.inputEdges()
+	for _, s := range g.Sources {
+		edges[s.Name] = g.writersOf(s.Topic)
+	}
+	return edges
+}
+
+// Feeding returns the set of streams whose records can cause records in the given ones, also through
+// intermediate topics.
+func (g *Graph) Feeding(streams []string) map[string]bool { return reachable(g.recordEdges(), streams) }
+
+// AwaitedBy returns the set of streams for which the writers of a topic may wait. A source also waits
+// for those that it meets, because it pauses when it is ahead of their watermarks. g must be complete.
+func (g *Graph) AwaitedBy(topic string) map[string]bool {
+	edges, inputs := g.recordEdges(), g.inputEdges()
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !o.Keyed || o.IgnoresWatermarks() {
+			continue
+		}
+
+		var meeting []string
+		upstream := reachable(inputs, o.Inputs())
+		for _, s := range g.Sources {
+			if upstream[s.Name] && s.Time.IsEventTime() {
+				meeting = append(meeting, s.Name)
+			}
+		}
+		for n, name := range meeting { // a ring connects each with all
+			edges[name] = AppendNew(edges[name], meeting[(n+1)%len(meeting)])
+		}
+	}
+	return reachable(edges, g.writersOf(topic))
+}
+
+// reachable returns the nodes of start, and all to which edges lead from there.
+func reachable(edges map[string][]string, start []string) map[string]bool {
+	found := map[string]bool{}
+	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
+		if name := queue[0]; !found[name] {
+			found[name] = true
+			queue = append(queue, edges[name]...)
+		}
+	}
+	return found
+}
