@@ -10,7 +10,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/record"
 )
 
 func TestTheFlagJobIsEnoughAsAName(t *testing.T) {
@@ -79,5 +81,25 @@ func TestLoginsReachTheSettingsAndNoOutput(t *testing.T) {
 		if _, err := config.Parse("job.sql", []byte(script), nil); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: the error is missing or shows the secret: %v", script, err)
 		}
+	}
+}
+
+func TestMetadataOfTablesWithKeys(t *testing.T) { runTestFile(t, "testdata/metadata_test.yaml") }
+
+// The stored rows lack the metadata, so the job must not continue with nulls in its place.
+func TestNewMetadataDoesNotFitStoredRows(t *testing.T) {
+	const script = `SET pipeline.name=shop;
+		CREATE TABLE t (k STRING PRIMARY KEY, n BIGINT %s)
+		  WITH ('connector' = 'upsert-kafka', 'topic' = 't', 'key.format' = 'raw', 'value.format' = 'json');
+		CREATE TABLE a (k STRING) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
+		CREATE TABLE b WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'json')
+		  AS SELECT n FROM a JOIN t FOR SYSTEM_TIME AS OF PROCTIME() USING (k)`
+	job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(script, "")))
+	must(t, err)
+	appendAndCommit(t, job, "t", []record.Record{{Key: []byte("a"), Value: []byte(`{"k":"a","n":1}`)}})
+
+	err = job.Restart(load(t, "job.sql", fmt.Sprintf(script, "METADATA FROM 'offset'")))
+	if !strings.Contains(fmt.Sprint(err), "lack the metadata offset") {
+		t.Errorf("the restart gives %v", err)
 	}
 }

@@ -28,6 +28,9 @@ type Table struct {
 	LineKey *Expr
 	// KeyType is the ROW type to which the source converts the keys, or empty.
 	KeyType string
+	// StoredMetadata lists the attributes of a record that the source copies into its row. A row that
+	// changes must have the same values when it is taken back.
+	StoredMetadata []string
 
 	definition *syntax.CreateTable
 	columns    []syntax.ColumnDef
@@ -153,7 +156,7 @@ func (c *checker) readColumns(r *Relation) {
 		case def.Computed != nil:
 			continue
 		case def.Metadata != "":
-			column.read = c.metadata(def, r.Updating)
+			column.read = c.metadata(def, r)
 		case t.onlyInKey(i) && !t.onLines():
 			column.read = t.keyPart(i)
 		case t.Format == connector.Raw && !t.onLines():
@@ -169,27 +172,56 @@ func (c *checker) readColumns(r *Relation) {
 		}
 		plain = append(plain, r.Columns[i])
 	}
+	c.computeColumns(r, plain)
+}
+
+// computeColumns checks the computed columns of a table, which may read the plain ones.
+func (c *checker) computeColumns(r *Relation, plain []Column) {
+	t := r.Table
 	names := newScope(t.Name, plain)
 	names.updating = r.Updating
 	for i, def := range t.columns {
-		if def.Computed != nil {
+		switch e := def.Computed; {
+		case e == nil:
+		case r.Updating && e.Kind == syntax.Call && e.Text == "PROCTIME" && e.Args == nil:
+			r.Columns[i].read = t.store("timestamp", procTime().Type)
+		default:
 			r.Columns[i].read = c.storable(c.perRow(c.bind(names, def.Computed), "a computed column"))
 		}
 	}
 }
 
-func (c *checker) metadata(def syntax.ColumnDef, updating bool) *Expr {
-	kind, known := metadata[def.Metadata]
+func (c *checker) metadata(def syntax.ColumnDef, r *Relation) *Expr {
+	attribute := def.Metadata
+	kind, known := metadata[attribute]
+	if attribute == "value.source.timestamp" && r.Table.Format == connector.Debezium {
+		attribute, kind, known = "change_time", types.TimestampLTZ, true
+		if r.Table.onLines() { // the lines are rows, and no change events
+			attribute = "timestamp"
+		}
+	}
+
 	switch t := metadataType(kind); {
 	case !known:
 		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
-	case updating:
-		return c.refuse(def.Name.Pos, "METADATA beside a PRIMARY KEY", "read the topic with 'connector' = 'kafka'")
 	case !types.Castable(t, def.Type):
 		return c.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	case r.Updating:
+		return c.zone.cast(r.Table.store(attribute, t), def.Type)
 	default:
-		return c.zone.cast(newExpr(Part, "METADATA", t, stringLiteral(def.Metadata)), def.Type)
+		return c.zone.cast(newExpr(Part, "METADATA", t, stringLiteral(attribute)), def.Type)
 	}
+}
+
+// MetadataField returns the field of a row that holds an entry of Table.StoredMetadata.
+func MetadataField(attribute string) string { return "__weir_" + attribute }
+
+// store adds an attribute to t.StoredMetadata, and returns the expression that reads it.
+func (t *Table) store(attribute string, as types.Type) *Expr {
+	if !slices.Contains(t.StoredMetadata, attribute) {
+		t.StoredMetadata = append(t.StoredMetadata, attribute)
+	}
+	return newExpr(Field, MetadataField(attribute), as)
 }
 
 func (c *checker) checkRaw(t *Table) {

@@ -40,6 +40,9 @@ func (l *lowering) source(r *check.Relation) stream {
 	l.refuseNestedCSV(t)
 	l.decoding(s, t)
 	l.decodeKeys(s, t)
+	for _, attribute := range t.StoredMetadata {
+		s.sub("metadata").set(check.MetadataField(attribute), attribute)
+	}
 	l.primaryKey(s, t)
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)

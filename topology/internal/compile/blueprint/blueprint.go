@@ -91,6 +91,8 @@ type OperatorBlueprint struct {
 	// Kept lists, for each input, the only fields that the stored records are sure to have. It is set
 	// only with optimizer.prune_state. A nil element stands for whole records.
 	Kept [][]string `json:"kept,omitempty"`
+	// Metadata describes the fields that a source has set in its stored rows.
+	Metadata []string `json:"metadata,omitempty"`
 	// Times names the entries of Blueprint.Times whose form the state depends on.
 	Times []string `json:"times,omitempty"`
 	// Retimes describes the event time that the operator gives its records, if it changes that time.
@@ -123,6 +125,7 @@ func Of(g *dag.Graph) *Blueprint {
 			rows := ofStage(s.Rows, s.Name, "", []string{s.Name})
 			rows.noteArrival(s.Pace.ImmediateRows)
 			rows.PrimaryKey = s.Decoding.PrimaryKey()
+			rows.Metadata = s.Decoding.DescribeMetadata()
 			b.Operators = append(b.Operators, rows)
 		}
 	}

@@ -33,6 +33,7 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 		}
 		schemas.Declare(&node.Shape, node.Decoding.ValueType)
 	}
+	node.Shape.Fields.Columns = node.Decoding.WithMetadataColumns(node.Shape.Fields.Columns)
 	for _, f := range node.Decoding.DeclaredTimes() {
 		node.Shape.Made = edit.NoteConversion(node.Shape.Made, edit.Path{f.Name}, schemas.DeclaredName(f.Type))
 	}

@@ -159,6 +159,7 @@ func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator strin
 	}
 	refusePrunedRecords(before, now, list)
 	refuseOtherTimeForms(before, now, list)
+	refuseNewMetadata(before, now, list)
 	checkPrimaryKeys(before, now, list)
 	refuseOtherTables(before, now, list)
 	keepRetractionsExact(now, list)

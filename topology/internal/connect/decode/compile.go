@@ -46,6 +46,7 @@ func Properties() []verb.Property {
 		},
 		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
 		nullUnlessProperty(),
+		metadataProperty(),
 		csvtext.SourceProperty(),
 	}
 }
@@ -76,7 +77,8 @@ type Source struct {
 	// csv is nil for other formats. Each operator uses a copy.
 	csv *csvtext.Decoder
 	// nulling is nil without null_unless.
-	nulling *nulling
+	nulling  *nulling
+	metadata metadata
 	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
 	declared schema.Type
 	// times has the time fields of the latest schema inside a JSON value.
@@ -125,8 +127,9 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.compilePrimaryKey(r, get("primary_key"))
 	s.csv = compileCSV(r, spec)
 	s.compileNulling(r, get("null_unless"))
+	s.compileMetadata(r, spec, get("metadata"))
 	s.declare(spec.Declared)
-	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil && s.nulling == nil {
+	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil && s.nulling == nil && s.metadata.fields == nil {
 		return nil
 	}
 	return s
@@ -279,6 +282,7 @@ func (s *Source) Does() string {
 	if s.nulling != nil {
 		parts = append(parts, "null unless "+s.nulling.fields.String())
 	}
+	parts = append(parts, s.DescribeMetadata()...)
 	does := "decode " + strings.Join(parts, " and ")
 	if s.primaryKey != nil {
 		does += ", keyed by " + s.primaryKey.String()

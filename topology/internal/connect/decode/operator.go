@@ -35,7 +35,7 @@ type Operator struct {
 	batch []record.Record
 	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
 	decoded, unwrapped, canonical []byte
-	// converted and field are the scratch memory of convertDeclared.
+	// converted and field are the scratch memory of convertDeclared and withMetadata.
 	converted, field []byte
 	// originals holds the headers of serde.Decoder.Original for the current record.
 	originals []record.Header
@@ -121,6 +121,9 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	}
 	unconverted := value
 	value, err = o.nullUnfit(r, value)
+	if err == nil && value != nil && o.source.metadata.fields != nil {
+		value, err = o.withMetadata(b, r, value)
+	}
 	if err == nil && value != nil && o.source.declared.Fields != nil {
 		value, err = o.convertDeclared(b, value)
 	}
