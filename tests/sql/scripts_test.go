@@ -103,3 +103,22 @@ func TestNewMetadataDoesNotFitStoredRows(t *testing.T) {
 		t.Errorf("the restart gives %v", err)
 	}
 }
+
+func TestFailOnMissingField(t *testing.T) {
+	job, err := offline.Start(load(t, "job.sql", `SET pipeline.name=shop;
+		CREATE TABLE a (n INT, parts MAP<STRING, ARRAY<ROW<id INT>>>) WITH ('connector' = 'kafka', 'topic' = 'a',
+		  'format' = 'json', 'json.fail-on-missing-field' = 'true', 'weir.on_error' = 'drop');
+		CREATE TABLE b WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'json') AS SELECT n FROM a`))
+	must(t, err)
+
+	for value, want := range map[string]int{
+		`{"n":null,"parts":null}`: 1, `{"n":1,"parts":{"a":[{"id":null},null],"b":[]},"other":1}`: 1,
+		`{"n":1}`: 0, "\ufeff {\"parts\":{}}": 0, `{"n":1,"parts":{"a": [{"id":1}, {}]}}`: 0, `{"n":`: 0,
+	} {
+		before := len(job.Output("b"))
+		appendAndCommit(t, job, "a", []record.Record{{Value: []byte(value)}})
+		if got := len(job.Output("b")) - before; got != want {
+			t.Errorf("%s gives %d rows, want %d", value, got, want)
+		}
+	}
+}

@@ -49,6 +49,8 @@ type Table struct {
 	ExceptKey bool
 	// IgnoresParseErrors is true if a field that does not fit its type is null.
 	IgnoresParseErrors bool
+	// RequiresFields is true if a missing field is a record error.
+	RequiresFields bool
 	// ISOKey and ISOValue are true if timestamps are written with a T.
 	ISOKey, ISOValue bool
 	// Source and Sink are below the source and the sink, and Job is at the top of the file.

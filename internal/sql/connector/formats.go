@@ -49,6 +49,8 @@ func (t *Table) valueFormat(o *options) {
 	switch t.Format {
 	case CSV:
 		t.csv(o, prefix)
+	case JSON:
+		t.RequiresFields = o.choose(prefix+"fail-on-missing-field", "true", "false") == "true"
 	case plainAvro:
 		t.unframedAvro(o)
 	}

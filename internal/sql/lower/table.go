@@ -37,6 +37,7 @@ func (l *lowering) source(r *check.Relation) stream {
 		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
 	}))
 	ignoreParseErrors(s, r)
+	requireFields(s, t)
 	l.refuseNestedCSV(t)
 	l.decoding(s, t)
 	l.decodeKeys(s, t)
@@ -58,6 +59,19 @@ func (l *lowering) source(r *check.Relation) stream {
 		s.set("table", "true")
 	}
 	return out
+}
+
+// requireFields sets the key of a source for the option fail-on-missing-field.
+func requireFields(s section, t *check.Table) {
+	if !t.RequiresFields || len(t.Fields) == 0 {
+		return
+	}
+
+	var members []types.Member
+	for _, c := range t.Fields {
+		members = append(members, types.Member{Name: c.Name.Text, Type: c.Type})
+	}
+	s.set("required", types.Nest(types.Struct, members...).String())
 }
 
 func (l *lowering) requireOptions(t *check.Table) {

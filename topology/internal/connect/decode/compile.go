@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
@@ -47,6 +48,7 @@ func Properties() []verb.Property {
 		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
 		nullUnlessProperty(),
 		metadataProperty(),
+		requiredProperty(),
 		csvtext.SourceProperty(),
 	}
 }
@@ -79,6 +81,8 @@ type Source struct {
 	// nulling is nil without null_unless.
 	nulling  *nulling
 	metadata metadata
+	// required is the zero type without that key.
+	required types.Type
 	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
 	declared schema.Type
 	// times has the time fields of the latest schema inside a JSON value.
@@ -128,11 +132,17 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.csv = compileCSV(r, spec)
 	s.compileNulling(r, get("null_unless"))
 	s.compileMetadata(r, spec, get("metadata"))
+	s.compileRequired(r, get("required"))
 	s.declare(spec.Declared)
-	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil && s.nulling == nil && s.metadata.fields == nil {
+	if !s.DecodesValues() && !s.DecodesKeys() && !s.adjustsFields() {
 		return nil
 	}
 	return s
+}
+
+// adjustsFields reports whether the source checks or sets single fields.
+func (s *Source) adjustsFields() bool {
+	return s.declared.Fields != nil || s.nulling != nil || s.metadata.fields != nil || s.required.Kind == types.Struct
 }
 
 // load loads the schema of p, and returns its type.
@@ -283,6 +293,9 @@ func (s *Source) Does() string {
 		parts = append(parts, "null unless "+s.nulling.fields.String())
 	}
 	parts = append(parts, s.DescribeMetadata()...)
+	if s.required.Kind == types.Struct {
+		parts = append(parts, "required "+s.required.String())
+	}
 	does := "decode " + strings.Join(parts, " and ")
 	if s.primaryKey != nil {
 		does += ", keyed by " + s.primaryKey.String()

@@ -41,6 +41,8 @@ type Operator struct {
 	originals []record.Header
 	// csv is set by csvValue. csvKeys is nil without key_format: csv.
 	csv, csvKeys *csvtext.Decoder
+	// required is nil without that key.
+	required *presence
 	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
 	rekeyer *rekeyer
 	// compared is true once checkKeptKey has compared a row of the current batch.
@@ -49,7 +51,7 @@ type Operator struct {
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
 func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
-	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys()}
+	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys(), required: newPresence(s.required)}
 	o.Each = step.NewEach(o, reject)
 	fields := s.Fields
 	if s.Envelope != "" {
@@ -120,12 +122,8 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 		}
 	}
 	unconverted := value
-	value, err = o.nullUnfit(r, value)
-	if err == nil && value != nil && o.source.metadata.fields != nil {
-		value, err = o.withMetadata(b, r, value)
-	}
-	if err == nil && value != nil && o.source.declared.Fields != nil {
-		value, err = o.convertDeclared(b, value)
+	if value != nil {
+		value, err = o.adjustFields(b, r, value)
 	}
 	if o.rekeyer != nil {
 		keep, err = o.rekeyer.apply(o, b, r, unconverted, err)
@@ -148,6 +146,24 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	r.Key, r.Value = key, value
 	o.setHeaders(r)
 	return true, nil
+}
+
+// adjustFields checks and sets single fields of value, which is the JSON of r.
+func (o *Operator) adjustFields(b *record.Batch, r *record.Record, value []byte) ([]byte, error) {
+	if o.required != nil {
+		if err := o.required.check(lazyjson.Trim(lazyjson.TrimBOM(value))); err != nil {
+			return nil, err
+		}
+	}
+
+	value, err := o.nullUnfit(r, value)
+	if err == nil && o.source.metadata.fields != nil {
+		value, err = o.withMetadata(b, r, value)
+	}
+	if err == nil && o.source.declared.Fields != nil {
+		value, err = o.convertDeclared(b, value)
+	}
+	return value, err
 }
 
 // kafkaKey returns the decoded and checked key of r. newRow is nil for a delete.
