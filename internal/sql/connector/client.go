@@ -48,8 +48,8 @@ func (t *Table) clientProperties(o *options) {
 
 	for _, entry := range builtInClasses {
 		if class, ok := o.take("properties." + entry[0]); ok && simpleName(class.Value) != entry[1] {
-			o.report.Errorf(class.Pos, "Weir cannot run the Java class in '%s'; remove the option if the job can do without",
-				class.Key)
+			o.report.Errorf(class.Pos,
+				"Weir cannot run the Java class in '%s'; remove the option if the job can do without", class.Key)
 		}
 	}
 	for _, p := range o.takePrefix("properties.") {
@@ -75,7 +75,8 @@ func checkTLS(o *options, prefix string) {
 
 	for _, key := range withPrefix(prefix, "ssl.keystore.password ssl.key.password") {
 		if password, ok := o.take(key); ok {
-			o.report.Errorf(password.Pos, "the key must be in a PEM file without a password; convert it, and remove '%s'", key)
+			o.report.Errorf(password.Pos,
+				"the key must be in a PEM file without a password; convert it, and remove '%s'", key)
 		}
 	}
 	if check, ok := o.take(prefix + "ssl.endpoint.identification.algorithm"); ok && check.Value == "" {
