@@ -90,3 +90,28 @@ FROM (SELECT k FROM events WHERE n = 0) a LEFT JOIN (SELECT k, n FROM events WHE
 		requireSameRows(t, lifeResult(job), want)
 	}
 }
+
+// The first record after a restart is ten TTLs behind, and arrives before any other record or watermark.
+func TestARestartDoesNotSplitAKeyFarBehindTheOthers(t *testing.T) {
+	o := load(t, "job.sql", fmt.Sprintf(lifeTables, "")+`INSERT INTO result
+SELECT 0, 0, CAST(COUNT(*) AS STRING) FROM (SELECT k, MAX(n) AS n FROM events GROUP BY k) WHERE n > 0;`)
+	o.Groups = 1
+
+	for _, restart := range []int{-1, 21, 24} {
+		job := startLives(t, o)
+		for k := range 30 {
+			commitLives(t, job, lifeEvent{lifeRow{k: k}, 1000 * k})
+			if k == restart {
+				must(t, job.Restart(job.Options()))
+			}
+			if k >= 21 && k%3 == 0 {
+				at := int64(lifeStart + 1000*k - 10*lifeTTL)
+				_, err := job.Append("events", record.Record{Value: []byte(`{"k":-1,"n":1}`), Timestamp: at})
+				must(t, err)
+				must(t, job.Commit(t.Context()))
+			}
+		}
+		t.Log("restart at", restart)
+		requireSameRows(t, lifeResult(job), map[string]string{`{"k":0,"place":0}`: `{"text":"1"}`})
+	}
+}

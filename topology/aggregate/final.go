@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// timers describes the table that Layout.Final adds.
+// timers describes a table that Layout.Final adds.
 var timers = keyed.QueueTable()
 
 // compileFinal returns Layout.Final.
@@ -35,7 +35,8 @@ type finalizing struct {
 	clock *clock
 	ttl   expiry.TTL
 	// values has the entries with their times in front.
-	values verb.Table
+	values   verb.Table
+	estimate *estimate
 	// passed is the watermark of the results.
 	passed int64
 	result record.Record
@@ -47,6 +48,9 @@ func newFinalizing(ctx *verb.Context, o *Operator) (_ verb.Operator, err error) 
 		ttl: expiry.TTL{Millis: o.clock.ttl, Timed: ctx.Timed},
 	}
 	if f.values, err = ctx.Table(valuesTable); err != nil {
+		return nil, err
+	}
+	if f.estimate, err = openEstimate(ctx, o.clock.groups); err != nil {
 		return nil, err
 	}
 
@@ -69,6 +73,13 @@ func (f *finalizing) Barrier(n record.CheckpointID, b *record.Batch) (more bool,
 	if err := f.clock.advance(); err != nil {
 		return false, err
 	}
+
+	if !f.ttl.Timed {
+		f.estimate.raise(f.Estimate())
+	}
+	if err := f.estimate.save(); err != nil {
+		return false, err
+	}
 	return f.Operator.Barrier(n, b)
 }
 
@@ -81,7 +92,7 @@ func (f *finalizing) Record(c *keyed.Call, r *record.Record) error {
 
 	// A key far behind the estimated watermark would otherwise be a new row with each record.
 	if !f.ttl.Timed && r.Timestamp >= 0 {
-		f.clock.floor = max(c.Estimate(), 0) - f.ttl.Millis
+		f.clock.floor = max(c.Estimate(), f.estimate.time) - f.ttl.Millis
 		c.Time = max(c.Time, f.clock.floor)
 	}
 

@@ -94,7 +94,7 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 		}
 		return value, m.to.Life != nil && m.to.Life.table() == table, nil
 	}
-	if table == timers.Name {
+	if table == timers.Name || table == estimates.Name {
 		return value, m.to.Final, nil
 	}
 

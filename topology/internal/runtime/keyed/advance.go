@@ -43,6 +43,9 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	return p, err
 }
 
+// Estimate is Call.Estimate between calls. It starts again after a restart.
+func (o *Operator) Estimate() int64 { return min(o.watermark.Time, o.newest) }
+
 // limit returns the time before which items are due.
 func (o *Operator) limit(w record.Watermark) int64 {
 	if planted.Is(planted.FireEarly) && w.Time < record.EndOfTime {
