@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -68,7 +69,7 @@ func (b *binder) inZone(call *Expr) *Expr {
 	default:
 		args = z.withPattern(call.Name, args)
 	}
-	return b.apply(at, call.Name, args...)
+	return b.apply(at, strings.ToUpper(call.Name), args...)
 }
 
 // withPattern adds the zone to the arguments of a function that reads or writes a pattern.
