@@ -1,7 +1,7 @@
 -- The published Nexmark queries as views. Their columns are those of the pipeline files beside this
 -- script, where times are epoch milliseconds.
--- q3, q4, q5, q6, q9, q20 and q23 join streams without a bound in time, so they need a TTL. '0' keeps
--- all rows, as Flink does by default.
+-- q3, q4, q6, q9, q20 and q23 join streams without a bound in time, so they need a TTL. '0' keeps
+-- all rows, as Flink does by default. Without that setting, q5 keeps only its open windows.
 SET 'table.exec.state.ttl' = '0';
 SET 'table.exec.source.idle-timeout' = '0';
 SET 'table.exec.mini-batch.enabled' = 'true';

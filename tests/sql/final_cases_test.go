@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/internal/tool/query"
 	"github.com/weirstream/weir/record"
@@ -133,12 +132,8 @@ func TestValidationNamesWhatATTLLeavesUnbounded(t *testing.T) {
 		"a: {from: in, key: k, join: {with: in, key: k, type: left, ttl: 1h, select: {n: left.n}}" +
 			reader: "give that join final: true",
 	} {
-		loaded, err := config.Parse("job.yaml", []byte("{version: 1, job: j, sources: {in: {topic: in, format: json}}, "+
-			"operators: {"+operators+"}}, sinks: {out: {from: b, topic: out}}}"), nil)
-		said := fmt.Sprint(err)
-		if err == nil {
-			said = fmt.Sprint(loaded.Warnings)
-		}
+		said := validation("job.yaml", "{version: 1, job: j, sources: {in: {topic: in, format: json}}, "+
+			"operators: {"+operators+"}}, sinks: {out: {from: b, topic: out}}}")
 		if !strings.Contains(said, want) {
 			t.Errorf("%s: %s, want %q", operators, said, want)
 		}

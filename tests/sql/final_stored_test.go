@@ -39,18 +39,86 @@ sinks:
   result: {from: totals, topic: result}
 `
 
+// waitingPipeline has the steps in which a final change waits for the watermark. The disorder of
+// slow keeps those changes waiting at each checkpoint.
+const waitingPipeline = `version: 1
+job: lives
+sources:
+  events: {topic: events, format: json, time: {from: ts, disorder: 1s, order: on_demand}}
+  slow: {topic: events, format: json, time: {from: ts, disorder: 6s, order: on_demand}}
+operators:
+  sums: {from: events, key: k, aggregate: {id: max(k), n: sum(n)}, ttl: 4s, table: true, final: true, order: arrival}
+  lows: {from: slow, key: k, aggregate: {id: max(k), n: min(n)}, ttl: 4s, table: true, final: true, order: arrival}
+  primary: {from: sums, key: key, join: {with: lows, select: {id: left.id + 1000, n: left.n + right.n}}}
+  foreign: {from: lows, key: id - 1, join: {with: sums, select: {id: left.id + 2000, n: left.n + right.n}}}
+  of_sums: {from: sums, map: {id: int(id), n: int(n)}}
+  of_primary: {from: primary, map: {id: int(id), n: int(n)}}
+  of_foreign: {from: foreign, map: {id: int(id), n: int(n)}}
+  merged: {from: [of_sums, of_primary, of_foreign], merge: [a, b, c]}
+  last: {from: merged, key: id, last_row: true}
+  totals: {from: last, key: id - id % 1000, aggregate: {rows: count(), n: sum(n)}}
+sinks:
+  result: {from: totals, topic: result}
+`
+
+// deadlinePipeline has each step with final_at.
+const deadlinePipeline = `version: 1
+job: lives
+sources:
+  events: {topic: events, format: json, time: {from: ts, disorder: 1s}, on_late: fail}
+operators:
+  rows: {from: events, map: {k: k, n: n, w: ts - ts % 7000 + 7000}}
+  sums:
+    {from: rows, key: "[w, k]", aggregate: {ends: max(w), n: sum(n) + count_distinct(n)}, table: true, final_at: w}
+  groups: {from: sums, key: ends, aggregate: {n: min(n)}, final_at: ends}
+  lists: {from: sums, key: ends, top: {n: 2, by: [n]}, final_at: ends}
+  firsts: {from: rows, key: w, top: {n: 2, by: [n]}, table: true, final_at: w}
+  pairs:
+    from: rows
+    key: w
+    join: {with: sums, key: ends, on: left.k % 4 == right.n % 4, ttl: forever, select: {n: right.n}}
+    final_at: left.w ?? right.ends
+  of_groups: {from: groups, map: {step: '"groups"', n: int(n)}}
+  of_lists: {from: lists, map: {step: '"lists"', n: "int(top[0].n)"}}
+  of_firsts: {from: firsts, map: {step: '"firsts"', n: "int(top[0].n)"}}
+  of_pairs: {from: pairs, map: {step: '"pairs"', n: int(n)}}
+  merged: {from: [of_groups, of_lists, of_firsts, of_pairs], merge: [a, b, c, d]}
+  totals: {from: merged, key: step, aggregate: {rows: count(), n: sum(n)}}
+sinks:
+  result: {from: totals, topic: result}
+`
+
+// estimatePipeline stores an estimated watermark.
+const estimatePipeline = `version: 1
+job: lives
+sources:
+  events: {topic: events, format: json}
+operators:
+  sums: {from: events, key: k, aggregate: {n: sum(n)}, ttl: 4s, table: true, final: true}
+  totals: {from: sums, key: n % 2, aggregate: {rows: count()}}
+sinks:
+  result: {from: totals, topic: result}
+`
+
 // A job that continues from a stored checkpoint has the results of one that never stopped, and frees
 // the same state. The files stand for the state of users: WEIR_WRITE_STATE writes only a missing one.
 func TestStoredFinalRowsContinue(t *testing.T) {
 	events := lifeEvents(rand.New(rand.NewPCG(1, 0)), []int{lifeTTL + 1})
 	before, after := events[:60], events[60:200]
 
-	for path, clock := range map[string]string{
-		"testdata/final-1.json":       "",
-		"testdata/final-timed-1.json": ", time: {from: ts, disorder: 1s}",
+	for path, stored := range map[string]struct {
+		pipeline string
+		// tables must be in the file, with the bytes that are written today.
+		tables []string
+	}{
+		"testdata/final-1.json":          {fmt.Sprintf(finalPipeline, ""), nil},
+		"testdata/final-timed-1.json":    {fmt.Sprintf(finalPipeline, ", time: {from: ts, disorder: 1s}"), nil},
+		"testdata/final-waiting-1.json":  {waitingPipeline, []string{"primary deferred", "foreign deferred", "last rows"}},
+		"testdata/final-at-1.json":       {deadlinePipeline, []string{"sums values", "groups used", "firsts used"}},
+		"testdata/final-estimate-1.json": {estimatePipeline, []string{"sums estimate"}},
 	} {
 		t.Run(path, func(t *testing.T) {
-			o := load(t, "job.yaml", fmt.Sprintf(finalPipeline, clock))
+			o := load(t, "job.yaml", stored.pipeline)
 			o.Groups = 2
 			whole, restored := startLives(t, o), startLives(t, o)
 			for _, e := range before {
@@ -59,6 +127,12 @@ func TestStoredFinalRowsContinue(t *testing.T) {
 			}
 
 			must(t, restored.Restore(storedCheckpoint(t, path, whole), restored.Options()))
+			for _, table := range stored.tables {
+				if got, want := entriesOf(restored, table), entriesOf(whole, table); len(got) == 0 || !maps.Equal(got, want) {
+					t.Errorf("the file has %q in %s, want %q", got, table, want)
+				}
+			}
+
 			for _, e := range after {
 				commitLives(t, whole, e)
 				commitLives(t, restored, e)
@@ -85,6 +159,19 @@ func storedCheckpoint(t *testing.T, path string, writer *offline.Job) (saved off
 	must(t, err)
 	must(t, json.Unmarshal(text, &saved))
 	return saved
+}
+
+// entriesOf returns a table, which is named as in countEntries.
+func entriesOf(job *offline.Job, table string) map[string]string {
+	values := map[string]string{}
+	for name, entries := range job.State() {
+		for _, e := range entries {
+			if name+" "+e.Table == table {
+				values[string(e.Key)] = string(e.Value)
+			}
+		}
+	}
+	return values
 }
 
 // countEntries skips the queues, whose pages depend on when a job has started.

@@ -1,6 +1,8 @@
 package aggregate
 
 import (
+	"time"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -11,22 +13,31 @@ import (
 // timers describes a table that Layout.Final adds.
 var timers = keyed.QueueTable()
 
-// compileFinal returns Layout.Final.
-func compileFinal(c *verb.Compiler, layout *Layout) bool {
-	if !expiry.Final(c, layout.Life != nil) || layout.Life == nil {
-		return false
+// compileFinal completes layout for the options final and final_at, and returns the latter.
+func compileFinal(c *verb.Compiler, layout *Layout) expiry.TTL {
+	deadline := expiry.CompileDeadline(c, c.In)
+	if deadline.Expires() {
+		layout.Life, layout.FinalAt = &Lifetime{TTL: time.Millisecond, By: EventTime}, deadline.FinalAt()
+	}
+
+	layout.Final = expiry.Final(c, layout.Life != nil) && layout.Life != nil
+	if !layout.Final {
+		return deadline
 	}
 
 	if layout.Time {
-		c.Errorf(c.Args.Get("emit"), "a key with final: true may expire between two checkpoints; remove emit")
+		c.Errorf(c.Args.Get("emit"), "a key with final rows may expire between two checkpoints; remove emit")
 	}
 	if layout.Life.By != EventTime {
 		c.Errorf(c.Args.Get("ttl_time"), "rows become final by the times of their records; remove ttl_time")
 	}
-	return true
+	return deadline
 }
 
-// finalizing is an Operator with final: true. The time in the entry of a key decides both when the
+// Closes reports whether keys close with the watermark.
+func (l *Layout) Closes() bool { return l.FinalAt != "" }
+
+// finalizing is an Operator with final rows. The time in the entry of a key decides both when the
 // key starts again and when its row is final, so the two cannot disagree.
 type finalizing struct {
 	*keyed.Operator
@@ -34,6 +45,8 @@ type finalizing struct {
 	apply step.Func
 	clock *clock
 	ttl   expiry.TTL
+	// deadline is nil without final_at.
+	deadline *expiry.Deadline
 	// values has the entries with their times in front.
 	values   verb.Table
 	estimate *estimate
@@ -42,10 +55,10 @@ type finalizing struct {
 	result record.Record
 }
 
-func newFinalizing(ctx *verb.Context, o *Operator) (_ verb.Operator, err error) {
+func newFinalizing(ctx *verb.Context, o *Operator, deadline *expiry.Deadline) (_ verb.Operator, err error) {
 	f := &finalizing{
 		ctx: ctx, apply: o.apply, clock: o.clock, passed: record.NoTime,
-		ttl: expiry.TTL{Millis: o.clock.ttl, Timed: ctx.Timed},
+		ttl: expiry.TTL{Millis: o.clock.ttl, Timed: ctx.Timed}, deadline: deadline,
 	}
 	if f.values, err = ctx.Table(valuesTable); err != nil {
 		return nil, err
@@ -96,7 +109,19 @@ func (f *finalizing) Record(c *keyed.Call, r *record.Record) error {
 		c.Time = max(c.Time, f.clock.floor)
 	}
 
-	if err := f.startIfExpired(c); err != nil {
+	at := c.Time
+	if f.deadline != nil {
+		last, err := f.deadline.Last(r)
+		if err != nil {
+			return err
+		}
+		if cause := expiry.Late(r, last); cause != nil {
+			return step.Fatal(f.ctx.Late(r, cause))
+		}
+		at, f.clock.lead = last, last-r.Due()
+	}
+
+	if err := f.startIfExpired(c, at); err != nil {
 		return step.Fatal(err)
 	}
 	if cause := f.add(c, r); cause != nil {
@@ -116,8 +141,9 @@ func (f *finalizing) add(c *keyed.Call, r *record.Record) (err error) {
 	return err
 }
 
-// startIfExpired ends the former row of a key that is about to start from empty state.
-func (f *finalizing) startIfExpired(c *keyed.Call) error {
+// startIfExpired ends the former row of a key that is about to start from empty state. The record
+// counts at the time at.
+func (f *finalizing) startIfExpired(c *keyed.Call, at int64) error {
 	last, found, err := f.lastUse(c)
 	switch {
 	case err != nil:
@@ -125,7 +151,7 @@ func (f *finalizing) startIfExpired(c *keyed.Call) error {
 	case !found: // a key that was stored without a timer leaves the store unannounced
 		c.EmitFinal()
 	case last == undated: // its timer may have ended
-	case !f.clock.expired(c.Group, last, c.Time):
+	case !f.clock.expired(c.Group, last, at):
 		return nil
 	default:
 		// The timer is overdue. The row gets its time, so that the readers see no difference.
@@ -140,7 +166,7 @@ func (f *finalizing) startIfExpired(c *keyed.Call) error {
 	if err != nil {
 		return err
 	}
-	return f.ttl.Start(c)
+	return f.ttl.StartAt(c, at)
 }
 
 // Timer implements keyed.Handler.

@@ -30,6 +30,9 @@ type Layout struct {
 	Fields []Field   `json:"fields"`
 	// Final is true if each key has a timer that makes its row final.
 	Final bool `json:"final,omitempty"`
+	// FinalAt is the option final_at. The time of an entry is then the millisecond before that time,
+	// and Life is one millisecond.
+	FinalAt string `json:"final_at,omitempty"`
 }
 
 // CurrentForm is the form that Layout describes; see also Layout.SecondForm. In form 0 texts had

@@ -70,6 +70,8 @@ type clock struct {
 	now int64
 	// floor is the earliest time that a Kafka timestamp counts as.
 	floor int64
+	// lead is added to the due time of the current record. It is 0 without final_at.
+	lead int64
 	// watermark is the last one that the operator was given, and record.EndOfTime if it gets none.
 	watermark int64
 	// earliest is the first due time since the last barrier, for an input with event time.
@@ -268,7 +270,7 @@ type timed struct {
 func (t *timed) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	switch c := t.clock; {
 	case c.opts.Timed:
-		c.now = r.Due()
+		c.now = r.Due() + c.lead
 		c.earliest = min(c.earliest, c.now)
 	case r.Timestamp < 0:
 		c.now = undated

@@ -85,6 +85,9 @@ func (m *Migration) Clock() (table string, value []byte) {
 // Value returns what becomes of an entry, and whether it goes on at all. The result is valid until the next call. A value that the new type
 // of its field cannot hold is an error. The entries come in the order of their tables, as statestore.Walk has them, so the time of the key groups comes first.
 func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte) ([]byte, bool, error) {
+	if table == timers.Name || table == estimates.Name {
+		return value, m.to.Final, nil
+	}
 	if OfKeyGroup(table) {
 		if m.from.Life != nil && m.from.Life.table() == table && len(value) == 2*stampSize {
 			m.exist[group] = stampOf(value[stampSize:])
@@ -94,11 +97,11 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 		}
 		return value, m.to.Life != nil && m.to.Life.table() == table, nil
 	}
-	if table == timers.Name || table == estimates.Name {
-		return value, m.to.Final, nil
-	}
 
 	used := m.since
+	if m.to.Closes() { // only the next record of the key tells its time
+		used = undated
+	}
 	if m.from.Life != nil {
 		if len(value) < stampSize {
 			return nil, false, fmt.Errorf("the state of key %q has %d bytes, too few for a timestamp", key, len(value))
@@ -156,7 +159,9 @@ func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error)
 }
 
 // OfKeyGroup says that the entries of a table belong to a key group as such, and to no record.
-func OfKeyGroup(table string) bool { return table == clockTable || table == eventTable }
+func OfKeyGroup(table string) bool {
+	return table == clockTable || table == eventTable || table == estimates.Name
+}
 
 // Earlier merges the times of two key groups whose keys come together: none of them is over by the time of the others.
 func Earlier(a, b []byte) []byte {

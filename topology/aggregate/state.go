@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -43,6 +44,10 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	if !ok || was.Form != l.Form && (was.Form != secondForm || was.Bytes() == l.Bytes()) {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
+	if was.Life != nil && was.FinalAt != l.FinalAt {
+		return verb.Comparison{Refusal: expiry.DeadlineChange(was.FinalAt, l.FinalAt)}
+	}
+
 	sources := l.shared().Match(was.shared())
 	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields, sources)}
 	c.Fields = append(c.Fields, l.shared().FormulaChanges(was.shared(), sources)...)
@@ -50,7 +55,9 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	if was.Bytes() != l.Bytes() || !slices.IsSorted(sources) || slices.ContainsFunc(c.Fields, rewrites) {
 		c.Migrate = func(stored, now time.Time) verb.Migration { return NewMigration(was, l).start(stored, now) }
 	}
-	if note := lifetimeChange(was.Life, l.Life); note != "" {
+	if l.Closes() && !was.Closes() {
+		c.Notes = []string{"keys now become final; a stored key stays unless it gets another record in time"}
+	} else if note := lifetimeChange(was.Life, l.Life); note != "" {
 		c.Notes = []string{note}
 	}
 	return c

@@ -26,6 +26,7 @@ func Verb() verb.Verb {
 			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate emits its row: after every record (the default), or once per changed key at each checkpoint."},
 			expiry.Property(),
 			expiry.FinalProperty(),
+			expiry.DeadlineProperty(),
 			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), which compares the timestamps of a key's records, or processing, which uses the wall clock."},
 			combine.Property(),
 			ordering.Property(),
@@ -55,8 +56,8 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	for i := range layout.Fields {
 		layout.Fields[i].UsedBy = shared[i].UsedBy
 	}
-	layout.Final = compileFinal(c, layout)
-	compiled.MakesFinal = layout.Final
+	ttl := compileFinal(c, layout)
+	compiled.MakesFinal, compiled.ReportsLate = layout.Final, layout.Closes()
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
 	if compiled.Arrival, compiled.Supersedes = ordering.OnArrival(c), true; compiled.Arrival {
 		compiled.Does += ", on arrival"
@@ -68,25 +69,27 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	} else if life != nil {
 		compiled.Time = verb.InOrderWithExpiry
 	}
-	compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return build(ctx, columns, results, layout) }
+	compiled.New = func(ctx *verb.Context) (verb.Operator, error) {
+		o, err := build(ctx, columns, results, layout)
+		if err != nil || !layout.Final {
+			return o, err
+		}
+		return newFinalizing(ctx, o, ttl.Deadline(ctx))
+	}
 	return compiled
 }
 
-func build(ctx *verb.Context, columns []Column, results accumulate.Results, layout *Layout) (verb.Operator, error) {
+func build(ctx *verb.Context, columns []Column, results accumulate.Results, layout *Layout) (*Operator, error) {
 	columns = slices.Clone(columns)
 	for i := range columns {
 		columns[i].Argument = ctx.Program(columns[i].Argument)
 	}
-	o, err := New(Options{
+	return New(Options{
 		Columns: columns, Schema: ctx.Output, Frame: ctx.Frame, Validator: ctx.Validator(), OnCheckpoint: layout.Time,
 		Reject: ctx.Reject, Lifetime: layout.Life, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Group: ctx.Group,
 		notices: ctx.Notices, Timed: ctx.Timed, Open: func(name string) (Table, error) { return ctx.Table(name) },
 		formulas: results.Evaluator(), secondForm: ctx.SecondForm,
 	})
-	if err != nil || !layout.Final {
-		return o, err
-	}
-	return newFinalizing(ctx, o)
 }
 
 // describe returns verb.Compiled.Does. Instances of different versions compare this text.
@@ -95,10 +98,12 @@ func describe(args verb.Arg, layout *Layout) string {
 	if layout.Time {
 		does += ", emitted at checkpoints"
 	}
-	if layout.Life != nil {
+	if layout.Closes() {
+		does += ", final_at: " + layout.FinalAt
+	} else if layout.Life != nil {
 		does += ", kept for " + args.Get("ttl").Text
 	}
-	if layout.Final {
+	if layout.Final && !layout.Closes() {
 		does += ", then final"
 	}
 	if args.Get(combine.Option).Text == "true" {

@@ -79,6 +79,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed}
 	r.branches, r.loadable = in.branches, in.loadable
 	group.Key, r.Key = g.key(r, keys)
+	noteKeySources(r.Key, in, &group)
 	if closing != nil {
 		closing.describe(r.Key, group.Key.Args, group.sets)
 	}

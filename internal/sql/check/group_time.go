@@ -16,12 +16,17 @@ type closingKey struct {
 	inputs []Column
 }
 
+// timedColumns returns the columns from which an expression over in gets its timing.
+func (in *input) timedColumns() []Column {
+	if in.names == nil {
+		return in.Columns
+	}
+	return slices.Concat(in.names.columns, in.times)
+}
+
 // findClosingKey returns the key that closes a group soonest, or nil if none can.
 func findClosingKey(in *input, keys []*Expr, sets *groupingSets) *closingKey {
-	inputs := in.Columns
-	if in.names != nil {
-		inputs = slices.Concat(in.names.columns, in.times)
-	}
+	inputs := in.timedColumns()
 
 	var found []closingKey
 	for _, key := range keyParts(sets.inAll(keys)) {

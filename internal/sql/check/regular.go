@@ -102,6 +102,7 @@ func allTrue(b *binder, conditions []*Expr) (all *Expr) {
 func (j *Join) regularFacts(f Facts) Facts {
 	l, r := j.Left.Input, j.Right.Input
 	for _, side := range []*Side{j.Left, j.Right} {
+		side.beforeJoin = slices.Clone(side.columns)
 		for i := range side.columns {
 			side.columns[i].timing = timing{}
 		}

@@ -26,6 +26,8 @@ type Side struct {
 	columns []Column
 	carried map[string]Column
 	fields  fieldSet
+	// beforeJoin has the columns with the timings that a regular join takes from them.
+	beforeJoin []Column
 }
 
 // Alias names the side in a message.

@@ -39,6 +39,8 @@ type timing struct {
 	// local is set if the column is a bound of window on clocks that change. lag and fromEnd then leave
 	// out the offset of those clocks.
 	local *zoneClocks
+	// source is set for a part of the key of a group. FinalWindows derives the timing from it.
+	source *keySource
 }
 
 // absence is a side of a full join.

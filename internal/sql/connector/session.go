@@ -18,6 +18,8 @@ type Session struct {
 	Idle string
 	// InTimeOrder makes GROUP BY wait for the watermark.
 	InTimeOrder bool
+	// FinalWindows makes the rows of a key with a window bound final when that window closes.
+	FinalWindows bool
 	// MiniBatch makes GROUP BY over a stream emit its rows at checkpoints.
 	MiniBatch bool
 	// Zone is the name of the time zone, or empty for UTC.
@@ -45,6 +47,7 @@ var sessionTuning = []string{
 func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	o := newOptions(0, list, report)
 	s := Session{InTimeOrder: o.choose("weir.order", "time", "arrival") == "time"}
+	s.FinalWindows = o.choose("weir.final_windows", "true", "false") == "true"
 	if name, ok := o.take("table.local-time-zone"); ok && name.Value != "UTC" {
 		if _, err := zone.Load(name.Value); err != nil {
 			report.Errorf(name.Pos, "%v", err)

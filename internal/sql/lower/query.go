@@ -111,6 +111,7 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	}
 
 	l.expiry.writeAggregate(o, r)
+	l.finalAt(o, r)
 	if l.batches(r) {
 		o.set("emit", "on_checkpoint")
 	}
@@ -138,15 +139,15 @@ func (l *lowering) batches(r *check.Relation) bool {
 // bound describes what limits the state of a group, and warns if nothing does.
 func (l *lowering) bound(r *check.Relation) string {
 	switch g := r.Query.Group; {
-	case g.Window != nil:
-		return "state ends with its window"
+	case g.Window != nil, l.expiry.windows.Closes(r):
+		return endsWithWindow
 	case !l.expiry.grows(r):
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "":
 		return "state expires after " + g.TTL
 	case g.TTL == connector.Forever, len(r.Key) == 0, l.Local != nil:
 	default:
-		l.report.Warnf(g.Pos, "the query keeps every key forever; SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+		l.report.Warnf(g.Pos, "the query keeps every key forever; %s", l.expiry.fixFor(r))
 	}
 	return "state is kept forever"
 }

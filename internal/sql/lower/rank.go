@@ -40,7 +40,9 @@ func (l *lowering) rank(r *check.Relation) stream {
 	case check.Rekey:
 		o.set("last_row", "true")
 	}
-	atOnce := (l.expiry.ttl[r] != "" || k.Kind == check.Last) && !k.Input.Updating &&
+	l.finalAt(o, r)
+
+	atOnce := (l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == check.Last) && !k.Input.Updating &&
 		!slices.Contains(l.expiry.versions, r)
 	if l.timed[r] && (k.OnArrival || atOnce && !l.Script.Session.InTimeOrder) {
 		o.set("order", "arrival")
@@ -125,19 +127,17 @@ func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
 // and warns about a top-N.
 func (l *lowering) rankBound(r *check.Relation) string {
 	switch k := r.Rank; {
-	case k.Window != nil:
-		return "state ends with its window"
+	case k.Window != nil, l.expiry.windows.Closes(r):
+		return endsWithWindow
 	case k.LatestWins, !l.expiry.grows(r):
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "", k.Deduplicates && connector.Expires(k.TTL):
 		return "state expires after " + k.TTL
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:
-		l.report.Errorf(r.Pos, "the deduplication would keep every key forever; "+
-			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+		l.report.Errorf(r.Pos, "the deduplication would keep every key forever; %s", l.expiry.fixFor(r))
 	default:
-		l.report.Warnf(r.Pos, "the top-N keeps every partition forever; "+
-			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+		l.report.Warnf(r.Pos, "the top-N keeps every partition forever; %s", l.expiry.fixFor(r))
 	}
 	return "state is kept forever"
 }

@@ -26,13 +26,16 @@ func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	case connector.Expires(ttl):
 		return "expire after " + ttl
 	case ttl == "" && l.Local == nil:
-		l.report.Errorf(r.Pos, "the join would keep every row of %s forever; SET 'table.exec.state.ttl' to a duration, "+
-			"or to '0' to accept that; time bounds or FOR SYSTEM_TIME AS OF need no TTL", side.Alias())
+		l.report.Errorf(r.Pos, "the join would keep every row of %s forever; %s; "+
+			"time bounds or FOR SYSTEM_TIME AS OF need no TTL", side.Alias(), l.expiry.fixFor(r))
 	}
 	return "are kept forever"
 }
 
 func (l *lowering) regularBound(r *check.Relation) string {
+	if l.expiry.windows.Closes(r) {
+		return endsWithWindow
+	}
 	return fmt.Sprintf("left rows %s, and right rows %s", l.sideBound(r, r.Join.Left), l.sideBound(r, r.Join.Right))
 }
 
@@ -43,6 +46,7 @@ func (l *lowering) regular(o section, r *check.Relation) {
 		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
 	}
 	verb.setList("ttl", l.sideTTL(j.Left), l.sideTTL(j.Right))
+	l.finalAt(o, r)
 	if final := l.expiry.final; final[r] != "" && final[j.Left.Input] == "" && final[j.Right.Input] == "" {
 		o.set("final", "true")
 	}

@@ -21,10 +21,15 @@ type expiry struct {
 	versions []*check.Relation
 	// session is the TTL of the script.
 	session string
+	// windows has the steps that become final with a window. ifAsked has those that weir.final_windows
+	// would give.
+	windows, ifAsked *check.FinalWindows
+	// beforeWindows are the inputs of the steps in windows.
+	beforeWindows []*check.Relation
 }
 
-func newExpiry(outputs []*check.Output, session string) *expiry {
-	e := &expiry{ttl: map[*check.Relation]string{}, final: map[*check.Relation]string{}, session: session}
+func newExpiry(outputs []*check.Output, session connector.Session) *expiry {
+	e := &expiry{ttl: map[*check.Relation]string{}, final: map[*check.Relation]string{}, session: session.TTL}
 	var all []*check.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
@@ -35,6 +40,13 @@ func newExpiry(outputs []*check.Output, session string) *expiry {
 	}
 	for _, r := range all {
 		e.derive(r)
+	}
+
+	e.windows, e.ifAsked = e.findFinalWindows(all, session.FinalWindows), e.findFinalWindows(all, true)
+	for _, r := range all {
+		if e.windows.Closes(r) {
+			e.beforeWindows = append(e.beforeWindows, r.Inputs()...)
+		}
 	}
 	return e
 }
@@ -125,10 +137,11 @@ func (e *expiry) ofSide(side *check.Side) string { return cmp.Or(side.TTL, e.fin
 // silent reports whether the keys of r expire and no reader is told.
 func (e *expiry) silent(r *check.Relation) bool { return e.ttl[r] != "" && e.final[r] == "" }
 
-// needsEventTime reports whether the TTL of r gives its sources event time. Any other TTL uses event
-// time only if it is there anyway, because a running job cannot always gain it.
+// needsEventTime reports whether the TTL of r, or a reader that ends with a window, gives its sources
+// event time. Any other TTL uses event time only if it is there anyway, because a running job cannot
+// always gain it.
 func (e *expiry) needsEventTime(r *check.Relation) bool {
-	return e.silent(r) || e.ttl[r] != "" && r.Rank != nil && r.Rank.Deduplicates
+	return e.silent(r) || e.ttl[r] != "" && r.Rank != nil && r.Rank.Deduplicates || slices.Contains(e.beforeWindows, r)
 }
 
 // write gives the operator of a group or a rank its TTL.

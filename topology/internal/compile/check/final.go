@@ -47,7 +47,7 @@ func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
 func (v *verbCompilation) describeResults() string {
 	plain := *v
 	if v.node.Compiled.MakesFinal {
-		timing := func(a verb.Arg) bool { return a.Name == "ttl" || a.Name == "final" || a.Name == "order" }
+		timing := func(a verb.Arg) bool { return slices.Contains([]string{"ttl", "final", "final_at", "order"}, a.Name) }
 		plain.args.Items = slices.DeleteFunc(slices.Clone(v.args.Items), timing)
 	}
 	return plain.describe()

@@ -8,6 +8,7 @@ package described
 
 import (
 	"cmp"
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,12 +63,30 @@ func Computation(o *blueprint.OperatorBlueprint) string {
 	if !o.HasState() {
 		return o.Does
 	}
-	does := timingOptions.ReplaceAllString(o.Does, "")
+	does := timingOptions.ReplaceAllString(withoutDeadline(o), "")
 	if _, joins := o.StateArgs["the second input"]; joins && len(o.From) > 1 {
 		does = strings.Replace(does, "with: "+o.From[len(o.From)-1], "with:", 1)
 		does = sideTTLs.ReplaceAllString(does, ", ttl")
 	}
 	return does
+}
+
+// withoutDeadline returns the description of o with final: true in place of final_at. No pattern can
+// tell where that expression ends, so its text comes from the description of the state.
+func withoutDeadline(o *blueprint.OperatorBlueprint) string {
+	var state struct {
+		FinalAt string `json:"final_at"`
+	}
+	if o.State != nil {
+		state.FinalAt = o.State.FinalAt
+	} else if json.Unmarshal(o.StateSpec, &state) != nil {
+		return o.Does
+	}
+
+	if state.FinalAt == "" {
+		return o.Does
+	}
+	return strings.ReplaceAll(o.Does, "final_at: "+state.FinalAt, "final: true")
 }
 
 // KeysOfInputs splits the meaning of the key of o into those of its inputs. It also splits a key that

@@ -1,7 +1,8 @@
 // Package expiry decides when a key with a TTL leaves the state of an operator.
 //
 // A key over a stream expires a TTL after its last record. A key over a table also waits until all
-// its rows are final, because it must be able to take the others back.
+// its rows are final, because it must be able to take the others back. With final_at, a time in
+// the rows of the key takes the place of the TTL.
 package expiry
 
 import (
@@ -35,13 +36,14 @@ func FinalProperty() verb.Property {
 	}
 }
 
-// Final reports whether the operator has final: true. That is an error unless its keys expire.
+// Final reports whether the operator has final_at or final: true. The latter is an error unless its
+// keys expire.
 func Final(c *verb.Compiler, expires bool) bool {
 	final := c.Args.Get(finalOption)
 	if final.Text == "true" && !expires {
 		c.Errorf(final, "has no effect, because no row of a table expires here; set a ttl, or remove final")
 	}
-	return final.Text == "true"
+	return final.Text == "true" || c.Args.Get(DeadlineOption).Given()
 }
 
 // TTL is the time for which a key stays after its last record.
@@ -50,13 +52,15 @@ type TTL struct {
 	Millis int64
 	// Timed is true for event time. Otherwise the watermark is estimated from Kafka timestamps.
 	Timed bool
+	// at is nil without final_at.
+	at verb.Expression
 }
 
-// Compile reads the option ttl.
+// Compile reads the option ttl or final_at.
 func Compile(c *verb.Compiler) TTL {
 	arg := c.Args.Get(ttlOption)
-	if !arg.Given() {
-		return TTL{}
+	if !arg.Given() || c.Args.Get(DeadlineOption).Given() {
+		return CompileDeadline(c, c.In)
 	}
 	return TTL{Millis: c.Duration(arg, time.Millisecond).Milliseconds(), Timed: c.In.Timed}
 }
@@ -89,8 +93,10 @@ func (t TTL) Removal(last int64) int64 {
 }
 
 // Start sets the first timer of the call's key.
-func (t TTL) Start(c *keyed.Call) error {
-	from := c.Time
+func (t TTL) Start(c *keyed.Call) error { return t.StartAt(c, c.Time) }
+
+// StartAt is Start for a record that counts at the time from.
+func (t TTL) StartAt(c *keyed.Call, from int64) error {
 	if !t.Timed { // the key of a record far behind the estimate must not go at once
 		from = min(max(from, c.Estimate()), record.MaxTime)
 	}

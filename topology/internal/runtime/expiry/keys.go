@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
@@ -32,13 +33,17 @@ type Keys struct {
 	ttl   TTL
 	used  verb.Table
 	group func(*record.Record) record.KeyGroup
-	buf   []byte
+	// deadline is nil without final_at.
+	deadline *Deadline
+	// row and buf are scratch memory.
+	row record.Record
+	buf []byte
 }
 
 // Open returns the keys of an operator whose state includes Table, or nil if ttl is not set.
 func Open(ctx *verb.Context, ttl TTL) (keys *Keys, err error) {
 	if ttl.Expires() {
-		keys = &Keys{ttl: ttl, group: ctx.Group}
+		keys = &Keys{ttl: ttl, group: ctx.Group, deadline: ttl.Deadline(ctx)}
 		keys.used, err = ctx.Table(usedTable)
 	}
 	return keys, err
@@ -52,20 +57,52 @@ func (k *Keys) Ahead(records []record.Record) int {
 	return k.used.Warm(records, k.group)
 }
 
+// TimeOf returns the time at which a record counts. An error is a record error.
+func (k *Keys) TimeOf(r *record.Record) (int64, error) {
+	if k == nil || k.deadline == nil {
+		return r.Due(), nil
+	}
+	return k.deadline.Last(r)
+}
+
+// RenewByChange is Renew for a change of a table with the given rows. The verb must reject each row
+// for which TimeOf fails.
+func (k *Keys) RenewByChange(c *keyed.Call, r *record.Record, before, after []byte) error {
+	final := change.IsFinal(r.Value)
+	if k == nil || k.deadline == nil && final {
+		return nil
+	}
+	if final {
+		c.NoteFinal()
+	}
+
+	k.row = *r
+	for _, k.row.Value = range [...][]byte{after, before} {
+		if k.row.Value == nil {
+			continue
+		}
+		if at, rejected := k.TimeOf(&k.row); rejected == nil {
+			_, err := k.Renew(c, max(at, c.Time))
+			return err
+		}
+	}
+	return nil
+}
+
 // Renew notes the time of a record. It reports whether that is a TTL or more after the previous
 // one, so that a result need not depend on whether the timer has fired.
-func (k *Keys) Renew(c *keyed.Call) (expired bool, err error) {
+func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	if k == nil {
 		return false, nil
 	}
 
-	now := min(c.Time, record.MaxTime)
+	now := min(at, record.MaxTime)
 	last, found, err := k.lastUse(c)
 	if err != nil || found && now <= last {
 		return false, err
 	}
 	if !found {
-		if err := k.ttl.Start(c); err != nil {
+		if err := k.ttl.StartAt(c, at); err != nil {
 			return false, err
 		}
 	}

@@ -1,5 +1,7 @@
 package keyed
 
+import "github.com/weirstream/weir/record"
+
 // FinalSide is the record.Record.Side of a result which declares that the current row of its key is
 // final. The stage that stores the rows turns it into a final change, and ignores its value.
 const FinalSide = 1
@@ -12,3 +14,7 @@ func (c *Call) Forward() {
 	c.Pass(c.cause.Value)
 	c.op.out[len(c.op.out)-1].Side = c.cause.Side
 }
+
+// NoteFinal tells an operator without event time that the record of the call is a final change. The
+// input has then got beyond that time, so a timer for it needs only the watermark and no later record.
+func (c *Call) NoteFinal() { c.op.newest = max(c.op.newest, min(c.Time, record.MaxTime)+1) }

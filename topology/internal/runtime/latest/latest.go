@@ -68,6 +68,7 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	if change.IsFinal(r.Value) {
+		c.NoteFinal()
 		if err := o.rows.waitUntil(c.Time); err != nil {
 			return step.Fatal(err)
 		}

@@ -47,8 +47,12 @@ func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 
 // setExpiry sets the timer of a row.
 func (h *regularJoin) setExpiry(c *keyed.Call, row *storedRow) error {
+	return h.setTimer(c, row, row.since+h.ttlOf(row))
+}
+
+func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {
 	h.tag = append(append(h.tag[:0], byte(row.tree)), row.id...)
-	return c.SetTimer(row.since+h.ttlOf(row), h.tag)
+	return c.SetTimer(at, h.tag)
 }
 
 // skipExpired reports whether h.other has expired. On arrival, a record can come before an overdue
@@ -85,6 +89,8 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	case err != nil || h.row.Value == nil:
 		return err
 	case h.row.expired:
+	case h.deadline != nil && (h.row.isFinal() || !h.OfTable[name.side()]):
+		c.Cursor = nil
 	case ttl == 0:
 		return nil
 	case h.row.since+ttl > c.Time:

@@ -60,7 +60,7 @@ func Verb() verb.Verb {
 			Name: "join", Form: verb.Section, Keys: keys,
 			Doc: "Joins two streams within a time interval, a stream with a table, two tables, or with ttl any two inputs. The operator's key is the join key of the left side.",
 		},
-		Options:  []verb.Property{expiry.FinalProperty(), ordering.Property()},
+		Options:  []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property()},
 		Second:   &verb.SecondInput{Name: "with"},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
@@ -74,6 +74,7 @@ type join struct {
 	columns   []verb.Expression
 	on        verb.Expression
 	maxPerKey uint64
+	finalAt   expiry.TTL
 	// arrival is true for order: arrival, which continues from the same State.
 	arrival bool
 }
@@ -96,6 +97,7 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	c.checkType()
 	c.order()
 	c.condition()
+	c.deadline()
 	traits := verb.Traits{OpaqueValues: true}
 	if j.Kind == latest {
 		traits.Nondeterminism = &verb.Nondeterminism{
@@ -112,7 +114,7 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	}
 	return verb.Compiled{
 		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: timing,
-		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(), Arrival: j.arrival, Traits: traits,
+		ReportsLate: j.reportsLate(), MakesTable: j.makesTable(), Arrival: j.arrival, Traits: traits,
 		MakesFinal: c.makesFinal(),
 	}
 }
@@ -121,7 +123,7 @@ func compile(vc *verb.Compiler) verb.Compiled {
 func (c *compiler) makesFinal() bool {
 	j := c.join
 	left, right := j.sides[verb.Left].Shape.Final, j.sides[verb.Right].Shape.Final
-	return expiry.Final(c.Compiler, j.Forgets()) || left || right && j.Kind == regular
+	return expiry.Final(c.Compiler, j.Forgets()) && j.makesTable() || left || right && j.Kind == regular
 }
 
 // kind chooses the kind of the join, and compiles its arguments.

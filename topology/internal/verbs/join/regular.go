@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,6 +20,8 @@ const scanBytes = 1 << 20
 type regularJoin struct {
 	results
 	store rowStore
+	// deadline is nil without final_at.
+	deadline *expiry.Deadline
 	// recounted are the rows of the other side that the call has counted or marked as expired.
 	recounted []btree.Entry
 	id, tag   []byte
@@ -27,7 +30,9 @@ type regularJoin struct {
 }
 
 func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
-	return &regularJoin{results: results{output: out}, store: newRowStore(out.join, own)}
+	return &regularJoin{
+		results: results{output: out}, store: newRowStore(out.join, own), deadline: out.finalAt.Deadline(out.ctx),
+	}
 }
 
 // Ahead implements step.Ahead.
@@ -56,6 +61,9 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 		h.cause.Key = nil
 	}
 	if err := h.loadVersions(c, r, name, &e); err != nil {
+		return err
+	}
+	if admitted, err := h.setDeadline(c, r, e.final); err != nil || !admitted {
 		return err
 	}
 

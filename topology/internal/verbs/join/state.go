@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/step"
@@ -71,6 +72,8 @@ type State struct {
 	FinalTTL [2]int64 `json:"final_ttl,omitzero"`
 	// FinalRows is true for a join of two tables whose rows can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
+	// FinalAt is the option final_at.
+	FinalAt string `json:"final_at,omitempty"`
 }
 
 func (s *State) makesTable() bool {
@@ -80,14 +83,16 @@ func (s *State) makesTable() bool {
 	return s.Kind == primaryKey || s.Kind == foreignKey
 }
 
-func (s *State) expires() bool { return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} }
+func (s *State) expires() bool {
+	return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} || s.FinalAt != ""
+}
 
 // Forgets reports whether the stored table lacks the results of expired rows.
 func (s *State) Forgets() bool { return s.makesTable() && s.expires() }
 
 // Closes reports whether the join forgets records or rows once the watermark has passed them.
 func (s *State) Closes() bool {
-	return s.Kind == interval || s.Kind == asOf || s.Ordered && s.expires()
+	return s.reportsLate() || s.Ordered && s.expires()
 }
 
 // Recomputable reports whether the current rows of its tables determine the state, apart from the
@@ -160,6 +165,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		c.Refusal = "join.broadcast has changed"
 	case was.OfTable != s.OfTable:
 		c.Refusal = "one of its inputs has changed between a stream and a table"
+	case was.expires() && was.FinalAt != s.FinalAt:
+		c.Refusal = expiry.DeadlineChange(was.FinalAt, s.FinalAt)
 	case was.Ordered != s.Ordered && s.Kind == regular:
 		c.Refusal = "its results have gained or lost event time, through order or through an input"
 	case was.Ordered != s.Ordered:

@@ -42,14 +42,16 @@ func Compile(c *verb.Compiler) verb.Compiled {
 	expiry.Final(c, ttl.Expires())
 
 	does := "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows"
-	if ttl.Expires() {
+	if ttl.FinalAt() != "" {
+		does += ", final_at: " + ttl.FinalAt()
+	} else if ttl.Expires() {
 		does += ", final after " + c.Args.Get("ttl").Text
 	}
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: output},
 		State: &State{
 			Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape), Formulas: results.Formulas(),
-			Expires: ttl.Expires(),
+			Expires: ttl.Expires(), FinalAt: ttl.FinalAt(),
 		},
 		StateKind: Kind,
 		Does:      does,
@@ -97,8 +99,10 @@ type State struct {
 	Results keyed.Values `json:"results"`
 	// Formulas are the results that are expressions over Fields.
 	Formulas []string `json:"formulas,omitempty"`
-	// Expires is true with a ttl; see expiry.Table.
+	// Expires is true with ttl or final_at; see expiry.Table.
 	Expires bool `json:"expires,omitempty"`
+	// FinalAt is the option final_at.
+	FinalAt string `json:"final_at,omitempty"`
 }
 
 const groupsTable, countedTable = "groups", "counted"
@@ -140,6 +144,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed != s.Timed:
 		return verb.Comparison{Refusal: "its input has gained or lost event time"}
+	case was.Expires && was.FinalAt != s.FinalAt:
+		return verb.Comparison{Refusal: expiry.DeadlineChange(was.FinalAt, s.FinalAt)}
 	case was.Expires && !s.Expires:
 		return verb.Comparison{Refusal: "its TTL has timers, which cannot be removed; set a long TTL instead"}
 	case was.Formulas != nil || s.Formulas != nil:

@@ -146,6 +146,10 @@ func (f *counted) drop(c *keyed.Call) error {
 
 // KeepsAllValues returns the functions that need the value of every final row.
 func (s *State) KeepsAllValues() (functions []string) {
+	if s.FinalAt != "" { // every group ends
+		return nil
+	}
+
 	for _, field := range s.Fields {
 		if f, _ := accumulate.Parse(field.Function); f.Distinct() || f.Sorts() {
 			functions = append(functions, field.Function)

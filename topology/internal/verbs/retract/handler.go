@@ -80,12 +80,12 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	if change.IsFinal(r.Value) {
-		return step.Fatal(h.makeFinal(c, r, before))
+	if err := h.keys.RenewByChange(c, r, before, after); err != nil {
+		return step.Fatal(err)
 	}
 
-	if _, err := h.keys.Renew(c); err != nil {
-		return step.Fatal(err)
+	if change.IsFinal(r.Value) {
+		return step.Fatal(h.makeFinal(c, r, before))
 	}
 	return step.Fatal(h.change(c, r, before, after))
 }
@@ -187,6 +187,9 @@ func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, 
 	defer step.Recover(&err)
 	h.row = *r
 	h.row.Value = value
+	if _, err := h.keys.TimeOf(&h.row); err != nil {
+		return nil, err
+	}
 	return h.arguments.Eval(&h.row)
 }
 

@@ -88,12 +88,13 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	if err := h.keys.RenewByChange(c, r, before, after); err != nil {
+		return step.Fatal(err)
+	}
+
 	h.tree.SelectKey(c.Group, c.Key, nil)
 	if change.IsFinal(r.Value) {
 		return step.Fatal(h.makeFinal(c, r, before))
-	}
-	if _, err := h.keys.Renew(c); err != nil {
-		return step.Fatal(err)
 	}
 
 	h.first = h.first[:0]
@@ -160,6 +161,9 @@ func (h *retracting) countRejected(c *keyed.Call, delta int64) (found bool, err 
 func (h *retracting) read(r *record.Record, value []byte) (err error) {
 	one := *r
 	one.Value = value
+	if _, err := h.keys.TimeOf(&one); err != nil {
+		return err
+	}
 	if h.key, err = h.appendRank(h.key[:0], &one); err != nil {
 		return err
 	}

@@ -40,7 +40,9 @@ func Verb() verb.Verb {
 				latestProperty(),
 			},
 		},
-		Options:    []verb.Property{window.Property(), ordering.Property(), expiry.Property(), expiry.FinalProperty()},
+		Options: []verb.Property{
+			window.Property(), ordering.Property(), expiry.Property(), expiry.FinalProperty(), expiry.DeadlineProperty(),
+		},
 		Compile:    compileWithLatest,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },
@@ -61,8 +63,10 @@ type State struct {
 	Timed bool `json:"timed,omitempty"`
 	// Input describes the input rows.
 	Input keyed.Values `json:"input"`
-	// Expires is true with a ttl; see expiry.Table.
+	// Expires is true with ttl or final_at; see expiry.Table.
 	Expires bool `json:"expires,omitempty"`
+	// FinalAt is the option final_at.
+	FinalAt string `json:"final_at,omitempty"`
 	// Changes is true if the results depend on the previous list.
 	Changes bool `json:"changes,omitempty"`
 	// FinalRows is true if rows of the input can become final; see finalTable.
@@ -126,8 +130,8 @@ func (s *State) Tables() []verb.TableSpec {
 	return tables
 }
 
-// Closes reports whether the operator has windows, which close with the watermark.
-func (s *State) Closes() bool { return s.Window != nil }
+// Closes reports whether the operator has windows or keys that close with the watermark.
+func (s *State) Closes() bool { return s.Window != nil || s.FinalAt != "" && !s.Table }
 
 // renderRows appends the rows in a node of a tree, and returns nil for an inner node.
 func (s *State) renderRows(dst, node []byte) ([]byte, error) {
@@ -154,7 +158,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	s := compileSettings(c)
 	state := &State{
 		Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In),
-		Expires: s.ttl.Expires(), Changes: s.changes, FinalRows: c.In.Final,
+		Expires: s.ttl.Expires(), FinalAt: s.ttl.FinalAt(), Changes: s.changes, FinalRows: c.In.Final,
 	}
 	columns := []verb.Column{{Name: name, Type: row.Any}}
 	switch {
@@ -173,7 +177,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	arrival := ordering.OnArrival(c)
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: columns}, State: state, Time: s.ttl.TimeUse(),
-		ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table && !s.changes,
+		ReportsLate: state.Closes(), Tables: verb.Changes, MakesTable: state.Table && !s.changes,
 		Arrival: arrival, Supersedes: true, MakesFinal: s.final,
 		Traits: verb.Traits{Results: verb.Rankings},
 		New: func(ctx *verb.Context) (verb.Operator, error) {

@@ -23,7 +23,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	if !reflect.DeepEqual(was.Window, s.Window) { // other windows may lack form 2
 		same.Form = s.Form
 	}
-	same.Window, same.Expires = s.Window, s.Expires
+	same.Window, same.Expires, same.FinalAt = s.Window, s.Expires, s.FinalAt
 	same.FinalRows = was.FinalRows || s.FinalRows
 
 	switch {
@@ -31,15 +31,17 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		before, _ := json.Marshal(was) // nothing in a State can fail to be written
 		now, _ := json.Marshal(s)
 		c.Refusal = fmt.Sprintf("its state was described as %s and is now described as %s", before, now)
+	case was.Expires && was.FinalAt != s.FinalAt:
+		c.Refusal = expiry.DeadlineChange(was.FinalAt, s.FinalAt)
 	case was.Expires && !s.Expires:
 		c.Refusal = "its lists have timers for their TTL, which cannot be removed; set a long TTL instead"
-	case s.Expires && !was.Expires:
+	case s.Expires && !was.Expires && s.FinalAt == "":
 		c.Warnings = []string{"the TTL of an existing list begins with the next record of its key"}
 	}
 	return c
 }
 
-// expiring is running with a ttl.
+// expiring is running with ttl or final_at.
 type expiring struct {
 	*running
 	keys *expiry.Keys
@@ -58,11 +60,19 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime) {
 		return fmt.Errorf("the record has the Kafka timestamp %d, so its TTL cannot be measured; give the source event time", c.Time)
 	}
+
+	at, err := h.keys.TimeOf(r)
+	if err != nil {
+		return err
+	}
+	if cause := expiry.Late(r, at); cause != nil {
+		return step.Fatal(h.ctx.Late(r, cause))
+	}
 	if err := h.Read(c, r); err != nil {
 		return err
 	}
 
-	expired, err := h.keys.Renew(c)
+	expired, err := h.keys.Renew(c, at)
 	if err == nil && expired {
 		err = h.expire(c)
 	}

@@ -87,7 +87,7 @@ func checkArguments(c *verb.Compiler) {
 	if emit := c.Args.Get("emit"); emit.Text == onCheckpoint {
 		c.Errorf(emit, "on_checkpoint cannot be used with a window; use on_close for final rows or every_update for provisional ones")
 	}
-	for _, name := range []string{"ttl", "ttl_time", "final"} {
+	for _, name := range []string{"ttl", "ttl_time", "final", "final_at"} {
 		if a := c.Args.Get(name); a.Given() {
 			c.Errorf(a, "cannot be used with a window, whose state is removed when it closes; remove %s", name)
 		}

@@ -1,0 +1,48 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// With final_at, a row of a regular join gets its timer once it cannot change: a row of a stream when
+// it arrives, and a row of a table when it becomes final.
+
+// deadline compiles the option final_at.
+func (c *compiler) deadline() {
+	j, arg := c.join, c.Args.Get(expiry.DeadlineOption)
+	if arg.Given() && (j.Kind != regular || j.Broadcast || j.expires()) {
+		c.Errorf(arg, "needs a join by key with join.ttl: forever; set that, or remove final_at")
+		return
+	}
+
+	j.finalAt = expiry.CompileDeadline(c.Compiler, j.sides[verb.Left].Shape, j.sides[verb.Right].Shape)
+	j.FinalAt = j.finalAt.FinalAt()
+}
+
+// reportsLate returns verb.Compiled.ReportsLate.
+func (s *State) reportsLate() bool {
+	return s.Kind == interval || s.Kind == asOf || s.FinalAt != "" && s.OfTable != [2]bool{true, true}
+}
+
+// setDeadline sets the timer of h.row, if it needs one. It reports false if r is late or has an error.
+func (h *regularJoin) setDeadline(c *keyed.Call, r *record.Record, final bool) (admitted bool, err error) {
+	if h.deadline == nil || h.OfTable[r.Side] && !final {
+		return true, nil
+	}
+
+	h.show(&h.cause, h.row.with(half{}))
+	last, err := h.deadline.Last(&h.result)
+	if err != nil {
+		return false, err
+	}
+
+	// A record that began before an edit added final_at must finish its results.
+	if cause := expiry.Late(r, last); cause != nil && !final && c.Cursor == nil {
+		return false, step.Fatal(h.unwrapping(h.ctx.Late)(r, cause))
+	}
+	return true, h.setTimer(c, &h.row, max(last, c.Time))
+}
