@@ -63,12 +63,12 @@ planted:
     insert: ' && !(now-h.head.time == h.ttl && mutant.On($ID))'
   - name: over expires a key a millisecond late
     file: topology/internal/verbs/over/expiry.go
-    after: 'case h.ttl > 0 && h.ctx.Timed:'
-    insert: if mutant.On($ID) { return h.head.time + h.ttl }
+    after: 'case h.ttl > 0:'
+    insert: if h.ctx.Timed && mutant.On($ID) { return h.head.time + h.ttl }
   - name: over expires a key a millisecond early
     file: topology/internal/verbs/over/expiry.go
-    after: 'case h.ttl > 0 && h.ctx.Timed:'
-    insert: ; if mutant.On($ID) { return h.head.time + h.ttl - 2 }
+    after: 'case h.ttl > 0:'
+    insert: ; if h.ctx.Timed && mutant.On($ID) { return h.head.time + h.ttl - 2 }
   - name: UNION ALL drops the tombstone of a table
     file: topology/internal/verbs/merge/tagger.go
     after: change.Rows(r.Value)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/invoke"
 )
 
@@ -69,13 +70,10 @@ func (s *Store) renew(e *invoke.Event) error {
 
 // expiry returns the time of the queue item that removes the state.
 func (s *Store) expiry() int64 {
-	switch {
-	case s.spec.ProcessingTTL:
+	if s.spec.ProcessingTTL {
 		return s.entry.used + s.spec.TTL
-	case s.spec.Timed: // the item follows the records and timers of its time
-		return s.entry.used + s.spec.TTL - 1
 	}
-	return s.entry.used + 2*s.spec.TTL // the watermark is an estimate, and records may be behind it
+	return expiry.TTL{Millis: s.spec.TTL, Timed: s.spec.Timed}.Removal(s.entry.used)
 }
 
 func (s *Store) scheduleExpiry() error {

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
@@ -110,14 +111,8 @@ type handler struct {
 	buf     []byte
 }
 
-// expiry returns when a key is removed. Without event time the watermark is an estimate, and a key
-// stays for a second period so that a record behind the estimate still finds it.
-func (h *handler) expiry(passed int64) int64 {
-	if h.ctx.Timed {
-		return passed + h.within - 1
-	}
-	return passed + 2*h.within
-}
+// ttl tells when a key is removed.
+func (h *handler) ttl() expiry.TTL { return expiry.TTL{Millis: h.within, Timed: h.ctx.Timed} }
 
 func (h *handler) passed(c *keyed.Call) (at int64, found bool, err error) {
 	value, found, err := h.table.Get(c.Group, c.Key)
@@ -169,10 +164,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found || h.within == forever {
 		return err
 	}
-	if !h.ctx.Timed { // the key of a record that is far behind the estimate would otherwise be removed at once
-		return c.SetTimer(h.expiry(max(c.Time, min(c.Estimate(), record.MaxTime))), nil)
-	}
-	return c.SetTimer(h.expiry(c.Time), nil)
+	return h.ttl().Start(c)
 }
 
 // Timer implements keyed.Handler. The key may have passed again since, or within may have changed.
@@ -181,11 +173,11 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 		return h.forget(c, tag)
 	}
 	last, found, err := h.passed(c)
-	switch {
-	case err != nil || !found || h.within == forever:
+	if err != nil || !found || h.within == forever {
 		return err
-	case h.expiry(last) > c.Time:
-		return c.SetTimer(h.expiry(last), nil)
+	}
+	if due, err := h.ttl().Due(c, last); !due {
+		return err
 	}
 	return h.table.Delete(c.Group, c.Key)
 }

@@ -2,27 +2,30 @@ package over
 
 import (
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // deadline returns when the current key is removed, or record.EndOfTime for never.
 func (h *handler) deadline() int64 {
 	switch {
-	case h.ttl > 0 && h.ctx.Timed:
-		return h.head.time + h.ttl - 1
-	case h.ttl > 0: // the watermark is an estimate, and a record behind it should still find the key
-		return h.head.time + 2*h.ttl
+	case h.ttl > 0:
+		return h.removal(h.head.time)
 	case h.ahead > 0 || h.head.settled > h.head.waiting.first: // only the end of the input gets this far
 		return record.MaxTime
 	}
 	return record.EndOfTime
 }
 
+func (h *handler) removal(last int64) int64 {
+	return expiry.TTL{Millis: h.ttl, Timed: h.ctx.Timed}.Removal(last)
+}
+
 // schedule makes sure that a timer fires by the deadline.
 func (h *handler) schedule(c *keyed.Call) error {
 	at := h.deadline()
 	if h.ttl > 0 && !h.ctx.Timed { // a key that is far behind the estimate would be removed at once
-		at = max(at, min(c.Estimate(), record.MaxTime)+2*h.ttl)
+		at = max(at, h.removal(min(c.Estimate(), record.MaxTime)))
 	}
 	if at >= h.head.timer {
 		return nil
