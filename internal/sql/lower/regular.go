@@ -18,7 +18,7 @@ func (l *lowering) sideTTL(side *check.Side) string {
 	return "forever"
 }
 
-// sideBound describes what limits the stored rows of a side. If nothing does, it refuses a job.
+// sideBound describes what limits the stored rows of a side. If nothing does, a job gets a warning.
 func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	switch ttl := l.expiry.ofSide(side); {
 	case !side.Grows() && l.expiry.final[side.Input] == "":
@@ -26,7 +26,7 @@ func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	case connector.Expires(ttl):
 		return "expire after " + ttl
 	case ttl == "" && l.Local == nil:
-		l.report.Errorf(r.Pos, "the join would keep every row of %s forever; %s; "+
+		l.report.Warnf(r.Pos, "the join keeps every row of %s forever; %s; "+
 			"time bounds or FOR SYSTEM_TIME AS OF need no TTL", side.Alias(), l.expiry.fixFor(r))
 	}
 	return "are kept forever"

@@ -1,11 +1,14 @@
 package lower
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-func TestASideThatGrowsWithAStreamNeedsATTL(t *testing.T) {
+func TestASideThatGrowsWithAStreamGetsAWarningWithoutATTL(t *testing.T) {
 	const table, stream = "SELECT k FROM counts", "SELECT k FROM events"
 	const over = "SELECT /*+ STATE_TTL('table' = '1 d') */ LAG(page) OVER (ORDER BY ts) k FROM clicks"
 	const match = "SELECT k FROM clicks MATCH_RECOGNIZE (ORDER BY ts MEASURES A.page AS k " +
@@ -16,8 +19,12 @@ func TestASideThatGrowsWithAStreamNeedsATTL(t *testing.T) {
 		stream + " INTERSECT ALL " + stream: true, stream + " INTERSECT " + table: false,
 		over: true, match: true, table + " UNION ALL " + over: true, table + " UNION ALL " + match: true,
 	} {
-		got := lowered(t, "INSERT INTO counts SELECT * FROM counts WHERE k IN (SELECT k FROM ("+side+") x)")
-		if strings.Contains(got, "the join would keep every row of x forever") != grows {
+		var report syntax.Report
+		script := tables + "INSERT INTO counts SELECT * FROM counts WHERE k IN (SELECT k FROM (" + side + ") x)"
+		Job(syntax.Source(script), nil, &report)
+
+		got := fmt.Sprint(report.Warnings)
+		if strings.Contains(got, "the join keeps every row of x forever") != grows {
 			t.Errorf("%s: grows is %t, got %.300s", side, grows, got)
 		}
 	}
