@@ -157,9 +157,9 @@ func sortArray(list, v []row.Value) (row.Value, error) {
 
 	nulls := make([]row.Value, len(list)-len(values))
 	if nullsFirst {
-		return array(append(nulls, values...))
+		return array(slices.Concat(nulls, values))
 	}
-	return array(append(values, nulls...))
+	return array(slices.Concat(values, nulls))
 }
 
 func extreme(pick func([]row.Value, func(a, b row.Value) int) row.Value) builder {
