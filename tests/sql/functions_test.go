@@ -65,3 +65,20 @@ func TestCollectionAggregatesFollowUpdates(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestPricesInTextAreComparedByValue(t *testing.T) {
+	lines := `{"k":1,"s":"100.5","n":100}` + "\n" + `{"k":1,"s":"9","n":9}` + "\n" + `{"k":2,"s":"none"}`
+	for text, want := range map[string]string{
+		"t WHERE k = 1 AND s > 100":                                       `{"c":1}`,
+		"t WHERE TRY_CAST(s AS DECIMAL(9,2)) > 100":                       `{"c":1}`,
+		"t a JOIN t b ON a.k = b.k AND a.k + b.k = 2 AND a.s > b.n":       `{"c":2}`,
+		"t WHERE n < ANY (SELECT s FROM t WHERE k = 1)":                   "convert the column of the subquery",
+		"t WHERE n < ANY (SELECT CAST(s AS DOUBLE) FROM t WHERE k = 1)":   `{"c":2}`,
+		"(SELECT s FROM t WHERE k = 1) WHERE s > ALL (SELECT 100 FROM t)": `{"c":1}`,
+	} {
+		got := finalRowsOver(t, "k INT, s STRING, n INT", lines, "SELECT COUNT(*) c FROM "+text)
+		if !strings.Contains(got, want) {
+			t.Errorf("%s gives %s, want %s", text, got, want)
+		}
+	}
+}

@@ -17,6 +17,13 @@ func isClock(e *Expr) bool { return e.calls("NOW") }
 
 func isComparison(e *Expr) bool { return e.calls("=", "<>", "<", "<=", ">", ">=") }
 
+// ComparesTextWithNumber reports whether e is a comparison that reads its strings as numbers.
+func (e *Expr) ComparesTextWithNumber() bool {
+	return (isComparison(e) || e.calls("IN", "BETWEEN")) &&
+		slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.Type.Kind == types.String }) &&
+		slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.Type.IsNumber() })
+}
+
 func readsField(e *Expr, field string) bool {
 	return e.contains(func(part *Expr) bool { return part.Op == Field && part.Name == field })
 }
@@ -32,7 +39,7 @@ func canFail(e *Expr) bool {
 
 	total := e.calls("AND", "OR", "NOT", "IN", "BETWEEN", "IS NULL", "IS TRUE", "IS FALSE", "IS DISTINCT FROM",
 		"IF", "CASE", "COALESCE", "ROW", "NAMED_ROW", "LOWER", "UPPER")
-	return e.Op == Call && !total && !isComparison(e)
+	return e.Op == Call && !total && !isComparison(e) || e.ComparesTextWithNumber()
 }
 
 // operandsOfAnd returns conditions that are all true exactly if e is true. e may be nil.

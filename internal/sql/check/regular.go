@@ -81,6 +81,10 @@ func pairCondition(b *binder, conditions []*Expr) *Expr {
 
 // mayFail is false if e only compares fields and constants.
 func mayFail(e *Expr) bool {
+	if e.ComparesTextWithNumber() {
+		return true
+	}
+
 	compares := mirrored[e.Name] != "" || slices.Contains([]string{"<>", "NOT", "AND", "OR", "IN", "IS NULL"}, e.Name)
 	return e.Op != Field && e.Op != Literal && (!compares || slices.ContainsFunc(e.Args, mayFail))
 }

@@ -138,6 +138,14 @@ func (s *subquery) anyRow() *syntax.Expr {
 	if op == "=" {
 		return result(s.exists("-exists", s.comparisons()...), unknown(s.aggregated("-nulls", s.rows, nulls)[0]))
 	}
+
+	// MIN and MAX would order the strings as text, and no type holds all their values exactly.
+	names := s.bothScopes(s.rows)
+	if names.try(value).Type.Kind == types.String && names.try(operand).Type.IsNumber() {
+		s.outer.c.Unsupported(s.expr.Pos, "comparing a number with ANY or ALL of some strings",
+			"convert the column of the subquery with CAST")
+	}
+
 	calls, value := []*syntax.Expr{nulls}, s.comparedAs(s.rows, value, operand)
 	if strings.Contains(op, "<") {
 		calls = append(calls, s.call("MAX", value))

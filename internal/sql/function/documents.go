@@ -12,7 +12,8 @@ func documents() Group {
 		"\n\n`JSON_VALUE(doc, 'lax $.a' DEFAULT 'none' ON EMPTY ERROR ON ERROR)` says what a missing value gives.\n" +
 		"`ON EMPTY` applies if the path starts with `lax`, and otherwise `ON ERROR` does.\n" +
 		"`JSON_QUERY` takes `EMPTY ARRAY` or `EMPTY OBJECT` there, after `WITH [CONDITIONAL] ARRAY WRAPPER`.\n" +
-		"`JSON_EXISTS` takes `TRUE`, `FALSE`, `UNKNOWN` or `ERROR` before `ON ERROR`."
+		"`JSON_EXISTS` takes `TRUE`, `FALSE`, `UNKNOWN` or `ERROR` before `ON ERROR`.\n" +
+		"A value that `RETURNING` cannot convert gives null even with a `DEFAULT`, and fails with `ERROR ON ERROR`."
 	return Group{"JSON", doc, []Function{{
 		Name: "JSON_VALUE", Params: "string, 'literal'", result: gives(types.String),
 		Doc:     "The string, number or boolean at a path, or null. `RETURNING type` converts it",

@@ -10,8 +10,9 @@ func operators() Group {
 	const doc = "An operator gives null if an operand is null, unless the table says otherwise. " +
 		"`NOT IN`, `IS NOT NULL` and the like negate.\n\n" +
 		"`code > 100` reads the string `code` as a number, and so do `<`, `<=`, `>=` and `BETWEEN`.\n" +
-		"As in Flink, the string keeps only the places of the number: `'100.5' > 100` is false.\n" +
-		"Write a `CAST` to keep more. `IN` converts its list to the type on its left. `=` and `<>` need a `CAST`."
+		"Every digit counts, so `'100.5' > 100` is true. A string that is no number is a record error.\n" +
+		"`IN` compares numbers if a number is on its left, and text if a string is: `'7.0' IN (7)` is false.\n" +
+		"`=` and `<>` need a `CAST`."
 	return Group{"Operators", doc, slices.Concat(arithmeticOperators(), comparisons(), predicates(), selectors())}
 }
 
@@ -140,20 +141,21 @@ func choices() Group {
 	}}}
 }
 
-// compareOrder is compare, except that a string beside numbers is read as a number with their scale.
+// compareOrder is compare, except that it takes strings beside numbers. Beside integers and decimals
+// a string stays as it is, because a cast would lose digits. The evaluator reads its exact value.
 func compareOrder(args []Arg) (types.Type, error) {
-	number, err := unify(slices.DeleteFunc(slices.Clone(args), func(a Arg) bool { return a.Type.Kind == types.String }))
+	isString := func(a Arg) bool { return a.Type.Kind == types.String }
+	number, err := unify(slices.DeleteFunc(slices.Clone(args), isString))
 	switch {
-	case err != nil, !number.IsNumber():
+	case err != nil, !number.IsNumber(), !slices.ContainsFunc(args, isString):
 		return compare(args)
-	case number.IsInteger():
-		number = types.Of(types.BigInt)
-	case number.Kind == types.Decimal:
-		number = types.DecimalOf(types.MaxPrecision, number.Scale)
+	case number.Kind == types.Double:
+		convertEach(args, is(types.String), number)
+		return compare(args)
+	case isString(args[0]) && slices.ContainsFunc(args[1:], isString):
+		return number, errTypes // one bound of BETWEEN would be text, and the other a number
 	}
-
-	convertEach(args, is(types.String), number)
-	return compare(args)
+	return types.Of(types.Boolean), nil
 }
 
 // compareList is the rule of IN. The first argument decides between strings and numbers.

@@ -2,6 +2,7 @@ package generate
 
 import (
 	"encoding/json"
+	"strconv"
 	"testing"
 	"time"
 
@@ -59,6 +60,24 @@ func TestSomeRecordsPassAFilterAndSomeDoNot(t *testing.T) {
 	}
 	if passed < 25 || passed > 75 {
 		t.Errorf("%d of 100 records pass", passed)
+	}
+}
+
+func TestAStringThatSQLReadsAsAnInstantIsATime(t *testing.T) {
+	for _, o := range orders(t, `sql("TO_TIMESTAMP_LTZ(state::STRING) IS NULL")`) {
+		if _, err := time.Parse(time.RFC3339, o.State); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestAStringBesideANumberIsANumber(t *testing.T) {
+	for _, filter := range []string{`sql("state::STRING > 100")`, `sql("status::INT < state::STRING")`} {
+		for _, o := range orders(t, filter) {
+			if _, err := strconv.Atoi(o.State); err != nil {
+				t.Fatalf("%s: %v", filter, err)
+			}
+		}
 	}
 }
 

@@ -92,6 +92,12 @@ func (c constants) addSQL(expression string) {
 			continue
 		}
 
+		if e.ComparesTextWithNumber() {
+			for _, arg := range e.Args {
+				c.parsedAs[c.fieldOf(arg)] = sqlcolumns.SchemaType(types.Of(types.BigInt))
+			}
+		}
+
 		field := c.fieldOf(e.Args[0])
 		switch e.Name {
 		case "=", "IN", "<", "<=", ">", ">=", "BETWEEN":

@@ -108,6 +108,9 @@ func builderOf(e *check.Expr) builder {
 	case check.Cast:
 		return typed(cast)
 	}
+	if e.ComparesTextWithNumber() {
+		return compareAsNumbers
+	}
 
 	families := []map[string]builder{
 		logic, numbers, trigonometry, texts, textEdits, regexps, encodings, times,

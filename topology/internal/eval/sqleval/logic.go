@@ -3,9 +3,11 @@ package sqleval
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -51,6 +53,28 @@ func test(holds func([]row.Value) bool) body {
 
 func comparison(holds func(order int) bool) builder {
 	return plain(func(v []row.Value) (row.Value, error) { return row.OfBool(holds(order(v[0], v[1]))), nil })
+}
+
+// compareAsNumbers builds a comparison that reads each string as a decimal with all its digits.
+func compareAsNumbers(e *check.Expr, args []Eval) (Eval, error) {
+	operands := slices.Clone(args)
+	for i, arg := range e.Args {
+		if arg.Type.Kind == types.String {
+			operands[i] = then(args[i], exactNumber)
+		}
+	}
+	return logic[e.Name](e, operands)
+}
+
+var errNoNumber = errors.New("a string is compared with a number, but cannot be read as one; " +
+	"convert it with TRY_CAST to get null")
+
+func exactNumber(text row.Value) (row.Value, error) {
+	number, err := row.OfText(bytes.TrimSpace(text.Text())).As(row.Decimal)
+	if err != nil {
+		return null, errNoNumber
+	}
+	return number, nil
 }
 
 // connective builds AND or OR. If the left side has the deciding value, the right one is not computed.
