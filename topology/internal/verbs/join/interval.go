@@ -61,6 +61,8 @@ type intervalJoin struct {
 	trees  *btree.Tree
 	logs   *btree.Log
 	counts verb.Table
+	// filtering is true for a semi or an anti join.
+	filtering bool
 	// loaded is the result of loadCounts.
 	loaded counts
 	// marked are the entries that the current record has matched for the first time.
@@ -70,7 +72,10 @@ type intervalJoin struct {
 
 func newIntervalJoin(out *output, tables map[string]verb.Table) *intervalJoin {
 	records := tables[waitingTable]
-	return &intervalJoin{output: out, trees: btree.New(records), logs: btree.NewLog(records), counts: tables[countsTable]}
+	return &intervalJoin{
+		output: out, trees: btree.New(records), logs: btree.NewLog(records), counts: tables[countsTable],
+		filtering: out.filters(),
+	}
 }
 
 func (h *intervalJoin) tree(c *keyed.Call, side uint8) *btree.Tree {
@@ -116,6 +121,7 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	case next != nil:
 		c.Resume(next)
+	case matched && h.decidedByOneMatch(r.Side):
 	case waits:
 		return h.wait(c, r, n, matched)
 	case !matched:
@@ -145,6 +151,9 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, n *counts, own hal
 		if err != nil || timestamp > last {
 			return false, err
 		}
+		if h.decidedByOneMatch(other) && e.Value[0] == 1 {
+			return true, nil
+		}
 		if matched && c.Full() {
 			next = bytes.Clone(e.Key)
 			return false, nil
@@ -156,13 +165,29 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, n *counts, own hal
 		if matched = true; inTree && e.Value[0] != 1 && h.tracksMatches(other) {
 			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
 		}
-		return true, h.emit(c, &result, pair)
+		return !h.decidedByOneMatch(r.Side), h.emitMatch(c, &result, pair)
 	})
 	if err == nil && len(h.marked) > 0 {
 		err = h.tree(c, other).Put(h.marked...)
 	}
 	// An earlier call has found a match, even if a changed join.between leaves none for this one.
 	return matched || c.Cursor != nil, next, err
+}
+
+// decidedByOneMatch reports whether only the first match counts for a record of the side.
+func (h *intervalJoin) decidedByOneMatch(side uint8) bool { return h.filtering && side == verb.Left }
+
+// emitMatch emits the result of two records that match, if the type of the join has one.
+func (h *intervalJoin) emitMatch(c *keyed.Call, result *record.Record, pair [2]half) error {
+	if !h.filtering {
+		return h.emit(c, result, pair)
+	}
+
+	h.noteMatch()
+	if h.Type == antiJoin {
+		return nil
+	}
+	return h.emit(c, result, [2]half{verb.Left: pair[verb.Left]})
 }
 
 func (h *intervalJoin) emit(c *keyed.Call, result *record.Record, pair [2]half) error {
@@ -175,7 +200,7 @@ func (h *intervalJoin) emit(c *keyed.Call, result *record.Record, pair [2]half) 
 
 // unmatched emits the result of a record without a match, if the type of the join has one.
 func (h *intervalJoin) unmatched(c *keyed.Call, result *record.Record, own half) error {
-	if h.countUnmatched(result); !h.keepsUnmatched(result.Side) {
+	if h.countUnmatched(result); !h.standsAlone(result.Side, 0) {
 		return nil
 	}
 	var pair [2]half
@@ -192,7 +217,7 @@ func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n *counts, matched 
 		err = h.waitInLog(c, l, r, e)
 	} else if err = h.tree(c, r.Side).Put(e); err == nil {
 		setTimer := c.SetTimer
-		if !matched && h.keepsUnmatched(r.Side) {
+		if !matched && h.standsAlone(r.Side, 0) {
 			setTimer = c.SetRecordTimer
 		}
 		err = setTimer(r.Timestamp+h.waitOf(r.Side), h.key)

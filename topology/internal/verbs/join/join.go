@@ -42,7 +42,7 @@ func Verb() verb.Verb {
 	keys := []verb.Property{
 		{Name: "with", Required: true, Doc: "The source or operator that is the right side. The operator's from is the left side."},
 		{Name: "key", Doc: "Expression of the join key of a right stream; key: key uses the record's key. Without ttl, a table is joined on its own key. A null key matches nothing."},
-		{Name: "type", Enum: []string{innerJoin, leftJoin, fullJoin, rightJoin, semiJoin, antiJoin}, Doc: "inner (the default) emits matches only. left also emits left records without a match. right does so for the right side and full for both; they need between or ttl. semi emits each left row that has a match, and anti each that has none; they need ttl or broadcast."},
+		{Name: "type", Enum: []string{innerJoin, leftJoin, fullJoin, rightJoin, semiJoin, antiJoin}, Doc: "inner (the default) emits matches only. left also emits left records without a match. right does so for the right side and full for both; they need between or ttl. semi emits each left row that has a match, and anti each that has none; they need between, ttl or broadcast."},
 		{Name: "on", Doc: "Further condition over left and right that a pair must meet to be a match. Null counts as false."},
 		{Name: "ttl", Form: verb.Strings, Doc: "Selects a regular join, which stores both sides, and tells how long a row stays: one value for both sides or one for each, such as 1h or [1h, forever]. A row of a table stays for as long as it can change. Expiry emits nothing."},
 		{Name: "broadcast", Enum: []string{"true", "false"}, Doc: "true joins without a key: each left row meets all rows of a small right side."},

@@ -103,8 +103,8 @@ func (c *compiler) checkType() {
 	switch j, a := c.join, c.args.Get("type"); {
 	case j.Broadcast && j.keepsUnmatched(verb.Right):
 		c.Errorf(a, "%s cannot be used with broadcast, because no subtask sees all left rows; give both sides a constant key instead", j.Type)
-	case j.Broadcast || j.Kind == regular:
-	case j.filters() || j.Type == rightJoin && j.Kind != interval:
+	case j.Broadcast || j.Kind == regular || j.Kind == interval:
+	case j.filters() || j.Type == rightJoin:
 		c.Errorf(a, "%s needs a join that stores both sides; set join.ttl to a duration or to %s", j.Type, forever)
 	}
 }

@@ -59,11 +59,15 @@ func (o *output) noteMatch() {
 // tracksMatches reports whether an interval join knows which waiting records of a side have had a
 // match. That costs a write for each matched record, which a running job spends only for results.
 func (o *output) tracksMatches(side uint8) bool {
-	return o.keepsUnmatched(side) || o.ctx.Notices.Exhaustive()
+	return o.counts(side) || o.ctx.Notices.Exhaustive()
 }
 
 // countUnmatched counts a record that has had no match. Its key is the join key, and nil for null.
 func (o *output) countUnmatched(r *record.Record) {
+	if o.Kind == interval && o.filters() { // such a join exists to tell which records have a match
+		return
+	}
+
 	cause := notice.Unmatched
 	if o.keepsUnmatched(r.Side) {
 		cause = notice.UnmatchedKept
