@@ -24,6 +24,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/retime"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
+	"github.com/weirstream/weir/topology/internal/verbs/sessions"
 	"github.com/weirstream/weir/topology/internal/verbs/set"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/internal/verbs/windowed"
@@ -54,6 +55,7 @@ func registrations(functions []invoke.Function) []registration {
 		{top.Verb(), logical.TopN},
 		{lastrow.Verb(), logical.Extension},
 		{over.Verb(), logical.Extension},
+		{sessions.Verb(), logical.Extension},
 		{retime.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},

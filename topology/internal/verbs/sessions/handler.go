@@ -1,0 +1,137 @@
+package sessions
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+type handler struct {
+	settings
+	ctx     *verb.Context
+	open    verb.Table
+	waiting *btree.Tree
+
+	values      []row.Value
+	number, buf []byte
+}
+
+func (s settings) newOperator(ctx *verb.Context) (verb.Operator, error) {
+	open, err := ctx.Table(openTable)
+	if err != nil {
+		return nil, err
+	}
+	waiting, err := ctx.Table(waitingTable)
+	if err != nil {
+		return nil, err
+	}
+
+	h := &handler{settings: s, ctx: ctx, open: open, waiting: btree.New(waiting)}
+	return keyed.New(ctx, keyed.Options{Ordered: true}, h)
+}
+
+// load returns the open session of the call's key, or an empty one that starts now.
+func (h *handler) load(c *keyed.Call) (session, error) {
+	stored, found, err := h.open.Get(c.Group, c.Key)
+	if err != nil || !found {
+		return session{start: c.Time}, err
+	}
+	return readSession(stored)
+}
+
+// Record implements keyed.Handler.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	if r.Timestamp < c.Time {
+		return step.Fatal(h.ctx.Late(r, &eventtime.LateError{Time: r.Timestamp, Watermark: c.Time}))
+	}
+
+	s, err := h.load(c)
+	if err != nil {
+		return err
+	}
+	if s.rows >= h.maxRows {
+		return fmt.Errorf("the session of the key %q has %d rows, which is the limit; raise sessions.max_rows, "+
+			"shorten the gap, or filter the key out", clip.Middle(string(c.Key), 64), s.rows)
+	}
+
+	h.number = binary.BigEndian.AppendUint64(h.number[:0], s.rows)
+	h.buf = keyed.AppendRecord(h.buf[:0], r, h.ctx.Sources)
+	if err := h.waiting.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.number, Value: h.buf}); err != nil {
+		return err
+	}
+
+	s.rows++
+	s.end = c.Time + h.gap
+	h.buf = s.append(h.buf[:0])
+	if err := h.open.Put(c.Group, c.Key, h.buf); err != nil || s.rows > 1 {
+		return err
+	}
+	return c.SetTimer(s.end, nil)
+}
+
+// Timer implements keyed.Handler. It emits a long session in parts, between which a barrier can pass.
+func (h *handler) Timer(c *keyed.Call, _ []byte) error {
+	s, err := h.load(c)
+	if err != nil {
+		return err
+	}
+	if s.end > c.Time {
+		return c.SetTimer(s.end, nil)
+	}
+
+	for more := true; more; more = !c.Full() {
+		entries, err := h.waiting.SelectKey(c.Group, c.Key, nil).TakeFirst()
+		if err != nil {
+			return err
+		}
+		if len(entries) == 0 {
+			return h.open.Delete(c.Group, c.Key)
+		}
+
+		for _, e := range entries {
+			if err := h.emit(c, s, e.Value); err != nil {
+				return step.Fatal(err)
+			}
+		}
+	}
+
+	c.Resume([]byte{1}) // the tree itself tells which rows remain
+	return nil
+}
+
+func (h *handler) emit(c *keyed.Call, s session, stored []byte) error {
+	// The headers of the result refer to these bytes, and the tree reuses its own.
+	r, err := keyed.ReadRecord(format.Copy(c.Batch, stored), h.ctx.Sources)
+	if err != nil {
+		return err
+	}
+
+	h.values = h.values[:0]
+	for i := range h.input.Columns {
+		v, err := h.input.Get(r.Value, i)
+		if err != nil {
+			return err
+		}
+		h.values = append(h.values, v)
+	}
+	h.values = append(h.values, row.OfInt(s.start), row.OfInt(s.end))
+
+	if h.buf, err = h.ctx.Output.Append(h.buf[:0], h.values); err != nil {
+		return err
+	}
+	r.Key, r.Group, r.Timestamp = c.Key, c.Group, s.end
+	c.EmitLike(&r, format.Copy(c.Batch, h.buf))
+	return nil
+}

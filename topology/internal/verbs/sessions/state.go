@@ -1,0 +1,87 @@
+package sessions
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// openTable has the session of each key. waitingTable has a tree for each key, which maps the
+// big-endian number of a row to the result of keyed.AppendRecord. Each session has one timer.
+const openTable, waitingTable = "open", "waiting"
+
+var errCorrupt = step.Fatal(errors.New("a stored session is corrupt"))
+
+// State describes the state.
+type State struct {
+	Form int `json:"form"`
+	// Input describes the stored rows.
+	Input keyed.Values `json:"input"`
+}
+
+// Waiting tells that records wait for the watermark.
+func (*State) Waiting() ordering.Waiting { return ordering.Always }
+
+// Closes reports that a record from before the watermark may belong to a session that has ended.
+func (*State) Closes() bool { return true }
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{
+		keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: openTable, Render: render},
+		{Name: waitingTable, Keys: verb.CompositeKeys, Hidden: true},
+	}
+}
+
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	return &State{Form: s.Form, Input: inputs[0].To}
+}
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	rewrite := inputs[0].Records(false)
+	return rewrite.Migration(func(e verb.Entry) ([]byte, error) {
+		if e.Table != waitingTable {
+			return e.Value, nil
+		}
+		return btree.RewriteEntries(e.Value, func(row btree.Entry) ([]byte, error) { return rewrite.Stored(row.Value, 0) })
+	})
+}
+
+// session is stored as its three fields, with eight bytes each.
+type session struct {
+	start, end int64
+	rows       uint64
+}
+
+func (s session) append(dst []byte) []byte {
+	dst = record.AppendTime(dst, s.start)
+	dst = record.AppendTime(dst, s.end)
+	return binary.BigEndian.AppendUint64(dst, s.rows)
+}
+
+func readSession(stored []byte) (session, error) {
+	if len(stored) != 24 {
+		return session{}, errCorrupt
+	}
+	return session{record.ReadTime(stored), record.ReadTime(stored[8:]), binary.BigEndian.Uint64(stored[16:])}, nil
+}
+
+func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	s, err := readSession(e.Value)
+	if err != nil {
+		return verb.Rendered{}, err
+	}
+
+	start, end := eventtime.Format(s.start), eventtime.Format(s.end)
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"start":%q,"end":%q,"rows":%d}`, start, end, s.rows)}, nil
+}
