@@ -24,14 +24,23 @@ type enclosing struct {
 	branches branchConditions
 }
 
+func newEnclosing(c *checker, q fromContext) *enclosing {
+	return &enclosing{
+		c: c, q: q, replaced: map[*syntax.Select]*syntax.Expr{}, earlier: len(c.Errors), branches: branchConditions{},
+	}
+}
+
 // withSubqueries is checker.block for such a query, once its WITH is declared.
 func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
-	o := &enclosing{c: c, q: q, replaced: map[*syntax.Select]*syntax.Expr{}, earlier: len(c.Errors)}
-	o.branches = branchConditions{}
+	o := newEnclosing(c, q)
 	if joinsBeforeGroups(s) { // a join needs a row for each window of HOP
 		q.grouped = false
 	}
-	if o.in = inputOf(c, q, s); o.failed() {
+	o.in = inputOf(c, q, s)
+	if !o.failed() && joinsBeforeGroups(s) {
+		o.in = o.in.withSessionRows()
+	}
+	if o.failed() {
 		return nil
 	}
 	plain := *s

@@ -15,6 +15,8 @@ type input struct {
 	alias string
 	// window is nil unless the query can group by one.
 	window *Window
+	// sessionRows is set if window is a SESSION in FROM; see withSessionRows.
+	sessionRows func() *input
 	// times are the expressions besides the columns that give the event time.
 	times []Column
 	// where is WHERE without the limit of a ROW_NUMBER.

@@ -67,6 +67,9 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 	if def.Right.Unnest != nil {
 		return c.unnest(q, def, left)
 	}
+	if def.Lateral {
+		return joinLateral(c, q, def, left)
+	}
 	right := rightInput(c, inner, def)
 	if right == nil || !c.admit(def.Pos, len(left.names.columns)+len(right.names.columns)) {
 		return nil
@@ -112,6 +115,10 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 	}
 	if j.Kind == AsOf && !timingOf(c.bind(left.names, def.Right.AsOf), left.names.columns).isTime() {
 		on = append(on, j.Left.lookUpAt(&c.binder, def.Right.AsOf)...)
+	}
+
+	if j.mayFilterByTime(on) && c.forms.take() {
+		j.Kind, j.infers = Interval, true
 	}
 
 	where := sync.OnceValue(func() []*Expr { return c.borrowed(q, names) })

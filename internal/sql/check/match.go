@@ -201,6 +201,13 @@ func (j *Join) needsInferredBounds(on []*Expr, where func() []*Expr) bool {
 	return trial.byTime(on) != nil
 }
 
+// mayFilterByTime reports whether j is a semi or an anti join of two streams with time bounds.
+func (j *Join) mayFilterByTime(on []*Expr) bool {
+	trial := *j
+	trial.infers = true
+	return j.Filters() && !j.Left.Input.Updating && !j.Right.Input.Updating && trial.byTime(on) != nil
+}
+
 // byTime also sets j.Between.
 func (j *Join) byTime(conditions []*Expr) *matching {
 	m := &matching{}

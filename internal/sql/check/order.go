@@ -108,6 +108,9 @@ func (c *checker) limited(r *Relation) *Relation {
 
 // complete is limited for a reader that has no WHERE.
 func (c *checker) complete(r *Relation) *Relation {
+	if r != nil && r.sessionRows != nil {
+		return r.sessionRows()
+	}
 	if r != nil && r.pending != nil {
 		c.refuseUngrouped(r.Pos, r.pending.window)
 		return nil

@@ -28,7 +28,7 @@ type factor struct {
 // crossJoins returns the joins without a condition with which def ends, from left to right.
 func crossJoins(def *syntax.Join) []*syntax.Join {
 	if def == nil || def.Type != syntax.Inner || def.On != nil || def.Using != nil || def.Natural ||
-		def.Right.Unnest != nil || def.Right.AsOf != nil {
+		def.Right.Unnest != nil || def.Right.AsOf != nil || def.Lateral {
 		return nil
 	}
 	return append(crossJoins(def.Left.Join), def)

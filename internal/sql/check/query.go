@@ -36,7 +36,19 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 		return withSubqueries(c, q, s)
 	}
 	in := inputOf(c, q, s)
-	if in == nil || !c.groupWindow(in, s) {
+	switch {
+	case in == nil:
+		return nil
+	case in.sessionRows != nil:
+		return overSessions(c, q, s, in)
+	}
+	return c.selectOver(q, s, in)
+}
+
+// selectOver is block once FROM is checked.
+func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relation {
+	name, previously := q.name, q.previously
+	if !c.groupWindow(in, s) {
 		return nil
 	}
 	requireHintedTables(c, s, in)

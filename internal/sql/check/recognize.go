@@ -61,9 +61,7 @@ func recognized(c *checker, q fromContext, f *syntax.From) *input {
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: clause.Pos, Facts: Facts{Timed: true, branches: rows.branches}}
 	if q.joined {
-		if r.Name += "-" + alias; r.Previously != "" {
-			r.Previously += "-" + alias
-		}
+		r.addToNames("-" + alias)
 	}
 	m := recognition{checker: c, clause: clause}
 	if !m.check(r, rows, f.Table.Text) {

@@ -19,6 +19,8 @@ type Relation struct {
 
 	// Recognize is set in place of those below for MATCH_RECOGNIZE.
 	Recognize *Recognize
+	// Sessions is set in their place for the single rows of a SESSION.
+	Sessions *Sessions
 
 	Table  *Table
 	Query  *Query
@@ -32,6 +34,9 @@ type Relation struct {
 	numbering *numbering
 	// pending is the input of a Query whose window waits for GROUP BY; see window_pending.go.
 	pending *input
+	// sessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
+	// after an error.
+	sessionRows func() *Relation
 	// untimed is the second source of a table; see checker.current.
 	untimed *Relation
 	// retimed is the result of byKafkaTime.
@@ -45,6 +50,8 @@ func (r *Relation) Inputs() []*Relation {
 		return []*Relation{r.Query.Input}
 	case r.Recognize != nil:
 		return []*Relation{r.Recognize.Input}
+	case r.Sessions != nil:
+		return []*Relation{r.Sessions.Rows.Input}
 	case r.Join != nil:
 		return []*Relation{r.Join.Left.Input, r.Join.Right.Input}
 	case r.Over != nil:

@@ -57,10 +57,6 @@ func (s setOperation) describe(all *Relation) {
 		all.Updating, all.Timed, all.loadable = all.Updating || b.Updating, all.Timed && b.Timed, all.loadable && b.loadable
 	}
 	if !all.Updating {
-		if i := slices.IndexFunc(all.Union, func(b *Relation) bool { return b.Timed != all.Union[0].Timed }); i >= 0 &&
-			s.op == syntax.UnionAll {
-			s.Errorf(all.Union[i].Pos, "only some branches of UNION ALL have a WATERMARK; give one to all their tables, or to none")
-		}
 		return
 	}
 	key := newExpr(Part, "KEY", types.Of(types.String))

@@ -12,11 +12,13 @@ import (
 type subquery struct {
 	outer *enclosing
 	expr  *syntax.Expr
-	// alias is that of its first table, and names its state.
+	// alias is that of its first table or of LATERAL, and names its state.
 	alias string
 	// operands are compared with the values of rows.
 	operands []*syntax.Expr
 	rows     correlation
+	// names are those of the SELECT list.
+	names []string
 	// present is set for an aggregate without GROUP BY, and is true if its row passes HAVING. That
 	// row has been joined already, so rows has only values, which read the enclosing input.
 	present *syntax.Expr
@@ -24,8 +26,23 @@ type subquery struct {
 
 // openSubquery checks the query of e. It returns nil after an error.
 func openSubquery(o *enclosing, e *syntax.Expr) *subquery {
+	s := readSubquery(o, e, "")
+	if s == nil {
+		return nil
+	}
+
+	if want := max(len(s.operands), 1); e.Text != syntax.Exists && len(s.rows.values) != want {
+		o.c.Errorf(e.Query.Pos, "the subquery has %d columns, expected %d", len(s.rows.values), want)
+		return nil
+	}
+	return s
+}
+
+// readSubquery is openSubquery for any number of columns. alias may be empty.
+func readSubquery(o *enclosing, e *syntax.Expr, alias string) *subquery {
 	c := o.c
-	s := &subquery{outer: o, expr: e, alias: firstAlias(e.Query.From), operands: syntax.Rewriter(o.replace).List(e.Args)}
+	s := &subquery{outer: o, expr: e, alias: cmp.Or(alias, firstAlias(e.Query.From))}
+	s.operands = syntax.Rewriter(o.replace).List(e.Args)
 	if o.failed() || !c.admit(e.Pos, len(e.Query.Items)) {
 		return nil
 	}
@@ -36,10 +53,6 @@ func openSubquery(o *enclosing, e *syntax.Expr) *subquery {
 	c.around = append(c.around, o.in.names)
 	s.read(*e.Query)
 	if c.visible, c.around = c.visible[:visible], around; o.failed() {
-		return nil
-	}
-	if want := max(len(s.operands), 1); e.Text != syntax.Exists && len(s.rows.values) != want {
-		c.Errorf(e.Query.Pos, "the subquery has %d columns, expected %d", len(s.rows.values), want)
 		return nil
 	}
 	return s
@@ -101,6 +114,9 @@ func (s *subquery) read(def syntax.Select) {
 	outside := o.in.names
 	isOuter := func(e *syntax.Expr) bool { return isColumnName(e) && !in.names.knows(e) && outside.knows(e) }
 	spelled := spelledOut(&c.binder, &def, in.names)
+	for _, item := range spelled.Items {
+		s.names = append(s.names, item.Alias.Text)
+	}
 	spelled.Qualify = nil // it reads only the SELECT list
 	numbered := def.Contains(isWindowFunction) || def.Qualify != nil
 	switch correlated := spelled.Contains(isOuter); {

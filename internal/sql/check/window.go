@@ -33,6 +33,12 @@ type Window struct {
 
 // window checks the time and the intervals of a window. It returns nil after an error.
 func (c *checker) window(call *syntax.Window, in *input) *Window {
+	if in.Updating {
+		c.Unsupported(call.Pos, "a window over rows that change",
+			"GROUP BY a period such as FLOOR(time TO HOUR), whose results follow each change")
+		return nil
+	}
+
 	by := c.bind(in.names, call.Time)
 	w := &Window{kind: call.Kind, call: call, of: by, by: by, timing: exactly(0)}
 	if !isProcTime(by, in.names.columns) {
@@ -154,6 +160,8 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 
 	perRow := !w.onlyGroups() && (q.joined || !q.grouped || c.forms.expanded[call] && c.forms.take())
 	switch {
+	case w.Gap > 0 && q.joined:
+		return sessionRows(c, q, w, in)
 	case w.onlyGroups() && q.joined:
 		c.refuseUngrouped(call.Pos, w)
 	case perRow && w.Cumulates() && w.needsGroup():
@@ -165,6 +173,10 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 	default:
 		if w.timing.nullable && !w.needsGroup() { // the query may group by less than the window
 			in.condition = c.isNotNull(w.by)
+		}
+		if w.Gap > 0 {
+			plain := *in
+			in.sessionRows = func() *input { return sessionRows(c, q, w, &plain) }
 		}
 		in.window, in.names = w, scopeOf(slices.Concat(in.names.columns, w.columns(false)))
 		return in

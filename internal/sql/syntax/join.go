@@ -20,6 +20,8 @@ type Join struct {
 	On      *Expr
 	Using   []Name
 	Natural bool
+	// Lateral is true if Right is a subquery that may read the columns of Left.
+	Lateral bool
 }
 
 // from reads inputs with commas between them. Commas and JOIN both bind from left to right.
@@ -42,12 +44,22 @@ func (p *parser) from() *From {
 		default:
 			return f
 		}
+		j.Lateral = p.lateral()
 		if j.Right = p.joinOperand(); !crosses && !j.Natural {
 			p.joinCondition(j)
 		}
 		p.refuse(unsupportedAfterInput)
 		f = &From{Join: j}
 	}
+}
+
+// lateral reads LATERAL, and reports whether a subquery follows. UNNEST is lateral without the word.
+func (p *parser) lateral() bool {
+	isSubquery := p.is("LATERAL") && p.atSubquery(1)
+	if isSubquery || p.is("LATERAL UNNEST") {
+		p.next()
+	}
+	return isSubquery
 }
 
 func (p *parser) joinCondition(j *Join) {

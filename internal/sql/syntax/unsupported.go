@@ -35,7 +35,7 @@ var (
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},
 	}
 	unsupportedInputs = []construct{
-		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},
+		{"LATERAL", "this use of LATERAL", "join a subquery or UNNEST(...) to an earlier table"},
 	}
 	unsupportedAfterInput = []construct{
 		{"SEMI JOIN|ANTI JOIN|LEFT SEMI|LEFT ANTI", "", "use EXISTS or NOT EXISTS"},

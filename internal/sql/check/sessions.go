@@ -1,0 +1,128 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Sessions gives each row the bounds of its session. It stores all rows of the open sessions, so a
+// query uses it only if a Group cannot compute the sessions.
+type Sessions struct {
+	// Rows has the partition as its Key.
+	Rows *Side
+	// HasTime is the condition on the carried fields that a row must meet. It may be nil.
+	HasTime *Expr
+	// Retime follows HasTime, and may be nil.
+	Retime *Retime
+	// Gap is in milliseconds.
+	Gap int64
+}
+
+// sessionRows returns the columns of in followed by the bounds of w, or nil after an error.
+func sessionRows(c *checker, q fromContext, w *Window, in *input) *input {
+	at := w.call.Pos
+	if !c.admit(at, len(in.names.columns)) {
+		return nil
+	}
+
+	s := &Sessions{Rows: newSide(in, "l_", at), Gap: w.Gap}
+	names := scopeOf(s.Rows.columns)
+	var partition []*Expr
+	for _, e := range w.call.Partition {
+		partition = append(partition, c.perRow(c.storable(c.bind(names, e)), "PARTITION BY"))
+	}
+	s.Rows.Key = c.apply(at, "ROW", keyParts(partition)...)
+
+	time := c.bind(names, w.call.Time)
+	s.Retime = retimeTo(time, w.timing)
+	if w.timing.nullable {
+		s.HasTime = c.isNotNull(time)
+	}
+
+	columns := withoutTiming(s.Rows.columns) // a session has no greatest length
+	for i := range columns {
+		columns[i].isProcTime, columns[i].fromKey = false, nil
+	}
+
+	bounds := w.columns(true)
+	from, to := stored(w.start, Field, "window_start"), stored(w.end, Field, "window_end")
+	bounds[0].read, bounds[1].read, bounds[2].read = w.fromInstants(from, to)
+
+	r := &Relation{Name: q.name, Previously: q.previously, Pos: at, Sessions: s}
+	r.Facts = Facts{Timed: true, branches: in.branches}
+	if q.joined {
+		r.addToNames("-" + in.alias)
+	}
+	return &input{Relation: r, names: scopeOf(slices.Concat(columns, bounds)), alias: in.alias}
+}
+
+// addToNames appends role to the current and the former name of r.
+func (r *Relation) addToNames(role string) {
+	r.Name += role
+	if r.Previously != "" {
+		r.Previously += role
+	}
+}
+
+// withSessionRows returns in with its sessions computed for each row. It returns nil after an error.
+func (in *input) withSessionRows() *input {
+	if in.sessionRows == nil {
+		return in
+	}
+
+	rows := in.sessionRows()
+	if rows == nil {
+		return nil
+	}
+
+	columns := slices.Clone(rows.names.columns)
+	for i, named := range in.names.columns {
+		columns[i].Name, columns[i].table = named.Name, named.table
+	}
+	return &input{Relation: rows.Relation, names: scopeOf(columns), alias: in.alias, where: in.where}
+}
+
+// overSessions is checker.selectOver for an input with sessions. It prefers their Group.
+func overSessions(c *checker, q fromContext, s *syntax.Select, in *input) *Relation {
+	perRow := func() *Relation {
+		if rows := in.withSessionRows(); rows != nil {
+			return c.selectOver(q, s, rows)
+		}
+		return nil
+	}
+
+	start := progressOf(c)
+	r := c.selectOver(q, s, in)
+	if start.hasNewErrors(c) && !c.exhausted() {
+		start.restore(c)
+		return perRow()
+	}
+
+	if r != nil && r.pending != nil {
+		r.sessionRows = sharedRows(c, r, perRow)
+	}
+	return r
+}
+
+// sharedRows returns Relation.sessionRows for view. All its readers get one result of check.
+func sharedRows(c *checker, view *Relation, check func() *Relation) func() *Relation {
+	var shared *Relation
+	return func() *Relation {
+		if shared != nil {
+			return shared
+		}
+
+		earlier := len(c.Errors)
+		r := check()
+		if r == nil || len(c.Errors) > earlier {
+			return nil
+		}
+
+		for i, named := range view.Columns {
+			r.Columns[i].Name = named.Name
+		}
+		shared = r
+		return r
+	}
+}
