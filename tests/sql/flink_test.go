@@ -18,22 +18,24 @@ import (
 type question struct {
 	Settings   map[string]string `json:"settings"`
 	Statements []string          `json:"statements"`
+	PlanOnly   bool              `json:"planOnly,omitempty"`
+}
+
+// flinkAnswer is the class Answer in FinalRows.java.
+type flinkAnswer struct {
+	Rows  []string
+	Error string
 }
 
 func TestFlinkGivesTheRecordedRows(t *testing.T) {
-	questions, answers := startFlink(t)
+	flink := startFlink(t)
 	eachRecordedQuery(t, "flink", func(t *testing.T, script string, tables []recordedTable) string {
-		must(t, questions.Encode(questionFor(t, script, tables)))
-		var answer struct {
-			Rows  []string
-			Error string
-		}
-		must(t, answers.Decode(&answer))
+		answer := flink(t, questionFor(t, script, tables))
 		return describeRows(t, cmp.Or(answer.Error, strings.Join(answer.Rows, "\n")))
 	})
 }
 
-func startFlink(t *testing.T) (questions *json.Encoder, answers *json.Decoder) {
+func startFlink(t *testing.T) func(*testing.T, question) flinkAnswer {
 	build, err := filepath.Abs("../../bin/java")
 	must(t, err)
 	maven := exec.CommandContext(t.Context(), "mvn", "-q", "-B", "-f", "../bench/peers/java/pom.xml",
@@ -42,6 +44,7 @@ func startFlink(t *testing.T) (questions *json.Encoder, answers *json.Decoder) {
 	must(t, maven.Run())
 
 	java := exec.CommandContext(t.Context(), "java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xms1g",
+		"-XX:ReservedCodeCacheSize=240m",
 		"-Duser.timezone=UTC", "-Duser.language=en", "-Dfile.encoding=UTF-8", "-Djava.io.tmpdir="+t.TempDir(),
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
 		"--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED",
@@ -53,7 +56,13 @@ func startFlink(t *testing.T) (questions *json.Encoder, answers *json.Decoder) {
 	must(t, err)
 	must(t, java.Start())
 	t.Cleanup(func() { _ = java.Wait() }) // the end of the test has killed it
-	return json.NewEncoder(in), json.NewDecoder(out)
+
+	questions, answers := json.NewEncoder(in), json.NewDecoder(out)
+	return func(t *testing.T, q question) (answer flinkAnswer) {
+		must(t, questions.Encode(q))
+		must(t, answers.Decode(&answer))
+		return answer
+	}
 }
 
 var (

@@ -27,6 +27,8 @@ public final class FinalRows {
     public static final class Question {
         public Map<String, String> settings;
         public List<String> statements;
+        /** If true, the last statement is planned but does not run, and the answer has no rows. */
+        public boolean planOnly;
     }
 
     /** The rows as Flink's JSON format writes them, or the cause of a failure. */
@@ -49,9 +51,14 @@ public final class FinalRows {
         var answer = new Answer();
         try {
             TableEnvironment env = TableEnvironment.create(Configuration.fromMap(question.settings));
-            TableResult last = null;
-            for (String statement : question.statements) last = env.executeSql(statement);
-            answer.rows = applyChanges(last);
+            String query = question.statements.remove(question.statements.size() - 1);
+            for (String statement : question.statements) env.executeSql(statement);
+
+            if (question.planOnly) {
+                env.explainSql(query);
+            } else {
+                answer.rows = applyChanges(env.executeSql(query));
+            }
         } catch (Exception | AssertionError failure) { // the planner refuses some queries by an assertion
             Throwable cause = failure;
             while (cause.getCause() != null) cause = cause.getCause();
