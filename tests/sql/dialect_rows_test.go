@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -86,6 +87,13 @@ func (c dialectCase) run(t *testing.T, graph *topology.Graph, input []dialectRow
 	return values
 }
 
+// An outer join can give a null time. For OVER and patterns, that is a record error.
+var (
+	outerJoin   = regexp.MustCompile(`(LEFT|RIGHT|FULL) JOIN`)
+	sortsByTime = regexp.MustCompile(`ORDER BY ts`)
+	sourceTopic = regexp.MustCompile(`'topic' = '[ab]'`)
+)
+
 func TestCrashesChangeNoResultOfTheDialect(t *testing.T) {
 	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -95,7 +103,12 @@ func TestCrashesChangeNoResultOfTheDialect(t *testing.T) {
 				c.sinkKey = "k, n, ts"
 			}
 
-			parsed, err := config.Parse("job.sql", []byte(c.onKafka(intoResults)), nil)
+			script := c.onKafka(intoResults)
+			if outerJoin.MatchString(script) && sortsByTime.MatchString(script) {
+				script = sourceTopic.ReplaceAllString(script, "$0, 'weir.on_error' = 'drop'")
+			}
+
+			parsed, err := config.Parse("job.sql", []byte(script), nil)
 			if err != nil {
 				t.Skip("TestWeirAcceptsWhatFlinkAccepts counts the refusals: ", err)
 			}
