@@ -12,7 +12,7 @@ func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "tables.md",
-		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-shell.md",
+		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-shell.md", "expiry.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {
