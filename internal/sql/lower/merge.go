@@ -22,9 +22,10 @@ func (l *lowering) merge(r *check.Relation) (s stream) {
 		if inputs[tag] = l.relation(branch).names[0]; branch.Updating {
 			continue
 		}
-		if bound = "the rows of streams are kept forever"; l.Local == nil && l.Script.Session.TTL == "" {
-			l.report.Errorf(branch.Pos, "beside rows that change, each row of this stream would be kept forever; "+
-				"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+
+		bound = "the rows of streams are kept forever"
+		if l.Local == nil && l.Script.Session.TTL == "" {
+			l.report.Warnf(branch.Pos, "beside rows that change, each row of this stream is kept forever; %s", setATTL)
 		}
 	}
 	tags := slices.Sorted(maps.Keys(inputs))

@@ -81,7 +81,7 @@ func overCall(c check.OverCall) string {
 	}
 }
 
-// overBound describes what limits the state, and returns the TTL if one applies. In a job, it refuses
+// overBound describes what limits the state, and returns the TTL if one applies. In a job, it warns of
 // state without a limit.
 func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
 	v, ends, kept := r.Over, true, ""
@@ -100,8 +100,7 @@ func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
 	case connector.Expires(v.TTL):
 		return "state expires after " + v.TTL, v.TTL
 	case v.TTL == "" && kept != "" && l.Local == nil:
-		l.report.Errorf(r.Pos, "OVER would keep every %s forever; "+
-			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that", kept)
+		l.report.Warnf(r.Pos, "OVER keeps every %s forever; %s", kept, setATTL)
 	}
 	return "state is kept forever", ""
 }

@@ -123,8 +123,7 @@ func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
 	}
 }
 
-// rankBound describes what limits the state. If nothing does, it refuses a deduplication in a job,
-// and warns about a top-N.
+// rankBound describes what limits the state. If nothing does, a job gets a warning.
 func (l *lowering) rankBound(r *check.Relation) string {
 	switch k := r.Rank; {
 	case k.Window != nil, l.expiry.windows.Closes(r):
@@ -135,7 +134,7 @@ func (l *lowering) rankBound(r *check.Relation) string {
 		return "state expires after " + k.TTL
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:
-		l.report.Errorf(r.Pos, "the deduplication would keep every key forever; %s", l.expiry.fixFor(r))
+		l.report.Warnf(r.Pos, "the deduplication keeps every key forever; %s", l.expiry.fixFor(r))
 	default:
 		l.report.Warnf(r.Pos, "the top-N keeps every partition forever; %s", l.expiry.fixFor(r))
 	}

@@ -43,7 +43,7 @@ func (l *lowering) recognize(r *check.Relation) stream {
 	return s
 }
 
-// matchWithin returns match.within. It refuses a job whose partial matches have no bound.
+// matchWithin returns match.within. A job gets a warning if its partial matches have no bound.
 func (l *lowering) matchWithin(r *check.Relation) string {
 	switch k := r.Recognize; {
 	case k.Within > 0:
@@ -51,8 +51,8 @@ func (l *lowering) matchWithin(r *check.Relation) string {
 	case connector.Expires(k.TTL):
 		return k.TTL
 	case k.TTL == "" && l.Local == nil:
-		l.report.Errorf(r.Pos, "MATCH_RECOGNIZE would keep partial matches forever; add WITHIN INTERVAL '1' HOUR "+
-			"after PATTERN, or SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+		l.report.Warnf(r.Pos, "MATCH_RECOGNIZE keeps partial matches forever; add WITHIN INTERVAL '1' HOUR "+
+			"after PATTERN, or %s", setATTL)
 	}
 	return "forever"
 }

@@ -105,11 +105,13 @@ func (l *lowering) finalAt(o section, r *check.Relation) {
 	}
 }
 
+// setATTL is the advice in each warning about state without a bound.
+const setATTL = "SET 'table.exec.state.ttl' to a duration, or to '0' to accept that"
+
 // fixFor tells how to bound the state of r.
 func (e *expiry) fixFor(r *check.Relation) string {
-	const byTTL = "SET 'table.exec.state.ttl' to a duration, or to '0' to accept that"
 	if e.ifAsked.Closes(r) {
-		return "SET 'weir.final_windows' = 'true' to end each key with its window, or " + byTTL
+		return "SET 'weir.final_windows' = 'true' to end each key with its window, or " + setATTL
 	}
-	return byTTL
+	return setATTL
 }
