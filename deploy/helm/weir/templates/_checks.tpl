@@ -42,11 +42,14 @@
   {{- fail (printf "the script of the pipeline is missing: pass it with --set-file 'files.%s=%s'" (replace "." `\.` $script) $script) }}
 {{- end }}
 {{- $sql := regexReplaceAll `(?m)^\s*--.*$` (get (default dict .Values.files) $script) "" }}
+{{- /* The quotes of SET are optional. The checks below need them around the key and the value. */}}
+{{- $sql = regexReplaceAll `(?i)\bSET\s+([\w.-]+)\s*=` $sql "SET '${1}' =" }}
+{{- $sql = regexReplaceAll `(?i)(\bSET\s+'[^']*'\s*=)\s*([^'\s;][^;\n]*)` $sql "${1} '${2}'" }}
 {{- with regexFind `'weir\.(cluster\.[^']*|checkpoint\.(store|guarantee))'` $sql }}
   {{- fail (printf "the chart cannot check %s in a script: move the setting to the pipeline" .) }}
 {{- end }}
-{{- range regexFindAll `(?i)'[^'\s]*(password|secret|secret_key|token|jaas\.config|authorization)'\s*=\s*'[^']+'|://[^'/\s]*:[^'/\s]*@|[?&]password=[^'&]+` $sql -1 }}
-  {{- if not (contains "${" .) }}
+{{- range regexFindAll `(?i)'[^'\s]*(password|secret|secret_key|token|jaas\.config|user[.-]info|authorization)'\s*=\s*'[^']+'|://[^'/\s]*:[^'/\s]*@|[?&]password=[^'&]+` $sql -1 }}
+  {{- if not (or (contains "${" .) (contains "IAMLoginModule" .)) }}
     {{- fail (printf "%s has a literal password, token or secret: write ${NAME}, and set that variable with env or envFrom" $script) }}
   {{- end }}
 {{- end }}
