@@ -137,14 +137,33 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	return t
 }
 
-// ownKeys takes the options weir.KEY.
+// sourceKeys apply only where a topic is read, and sinkKeys only where it is written. One table may
+// serve for both, or pass its options on with LIKE.
+var (
+	sourceKeys = []string{
+		"start", "on_error", "dead_letter", "time", "on_late", "late_topic", "primary_key", "decimals", "null_unless",
+		"metadata", "required",
+	}
+	sinkKeys = []string{
+		"deliver", "postgres", "files", "destination", "headers", "headers_from", "omit_key", "timestamp",
+		"partitioner", "emit", "topic_from", "topics",
+	}
+)
+
+// ownKeys takes the options weir.KEY. Package config reports the unknown ones.
 func (t *Table) ownKeys(o *options) {
 	for _, own := range o.takePrefix("weir.") {
 		s := setting(own, own.Key)
-		if slices.Contains(derivedKeys, s.Path[0]) {
+		switch key := s.Path[0]; {
+		case slices.Contains(derivedKeys, key):
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
+		case slices.Contains(sourceKeys, key) && t.Destination == nil:
+			t.Source = append(t.Source, s)
+		case slices.Contains(sinkKeys, key):
+			t.Sink = append(t.Sink, s)
+		default:
+			t.setOnBoth(s)
 		}
-		t.setOnBoth(s)
 	}
 }
 
