@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -85,6 +86,23 @@ func TestLoginsReachTheSettingsAndNoOutput(t *testing.T) {
 }
 
 func TestMetadataOfTablesWithKeys(t *testing.T) { runTestFile(t, "testdata/metadata_test.yaml") }
+
+// Checkpoints store these texts. With other ones, a running job would have to give up its rows.
+func TestStoredFormOfMetadata(t *testing.T) {
+	c, err := config.Parse("job.sql", []byte(`SET pipeline.name=shop;
+		CREATE TABLE t (k STRING PRIMARY KEY, n BIGINT METADATA FROM 'offset', pt AS PROCTIME())
+		  WITH ('connector' = 'upsert-kafka', 'topic' = 't', 'key.format' = 'raw', 'value.format' = 'json');
+		CREATE TABLE u (k STRING PRIMARY KEY, n BIGINT) WITH ('connector' = 'upsert-kafka', 'topic' = 'u',
+		  'key.format' = 'raw', 'value.format' = 'json') AS SELECT k, n FROM t`), nil)
+	must(t, err)
+	stored, err := json.Marshal(c.Graph.Blueprint())
+	must(t, err)
+
+	const want = `"metadata":["offset as __weir_offset","timestamp as __weir_timestamp"]`
+	if !strings.Contains(string(stored), want) {
+		t.Errorf("the blueprint lacks %s:\n%s", want, stored)
+	}
+}
 
 // The stored rows lack the metadata, so the job must not continue with nulls in its place.
 func TestNewMetadataDoesNotFitStoredRows(t *testing.T) {
