@@ -83,3 +83,39 @@ func TestOnlyCyclesOfInsertsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestATableHasKeysForItsSourceAndItsSink(t *testing.T) {
+	c, err := config.Parse("job.sql", []byte(chainedTables+`
+		CREATE TABLE m WITH ('topic' = 'm', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'dead',
+		  'weir.headers.hop' = '1') LIKE a;
+		INSERT INTO m SELECT * FROM a; INSERT INTO b SELECT * FROM m`), nil)
+	must(t, err)
+
+	if got := c.Spec.Sources[1].DeadLetter; got != "dead" {
+		t.Errorf("the dead letters go to %q", got)
+	}
+	if sink := fmt.Sprint(c.Spec.Sinks[0]); !strings.Contains(sink, "hop") {
+		t.Errorf("the sink lacks its header: %s", sink)
+	}
+}
+
+func TestDroppingLateRowsOfAnotherInsertWarns(t *testing.T) {
+	const (
+		first = `CREATE TABLE strict WITH ('weir.on_late' = 'fail') LIKE b;
+			INSERT INTO strict SELECT * FROM a; INSERT INTO c `
+		sums = "SELECT SUM(n), window_start FROM TUMBLE(%s, ts, INTERVAL '1' HOUR) GROUP BY window_start, window_end"
+	)
+	for query, want := range map[string]bool{
+		fmt.Sprintf(sums, "b"):      true,
+		fmt.Sprintf(sums, "a"):      false,
+		fmt.Sprintf(sums, "strict"): false,
+		"SELECT * FROM b":           false,
+	} {
+		c, err := config.Parse("job.sql", []byte(chainedTables+first+query), nil)
+		must(t, err)
+
+		if strings.Contains(fmt.Sprint(c.Warnings), "out of time order") != want {
+			t.Errorf("%s has the warnings %v", query, c.Warnings)
+		}
+	}
+}
