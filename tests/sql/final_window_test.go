@@ -135,6 +135,29 @@ func TestRowsThatAJoinByKeyNeedsLaterDoNotBecomeFinal(t *testing.T) {
 	}
 }
 
+// A key that leads a later window for a moment must keep the row of the window that it has won.
+func TestASinkWithoutTheWindowInItsKeyLosesNoRow(t *testing.T) {
+	const query = `INSERT INTO result SELECT k, 0, 'won' FROM (SELECT c.* FROM counts c JOIN most m ON c.w = m.w) q
+QUALIFY ROW_NUMBER() OVER (PARTITION BY w ORDER BY n DESC, k) = 1;`
+	script, events := windowTables()+windowViews+query, windowEvents(rand.New(rand.NewPCG(5, 0)), 240, 0)
+
+	want := finishLives(t, startLives(t, load(t, "job.sql", keepForever+script)), events)
+	requireSameRows(t, finishLives(t, startLives(t, load(t, "job.sql", script)), events), want)
+
+	said := validation("job.sql", script)
+	if !strings.Contains(said, "forever") || strings.Contains(said, "weir.final_windows") {
+		t.Errorf("%s, want a warning that does not recommend the setting", said)
+	}
+}
+
+func TestAJobCanFollowTheWarningAboutAJoinThatKeepsItsRows(t *testing.T) {
+	script := windowScript("", "SELECT a.k, a.w, a.n FROM assigned a JOIN most m ON a.w = m.w")
+	job := startLives(t, load(t, "job.sql", script))
+	commitLives(t, job, windowEvents(rand.New(rand.NewPCG(6, 0)), 20, 0)...)
+
+	must(t, job.Restart(load(t, "job.sql", keepForever+script)))
+}
+
 // The setting arrives in the middle of a window.
 func TestARunningJobGainsFinalWindows(t *testing.T) {
 	events := windowEvents(rand.New(rand.NewPCG(4, 0)), 80, 0)

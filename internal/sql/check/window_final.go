@@ -34,6 +34,29 @@ func (f *FinalWindows) Closes(r *Relation) bool { return f.step(r).closes }
 // Tables, which follows the final rows of its inputs.
 func (f *FinalWindows) At(r *Relation) *Expr { return f.step(r).at }
 
+// ReadsBound reports whether e, an expression over the changing rows of r, is computed from a bound.
+func (f *FinalWindows) ReadsBound(e *Expr, r *Relation) bool {
+	if e.readsAny(f.ofTable(r)...) {
+		return true
+	}
+
+	return r.Query != nil && slices.ContainsFunc(r.Columns, func(c Column) bool {
+		switch {
+		case !e.readsAny(c):
+			return false
+		case r.Query.Group != nil:
+			return c.Value.readsAny(f.step(r).bounds...)
+		}
+		return f.ReadsBound(c.Value, r.Query.Input)
+	})
+}
+
+func (e *Expr) readsAny(columns ...Column) bool {
+	return e != nil && e.contains(func(part *Expr) bool {
+		return slices.ContainsFunc(columns, func(c Column) bool { return c.read != nil && sameText(c.read, part) })
+	})
+}
+
 func (f *FinalWindows) step(r *Relation) finalStep {
 	s, done := f.steps[r]
 	switch {

@@ -143,7 +143,7 @@ func (l *lowering) bound(r *check.Relation) string {
 	switch g := r.Query.Group; {
 	case g.Window != nil, l.expiry.windows.Closes(r):
 		return endsWithWindow
-	case !l.expiry.grows(r):
+	case l.expiry.boundedByInput(r):
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "":
 		return "state expires after " + g.TTL

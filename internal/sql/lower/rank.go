@@ -128,7 +128,7 @@ func (l *lowering) rankBound(r *check.Relation) string {
 	switch k := r.Rank; {
 	case k.Window != nil, l.expiry.windows.Closes(r):
 		return endsWithWindow
-	case k.LatestWins, !l.expiry.grows(r):
+	case k.LatestWins, l.expiry.boundedByInput(r):
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "", k.Deduplicates && connector.Expires(k.TTL):
 		return "state expires after " + k.TTL

@@ -21,8 +21,8 @@ type expiry struct {
 	versions []*check.Relation
 	// session is the TTL of the script.
 	session string
-	// windows has the steps that become final with a window. ifAsked has those that weir.final_windows
-	// would give.
+	// windows has the steps that become final with a window. ifAsked has those for which a message
+	// recommends weir.final_windows.
 	windows, ifAsked *check.FinalWindows
 	// beforeWindows are the inputs of the steps in windows.
 	beforeWindows []*check.Relation
@@ -42,7 +42,7 @@ func newExpiry(outputs []*check.Output, session connector.Session) *expiry {
 		e.derive(r)
 	}
 
-	e.windows, e.ifAsked = e.findFinalWindows(all, session.FinalWindows), e.findFinalWindows(all, true)
+	e.findFinalWindows(all, session.FinalWindows)
 	for _, r := range all {
 		if e.windows.Closes(r) {
 			e.beforeWindows = append(e.beforeWindows, r.Inputs()...)

@@ -9,41 +9,77 @@ import (
 
 // A step with a window bound in its key can become final with that window. It then drops late
 // records, and release 23b9540 cannot read its state. So a script must ask for that, unless a join
-// could not run otherwise and no record can be late.
+// would otherwise keep every row, no record can be late, and no sink mixes windows under one key.
 
 // endsWithWindow describes the state of a window, and that of a step that becomes final with one.
 const endsWithWindow = "state ends with its window"
 
-// findFinalWindows chooses those steps among all relations. asked is weir.final_windows.
-func (e *expiry) findFinalWindows(all []*check.Relation, asked bool) *check.FinalWindows {
-	var needed []*check.Relation
-	for _, r := range all {
-		if e.lacksTTL(r) {
-			needed = upstream(needed, r)
-		}
+// findFinalWindows sets e.windows and e.ifAsked. asked is weir.final_windows.
+func (e *expiry) findFinalWindows(all []*check.Relation, asked bool) {
+	if asked {
+		e.windows = finalWindowsExcept(all, e.hasTTL, joinsByKey)
+		e.ifAsked = e.windows
+		return
 	}
 
-	excluded, punctual := map[*check.Relation]bool{}, punctuality{}
-	for _, r := range all {
-		mustAsk := func(in *check.Relation) bool {
-			return isStream(in) && (!slices.Contains(needed, r) || !punctual.of(in))
-		}
-		excluded[r] = e.hasTTL(r) || !asked && slices.ContainsFunc(r.Inputs(), mustAsk)
-	}
+	e.ifAsked = finalWindowsExcept(all, e.hasTTL, needsFinalRows)
 
-	for {
-		found := check.NewFinalWindows(func(r *check.Relation) bool { return !excluded[r] })
-		kept := mustKeepRows(all, found)
-		if kept == nil {
-			return found
-		}
-		for _, r := range kept {
-			excluded[r] = true
-		}
+	// A join that keeps its rows anyway must leave its inputs alone. They could not get a TTL later.
+	joins := slices.DeleteFunc(slices.Clone(all), func(r *check.Relation) bool { return !e.lacksTTL(r) })
+	for before := -1; len(joins) != before; {
+		before = len(joins)
+		e.windows = e.finalWindowsFor(all, joins)
+		joins = slices.DeleteFunc(joins, func(r *check.Relation) bool { return !e.windows.Closes(r) })
 	}
 }
 
-// lacksTTL reports whether r is a join that a job refuses unless it becomes final.
+// finalWindowsFor returns the steps that become final for the sake of some joins, without the setting.
+func (e *expiry) finalWindowsFor(all, joins []*check.Relation) *check.FinalWindows {
+	var needed []*check.Relation
+	for _, r := range joins {
+		needed = upstream(needed, r)
+	}
+
+	punctual := punctuality{}
+	excludes := func(r *check.Relation) bool {
+		mustAsk := func(in *check.Relation) bool {
+			return isStream(in) && (!slices.Contains(needed, r) || !punctual.of(in))
+		}
+		return e.hasTTL(r) || slices.ContainsFunc(r.Inputs(), mustAsk)
+	}
+	return finalWindowsExcept(all, excludes, needsFinalRows)
+}
+
+// finalWindowsExcept leaves out the excluded steps, and those whose rows a reader needs later.
+func finalWindowsExcept(all []*check.Relation, excludes func(*check.Relation) bool, needs rowNeed) *check.FinalWindows {
+	var kept []*check.Relation
+	allows := func(r *check.Relation) bool { return !excludes(r) && !slices.Contains(kept, r) }
+	for {
+		found := check.NewFinalWindows(allows)
+		more := mustKeepRows(all, found, needs)
+		if more == nil {
+			return found
+		}
+		kept = append(kept, more...)
+	}
+}
+
+// rowNeed reports whether final rows of its inputs would change the results of r.
+type rowNeed func(r *check.Relation, found *check.FinalWindows) bool
+
+// joinsByKey is true for a join that would no longer find a final right row, or revise the result of
+// a final left row.
+func joinsByKey(r *check.Relation, found *check.FinalWindows) bool {
+	return r.Join != nil && r.Join.Kind != check.Regular && !found.Closes(r)
+}
+
+// needsFinalRows is also true for the key of a sink that several windows share. A row that exists
+// only for a moment would delete the final row of an earlier window there.
+func needsFinalRows(r *check.Relation, found *check.FinalWindows) bool {
+	return joinsByKey(r, found) || r.Rank != nil && r.Rank.LatestWins && !found.ReadsBound(r.Rank.Key, r.Rank.Input)
+}
+
+// lacksTTL reports whether r is a join that gets a warning unless it becomes final.
 func (e *expiry) lacksTTL(r *check.Relation) bool {
 	unbounded := func(side *check.Side) bool { return side.Grows() && e.ofSide(side) == "" }
 	return r.Join != nil && r.Join.Kind == check.Regular && (unbounded(r.Join.Left) || unbounded(r.Join.Right))
@@ -56,16 +92,24 @@ func (e *expiry) hasTTL(r *check.Relation) bool {
 	return connector.Expires(e.ofSide(r.Join.Left)) || connector.Expires(e.ofSide(r.Join.Right))
 }
 
-// mustKeepRows returns the steps whose final rows would change the results of a join by key. Such a
-// join no longer finds a final right row, and no longer revises the result of a final left row.
-func mustKeepRows(all []*check.Relation, found *check.FinalWindows) (steps []*check.Relation) {
+// mustKeepRows returns the steps whose final rows would reach a reader that needs them later.
+func mustKeepRows(all []*check.Relation, found *check.FinalWindows, needs rowNeed) []*check.Relation {
 	var next []*check.Relation
 	for _, r := range all {
-		if r.Join != nil && r.Join.Kind != check.Regular && !found.Closes(r) {
+		if needs(r, found) {
 			next = append(next, r.Inputs()...)
 		}
 	}
+	return closingSteps(next, found)
+}
 
+// boundedByInput reports whether the input of a group or a rank has a current row for each of its keys.
+func (e *expiry) boundedByInput(r *check.Relation) bool {
+	return !e.grows(r) && closingSteps(slices.Clone(r.Inputs()), e.windows) == nil
+}
+
+// closingSteps returns the steps that make rows of the relations in next final.
+func closingSteps(next []*check.Relation, found *check.FinalWindows) (steps []*check.Relation) {
 	for seen := map[*check.Relation]bool{}; len(next) > 0; next = next[1:] {
 		r := next[0]
 		switch {
