@@ -9,6 +9,9 @@ var (
 	bareKey = regexp.MustCompile(`^[A-Za-z][\w.-]*`)
 	// A bare value ends with its statement, with its line, or before a comment.
 	afterBareValue = regexp.MustCompile(`[;\n]|\s(--|/\*)`)
+	// endOfBareSetting matches a semicolon that cannot be meant as a part of the value.
+	endOfBareSetting = regexp.MustCompile(`^;+($|\s|--|/\*|` +
+		`(?i:ADD|BEGIN|CREATE|DESC|DESCRIBE|DROP|EXECUTE|EXPLAIN|INSERT|RESET|SELECT|SET|SHOW|USE|WITH)\b)`)
 )
 
 // bareSetting returns the key or the value of SET key=value with which rest begins, or "". Both
@@ -25,6 +28,16 @@ func (l *lexer) bareSetting(rest string) string {
 		rest = rest[:end[0]]
 	}
 	return strings.TrimSpace(rest)
+}
+
+// emitBare adds the result of bareSetting. It refuses a value that seems to continue after a
+// semicolon, because the error about the next statement would show the rest of a password.
+func (l *lexer) emitBare(text string) *Error {
+	after := l.text[l.at+len(text):]
+	if strings.HasPrefix(after, ";") && !endOfBareSetting.MatchString(after) {
+		return Errorf(Pos(l.at), "text follows the semicolon; put the value in single quotes, or add a line break")
+	}
+	return l.emit(token{kind: stringToken, text: text}, len(text))
 }
 
 // beginsSet reports whether the token with index i is the first of a SET statement.

@@ -47,3 +47,25 @@ func TestTheLongestName(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsShowNoPartOfAnUnquotedValueOrOfAJarsAddress(t *testing.T) {
+	for _, text := range []Source{
+		"SET password=a;hunter2;", "SET password=a;#hunter2;", "SET password=a;;hunter2;", "SET password=a;set_hunter2;",
+		"ADD JAR https://ann:hunter2@localhost/a.jar;", "ADD JAR 'https://ann:hunter2@localhost/a.jar' now;",
+		"ADD JAR 'https://ann:hunter2@localhost/a.jar'; SELEC 1",
+	} {
+		_, err := Parse(text)
+		if err == nil {
+			t.Fatalf("%s is accepted", text)
+		}
+		if shown := err.Message + text.Excerpt(err.Pos); strings.Contains(shown, "hunter") {
+			t.Errorf("%s shows %s", text, shown)
+		}
+	}
+
+	for _, text := range []Source{"SET a=1;", "SET a=1;;", "SET a=1;set b=2;SELECT 1", "SET a=1;-- one"} {
+		if _, err := Parse(text); err != nil {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}

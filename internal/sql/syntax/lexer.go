@@ -91,8 +91,7 @@ func (l *lexer) step() *Error {
 	case r == '"', r == '`':
 		return l.quoted(quotedToken)
 	case l.bareSetting(rest) != "":
-		text := l.bareSetting(rest)
-		return l.emit(token{kind: stringToken, text: text}, len(text))
+		return l.emitBare(l.bareSetting(rest))
 	case startsWord(r):
 		word := rest[:len(rest)-len(strings.TrimLeftFunc(rest, continuesWord))]
 		return l.emit(token{kind: wordToken, text: word, key: strings.ToUpper(word)}, len(word))

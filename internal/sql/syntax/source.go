@@ -67,8 +67,7 @@ func (s Source) withoutOptions(at Pos) (from, to Pos) {
 	tokens, _ := lex(string(s)) // the text after an error is not shown
 	inOptions := false
 	for i, t := range tokens[:len(tokens)-1] {
-		next := tokens[i+1].key
-		starts := t.key == "SET" && next != "BEGIN" || t.key == "WITH" && next == "(" || t.kind == stringToken && next == "="
+		starts := startsOptions(t, tokens[i+1].key)
 		switch {
 		case t.pos >= at && inOptions:
 			return 0, -1
@@ -84,6 +83,19 @@ func (s Source) withoutOptions(at Pos) (from, to Pos) {
 		return 0, -1
 	}
 	return from, tokens[len(tokens)-1].pos
+}
+
+// startsOptions reports whether the rest of the statement may hold a secret from t on.
+func startsOptions(t token, next string) bool {
+	switch t.key {
+	case "SET":
+		return next != "BEGIN"
+	case "WITH":
+		return next == "("
+	case "ADD": // the URL of a jar may have a login
+		return next == "JAR"
+	}
+	return t.kind == stringToken && next == "="
 }
 
 // visible replaces tabs and control characters by spaces, and removes incomplete characters.
