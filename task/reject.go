@@ -67,6 +67,7 @@ func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejecti
 	}
 	err := recordError(s.opts.Plan, name, r, cause)
 	err.Overridden, err.Place = rejection.Overridden, s.opts.Plan.Place(name)
+	err.FailingSources = rejection.FailingSources
 	return err
 }
 

@@ -86,6 +86,8 @@ type RecordError struct {
 	Overridden bool
 	// Place is the line of the operator in a SQL script, as in job.sql:12, or empty.
 	Place string
+	// FailingSources lists the sources whose on_error is fail, for a record that several made.
+	FailingSources string
 }
 
 // Error names the record, what is wrong with it, and what may be done.
@@ -106,6 +108,7 @@ func (e *RecordError) text(cause string) string {
 		policy = " that this operator or an earlier one sets (operators.NAME.on_error)"
 	}
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
+	fix += e.whichSources()
 	switch late := errors.As(e.Cause, new(deadletter.LateError)); {
 	case errors.Is(e.Cause, errDeadLetterRefused):
 		fix = "fix the dead-letter topic, or name another one"
@@ -114,12 +117,20 @@ func (e *RecordError) text(cause string) string {
 	case late:
 		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
 	case e.Place != "":
-		fix = "fix the query, or set 'weir.on_error' in CREATE TABLE to 'dead_letter' or 'drop'"
+		fix = "fix the query, or set 'weir.on_error' in CREATE TABLE to 'dead_letter' or 'drop'" + e.whichSources()
 	}
 	if e.Place != "" {
 		where = e.Place + ": " + where
 	}
 	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where, cause, fix)
+}
+
+// whichSources continues the advice to set on_error. It is empty for a record of one source.
+func (e *RecordError) whichSources() string {
+	if e.FailingSources == "" {
+		return ""
+	}
+	return " for " + e.FailingSources + " (a result of several records has the strictest policy of its inputs)"
 }
 
 // Unwrap returns what is wrong with the record.

@@ -91,7 +91,7 @@ func (c dialectCase) run(t *testing.T, graph *topology.Graph, input []dialectRow
 var (
 	outerJoin   = regexp.MustCompile(`(LEFT|RIGHT|FULL) JOIN`)
 	sortsByTime = regexp.MustCompile(`ORDER BY ts`)
-	sourceTopic = regexp.MustCompile(`'topic' = '[ab]'`)
+	sourceTopic = regexp.MustCompile(`'topic' = '(a|b|rates|fees)'`)
 )
 
 func TestCrashesChangeNoResultOfTheDialect(t *testing.T) {

@@ -2,6 +2,7 @@ package lower
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -71,7 +72,7 @@ func (p *planner) rejections(policies map[int32]dag.ErrorPolicy, route func(topi
 	for i := range list {
 		policy := policies[int32(i)+physical.NoSource] //nolint:gosec // some hundreds
 		if policy.Policy != dag.DeadLetter {
-			list[i] = physical.Rejection{Policy: policy.Policy, Overridden: policy.Policy == dag.Fail && p.sourceContinues(i+physical.NoSource)}
+			list[i] = p.dropOrFail(policy.Policy, i+physical.NoSource, policies)
 			continue
 		}
 		if to[policy.Topic] == nil {
@@ -84,9 +85,25 @@ func (p *planner) rejections(policies map[int32]dag.ErrorPolicy, route func(topi
 	return list
 }
 
-// sourceContinues reports whether on_error of a source keeps the job running.
-func (p *planner) sourceContinues(source int) bool {
-	return source != physical.NoSource && p.nodes[source].OnError.Policy != dag.Fail
+// dropOrFail returns a rejection without a dead letter. For Fail, it tells where that policy is set.
+func (p *planner) dropOrFail(policy dag.Policy, source int, policies map[int32]dag.ErrorPolicy) physical.Rejection {
+	if policy != dag.Fail {
+		return physical.Rejection{Policy: policy}
+	}
+	if source != physical.NoSource {
+		return physical.Rejection{Policy: policy, Overridden: p.nodes[source].OnError.Policy != dag.Fail}
+	}
+
+	var failing []string
+	for upstream, here := range policies {
+		if upstream != physical.NoSource && here.Policy == dag.Fail && p.nodes[upstream].OnError.Policy == dag.Fail {
+			failing = append(failing, p.nodes[upstream].Name)
+		}
+	}
+	slices.Sort(failing)
+
+	names := strings.Join(slices.Compact(failing), ", ")
+	return physical.Rejection{Policy: policy, Overridden: names == "", FailingSources: names}
 }
 
 // deadLetterRoutes adds the chain of dead letters and its edges when they are first needed.

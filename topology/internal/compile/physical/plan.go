@@ -144,6 +144,9 @@ type Rejection struct {
 	To []Target
 	// Overridden is true if the policy is Fail although the record's source has another on_error.
 	Overridden bool
+	// FailingSources names the sources whose on_error makes the policy Fail, with commas between
+	// them. It is set only for results that no single record caused.
+	FailingSources string
 }
 
 // Rejection returns what becomes of a record of the given source. For results that no single record caused (source -1) the strictest of what is
