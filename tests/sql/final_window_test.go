@@ -137,17 +137,35 @@ func TestRowsThatAJoinByKeyNeedsLaterDoNotBecomeFinal(t *testing.T) {
 
 // A key that leads a later window for a moment must keep the row of the window that it has won.
 func TestASinkWithoutTheWindowInItsKeyLosesNoRow(t *testing.T) {
-	const query = `INSERT INTO result SELECT k, 0, 'won' FROM (SELECT c.* FROM counts c JOIN most m ON c.w = m.w) q
-QUALIFY ROW_NUMBER() OVER (PARTITION BY w ORDER BY n DESC, k) = 1;`
-	script, events := windowTables()+windowViews+query, windowEvents(rand.New(rand.NewPCG(5, 0)), 240, 0)
+	for _, part := range []string{"0", "HOUR(w)", "toMillis(w) / 3600000"} {
+		t.Run(part, func(t *testing.T) {
+			script, events := winnersBy(part), windowEvents(rand.New(rand.NewPCG(5, 0)), 240, 0)
 
-	want := finishLives(t, startLives(t, load(t, "job.sql", keepForever+script)), events)
-	requireSameRows(t, finishLives(t, startLives(t, load(t, "job.sql", script)), events), want)
+			want := finishLives(t, startLives(t, load(t, "job.sql", keepForever+script)), events)
+			requireSameRows(t, finishLives(t, startLives(t, load(t, "job.sql", script)), events), want)
 
-	said := validation("job.sql", script)
-	if !strings.Contains(said, "forever") || strings.Contains(said, "weir.final_windows") {
-		t.Errorf("%s, want a warning that does not recommend the setting", said)
+			said := validation("job.sql", script)
+			if !strings.Contains(said, "forever") || strings.Contains(said, "weir.final_windows") {
+				t.Errorf("%s, want a warning that does not recommend the setting", said)
+			}
+		})
 	}
+}
+
+func TestFinalWindowsThatMayShareTheKeyOfASinkGetAWarning(t *testing.T) {
+	for part, shared := range map[string]bool{"0": true, "HOUR(w)": true, "toMillis(w)": false} {
+		said := validation("job.sql", askForFinalWindows+winnersBy(part))
+		if strings.Contains(said, "several windows may share") != shared {
+			t.Errorf("%s: shared is %t, got %s", part, shared, said)
+		}
+	}
+}
+
+// winnersBy returns a script that writes the leader of each window under a key of k and part.
+func winnersBy(part string) string {
+	return windowTables() + windowViews + "INSERT INTO result SELECT k, " + part + `, 'won'
+FROM (SELECT k, w FROM (SELECT c.* FROM counts c JOIN most m ON c.w = m.w) q
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY w ORDER BY n DESC, k) = 1) winners;`
 }
 
 func TestAJobCanFollowTheWarningAboutAJoinThatKeepsItsRows(t *testing.T) {

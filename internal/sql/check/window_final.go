@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // FinalWindows finds the groups, ranks and joins that become final because their key has a window
@@ -34,27 +35,42 @@ func (f *FinalWindows) Closes(r *Relation) bool { return f.step(r).closes }
 // Tables, which follows the final rows of its inputs.
 func (f *FinalWindows) At(r *Relation) *Expr { return f.step(r).at }
 
-// ReadsBound reports whether e, an expression over the changing rows of r, is computed from a bound.
-func (f *FinalWindows) ReadsBound(e *Expr, r *Relation) bool {
-	if e.readsAny(f.ofTable(r)...) {
+// HoldsBound reports whether e, an expression over the changing rows of r, differs between windows.
+// A bound does, but its date does not.
+func (f *FinalWindows) HoldsBound(e *Expr, r *Relation) bool {
+	if e.holdsAny(f.ofTable(r)...) {
 		return true
 	}
 
 	return r.Query != nil && slices.ContainsFunc(r.Columns, func(c Column) bool {
 		switch {
-		case !e.readsAny(c):
+		case !e.holdsAny(c):
 			return false
 		case r.Query.Group != nil:
-			return c.Value.readsAny(f.step(r).bounds...)
+			return c.Value.holdsAny(f.step(r).bounds...)
 		}
-		return f.ReadsBound(c.Value, r.Query.Input)
+		return f.HoldsBound(c.Value, r.Query.Input)
 	})
 }
 
-func (e *Expr) readsAny(columns ...Column) bool {
-	return e != nil && e.contains(func(part *Expr) bool {
-		return slices.ContainsFunc(columns, func(c Column) bool { return c.read != nil && sameText(c.read, part) })
-	})
+// holdsAny reports whether one of the columns can be recovered from the value of e.
+func (e *Expr) holdsAny(columns ...Column) bool {
+	if e == nil {
+		return false
+	}
+	if slices.ContainsFunc(columns, func(c Column) bool { return c.read != nil && sameText(c.read, e) }) {
+		return true
+	}
+
+	return e.keepsTimesApart() && slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.holdsAny(columns...) })
+}
+
+// keepsTimesApart reports whether different times in an argument always give different results.
+func (e *Expr) keepsTimesApart() bool {
+	if e.Op == Cast {
+		return e.Type.IsTimestamp() && types.Lossless(e.Args[0].Type, e.Type)
+	}
+	return e.Op == Call && slices.Contains([]string{"ROW", "KEY_OBJECT", "JSON_TIME", "toMillis"}, e.Name)
 }
 
 func (f *FinalWindows) step(r *Relation) finalStep {

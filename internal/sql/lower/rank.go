@@ -41,6 +41,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 		o.set("last_row", "true")
 	}
 	l.finalAt(o, r)
+	l.warnOfMixedWindows(r)
 
 	atOnce := (l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == check.Last) && !k.Input.Updating &&
 		!slices.Contains(l.expiry.versions, r)

@@ -76,7 +76,23 @@ func joinsByKey(r *check.Relation, found *check.FinalWindows) bool {
 // needsFinalRows is also true for the key of a sink that several windows share. A row that exists
 // only for a moment would delete the final row of an earlier window there.
 func needsFinalRows(r *check.Relation, found *check.FinalWindows) bool {
-	return joinsByKey(r, found) || r.Rank != nil && r.Rank.LatestWins && !found.ReadsBound(r.Rank.Key, r.Rank.Input)
+	return joinsByKey(r, found) || mixesWindows(r, found)
+}
+
+// mixesWindows reports whether r gives its rows the key of a sink, and that key has no window bound.
+func mixesWindows(r *check.Relation, found *check.FinalWindows) bool {
+	return r.Rank != nil && r.Rank.LatestWins && !found.HoldsBound(r.Rank.Key, r.Rank.Input)
+}
+
+// warnOfMixedWindows warns if weir.final_windows sends final rows to such a key.
+func (l *lowering) warnOfMixedWindows(r *check.Relation) {
+	found := l.expiry.windows
+	if !mixesWindows(r, found) || closingSteps(slices.Clone(r.Inputs()), found) == nil {
+		return
+	}
+
+	l.report.Warnf(r.Pos, "several windows may share the PRIMARY KEY of this sink, and deleting a later row then "+
+		"deletes the final row of an earlier window; add the window bound to that key, or remove 'weir.final_windows'")
 }
 
 // lacksTTL reports whether r is a join that gets a warning unless it becomes final.
