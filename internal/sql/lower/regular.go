@@ -26,8 +26,11 @@ func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	case connector.Expires(ttl):
 		return "expire after " + ttl
 	case ttl == "" && l.Local == nil:
-		l.report.Warnf(r.Pos, "the join keeps every row of %s forever; %s; "+
-			"time bounds or FOR SYSTEM_TIME AS OF need no TTL", side.Alias(), l.expiry.fixFor(r))
+		fix := l.expiry.fixFor(r)
+		if !r.Join.Filters() { // time bounds alone do not make EXISTS or IN an interval join
+			fix += "; time bounds or FOR SYSTEM_TIME AS OF need no TTL"
+		}
+		l.report.Warnf(r.Pos, "the join keeps every row of %s forever; %s", side.Alias(), fix)
 	}
 	return "are kept forever"
 }
