@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -86,18 +85,10 @@ func (c dialectCase) asQuery(t *testing.T) error {
 func TestWeirAcceptsWhatFlinkAccepts(t *testing.T) {
 	seeds, gaps := readVerdicts(t).accepted(testrun.Number(t, "WEIR_SEEDS", 50)), readGaps(t)
 
-	var jobs, queries, needTTL int
+	var jobs, queries int
 	for _, seed := range seeds {
 		c := newDialectCase(seed)
 		jobErr, queryErr := c.asJob(), c.asQuery(t)
-		if cmp.Or(jobErr, queryErr) != nil && c.ttl == "" { // the advice for state without a bound must be enough
-			c.ttl = "0"
-			jobErr, queryErr = c.asJob(), c.asQuery(t)
-			if cmp.Or(jobErr, queryErr) == nil {
-				needTTL++
-			}
-		}
-
 		if jobErr != nil {
 			jobs++
 		}
@@ -113,6 +104,5 @@ func TestWeirAcceptsWhatFlinkAccepts(t *testing.T) {
 		}
 	}
 
-	t.Logf("of %d queries, Weir refuses %d with a sink and %d without; %d more are refused until they set a TTL",
-		len(seeds), jobs, queries, needTTL)
+	t.Logf("of %d queries, Weir refuses %d with a sink and %d without", len(seeds), jobs, queries)
 }
