@@ -105,12 +105,10 @@ func (s *subquery) read(def syntax.Select) {
 		o.in = nil
 		return
 	}
-	if def.With, def.Where = nil, in.where; def.Order != nil && def.Order.Limit == syntax.NoLimit {
-		if def.Order.Offset > 0 {
-			c.Unsupported(def.Order.Pos, "OFFSET without LIMIT in a subquery", "add LIMIT")
-		}
-		def.Order = nil
-	}
+
+	def.With, def.Where = nil, in.where
+	def.Order = s.effectiveOrder(def.Order)
+
 	outside := o.in.names
 	isOuter := func(e *syntax.Expr) bool { return isColumnName(e) && !in.names.knows(e) && outside.knows(e) }
 	spelled := spelledOut(&c.binder, &def, in.names)
@@ -131,6 +129,18 @@ func (s *subquery) read(def syntax.Select) {
 	default:
 		s.readIndependent(def, in)
 	}
+}
+
+// effectiveOrder returns nil for an ORDER BY without LIMIT, which does not change a subquery's rows.
+func (s *subquery) effectiveOrder(order *syntax.Order) *syntax.Order {
+	if order == nil || order.Limit != syntax.NoLimit {
+		return order
+	}
+
+	if order.Offset > 0 {
+		s.outer.c.Unsupported(order.Pos, "OFFSET without LIMIT in a subquery", "add LIMIT")
+	}
+	return nil
 }
 
 // readIndependent is read for a query whose rows are the same for all enclosing rows.
