@@ -36,12 +36,15 @@ func TestABackfillSurvivesAKillOnKafka(t *testing.T) {
 	if err := r.instance.Stop(time.Minute); err != nil {
 		t.Fatal(err)
 	}
+
+	// The hashes slow the scan down. They start cheap, because the rest of the scan pays for them too.
+	// A scan that ends too soon is repeated with twice as many.
 	var column string
-	for cost, halfway := 1, false; !halfway; cost *= 2 { // a scan that ends too soon is repeated with a dearer column
+	for cost, halfway := 1, false; !halfway; cost *= 2 {
 		if cost > 64 {
 			t.Fatal("no checkpoint was committed during a backfill")
 		}
-		column = fmt.Sprintf(`, credit: 'sum(credit%s)'`, strings.Repeat(" + len(sha256(repeat(note, 100))) - 64", cost))
+		column = fmt.Sprintf(`, credit: 'sum(credit%s)'`, strings.Repeat(" + len(sha256(repeat(note, 10))) - 64", cost))
 		shows(t, "computed from the stored rows of in", "plan", file(column, 1), "--against", "checkpoint")
 		halfway = r.killDuringBackfill(file(column, 1), size)
 	}
