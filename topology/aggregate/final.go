@@ -17,7 +17,8 @@ var timers = keyed.QueueTable()
 func compileFinal(c *verb.Compiler, layout *Layout) expiry.TTL {
 	deadline := expiry.CompileDeadline(c, c.In)
 	if deadline.Expires() {
-		layout.Life, layout.FinalAt = &Lifetime{TTL: time.Millisecond, By: EventTime}, deadline.FinalAt()
+		layout.Life = &Lifetime{TTL: time.Millisecond, By: EventTime}
+		layout.DeadlineState = deadline.State().DeadlineState
 	}
 
 	layout.Final = expiry.Final(c, layout.Life != nil) && layout.Life != nil
@@ -35,7 +36,7 @@ func compileFinal(c *verb.Compiler, layout *Layout) expiry.TTL {
 }
 
 // Closes reports whether keys close with the watermark.
-func (l *Layout) Closes() bool { return l.FinalAt != "" }
+func (l *Layout) Closes() bool { return l.HasDeadline() }
 
 // finalizing is an Operator with final rows. The time in the entry of a key decides both when the
 // key starts again and when its row is final, so the two cannot disagree.

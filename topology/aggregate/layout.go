@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -30,9 +31,9 @@ type Layout struct {
 	Fields []Field   `json:"fields"`
 	// Final is true if each key has a timer that makes its row final.
 	Final bool `json:"final,omitempty"`
-	// FinalAt is the option final_at. The time of an entry is then the millisecond before that time,
-	// and Life is one millisecond.
-	FinalAt string `json:"final_at,omitempty"`
+	// With final_at, the time of an entry is the millisecond before that time, and Life is one
+	// millisecond.
+	expiry.DeadlineState
 }
 
 // CurrentForm is the form that Layout describes; see also Layout.SecondForm. In form 0 texts had

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
-	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -44,8 +43,8 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	if !ok || was.Form != l.Form && (was.Form != secondForm || was.Bytes() == l.Bytes()) {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
-	if was.Life != nil && was.FinalAt != l.FinalAt {
-		return verb.Comparison{Refusal: expiry.DeadlineChange(was.FinalAt, l.FinalAt)}
+	if refusal := l.DeadlineRefusal(was.DeadlineState, was.Life != nil); refusal != "" {
+		return verb.Comparison{Refusal: refusal}
 	}
 
 	sources := l.shared().Match(was.shared())

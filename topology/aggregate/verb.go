@@ -99,7 +99,7 @@ func describe(args verb.Arg, layout *Layout) string {
 		does += ", emitted at checkpoints"
 	}
 	if layout.Closes() {
-		does += ", final_at: " + layout.FinalAt
+		does += ", " + layout.DeadlineText()
 	} else if layout.Life != nil {
 		does += ", kept for " + args.Get("ttl").Text
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 )
 
 // OnlySelects reports whether o passes or drops records without changing them.
@@ -74,19 +75,17 @@ func Computation(o *blueprint.OperatorBlueprint) string {
 // withoutDeadline returns the description of o with final: true in place of final_at. No pattern can
 // tell where that expression ends, so its text comes from the description of the state.
 func withoutDeadline(o *blueprint.OperatorBlueprint) string {
-	var state struct {
-		FinalAt string `json:"final_at"`
-	}
+	var state expiry.DeadlineState
 	if o.State != nil {
-		state.FinalAt = o.State.FinalAt
+		state = o.State.DeadlineState
 	} else if json.Unmarshal(o.StateSpec, &state) != nil {
 		return o.Does
 	}
 
-	if state.FinalAt == "" {
+	if !state.HasDeadline() {
 		return o.Does
 	}
-	return strings.ReplaceAll(o.Does, "final_at: "+state.FinalAt, "final: true")
+	return strings.ReplaceAll(o.Does, state.DeadlineText(), "final: true")
 }
 
 // KeysOfInputs splits the meaning of the key of o into those of its inputs. It also splits a key that

@@ -54,25 +54,6 @@ func CompileDeadline(c *verb.Compiler, inputs ...format.Shape) TTL {
 	return TTL{Millis: 1, Timed: true, at: at}
 }
 
-// FinalAt returns the text of final_at for the description of a state, or "".
-func (t TTL) FinalAt() string {
-	if t.at == nil {
-		return ""
-	}
-	return t.at.Source()
-}
-
-// DeadlineChange returns the reason why keys with timers cannot continue with another FinalAt.
-func DeadlineChange(was, now string) (refusal string) {
-	switch {
-	case was == "":
-		return "its keys have the timers of a TTL, which final_at cannot replace"
-	case now == "":
-		return "its rows no longer become final at " + was + ", but it lacks those that did"
-	}
-	return fmt.Sprintf("final_at was %s and is now %s, and the stored keys have the old times", was, now)
-}
-
 // Deadline evaluates final_at in one subtask.
 type Deadline struct {
 	frame   *expression.Frame

@@ -17,9 +17,6 @@ const usedTable, timeSize = "used", 8
 
 var errCorrupt = step.Fatal(errors.New("the time of a key's last record in the state is corrupt"))
 
-// Table describes the table of Keys.
-func Table() verb.TableSpec { return verb.TableSpec{Name: usedTable, Unchecked: true, Render: render} }
-
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	if len(e.Value) != timeSize {
 		return verb.Rendered{}, errCorrupt
@@ -40,7 +37,7 @@ type Keys struct {
 	buf []byte
 }
 
-// Open returns the keys of an operator whose state includes Table, or nil if ttl is not set.
+// Open returns the keys of an operator whose state embeds KeysState, or nil if ttl is not set.
 func Open(ctx *verb.Context, ttl TTL) (keys *Keys, err error) {
 	if ttl.Expires() {
 		keys = &Keys{ttl: ttl, group: ctx.Group, deadline: ttl.Deadline(ctx)}

@@ -20,12 +20,12 @@ func (c *compiler) deadline() {
 	}
 
 	j.finalAt = expiry.CompileDeadline(c.Compiler, j.sides[verb.Left].Shape, j.sides[verb.Right].Shape)
-	j.FinalAt = j.finalAt.FinalAt()
+	j.DeadlineState = j.finalAt.State().DeadlineState
 }
 
 // reportsLate returns verb.Compiled.ReportsLate.
 func (s *State) reportsLate() bool {
-	return s.Kind == interval || s.Kind == asOf || s.FinalAt != "" && s.OfTable != [2]bool{true, true}
+	return s.Kind == interval || s.Kind == asOf || s.HasDeadline() && s.OfTable != [2]bool{true, true}
 }
 
 // setDeadline sets the timer of h.row, if it needs one. It reports false if r is late or has an error.

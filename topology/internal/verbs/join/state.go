@@ -72,8 +72,7 @@ type State struct {
 	FinalTTL [2]int64 `json:"final_ttl,omitzero"`
 	// FinalRows is true for a join of two tables whose rows can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
-	// FinalAt is the option final_at.
-	FinalAt string `json:"final_at,omitempty"`
+	expiry.DeadlineState
 }
 
 func (s *State) makesTable() bool {
@@ -84,7 +83,7 @@ func (s *State) makesTable() bool {
 }
 
 func (s *State) expires() bool {
-	return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} || s.FinalAt != ""
+	return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} || s.HasDeadline()
 }
 
 // Forgets reports whether the stored table lacks the results of expired rows.
@@ -165,8 +164,6 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		c.Refusal = "join.broadcast has changed"
 	case was.OfTable != s.OfTable:
 		c.Refusal = "one of its inputs has changed between a stream and a table"
-	case was.expires() && was.FinalAt != s.FinalAt:
-		c.Refusal = expiry.DeadlineChange(was.FinalAt, s.FinalAt)
 	case was.Ordered != s.Ordered && s.Kind == regular:
 		c.Refusal = "its results have gained or lost event time, through order or through an input"
 	case was.Ordered != s.Ordered:
@@ -179,7 +176,9 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 
 // compareArguments is Compare for two joins of the same kind.
 func (s *State) compareArguments(was *State) (c verb.Comparison) {
-	switch {
+	switch refusal := s.DeadlineRefusal(was.DeadlineState, was.expires()); {
+	case refusal != "":
+		c.Refusal = refusal
 	case s.Preload && !was.Preload:
 		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:

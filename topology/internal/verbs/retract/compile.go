@@ -42,8 +42,8 @@ func Compile(c *verb.Compiler) verb.Compiled {
 	expiry.Final(c, ttl.Expires())
 
 	does := "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows"
-	if ttl.FinalAt() != "" {
-		does += ", final_at: " + ttl.FinalAt()
+	if keys := ttl.State(); keys.HasDeadline() {
+		does += ", " + keys.DeadlineText()
 	} else if ttl.Expires() {
 		does += ", final after " + c.Args.Get("ttl").Text
 	}
@@ -51,7 +51,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 		Output: &verb.Output{Format: format.Row, Columns: output},
 		State: &State{
 			Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape), Formulas: results.Formulas(),
-			Expires: ttl.Expires(), FinalAt: ttl.FinalAt(),
+			KeysState: ttl.State(),
 		},
 		StateKind: Kind,
 		Does:      does,
@@ -99,10 +99,7 @@ type State struct {
 	Results keyed.Values `json:"results"`
 	// Formulas are the results that are expressions over Fields.
 	Formulas []string `json:"formulas,omitempty"`
-	// Expires is true with ttl or final_at; see expiry.Table.
-	Expires bool `json:"expires,omitempty"`
-	// FinalAt is the option final_at.
-	FinalAt string `json:"final_at,omitempty"`
+	expiry.KeysState
 }
 
 const groupsTable, countedTable = "groups", "counted"
@@ -121,10 +118,7 @@ func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{
 		keyed.QueueTable(), {Name: groupsTable, Render: s.render}, {Name: countedTable, Keys: verb.CompositeKeys, Hidden: true},
 	}
-	if s.Expires {
-		tables = append(tables, expiry.Table())
-	}
-	return tables
+	return append(tables, s.ExpiryTables()...)
 }
 
 func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
@@ -144,10 +138,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed != s.Timed:
 		return verb.Comparison{Refusal: "its input has gained or lost event time"}
-	case was.Expires && was.FinalAt != s.FinalAt:
-		return verb.Comparison{Refusal: expiry.DeadlineChange(was.FinalAt, s.FinalAt)}
-	case was.Expires && !s.Expires:
-		return verb.Comparison{Refusal: "its TTL has timers, which cannot be removed; set a long TTL instead"}
+	case s.ExpiryRefusal(was.KeysState) != "":
+		return verb.Comparison{Refusal: s.ExpiryRefusal(was.KeysState)}
 	case was.Formulas != nil || s.Formulas != nil:
 		return s.compareFormulas(was)
 	}

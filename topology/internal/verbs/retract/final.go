@@ -146,7 +146,7 @@ func (f *counted) drop(c *keyed.Call) error {
 
 // KeepsAllValues returns the functions that need the value of every final row.
 func (s *State) KeepsAllValues() (functions []string) {
-	if s.FinalAt != "" { // every group ends
+	if s.HasDeadline() { // every group ends
 		return nil
 	}
 

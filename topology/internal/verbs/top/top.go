@@ -63,10 +63,7 @@ type State struct {
 	Timed bool `json:"timed,omitempty"`
 	// Input describes the input rows.
 	Input keyed.Values `json:"input"`
-	// Expires is true with ttl or final_at; see expiry.Table.
-	Expires bool `json:"expires,omitempty"`
-	// FinalAt is the option final_at.
-	FinalAt string `json:"final_at,omitempty"`
+	expiry.KeysState
 	// Changes is true if the results depend on the previous list.
 	Changes bool `json:"changes,omitempty"`
 	// FinalRows is true if rows of the input can become final; see finalTable.
@@ -124,14 +121,11 @@ func (s *State) Tables() []verb.TableSpec {
 	case s.FinalRows:
 		tables = append(tables, verb.TableSpec{Name: finalTable, Keys: verb.CompositeKeys, Hidden: true})
 	}
-	if s.Expires {
-		tables = append(tables, expiry.Table())
-	}
-	return tables
+	return append(tables, s.ExpiryTables()...)
 }
 
 // Closes reports whether the operator has windows or keys that close with the watermark.
-func (s *State) Closes() bool { return s.Window != nil || s.FinalAt != "" && !s.Table }
+func (s *State) Closes() bool { return s.Window != nil || s.HasDeadline() && !s.Table }
 
 // renderRows appends the rows in a node of a tree, and returns nil for an inner node.
 func (s *State) renderRows(dst, node []byte) ([]byte, error) {
@@ -158,7 +152,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	s := compileSettings(c)
 	state := &State{
 		Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In),
-		Expires: s.ttl.Expires(), FinalAt: s.ttl.FinalAt(), Changes: s.changes, FinalRows: c.In.Final,
+		KeysState: s.ttl.State(), Changes: s.changes, FinalRows: c.In.Final,
 	}
 	columns := []verb.Column{{Name: name, Type: row.Any}}
 	switch {

@@ -23,7 +23,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	if !reflect.DeepEqual(was.Window, s.Window) { // other windows may lack form 2
 		same.Form = s.Form
 	}
-	same.Window, same.Expires, same.FinalAt = s.Window, s.Expires, s.FinalAt
+	same.Window, same.KeysState = s.Window, s.KeysState
 	same.FinalRows = was.FinalRows || s.FinalRows
 
 	switch {
@@ -31,11 +31,9 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		before, _ := json.Marshal(was) // nothing in a State can fail to be written
 		now, _ := json.Marshal(s)
 		c.Refusal = fmt.Sprintf("its state was described as %s and is now described as %s", before, now)
-	case was.Expires && was.FinalAt != s.FinalAt:
-		c.Refusal = expiry.DeadlineChange(was.FinalAt, s.FinalAt)
-	case was.Expires && !s.Expires:
-		c.Refusal = "its lists have timers for their TTL, which cannot be removed; set a long TTL instead"
-	case s.Expires && !was.Expires && s.FinalAt == "":
+	case was.Expires:
+		c.Refusal = s.ExpiryRefusal(was.KeysState)
+	case s.Expires && !s.HasDeadline():
 		c.Warnings = []string{"the TTL of an existing list begins with the next record of its key"}
 	}
 	return c

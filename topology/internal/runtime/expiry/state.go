@@ -1,0 +1,65 @@
+package expiry
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// DeadlineState describes the option final_at. The verb.State of each verb with that option embeds it.
+type DeadlineState struct {
+	// FinalAt is the expression, or "" without the option.
+	FinalAt string `json:"final_at,omitempty"`
+}
+
+// HasDeadline reports whether the operator has final_at.
+func (s DeadlineState) HasDeadline() bool { return s.FinalAt != "" }
+
+// DeadlineText returns the option as verb.Compiled.Does has it.
+func (s DeadlineState) DeadlineText() string { return DeadlineOption + ": " + s.FinalAt }
+
+// DeadlineRefusal returns why stored keys cannot continue with s, or "" if they can. expired tells
+// whether they had a TTL or final_at.
+func (s DeadlineState) DeadlineRefusal(was DeadlineState, expired bool) string {
+	switch {
+	case !expired || was == s:
+		return ""
+	case !was.HasDeadline():
+		return "its keys have the timers of a TTL, which final_at cannot replace"
+	case !s.HasDeadline():
+		return "its rows no longer become final at " + was.FinalAt + ", but it lacks those that did"
+	}
+	return fmt.Sprintf("final_at was %s and is now %s, and the stored keys have the old times", was.FinalAt, s.FinalAt)
+}
+
+// KeysState describes the state of Keys. The verb.State of each verb that uses Keys embeds it.
+type KeysState struct {
+	// Expires is true with ttl or final_at.
+	Expires bool `json:"expires,omitempty"`
+	DeadlineState
+}
+
+// State returns the description of keys that expire by t.
+func (t TTL) State() KeysState {
+	s := KeysState{Expires: t.Expires()}
+	if t.at != nil {
+		s.FinalAt = t.at.Source()
+	}
+	return s
+}
+
+// ExpiryTables returns the tables that Open needs.
+func (s KeysState) ExpiryTables() []verb.TableSpec {
+	if !s.Expires {
+		return nil
+	}
+	return []verb.TableSpec{{Name: usedTable, Unchecked: true, Render: render}}
+}
+
+// ExpiryRefusal returns why stored keys cannot continue with s, or "" if they can.
+func (s KeysState) ExpiryRefusal(was KeysState) string {
+	if was.Expires && !was.HasDeadline() && !s.Expires {
+		return "its keys have timers for their TTL, which cannot be removed; set a long TTL instead"
+	}
+	return s.DeadlineRefusal(was.DeadlineState, was.Expires)
+}
