@@ -118,6 +118,13 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 func explainInputNotice(n Notice, cause notice.Cause) string {
 	records := counted(n.Count, "record")
 	switch cause {
+	case notice.LateChange:
+		return fmt.Sprintf("%s left %s of a table out of windows that had closed. To keep windows open for longer, raise "+
+			"window_rows.wait (in SQL, SET 'weir.window_rows.wait'). To follow every change, group by a period "+
+			"without a window.", n.Node, counted(n.Count, "change"))
+	case notice.LateRemoval:
+		return fmt.Sprintf("%s saw %s replaced or deleted after a window had closed. The results of such a window "+
+			"stay as they are.", n.Node, counted(n.Count, "row"))
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)

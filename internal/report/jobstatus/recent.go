@@ -113,6 +113,7 @@ func (c RecordCount) lossText() string {
 var dropFormats = map[string]string{
 	notice.LateDropped.String():    "%s dropped %s that came late",
 	notice.Late.String():           "%s left out %s that came late",
+	notice.LateChange.String():     "%s left %s out of windows that had closed",
 	notice.DelayedDropped.String(): "%s dropped %s that came too far out of order",
 	notice.Dropped.String():        "%s dropped %s with an error",
 	notice.DeadLetter.String():     "%s sent %s to the dead-letter topic",

@@ -55,6 +55,10 @@ const (
 	// WindowPartial counts those that were written although their window may lack records.
 	WindowSkipped
 	WindowPartial
+	// LateChange counts the new rows of a table that came after one of their windows had closed.
+	// LateRemoval counts the rows that were replaced or deleted after that.
+	LateChange
+	LateRemoval
 	// Epoch counts the event times in 1970 that are recent times in a larger unit.
 	Epoch
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
@@ -89,6 +93,7 @@ var names = [causes]string{
 	Disorder: "disorder", FastClock: "fast_clock", Idleness: "idleness", Added: "added", Restored: "restored",
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
 	WindowCut: "window_cut", WindowSkipped: "window_skipped", WindowPartial: "window_partial",
+	LateChange: "late_change", LateRemoval: "late_removal",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",

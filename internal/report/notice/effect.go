@@ -16,7 +16,7 @@ const (
 )
 
 var effects = [causes]Effect{
-	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended,
+	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, LateRemoval: Intended,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
@@ -27,7 +27,7 @@ var effects = [causes]Effect{
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
 
 	Late: Loss, LateDropped: Loss, DelayedDropped: Loss, Dropped: Loss, DeadLetter: Loss, MatchCut: Loss,
-	DeleteDropped: Loss,
+	DeleteDropped: Loss, LateChange: Loss,
 }
 
 // Effect returns what c means for the results.

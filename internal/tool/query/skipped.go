@@ -18,6 +18,7 @@ func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 	kinds := map[notice.Cause]string{
 		notice.Late: "late records are left out", notice.Dropped: failed, notice.DeadLetter: failed,
 		notice.MatchCut:    "partial matches beyond LIMIT ... PARTIAL MATCHES or 4MiB are left out",
+		notice.LateChange:  "changes are left out of windows that had closed",
 		notice.FieldNulled: "records have NULL for a field that does not fit its type",
 	}
 	if s.examples == nil {

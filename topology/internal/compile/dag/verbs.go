@@ -28,6 +28,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/set"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/internal/verbs/windowed"
+	"github.com/weirstream/weir/topology/internal/verbs/windowrows"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -56,6 +57,7 @@ func registrations(functions []invoke.Function) []registration {
 		{lastrow.Verb(), logical.Extension},
 		{over.Verb(), logical.Extension},
 		{sessions.Verb(), logical.Extension},
+		{windowrows.Verb(), logical.Extension},
 		{retime.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},

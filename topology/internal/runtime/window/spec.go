@@ -84,6 +84,13 @@ func Columns() []verb.Column {
 
 // Compile reads the option window, which must be given, and checks the operator's input.
 func Compile(c *verb.Compiler) Spec {
+	s := CompileSpec(c)
+	checkInput(c, c.Args.Get(Option))
+	return s
+}
+
+// CompileSpec is Compile for a verb that checks its input itself.
+func CompileSpec(c *verb.Compiler) Spec {
 	arg := c.Args.Get(Option)
 	var s Spec
 	switch gap := arg.Get("gap"); {
@@ -99,14 +106,14 @@ func Compile(c *verb.Compiler) Spec {
 	default:
 		c.Errorf(arg, "has neither size nor gap, expected fixed windows such as {size: 1h} or sessions such as {gap: 30m}")
 	}
-	checkInput(c, arg)
 	return s
 }
 
 func checkInput(c *verb.Compiler, arg verb.Arg) {
 	switch {
 	case c.In.Table:
-		c.Errorf(arg, `the input is a table, and windows need a stream; to read its changes as a stream, put an operator with filter: "true" and table: false in between`)
+		c.Errorf(arg, `the input is a table, and windows need a stream; put window_rows in between for the rows of `+
+			`each window, or an operator with filter: "true" and table: false for all changes`)
 	case !c.In.Timed:
 		c.Errorf(arg, "the input has no event time; add time, such as time: {disorder: 5s}, and on_late to every source upstream, and do not use emit: on_checkpoint upstream")
 	}

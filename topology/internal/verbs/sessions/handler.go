@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -21,7 +21,7 @@ type handler struct {
 	open    verb.Table
 	waiting *btree.Tree
 
-	values      []row.Value
+	results     window.Bounder
 	number, buf []byte
 }
 
@@ -36,6 +36,7 @@ func (s settings) newOperator(ctx *verb.Context) (verb.Operator, error) {
 	}
 
 	h := &handler{settings: s, ctx: ctx, open: open, waiting: btree.New(waiting)}
+	h.results = window.Bounder{Input: s.input, Output: ctx.Output}
 	return keyed.New(ctx, keyed.Options{Ordered: true}, h)
 }
 
@@ -61,13 +62,17 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	if s.rows >= h.maxRows {
-		return fmt.Errorf("the session of the key %q has %d rows, which is the limit; raise sessions.max_rows, "+
-			"shorten the gap, or filter the key out", clip.Middle(string(c.Key), 64), s.rows)
+
+	h.buf = keyed.AppendRecord(h.buf[:0], r, h.ctx.Sources)
+	s.bytes += uint64(len(h.buf))
+	switch {
+	case s.rows >= h.maxRows:
+		return errFull(c.Key, h.maxRows, "rows")
+	case s.bytes > h.maxBytes:
+		return errFull(c.Key, h.maxBytes, "bytes")
 	}
 
 	h.number = binary.BigEndian.AppendUint64(h.number[:0], s.rows)
-	h.buf = keyed.AppendRecord(h.buf[:0], r, h.ctx.Sources)
 	if err := h.waiting.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.number, Value: h.buf}); err != nil {
 		return err
 	}
@@ -79,6 +84,12 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	return c.SetTimer(s.end, nil)
+}
+
+func errFull(key []byte, limit uint64, unit string) error {
+	return fmt.Errorf("the session of the key %q would have more than %d %s; raise sessions.max_%[3]s "+
+		"(in SQL, SET 'weir.sessions.max_%[3]s'), shorten the gap, or filter the key out",
+		clip.Middle(string(key), 64), limit, unit)
 }
 
 // Timer implements keyed.Handler. It emits a long session in parts, between which a barrier can pass.
@@ -118,20 +129,12 @@ func (h *handler) emit(c *keyed.Call, s session, stored []byte) error {
 		return err
 	}
 
-	h.values = h.values[:0]
-	for i := range h.input.Columns {
-		v, err := h.input.Get(r.Value, i)
-		if err != nil {
-			return err
-		}
-		h.values = append(h.values, v)
-	}
-	h.values = append(h.values, row.OfInt(s.start), row.OfInt(s.end))
-
-	if h.buf, err = h.ctx.Output.Append(h.buf[:0], h.values); err != nil {
+	result, err := h.results.Row(c.Batch, r.Value, window.Bounds{Start: s.start, End: s.end})
+	if err != nil {
 		return err
 	}
+
 	r.Key, r.Group, r.Timestamp = c.Key, c.Group, s.end
-	c.EmitLike(&r, format.Copy(c.Batch, h.buf))
+	c.EmitLike(&r, result)
 	return nil
 }

@@ -8,14 +8,13 @@ import (
 	"math"
 	"time"
 
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-const defaultMaxRows = 1_000_000
+const defaultMaxRows, defaultMaxBytes = 1_000_000, 1 << 30
 
 // Verb returns the definition.
 func Verb() verb.Verb {
@@ -30,6 +29,10 @@ func Verb() verb.Verb {
 			}, {
 				Name: "max_rows", Changeable: true,
 				Doc: "The most rows of one session; 1000000 by default. A further record goes to on_error.",
+			}, {
+				Name: "max_bytes", Changeable: true,
+				Doc: "The most bytes that the stored rows of one session may have; 1073741824 (1GiB) by default. " +
+					"A record that does not fit goes to on_error.",
 			}},
 		},
 		Compile:  compile,
@@ -41,34 +44,21 @@ func Verb() verb.Verb {
 type settings struct {
 	input row.Schema
 	// gap is in milliseconds.
-	gap     int64
-	maxRows uint64
+	gap               int64
+	maxRows, maxBytes uint64
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
 	section := c.Args.Get("sessions")
-	if !c.In.Timed {
-		c.Errorf(section, "needs an input with event time; give its sources the key time")
-	}
-	if c.In.Format != format.Row {
-		c.Errorf(section, "needs rows; select the fields to keep with a map before this operator")
-	}
+	output := window.RowsWithBounds(c, section)
 
-	s := settings{input: c.In.Fields, maxRows: defaultMaxRows}
+	s := settings{input: c.In.Fields, maxRows: defaultMaxRows, maxBytes: defaultMaxBytes}
 	s.gap = c.Duration(section.Get("gap"), time.Millisecond).Milliseconds()
 	if limit := section.Get("max_rows"); limit.Given() {
 		s.maxRows = uint64(c.Int(limit, 1, math.MaxInt32))
 	}
-
-	output := &verb.Output{Format: format.Row}
-	for _, column := range s.input.Columns {
-		output.Columns = append(output.Columns, verb.Column{Name: column.Name, Type: column.Type})
-	}
-	for _, name := range []string{window.StartColumn, window.EndColumn} {
-		if s.input.Index(name) >= 0 {
-			c.Errorf(section, "the input has a field %s already; rename it with a map before this operator", name)
-		}
-		output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Int})
+	if limit := section.Get("max_bytes"); limit.Given() {
+		s.maxBytes = uint64(c.Int(limit, 1, math.MaxInt64))
 	}
 
 	return verb.Compiled{

@@ -57,23 +57,27 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	})
 }
 
-// session is stored as its three fields, with eight bytes each.
+// session is stored as its four fields, with eight bytes each.
 type session struct {
-	start, end int64
-	rows       uint64
+	start, end  int64
+	rows, bytes uint64
 }
 
 func (s session) append(dst []byte) []byte {
 	dst = record.AppendTime(dst, s.start)
 	dst = record.AppendTime(dst, s.end)
-	return binary.BigEndian.AppendUint64(dst, s.rows)
+	dst = binary.BigEndian.AppendUint64(dst, s.rows)
+	return binary.BigEndian.AppendUint64(dst, s.bytes)
 }
 
 func readSession(stored []byte) (session, error) {
-	if len(stored) != 24 {
+	if len(stored) != 32 {
 		return session{}, errCorrupt
 	}
-	return session{record.ReadTime(stored), record.ReadTime(stored[8:]), binary.BigEndian.Uint64(stored[16:])}, nil
+	return session{
+		start: record.ReadTime(stored), end: record.ReadTime(stored[8:]),
+		rows: binary.BigEndian.Uint64(stored[16:]), bytes: binary.BigEndian.Uint64(stored[24:]),
+	}, nil
 }
 
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {

@@ -1,0 +1,57 @@
+package window
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// RowsWithBounds returns the output of a verb that adds the bounds of a window to its input rows. It
+// reports an unsuitable input at the argument at.
+func RowsWithBounds(c *verb.Compiler, at verb.Arg) *verb.Output {
+	if !c.In.Timed {
+		c.Errorf(at, "needs an input with event time; give its sources the key time")
+	}
+	if c.In.Format != format.Row {
+		c.Errorf(at, "needs rows; select the fields to keep with a map before this operator")
+	}
+
+	output := &verb.Output{Format: format.Row}
+	for _, column := range c.In.Fields.Columns {
+		output.Columns = append(output.Columns, verb.Column{Name: column.Name, Type: column.Type})
+	}
+	for _, name := range []string{StartColumn, EndColumn} {
+		if c.In.Fields.Index(name) >= 0 {
+			c.Errorf(at, "the input has a field %s already; rename it with a map before this operator", name)
+		}
+		output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Int})
+	}
+	return output
+}
+
+// Bounder makes the rows that RowsWithBounds describes.
+type Bounder struct {
+	Input, Output row.Schema
+
+	values []row.Value
+	buf    []byte
+}
+
+// Row returns an input row with the bounds w, in the memory of batch.
+func (b *Bounder) Row(batch *record.Batch, input []byte, w Bounds) (_ []byte, err error) {
+	b.values = b.values[:0]
+	for i := range b.Input.Columns {
+		v, err := b.Input.Get(input, i)
+		if err != nil {
+			return nil, err
+		}
+		b.values = append(b.values, v)
+	}
+	b.values = append(b.values, row.OfInt(w.Start), row.OfInt(w.End))
+
+	if b.buf, err = b.Output.Append(b.buf[:0], b.values); err != nil {
+		return nil, err
+	}
+	return format.Copy(batch, b.buf), nil
+}

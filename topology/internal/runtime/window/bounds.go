@@ -1,0 +1,38 @@
+package window
+
+import (
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// This file serves a verb that keeps and closes its windows itself.
+
+// Bounds are the start and the end of a window, in epoch milliseconds.
+type Bounds struct{ Start, End int64 }
+
+// Grid finds the bounds of fixed windows.
+type Grid struct{ numbers *grid }
+
+// NewGrid returns the windows of s, which must not be sessions.
+func NewGrid(s Spec) (Grid, error) {
+	numbers, err := newGrid(s)
+	return Grid{numbers}, err
+}
+
+// FirstOf returns the window that ends first among those that contain t.
+func (g Grid) FirstOf(t int64) Bounds {
+	s := g.numbers.windowsOf(t)
+	return Bounds{s.opens, s.closes}
+}
+
+// Admit reports whether the rows of a window may be written, and counts it if its input is incomplete.
+func (s *Spec) Admit(ctx *verb.Context, c *keyed.Call, w Bounds) bool {
+	windows := store{ctx: ctx, gap: s.Gap}
+	return windows.admit(c, w.Start, w.End)
+}
+
+// NoteCut counts a row if its first window, which begins at start, will be skipped.
+func (s *Spec) NoteCut(ctx *verb.Context, start int64) {
+	windows := store{ctx: ctx}
+	windows.noteCut(start - s.Gap)
+}

@@ -1,0 +1,201 @@
+package windowrows
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// operator holds the watermark back by State.Wait, because results have the times of their windows.
+type operator struct {
+	*keyed.Operator
+	wait int64
+}
+
+// Advance implements verb.Timed. The watermarks that mark the start and the end of an input stay.
+func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
+	p, err := o.Operator.Advance(w, b)
+	if t := p.Watermark.Time; t > record.Beginning+1 && t < record.EndOfTime {
+		p.Watermark.Time -= o.wait
+	}
+	return p, err
+}
+
+type handler struct {
+	*State
+	ctx     *verb.Context
+	time    *expression.Program
+	rows    rows
+	windows windows
+	results window.Bounder
+	// loaded is the record in ctx.Frame.
+	loaded record.Record
+}
+
+func newOperator(h *handler) (verb.Operator, error) {
+	table, err := h.ctx.Table(rowsTable)
+	if err != nil {
+		return nil, err
+	}
+	h.rows.tree = btree.New(table)
+
+	if h.windows, err = h.openWindows(); err != nil {
+		return nil, err
+	}
+
+	ordered, err := keyed.New(h.ctx, keyed.Options{Ordered: true, NewValues: true}, h)
+	return &operator{ordered, h.Wait}, err
+}
+
+func (h *handler) openWindows() (windows, error) {
+	if !h.Window.Sessions() {
+		grid, err := window.NewGrid(h.Window)
+		return fixed{h, grid}, err
+	}
+
+	table, err := h.ctx.Table(sessionsTable)
+	if err != nil {
+		return nil, err
+	}
+	return &sessions{handler: h, open: btree.New(table)}, nil
+}
+
+// now returns the earliest time whose windows are all open. A preloaded row precedes all times.
+func (h *handler) now(c *keyed.Call) int64 { return max(c.Time, record.MinTime) - h.Wait }
+
+// closeAfter sets the timer of the window whose results have the time last.
+func (h *handler) closeAfter(c *keyed.Call, last int64) error { return c.SetTimer(last+h.Wait, nil) }
+
+// Record implements keyed.Handler. A final row stays in its windows.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	before, after, err := change.Rows(r.Value)
+	if err != nil || change.IsFinal(r.Value) {
+		return err
+	}
+
+	if before != nil {
+		if err := h.remove(c, r, before); err != nil {
+			return step.Fatal(err)
+		}
+	}
+	if after == nil {
+		return nil
+	}
+
+	t, err := h.timeOf(r, after)
+	if err != nil {
+		return fmt.Errorf("%s.time %s: %w", name, h.time.Source(), err)
+	}
+	return step.Fatal(h.add(c, r, t, after))
+}
+
+func (h *handler) timeOf(r *record.Record, row []byte) (int64, error) {
+	h.loaded = *r
+	h.loaded.Value = row
+	h.ctx.Frame.Load(&h.loaded)
+
+	v, err := h.time.Eval(h.ctx.Frame)
+	if err != nil {
+		return 0, err
+	}
+	return eventtime.Parse(v, "ms")
+}
+
+func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
+	t, err := h.timeOf(r, row)
+	if err != nil {
+		return nil //nolint:nilerr // the row went to on_error when it was new, and was not stored
+	}
+
+	if err := h.countIfLate(c, r, t, notice.LateRemoval); err != nil {
+		return err
+	}
+	return h.rows.remove(c, t, row)
+}
+
+func (h *handler) add(c *keyed.Call, r *record.Record, t int64, row []byte) error {
+	if err := h.countIfLate(c, r, t, notice.LateChange); err != nil {
+		return err
+	}
+
+	open, err := h.windows.enter(c, t)
+	if err != nil || !open {
+		return err
+	}
+	return h.rows.add(c, t, row)
+}
+
+func (h *handler) countIfLate(c *keyed.Call, r *record.Record, t int64, cause notice.Cause) error {
+	missed, err := h.windows.missed(c, t)
+	if err != nil || !missed || !h.ctx.Notices.Count(cause) {
+		return err
+	}
+
+	text := fmt.Sprintf("a row of the key %q has the time %s, and windows had closed up to %s",
+		c.Key, eventtime.Format(t), eventtime.Format(h.now(c)))
+	h.ctx.Notices.Keep(cause, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})
+	return nil
+}
+
+// Timer implements keyed.Handler.
+func (h *handler) Timer(c *keyed.Call, _ []byte) error {
+	w, found, err := h.windows.closing(c)
+	if err != nil || !found {
+		return step.Fatal(err)
+	}
+
+	paused, err := h.emit(c, w)
+	if err != nil || paused {
+		return step.Fatal(err)
+	}
+	return step.Fatal(h.windows.leave(c, w))
+}
+
+// emit emits the rows of w in parts, between which a barrier can pass. The cursor has the number of
+// emitted copies of the next row, and the ID of that row.
+func (h *handler) emit(c *keyed.Call, w window.Bounds) (paused bool, err error) {
+	var done uint64
+	var from []byte
+	if c.Cursor != nil {
+		if done, from, err = readCounted(c.Cursor); err != nil {
+			return false, err
+		}
+	}
+
+	err = h.rows.scan(c, from, w.End, func(e btree.Entry) (bool, error) {
+		copies, row, err := readCounted(e.Value)
+		if err != nil {
+			return false, err
+		}
+
+		for ; done < copies; done++ {
+			if c.Full() {
+				c.Resume(appendCounted(nil, done, e.Key))
+				paused = true
+				return false, nil
+			}
+			if !h.Window.Admit(h.ctx, c, w) {
+				continue
+			}
+
+			result, err := h.results.Row(c.Batch, row, w)
+			if err != nil {
+				return false, err
+			}
+			c.EmitEarlier(result, h.now(c), e.Key[:timeSize])
+		}
+
+		done = 0
+		return true, nil
+	})
+	return paused, err
+}

@@ -1,0 +1,91 @@
+package windowrows
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Both tables have a tree for each key. That of rowsTable maps the time and the digest of a row to its
+// big-endian number of copies and the row. That of sessionsTable maps the end of an open session to
+// its start. record.AppendTime writes the times.
+const rowsTable, sessionsTable = "rows", "sessions"
+
+const timeSize, countSize = 8, 8
+
+var errCorrupt = step.Fatal(errors.New("a stored row of an open window is corrupt"))
+
+// State describes the state.
+type State struct {
+	Form   int         `json:"form"`
+	Window window.Spec `json:"window"`
+	// Wait is in milliseconds. A longer one would reopen closed windows.
+	Wait int64 `json:"wait"`
+	// Input describes the stored rows.
+	Input keyed.Values `json:"input"`
+}
+
+// Waiting tells that changes wait for the watermark.
+func (*State) Waiting() ordering.Waiting { return ordering.Always }
+
+// Closes reports that a change from before the watermark may belong to a window that has closed.
+func (*State) Closes() bool { return true }
+
+// HasWindows reports whether the operator needs verb.Context.Cutoff.
+func (*State) HasWindows() bool { return true }
+
+// LastResult implements cutoff.Delayer.
+func (s *State) LastResult(t int64) int64 {
+	windows := window.Options{Spec: s.Window}
+	return windows.LastResult(t)
+}
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{
+		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
+		{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
+		{Name: sessionsTable, Keys: verb.CompositeKeys, Hidden: true},
+	}
+}
+
+func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	entries, err := btree.Leaf(e.Value)
+	if err != nil || len(entries) == 0 {
+		return verb.Rendered{}, err
+	}
+
+	var rows [][]byte
+	for _, entry := range entries {
+		copies, row, err := readCounted(entry.Value)
+		if err != nil {
+			return verb.Rendered{}, err
+		}
+
+		text, err := s.Input.AppendJSON(nil, row)
+		if err != nil {
+			return verb.Rendered{}, err
+		}
+		rows = append(rows, fmt.Appendf(nil, `{"copies":%d,"row":%s}`, copies, text))
+	}
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"rows":[%s]}`, bytes.Join(rows, []byte(",")))}, nil
+}
+
+func appendCounted(dst []byte, count uint64, rest []byte) []byte {
+	return append(binary.BigEndian.AppendUint64(dst, count), rest...)
+}
+
+func readCounted(stored []byte) (count uint64, rest []byte, err error) {
+	if len(stored) < countSize {
+		return 0, nil, errCorrupt
+	}
+	return binary.BigEndian.Uint64(stored), stored[countSize:], nil
+}

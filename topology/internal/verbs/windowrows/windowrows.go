@@ -1,0 +1,61 @@
+// Package windowrows defines the verb window_rows, which turns a table into a stream of closed windows.
+//
+// The changes of the table are applied in the order of their due times. A row is stored once, for as
+// long as one of its windows is open. When a window closes, the rows that it still has are emitted.
+// Aggregates, rankings and joins downstream therefore never have to take a row back.
+package windowrows
+
+import (
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const name = "window_rows"
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: name, Form: verb.Section,
+			Doc: "Emits the rows that a table has in a window when that window closes, as a stream with the " +
+				"further fields window_start and window_end. It needs the option window.",
+			Keys: []verb.Property{{
+				Name: "time", Required: true,
+				Doc: "Expression for the time that puts a row into its windows: milliseconds since the epoch, " +
+					"or a time in a string.",
+			}, {
+				Name: "wait",
+				Doc:  "How long after its end a window still takes changes; 0s by default. Results wait that much longer.",
+			}},
+		},
+		Options:  []verb.Property{window.Property()},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	section := c.Args.Get(name)
+	if !c.In.Table {
+		c.Errorf(section, "needs a table; for a stream, give the option window to aggregate or top")
+	}
+	if !c.Args.Get(window.Option).Given() {
+		c.Errorf(section, "needs the option window beside it, such as window: {size: 1h}")
+		return verb.Compiled{}
+	}
+
+	state := &State{Form: 1, Window: window.CompileSpec(c), Input: keyed.ValuesOf(&c.In)}
+	if wait := section.Get("wait"); wait.Given() {
+		state.Wait = c.Duration(wait, 0).Milliseconds()
+	}
+
+	input, time := c.In.Fields, c.Expression(section.Get("time"))
+	return verb.Compiled{
+		Output: window.RowsWithBounds(c, section), State: state, Time: verb.OnArrival, Tables: verb.Changes,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			results := window.Bounder{Input: input, Output: ctx.Output}
+			return newOperator(&handler{State: state, ctx: ctx, time: ctx.Program(time), results: results})
+		},
+	}
+}
