@@ -166,3 +166,35 @@ func TestSessionsReportWhatTheyCannotTake(t *testing.T) {
 		}
 	}
 }
+
+// The job restarts after each row, so the size of the session must be stored.
+func TestSQLSetsTheLimitsOfASession(t *testing.T) {
+	const script = `SET 'pipeline.name' = 'shop'; SET '%s' = '%d';
+		CREATE TABLE a (note STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+		  WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
+		CREATE TABLE notes (note STRING) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+		INSERT INTO notes SELECT note FROM SESSION(TABLE a, DESCRIPTOR(ts), INTERVAL '1' HOUR)`
+
+	for setting, limit := range map[string]int{"weir.sessions.max_rows": 2, "weir.sessions.max_bytes": 2500} {
+		job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(script, setting, limit)))
+		must(t, err)
+		t.Cleanup(job.Close)
+
+		for at := range 3 {
+			commitRecord(t, job, "k", fmt.Sprintf(`{"note":"%01000d","ts":%d}`, 0, at))
+			must(t, job.Restart(job.Options()))
+		}
+
+		_, err = job.Append("in", record.Record{Timestamp: 9e6, Value: []byte(`{"ts":9000000}`)})
+		must(t, err)
+		if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), "SET '"+setting+"'") {
+			t.Fatalf("got %v and %d rows, want an error that names %s", err, len(job.Output("out")), setting)
+		}
+
+		must(t, job.Restart(load(t, "job.sql", fmt.Sprintf(script, setting, 2*limit))))
+		must(t, job.Commit(t.Context()))
+		if got := len(job.Output("out")); got != 3 {
+			t.Errorf("got %d rows after raising %s, want 3", got, setting)
+		}
+	}
+}

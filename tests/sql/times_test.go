@@ -44,9 +44,13 @@ type timedInput struct {
 
 func (in timedInput) send(t *testing.T, job *offline.Job) {
 	r := in.row
+	value := fmt.Appendf(nil, `{"k":%d,"n":%d,"ts":%d}`, r.k, r.n, r.ts)
+	if r.n == deletedItem {
+		value = nil
+	}
+
 	_, err := job.Append(in.topic, record.Record{
-		Key: fmt.Appendf(nil, `{"k":%d}`, r.k), Value: fmt.Appendf(nil, `{"k":%d,"n":%d,"ts":%d}`, r.k, r.n, r.ts),
-		Partition: in.partition, Timestamp: int64(r.ts),
+		Key: fmt.Appendf(nil, `{"k":%d}`, r.k), Value: value, Partition: in.partition, Timestamp: int64(r.ts),
 	})
 	must(t, err)
 }
@@ -104,14 +108,13 @@ func timedResults(t *testing.T, job *offline.Job) (rows []timedRow) {
 	return rows
 }
 
-// runTimed returns the results that the watermarks release. The input does not end.
-func runTimed(t *testing.T, graph *topology.Graph, inputs []timedInput, random *rand.Rand) []timedRow {
+// startTimed starts a job, and loads the table fees.
+func startTimed(t *testing.T, graph *topology.Graph, random *rand.Rand) *offline.Job {
 	job, err := offline.Start(offline.Options{
 		Graph: graph, Partitions: topology.Partitions{"a": 2}, Start: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
 		Subtasks: 1 + random.IntN(2), Groups: 4, Unaligned: random.IntN(2) == 0, Random: random,
 	})
 	must(t, err)
-	defer job.Close()
 
 	topics, _ := graph.Topics()
 	if slices.Contains(topics, "fees") {
@@ -120,7 +123,15 @@ func runTimed(t *testing.T, graph *topology.Graph, inputs []timedInput, random *
 		}
 		must(t, job.Commit(t.Context()))
 	}
+	return job
+}
 
+// runTimed returns the results that the watermarks release. The input does not end.
+func runTimed(t *testing.T, graph *topology.Graph, inputs []timedInput, random *rand.Rand) []timedRow {
+	job := startTimed(t, graph, random)
+	defer job.Close()
+
+	topics, _ := graph.Topics()
 	for _, in := range inputs {
 		if slices.Contains(topics, in.topic) {
 			in.send(t, job)

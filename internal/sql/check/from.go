@@ -15,6 +15,8 @@ type input struct {
 	alias string
 	// window is nil unless the query can group by one.
 	window *Window
+	// closed has the bounds of a window over changing rows, which has been applied already.
+	closed *Window
 	// sessionRows is set if window is a SESSION in FROM; see withSessionRows.
 	sessionRows func() *input
 	// times are the expressions besides the columns that give the event time.

@@ -18,7 +18,8 @@ func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 	var entries [][]*Expr
 	for _, e := range s.GroupBy {
 		if call, bound := windowCall(e); call != nil && bound == "" {
-			entries = append(entries, []*Expr{in.window.start, in.window.end})
+			w := cmp.Or(in.window, in.closed)
+			entries = append(entries, []*Expr{w.start, w.end})
 			continue
 		}
 		key := c.storable(c.bind(in.names, e))
@@ -30,6 +31,7 @@ func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 	if s.Having != nil {
 		r.Query.Having = c.condition(in.names, s.Having, "HAVING")
 	}
+	in.closed.addWindowTime(entries)
 	keys := slices.Concat(entries...)
 	if g.Global, g.sets = entries == nil, newGroupingSets(c, s, entries); g.sets != nil {
 		keys = append(keys, g.sets.flags(keys, in.window)...)
@@ -67,7 +69,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	if in.window.groups(keys) {
 		group.Window, available = in.window, g.windowColumns(in.window)
 		g.enterWindow(r.Query, in, keys, &group)
-	} else if key := findClosingKey(in, keys, group.sets); key != nil && c.forms.take() {
+	} else if key := findClosingKey(in, keys, group.sets); key != nil && (key.overTable() || c.forms.take()) {
 		closing = key
 		closing.close(&group)
 	}

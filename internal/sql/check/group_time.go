@@ -64,6 +64,9 @@ func (t timing) clockChange() int64 {
 // longestWait bounds the time from a record to the last one with the same value of the column.
 func (t timing) longestWait() int64 { return t.lag.width() + t.clockChange() }
 
+// overTable reports whether the key is a bound of a window over changing rows.
+func (k *closingKey) overTable() bool { return k.timing.window != nil && k.timing.window.overTable }
+
 // close makes g emit each group once.
 func (k *closingKey) close(g *Group) {
 	g.Window = &Window{Size: 1, Every: 1}
@@ -88,6 +91,7 @@ func (k *closingKey) describe(parts []Column, values []*Expr, sets *groupingSets
 			t.nullable, t.absent = true, absence{}
 		}
 		parts[i].timing = t
+		parts[i].repeats = k.overTable() && readsRepeatedBound(value, k.inputs)
 	}
 }
 

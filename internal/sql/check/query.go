@@ -48,7 +48,7 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 // selectOver is block once FROM is checked.
 func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relation {
 	name, previously := q.name, q.previously
-	if !c.groupWindow(in, s) {
+	if !c.groupWindow(q, in, s) {
 		return nil
 	}
 	requireHintedTables(c, s, in)

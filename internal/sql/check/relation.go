@@ -19,8 +19,8 @@ type Relation struct {
 
 	// Recognize is set in place of those below for MATCH_RECOGNIZE.
 	Recognize *Recognize
-	// Sessions is set in their place for the single rows of a SESSION.
-	Sessions *Sessions
+	// WindowRows is set in their place for the single rows of a SESSION, or of a window over a table.
+	WindowRows *WindowRows
 
 	Table  *Table
 	Query  *Query
@@ -50,8 +50,8 @@ func (r *Relation) Inputs() []*Relation {
 		return []*Relation{r.Query.Input}
 	case r.Recognize != nil:
 		return []*Relation{r.Recognize.Input}
-	case r.Sessions != nil:
-		return []*Relation{r.Sessions.Rows.Input}
+	case r.WindowRows != nil:
+		return []*Relation{r.WindowRows.Rows.Input}
 	case r.Join != nil:
 		return []*Relation{r.Join.Left.Input, r.Join.Right.Input}
 	case r.Over != nil:

@@ -6,38 +6,43 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Sessions gives each row the bounds of its session. It stores all rows of the open sessions, so a
-// query uses it only if a Group cannot compute the sessions.
-type Sessions struct {
-	// Rows has the partition as its Key.
+// WindowRows emits each row when its window closes, with the bounds of that window. It stores all rows
+// of the open windows, so a stream uses it only for sessions that a Group cannot compute.
+type WindowRows struct {
+	// Where is the condition that a row of the input must meet. It may be nil.
+	Where *Expr
+	// Rows has the partition of a session as its Key.
 	Rows *Side
-	// HasTime is the condition on the carried fields that a row must meet. It may be nil.
-	HasTime *Expr
-	// Retime follows HasTime, and may be nil.
+	// Retime reads the carried fields of a stream, and may be nil.
 	Retime *Retime
-	// Gap is in milliseconds.
-	Gap int64
+	Window *Window
+	// Table is nil for a stream.
+	Table *TableWindows
 }
 
-// sessionRows returns the columns of in followed by the bounds of w, or nil after an error.
-func sessionRows(c *checker, q fromContext, w *Window, in *input) *input {
+// windowRows returns the columns of in followed by the bounds of w, or nil after an error. where
+// precedes the window, and may be nil.
+func windowRows(c *checker, q fromContext, w *Window, in *input, where *syntax.Expr) *input {
 	at := w.call.Pos
 	if !c.admit(at, len(in.names.columns)) {
 		return nil
 	}
 
-	s := &Sessions{Rows: newSide(in, "l_", at), Gap: w.Gap}
-	names := scopeOf(s.Rows.columns)
-	var partition []*Expr
-	for _, e := range w.call.Partition {
-		partition = append(partition, c.perRow(c.storable(c.bind(names, e)), "PARTITION BY"))
+	s := &WindowRows{Rows: newSide(in, "l_", at), Window: w}
+	if where != nil {
+		s.Where = c.perRow(c.condition(in.names, where, "WHERE"), "WHERE")
 	}
-	s.Rows.Key = c.apply(at, "ROW", keyParts(partition)...)
-
-	time := c.bind(names, w.call.Time)
-	s.Retime = retimeTo(time, w.timing)
 	if w.timing.nullable {
-		s.HasTime = c.isNotNull(time)
+		s.Where = c.and(s.Where, c.isNotNull(w.by))
+	}
+
+	names := scopeOf(s.Rows.columns)
+	if w.Gap > 0 {
+		var partition []*Expr
+		for _, e := range w.call.Partition {
+			partition = append(partition, c.perRow(c.storable(c.bind(names, e)), "PARTITION BY"))
+		}
+		s.Rows.Key = c.apply(at, "ROW", keyParts(partition)...)
 	}
 
 	columns := withoutTiming(s.Rows.columns) // a session has no greatest length
@@ -49,12 +54,23 @@ func sessionRows(c *checker, q fromContext, w *Window, in *input) *input {
 	from, to := stored(w.start, Field, "window_start"), stored(w.end, Field, "window_end")
 	bounds[0].read, bounds[1].read, bounds[2].read = w.fromInstants(from, to)
 
-	r := &Relation{Name: q.name, Previously: q.previously, Pos: at, Sessions: s}
+	r := &Relation{Name: q.name, Previously: q.previously, Pos: at, WindowRows: s}
 	r.Facts = Facts{Timed: true, branches: in.branches}
 	if q.joined {
 		r.addToNames("-" + in.alias)
 	}
-	return &input{Relation: r, names: scopeOf(slices.Concat(columns, bounds)), alias: in.alias}
+	rows := &input{Relation: r, names: scopeOf(slices.Concat(columns, bounds)), alias: in.alias}
+
+	time := c.bind(names, w.call.Time)
+	if !in.Updating {
+		s.Retime = retimeTo(time, w.timing)
+		return rows
+	}
+
+	s.Table = &TableWindows{Time: time, Wait: c.tableWait(w, in.Relation)}
+	rows.closed = &Window{start: bounds[0].read, end: bounds[1].read, time: bounds[2].read}
+	bounds[1].timing.window.overTable = true
+	return rows
 }
 
 // addToNames appends role to the current and the former name of r.

@@ -41,8 +41,8 @@ func (c *checker) positions(r *Relation) *Expr {
 		return c.positions(r.Rank.Input)
 	case r.Join != nil && r.Join.Kind != Interval && r.Join.Kind != Regular:
 		return c.carryPositions(r.Join.Left)
-	case r.Sessions != nil:
-		return c.carryPositions(r.Sessions.Rows)
+	case r.WindowRows != nil && r.WindowRows.Table == nil:
+		return c.carryPositions(r.WindowRows.Rows)
 	case r.Unnest != nil:
 		text := cast(newExpr(Field, PositionField, types.Of(types.Int)), types.Of(types.String))
 		parts := []*Expr{stringLiteral(""), c.apply(r.Pos, "LPAD", text, intLiteral(positionDigits), stringLiteral("0"))}

@@ -29,21 +29,20 @@ type Window struct {
 	start, end, time *Expr
 	// partition has PARTITION BY of a SESSION in FROM.
 	partition []*Expr
+	// overTable is true for a window over changing rows. A group by its bounds is always a stream.
+	overTable bool
 }
 
 // window checks the time and the intervals of a window. It returns nil after an error.
 func (c *checker) window(call *syntax.Window, in *input) *Window {
-	if in.Updating {
-		c.Unsupported(call.Pos, "a window over rows that change",
-			"GROUP BY a period such as FLOOR(time TO HOUR), whose results follow each change")
-		return nil
-	}
-
 	by := c.bind(in.names, call.Time)
 	w := &Window{kind: call.Kind, call: call, of: by, by: by, timing: exactly(0)}
-	if !isProcTime(by, in.names.columns) {
+	switch {
+	case in.Updating:
+		w.timing = c.rowTime(by, in)
+	case !isProcTime(by, in.names.columns):
 		w.timing = c.boundedTime(by, slices.Concat(in.names.columns, in.times)).byValue()
-	} else if !useKafkaTime(c, by.Pos, in) {
+	case !useKafkaTime(c, by.Pos, in):
 		return nil
 	}
 	if !w.timing.known {
@@ -157,11 +156,17 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 	}
 
 	warnOfNullTimes(c, q, w, in)
+	if in.Updating || w.Gap > 0 && q.joined {
+		return windowRows(c, q, w, in, nil)
+	}
+	return c.windowedStream(q, w, in)
+}
 
+// windowedStream is windowed for a stream whose rows need not wait for their window.
+func (c *checker) windowedStream(q fromContext, w *Window, in *input) *input {
+	call := w.call
 	perRow := !w.onlyGroups() && (q.joined || !q.grouped || c.forms.expanded[call] && c.forms.take())
 	switch {
-	case w.Gap > 0 && q.joined:
-		return sessionRows(c, q, w, in)
 	case w.onlyGroups() && q.joined:
 		c.refuseUngrouped(call.Pos, w)
 	case perRow && w.Cumulates() && w.needsGroup():
@@ -176,7 +181,7 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 		}
 		if w.Gap > 0 {
 			plain := *in
-			in.sessionRows = func() *input { return sessionRows(c, q, w, &plain) }
+			in.sessionRows = func() *input { return windowRows(c, q, w, &plain, nil) }
 		}
 		in.window, in.names = w, scopeOf(slices.Concat(in.names.columns, w.columns(false)))
 		return in
@@ -196,13 +201,13 @@ func windowCall(e *syntax.Expr) (call *syntax.Window, bound string) {
 }
 
 // groupWindow checks a window in GROUP BY, if there is one, and reports whether it is valid.
-func (c *checker) groupWindow(in *input, s *syntax.Select) bool {
+func (c *checker) groupWindow(q fromContext, in *input, s *syntax.Select) bool {
 	for _, e := range s.GroupBy {
 		call, bound := windowCall(e)
 		if call == nil || bound != "" {
 			continue
 		}
-		if in.window != nil {
+		if in.window != nil || in.closed != nil {
 			c.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
 			return false
 		}
@@ -212,7 +217,7 @@ func (c *checker) groupWindow(in *input, s *syntax.Select) bool {
 		warnOfNullTimes(c, fromContext{where: in.where}, in.window, in)
 		in.names.bound = func(call *syntax.Window, bound string) *Expr { return c.boundOf(in, call, bound) }
 	}
-	return true
+	return in.window == nil || !in.Updating || c.groupTable(q, in, s)
 }
 
 // boundOf checks a call such as TUMBLE_START.
@@ -223,8 +228,13 @@ func (c *checker) boundOf(in *input, call *syntax.Window, bound string) *Expr {
 	case w.kind != in.window.kind || w.Gap != in.window.Gap || w.end.Text != in.window.end.Text:
 		return c.fail(call.Pos, "this is not the window of GROUP BY; repeat its arguments")
 	default:
-		return map[string]*Expr{"START": w.start, "END": w.end, "ROWTIME": w.time}[bound]
+		return w.bound(bound)
 	}
+}
+
+// bound returns the bound with a name that windowCall has returned.
+func (w *Window) bound(name string) *Expr {
+	return map[string]*Expr{"START": w.start, "END": w.end, "ROWTIME": w.time}[name]
 }
 
 // withoutHop refuses an expression that needs the hopping windows or the session of a single record.

@@ -3,6 +3,7 @@ package connector
 import (
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -24,6 +25,10 @@ type Session struct {
 	MiniBatch bool
 	// Zone is the name of the time zone, or empty for UTC.
 	Zone string
+	// WindowWait is how long after its end a window over changing rows takes changes, or nil.
+	WindowWait *time.Duration
+	// SessionLimits has keys of the verb sessions.
+	SessionLimits []Setting
 }
 
 // Forever is the result of Duration for zero.
@@ -75,6 +80,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	if idle, ok := o.take("table.exec.source.idle-timeout"); ok {
 		s.Idle = idleTimeout(idle, report)
 	}
+	s.readWindows(o, report)
 	for _, own := range o.takePrefix("weir.") {
 		switch set := setting(own, own.Key); set.Path[0] {
 		case "sources", "operators", "sinks", "sql":

@@ -20,8 +20,8 @@ func (l *lowering) relation(r *check.Relation) stream {
 		out = l.source(r)
 	case r.Recognize != nil:
 		out = l.recognize(r)
-	case r.Sessions != nil:
-		out = l.sessions(r)
+	case r.WindowRows != nil:
+		out = l.windowRows(r)
 	case r.Query != nil:
 		out = l.steps(r)
 		l.project(&out, r)

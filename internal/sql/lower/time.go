@@ -54,7 +54,7 @@ func withEventTime(outputs []*check.Output, e *expiry, inTimeOrder bool) map[*ch
 
 func needsTime(r *check.Relation) bool {
 	switch {
-	case r.Recognize != nil, r.Sessions != nil:
+	case r.Recognize != nil, r.WindowRows != nil:
 		return true
 	case r.Join != nil:
 		return r.Join.Kind == check.Interval || r.Join.Kind == check.AsOf

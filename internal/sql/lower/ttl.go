@@ -17,7 +17,7 @@ type expiry struct {
 	final map[*check.Relation]string
 	// retracted are the relations whose old rows a later step needs.
 	retracted []*check.Relation
-	// versions are the relations that a join reads by event time.
+	// versions are the relations that a join or a window reads by event time.
 	versions []*check.Relation
 	// session is the TTL of the script.
 	session string
@@ -64,6 +64,9 @@ func (e *expiry) addReader(r *check.Relation) {
 
 	if r.Join != nil && r.Join.Kind == check.AsOf {
 		e.versions = upstream(e.versions, r.Join.Right.Input)
+	}
+	if r.WindowRows != nil && r.WindowRows.Table != nil {
+		e.versions = upstream(e.versions, r.WindowRows.Rows.Input)
 	}
 }
 
