@@ -110,9 +110,7 @@ func (s *Script) Describe() map[string][]DescribedColumn {
 	all := map[string][]DescribedColumn{}
 	for _, b := range s.named {
 		for _, c := range b.relation.Columns {
-			key := c.fromKey != nil && slices.ContainsFunc(b.relation.Key, func(part Column) bool {
-				return part.fromKey != nil && part.fromKey.Text == c.fromKey.Text
-			})
+			key := b.relation.Key.has(c)
 			all[b.name] = append(all[b.name], DescribedColumn{c.Name, cmp.Or(c.read, c.Value, invalid()).Type, key, c.timing.isTime()})
 		}
 	}

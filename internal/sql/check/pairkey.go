@@ -33,9 +33,11 @@ func (s *Side) openParts(values []*Expr) []Column {
 			parts[i].Name = s.alias + "." + part.Name
 		}
 	}
-	return slices.DeleteFunc(parts, func(part Column) bool {
-		return slices.ContainsFunc(values, func(e *Expr) bool { return s.holds(e, part) })
+
+	given := slices.DeleteFunc(slices.Clone(s.columns), func(c Column) bool {
+		return !slices.ContainsFunc(values, func(e *Expr) bool { return sameText(e, c.read) })
 	})
+	return slices.DeleteFunc(parts, func(part Column) bool { return UniqueKey{part}.isAmong(given) })
 }
 
 // isUniqueBy reports whether no two rows of s agree in the values.
@@ -53,7 +55,7 @@ func marked(side string, columns []Column) []Column {
 
 // uniqueKey returns the key of one side, and those parts of the other side's key that the
 // equalities do not determine. It marks the columns of both sides.
-func (j *Join) uniqueKey() []Column {
+func (j *Join) uniqueKey() UniqueKey {
 	var m matching
 	for _, c := range j.equal {
 		m.addKey(c)
@@ -76,24 +78,18 @@ func (j *Join) uniqueKey() []Column {
 }
 
 // shareMarks lets a column stand for the part of key that it equals.
-func (j *Join) shareMarks(key []Column) {
+func (j *Join) shareMarks(key UniqueKey) {
 	for _, c := range j.equal {
 		l := slices.IndexFunc(j.Left.columns, func(column Column) bool { return sameText(column.read, c.left) })
 		r := slices.IndexFunc(j.Right.columns, func(column Column) bool { return sameText(column.read, c.right) })
 		switch {
 		case l < 0, r < 0:
-		case !hasKeyPart(key, j.Right.columns[r]):
+		case !key.has(j.Right.columns[r]):
 			j.Right.columns[r].fromKey = j.Left.columns[l].fromKey
-		case !hasKeyPart(key, j.Left.columns[l]):
+		case !key.has(j.Left.columns[l]):
 			j.Left.columns[l].fromKey = j.Right.columns[r].fromKey
 		}
 	}
-}
-
-// hasKeyPart reports whether one of columns holds the same part of a key as c.
-func hasKeyPart(columns []Column, c Column) bool {
-	return c.fromKey != nil &&
-		slices.ContainsFunc(columns, func(other Column) bool { return other.fromKey != nil && sameText(other.fromKey, c.fromKey) })
 }
 
 // byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an error.

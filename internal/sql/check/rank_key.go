@@ -22,7 +22,7 @@ func withOwnKey(c *checker, s *syntax.Insert, t *Table, r *Relation, assigned []
 	switch k, candidates := rankedColumns(r, key); {
 	case k == nil:
 		return nil
-	case k.Input.Updating && identify(candidates, k.Input.Key):
+	case k.Input.Updating && k.Input.Key.isAmong(candidates):
 	case !k.Input.Updating && k.Ties != "": // no column has the position
 		c.Warnf(s.Table.Pos, "the rows of a stream have no unique key; "+
 			"if ranked rows share a PRIMARY KEY of %s, it gets only one of them", t.Name)
@@ -49,16 +49,6 @@ func rankedColumns(r *Relation, columns []Column) (*Rank, []Column) {
 	return r.Rank, slices.DeleteFunc(slices.Clone(r.Rank.Fields), func(in Column) bool {
 		return !slices.ContainsFunc(columns, func(c Column) bool { return c.Field == in.Field })
 	})
-}
-
-// identify reports whether columns include every part of a unique key.
-func identify(columns, key []Column) bool {
-	for _, part := range key {
-		if !slices.ContainsFunc(columns, func(c Column) bool { return c.fromKey != nil && sameText(c.fromKey, part.fromKey) }) {
-			return false
-		}
-	}
-	return true
 }
 
 // regroup returns the table in under another key. A row that moves leaves one position and enters

@@ -70,7 +70,7 @@ type Facts struct {
 	Updating bool
 	// Key has the parts of the unique key of a table, each with its Name. SELECT may have
 	// dropped the columns.
-	Key []Column
+	Key UniqueKey
 	// Timed is true if the tables behind the relation have a WATERMARK.
 	Timed bool
 	// Grows is true behind a regular join or a set operation whose result can get a further row for

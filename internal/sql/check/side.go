@@ -100,6 +100,6 @@ func (s *Side) has(e *Expr) bool {
 // holds reports whether e is a column with the given part of the unique key.
 func (s *Side) holds(e *Expr, part Column) bool {
 	return slices.ContainsFunc(s.columns, func(c Column) bool {
-		return c.read.Text == e.Text && c.fromKey != nil && c.fromKey.Text == part.fromKey.Text
+		return c.read.Text == e.Text && c.holdsPart(part)
 	})
 }

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // insertChanges writes the changing rows of r under the PRIMARY KEY of t. The columns of r must fit t.
@@ -26,17 +26,14 @@ func (c *checker) insertChanges(s *syntax.Insert, t *Table, r *Relation) *Output
 
 // keysAgree reports whether each row of r has a key of its own in t, which never changes.
 func keysAgree(t *Table, r *Relation, assigned []Column) bool {
-	covered := map[string]bool{}
+	var reads []unique.Read
 	for _, i := range t.key {
-		part := assigned[i].fromKey
-		if part == nil {
+		if assigned[i].fromKey == nil {
 			return false
 		}
-		if types.Lossless(part.Type, t.columns[i].Type) {
-			covered[part.Text] = true
-		}
+		reads = append(reads, assigned[i].keyRead(t.columns[i].Type))
 	}
-	return !slices.ContainsFunc(r.Key, func(part Column) bool { return !covered[part.fromKey.Text] })
+	return r.Key.isDeterminedBy(reads)
 }
 
 // lastRowByKey returns a query with the latest row of in for each key of t. Its records have that key

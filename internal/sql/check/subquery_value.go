@@ -73,7 +73,7 @@ func (s *subquery) selectsOneRow() bool {
 // isFixed reports whether a WHERE equates a part of the unique key of r with a constant.
 func isFixed(b *binder, r *Relation, part Column) bool {
 	q := r.Query
-	i := slices.IndexFunc(r.Key, func(c Column) bool { return sameText(c.fromKey, part.fromKey) })
+	i := r.Key.index(part)
 	if q == nil || i < 0 {
 		return false
 	}

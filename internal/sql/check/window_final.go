@@ -164,9 +164,7 @@ func (f *FinalWindows) tableJoin(j *Join) finalStep {
 
 	left := f.ofSide(j.Left)
 	for _, c := range table.Columns {
-		i := slices.IndexFunc(table.Key, func(part Column) bool {
-			return c.fromKey != nil && sameText(c.fromKey, part.fromKey)
-		})
+		i := table.Key.index(c)
 		if i < 0 {
 			continue
 		}

@@ -3,6 +3,7 @@ package lower
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/internal/sql/check"
 )
 
@@ -15,13 +16,13 @@ type demand struct {
 	readers map[*check.Relation][]*check.Relation
 	outputs map[*check.Relation]*check.Output
 	timed   map[*check.Relation]bool
-	known   map[*check.Relation][]check.Column
+	needs   map[*check.Relation]needed.Need
 }
 
 func newDemand(outputs []*check.Output, timed map[*check.Relation]bool) demand {
 	d := demand{
 		readers: map[*check.Relation][]*check.Relation{}, outputs: map[*check.Relation]*check.Output{},
-		timed: timed, known: map[*check.Relation][]check.Column{},
+		timed: timed,
 	}
 	var all []*check.Relation
 	for _, out := range outputs {
@@ -32,26 +33,32 @@ func newDemand(outputs []*check.Output, timed map[*check.Relation]bool) demand {
 			d.readers[in] = append(d.readers[in], r)
 		}
 	}
+
+	d.needs = needed.Walk(all, (*check.Relation).Inputs, d.reads)
 	return d
 }
 
 // columns returns the columns that the query r must compute. There is at least one.
-func (d demand) columns(r *check.Relation) []check.Column {
+func (d demand) columns(r *check.Relation) []check.Column { return d.columnsFor(r, d.needs[r].Results) }
+
+// columnsFor returns the columns that the query r computes if its readers need results.
+func (d demand) columnsFor(r *check.Relation, results needed.Columns) []check.Column {
 	all := slices.Concat(r.Columns, r.Hidden)
-	if r.Updating || d.outputs[r] != nil || slices.ContainsFunc(d.readers[r], d.mayStoreInput) {
+	switch {
+	case r.Updating, d.outputs[r] != nil:
 		return all
+	case results.IsEmpty():
+		return all[:1]
 	}
-	if d.known[r] == nil {
-		read := map[string]bool{}
-		for _, reader := range d.readers[r] {
-			addFields(read, d.overInput(reader))
-		}
-		if len(read) == 0 {
-			read[all[0].Field] = true
-		}
-		d.known[r] = slices.DeleteFunc(all, func(c check.Column) bool { return !read[c.Field] })
+	return slices.DeleteFunc(all, func(c check.Column) bool { return !results.Has(c.Field) })
+}
+
+// reads returns the fields that r needs of an input if its readers need results.
+func (d demand) reads(r *check.Relation, _ int, results needed.Columns) needed.Columns {
+	if d.mayStoreInput(r) {
+		return needed.All()
 	}
-	return d.known[r]
+	return needed.Columns{}.With(appendFields(nil, d.overInput(r, results))...)
 }
 
 // mayStoreInput is false for a query that only evaluates expressions as each row arrives.
@@ -69,12 +76,12 @@ func (d demand) mayStoreInput(r *check.Relation) bool {
 }
 
 // overInput returns the expressions of the query r that read its input. Some may be nil.
-func (d demand) overInput(r *check.Relation) []*check.Expr {
+func (d demand) overInput(r *check.Relation, results needed.Columns) []*check.Expr {
 	all := []*check.Expr{r.Query.Where}
 	var columns []check.Column
 	switch g := r.Query.Group; {
 	case g == nil:
-		columns, all = d.columns(r), append(all, r.Query.Having)
+		columns, all = d.columnsFor(r, results), append(all, r.Query.Having)
 		if out := d.outputs[r]; out != nil {
 			all = append(all, out.Key)
 		}
@@ -92,16 +99,17 @@ func (d demand) overInput(r *check.Relation) []*check.Expr {
 	return all
 }
 
-func addFields(fields map[string]bool, expressions []*check.Expr) {
+func appendFields(fields []string, expressions []*check.Expr) []string {
 	for _, e := range expressions {
 		if e == nil {
 			continue
 		}
 		if e.Op == check.Field {
-			fields[e.Name] = true
+			fields = append(fields, e.Name)
 		}
-		addFields(fields, e.Args)
+		fields = appendFields(fields, e.Args)
 	}
+	return fields
 }
 
 // copiesView reports whether the columns of r are exactly those that its input has just computed.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -45,15 +46,15 @@ func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool
 		return false
 	}
 
-	verdict := keycover.Judge(key.Program, keycover.LayoutOf(c.graph, from))
-	if verdict == keycover.Unknown {
+	verdict := keycover.LayoutOf(c.graph, from).Judge(keycover.Reads(key.Program)...)
+	if verdict == unique.Unknown {
 		c.graph.Warnings = append(c.graph.Warnings, written.Fault{
 			Path: path,
 			Message: "the parts of the keys of " + from + " are not declared; if this key leaves one out or " +
 				"rounds it, a delete removes other rows too; give the source key_type or primary_key",
 		})
 	}
-	return verdict != keycover.Merges
+	return verdict != unique.Merges
 }
 
 // addLastRow adds the operator that gives the table from the key of s. It returns nil after a fault.

@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/logical"
@@ -19,12 +20,12 @@ func (c *compilation) markUnreadColumns() {
 		return // they have the value as the operator got it
 	}
 	plan := c.graph.Logical
-	required := plan.Require(func(n *logical.Node, _ int) (columns logical.Columns) {
+	required := plan.Require(func(n *logical.Node, _ int) (columns needed.Columns) {
 		for _, e := range n.Exprs {
 			columns = columns.With(e.Names()...)
 		}
 		if n.Whole || n.Op == logical.Union || columns.Has(dag.WholeValue) { // merged rows must be alike
-			return logical.All()
+			return needed.All()
 		}
 		return columns
 	})
@@ -44,11 +45,11 @@ func (c *compilation) markUnreadColumns() {
 // needs all fields, and only the chain of the sources can decode them afterwards.
 func (c *compilation) skipUnreadFields() {
 	plan, deadLetters := c.graph.Logical, c.keepsDeadLetters()
-	required := plan.Require(func(n *logical.Node, _ int) logical.Columns {
+	required := plan.Require(func(n *logical.Node, _ int) needed.Columns {
 		if leavesChain := n.Keyed || n.Async || n.Op == logical.Union; n.Whole || deadLetters && leavesChain {
-			return logical.All()
+			return needed.All()
 		}
-		return withFields(logical.Columns{}, n.Exprs)
+		return withFields(needed.Columns{}, n.Exprs)
 	})
 	for _, s := range c.graph.Sources {
 		n := plan.Node(s.Name)
@@ -59,11 +60,11 @@ func (c *compilation) skipUnreadFields() {
 }
 
 // withFields returns columns with the fields that the expressions read.
-func withFields(columns logical.Columns, exprs []*expression.Program) logical.Columns {
+func withFields(columns needed.Columns, exprs []*expression.Program) needed.Columns {
 	for _, e := range exprs {
 		for _, input := range e.Inputs() {
 			if input == dag.WholeValue {
-				return logical.All()
+				return needed.All()
 			}
 			if name, isField := expression.FieldOf(input); isField {
 				columns = columns.With(name)

@@ -3,16 +3,16 @@ package dag
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // Demand tells what the operators and sinks downstream need of a stream.
 type Demand struct {
 	// Columns are the top-level fields that can affect a result. A field that is merely stored cannot.
-	Columns logical.Columns
+	Columns needed.Columns
 	// Stamps is true if a keyed step orders the records by their stamps.
 	Stamps bool
 	// Order is true if a step relies on the changes of tables being made in the order of time.
@@ -35,7 +35,7 @@ type Demand struct {
 	// onlyJoins is true if all readers are joins, directly or behind projections of a table.
 	onlyJoins bool
 	// joinKeys are the columns from which such joins compute their keys.
-	joinKeys logical.Columns
+	joinKeys needed.Columns
 }
 
 // Complete derives the facts that depend on the readers of each stream. Call it after the last node
@@ -44,9 +44,7 @@ func (g *Graph) Complete() {
 	g.spreadOrderSettings()
 	for _, sink := range g.Sinks {
 		for _, name := range sink.From {
-			g.Stream(name).Demand = Demand{
-				Columns: logical.All(), History: true, Current: true, SinkDeletes: true, read: true,
-			}
+			g.Stream(name).Demand = Demand{History: true, Current: true, SinkDeletes: true, read: true}
 		}
 	}
 	for i := range slices.Backward(g.Operators) {
@@ -57,6 +55,7 @@ func (g *Graph) Complete() {
 			}
 		}
 	}
+	g.findNeededColumns()
 	g.placeOrder()
 	g.placeValidation()
 }
@@ -64,7 +63,6 @@ func (g *Graph) Complete() {
 // addReader adds the needs of one side of o, whose own Demand is complete.
 func (d *Demand) addReader(o *OperatorNode, side int) {
 	c := &o.Compiled
-	d.Columns = d.Columns.Union(o.NeededColumns(side))
 	d.Stamps = d.Stamps || o.In.Timed && (o.Keyed || o.NeedsStamps())
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
 	d.Order = d.Order || o.needsOrder(side)
@@ -91,15 +89,48 @@ func (o *OperatorNode) PassesTombstones() bool { return o.Compiled.Tables == ver
 // NeedsStamps reports whether the results of the verb of o need stamps.
 func (o *OperatorNode) NeedsStamps() bool { return o.Out.Timed && (o.Rows != nil || o.Demand.Stamps) }
 
+// findNeededColumns sets Demand.Columns of all streams.
+func (g *Graph) findNeededColumns() {
+	const sinks = "" // one node stands for all of them
+	nodes, inputs := []string{sinks}, map[string][]string{}
+	for i := range g.Sinks {
+		inputs[sinks] = append(inputs[sinks], g.Sinks[i].From...)
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		nodes = append(nodes, o.Name)
+		inputs[o.Name] = slices.Concat(o.InputsBySide()...)
+	}
+
+	reads := func(name string, input int, results needed.Columns) needed.Columns {
+		switch o := g.Operator(name); {
+		case name == sinks:
+			return needed.All()
+		case input < len(o.From):
+			return o.columnsFor(verb.Left, results)
+		default:
+			return o.columnsFor(verb.Right, results)
+		}
+	}
+	for name, need := range needed.Walk(nodes, func(name string) []string { return inputs[name] }, reads) {
+		g.Stream(name).Demand.Columns = need.Results
+	}
+}
+
+// columnsFor returns the columns of one side that o needs if its readers need results.
+func (o *OperatorNode) columnsFor(side int, results needed.Columns) needed.Columns {
+	return o.ReadColumns(side, nil).Union(o.PassedColumns(results))
+}
+
 // NeededColumns returns the columns of one side that o or its readers look at.
-func (o *OperatorNode) NeededColumns(side int) logical.Columns {
-	return o.ReadColumns(side, nil).Union(o.PassedColumns(o.Demand.Columns))
+func (o *OperatorNode) NeededColumns(side int) needed.Columns {
+	return o.columnsFor(side, o.Demand.Columns)
 }
 
 // PassedColumns returns those of the given columns that the results of o take over from its input.
-func (o *OperatorNode) PassedColumns(columns logical.Columns) logical.Columns {
+func (o *OperatorNode) PassedColumns(columns needed.Columns) needed.Columns {
 	if !o.KeepsFields() {
-		return logical.Columns{}
+		return needed.Columns{}
 	}
 	for _, e := range o.Edits() {
 		if len(e.Path) == 1 {
@@ -111,9 +142,9 @@ func (o *OperatorNode) PassedColumns(columns logical.Columns) logical.Columns {
 
 // ReadColumns returns the columns of one side that o itself looks at. It omits the expressions whose
 // names skip reports true for. skip may be nil.
-func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (columns logical.Columns) {
+func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (columns needed.Columns) {
 	if onlyExpressions := o.Compiled.OnlyExpressions && o.Sides == nil; !onlyExpressions && !o.Compiled.Traits.OpaqueValues {
-		return logical.All()
+		return needed.All()
 	}
 	if key := o.KeyOf(side); key != nil {
 		columns = columns.WithPaths(key.Program.Paths()...)

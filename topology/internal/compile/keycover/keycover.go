@@ -1,90 +1,36 @@
-// Package keycover decides whether a new key keeps the rows of a table apart. If two rows got one key,
-// the tombstone of the first would also delete the second.
+// Package keycover states the keys of a graph and its key expressions in the terms of package unique.
+// If two rows of a table got one key, the tombstone of the first would also delete the second.
 package keycover
 
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Verdict tells what a new key does to different keys. A greater verdict is safer.
-type Verdict uint8
-
-// The verdicts.
-const (
-	// Merges means that the new key leaves out or shortens a part of the old one.
-	Merges Verdict = iota
-	// Unknown means that the answer depends on a layout that the pipeline does not declare.
-	Unknown
-	// Distinct means that different keys stay different.
-	Distinct
-)
-
-// Judge returns the verdict on a key expression for records whose keys have the given layout.
-func Judge(key *expression.Program, old Layout) Verdict {
-	if e := key.SQL(); e != nil {
-		return old.coveredBy(keptReads(e), 0)
+// Reads returns the parts of a record's key whose different values give different results of p.
+func Reads(p *expression.Program) []unique.Read {
+	if e := p.SQL(); e != nil {
+		return keptReads(e)
 	}
-	if keepsWholeKey(key.Scalar().Root) {
-		return Distinct
+	if keepsWholeKey(p.Scalar().Root) {
+		return []unique.Read{{}}
 	}
-	return Merges
-}
-
-// coveredBy takes calls of KEY whose first depth arguments lead to l.
-func (l Layout) coveredBy(reads []*check.Expr, depth int) Verdict {
-	verdict := Merges
-	byPart := map[string][]*check.Expr{}
-	for _, read := range reads {
-		if len(read.Args) == depth {
-			verdict = max(verdict, l.readAs(read.Type))
-			continue
-		}
-		name := read.Args[depth].Name
-		byPart[name] = append(byPart[name], read)
-	}
-
-	if l.Parts == nil {
-		if len(byPart) > 0 {
-			return max(verdict, Unknown)
-		}
-		return verdict
-	}
-
-	worstPart := Distinct
-	for name, part := range l.Parts {
-		worstPart = min(worstPart, part.coveredBy(byPart[name], depth+1))
-	}
-	return max(verdict, worstPart)
-}
-
-func (l Layout) readAs(t types.Type) Verdict {
-	switch {
-	case l.IsColumn, keepsApart(l.Type, t):
-		return Distinct
-	case l.Type.Kind != types.Invalid:
-		return Merges
-	case t.IsInteger(): // a fraction is an error, and is not rounded
-		return Distinct
-	}
-	return Unknown
-}
-
-// keepsApart reports whether a conversion gives different results for different values.
-func keepsApart(from, to types.Type) bool {
-	return to.Kind == types.String || from.IsInteger() && to.IsInteger() ||
-		types.Assignable(from, to) && types.Lossless(from, to)
+	return nil
 }
 
 // keptReads returns the calls of KEY in e whose different values give different results.
-func keptReads(e *check.Expr) (reads []*check.Expr) {
+func keptReads(e *check.Expr) (reads []unique.Read) {
 	if e.Op == check.Part && e.Name == "KEY" {
-		return []*check.Expr{e}
+		read := unique.Read{As: e.Type}
+		for _, arg := range e.Args {
+			read.Path = append(read.Path, arg.Name)
+		}
+		return []unique.Read{read}
 	}
 	if keepsArguments(e) {
 		for _, arg := range e.Args {
@@ -97,7 +43,7 @@ func keptReads(e *check.Expr) (reads []*check.Expr) {
 func keepsArguments(e *check.Expr) bool {
 	switch e.Name {
 	case "CAST":
-		return e.Op == check.Cast && keepsApart(withoutZone(e.Args[0]).Type, e.Type)
+		return e.Op == check.Cast && unique.KeepsApart(withoutZone(e.Args[0]).Type, e.Type)
 	case "CONCAT":
 		return len(slices.DeleteFunc(slices.Clone(e.Args), (*check.Expr).Constant)) == 1
 	case "KEY_OBJECT", "ROW", "NAMED_ROW", "ARRAY", "JSON_OBJECT", "JSON_TIME", "TO_LOCAL", "FROM_LOCAL",

@@ -1,8 +1,7 @@
 package keycover
 
 import (
-	"strconv"
-
+	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"
@@ -10,18 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// Layout is what is known of a key, or of a part of one. The zero value knows nothing.
-type Layout struct {
-	Type types.Type
-	// IsColumn is true for a column of primary_key, which has the type that its readers state.
-	IsColumn bool
-	// Parts has the members by name, or the elements by their position from 1. It is nil if they are
-	// unknown, and empty for a constant.
-	Parts map[string]Layout
-}
-
 // LayoutOf returns the layout of the keys of a source or an operator.
-func LayoutOf(g *dag.Graph, stream string) Layout {
+func LayoutOf(g *dag.Graph, stream string) unique.Key {
 	o := g.Operator(stream)
 	if o == nil {
 		return ofSource(g.Source(stream))
@@ -31,75 +20,56 @@ func LayoutOf(g *dag.Graph, stream string) Layout {
 	keepsLeftKey := two != nil && (two.ByLeftKey || two.Broadcast)
 	switch {
 	case o.ExpandsTable(): // the parent's key and the position
-		return listOf(LayoutOf(g, o.From[0]), Layout{})
+		return unique.List(LayoutOf(g, o.From[0]), unique.Key{})
 	case o.Merger() != nil: // the tag and the key
-		return listOf(Layout{}, Layout{})
+		return unique.List(unique.Key{}, unique.Key{})
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
-		return Layout{}
+		return unique.Key{}
 	case o.Key != nil && !keepsLeftKey:
 		return ofProgram(o.Key.Program, o.In.Types)
 	case len(o.From) == 1:
 		return LayoutOf(g, o.From[0])
 	}
-	return Layout{}
+	return unique.Key{}
 }
 
-func ofSource(s *dag.SourceNode) Layout {
+func ofSource(s *dag.SourceNode) unique.Key {
 	columns := s.Decoding.PrimaryKey()
 	switch len(columns) {
 	case 0:
-		return ofType(s.Decoding.DeclaredKey())
+		return unique.OfType(s.Decoding.DeclaredKey())
 	case 1:
-		return Layout{IsColumn: true}
+		return unique.Key{IsColumn: true}
 	}
 
-	l := Layout{Parts: map[string]Layout{}}
+	l := unique.Key{Parts: map[string]unique.Key{}}
 	for _, name := range columns {
-		l.Parts[name] = Layout{IsColumn: true}
+		l.Parts[name] = unique.Key{IsColumn: true}
 	}
 	return l
 }
 
-func listOf(elements ...Layout) Layout {
-	l := Layout{Parts: map[string]Layout{}}
-	for i, element := range elements {
-		l.Parts[strconv.Itoa(i+1)] = element
-	}
-	return l
-}
-
-func ofType(t types.Type) Layout {
-	l := Layout{Type: t}
-	if t.Kind == types.Struct {
-		l.Parts = map[string]Layout{}
-		for _, m := range t.Members() {
-			l.Parts[m.Name] = ofType(m.Type)
-		}
-	}
-	return l
-}
-
-func ofProgram(key *expression.Program, in scalar.Record) Layout {
+func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 	if e := key.SQL(); e != nil {
 		return ofSQL(e)
 	}
 	if elements := in.Elements(key.Scalar().Root); elements != nil || key.Constant() {
-		return listOf(make([]Layout, len(elements))...)
+		return unique.List(make([]unique.Key, len(elements))...)
 	}
-	return Layout{}
+	return unique.Key{}
 }
 
-func ofSQL(e *check.Expr) Layout {
+func ofSQL(e *check.Expr) unique.Key {
 	if e.Constant() || e.Type.Kind == types.Null {
-		return listOf()
+		return unique.List()
 	}
 	if e.Op != check.Call || e.Name != "ROW" {
-		return ofType(e.Type)
+		return unique.OfType(e.Type)
 	}
 
-	var elements []Layout
+	var elements []unique.Key
 	for _, arg := range e.Args {
 		elements = append(elements, ofSQL(arg))
 	}
-	return listOf(elements...)
+	return unique.List(elements...)
 }

@@ -1,82 +1,15 @@
 package logical
 
-import "slices"
+import "github.com/weirstream/weir/internal/facts/needed"
 
-// Columns is a set of columns or top-level JSON members. The zero value is empty.
-type Columns struct {
-	// With all, the set has every column except names.
-	all   bool
-	names []string
-}
-
-// All returns the set that stands for the whole value.
-func All() Columns { return Columns{all: true} }
-
-// With returns c with further names.
-func (c Columns) With(names ...string) Columns { return c.Union(Columns{names: names}) }
-
-// WithPaths returns c with the columns that paths lead into. An empty path is the whole value.
-func (c Columns) WithPaths(paths ...[]string) Columns {
-	for _, path := range paths {
-		if len(path) == 0 {
-			return All()
+// Require returns the columns that each node needs. reads returns those that a node itself needs of an
+// input. Every expression counts, even if nothing reads its result, because it may fail.
+func (p *Plan) Require(reads func(n *Node, input int) needed.Columns) map[*Node]needed.Need {
+	inputs := func(n *Node) []*Node { return n.Inputs }
+	return needed.Walk(p.Nodes, inputs, func(n *Node, input int, results needed.Columns) needed.Columns {
+		if n.Passes {
+			return reads(n, input).Union(results)
 		}
-		c = c.With(path[0])
-	}
-	return c
-}
-
-// Without returns c without a name.
-func (c Columns) Without(name string) Columns { return c.complement().With(name).complement() }
-
-func (c Columns) complement() Columns { return Columns{all: !c.all, names: c.names} }
-
-// Union returns the columns that c or other has.
-func (c Columns) Union(other Columns) Columns {
-	all := c.all || other.all
-	names := slices.DeleteFunc(slices.Concat(c.names, other.names), func(name string) bool {
-		return all && (c.Has(name) || other.Has(name))
+		return reads(n, input)
 	})
-	slices.Sort(names)
-	return Columns{all: all, names: slices.Compact(names)}
-}
-
-// Has reports whether the set includes a name.
-func (c Columns) Has(name string) bool { return c.all != slices.Contains(c.names, name) }
-
-// Names returns the sorted names. The result is nil only for a set that derives from All.
-func (c Columns) Names() []string {
-	if c.all {
-		return nil
-	}
-	return append([]string{}, c.names...)
-}
-
-// Required tells which columns a node and everything downstream of it need.
-type Required struct {
-	// Results are the columns of the node's results, and Inputs those of each input.
-	Results Columns
-	Inputs  []Columns
-}
-
-// Require computes the required columns in one pass from the sinks. reads returns the columns that
-// a node itself needs of an input. Every expression counts, even if nothing reads its result,
-// because it may fail.
-func (p *Plan) Require(reads func(n *Node, input int) Columns) map[*Node]*Required {
-	required := map[*Node]*Required{}
-	for _, n := range p.Nodes {
-		required[n] = new(Required)
-	}
-	for _, n := range slices.Backward(p.Nodes) {
-		own := required[n]
-		for i, in := range n.Inputs {
-			columns := reads(n, i)
-			if n.Passes {
-				columns = columns.Union(own.Results)
-			}
-			own.Inputs = append(own.Inputs, columns)
-			required[in].Results = required[in].Results.Union(columns)
-		}
-	}
-	return required
 }

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/described"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -141,7 +141,7 @@ func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) b
 	if g == nil {
 		return true
 	}
-	sees := func(use logical.Columns) bool {
+	sees := func(use needed.Columns) bool {
 		return use.Names() == nil || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.Has)
 	}
 	o := g.Operator(reader)

@@ -3,10 +3,10 @@ package migrate
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -74,10 +74,10 @@ func LackingAfter(list []Transition, holds func(step string) bool) blueprint.Lac
 
 // readFromStored returns the columns that can affect a result, of the rows that an operator or a
 // stage of now has stored for one side. Without a graph, all can.
-func readFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) logical.Columns {
+func readFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) needed.Columns {
 	switch g, owner := blueprint.GraphOf(now), stepname.Owner(o.Name); {
 	case g == nil:
-		return logical.All()
+		return needed.All()
 	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:
 		return g.Stream(owner).Demand.Columns
 	default:

@@ -3,8 +3,8 @@ package migrate
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 )
 
 // columnPaths compares how two versions of a pipeline compute single columns. A map that gains a
@@ -30,9 +30,9 @@ func (c *columnPaths) sameWhereRead(t *Transition) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.to), is) // the operator would not continue after an error
 	inputs, were, are := storedInputs(is, state), bySide(was), bySide(is)
 	for side, values := range inputs {
-		use, read := logical.Columns{}, readFromStored(c.whole.to, is, side)
+		use, read := needed.Columns{}, readFromStored(c.whole.to, is, side)
 		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.to) == nil {
-			use = logical.All()
+			use = needed.All()
 		}
 		for _, column := range values.Columns {
 			added := t.inputs != nil && slices.Contains(t.inputs[side].Added, column[0])
@@ -53,7 +53,7 @@ func bySide(o *blueprint.OperatorBlueprint) [2][]string {
 }
 
 // sameInputs is paths.sameInputs for the columns in use.
-func (c *columnPaths) sameInputs(a, b []string, use logical.Columns) bool {
+func (c *columnPaths) sameInputs(a, b []string, use needed.Columns) bool {
 	if same := c.whole.sameInputs(a, b); same || use.Names() == nil {
 		return same
 	}
@@ -88,7 +88,7 @@ func (c *columnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name strin
 	o, were := blueprint.GraphOf(c.whole.to).Operator(y.Name), bySide(x)
 	for side, are := range o.InputsBySide() {
 		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Formulas[field] != "" })
-		use = use.Union(o.PassedColumns(logical.Columns{}.With(name)))
+		use = use.Union(o.PassedColumns(needed.Columns{}.With(name)))
 		if !c.sameInputs(were[side], are, use) {
 			return false
 		}

@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/described"
-	"github.com/weirstream/weir/topology/internal/compile/keycover"
 	"github.com/weirstream/weir/topology/internal/compile/provenance"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -26,7 +26,7 @@ type keyTranslation struct {
 
 // translateKeys solves the new key expression of a sink for the key of its table, which has the given
 // layout. If was is f(KEY('id')) and is is f(KEY(1)), the result is ROW(KEY('id')).
-func translateKeys(was, is string, layout keycover.Layout) (keyTranslation, bool) {
+func translateKeys(was, is string, layout unique.Key) (keyTranslation, bool) {
 	if was == "" && is == "" {
 		return keyTranslation{}, true
 	}
@@ -95,7 +95,7 @@ func matchKeyParts(was, is *check.Expr) (parts []keyPart, ok bool) {
 
 // composeKey returns the expression for the part of a key to which the first depth arguments of the
 // calls of KEY lead. Each of its columns must be read exactly once.
-func composeKey(parts []keyPart, layout keycover.Layout, depth int) (text string, ok bool) {
+func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok bool) {
 	if len(parts) == 1 && len(parts[0].read.Args) == depth {
 		return parts[0].value.Text, hasOneForm(parts[0].read.Type, layout, depth)
 	}
@@ -130,7 +130,7 @@ func composeKey(parts []keyPart, layout keycover.Layout, depth int) (text string
 
 // hasOneForm reports whether a value that is read from a key determines its bytes in that key.
 // Otherwise a translated key could miss its row, and its tombstone would delete that row.
-func hasOneForm(read types.Type, layout keycover.Layout, depth int) bool {
+func hasOneForm(read types.Type, layout unique.Key, depth int) bool {
 	if layout.Type.Kind != types.Invalid {
 		return layout.Type == read && !read.IsNested()
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/logical"
@@ -14,9 +15,9 @@ import (
 // pruneExchange drops unread columns at the key change before a node with state, if no node stores
 // those records. A later pipeline therefore never meets them.
 func pruneExchange(p *logical.Plan, did func(*logical.Node, string)) {
-	required := p.Require(func(n *logical.Node, input int) logical.Columns {
+	required := p.Require(func(n *logical.Node, input int) needed.Columns {
 		if n.Whole {
-			return logical.All()
+			return needed.All()
 		}
 		return reads(n, input)
 	})
@@ -76,11 +77,11 @@ func onlyStores(n *logical.Node) bool {
 }
 
 // reads returns the columns of an input that the output of n depends on.
-func reads(n *logical.Node, input int) (columns logical.Columns) {
+func reads(n *logical.Node, input int) (columns needed.Columns) {
 	in := &n.Inputs[input].Shape
 	comparesRows := in.Table && n.Op != logical.Join // a change between equal rows is dropped
 	if n.Op == logical.Extension || n.Whole && !onlyStores(n) || n.WritesRejected() || comparesRows {
-		return logical.All()
+		return needed.All()
 	}
 	for _, e := range n.Exprs {
 		for _, name := range e.Names() {
@@ -93,7 +94,7 @@ func reads(n *logical.Node, input int) (columns logical.Columns) {
 				isField = name != "key" || in.Fields.Index(name) >= 0
 			}
 			if name == "" || name == "value" {
-				return logical.All()
+				return needed.All()
 			}
 			if isField {
 				columns = columns.With(name)
@@ -104,7 +105,7 @@ func reads(n *logical.Node, input int) (columns logical.Columns) {
 }
 
 // kept returns the columns that pruned values of a shape have, or nil if nothing can be dropped.
-func kept(shape *format.Shape, required logical.Columns) []string {
+func kept(shape *format.Shape, required needed.Columns) []string {
 	if shape.Format == format.JSON {
 		return required.Names()
 	}

@@ -1,0 +1,46 @@
+// Package needed finds the columns that the readers of each stream need. The lowering of SQL and all
+// phases of the compiler use this one walk, and state only what a single step reads.
+package needed
+
+import "slices"
+
+// Need tells which columns a node and everything downstream of it need.
+type Need struct {
+	// Results are the columns of the node's results, and Inputs those of each input.
+	Results Columns
+	Inputs  []Columns
+}
+
+// Walk returns the Need of the given nodes and of all nodes upstream. reads returns what a node
+// needs of one input if its own readers need results. Walk calls it once for each edge.
+func Walk[N comparable](nodes []N, inputs func(N) []N, reads func(n N, input int, results Columns) Columns) map[N]Need {
+	needs := map[N]Need{}
+	for _, n := range slices.Backward(inputsFirst(nodes, inputs)) {
+		own := needs[n]
+		for i, in := range inputs(n) {
+			columns := reads(n, i, own.Results)
+			own.Inputs = append(own.Inputs, columns)
+			needs[in] = Need{Results: needs[in].Results.Union(columns)}
+		}
+		needs[n] = own
+	}
+	return needs
+}
+
+// inputsFirst returns nodes and all nodes upstream, in topological order.
+func inputsFirst[N comparable](nodes []N, inputs func(N) []N) (sorted []N) {
+	seen := map[N]bool{}
+	var visit func([]N)
+	visit = func(list []N) {
+		for _, n := range list {
+			if !seen[n] {
+				seen[n] = true
+				visit(inputs(n))
+				sorted = append(sorted, n)
+			}
+		}
+	}
+
+	visit(nodes)
+	return sorted
+}

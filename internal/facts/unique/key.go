@@ -1,0 +1,106 @@
+// Package unique describes the unique key of a table, and decides which values determine a row. SQL's
+// checker asks it about joins and primary keys, and the compiler about the keys of sinks.
+package unique
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Key is what is known of a unique key, or of a part of one. The zero value knows nothing.
+type Key struct {
+	Type types.Type
+	// IsColumn is true for a column of primary_key, which has the type that its readers state.
+	IsColumn bool
+	// Parts has the members by name, or the elements by their position from 1. It is nil if they are
+	// unknown, and empty for a constant.
+	Parts map[string]Key
+}
+
+// List returns the key that consists of elements. Without any, the table has at most one row.
+func List(elements ...Key) Key {
+	k := Key{Parts: map[string]Key{}}
+	for i, element := range elements {
+		k.Parts[strconv.Itoa(i+1)] = element
+	}
+	return k
+}
+
+// OfType returns the key whose values have the type t.
+func OfType(t types.Type) Key {
+	k := Key{Type: t}
+	if t.Kind == types.Struct {
+		k.Parts = map[string]Key{}
+		for _, m := range t.Members() {
+			k.Parts[m.Name] = OfType(m.Type)
+		}
+	}
+	return k
+}
+
+// Read is a value that a key determines: one of its parts, perhaps in another type.
+type Read struct {
+	// Path leads to the part. It is empty for the whole key.
+	Path []string
+	// As is the type to which the part is converted. The zero value leaves the part as it is.
+	As types.Type
+}
+
+// Verdict tells whether some values keep the rows of a table apart. A greater verdict is safer.
+type Verdict uint8
+
+// The verdicts.
+const (
+	// Merges means that the values leave out or shorten a part of the key.
+	Merges Verdict = iota
+	// Unknown means that the answer depends on parts or types that nothing declares.
+	Unknown
+	// Distinct means that different keys give different values.
+	Distinct
+)
+
+// Judge tells whether reads together determine k.
+func (k Key) Judge(reads ...Read) Verdict {
+	verdict := Merges
+	byPart := map[string][]Read{}
+	for _, read := range reads {
+		if len(read.Path) == 0 {
+			verdict = max(verdict, k.readAs(read.As))
+			continue
+		}
+		name := read.Path[0]
+		byPart[name] = append(byPart[name], Read{read.Path[1:], read.As})
+	}
+
+	if k.Parts == nil {
+		if len(byPart) > 0 {
+			return max(verdict, Unknown)
+		}
+		return verdict
+	}
+
+	worstPart := Distinct
+	for name, part := range k.Parts {
+		worstPart = min(worstPart, part.Judge(byPart[name]...))
+	}
+	return max(verdict, worstPart)
+}
+
+func (k Key) readAs(t types.Type) Verdict {
+	switch {
+	case k.IsColumn, t.Kind == types.Invalid, KeepsApart(k.Type, t):
+		return Distinct
+	case k.Type.Kind != types.Invalid:
+		return Merges
+	case t.IsInteger(): // a fraction is an error, and is not rounded
+		return Distinct
+	}
+	return Unknown
+}
+
+// KeepsApart reports whether a conversion gives different results for different values.
+func KeepsApart(from, to types.Type) bool {
+	return to.Kind == types.String || from.IsInteger() && to.IsInteger() ||
+		types.Assignable(from, to) && types.Lossless(from, to)
+}
