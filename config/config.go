@@ -33,6 +33,7 @@ type Config struct {
 	State      State      `key:"state"`
 	Memory     Memory     `key:"memory"`
 	Exchange   Exchange   `key:"exchange"`
+	Compiler   Compiler   `key:"compiler"`
 	Optimizer  Optimizer  `key:"optimizer"`
 	Restart    Restart    `key:"restart"`
 	HTTP       HTTP       `key:"http"`
@@ -79,7 +80,7 @@ const Unaligned = "unaligned"
 type Optimizer struct {
 	Rules      bool `key:"rules" default:"true" doc:"Apply the rules that weir plan lists, such as not sorting a sorted stream, and use the fast path for records. They change no result. The value may change at any restart, and may differ between instances."`
 	PruneState bool `key:"prune_state" default:"false" doc:"Let joins and buffers store only the fields that the pipeline reads. A later change that needs other fields is refused unless that state is dropped, and so is turning this off. It must be the same on all instances."`
-	SQLRules   int  `key:"sql_rules" default:"0" min:"0" max:"1" doc:"Version of the rules that made this pipeline from SQL, or 0. A script sets it, EXPLAIN prints it, and checkpoints record it. Such a pipeline may have no sink."`
+	SQLRules   int  `key:"sql_rules" default:"0" min:"0" max:"1" doc:"Version of the rules that made this pipeline from SQL, or 0. A script sets it, EXPLAIN prints it, and checkpoints record it. With 1, all keys of the section compiler default to true."`
 }
 
 // State says where keyed state lives.

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -283,7 +284,7 @@ var placeholder = regexp.MustCompile(`^([*<#?][^"'\\\n]*|[-.]+)$`)
 // compile. It returns "" if it recognizes none.
 func (d *document) expressionAdvice(path string) string {
 	n := d.nodes[path]
-	if n == nil || strings.Contains(n.Value, "sql(") {
+	if n == nil || expression.CallsSQL(n.Value) {
 		return ""
 	}
 	for _, name := range d.oddNames {

@@ -7,7 +7,7 @@ import (
 
 // waiveDeployment removes the errors that Options.PipelineOnly tolerates.
 func (d *document) waiveDeployment(c *Config) {
-	needed := []string{"version", "job", "sources", "operators", "sinks", "optimizer"}
+	needed := []string{"version", "job", "sources", "operators", "sinks", "compiler", "optimizer"}
 	if c.Graph != nil && c.Graph.UsesSchemas() {
 		needed = append(needed, registrySection)
 	}

@@ -23,7 +23,7 @@ func TestTheCompilerLeaksNoMembers(t *testing.T) {
 		new(Plan):      "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill OutputsAhead Files",
 		new(Step): "Name Owner Role Does Chain New Out Keyed Takes Along Rejections Timed EventTime Lates Async " +
 			"Retries Gated Partial Combiner Backfill VersionsOf Late Rejection",
-		new(Blueprint): "Sources Operators Sinks Times Backfill Cutoffs SQLRules Unconverted Dropping " +
+		new(Blueprint): "Sources Operators Sinks Times Backfill Cutoffs SQLRules Compiler Unconverted Dropping " +
 			"NoteClocks NoteOffsets Operator Source Text",
 	} {
 		for _, name := range sharedMembers(reflect.TypeOf(pointer)) {

@@ -62,7 +62,7 @@ func TestCompare(t *testing.T) {
 		"nothing": {nil, "quick:kept per_page:kept"},
 		"another filter, and an expression": {func(s *Spec) {
 			s.Operators[0].Filter, s.Operators[1].Aggregate[1].Text = "ms < 20", "sum(ms + 1)"
-		}, "quick:kept per_page:kept per_page.ms:kept per_page.ms:kept!"},
+		}, "quick:kept per_page:kept per_page.ms:kept per_page.ms:kept! per_page.views:kept! per_page.ms:kept!"},
 		"the key is set upstream": {func(s *Spec) { s.Operators[0].Key = "page" }, "quick:kept per_page:kept"},
 		"another order": {func(s *Spec) {
 			a := s.Operators[1].Aggregate

@@ -7,6 +7,12 @@ import (
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
 type Spec = written.Spec
 
+// CompilerSettings are the keys of the section compiler.
+type CompilerSettings = written.Settings
+
+// DefaultCompilerSettings returns the settings of a Spec with the given SQLRules and no Compiler.
+func DefaultCompilerSettings(sqlRules int) CompilerSettings { return written.SettingsOr(nil, sqlRules) }
+
 // SourceSpec is a topic to read.
 type SourceSpec = written.SourceSpec
 

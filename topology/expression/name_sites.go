@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/expr-lang/expr/file"
-	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/parser/lexer"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -66,11 +65,11 @@ func readsName(before, after lexer.Token) bool {
 
 // SQLNames returns the fields that the form sql("...") names, and reports whether source has that form.
 func SQLNames(source string) (names []string, isSQL bool) {
-	tree, err := parser.Parse(source)
-	if err != nil || sqlText(tree.Node) == nil {
+	text, isSQL := SQLText(source)
+	if !isSQL {
 		return nil, false
 	}
-	root, fault := syntax.ParseExpr(syntax.Source(sqlText(tree.Node).Value))
+	root, fault := syntax.ParseExpr(syntax.Source(text))
 	for open := []*syntax.Expr{root}; fault == nil && len(open) > 0; open = append(open[1:], open[0].Args...) {
 		if open[0].Kind == syntax.Column {
 			names = append(names, open[0].Name.Text)

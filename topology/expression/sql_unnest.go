@@ -4,20 +4,14 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/expr-lang/expr/parser"
-
 	"github.com/weirstream/weir/internal/sql/check"
 )
 
 // UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
 // it comes from. It returns nil for any other expression. It is for Weir's compiler.
 func (s *Scope) UnnestSources(p *Program) map[string]*Program {
-	tree, err := parser.Parse(p.source)
-	if err != nil || sqlText(tree.Node) == nil {
-		return nil
-	}
-	e, fault := s.checkSQL(sqlText(tree.Node))
-	if fault != nil || e.Op != check.Call || e.Name != "UNNEST_ROWS" {
+	e := p.SQL()
+	if e == nil || e.Op != check.Call || e.Name != "UNNEST_ROWS" {
 		return nil
 	}
 	args := map[string]*check.Expr{check.ElementField: e.Args[0], check.PositionField: e.Args[0]}
@@ -29,9 +23,11 @@ func (s *Scope) UnnestSources(p *Program) map[string]*Program {
 	}
 	sources, scratch := map[string]*Program{}, NewScope(s.shape)
 	for field, arg := range args {
-		if sources[field], err = scratch.Compile("sql(" + strconv.Quote(arg.Text) + ")"); err != nil {
+		source, err := scratch.Compile("sql(" + strconv.Quote(arg.Text) + ")")
+		if err != nil {
 			return nil
 		}
+		sources[field] = source
 	}
 	return sources
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
@@ -30,6 +31,8 @@ type Blueprint struct {
 	Backfill *backfill.Work `json:"backfill,omitempty"`
 	// SQLRules is that of the spec.
 	SQLRules int `json:"sql_rules,omitempty"`
+	// Compiler is nil for the defaults, which keeps the text and the revision of released pipelines.
+	Compiler *written.Settings `json:"compiler,omitempty"`
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
 	// windows must not get a type that a value may fail. Compare gives that state up.
 	Unconverted []string `json:"-"`
@@ -119,6 +122,10 @@ type SinkBlueprint struct {
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
+	if g.Settings != SettingsOf(b) {
+		b.Compiler = new(g.Settings)
+	}
+
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern, s.File.Describe()})
 		if s.Rows != nil {

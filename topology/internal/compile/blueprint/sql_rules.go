@@ -1,6 +1,10 @@
 package blueprint
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/compile/written"
+)
 
 // knownSQLRules is the newest version of the rules by which this binary lowers SQL.
 const knownSQLRules = 1
@@ -12,3 +16,6 @@ func (b *Blueprint) checkSQLRules() error {
 	}
 	return nil
 }
+
+// SettingsOf returns the settings with which the pipeline of b was compiled.
+func SettingsOf(b *Blueprint) written.Settings { return written.SettingsOr(b.Compiler, b.SQLRules) }

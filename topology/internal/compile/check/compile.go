@@ -23,6 +23,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 		streams: map[string]*format.Shape{},
 	}
 	resolver.Errorf, c.graph.SQLRules = c.errorf, spec.SQLRules
+	c.graph.Settings = written.SettingsOr(spec.Compiler, spec.SQLRules)
 	c.names()
 	c.sources()
 	c.operators()
@@ -88,7 +89,7 @@ func (c *compilation) names() {
 	if len(c.spec.Sources) == 0 {
 		c.fault("sources", "is empty, expected at least one topic to read")
 	}
-	if len(c.spec.Sinks) == 0 && c.spec.SQLRules == 0 { // a script may insert only into blackhole
+	if len(c.spec.Sinks) == 0 && !c.graph.Settings.AllowNoSinks {
 		c.fault("sinks", "is empty, expected at least one topic to write")
 	}
 }

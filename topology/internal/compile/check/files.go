@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -72,7 +73,7 @@ func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNod
 func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []schema.Field) {
 	inPath := func(f schema.Field) bool { return slices.Contains(t.InPath, f.Name) }
 	for _, a := range given.Items {
-		if isFieldItself(a.Name, strings.TrimSpace(a.Text)) {
+		if isFieldItself(a.Name, a.Text) {
 			t.InPath = append(t.InPath, a.Name)
 		}
 		if slices.ContainsFunc(known, func(f schema.Field) bool { return strings.EqualFold(f.Name, a.Name) && !inPath(f) }) {
@@ -87,8 +88,8 @@ func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []sche
 
 // isFieldItself reports whether an expression only reads the field with the given name.
 func isFieldItself(name, text string) bool {
-	return text == name && !expression.Attribute(name) ||
-		slices.Contains([]string{"value." + name, `value["` + name + `"]`, "value['" + name + "']"}, text)
+	c, _ := expression.Parse(text).(scalar.Column)
+	return c.Kind == scalar.Field && slices.Equal(c.Path, []scalar.Step{{Name: name}})
 }
 
 func parseRoll(c *verb.Compiler, roll verb.Arg) (every time.Duration, size int64) {

@@ -32,6 +32,7 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 		graph:   &dag.Graph{Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs, Logical: g.Logical, TextLimit: g.TextLimit},
 		streams: map[string]*format.Shape{},
 	}
+	c.graph.Settings = g.Settings
 	for _, s := range g.Sources {
 		c.spec.Sources = append(c.spec.Sources, written.SourceSpec{Name: s.Name})
 		c.known, c.streams[s.Name] = append(c.known, s.Name), &s.Shape

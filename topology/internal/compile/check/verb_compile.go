@@ -214,7 +214,7 @@ func (v *verbCompilation) output(o written.OperatorSpec, out *verb.Output) {
 	}
 	if out.Format != format.Row {
 		made[dag.WholeValue] = v.trace(dag.WholeValue, out.Origin)
-		v.traceSQLRows(made)
+		v.traceElements(made)
 	}
 	v.node.Out = v.yields(o, v.node, out.Format, schema)
 	v.node.Out.Objects = v.objects(out.Columns)

@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -97,8 +97,15 @@ func (l *linter) nestedFields(s *dag.SourceNode) {
 	}
 }
 
-// onlyTimestamp matches an expression that reads nothing but timestamp, such as toMillis(timestamp).
-var onlyTimestamp = regexp.MustCompile(`^(\w+\()*timestamp\)*$`)
+// onlyTimestamp reports whether n only converts the record's timestamp, as toMillis(timestamp) does.
+func onlyTimestamp(n scalar.Node) bool {
+	if call, ok := n.(scalar.Call); ok && len(call.Args) == 1 {
+		return onlyTimestamp(call.Args[0])
+	}
+
+	c, _ := n.(scalar.Column)
+	return c.Kind == scalar.Attribute && c.Name() == "timestamp"
+}
 
 // timeFrom warns about a time.from that does not read the field that it seems to name.
 func (l *linter) timeFrom(s *dag.SourceNode) {
@@ -112,7 +119,7 @@ func (l *linter) timeFrom(s *dag.SourceNode) {
 			"use a field, or leave time.from out to use the Kafka timestamp")
 	}
 	// The Kafka timestamp is the default, so a field is probably meant even if none is known.
-	if s.Shape.Format == format.JSON && onlyTimestamp.MatchString(source) {
+	if s.Shape.Format == format.JSON && onlyTimestamp(expression.Parse(source)) {
 		l.warn(path, "timestamp is the Kafka record's timestamp here, and hides a field of that name; "+
 			"write value.timestamp to read the field, or leave time.from out to use the Kafka timestamp")
 		return

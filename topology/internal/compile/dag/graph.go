@@ -36,8 +36,9 @@ type Graph struct {
 	Verbs *Registry
 	// Places are those of the spec.
 	Places map[string]string
-	// SQLRules is that of the spec.
+	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
+	Settings written.Settings
 	// Catalog is nil if the graph was compiled without schemas.
 	Catalog *serde.Catalog
 	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.

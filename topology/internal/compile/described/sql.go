@@ -1,27 +1,24 @@
 package described
 
 import (
-	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // SQL reads a stored expression of the form sql("..."), in which each field states its type. It
 // returns nil for any other text.
 func SQL(text string) *check.Expr {
-	arguments, isSQL := strings.CutPrefix(text, "sql(")
-	inner, err := strconv.Unquote(strings.TrimSuffix(arguments, ")"))
-	if !isSQL || err != nil {
+	inner, isSQL := expression.SQLText(text)
+	if !isSQL {
 		return nil
 	}
-
-	undeclared := func(string) (types.Type, error) { return types.Type{}, nil }
-	e, _ := check.Standalone(syntax.Source(inner), undeclared)
-	return e
+	return expression.TypedSQL(inner)
 }
 
 // Condition returns the expression of a filter.
@@ -35,4 +32,13 @@ func Maps(o *blueprint.OperatorBlueprint) bool { return strings.HasPrefix(o.Does
 // Expression returns the expression of a field of a map or a join, or "".
 func (f *Fields) Expression(name string) string {
 	return strings.TrimPrefix(f.Formulas[name], name+": ")
+}
+
+// LeftField returns the field of the left side that a stored expression of a join copies, or "".
+func LeftField(text string) string {
+	c, _ := expression.Parse(text).(scalar.Column)
+	if len(c.Path) != 2 || c.ViaValue || c.Name() != dag.SideNames[verb.Left] {
+		return ""
+	}
+	return c.Path[1].Name
 }

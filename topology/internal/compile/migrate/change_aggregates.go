@@ -70,13 +70,9 @@ func (p operatorPair) sameSteps() bool {
 	})
 }
 
-func (p operatorPair) selections() (was, is *provenance.Term) {
-	return provenance.Selection(p.before, p.was.From), provenance.Selection(p.now, p.is.From)
-}
-
 // sameRecords reports whether both operators get the same records of the sources.
 func (p operatorPair) sameRecords() bool {
-	was, is := p.selections()
+	was, is := provenance.Selection(p.before, p.was.From), provenance.Selection(p.now, p.is.From)
 	return is.Continues(was) || p.sameSteps()
 }
 
@@ -212,15 +208,15 @@ func sameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 // warnOfChangedInputs warns of each accumulator that continues although the steps before it now give
 // it other records or other values. before must be as it was stored.
 func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
-	differ := func(was, is *provenance.Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
-
 	for _, t := range continuing(list) {
 		p := operatorPair{before, now, before.Operator(t.From), now.Operator(t.To)}
-		if !p.aggregates() || described.SQL(p.is.Key) == nil || p.sameSteps() {
+		if !p.aggregates() || p.sameSteps() {
 			continue
 		}
 
-		otherRecords := differ(p.selections())
+		was := provenance.Input{Pipeline: before, Streams: p.was.From}
+		is := provenance.Input{Pipeline: now, Streams: p.is.From}
+		otherRecords := is.HasOtherRecords(was)
 		for _, f := range accumulators(p.is) {
 			stored := accumulators(p.was)
 			i := stored.Index(f.Name)
@@ -228,8 +224,7 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
 				continue
 			}
 
-			was, is := provenance.Value(before, p.was.From, f.Argument), provenance.Value(now, p.is.From, f.Argument)
-			if otherRecords || stored[i].SameCall(f) && differ(was, is) {
+			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, f.Argument) {
 				t.warn(f.Name, verb.Kept, fmt.Sprintf("the steps before it have changed, and %s also includes what "+
 					"the former steps gave it; to avoid that, reprocess the input in a new job", f.Name))
 			}

@@ -33,8 +33,9 @@ func sameColumns(a, b row.Schema) bool {
 	return slices.EqualFunc(a.Columns, b.Columns, func(x, y row.Column) bool { return x.Name == y.Name && x.Type == y.Type })
 }
 
+// sameMeaning ignores guards, which change no stored value.
 func sameMeaning(p, q *expression.Program) bool {
-	return p == q || p != nil && q != nil && p.Scalar().Canonical() == q.Scalar().Canonical()
+	return p == q || p != nil && q != nil && p.Unguarded().Scalar().Canonical() == q.Unguarded().Scalar().Canonical()
 }
 
 // sameModifiers reports whether two operators have the same text around each expression. As an
@@ -44,10 +45,11 @@ func sameModifiers(a, b *dag.OperatorNode) bool {
 		return true
 	}
 	aScalars, bScalars := args.Scalars(a.Spec.Args), args.Scalars(b.Spec.Args)
+	formulas := respelledFormulas(a, b)
 	return slices.EqualFunc(a.Expressions, b.Expressions, func(x, y dag.VerbExpression) bool {
 		xPrefix, xSuffix, _ := args.Around(aScalars, x.Arg)
 		yPrefix, ySuffix, _ := args.Around(bScalars, y.Arg)
-		return xPrefix == yPrefix && xSuffix == ySuffix
+		return xPrefix == yPrefix && xSuffix == ySuffix || slices.Contains(formulas, x.Arg.Path)
 	})
 }
 
@@ -57,7 +59,11 @@ func sameModifiers(a, b *dag.OperatorNode) bool {
 // must then be equal, because an accumulator depends on the type of its argument. Otherwise a built-in
 // verb may read a column as total or as value.total, although the second has the type any.
 func sameState(a, b *dag.OperatorNode) bool {
-	respelled, retyped := false, false
+	if !slices.Equal(sharedArguments(a), sharedArguments(b)) {
+		return false
+	}
+
+	respelled, retyped := respelledFormulas(a, b) != nil, false
 	for i, e := range a.Expressions {
 		p, q := e.Program, b.Expressions[i].Program
 		respelled = respelled || p.Source() != q.Source()

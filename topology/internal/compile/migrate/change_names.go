@@ -10,10 +10,10 @@ import (
 )
 
 // withFormerNames returns a copy of now in which an operator has Previously if it takes the place of
-// exactly one removed operator, and no other could. That applies only to generated names. A name
-// that the user has chosen is the identity of its state.
+// exactly one removed operator, and no other could. Without compiler.follow_renames, the name of an
+// operator is the identity of its state.
 func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
-	if now.SQLRules == 0 {
+	if !blueprint.SettingsOf(now).FollowRenames {
 		return now
 	}
 

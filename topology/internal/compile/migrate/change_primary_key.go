@@ -13,8 +13,8 @@ import (
 // checkPrimaryKeys makes the restore check the keys of each table whose source has gained, lost or
 // changed its primary_key. Only the stored rows tell whether their Kafka keys had those columns.
 //
-// A SQL job gains primary_key by a mere upgrade, and must not stop for that. Its tables keep their
-// Kafka keys, because the operators behind them and the output topics have those keys too.
+// With compiler.keep_kafka_keys, a table that gains primary_key keeps its Kafka keys, because the
+// operators behind it and the output topics have those keys too.
 func checkPrimaryKeys(before, now *blueprint.Blueprint, list []Transition) {
 	graph := blueprint.GraphOf(now)
 	if graph == nil {
@@ -27,7 +27,7 @@ func checkPrimaryKeys(before, now *blueprint.Blueprint, list []Transition) {
 		if source == nil || slices.Equal(stored, source.Decoding.PrimaryKey()) {
 			continue
 		}
-		if stored == nil && now.SQLRules > 0 {
+		if stored == nil && blueprint.SettingsOf(now).KeepKafkaKeys {
 			t.kafkaKeys = true
 			t.note("its rows keep their Kafka keys")
 			continue

@@ -32,8 +32,9 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 	if g := blueprint.GraphOf(b); g == nil || g.Edited {
 		return b
 	}
+	b = withStoredSinkKeys(b, before)
 	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: blueprint.GraphOf(b)}
-	if g := withLongMeanings(r.graph, before); g != nil {
+	if g := withStoredMeanings(r.graph, before); g != nil {
 		b = blueprint.WithOperatorsOf(b, g)
 		r.now, r.graph = b, g
 	}
@@ -41,7 +42,7 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 	for i := range blueprint.GraphOf(b).Operators {
 		if o := &blueprint.GraphOf(b).Operators[i]; !o.Branch {
 			durations = append(durations, r.durations(o))
-			expressions = append(expressions, slices.Concat(r.keys(o), r.arguments(o)))
+			expressions = append(expressions, slices.Concat(r.keys(o), r.arguments(o), r.formulas(o)))
 		}
 	}
 	isEmpty := func(list []check.Respelling) bool { return len(list) == 0 }
@@ -55,14 +56,34 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 	return blueprint.WithOperatorsOf(b, r.graph)
 }
 
-// withLongMeanings recompiles g for a blueprint that has a meaning in full where g may have a digest.
-// It returns nil for any other blueprint.
-func withLongMeanings(g *dag.Graph, before *blueprint.Blueprint) *dag.Graph {
-	long := *g
-	if long.TextLimit = described.LongestFullMeaning(before); long.TextLimit <= dag.MaxTextBytes {
+// withStoredSinkKeys returns a copy of now in which the sinks of tables spell their keys like before.
+func withStoredSinkKeys(now, before *blueprint.Blueprint) *blueprint.Blueprint {
+	respelled := *now
+	respelled.Sinks = slices.Clone(now.Sinks)
+	for i, is := range now.Sinks {
+		for _, was := range before.Sinks {
+			related := was.Name == is.Name || was.Topic == is.Topic
+			if related && expression.SameSyntax(is.TableKey)(was.TableKey) {
+				respelled.Sinks[i].TableKey = was.TableKey
+				if was.Name == is.Name {
+					break
+				}
+			}
+		}
+	}
+	return &respelled
+}
+
+// withStoredMeanings recompiles g for a blueprint that words its meanings in another way: in full where
+// g may have a digest, or with another compiler.trace_elements. It returns nil for any other blueprint.
+func withStoredMeanings(g *dag.Graph, before *blueprint.Blueprint) *dag.Graph {
+	stored := *g
+	stored.TextLimit = described.LongestFullMeaning(before)
+	stored.Settings.TraceElements = blueprint.SettingsOf(before).TraceElements
+	if stored.TextLimit <= dag.MaxTextBytes && stored.Settings == g.Settings {
 		return nil
 	}
-	return check.Recompile(&long, nil)
+	return check.Recompile(&stored, nil)
 }
 
 // One call of adopt recompiles the graph minTrials times, or until it has compiled maxTrialExpressions
@@ -180,6 +201,7 @@ func (r *respeller) keys(o *dag.OperatorNode) []check.Respelling {
 
 // meansSame returns a function that reports whether a text is another spelling of p.
 func meansSame(scope *expression.Scope, p *expression.Program) func(string) bool {
+	p = p.Unguarded() // as descriptions have it
 	return func(text string) bool {
 		if !scope.Resembles(p, text) {
 			return false

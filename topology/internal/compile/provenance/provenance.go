@@ -1,10 +1,9 @@
-// Package provenance follows the SQL expressions of a blueprint back to the fields of its sources.
+// Package provenance follows the expressions of a blueprint back to the fields of its sources.
 // Two pipelines can then be compared whatever views, aliases and lookups lie on the way.
 package provenance
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -66,6 +65,8 @@ func Unwidened(e *check.Expr) *check.Expr {
 type tracer struct {
 	pipeline *blueprint.Blueprint
 	steps    int
+	// followsUntyped is true if the terms may include expressions that state no types.
+	followsUntyped bool
 }
 
 // known returns t, or nil if one of its arguments is unknown.
@@ -126,11 +127,19 @@ func (r *tracer) field(streams []string, name string, as types.Type) *Term {
 
 		fields := described.FieldsOf(o)
 		text := fields.Expression(name)
-		if left, copied := strings.CutPrefix(text, "left."); copied && r.lookup(o) != nil {
+		if left := described.LeftField(text); left != "" && r.lookup(o) != nil {
 			return r.field(o.From[:len(o.From)-1], left, as)
 		}
 		if e := described.SQL(text); e != nil && described.Maps(o) && Holds(as, e.Type) {
 			return r.value(o.From, e)
+		}
+
+		switch {
+		case !r.followsUntyped:
+		case fields.OnlyEdits && text == "":
+			return r.field(o.From, name, as)
+		case as.Kind == types.Invalid && (described.Maps(o) || fields.OnlyEdits):
+			return r.expression(o.From, text)
 		}
 		return nil
 	})
@@ -150,7 +159,7 @@ func (r *tracer) selection(streams []string) *Term {
 		if o == nil {
 			return r.source(stream)
 		}
-		if described.Maps(o) {
+		if described.Maps(o) || r.followsUntyped && described.FieldsOf(o).OnlyEdits {
 			return r.selection(o.From)
 		}
 		if l := r.lookup(o); l != nil && l.OneForEach() {
@@ -161,7 +170,7 @@ func (r *tracer) selection(streams []string) *Term {
 		if !isFilter {
 			return nil
 		}
-		args := []*Term{r.value(o.From, described.SQL(condition)), r.selection(o.From)}
+		args := []*Term{r.expression(o.From, condition), r.selection(o.From)}
 		return known(&Term{op: check.Call, name: "filter", args: args})
 	})
 }

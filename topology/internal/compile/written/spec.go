@@ -27,6 +27,8 @@ type Spec struct {
 	Places map[string]string
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
+	// Compiler is nil for the defaults, which depend on SQLRules.
+	Compiler *Settings
 }
 
 // SourceSpec is a topic to read.

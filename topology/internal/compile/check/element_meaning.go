@@ -7,12 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// traceSQLRows gives each field of the rows that SQL unpacks a meaning of its own. The meaning of the
+// traceElements gives each field of an unpacked list element a meaning of its own. The meaning of the
 // whole value quotes all fields, so a further column would change every key downstream.
 // Checkpoints store the wording.
-func (v *verbCompilation) traceSQLRows(made map[string]string) {
+func (v *verbCompilation) traceElements(made map[string]string) {
 	node := v.node
-	if v.graph.SQLRules == 0 || len(node.Expressions) != 1 || len(node.From) != 1 {
+	if !v.graph.Settings.TraceElements || len(node.Expressions) != 1 || len(node.From) != 1 {
 		return
 	}
 	switch p, before := node.Expressions[0].Program, v.graph.Operator(node.From[0]); {

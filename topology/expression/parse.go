@@ -1,0 +1,33 @@
+package expression
+
+import (
+	"github.com/expr-lang/expr/parser"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// Parse returns the tree of source over JSON values without declared fields, or nil after a syntax
+// error. It checks neither names nor types. It is for Weir's compiler.
+func Parse(source string) scalar.Node {
+	tree, err := parser.Parse(source)
+	if err != nil {
+		return nil
+	}
+	return NewScope(format.Shape{Format: format.JSON}).lower(source, tree.Node)
+}
+
+// SQLText returns the text inside sql("..."), and reports whether source has that form without guards.
+// It is for Weir's compiler.
+func SQLText(source string) (text string, isSQL bool) {
+	tree, err := parser.Parse(source)
+	if err != nil || sqlText(tree.Node) == nil {
+		return "", false
+	}
+	return sqlText(tree.Node).Value, true
+}
+
+// CallsSQL reports whether source calls sql anywhere, as sum(sql("n")) does. It is for Weir's messages.
+func CallsSQL(source string) bool {
+	return FindCalls(source, func(c CallSite) bool { return c.Name == "sql" }) != nil
+}

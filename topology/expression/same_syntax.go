@@ -1,0 +1,70 @@
+package expression
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// SameSyntax returns a function that reports whether a text parses to the same tree as source. It needs
+// no scope, so it also compares formulas such as last(A.price) > 1. It is for Weir's compiler.
+func SameSyntax(source string) func(text string) bool {
+	tree := normalTree(source)
+	return func(text string) bool {
+		return text == source || tree != nil && reflect.DeepEqual(normalTree(text), tree)
+	}
+}
+
+// normalTree is Parse with canonical texts in the calls of sql.
+func normalTree(source string) scalar.Node {
+	// The parser demands a predicate or a list from expr's own count and sum.
+	isAggregate := func(c CallSite) bool { return c.Commas == 0 && (c.Name == "count" || c.Name == "sum") }
+	for _, call := range slices.Backward(FindCalls(source, isAggregate)) {
+		source = source[:call.Start] + "$" + source[call.Start:]
+	}
+
+	tree, err := parser.Parse(source)
+	if err != nil {
+		return nil
+	}
+	ast.Walk(&tree.Node, canonicalSQL{})
+	return NewScope(format.Shape{Format: format.JSON}).lower(source, tree.Node)
+}
+
+// canonicalSQL rewrites the arguments of sql("...") and of VARIABLE.sql("...").
+type canonicalSQL struct{}
+
+// Visit implements ast.Visitor.
+func (canonicalSQL) Visit(node *ast.Node) {
+	call, ok := (*node).(*ast.CallNode)
+	if !ok {
+		return
+	}
+	if member, ok := call.Callee.(*ast.MemberNode); ok {
+		if name, ok := member.Property.(*ast.StringNode); ok {
+			call = &ast.CallNode{Callee: &ast.IdentifierNode{Value: name.Value}, Arguments: call.Arguments}
+		}
+	}
+
+	for _, text := range sqlTexts(call) {
+		if e := TypedSQL(text.Value); e != nil {
+			text.Value = e.Text
+		}
+	}
+}
+
+// TypedSQL checks a SQL expression in which each field states its type. It returns nil for any other
+// text. It is for Weir's compiler.
+func TypedSQL(text string) *check.Expr {
+	undeclared := func(string) (types.Type, error) { return types.Type{}, nil }
+	e, _ := check.Standalone(syntax.Source(text), undeclared)
+	return e
+}

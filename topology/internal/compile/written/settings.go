@@ -1,0 +1,25 @@
+package written
+
+// Settings are the keys of the section compiler.
+type Settings struct {
+	// FollowRenames lets a new operator take the state of a removed one that did the same.
+	FollowRenames bool `json:"follow_renames,omitempty"`
+	// KeepKafkaKeys lets a stored table keep its Kafka keys when its source gains a primary_key.
+	KeepKafkaKeys bool `json:"keep_kafka_keys,omitempty"`
+	// TraceElements gives each field of an unpacked list element a meaning of its own.
+	TraceElements bool `json:"trace_elements,omitempty"`
+	// AllowNoSinks accepts a pipeline that writes nothing.
+	AllowNoSinks bool `json:"allow_no_sinks,omitempty"`
+}
+
+// SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil. Released
+// files and checkpoints state their settings only by that number. Nothing else may depend on it.
+func SettingsOr(given *Settings, sqlRules int) Settings {
+	switch {
+	case given != nil:
+		return *given
+	case sqlRules == 0:
+		return Settings{}
+	}
+	return Settings{FollowRenames: true, KeepKafkaKeys: true, TraceElements: true, AllowNoSinks: true}
+}
