@@ -20,8 +20,13 @@ import (
 func TestWindowsOverChangingRowsEqualTheReference(t *testing.T) {
 	start := int(time.Date(2026, 10, 25, 0, 0, 0, 0, time.UTC).UnixMilli()) // Berlin repeats an hour
 
+	seeds := []uint64{233} // three windows in a row, whose keys have long meanings
+	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
+		seeds = append(seeds, seed)
+	}
+
 	var queries, empty int
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 30) {
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &tableComposer{timeComposer: &timeComposer{Rand: rand.New(rand.NewPCG(seed, 7))}}
 			zone, timeType := "UTC", "TIMESTAMP(3)"
@@ -249,5 +254,35 @@ func TestSettingsAndFormsOfWindowsOverChangingRows(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", script, got, c.want)
 		}
+	}
+}
+
+// An order keeps its time, so only the watermark tells whether a change of it is late.
+func TestAWindowFollowsChangeEvents(t *testing.T) {
+	const script = `SET 'pipeline.name' = 'shop';
+		CREATE TABLE orders (k INT PRIMARY KEY, n BIGINT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '2' SECOND)
+		  WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'debezium-json');
+		CREATE TABLE results (n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'results', 'format' = 'json');
+		INSERT INTO results SELECT SUM(n) FROM orders GROUP BY TUMBLE(ts, INTERVAL '10' SECOND)`
+
+	job, err := offline.Start(load(t, "job.sql", script))
+	must(t, err)
+	defer job.Close()
+
+	for _, e := range []struct {
+		op, image     string
+		k, n, seconds int
+	}{
+		{"c", "after", 1, 1, 1}, {"c", "after", 2, 2, 2}, {"c", "after", 3, 4, 8}, {"c", "after", 4, 8, 11},
+		{"u", "after", 1, 16, 1}, {"d", "before", 2, 2, 2},
+		{"c", "after", 5, 32, 14}, // closes the first window
+		{"u", "after", 1, 64, 1}, {"d", "before", 3, 4, 8}, {"c", "after", 6, 0, 24},
+	} {
+		event := fmt.Sprintf(`{"op":%q,%q:{"k":%d,"n":%d,"ts":%d}}`, e.op, e.image, e.k, e.n, e.seconds*1000)
+		commitRecord(t, job, fmt.Sprintf(`{"k":%d}`, e.k), event)
+	}
+
+	if got, want := timedResults(t, job), []timedRow{{n: 20}, {n: 40}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

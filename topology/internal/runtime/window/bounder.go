@@ -1,6 +1,8 @@
 package window
 
 import (
+	"cmp"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
@@ -19,13 +21,14 @@ func RowsWithBounds(c *verb.Compiler, at verb.Arg) *verb.Output {
 
 	output := &verb.Output{Format: format.Row}
 	for _, column := range c.In.Fields.Columns {
-		output.Columns = append(output.Columns, verb.Column{Name: column.Name, Type: column.Type})
+		origin := &verb.Origin{Means: "window row with " + cmp.Or(c.In.Made[column.Name], column.Name)}
+		output.Columns = append(output.Columns, verb.Column{Name: column.Name, Type: column.Type, Origin: origin})
 	}
-	for _, name := range []string{StartColumn, EndColumn} {
-		if c.In.Fields.Index(name) >= 0 {
-			c.Errorf(at, "the input has a field %s already; rename it with a map before this operator", name)
+	for _, bound := range Columns() {
+		if c.In.Fields.Index(bound.Name) >= 0 {
+			c.Errorf(at, "the input has a field %s already; rename it with a map before this operator", bound.Name)
 		}
-		output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Int})
+		output.Columns = append(output.Columns, bound)
 	}
 	return output
 }
