@@ -117,6 +117,9 @@ func (c *Config) keyedOperators() (n int) {
 		if o.HasState() {
 			n++
 		}
+		if o.HasState() && o.Copied {
+			n++
+		}
 	}
 	return n
 }

@@ -36,16 +36,15 @@ func ConvertAll(
 func (p *Plan) SetBackfill(work *Backfill) error { return p.inner().SetBackfill(work) }
 
 // BackfillInFlight returns files without the destinations whose records a new backfill replaces. A
-// destination whose records it can neither replace nor use gets a name that no plan has.
+// destination whose records it can neither replace nor use gets a name that no plan has. The
+// destinations also follow the steps that gain or lose a sorted copy.
 func BackfillInFlight(transitions []Transition, files []record.InFlight) []record.InFlight {
-	if BackfillOf(transitions) == nil {
-		return files
-	}
 	files = slices.Clone(files)
 	for i := range files {
 		files[i].Channels = slices.Clone(files[i].Channels)
 		for n, c := range files[i].Channels {
-			files[i].Channels[n].Into = migrate.BackfillInFlight(transitions, c.Into)
+			remaining := migrate.BackfillInFlight(transitions, c.Into)
+			files[i].Channels[n].Into = migrate.InFlightToCopies(transitions, remaining)
 		}
 	}
 	return files

@@ -127,35 +127,53 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 // Meets returns the indexes of the other sources with event time that share a timed step with a
 // source. Such a step waits for the watermarks of both. The topics of one pattern meet each other.
 func (p *Plan) Meets(source int) (others []int) {
-	own := p.TimedSteps(source)
+	own := p.heldSteps(source)
 	for i := range p.Sources {
 		if i == source || !p.Sources[i].Time.IsEventTime() {
 			continue
 		}
-		if slices.ContainsFunc(p.TimedSteps(i), func(step int) bool { return slices.Contains(own, step) }) {
+		if slices.ContainsFunc(p.heldSteps(i), func(step int) bool { return slices.Contains(own, step) }) {
 			others = append(others, i)
 		}
 	}
 	return others
 }
 
+// heldSteps is TimedSteps without the steps that a table reaches only through a lookup, which ignores
+// its watermark. A preloaded table keeps them, because all instances must form the same groups.
+func (p *Plan) heldSteps(source int) []int {
+	s := &p.Sources[source]
+	if !s.Awaited || !s.Time.IsEventTime() || s.Time.Preload {
+		return p.TimedSteps(source)
+	}
+
+	entersLookup := func(st *Step) bool { return st.Role == RoleSide && st.Timed }
+	return slices.DeleteFunc(p.downstreamUntil(s.Out, entersLookup), p.isPassive)
+}
+
+func (p *Plan) isPassive(step int) bool { return !physical.NeedsWatermark(&p.Steps[step]) }
+
 // TimedSteps returns the timed steps that the records of a source reach. With time.order: on_demand,
 // it leaves out the steps in which nothing waits for the watermark.
 func (p *Plan) TimedSteps(source int) []int {
-	passive := func(step int) bool { return !physical.NeedsWatermark(&p.Steps[step]) }
-	return slices.DeleteFunc(p.Downstream(p.Sources[source].Out...), passive)
+	return slices.DeleteFunc(p.Downstream(p.Sources[source].Out...), p.isPassive)
 }
 
 // Downstream returns the indexes of the steps that targets lead to, directly or through other steps
 // and edges. Each step is listed once, in ascending order.
 func (p *Plan) Downstream(targets ...Target) []int {
+	return p.downstreamUntil(targets, func(*Step) bool { return false })
+}
+
+// downstreamUntil is Downstream without the paths through a step for which stops is true.
+func (p *Plan) downstreamUntil(targets []Target, stops func(*Step) bool) []int {
 	var steps []int
 	var visit func([]Target)
 	visit = func(targets []Target) {
 		for _, t := range targets {
 			if t.Kind == ToEdge {
 				visit(p.Edges[t.Index].Out)
-			} else if t.Kind == ToStep && !slices.Contains(steps, t.Index) {
+			} else if t.Kind == ToStep && !slices.Contains(steps, t.Index) && !stops(&p.Steps[t.Index]) {
 				steps = append(steps, t.Index)
 				visit(p.Steps[t.Index].Out)
 			}

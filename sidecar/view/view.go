@@ -83,6 +83,9 @@ func (v *View) Operators() []string {
 		if o.HasState() {
 			names = append(names, o.Name)
 		}
+		if o.HasState() && o.Copied {
+			names = append(names, o.Name+stepname.Sorted)
+		}
 	}
 	return names
 }
@@ -118,19 +121,21 @@ func (v *View) reader(name string) (*reader, error) {
 	if !v.hasState(name) && v.hasState(name+stepname.Rows) {
 		name += stepname.Rows
 	}
-	i := slices.IndexFunc(v.blueprint.Operators, func(o topology.OperatorBlueprint) bool { return o.Name == name })
-	if i < 0 || !v.blueprint.Operators[i].HasState() {
-		return nil, &OperatorError{Operator: name, Stateless: i >= 0, Known: v.Operators(), From: v.Origin}
+	o := v.blueprint.Operator(name)
+	if o == nil || !o.HasState() {
+		return nil, &OperatorError{Operator: name, Stateless: o != nil, Known: v.Operators(), From: v.Origin}
 	}
-	o := &v.blueprint.Operators[i]
-	if work := v.blueprint.Backfill; work.Computes(name) || slices.ContainsFunc(o.Mirrors, work.Computes) {
+	if work := v.blueprint.Backfill; work.Computes(o.Name) || slices.ContainsFunc(o.Mirrors, work.Computes) {
 		return nil, fmt.Errorf("operator %s in %s: %w", name, v.Origin, ErrBackfilling)
 	}
 	described, err := v.graph.StoredState(o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", v.Origin, err)
 	}
-	return newReader(v, o, described.Tables()), nil
+
+	step := *o
+	step.Name = name // which differs for a sorted copy
+	return newReader(v, &step, described.Tables()), nil
 }
 
 // Get returns what an operator keeps for a key, given as text: a string as it is, all else as in JSON. It fails with *OperatorError,

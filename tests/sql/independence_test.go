@@ -31,7 +31,13 @@ CREATE TABLE rates ` + sharedTable + `'topic' = 'rates');
 CREATE VIEW valid AS SELECT * FROM live WHERE n > 0;
 CREATE VIEW sums AS SELECT k, SUM(n) AS n FROM valid GROUP BY k;
 CREATE VIEW newest AS SELECT k, n, ts FROM live QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts DESC) = 1;
+CREATE VIEW recent AS SELECT /*+ STATE_TTL('live' = '20 s') */ k, n, ts FROM live
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts DESC) = 1;
+CREATE VIEW lasting AS SELECT /*+ STATE_TTL('live' = '1 d') */ k, n, ts FROM live
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts DESC) = 1;
+CREATE VIEW high AS SELECT * FROM rates WHERE n > 1;
 `
+	declaredTime = "SET 'weir.event_time' = 'declared';"
 )
 
 // Each form has the columns k and n. $S stands for a stream, and $T for a table with the key k.
@@ -41,6 +47,7 @@ var (
 		"SELECT k, n FROM rates",
 		"SELECT k, n FROM sums",
 		"SELECT k, n FROM newest",
+		"SELECT k, n FROM high",
 		"SELECT k, MAX(n) AS n FROM $S GROUP BY k",
 		"SELECT k, SUM(n) AS n FROM (SELECT k, n FROM $S UNION ALL SELECT k, n FROM delayed) GROUP BY k",
 		"SELECT k, n FROM $S QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY n DESC) = 1",
@@ -63,8 +70,24 @@ var (
 			"SELECT a.k, a.ts, COALESCE(b.n, 1) AS n FROM $S a LEFT JOIN $S b " +
 			"ON a.k = b.n AND b.ts BETWEEN a.ts AND a.ts + INTERVAL '9' SECOND)) GROUP BY k",
 		"SELECT /*+ STATE_TTL('live' = '1 d') */ k, SUM(n) AS n FROM live GROUP BY k",
+		"SELECT k, SUM(n) AS n FROM $S MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES A.n + B.n AS n " +
+			"PATTERN (A B) WITHIN INTERVAL '20' SECOND DEFINE B AS B.n >= A.n) GROUP BY k",
+		"SELECT k, SUM(n) AS n FROM (SELECT k, MAX(n) + CAST(HOUR(window_end) AS INT) AS n " +
+			"FROM TUMBLE($S, pt, INTERVAL '2' SECOND) GROUP BY k, window_start, window_end) GROUP BY k",
+	}
+	// The results of these forms depend on which of two records arrives first.
+	formsWithRaces = []string{
+		"SELECT k, n FROM recent",
+		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN recent FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
+		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN rates FOR SYSTEM_TIME AS OF a.pt b ON a.n = b.k GROUP BY a.k",
+	}
+	// These forms show whether the timestamp of a record is its event time.
+	formsWithTimestamps = []string{
+		"SELECT k, SUM(CAST(HOUR(pt) + SECOND(pt) AS INT)) AS n FROM $S GROUP BY k",
+		"SELECT /*+ STATE_TTL('live' = '6 s') */ k, SUM(n) AS n FROM live GROUP BY k HAVING COUNT(*) > 0",
 	}
 	formsWithVersions = []string{
+		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN high FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN rates FOR SYSTEM_TIME AS OF a.ts b ON a.k = b.k GROUP BY a.k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN newest FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
 	}
@@ -99,7 +122,8 @@ func (c *composer) view(depth int) (name string) {
 		form = strings.Replace(form, "$S", c.pick("live", "valid", "delayed"), 1)
 	}
 	for strings.Contains(form, "$T") {
-		form = strings.Replace(form, "$T", c.view(c.random.IntN(depth)), 1)
+		form = strings.Replace(form, "$T", c.view(depth-1), 1)
+		depth = 1 // only the first input is deep
 	}
 
 	name = fmt.Sprint(c.topic, len(c.views))
@@ -196,41 +220,122 @@ func withSeeds(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
 	}
 }
 
+// sharedTables are the forms that only read a table or a view.
+var sharedTables = formsOnArrival[:5]
+
 func TestQueriesOfOneJobAreIndependent(t *testing.T) {
-	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
-		first := composeQuery(random, "x", formsOnArrival, formsOnArrival, formsInTime, formsWithVersions)
-		second := composeQuery(random, "y", formsOnArrival[:4], formsInTime, formsWithVersions)
-		t.Log(first + second)
-		both, x, y := startShared(t, first+second, random), startShared(t, first, nil), startShared(t, second, nil)
-
-		for id := range 70 {
-			randomRow(random, id).sendTo(t, both, x, y)
-			disturb(t, both, random)
-
-			if random.IntN(4) > 0 {
-				continue
-			}
-			if !readsVersionedBy(first, second) {
-				wantSameRows(t, both, x, "x", id)
-			}
-			if !readsVersionedBy(second, first) {
-				wantSameRows(t, both, y, "y", id)
-			}
+	withSeeds(t, 30, func(t *testing.T, random *rand.Rand) {
+		zones := []string{"UTC", "Asia/Kathmandu", "America/New_York"}
+		settings := fmt.Sprintf("SET 'table.local-time-zone' = '%s';", zones[random.IntN(len(zones))])
+		common, races := slices.Concat(sharedTables, formsWithVersions), random.IntN(2) == 0
+		if races {
+			common = append(common, formsWithRaces...)
+		}
+		if races && random.IntN(2) == 0 {
+			settings += declaredTime
+			common = append(common, formsWithTimestamps...)
 		}
 
-		for _, job := range []*offline.Job{both, x, y} {
-			job.End()
-		}
-		wantSameRows(t, both, x, "x", 70)
-		wantSameRows(t, both, y, "y", 70)
+		first := composeQuery(random, "x", common, common, formsOnArrival, formsInTime)
+		second := composeQuery(random, "y", common, formsWithVersions, formsInTime)
+		wantIndependent(t, random, settings, first, second, races)
 	})
 }
 
-// readsVersionedBy reports whether a query reads a table that another one joins by event time. Such
-// a table changes in the order of time for all its readers, so only their final rows are the same.
-func readsVersionedBy(query, other string) bool {
-	return slices.ContainsFunc([]string{"rates", "newest"}, func(table string) bool {
-		return strings.Contains(query, "FROM "+table) && strings.Contains(other, table+" FOR SYSTEM_TIME")
+func TestATemporalJoinDelaysNoOtherReader(t *testing.T) {
+	for seed, table := range []string{"rates", "high", "newest", "recent"} {
+		t.Run(table, func(t *testing.T) {
+			wantIndependent(t, rand.New(rand.NewPCG(uint64(seed), 0)), "", totalsOf(table), versionsOf(table), true)
+		})
+	}
+}
+
+func totalsOf(table string) string {
+	return insertInto("x", "SELECT MOD(n, 2), SUM(n + k) FROM "+table+" GROUP BY MOD(n, 2)")
+}
+
+func versionsOf(table string) string {
+	return insertInto("y", "SELECT a.id, b.n FROM delayed a JOIN "+table+" FOR SYSTEM_TIME AS OF a.ts b ON a.k = b.k")
+}
+
+func TestALookupSharesTheSourceOfATemporalJoin(t *testing.T) {
+	lookup := insertInto("x", "SELECT a.id, b.n FROM live a JOIN rates FOR SYSTEM_TIME AS OF a.pt b ON a.k = b.k")
+	random := rand.New(rand.NewPCG(1, 0))
+	wantIndependent(t, random, declaredTime, lookup, versionsOf("rates"), true)
+
+	job := startShared(t, declaredTime+lookup+versionsOf("rates"), random)
+	if n := len(job.Plan().Sources); n != 3 {
+		t.Errorf("three topics have %d sources", n)
+	}
+	if met := job.Plan().Meets(0); met != nil {
+		t.Errorf("the stream of the lookup waits for the sources %v", met)
+	}
+
+	sharedRow{"live", 7, 1, 0, sharedClock}.sendTo(t, job)
+	for n := range 50 {
+		sharedRow{"rates", n, 1, n, sharedClock + n}.sendTo(t, job)
+	}
+	must(t, job.Commit(t.Context()))
+	wantCompacted(t, job, "x", map[string]string{`{"k":7}`: `{"n":49}`})
+}
+
+// wantIndependent compares a job of two queries, which write x and y, with a job for each. With
+// oneByOne, each record is committed before the next one is sent.
+func wantIndependent(t *testing.T, random *rand.Rand, settings, first, second string, oneByOne bool) {
+	t.Log(settings + first + second)
+	both := startShared(t, settings+first+second, random)
+	x, y := startShared(t, settings+first, nil), startShared(t, settings+second, nil)
+
+	for id := range 70 {
+		randomRow(random, id).sendTo(t, both, x, y)
+		disturb(t, both, random)
+
+		if oneByOne || random.IntN(4) == 0 {
+			wantSameRows(t, both, x, "x", id)
+			wantSameRows(t, both, y, "y", id)
+		}
+	}
+
+	for _, job := range []*offline.Job{both, x, y} {
+		job.End()
+	}
+	wantSameRows(t, both, x, "x", 70)
+	wantSameRows(t, both, y, "y", 70)
+}
+
+func TestStateFollowsTheReadersOfASortedCopy(t *testing.T) {
+	withSeeds(t, 12, func(t *testing.T, random *rand.Rand) {
+		table := []string{"rates", "high", "newest"}[random.IntN(3)]
+		totals, versions := totalsOf(table), versionsOf(table)
+		job := startShared(t, versions, random)
+		x, y := startShared(t, totals, nil), startShared(t, versions, nil)
+
+		id := 0
+		run := func(references map[string]*offline.Job) {
+			for end := id + 25; id < end; id++ {
+				randomRow(random, id).sendTo(t, job, x, y)
+				disturb(t, job, random)
+			}
+			for _, topic := range slices.Sorted(maps.Keys(references)) {
+				wantSameRows(t, job, references[topic], topic, id)
+			}
+		}
+
+		run(map[string]*offline.Job{"y": y})
+		must(t, job.Restart(sharedOptions(t, versions+totals, random)))
+		run(map[string]*offline.Job{"x": x, "y": y})
+
+		if random.IntN(2) == 0 {
+			removeQuery(t, job, "y", sharedOptions(t, totals, random))
+			run(map[string]*offline.Job{"x": x})
+			return
+		}
+
+		removeQuery(t, job, "x", sharedOptions(t, versions, random))
+		run(nil)
+		job.End()
+		y.End()
+		wantSameRows(t, job, y, "y", id)
 	})
 }
 
@@ -277,6 +382,10 @@ func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 
 	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		queries := composeQuery(random, "x", formsOnArrival) + composeQuery(random, "y", formsInTime, formsWithVersions)
+		if random.IntN(3) == 0 {
+			table := []string{"rates", "high", "newest", "lasting"}[random.IntN(4)]
+			queries = totalsOf(table) + versionsOf(table)
+		}
 		t.Log(queries)
 		onDemand := sharedOptions(t, queries, random)
 		released := onDemand
@@ -296,7 +405,7 @@ func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 				must(t, job.Restart(onDemand))
 			case 45:
 				wantSameRows(t, job, reference, "x", id)
-				must(t, job.Restart(released))
+				sortAlways(t, job, released)
 			}
 		}
 
@@ -305,6 +414,32 @@ func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 		wantSameRows(t, job, reference, "x", 60)
 		wantSameRows(t, job, reference, "y", 60)
 	})
+}
+
+// sortAlways restarts a job with time.order: always. That is refused if a reader is ahead of a sorted
+// copy and no backfill can compute it again. The job then continues as it is.
+func sortAlways(t *testing.T, job *offline.Job, o offline.Options) {
+	before := job.Plan().Blueprint()
+	hasCopy := slices.ContainsFunc(before.Operators, func(o topology.OperatorBlueprint) bool { return o.Copied })
+
+	for _, step := range topology.Compare(before, o.Graph.Blueprint(), func(string) bool { return false }) {
+		if hasCopy && strings.Contains(fmt.Sprint(step.Losses()), "in another order") {
+			return
+		}
+	}
+	must(t, job.Restart(o))
+}
+
+func TestReadersAheadOfASortedCopyAreComputedAgain(t *testing.T) {
+	queries := totalsOf("rates") + versionsOf("rates")
+	job := startShared(t, queries, nil)
+	sharedRow{"rates", 0, 1, 4, sharedClock}.sendTo(t, job)
+	must(t, job.Commit(t.Context()))
+	wantCompacted(t, job, "x", map[string]string{`{"k":0}`: `{"n":5}`})
+
+	must(t, job.Restart(sharedOptions(t, "SET 'weir.order' = 'time';"+queries, nil)))
+	must(t, job.Finish(t.Context()))
+	wantCompacted(t, job, "x", map[string]string{`{"k":0}`: `{"n":5}`})
 }
 
 func TestABackfillOnArrivalNeedsNoWatermark(t *testing.T) {

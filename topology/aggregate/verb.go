@@ -59,7 +59,9 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	ttl := compileFinal(c, layout)
 	compiled.MakesFinal, compiled.ReportsLate = layout.Final, layout.Closes()
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
-	if compiled.Arrival, compiled.Supersedes = ordering.OnArrival(c), true; compiled.Arrival {
+	compiled.Supersedes = true
+	compiled.Arrival = !ordering.OnDemand(c.Args.Items) && ordering.OnArrival(c)
+	if compiled.Arrival {
 		compiled.Does += ", on arrival"
 	}
 	compiled.EmitsAtBarriers, compiled.Combiner = layout.Time, compileCombiner(c, shared, layout)

@@ -19,6 +19,10 @@ const (
 	Sequence = ".sequence"
 )
 
+// Sorted follows the whole name of a step in the name of its copy, which serves the readers that
+// need the order of time.
+const Sorted = ".sorted"
+
 // Split returns the source or operator that a step or a stream belongs to, and the rest of the name.
 // The rest of a stream's name is its branch.
 func Split(name string) (owner, rest string) {

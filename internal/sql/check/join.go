@@ -218,10 +218,10 @@ func (c *checker) temporal(j *Join, at *Expr, left []Column) {
 }
 
 // current returns the rows of table in a form that a job loads at its start and that never waits for
-// a watermark, or nil. A topic with a WATERMARK is read a second time.
+// a watermark, or nil. A topic with a WATERMARK is read a second time, unless lookups share its source.
 func (c *checker) current(table *Relation) *Relation {
 	switch {
-	case table.loadable:
+	case table.loadable, c.sharesSource(table):
 		return table
 	case table.Table != nil && table.untimed == nil:
 		second := *table

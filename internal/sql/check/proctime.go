@@ -65,3 +65,13 @@ func withoutTiming(columns []Column) []Column {
 	}
 	return columns
 }
+
+// sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its other
+// readers have. A job of release 23b9540 has a second source, whose offsets it must continue from.
+func (c *checker) sharesSource(table *Relation) bool {
+	session, t := c.script.Session, table.Table
+	if t == nil || !session.DeclaredTime || session.InTimeOrder || c.runsOnce {
+		return false
+	}
+	return t.SourceKey("time.order") != "always"
+}

@@ -19,6 +19,8 @@ type Session struct {
 	Idle string
 	// InTimeOrder makes GROUP BY wait for the watermark.
 	InTimeOrder bool
+	// DeclaredTime makes each WATERMARK count, whichever queries read its table.
+	DeclaredTime bool
 	// FinalWindows makes the rows of a key with a window bound final when that window closes.
 	FinalWindows bool
 	// MiniBatch makes GROUP BY over a stream emit its rows at checkpoints.
@@ -52,6 +54,7 @@ var sessionTuning = []string{
 func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	o := newOptions(0, list, report)
 	s := Session{InTimeOrder: o.choose("weir.order", "time", "arrival") == "time"}
+	s.DeclaredTime = o.choose("weir.event_time", "declared", "needed") == "declared"
 	s.FinalWindows = o.choose("weir.final_windows", "true", "false") == "true"
 	if name, ok := o.take("table.local-time-zone"); ok && name.Value != "UTC" {
 		if _, err := zone.Load(name.Value); err != nil {

@@ -88,7 +88,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
-	l.timed = withEventTime(o.Outputs, l.expiry, o.Script.Session.InTimeOrder)
+	l.timed = withEventTime(o.Outputs, l.expiry, o.Script.Session)
 	l.demand = newDemand(o.Outputs, l.timed)
 	l.guards = check.NewGuards(l.demand.readers)
 	l.root.set("version", "1")

@@ -42,15 +42,26 @@ func (l *lowering) rank(r *check.Relation) stream {
 	}
 	l.finalAt(o, r)
 	l.warnOfMixedWindows(r)
-
-	atOnce := (l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == check.Last) && !k.Input.Updating &&
-		!slices.Contains(l.expiry.versions, r)
-	if l.timed[r] && (k.OnArrival || atOnce && !l.Script.Session.InTimeOrder) {
-		o.set("order", "arrival")
-	} else if l.timed[r] && k.Window == nil && (k.Kind == check.First || l.Script.Session.InTimeOrder) {
-		o.key.HeadComment += "; results wait for the watermark"
+	if l.timed[r] {
+		l.rankOrder(o, r)
 	}
 	return s
+}
+
+// rankOrder tells whether the operator of a rank with event time waits for the watermark.
+func (l *lowering) rankOrder(o section, r *check.Relation) {
+	k, inTimeOrder := r.Rank, l.Script.Session.InTimeOrder
+	waitsByDefault := l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == check.Last
+	atOnce := waitsByDefault && !k.Input.Updating && !inTimeOrder
+
+	switch {
+	case k.OnArrival, atOnce && !slices.Contains(l.expiry.versions, r):
+		o.set("order", "arrival")
+	case atOnce && k.Kind == check.Last:
+		o.set("order", "on_demand")
+	case k.Window == nil && (k.Kind == check.First || inTimeOrder):
+		o.key.HeadComment += "; results wait for the watermark"
+	}
 }
 
 func top(o section, n int, terms []check.Term) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
 )
 
 // upstream appends r and all relations that it reads, except those that list has.
@@ -19,17 +20,29 @@ func upstream(list []*check.Relation, r *check.Relation) []*check.Relation {
 	return list
 }
 
-// withEventTime returns the relations whose records get event time. A WATERMARK counts only if a
-// connected query needs it. Checkpoints describe their state by this choice, so it must stay.
-// It makes no step wait: the core sorts only for the readers that need the order.
-func withEventTime(outputs []*check.Output, e *expiry, inTimeOrder bool) map[*check.Relation]bool {
+// withEventTime returns the relations whose records get event time.
+func withEventTime(outputs []*check.Output, e *expiry, session connector.Session) map[*check.Relation]bool {
 	var all []*check.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
 	}
+	if !session.DeclaredTime && !session.InTimeOrder {
+		return whereNeeded(all, e)
+	}
+
 	timed := map[*check.Relation]bool{}
 	for _, r := range all {
-		timed[r] = r.Timed && (inTimeOrder || e.needsEventTime(r) || needsTime(r))
+		timed[r] = r.Timed
+	}
+	return timed
+}
+
+// whereNeeded is the choice of release 23b9540: a WATERMARK counts only if a connected query needs
+// it. The timestamps, the TTLs and the state of running jobs depend on that. It makes no step wait.
+func whereNeeded(all []*check.Relation, e *expiry) map[*check.Relation]bool {
+	timed := map[*check.Relation]bool{}
+	for _, r := range all {
+		timed[r] = r.Timed && (e.needsEventTime(r) || needsTime(r))
 	}
 	for _, r := range all {
 		if r.Join == nil {

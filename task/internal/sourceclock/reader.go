@@ -95,9 +95,8 @@ func (c *Clock) findReaders() {
 			continue
 		}
 
-		isRows := func(st topology.Step) bool { return st.Role == topology.RoleRows && st.Owner.Name == name }
 		r := &Reader{
-			Step: i, Rows: slices.IndexFunc(plan.Steps, isRows), restored: record.EndOfTime, job: unknownProgress,
+			Step: i, Rows: bufferOf(plan, name), restored: record.EndOfTime, job: unknownProgress,
 			group: c.findGroup(&group{met: met, idle: shared.idle, ofReader: true}),
 		}
 		c.readers = append(c.readers, r)
@@ -105,6 +104,16 @@ func (c *Clock) findReaders() {
 			s.readers = append(s.readers, r)
 		}
 	}
+}
+
+// bufferOf returns the step that sorts the changes of a table. A sorted copy follows its original.
+func bufferOf(plan *topology.Plan, table string) (step int) {
+	for i := range plan.Steps {
+		if st := &plan.Steps[i]; st.Role == topology.RoleRows && st.Owner.Name == table {
+			step = i
+		}
+	}
+	return step
 }
 
 // followingSources returns a source for each topic of the named one, if it has follow: data.

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -103,6 +105,10 @@ type OperatorBlueprint struct {
 	// PrimaryKey has the columns under which the rows of a source are stored. It is nil for Kafka
 	// keys. A release that knows only Kafka keys refuses a blueprint with this member.
 	PrimaryKey []string `json:"primary_key,omitempty"`
+	// Copied is true if the step has a sorted copy with the same description. In a pipeline with such
+	// a step, OnlySorted is true for the steps that read the copies. Release 23b9540 refuses both.
+	Copied     bool `json:"copied,omitempty"`
+	OnlySorted bool `json:"only_sorted,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -143,6 +149,7 @@ func Of(g *dag.Graph) *Blueprint {
 	for i := range b.Operators {
 		b.Operators[i].Kept = g.Logical.Marks(b.Operators[i].Name).Stored
 	}
+	noteSortedCopies(b, g)
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
 		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Deliver != nil, tableKey(s), s.Route != nil})
@@ -326,11 +333,13 @@ func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	return was
 }
 
-// Operator returns the operator or stage with the given name, or nil.
+// Operator returns the operator or stage with the given name, or nil. For a sorted copy, it returns
+// the original.
 func (b *Blueprint) Operator(name string) *OperatorBlueprint {
+	original := strings.TrimSuffix(name, stepname.Sorted)
 	for i := range b.Operators {
-		if b.Operators[i].Name == name && name != "" {
-			return &b.Operators[i]
+		if o := &b.Operators[i]; o.Name == name && name != "" || o.Copied && o.Name == original {
+			return o
 		}
 	}
 	return nil

@@ -107,7 +107,7 @@ func (b *planBuilder) inputs(o *dag.OperatorNode) (inputs []*logical.Node) {
 		in = b.keyBy(o, dag.RecordKey, o.Key, o.In, in)
 	}
 	if o.Order != nil {
-		in = b.add(o, stageNode(o.Name, logical.Order, o.Order, in, o.Compiled.Arrival))
+		in = b.add(o, stageNode(o.Name, logical.Order, o.Order, in, o.Compiled.Arrival || o.Pace.Immediate))
 	}
 	return []*logical.Node{in}
 }

@@ -51,6 +51,11 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 	if c.operators(); len(c.faults) > 0 {
 		return nil
 	}
+
+	for i := range c.graph.Operators {
+		o := &c.graph.Operators[i]
+		o.Pace.Prompt = g.Stream(o.Name).Pace.Prompt // it depends on the sinks
+	}
 	c.graph.Complete()
 	return c.graph
 }

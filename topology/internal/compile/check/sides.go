@@ -98,9 +98,13 @@ func (v *verbCompilation) completeSides(path string) {
 	if node.Stored.Args != nil {
 		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
 	}
+
+	// A lookup preloads a table only so that its first rows do not wait for the watermark.
+	onArrival := two.AwaitsTable && v.graph.LoadsOnArrival(node.Sides[verb.Right].From[0])
 	for _, name := range v.graph.Merged(node.Sides[verb.Right].From).Tables {
 		s := v.graph.Source(name)
-		if s.Awaited = s.Awaited || two.AwaitsTable; two.Preload != nil && s.Time != nil {
+		s.Awaited = s.Awaited || two.AwaitsTable
+		if two.Preload != nil && s.Time != nil && !onArrival {
 			v.preload(path+"."+node.Verb, s, *two.Preload)
 		}
 	}
@@ -139,6 +143,10 @@ func rekeyResults(node *dag.OperatorNode) {
 	}
 }
 
+// withoutPreloading tells how a table is no longer preloaded.
+const withoutPreloading = "end the preloading: remove preload: true, or for at: latest " +
+	"set time.order: on_demand on the table's sources"
+
 // preload sets Timing.Preload of a table with event time. It reports an error if an earlier operator
 // needs the opposite.
 func (v *verbCompilation) preload(path string, s *dag.SourceNode, wanted bool) {
@@ -150,7 +158,7 @@ func (v *verbCompilation) preload(path string, s *dag.SourceNode, wanted bool) {
 		if wanted {
 			does, doesNot = doesNot, does
 		}
-		v.errorf(verb.Arg{Path: path}, "%s preloads the table %s (at: latest always does), and %s does not; "+
-			"set preload: true in %[3]s, or read the topic with a second source", does, s.Name, doesNot)
+		v.errorf(verb.Arg{Path: path}, "%s preloads the table %s, and %s does not; "+
+			"set preload: true in %[3]s, or %s", does, s.Name, doesNot, withoutPreloading)
 	}
 }

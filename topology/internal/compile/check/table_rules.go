@@ -38,8 +38,8 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
 		source := graph.Source(name)
 		return stage.NewSourceRows(ctx, stage.SourceOptions{
-			Disorder: disorder, Arrival: source.RowsOnArrival(),
-			Versions: source.Versions, DatedDeletes: source.DatesDeletes(),
+			Disorder: disorder, Arrival: ctx.Immediate || !source.Demand.History,
+			Versions: source.Versions && !ctx.Immediate, DatedDeletes: source.DatesDeletes(),
 		})
 	})
 	node.Shape.Table = true
@@ -102,8 +102,8 @@ func (c *compilation) refusePreloadedStreams() {
 		}
 		for _, name := range o.Inputs() {
 			if s := c.preloadedBehind(name); s != nil && !c.streams[name].Table {
-				c.fault("operators."+o.Name+".from", "%s preloads the table %s (at: latest always does), so its first rows have no place "+
-					"in time when %s passes them on as a stream; read the topic with a second source", s.PreloadSetBy, s.Name, name)
+				c.fault("operators."+o.Name+".from", "%s preloads the table %s, so its first rows have no place "+
+					"in time when %s passes them on as a stream; %s", s.PreloadSetBy, s.Name, name, withoutPreloading)
 			}
 		}
 	}

@@ -1,8 +1,6 @@
 package dag
 
 import (
-	"slices"
-
 	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/verb"
@@ -23,6 +21,14 @@ type Pace struct {
 	// Immediate is true if the verb has event time, and leaves out the sorting that it would do with
 	// time.order: always. ImmediateRows is the same for the stage Rows.
 	Immediate, ImmediateRows bool
+	// Prompt is true if a reader takes the records as soon as they come out.
+	Prompt bool
+	// Copied is true if the steps run twice; see sorted_copy.go. The other fields then describe the
+	// steps that serve the prompt readers.
+	Copied bool
+
+	// copyWaited is Waited for the copy.
+	copyWaited bool
 }
 
 // OnArrivalSuffix ends the description of an immediate step. Checkpoints store it, and released
@@ -45,6 +51,8 @@ func (o *OperatorNode) AnyOrder() bool {
 	switch {
 	case !o.Keyed || o.Spec == nil || c.ReportsLate || ordering.InEventTime(o.Spec.Args):
 		return false
+	case o.ordersOnDemand():
+		return true
 	case c.TwoInputs != nil:
 		return o.Op == logical.Join && c.MakesTable && !c.TwoInputs.ByPair
 	case o.Op == logical.Extension:
@@ -52,6 +60,11 @@ func (o *OperatorNode) AnyOrder() bool {
 		return neutral && c.MakesTable
 	}
 	return o.In.Table || o.Op == logical.TopN && !o.expires()
+}
+
+// ordersOnDemand reports whether o has order: on_demand.
+func (o *OperatorNode) ordersOnDemand() bool {
+	return o.Order != nil && o.Spec != nil && ordering.OnDemand(o.Spec.Args)
 }
 
 // expires reports whether the verb removes state by the watermark or by an estimate of it.
@@ -90,7 +103,8 @@ func (o *OperatorNode) timeInputs() []string {
 func (g *Graph) spreadOrderSettings() {
 	for i := range g.Sources {
 		s := &g.Sources[i]
-		s.Pace = Pace{Fixed: s.Time != nil && !s.OrderOnDemand, OnDemand: s.OrderOnDemand}
+		s.Pace.Fixed = s.Time != nil && !s.OrderOnDemand
+		s.Pace.OnDemand = s.OrderOnDemand
 	}
 
 	for i := range g.Operators {
@@ -105,33 +119,52 @@ func (g *Graph) spreadOrderSettings() {
 
 // placeOrder sets the rest of each Pace. The Demand of all streams must be complete.
 func (g *Graph) placeOrder() {
+	g.findPromptReaders()
+
 	for i := range g.Sources {
 		if s := &g.Sources[i]; s.Rows != nil && s.Time != nil {
-			s.Pace.ImmediateRows = s.OrderOnDemand && !s.Demand.Order
+			s.Pace.Copied = s.OrderOnDemand && s.Demand.Order && s.Pace.Prompt
+			s.Pace.ImmediateRows = s.OrderOnDemand && !s.Demand.Order || s.Pace.Copied
 			s.Pace.Waited = !s.Pace.ImmediateRows
+			s.Pace.copyWaited = s.Pace.Copied
 		}
 	}
 
-	early := func(name string) bool { return !g.Stream(name).Pace.Waited }
 	for i := range g.Operators {
 		if o := &g.Operators[i]; o.In.Timed && !o.Pace.Fixed {
-			o.choosePace(!slices.ContainsFunc(o.timeInputs(), early))
+			g.paceOperator(o)
 		}
 	}
 }
 
-func (o *OperatorNode) choosePace(inputsWaited bool) {
+// choosePace sets what o does, given whether its readers need the order of time.
+func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 	p := &o.Pace
-	p.Immediate = o.waits() && o.AnyOrder() && !inputsWaited && !o.Demand.Order
+	p.Immediate = o.waits() && o.AnyOrder() && !inputsWaited && !inOrder
 	p.Waited = inputsWaited || o.waits() && !p.Immediate
 
+	if o.ordersOnDemand() {
+		o.chooseStages()
+	}
 	if o.Rows == nil || !o.Out.Timed {
 		return
 	}
 
 	// Behind the stage Sequence, the changes of each key ascend in time, so a reader can sort them.
-	p.ImmediateRows = !p.Waited && (!o.Demand.Order || o.Sequence != nil)
+	p.ImmediateRows = !p.Waited && (!inOrder || o.Sequence != nil)
 	p.Waited = !p.ImmediateRows
+}
+
+// chooseStages gives an operator with order: on_demand the stages of arrival or of event_time.
+func (o *OperatorNode) chooseStages() {
+	o.Order = OrderStage(o.Order.In, o.Pace.Immediate)
+	o.Sequence = nil
+
+	if o.Pace.Immediate {
+		results := o.Out
+		results.Table = false
+		o.Sequence = SequenceStage(results)
+	}
 }
 
 // IgnoresWatermarks reports whether neither the results of o nor the expiry of its state depend on

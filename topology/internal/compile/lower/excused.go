@@ -1,6 +1,9 @@
 package lower
 
 import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
@@ -49,9 +52,14 @@ func (p *planner) splitExcused(o *dag.OperatorNode, all *stream) *stream {
 
 // input returns the stream called from, as the operator that is being planned gets it.
 func (p *planner) input(from string) *stream {
-	s := p.streams[forJoins(from)]
+	suffix := ""
+	if slices.Contains(p.sortedInputs, from) && p.graph.Stream(from).Pace.Copied {
+		suffix = stepname.Sorted
+	}
+
+	s := p.streams[forJoins(from)+suffix]
 	if s != nil && p.owner.Kind == dag.OperatorOwner && p.graph.Operator(p.owner.Name).TakesExcusedRows() {
 		return s
 	}
-	return p.streams[from]
+	return p.streams[from+suffix]
 }

@@ -31,7 +31,7 @@ func NewPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int, chec
 	p.plan.KeyRules().Choose(func(string) bool { return checks })
 	p.sources()
 	for i := range graph.Operators {
-		p.operator(&graph.Operators[i])
+		p.operatorAndCopy(&graph.Operators[i])
 	}
 	for i := range graph.Sinks {
 		p.sink(&graph.Sinks[i])
@@ -96,6 +96,8 @@ type planner struct {
 	streams    map[string]*stream
 	// owner is the source, operator or sink whose steps are being added.
 	owner dag.Owner
+	// sortedInputs is OperatorNode.SortedInputs of the owner.
+	sortedInputs []string
 	// nodes has the graph's source for each source of the plan.
 	nodes []*dag.SourceNode
 	// edges are those that lead to a chain of their own, for reuse by a second consumer of the same records.

@@ -1,20 +1,61 @@
 package lower
 
 import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
+
+// operatorAndCopy adds the steps of o, and those of its sorted copy if it has one.
+func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
+	add := func(node *dag.OperatorNode) {
+		p.sortedInputs = node.SortedInputs()
+		p.operator(node)
+		p.sortedInputs = nil
+	}
+
+	add(o)
+	if o.Pace.Copied {
+		p.sortedCopy(o.Name, func() { add(p.graph.SortedCopy(o)) })
+	}
+}
+
+// sortedCopy calls add, which plans an owner a second time, and renames all that it has added.
+func (p *planner) sortedCopy(owner string, add func()) {
+	steps, chains, edges := len(p.plan.Steps), len(p.plan.Chains), len(p.plan.Edges)
+	originals := map[string]*stream{owner: p.streams[owner], forJoins(owner): p.streams[forJoins(owner)]}
+	add()
+
+	for name, original := range originals {
+		p.streams[name+stepname.Sorted] = p.streams[name]
+		p.streams[name] = original
+	}
+	for i := steps; i < len(p.plan.Steps); i++ {
+		p.plan.Steps[i].Name += stepname.Sorted
+	}
+	for i := chains; i < len(p.plan.Chains); i++ {
+		p.plan.Chains[i].Name += stepname.Sorted
+	}
+	for i := edges; i < len(p.plan.Edges); i++ {
+		p.plan.Edges[i].Name += stepname.Sorted
+	}
+}
 
 // applyPace tells each keyed step whether it sorts its input, and whether it needs the watermark.
 func (p *planner) applyPace() {
 	for i := range p.plan.Steps {
 		st := &p.plan.Steps[i]
+		isCopy := strings.HasSuffix(st.Name, stepname.Sorted)
 
 		switch {
 		case !st.Keyed:
 		case st.Owner.Kind == dag.SourceOwner:
 			s := p.graph.Source(st.Owner.Name)
-			takeOnArrival(st, s.Time != nil, s.Pace.ImmediateRows)
+			takeOnArrival(st, s.Time != nil, s.Pace.ImmediateRows && !isCopy)
+		case isCopy && st.Owner.Kind == dag.OperatorOwner:
+			paceOperatorStep(st, p.graph.SortedCopy(p.graph.Operator(st.Owner.Name)))
 		case st.Owner.Kind == dag.OperatorOwner:
 			paceOperatorStep(st, p.graph.Operator(st.Owner.Name))
 		}
@@ -27,7 +68,7 @@ func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	switch {
 	case st.Role == dag.RoleRows:
 		takeOnArrival(st, o.Out.Timed, o.Pace.ImmediateRows)
-	case st.Role == dag.RoleMerge, st.Role == dag.RoleVerb && o.AnyOrder():
+	case st.Role == dag.RoleMerge, st.Role == dag.RoleVerb && o.AnyOrder() && o.Order == nil:
 		takeOnArrival(st, o.In.Timed, o.Pace.Immediate)
 	}
 }

@@ -32,11 +32,19 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 			Name: node.Name + ".time", Role: dag.RoleTime, Does: node.DescribeTime(), New: p.setUp(node.BuildTime, v, &s.shape),
 		})
 	}
-	if node.Rows != nil {
-		s = p.stage(node.Name, node.Rows, s, unchecked, node.Demand.Stamps)
+
+	finish := func() {
+		out := s
+		if node.Rows != nil {
+			out = p.stage(node.Name, node.Rows, s, unchecked, node.Demand.Stamps)
+		}
+		out.shape = node.Shape
+		p.streams[node.Name] = out
 	}
-	s.shape = node.Shape
-	p.streams[node.Name] = s
+	finish()
+	if node.Pace.Copied {
+		p.sortedCopy(node.Name, finish)
+	}
 }
 
 // stage leads s to a stage of the source or operator called owner.

@@ -86,6 +86,10 @@ type Transition struct {
 	marking stage.Marking
 	// former are the stored tables whose keys the scan of this table takes over.
 	former []formerTable
+	// copying tells what becomes of the sorted copy of the step. shared is true for a sorted copy
+	// that starts from the entries of its original.
+	copying copying
+	shared  bool
 }
 
 // Name is what the operator is called now, or was.
@@ -162,6 +166,7 @@ func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator strin
 	refuseNewMetadata(before, now, list)
 	checkPrimaryKeys(before, now, list)
 	refuseOtherTables(before, now, list)
+	refuseOtherCopies(before, now, list)
 	keepRetractionsExact(now, list)
 	keepTimeClosed(before, now, list)
 	refuseOtherEventTimes(before, now, list)
@@ -179,7 +184,7 @@ func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator strin
 		}
 		list = append(list, removal(before, now, list, o, replaced[o.Name]))
 	}
-	return list
+	return withSortedCopies(before, now, list)
 }
 
 // removal says what becomes of a stored step that no step continues. replacement is the stored
@@ -193,7 +198,7 @@ func removal(
 		t.add("", verb.Dropped, true, "%v", err)
 	case !o.HasState():
 		t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
-	case sequenceIsObsolete(o, now):
+	case sequenceIsObsolete(o, before, now):
 		t.add("", verb.Dropped, false, "no reader sorts the rows of %s by time any more", stepname.Owner(o.Name))
 	case redundant(before, now, list, o):
 		t.add("", verb.Dropped, false, "it was removed from the pipeline, and its state follows from state that is kept")

@@ -47,12 +47,18 @@ func (s *stateChange) matchEventTime() {
 
 // sequenceIsObsolete reports whether a stored step is the stage Sequence of an operator whose results
 // no longer have event time. The stage stores only times, by which no reader can sort any more.
-func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, now *blueprint.Blueprint) bool {
+// It is also obsolete if the operator continues from a sorted copy that did not have it.
+func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *blueprint.Blueprint) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil || stored.StateKind != stage.Sequence {
 		return false
 	}
 
 	owner := g.Operator(stepname.Owner(stored.Name))
-	return owner != nil && !owner.Out.Timed
+	if owner == nil {
+		return false
+	}
+
+	onlyInOriginal := !stored.Copied && before.Operator(owner.Name).Copied
+	return !owner.Out.Timed || onlyInOriginal && g.OnlySorted(owner.Name)
 }

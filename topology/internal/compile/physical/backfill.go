@@ -1,10 +1,12 @@
 package physical
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
@@ -15,19 +17,40 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 		return nil
 	}
 	for _, name := range work.Tables {
-		i := slices.IndexFunc(p.Steps, func(st Step) bool { return st.Name == name && st.Role == dag.RoleRows })
-		if i < 0 {
+		if p.rowsStep(name) == nil {
 			return fmt.Errorf("the backfill scans %s, which the pipeline does not have", name)
 		}
-		owner := p.Steps[i].Owner.Name
-		routes, err := p.scanRoutes(owner, p.Steps[i].Out)
-		if err != nil {
+		if err := errors.Join(p.setScan(name), p.setScan(name+stepname.Sorted)); err != nil {
 			return err
 		}
-		o := p.keyRules.Graph.Operator(owner)
-		recomputed := work.Computes(owner) && (o.Compiled.MakesTable || !o.Keyed) // not a lookup
-		p.Steps[i].Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	}
+	return nil
+}
+
+// rowsStep returns the stage Rows with the given name, or nil.
+func (p *Plan) rowsStep(name string) *Step {
+	i := slices.IndexFunc(p.Steps, func(st Step) bool { return st.Name == name && st.Role == dag.RoleRows })
+	if i < 0 {
+		return nil
+	}
+	return &p.Steps[i]
+}
+
+// setScan makes a table scan its rows, if the plan has it.
+func (p *Plan) setScan(table string) error {
+	st := p.rowsStep(table)
+	if st == nil {
+		return nil
+	}
+
+	routes, err := p.scanRoutes(st.Owner.Name, st.Out)
+	if err != nil {
+		return err
+	}
+
+	o := p.keyRules.Graph.Operator(st.Owner.Name)
+	recomputed := p.Backfill.Computes(st.Owner.Name) && (o.Compiled.MakesTable || !o.Keyed) // not a lookup
+	st.Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	return nil
 }
 
@@ -66,7 +89,9 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 		return []backfill.Route{{Step: i}}, nil
 	case st.Keyed || st.Role == dag.RoleKey || st.Role == dag.RoleSide:
 		return nil, nil
-	case st.Role == dag.RoleVerb || st.Role == dag.RoleBranch:
+	case st.Role == dag.RoleVerb:
+		stream = st.Owner.Name
+	case st.Role == dag.RoleBranch:
 		stream = st.Name
 	}
 	next, err := p.scanRoutes(stream, st.Out)

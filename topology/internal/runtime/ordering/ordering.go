@@ -7,15 +7,17 @@ import "github.com/weirstream/weir/topology/verb"
 const Option = "order"
 
 // The values of Option.
-const eventTime, arrival = "event_time", "arrival"
+const eventTime, arrival, onDemand = "event_time", "arrival", "on_demand"
 
 // Property describes Option.
 func Property() verb.Property {
 	return verb.Property{
-		Name: Option, Enum: []string{eventTime, arrival}, Changeable: true,
+		Name: Option, Enum: []string{eventTime, arrival, onDemand}, Changeable: true,
 		Doc: "The order in which the operator processes an input with event time. event_time (the default) buffers records until " +
 			"the watermark has passed, so the results do not depend on timing. arrival emits results at once. It is for deduplicate, over, " +
-			"aggregate and top without a window, inner joins of two streams, and joins with ttl.",
+			"aggregate and top without a window, inner joins of two streams, and joins with ttl. " +
+			"on_demand, for aggregate, is event_time for the readers that need that order, and arrival for the others. " +
+			"It needs sources with time.order: on_demand.",
 	}
 }
 
@@ -26,11 +28,17 @@ func OnArrival(c *verb.Compiler) bool {
 	if a.Text == eventTime && !c.In.Timed {
 		c.Errorf(a, "%s needs an input with event time; set time on its sources, or remove %s", eventTime, Option)
 	}
+	if a.Text == onDemand {
+		c.Errorf(a, "%s is only for aggregate; expected %s or %s", onDemand, eventTime, arrival)
+	}
 	return a.Text == arrival && c.In.Timed
 }
 
 // InEventTime reports whether the arguments of an operator ask for the order of event time.
 func InEventTime(args []verb.Arg) bool { return verb.Arg{Items: args}.Get(Option).Text == eventTime }
+
+// OnDemand reports whether the arguments of an operator leave the order to its readers.
+func OnDemand(args []verb.Arg) bool { return verb.Arg{Items: args}.Get(Option).Text == onDemand }
 
 // Refuse reports a validation error if the operator has Option. what names the kind of the operator,
 // and why tells why its order is fixed.

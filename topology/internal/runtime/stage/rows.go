@@ -172,6 +172,10 @@ func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
 
 // Record implements keyed.Handler.
 func (h *rows) Record(c *keyed.Call, r *record.Record) error {
+	if h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp {
+		c.Time, r.Stamp = r.Timestamp, nil // the date is meant for the sorted copy of the table
+	}
+
 	last, err := c.LastOfStep()
 	if err != nil {
 		return err

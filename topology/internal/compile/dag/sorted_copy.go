@@ -1,0 +1,114 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// One reader of a table may need its changes in the order of time, and another may want them at once.
+// A buffer behind the table cannot serve the first: on arrival, a table never emits a version that a
+// newer one has overtaken, and each change takes back the row of the previous arrival. The steps that
+// make the table therefore run twice. Each reader gets exactly the steps that it would have alone.
+//
+// The graph has one node for both. The planner adds the sorted copy, and package migrate gives it
+// its state.
+
+// findPromptReaders sets Pace.Prompt of all streams.
+func (g *Graph) findPromptReaders() {
+	mark := func(streams []string) {
+		for _, name := range streams {
+			g.Stream(name).Pace.Prompt = true
+		}
+	}
+
+	for i := range g.Sinks {
+		mark(g.Sinks[i].From)
+	}
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		for side, streams := range o.InputsBySide() {
+			if !o.needsOrder(side) || o.Pace.Prompt && o.mayRunTwice() {
+				mark(streams)
+			}
+		}
+	}
+}
+
+// mayRunTwice reports whether o needs no order itself, and has no effect but its one output.
+func (o *OperatorNode) mayRunTwice() bool {
+	if o.Pace.Fixed || o.Branch || len(o.Compiled.Branches) > 0 || o.Compiled.Async {
+		return false
+	}
+	return o.AnyOrder() || !o.waits() && o.Op != logical.Extension
+}
+
+// paceOperator completes the Pace of o, whose inputs have theirs.
+func (g *Graph) paceOperator(o *OperatorNode) {
+	prompt := *o
+	prompt.choosePace(g.haveWaited(o.timeInputs(), false), false)
+	if !o.needsOrder(verb.Left) {
+		*o = prompt
+		return
+	}
+
+	sorted := g.SortedCopy(o)
+	isCopied := func(name string) bool { return g.Stream(name).Pace.Copied }
+	differ := prompt.Pace != sorted.Pace || slices.ContainsFunc(o.timeInputs(), isCopied)
+	if !differ || !o.Pace.Prompt || !o.mayRunTwice() {
+		*o = *sorted
+		return
+	}
+
+	*o = prompt
+	o.Pace.Copied = true
+	o.Pace.copyWaited = sorted.Pace.Waited
+}
+
+// haveWaited reports whether all streams have Pace.Waited, in their sorted copies if inOrder is true.
+func (g *Graph) haveWaited(streams []string, inOrder bool) bool {
+	return !slices.ContainsFunc(streams, func(name string) bool {
+		p := g.Stream(name).Pace
+		waited := p.Waited || inOrder && p.copyWaited
+		return !waited
+	})
+}
+
+// SortedCopy returns o as it is for the readers that need the order of time.
+func (g *Graph) SortedCopy(o *OperatorNode) *OperatorNode {
+	sorted := *o
+	sorted.Pace.Copied = false
+	sorted.choosePace(g.haveWaited(o.timeInputs(), true), o.Demand.Order)
+	return &sorted
+}
+
+// SortedInputs returns the inputs of which o reads the sorted copies, where those exist.
+func (o *OperatorNode) SortedInputs() []string {
+	if o.Pace.Copied || !o.needsOrder(verb.Left) {
+		return nil
+	}
+	return o.timeInputs()
+}
+
+// OnlySorted reports whether a source or an operator runs once, and does what a sorted copy would.
+func (g *Graph) OnlySorted(name string) bool {
+	if o := g.Operator(name); o != nil {
+		return o.SortedInputs() != nil
+	}
+	return g.Stream(name).Pace.Waited
+}
+
+// LoadsOnArrival reports whether a lookup gets the rows of a table without a wait for the watermark,
+// whatever other readers the table has. g need not be complete.
+func (g *Graph) LoadsOnArrival(table string) bool {
+	for name := range reachable(g.inputEdges(), []string{table}) {
+		if s := g.Source(name); s != nil && s.Time != nil && !s.OrderOnDemand {
+			return false
+		}
+		if o := g.Operator(name); o != nil && !o.mayRunTwice() {
+			return false
+		}
+	}
+	return true
+}
