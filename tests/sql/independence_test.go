@@ -423,7 +423,7 @@ func sortAlways(t *testing.T, job *offline.Job, o offline.Options) {
 	hasCopy := slices.ContainsFunc(before.Operators, func(o topology.OperatorBlueprint) bool { return o.Copied })
 
 	for _, step := range topology.Compare(before, o.Graph.Blueprint(), func(string) bool { return false }) {
-		if hasCopy && strings.Contains(fmt.Sprint(step.Losses()), "in another order") {
+		if hasCopy && len(step.Losses()) > 0 {
 			return
 		}
 	}

@@ -29,7 +29,9 @@ type Converter struct {
 
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
 // key groups stays the same.
-func (t *Transition) Rewrites() bool { return t.migrate != nil || t.marking != stage.KeepMarks || t.shared }
+func (t *Transition) Rewrites() bool {
+	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared
+}
 
 // Converter returns the converter from state with from key groups to state with to key groups.
 // stored is when the state was stored.
