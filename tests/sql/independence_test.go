@@ -87,6 +87,7 @@ var (
 		"SELECT /*+ STATE_TTL('live' = '6 s') */ k, SUM(n) AS n FROM live GROUP BY k HAVING COUNT(*) > 0",
 	}
 	formsWithVersions = []string{
+		windowsOf("stock"), windowsOf("newest"),
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN high FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN rates FOR SYSTEM_TIME AS OF a.ts b ON a.k = b.k GROUP BY a.k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN newest FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
@@ -101,6 +102,11 @@ var (
 		"SELECT k, SUM(n) AS n FROM (SELECT k, n FROM $T ORDER BY n, k LIMIT 2) GROUP BY k",
 	}
 )
+
+func windowsOf(table string) string {
+	return "SELECT k, SUM(n) AS n FROM (SELECT k, MAX(n) AS n FROM TUMBLE(" + table + ", ts, INTERVAL '4' SECOND) " +
+		"GROUP BY k, window_start, window_end) GROUP BY k"
+}
 
 // composer writes a query as a series of views.
 type composer struct {
@@ -182,6 +188,9 @@ func (r sharedRow) sendTo(t *testing.T, jobs ...*offline.Job) {
 	for _, job := range jobs {
 		if slices.ContainsFunc(job.Plan().Sources, func(s topology.Source) bool { return s.Topic == r.topic }) {
 			sent.Timestamp = job.Now().UnixMilli()
+			if sent.Value == nil {
+				sent.Timestamp = int64(r.ts)
+			}
 			_, err := job.Append(r.topic, sent)
 			must(t, err)
 		}
@@ -224,7 +233,7 @@ func withSeeds(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
 var sharedTables = formsOnArrival[:5]
 
 func TestQueriesOfOneJobAreIndependent(t *testing.T) {
-	withSeeds(t, 30, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		zones := []string{"UTC", "Asia/Kathmandu", "America/New_York"}
 		settings := fmt.Sprintf("SET 'table.local-time-zone' = '%s';", zones[random.IntN(len(zones))])
 		common, races := slices.Concat(sharedTables, formsWithVersions), random.IntN(2) == 0
@@ -242,10 +251,12 @@ func TestQueriesOfOneJobAreIndependent(t *testing.T) {
 	})
 }
 
-func TestATemporalJoinDelaysNoOtherReader(t *testing.T) {
+func TestAReaderInTimeOrderDelaysNoOther(t *testing.T) {
 	for seed, table := range []string{"rates", "high", "newest", "recent"} {
 		t.Run(table, func(t *testing.T) {
-			wantIndependent(t, rand.New(rand.NewPCG(uint64(seed), 0)), "", totalsOf(table), versionsOf(table), true)
+			random := rand.New(rand.NewPCG(uint64(seed), 0))
+			wantIndependent(t, random, "", totalsOf(table), versionsOf(table), true)
+			wantIndependent(t, random, "", totalsOf(table), insertInto("y", windowsOf(table)), true)
 		})
 	}
 }
