@@ -89,6 +89,13 @@ func Parse(name string, text []byte, flags *pflag.FlagSet) (*Config, error) {
 	return parseDocument(name, text).config(flags)
 }
 
+// ParseWith is Parse without flags, for a pipeline that may use the given verbs.
+func ParseWith(name string, text []byte, verbs *topology.Registry) (*Config, error) {
+	d := parseDocument(name, text)
+	d.verbs = verbs
+	return d.config(nil)
+}
+
 // config builds and validates the configuration from the document, the environment and the flags.
 func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c := &Config{origins: map[string]Origin{}, doc: d}

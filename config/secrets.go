@@ -57,7 +57,7 @@ func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
 	return d.text(n, path)
 }
 
-var headerFilePath = regexp.MustCompile(`^(operators\.[^.]+\.call|sinks\.[^.]+\.deliver)\.header_files\.`)
+var headerFilePath = regexp.MustCompile(`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver)\.header_files\.`)
 
 // dropAbsentSecrets removes the entries whose secrets this machine lacks from a document that has been
 // read. It returns a warning for each missing file; an unset variable is in d.unresolved already.

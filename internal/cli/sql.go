@@ -60,7 +60,8 @@ Exit status: 0 success, 1 failed at run time, 2 wrong query or command line, 3 r
 func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
 	o := query.Options{
 		Final: c.final, JSON: *c.output == "jsonl", Out: cmd.OutOrStdout(), Screen: display.SizeOf(cmd.OutOrStdout()),
-		Warn: func(text string) { writeWarning(cmd.ErrOrStderr(), text) },
+		Verbs: programOf(cmd.Context()).Verbs,
+		Warn:  func(text string) { writeWarning(cmd.ErrOrStderr(), text) },
 	}
 	if o.Parts, err = c.parts(args); err != nil {
 		return usageError{err}

@@ -22,7 +22,7 @@ INSERT INTO result SELECT key, item, total FROM totals;
 
 func load(t *testing.T, name, text string) offline.Options {
 	t.Helper()
-	c, err := config.Parse(name, []byte(text), nil)
+	c, err := config.ParseWith(name, []byte(text), goFunctions(t))
 	must(t, err)
 	return offline.Options{Graph: c.Graph}
 }

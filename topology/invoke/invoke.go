@@ -40,6 +40,10 @@ type Function struct {
 	New func() Func
 }
 
+// StandIn returns the name under which a test registers its replacement for a function of the verb
+// apply.
+func StandIn(function string) string { return "weir-test-" + function }
+
 // Func handles one event. Weir applies the effects, which arrive empty, only if it returns nil. The
 // event is valid during the call, and the bytes of the effects must stay valid until the next call.
 type Func func(e *Event, effects *Effects) error

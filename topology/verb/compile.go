@@ -258,6 +258,17 @@ type Edit struct {
 	Path []string
 	// Value is nil if the field is dropped.
 	Value Expression
+	// Through, unless it is empty, names a function that turns Value into the field. The type of the
+	// field is then unknown. Checkpoints store the name.
+	Through string
+}
+
+// Assigned returns the expression whose result the field gets unchanged, or nil.
+func (e Edit) Assigned() Expression {
+	if e.Through != "" {
+		return nil
+	}
+	return e.Value
 }
 
 // Column is a column of the rows that an operator makes.

@@ -102,7 +102,7 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 	for i := range call.Entries {
 		events += len(call.Entries[i].Events)
 	}
-	c.stats.called(events, time.Since(start), failure)
+	c.stats.Called(events, time.Since(start), failure)
 	if span != nil {
 		c.endSpan(span, start, call, events, failure)
 	}

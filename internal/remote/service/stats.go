@@ -53,7 +53,7 @@ func (s *Stats) Retried() {
 
 // Refused counts an invocation of a Go function that will be repeated, and begins an outage.
 func (s *Stats) Refused(cause *Error) {
-	s.called(0, 0, cause)
+	s.Called(0, 0, cause)
 	s.Retried()
 	s.SetUnavailable(cause)
 }
@@ -75,8 +75,8 @@ func (s *Stats) SetAvailable() {
 	s.counts.Unavailable, s.counts.Since = nil, time.Time{}
 }
 
-// called counts a call. failure is nil if it has succeeded.
-func (s *Stats) called(events int, took time.Duration, failure *Error) {
+// Called counts a call. failure is nil if it has succeeded.
+func (s *Stats) Called(events int, took time.Duration, failure *Error) {
 	batch, _ := slices.BinarySearch(BatchBounds[:], float64(events))
 	latency, _ := slices.BinarySearch(LatencyBounds[:], took.Seconds())
 	s.mu.Lock()

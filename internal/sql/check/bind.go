@@ -89,6 +89,8 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 		bound = b.explicitCast(e, b.bind(names, e.Args[0]))
 	case e.Kind == syntax.Member:
 		bound = b.member(b.bind(names, e.Args[0]), e.Name)
+	case e.Function != nil, e.InFrom:
+		bound = bindUserCall(b, names, e)
 	case e.Kind == syntax.Call:
 		if bound = b.shorthand(names, e); bound == nil {
 			bound = b.call(names, e)

@@ -91,6 +91,9 @@ func newExpr(op Op, name string, t types.Type, args ...*Expr) *Expr {
 		if e.calls("secretEnv", "secretFile") { // a pipeline may be compiled without its secrets
 			e.traits = readsRecord
 		}
+		if e.calls(userCall) { // it runs for each record, even with constant arguments
+			e.Text, e.traits = e.Text+"::"+t.String(), e.traits|readsRecord
+		}
 	case aggregateCall:
 		e.Text, e.traits = callText(name, texts), e.traits|hasAggregate
 	}

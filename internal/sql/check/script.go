@@ -17,6 +17,8 @@ const maxRelations, maxColumns = 500, 1000
 type Script struct {
 	Session connector.Session
 	Tables  []*Table
+	// Functions has the functions of CREATE FUNCTION by name.
+	Functions map[string]*syntax.Function
 	// Inserts are the INSERT statements outside EXPLAIN.
 	Inserts []*Output
 	// Last has the outputs of the last SELECT or EXPLAIN, and LastPos its position.
@@ -106,6 +108,8 @@ func (c *checker) statement(statement syntax.Statement) {
 	switch s := statement.(type) {
 	case *syntax.CreateTable:
 		createTable(c, s)
+	case *syntax.Function:
+		c.script.declareFunction(s, c.Report)
 	case *syntax.Drop:
 		dropName(c, s)
 	case *syntax.View:

@@ -12,6 +12,10 @@ type Fields func(name string) (types.Type, error)
 // Standalone checks the text of sql("...") in a pipeline file. There, name::TYPE states the type of a
 // field, and KEY(), VALUE() and METADATA() read the other parts of the record.
 func Standalone(text syntax.Source, fields Fields) (*Expr, *syntax.Error) {
+	return standalone(text, fields)
+}
+
+func standalone(text syntax.Source, fields resolver) (*Expr, *syntax.Error) {
 	parsed, err := syntax.ParseExpr(text)
 	if err != nil {
 		return nil, err

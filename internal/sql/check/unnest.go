@@ -53,14 +53,20 @@ func (c *checker) unnest(q fromContext, def *syntax.Join, left *input) *input {
 	case collection.has(hasError):
 	case kind != types.Array && kind != types.Map:
 		c.Errorf(collection.Pos, "UNNEST needs an ARRAY or a MAP, and this is of type %s; declare it in CREATE TABLE", collection.Type)
-	case !always, def.Type == syntax.Right, def.Type == syntax.Full, f.AsOf != nil:
-		c.Unsupported(def.Pos, "this join with UNNEST", "write CROSS JOIN UNNEST(...) or LEFT JOIN UNNEST(...) ON TRUE")
+	case !always && (def.Type != syntax.Inner || def.On == nil), def.Type == syntax.Right, def.Type == syntax.Full, f.AsOf != nil:
+		c.Unsupported(def.Pos, "this join with UNNEST or a table function",
+			"write CROSS JOIN, JOIN with ON, or LEFT JOIN with ON TRUE")
 	default:
 		columns := c.elementColumns(collection, f)
 		c.rename(columns, f.Columns)
 		c.requireNewAlias(def.Pos, left, f.Alias.Text)
 		u := &Unnest{Alias: cmp.Or(f.Alias.Text, "elements"), collection: collection, outer: def.Type == syntax.Left}
-		return c.expand(q, left, u, newScope(f.Alias.Text, columns).columns)
+		rows := &factor{input: c.expand(q, left, u, newScope(f.Alias.Text, columns).columns), at: def.Pos}
+		if rows.input != nil && !always {
+			rows.filters = splitAnd(def.On)
+			product{c: c, q: q}.filter(rows)
+		}
+		return rows.input
 	}
 	return nil
 }

@@ -87,6 +87,7 @@ type stream struct {
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
+	filterAfterJoins(o.Outputs)
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
 	l.timed = withEventTime(o.Outputs, l.expiry, o.Script.Session)
 	l.demand = newDemand(o.Outputs, l.timed)
@@ -105,6 +106,9 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
 	for _, out := range o.Outputs {
 		l.output(out)
+	}
+	if len(report.Errors) == 0 && len(o.Script.Functions) > 0 {
+		hoistCalls(&l)
 	}
 	if len(report.Errors) > 0 {
 		return nil

@@ -14,8 +14,8 @@ type Name struct {
 	Quoted bool
 }
 
-// Statement is a *CreateTable, a *View, a *Drop, an *Insert, a *Select, an *Option for SET, or
-// an *Explain.
+// Statement is a *CreateTable, a *Function, a *View, a *Drop, an *Insert, a *Select, an *Option
+// for SET, or an *Explain.
 type Statement interface{ statement() }
 
 func (*CreateTable) statement() {}
@@ -117,7 +117,8 @@ type Item struct {
 // From is the input of a query: Table, Query, Union, Join or Unnest.
 type From struct {
 	Join *Join
-	// Unnest is the argument of UNNEST. Ordinality is true for WITH ORDINALITY.
+	// Unnest is the argument of UNNEST, or the call of a table function.
+	// Ordinality is true for WITH ORDINALITY.
 	Unnest     *Expr
 	Ordinality bool
 	// Recognize is the MATCH_RECOGNIZE after Table or Query, or nil. Alias then names its result.
@@ -176,6 +177,9 @@ type Expr struct {
 	Table, Name Name
 	Type        types.Type
 	Args        []*Expr
+	// Function is set for the call of a function of the script. InFrom is true inside TABLE(...).
+	Function *Function
+	InFrom   bool
 	// Listing is set for LISTAGG and ARRAY_AGG.
 	Listing *Listing
 	Query   *Select

@@ -11,6 +11,10 @@ import (
 func (p *parser) function() (e *Expr) {
 	t := p.next()
 	p.expect("(")
+	if f := p.functions[t.key]; f != nil {
+		return p.userCall(t.pos, f)
+	}
+
 	switch t.key {
 	case "CAST", "TRY_CAST":
 		arg := p.expr()

@@ -113,6 +113,7 @@ const (
 	Describe
 	DropTable
 	DropView
+	DropFunction
 	Reset
 	Help
 	Quit
@@ -121,7 +122,7 @@ const (
 // Command is a statement that only a shell runs.
 type Command struct {
 	Action Action
-	// Name is a table or a view. For Reset it is a key, or empty for all keys.
+	// Name is a table, a view or a function. For Reset it is a key, or empty for all keys.
 	Name     Name
 	IfExists bool
 }
@@ -151,6 +152,8 @@ func (p *parser) command() *Command {
 		return &Command{Action: DropTable, IfExists: p.accept("IF EXISTS"), Name: p.tableName()}
 	case p.accept("DROP VIEW", "DROP TEMPORARY VIEW", "DROP MATERIALIZED VIEW"):
 		return &Command{Action: DropView, IfExists: p.accept("IF EXISTS"), Name: p.tableName()}
+	case p.accept("DROP FUNCTION", "DROP TEMPORARY FUNCTION", "DROP TEMPORARY SYSTEM FUNCTION"):
+		return &Command{Action: DropFunction, IfExists: p.accept("IF EXISTS"), Name: p.tableName()}
 	case p.accept("RESET"):
 		if p.done() || p.is(";") {
 			return &Command{Action: Reset}
@@ -163,7 +166,7 @@ func (p *parser) command() *Command {
 	case p.accept("SHOW"):
 		p.expected("TABLES or VIEWS")
 	case p.accept("DROP"):
-		p.expected("TABLE or VIEW")
+		p.expected("TABLE, VIEW or FUNCTION")
 	default:
 		return nil
 	}

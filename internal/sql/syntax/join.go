@@ -56,7 +56,7 @@ func (p *parser) from() *From {
 // lateral reads LATERAL, and reports whether a subquery follows. UNNEST is lateral without the word.
 func (p *parser) lateral() bool {
 	isSubquery := p.is("LATERAL") && p.atSubquery(1)
-	if isSubquery || p.is("LATERAL UNNEST") {
+	if isSubquery || p.is("LATERAL UNNEST") || p.is("LATERAL TABLE (") {
 		p.next()
 	}
 	return isSubquery

@@ -36,6 +36,8 @@ type parser struct {
 	depth, limit int
 	err          *Error
 	namespace    namespace
+	// functions has the functions that the script has declared so far, by their names in upper case.
+	functions map[string]*Function
 }
 
 func newParser(text Source, limit int) *parser {
@@ -43,7 +45,7 @@ func newParser(text Source, limit int) *parser {
 		return &parser{tokens: []token{{}}, err: Errorf(0, "the SQL text is larger than 1MiB; split it into several jobs")}
 	}
 	tokens, err := lex(string(text))
-	return &parser{tokens: tokens, limit: limit, err: err, namespace: newNamespace()}
+	return &parser{tokens: tokens, limit: limit, err: err, namespace: newNamespace(), functions: map[string]*Function{}}
 }
 
 // Parse returns the statements of a script, or its first error. A statement set becomes its inserts.

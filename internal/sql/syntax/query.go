@@ -124,7 +124,8 @@ func (p *parser) aliased() *From {
 			p.expect(")")
 		}
 	case isFunction:
-		p.unsupported("a table function", useProcess)
+		f.Unnest = p.tableFunction()
+		f.Ordinality = p.accept("WITH ORDINALITY")
 	default:
 		p.input(f)
 		p.recognize(f)

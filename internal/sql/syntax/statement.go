@@ -17,6 +17,8 @@ func (p *parser) statement() []Statement {
 		return []Statement{p.createTable()}
 	case p.accept("CREATE VIEW", "CREATE TEMPORARY VIEW", "CREATE MATERIALIZED VIEW"):
 		return []Statement{p.createView()}
+	case p.accept("CREATE FUNCTION", "CREATE TEMPORARY FUNCTION", "CREATE TEMPORARY SYSTEM FUNCTION"):
+		return p.createFunction()
 	case p.accept("CREATE DATABASE IF NOT EXISTS", "CREATE DATABASE"):
 		p.database()
 		p.comment()
@@ -31,10 +33,9 @@ func (p *parser) statement() []Statement {
 		p.text()
 		return nil
 	case p.is("DROP"):
-		c := p.command()
-		return []Statement{&Drop{Name: c.Name, View: c.Action == DropView, IfExists: c.IfExists}}
+		return p.drop()
 	case p.accept("CREATE"):
-		p.expected("TABLE or VIEW")
+		p.expected("TABLE, VIEW or FUNCTION")
 	case p.accept("SET"):
 		option := p.option()
 		if !p.done() && !p.is(";") {
@@ -48,6 +49,15 @@ func (p *parser) statement() []Statement {
 		return []Statement{&Explain{Pos: at, Statements: p.runnable()}}
 	}
 	return p.runnable()
+}
+
+func (p *parser) drop() []Statement {
+	c := p.command()
+	if c.Action == DropFunction {
+		p.dropFunction(c)
+		return nil
+	}
+	return []Statement{&Drop{Name: c.Name, View: c.Action == DropView, IfExists: c.IfExists}}
 }
 
 // runnable reads a query, an INSERT or a statement set.
@@ -104,6 +114,19 @@ func (p *parser) option() Option {
 	return o
 }
 
+// withOptions reads an optional WITH (...).
+func (p *parser) withOptions() []Option {
+	if !p.accept("WITH (") || p.accept(")") {
+		return nil
+	}
+
+	options := commaList(p, p.option)
+	if !p.accept(")") {
+		p.fail(p.pos(), "expected a comma or ) after the value")
+	}
+	return options
+}
+
 func (p *parser) createTable() *CreateTable {
 	t := &CreateTable{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName()}
 	if p.accept("(") {
@@ -123,11 +146,7 @@ func (p *parser) createTable() *CreateTable {
 		t.PartitionedBy = p.names()
 	}
 	p.distribution(t)
-	if p.accept("WITH (") && !p.accept(")") {
-		if t.Options = commaList(p, p.option); !p.accept(")") {
-			p.fail(p.pos(), "expected a comma or ) after the value")
-		}
-	}
+	t.Options = p.withOptions()
 
 	if p.accept("LIKE") {
 		t.Like = p.like()

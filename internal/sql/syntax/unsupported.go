@@ -31,11 +31,11 @@ var (
 		{"SHOW|DESCRIBE|DESC", "SHOW or DESCRIBE in a script", "type or pipe it into the shell, which weir sql starts without a query"},
 		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
 		{"CREATE CATALOG", "", "remove it, and declare each topic with CREATE TABLE"},
-		{"CREATE FUNCTION|CREATE TEMPORARY FUNCTION|CREATE TEMPORARY SYSTEM FUNCTION|LOAD MODULE|USE MODULES|CALL", "", useProcess},
+		{"LOAD MODULE|USE MODULES|CALL", "", "remove it, and declare your own code with CREATE FUNCTION"},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},
 	}
 	unsupportedInputs = []construct{
-		{"LATERAL", "this use of LATERAL", "join a subquery or UNNEST(...) to an earlier table"},
+		{"LATERAL", "this use of LATERAL", "join a subquery, TABLE(f(...)) or UNNEST(...) to an earlier table"},
 	}
 	unsupportedAfterInput = []construct{
 		{"SEMI JOIN|ANTI JOIN|LEFT SEMI|LEFT ANTI", "", "use EXISTS or NOT EXISTS"},

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/invoke"
 )
 
 // File is a parsed test file with its pipeline.
@@ -78,7 +79,13 @@ func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, er
 		d.fault(0, "the file cannot be read: %v", cmp.Or(errors.Unwrap(err), err))
 		return nil, d.err()
 	}
-	f, err := parse(path, data, func(name string, files schemaFiles) (*pipeline, error) { return loadPipeline(ctx, name, verbs, files) })
+	f, err := parse(path, data, func(name string, files schemaFiles, standIns []invoke.Function) (*pipeline, error) {
+		with, err := verbs.WithFunctions(standIns...)
+		if err != nil {
+			return nil, err
+		}
+		return loadPipeline(ctx, name, with, files)
+	})
 	if err != nil && f != nil {
 		f.Close()
 		return nil, err
@@ -90,12 +97,13 @@ func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, er
 func (f *File) Close() { f.pipeline.schemas.Close() }
 
 // loader returns the pipeline in the file called name.
-type loader func(name string, files schemaFiles) (*pipeline, error)
+type loader func(name string, files schemaFiles, standIns []invoke.Function) (*pipeline, error)
 
 // parser turns a document into tests.
 type parser struct {
 	document
 	pipeline *pipeline
+	standIns []invoke.Function
 	// test is being parsed. records, waited and ended describe its steps so far.
 	test    *test
 	records int
@@ -117,11 +125,12 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	if root == nil {
 		return nil, p.err()
 	}
-	top := p.fields(root, "a test file", "pipeline", "schemas", "files", "tests")
+	top := p.fields(root, "a test file", "pipeline", "schemas", "files", "functions", "tests")
 	if !top["tests"].given() || len(p.items(top["tests"])) == 0 {
 		p.fault(root.Line, "the file has no tests, expected the key tests with a list")
 	}
 	files, lines := p.parseSchemas(top["schemas"])
+	p.parseStandIns(top["functions"])
 	if err := p.err(); err != nil {
 		return nil, err
 	}
@@ -130,6 +139,7 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	}
 	f.pipeline = p.pipeline
 	p.parseFiles(top["files"])
+	p.requireCalls(top["functions"])
 	names := map[string]int{}
 	for _, n := range p.items(top["tests"]) {
 		t := p.parseTest(n)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/topology/invoke"
 )
 
 func TestMistakesAreNamed(t *testing.T) {
@@ -66,7 +67,7 @@ func FuzzParse(f *testing.F) {
 	f.Add(seed)
 	f.Add([]byte(strings.NewReplacer("in:", "json:", "out:", "json_out:").Replace(version("<", ">"))))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		file, err := parse("a_test.yaml", data, func(string, schemaFiles) (*pipeline, error) { return p, nil })
+		file, err := parse("a_test.yaml", data, func(string, schemaFiles, []invoke.Function) (*pipeline, error) { return p, nil })
 		if err != nil {
 			if !errors.As(err, new(*config.InvalidError)) {
 				t.Fatalf("error without a position: %v", err)

@@ -49,7 +49,7 @@ func (p *parser) loadPipeline(e entry, files schemaFiles, lines map[string]int, 
 		name, line = text, e.key.Line
 	}
 	name = p.beside(name)
-	if p.pipeline, err = load(name, files); err == nil {
+	if p.pipeline, err = load(name, files, p.standIns); err == nil {
 		return nil
 	}
 	if mistake, ok := errors.AsType[*trialschema.FileError](err); ok {

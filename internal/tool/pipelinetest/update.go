@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/invoke"
 )
 
 // place tells where an expect step is in the file, or where an implied one would be.
@@ -66,7 +67,7 @@ func (f *File) Update(ctx context.Context, o Options) (changed bool, err error) 
 			*f = *next
 			return true, nil
 		}
-		next, err = parse(f.path, next.apply(edits), func(string, schemaFiles) (*pipeline, error) { return f.pipeline, nil })
+		next, err = parse(f.path, next.apply(edits), func(string, schemaFiles, []invoke.Function) (*pipeline, error) { return f.pipeline, nil })
 		if err != nil {
 			return false, fmt.Errorf("%s was not updated, because the result would be invalid: %s", f.path, err.Error())
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/query/display"
+	"github.com/weirstream/weir/topology"
 )
 
 // Part is a piece of a script, with its name for messages.
@@ -50,6 +51,8 @@ type Options struct {
 	Parts []Part
 	// Files has the inputs by table name.
 	Files map[string]*Input
+	// Verbs has the Go functions of the program. It may be nil.
+	Verbs *topology.Registry
 	// Cluster is nil without brokers.
 	Cluster *Cluster
 	// Final reads topics up to their current end, and prints the remaining rows. Otherwise the query
@@ -177,7 +180,7 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := config.Parse("", text, nil)
+	c, err := config.ParseWith("", text, s.Verbs)
 	if invalid := new(config.InvalidError); errors.As(err, &invalid) {
 		for _, f := range invalid.Faults {
 			if f.Key == "memory.limit" && c.Memory.Limit == 0 { // a size that a job finds too small is fine

@@ -37,6 +37,8 @@ func (s *Shell) command(ctx context.Context, part query.Part, c *syntax.Command)
 		return s.describe(ctx, part, c.Name)
 	case syntax.DropTable, syntax.DropView:
 		return s.drop(ctx, part, c)
+	case syntax.DropFunction:
+		return s.dropFunction(ctx, part, c)
 	case syntax.Reset:
 		if c.Name.Text == "" || c.Name.Text == modeKey {
 			s.options.Final = s.final
@@ -186,4 +188,12 @@ func (s *Shell) drop(ctx context.Context, part query.Part, c *syntax.Command) er
 		s.definitions = rest
 	}
 	return ctx.Err()
+}
+
+func (s *Shell) dropFunction(ctx context.Context, part query.Part, c *syntax.Command) error {
+	rest := s.without(syntax.DropFunction, strings.ToUpper(c.Name.Text))
+	if len(rest) == len(s.definitions) && !c.IfExists {
+		return mistake(part, syntax.Errorf(c.Name.Pos, "unknown function %s", c.Name.Text))
+	}
+	return s.redefine(ctx, rest)
 }

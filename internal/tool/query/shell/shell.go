@@ -88,15 +88,17 @@ func (s *Shell) execute(ctx context.Context, part query.Part) error {
 		return s.create(ctx, definition{syntax.DropTable, st.Name.Text, part}, st.IfNotExists)
 	case *syntax.View:
 		return s.create(ctx, definition{syntax.DropView, st.Name.Text, part}, st.IfNotExists)
+	case *syntax.Function:
+		return s.create(ctx, definition{syntax.DropFunction, strings.ToUpper(st.Name.Text), part}, false)
 	case *syntax.Option:
 		return s.set(ctx, part, st)
 	}
 	return query.Run(ctx, s.script(s.definitions, part))
 }
 
-// create adds a table or a view. With mayExist, it does nothing if the name is defined.
+// create adds a table, a view or a function. With mayExist, it does nothing if the name is defined.
 func (s *Shell) create(ctx context.Context, d definition, mayExist bool) error {
-	same := func(old definition) bool { return old.name == d.name && old.removedBy != syntax.Reset }
+	same := func(old definition) bool { return old.name == d.name && declaredKinds[old.removedBy] != "" }
 	if mayExist && slices.ContainsFunc(s.definitions, same) {
 		return nil
 	}

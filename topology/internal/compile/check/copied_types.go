@@ -123,7 +123,7 @@ func (c *copiedTypes) editedType(o *dag.OperatorNode, path string) *schema.Type 
 	for _, e := range o.Compiled.Output.Edits {
 		below, edited := strings.CutPrefix(path+".", strings.Join(e.Path, ".")+".")
 		switch {
-		case edited && e.Value == nil:
+		case edited && e.Assigned() == nil:
 			return nil
 		case edited:
 			return c.inputType(o, strings.TrimSuffix(e.Value.Source()+"."+below, "."))

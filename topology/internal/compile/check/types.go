@@ -38,7 +38,7 @@ func resultTypes(o *dag.OperatorNode) scalar.Record {
 	case out == nil:
 	case len(out.Edits) > 0:
 		for _, e := range out.Edits {
-			types.Value = scalar.With(types.Value, dag.ProgramOf(e.Value).StaticType(), e.Path...)
+			types.Value = scalar.With(types.Value, dag.ProgramOf(e.Assigned()).StaticType(), e.Path...)
 		}
 	case out.Format == format.Row:
 		types.Value = nil

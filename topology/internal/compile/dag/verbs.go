@@ -61,6 +61,7 @@ func registrations(functions []invoke.Function) []registration {
 		{retime.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},
+		{call.ApplyVerb(functions), logical.Extension},
 	}
 }
 

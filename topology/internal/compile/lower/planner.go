@@ -247,6 +247,9 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		}
 	}
 	p.combine(o, in, verbValidation)
+	if o.Compiled.Async && o.In.Table && len(o.Edits()) > 0 {
+		in[0] = p.entrance(o, in[0])
+	}
 	route := unrouted
 	if o.Keyed {
 		route = mainRoute

@@ -54,3 +54,12 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 		})
 	}
 }
+
+// entrance gives o a step in the chain of its table. A backfill delivers the stored rows there, because
+// its routes cannot cross the edge to an asynchronous step.
+func (p *planner) entrance(o *dag.OperatorNode, table *stream) *stream {
+	return p.append(table, physical.Step{
+		Name: o.Name + ".in", Role: dag.RoleInput, Does: "take the changes",
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(step.Keep{}, ctx.Reject), nil },
+	})
+}

@@ -24,7 +24,9 @@ func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expressio
 			return isEdit && Path(e.Path).Contains(earlier)
 		})
 		means := "dropped"
-		if e.Value != nil {
+		if e.Through != "" {
+			means = setTo + "function " + e.Through + " of " + meaning(e.Value) + ")"
+		} else if e.Value != nil {
 			means = setTo + meaning(e.Value) + ")"
 		}
 		out[mark+Path(e.Path).String()] = means

@@ -85,7 +85,7 @@ func Shape(in *format.Shape, edits []verb.Edit) (row.Schema, map[string]row.Sche
 func declare(out *format.Shape, e verb.Edit, depth int) {
 	object, column := Path(e.Path[:depth]), row.Column{Name: e.Path[depth]}
 	known, isLeaf := members(out, object), depth+1 == len(e.Path)
-	if p, ok := e.Value.(*expression.Program); ok && isLeaf {
+	if p, ok := e.Assigned().(*expression.Program); ok && isLeaf {
 		column.Type = p.Type()
 		maps.Copy(out.Objects, p.Objects(strings.Join(e.Path, ".")))
 	}

@@ -22,14 +22,24 @@ type handler interface {
 	apply(e *entry, o *service.Outcome) error
 }
 
+// transport makes the calls of a dispatcher. Its methods are those of service.Client.
+type transport interface {
+	Do(ctx context.Context, call *service.Call, reply *service.Reply) error
+	Probe(ctx context.Context, operator string) error
+	Partial() bool
+	Close()
+}
+
 // dispatcher runs the lanes of one operator in one subtask. It implements most of verb.Async.
 type dispatcher struct {
 	*settings
 	ctx     *verb.Context
 	handler handler
 	events  *managed.Events
-	client  *service.Client
+	client  transport
 	stats   service.Stats
+	// peer names the other end of client in messages.
+	peer string
 
 	all  []*lane
 	pool pool
@@ -37,6 +47,8 @@ type dispatcher struct {
 	laneOf   []*lane
 	assigned int
 	breaker  breaker
+	// only, unless it is nil, is the one lane that may start a call.
+	only *lane
 	// noPartial is true if the service has announced "partial" and then omitted "handled".
 	noPartial bool
 
@@ -50,7 +62,21 @@ type dispatcher struct {
 	flights sync.WaitGroup
 }
 
-func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *dispatcher, err error) {
+// newDispatcher returns a dispatcher that calls the service of s.
+func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (*dispatcher, error) {
+	d, err := newLanes(ctx, s, h, keyed)
+	if err != nil {
+		return nil, err
+	}
+
+	client := service.NewClient(s.endpoint, s.lanes, &d.stats)
+	client.Trace(ctx.Tracer)
+	d.client, d.peer = client, "the service at "+s.endpoint.String()
+	return d, nil
+}
+
+// newLanes returns a dispatcher whose client and peer the caller must set.
+func newLanes(ctx *verb.Context, s *settings, h handler, keyed bool) (d *dispatcher, err error) {
 	d = &dispatcher{settings: s, ctx: ctx, handler: h, laneOf: make([]*lane, ctx.Groups), watermark: record.NoWatermark(), stale: true}
 	if d.events, err = managed.NewEvents(ctx, s.input); err != nil {
 		return nil, err
@@ -61,8 +87,6 @@ func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *di
 		l.request.call.Retry = s.retry != nil
 		d.all = append(d.all, l)
 	}
-	d.client = service.NewClient(s.endpoint, s.lanes, &d.stats)
-	d.client.Trace(ctx.Tracer)
 	d.calls, d.cancel = context.WithCancel(context.Background())
 	return d, nil
 }
@@ -158,7 +182,8 @@ func (d *dispatcher) poll() (worked bool, err error) {
 			err = d.land(l)
 		}
 		// The first lane probes without work, so that the status shows a wrong address at once.
-		if err == nil && l.flight == idle && (len(l.backlog.items) > 0 || i == 0 && !l.probed && !d.ctx.NoRetries) {
+		hasWork := len(l.backlog.items) > 0 || i == 0 && !l.probed && !d.ctx.NoRetries
+		if err == nil && l.flight == idle && hasWork && (d.only == nil || d.only == l) {
 			err = d.launch(l)
 		}
 		if err != nil {

@@ -27,4 +27,9 @@
 // Package keyed releases records in the order of their due times. A reply may set a timer before
 // records that are in the backlog already, so a key's timers are checked before each of its items.
 // docs/internals/decisions/011-calls.md explains why an entry ends where a timer might fire.
+//
+// # The verb apply
+//
+// The verb apply uses the same lanes for the functions of SQL. Their items have only the arguments.
+// The records wait in one queue of the applier, and leave it in the order of their arrival.
 package call

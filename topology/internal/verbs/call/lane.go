@@ -61,7 +61,7 @@ func newLane(p *pool, caller *service.Caller, batch int, keyed bool) *lane {
 }
 
 // fly does the I/O of a flight.
-func (l *lane) fly(ctx context.Context, client *service.Client, kind flight, pause time.Duration) {
+func (l *lane) fly(ctx context.Context, client transport, kind flight, pause time.Duration) {
 	if kind == calling {
 		begin := time.Now()
 		l.err = client.Do(ctx, &l.request.call, &l.reply)

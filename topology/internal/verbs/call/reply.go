@@ -70,7 +70,7 @@ func (d *dispatcher) callFailed(l *lane, cause *service.Error) error {
 // outage makes l wait and then try again. It blames no event.
 func (d *dispatcher) outage(l *lane, cause *service.Error) error {
 	if d.ctx.NoRetries {
-		return step.Stop(fmt.Errorf("the service at %s is unavailable: %w", d.endpoint, cause))
+		return step.Stop(fmt.Errorf("%s is unavailable: %w", d.peer, cause))
 	}
 	l.probed, l.retries, l.down, l.pause = false, true, true, max(l.delay.Next(), cause.RetryAfter)
 	d.stats.SetUnavailable(cause)

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/internal/runtime/retry"
+	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -20,19 +21,23 @@ const (
 
 // Verb returns the definition. The verb shares the options ttl and ttl_time with aggregate.
 func Verb(aggregate *verb.Verb) verb.Verb {
-	keys := append(endpoint.Properties(),
-		verb.Property{Name: "batch", Doc: "Most events in one call, from 1 to 10000; 500 by default. Calls start small and grow while replies are quick. Weir never waits to fill a call."},
-		verb.Property{Name: "lanes", Doc: "Most calls that one subtask has in flight, from 1 to 64; 4 by default."},
-	)
 	return verb.Verb{
 		Property: verb.Property{
-			Name: "call", Form: verb.Section, Keys: keys, Changeable: true,
+			Name: "call", Form: verb.Section, Keys: serviceKeys(), Changeable: true,
 			Doc: "Sends the records to a service over HTTP and emits its results. With key, the service has state and timers, and ttl and ttl_time apply to that state.",
 		},
 		Options:  managed.Options(aggregate),
 		Compile:  compile,
 		NewState: func() verb.State { return new(managed.State) },
 	}
+}
+
+// serviceKeys returns the keys that tell how to reach a service, and how much to send.
+func serviceKeys() []verb.Property {
+	return append(endpoint.Properties(),
+		verb.Property{Name: "batch", Changeable: true, Doc: "Most events in one call, from 1 to 10000; 500 by default. Calls start small and grow while replies are quick. Weir never waits to fill a call."},
+		verb.Property{Name: "lanes", Changeable: true, Doc: "Most calls that one subtask has in flight, from 1 to 64; 4 by default."},
+	)
 }
 
 // settings are what the pipeline file says about one operator.
@@ -42,21 +47,29 @@ type settings struct {
 	batch, lanes int
 	input        managed.Input
 	branches     managed.Branches
+	// local is nil unless a Go function takes the place of the service.
+	local *invoke.Function
 	// retry is nil unless the operator has that option.
 	retry *retry.Policy
 	// throttle is shared by the subtasks of the instance, because they share the service.
 	throttle *service.Throttle
 }
 
+func newSettings(c *verb.Compiler, section verb.Arg, e service.Endpoint) *settings {
+	s := &settings{
+		operator: c.Name, endpoint: e,
+		batch: count(c, section.Get("batch"), defaultBatch, maxBatch),
+		lanes: count(c, section.Get("lanes"), defaultLanes, maxLanes),
+	}
+	s.throttle = service.NewThrottle(e.Timeout, math.MaxInt, s.batch) // the lanes limit the calls
+	return s
+}
+
 func compile(c *verb.Compiler) verb.Compiled {
 	section := c.Args.Get("call")
 	compiled, state := managed.Compile(c, "call")
-	s := &settings{
-		operator: c.Name, endpoint: endpoint.Parse(c, section), input: managed.InputOf(c), branches: compiled.Branches,
-		batch: count(c, section.Get("batch"), defaultBatch, maxBatch), lanes: count(c, section.Get("lanes"), defaultLanes, maxLanes),
-		retry: retry.ParsePolicy(c),
-	}
-	s.throttle = service.NewThrottle(s.endpoint.Timeout, math.MaxInt, s.batch) // the lanes limit the calls
+	s := newSettings(c, section, endpoint.Parse(c, section))
+	s.input, s.branches, s.retry = managed.InputOf(c), compiled.Branches, retry.ParsePolicy(c)
 	// Each instance has its own service, so instances that differ in the section run the same pipeline.
 	options := slices.DeleteFunc(slices.Clone(c.Args.Items), func(a verb.Arg) bool { return a.Name == "call" })
 	compiled.Does, compiled.Async = args.Describe("call the service", verb.Arg{Items: options}), true

@@ -3,7 +3,6 @@ package set
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -19,20 +18,16 @@ type editor struct {
 	// programs and values have an element for each edit. The program of a drop is nil.
 	programs []*expression.Program
 	values   []row.Value
-	tree     *edit.Field
-	// rows is nil for JSON values.
-	rows *rowEditor
-	buf  []byte
+	writer   edit.Writer
+	buf      []byte
 }
 
 func newEditor(ctx *verb.Context, in *format.Shape, edits []verb.Edit) *editor {
-	e := &editor{frame: ctx.Frame, edits: edits, values: make([]row.Value, len(edits)), tree: edit.NewTree(edits)}
+	e := &editor{frame: ctx.Frame, edits: edits, values: make([]row.Value, len(edits))}
 	for _, one := range edits {
 		e.programs = append(e.programs, ctx.Program(one.Value))
 	}
-	if in.Format == format.Row {
-		e.rows = newRowEditor(in.Fields, ctx.Output, e.tree)
-	}
+	e.writer = edit.NewWriter(in, ctx.Output, edits)
 	return e
 }
 
@@ -44,11 +39,7 @@ func (e *editor) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 	if err := e.evaluate(r); err != nil {
 		return false, err
 	}
-	if e.rows != nil {
-		e.buf, err = e.rows.append(e.buf[:0], r.Value, e.values)
-	} else {
-		e.buf, err = e.tree.Append(e.buf[:0], lazyjson.TrimBOM(r.Value), e.values)
-	}
+	e.buf, err = e.writer.Append(e.buf[:0], r.Value, e.values)
 	if err != nil {
 		return false, err
 	}
@@ -73,41 +64,4 @@ func (e *editor) evaluate(r *record.Record) error {
 		}
 	}
 	return nil
-}
-
-// rowEditor makes an output row from an input row.
-type rowEditor struct {
-	in, out row.Schema
-	// from, fields and row have an element for each output column. from is the index of the input
-	// column, or -1. The field of an unchanged column is nil.
-	from    []int
-	fields  []*edit.Field
-	row     []row.Value
-	scratch []byte
-}
-
-func newRowEditor(in, out row.Schema, tree *edit.Field) *rowEditor {
-	e := &rowEditor{in: in, out: out, row: make([]row.Value, len(out.Columns))}
-	for _, c := range out.Columns {
-		e.from, e.fields = append(e.from, in.Index(c.Name)), append(e.fields, tree.Child(c.Name))
-	}
-	return e
-}
-
-func (e *rowEditor) append(dst, old []byte, values []row.Value) (_ []byte, err error) {
-	e.scratch = e.scratch[:0]
-	for i, field := range e.fields {
-		var v row.Value
-		if e.from[i] >= 0 {
-			v, err = e.in.Get(old, e.from[i])
-		}
-		if err == nil && field != nil {
-			v, e.scratch, err = field.Apply(v, values, e.scratch)
-		}
-		if err != nil {
-			return nil, err
-		}
-		e.row[i] = v
-	}
-	return e.out.Append(dst, e.row)
 }

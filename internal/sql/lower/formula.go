@@ -1,0 +1,98 @@
+package lower
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/check"
+)
+
+// These patterns match what the function expression writes.
+var (
+	quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	sqlForm    = regexp.MustCompile(`sql\((?:` + quotedText.String() + `(?:, )?)+\)`)
+)
+
+// formula is a value of a Document with expressions in it, such as sum(sql("...")).
+type formula struct {
+	section
+	// forms has, for each sql(...), the expression and then its guards.
+	forms [][]*check.Expr
+}
+
+// child returns the key at index i of the mapping.
+func (s section) child(i int) section {
+	path := s.path + "." + s.value.Content[i].Value
+	return section{s.doc, path, s.doc.positions[path], s.value.Content[i], s.value.Content[i+1]}
+}
+
+// children returns the keys of a mapping, or the elements of a list.
+func (s section) children() (all []section) {
+	for i, n := range s.value.Content {
+		if s.value.Kind == yaml.SequenceNode {
+			all = append(all, section{s.doc, s.path, s.pos, s.key, n})
+		} else if i%2 == 0 {
+			all = append(all, s.child(i))
+		}
+	}
+	return all
+}
+
+// find returns a key below s. Its value is empty if s lacks it.
+func (s section) find(path ...string) section {
+	for _, name := range path {
+		i := s.index(name)
+		if i < 0 {
+			return section{value: new(yaml.Node)}
+		}
+		s = s.child(i)
+	}
+	return s
+}
+
+// formulas returns the formulas that the lowering has written in s and below it.
+func (s section) formulas() (all []formula) {
+	for _, below := range s.children() {
+		all = append(all, below.formulas()...)
+	}
+	if s.doc.Given[s.path] != nil {
+		return all
+	}
+
+	f := formula{section: s}
+	for _, form := range sqlForm.FindAllString(s.value.Value, -1) {
+		var parts []*check.Expr
+		for _, quoted := range quotedText.FindAllString(form, -1) {
+			text, _ := strconv.Unquote(quoted) // strconv.Quote has written it
+			e, err := check.Canonical(text)
+			if err != nil {
+				s.doc.report.Errorf(s.pos, "%v", err)
+				return nil
+			}
+			parts = append(parts, e)
+		}
+		f.forms = append(f.forms, parts)
+	}
+
+	if f.forms == nil {
+		return all
+	}
+	return append(all, f)
+}
+
+func (f formula) callsFunction() bool {
+	return slices.ContainsFunc(f.forms, func(parts []*check.Expr) bool { return parts[0].CallsFunction() })
+}
+
+// write stores the expressions in the Document. It leaves out the guards that would need a call.
+func (f formula) write() {
+	rest := f.forms
+	f.value.Value = sqlForm.ReplaceAllStringFunc(f.value.Value, func(string) string {
+		parts := rest[0]
+		rest = rest[1:]
+		return expression(parts[0].Text, slices.DeleteFunc(slices.Clone(parts[1:]), (*check.Expr).CallsFunction)...)
+	})
+}

@@ -1,0 +1,224 @@
+package lower
+
+import (
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// The rest of the compiler treats the call of a user's function as any other expression. This file
+// then goes through the written operators, and moves each call into an operator with the verb apply
+// just before its reader. A new kind of query therefore needs no code for functions.
+
+// rawField holds the value of a table with the format raw, so that a result can stand beside it.
+const rawField = "raw_value"
+
+// maxApplies limits the operators with apply in a job, each of which has connections and buffers.
+const maxApplies = 500
+
+// contents tells what the records of a stream hold besides their columns.
+type contents struct {
+	calls []check.HoistedCall
+	// raw is true if the value is a string. boxed is true once that string is in rawField.
+	raw, boxed bool
+}
+
+type hoisting struct {
+	*lowering
+	// written has the operators as they were before.
+	written section
+	streams map[string]contents
+	applies int
+}
+
+// filterAfterJoins prepares the joins whose conditions call functions.
+func filterAfterJoins(outputs []*check.Output) {
+	var all []*check.Relation
+	for _, out := range outputs {
+		all = upstream(all, out.Relation)
+	}
+	for _, r := range all {
+		if r.Join != nil {
+			r.Join.FilterByFunctions()
+		}
+	}
+}
+
+func hoistCalls(l *lowering) {
+	h := hoisting{lowering: l, written: l.operators, streams: map[string]contents{}}
+	for _, source := range l.sources.children() {
+		h.streams[source.key.Value] = contents{raw: source.find("format").value.Value == "string"}
+		h.refuseCalls(source.formulas(), "a WATERMARK on the result of your function",
+			"compute the time with built-in functions, or write the rows to a topic first")
+	}
+
+	operators := l.operators.children()
+	h.written.value = &yaml.Node{Content: slices.Concat(l.sources.value.Content, l.operators.value.Content)}
+	l.operators.value.Content = nil
+	for _, o := range operators {
+		h.rewriteOperator(o)
+		l.operators.value.Content = append(l.operators.value.Content, o.key, o.value)
+	}
+
+	for _, sink := range l.sinks.children() {
+		h.dropResults(sink)
+	}
+}
+
+func (h *hoisting) refuseCalls(formulas []formula, what, instead string) {
+	if i := slices.IndexFunc(formulas, formula.callsFunction); i >= 0 {
+		h.report.Unsupported(formulas[i].pos, what, instead)
+	}
+}
+
+func (h *hoisting) rewriteOperator(o section) {
+	formulas := o.formulas()
+	left := h.rewriteInput(o, o.find("from"), "left.", formulas)
+	if o.index("join") >= 0 {
+		h.rewriteInput(o, o.find("join", "with"), "right.", formulas)
+		h.refuseCalls(formulas, "your function on columns of both sides in this join or subquery",
+			"give each call the columns of one side, or use an inner JOIN")
+	} else {
+		h.refuseCalls(formulas, "your function in a condition that reads other rows of a match",
+			"write LAST(f(A.x)) for f(A.x), or compute it as a column of a view")
+	}
+	for _, f := range formulas {
+		f.write()
+	}
+
+	if o.index("filter") < 0 && o.index("retime") < 0 {
+		return
+	}
+	for _, f := range formulas {
+		for i := 0; f.value == o.find("filter").value && i < len(left.calls); i++ {
+			left.calls[i] = left.calls[i].Behind(f.forms[0][0])
+		}
+	}
+	h.streams[o.key.Value] = left
+}
+
+// rewriteInput moves the calls that read one input of o into operators on that input. from is the key
+// that names the input, and side begins the names of its fields in the condition of a join.
+func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula) contents {
+	in := h.streams[from.value.Value]
+	if in.raw && !in.boxed && slices.ContainsFunc(formulas, formula.callsFunction) {
+		h.insert(o, from, "value", "the value as a field").sub("map").set(rawField, expression("VALUE()::STRING"))
+		in.boxed = true
+	}
+	if in.boxed {
+		readBoxed(formulas)
+	}
+
+	hoister := check.Hoister{Calls: slices.Clone(in.calls)}
+	for _, hoister.Unconditional = range []bool{true, false} {
+		for _, f := range formulas {
+			if aim(&hoister, o, f, side) {
+				for _, parts := range f.forms {
+					parts[0] = hoister.Rewrite(parts[0])
+				}
+			}
+		}
+	}
+
+	added := hoister.Calls[len(in.calls):]
+	h.applies += len(added)
+	if len(added) > 0 && (hoister.Full() || h.applies > maxApplies) {
+		h.report.Errorf(o.pos, "a query may have 99 calls of your functions, and a job %d; "+
+			"let one function return a ROW with several values", maxApplies)
+		return in
+	}
+	for _, call := range added {
+		h.writeCall(o, from, call)
+	}
+	in.calls = hoister.Calls
+	return in
+}
+
+// aim tells hoister how f names the fields of one input of o, and reports whether f reads that input.
+func aim(hoister *check.Hoister, o section, f formula, side string) bool {
+	hoister.Prefix = ""
+	if f.value == o.find("join", "on").value {
+		hoister.Prefix = side
+	}
+
+	ofMatch := o.find("match", "values")
+	hoister.FieldOf = func(name string) string {
+		field, found := strings.CutPrefix(name, hoister.Prefix)
+		if !found || ofMatch.index(name) >= 0 {
+			return ""
+		}
+		return field
+	}
+	return hoister.Prefix != "" || (side == "right.") == (f.value == o.find("join", "key").value)
+}
+
+// readBoxed makes formulas read rawField in place of the value.
+func readBoxed(formulas []formula) {
+	field := func(read *check.Expr) string {
+		if read.Op == check.Part && read.Name == "VALUE" {
+			return rawField
+		}
+		return ""
+	}
+
+	for _, f := range formulas {
+		for _, parts := range f.forms {
+			for i, e := range parts {
+				parts[i] = e.ReplaceReads(field)
+			}
+		}
+	}
+}
+
+// insert adds an operator between a reader and the input that its key from names.
+func (h *hoisting) insert(reader, from section, role, about string) section {
+	o := h.add(h.operators, h.written, itemName(reader.key.Value+"-"+role), reader.pos, about)
+	input := *from.value
+	o.put("from", &input)
+	*from.value = *scalar(o.key.Value)
+	return o
+}
+
+func (h *hoisting) writeCall(reader, from section, call check.HoistedCall) {
+	f := h.Script.Functions[call.Function]
+	o := h.insert(reader, from, call.Function, "calls "+call.Function+"; over a table, each row is stored with its result")
+
+	verb := o.sub("apply")
+	verb.at(f.Name.Pos).set("function", call.Function)
+	verb.set("args", expression(call.Arguments.Text))
+	verb.set("into", call.Field)
+	if f.Table {
+		verb.set("list", "true")
+	}
+	o.apply(functionSettings(f))
+}
+
+// functionSettings returns the options of f as keys of its operators.
+func functionSettings(f *syntax.Function) (settings []connector.Setting) {
+	for _, option := range f.Options {
+		path := strings.SplitN(option.Key, ".", 2)
+		if option.Key != "on_error" && option.Key != "dead_letter" {
+			path = slices.Insert(path, 0, "apply")
+		}
+		settings = append(settings, connector.Setting{Pos: option.Pos, Path: path, Value: option.Value})
+	}
+	return settings
+}
+
+// dropResults keeps the results that only a filter has read out of a sink.
+func (h *hoisting) dropResults(sink section) {
+	from := sink.find("from")
+
+	var fields []string
+	for _, call := range h.streams[from.value.Value].calls {
+		fields = append(fields, call.Field)
+	}
+	if fields != nil {
+		h.insert(sink, from, "columns", "the rows without the results of functions").setList("drop", fields...)
+	}
+}

@@ -1,0 +1,97 @@
+package syntax
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Function is CREATE FUNCTION.
+type Function struct {
+	Name   Name
+	Params []types.Member
+	// Returns is an ARRAY of ROW if Table is true.
+	Returns types.Type
+	Table   bool
+	// InGo is true for LANGUAGE GO. Otherwise Options locate a service.
+	InGo    bool
+	Options []Option
+}
+
+func (*Function) statement() {}
+
+// createFunction reads what follows CREATE FUNCTION. The function hides a built-in one of its name, so
+// that a release with more functions leaves the script unchanged.
+func (p *parser) createFunction() []Statement {
+	mayExist := p.accept("IF NOT EXISTS")
+	f := &Function{Name: p.tableName()}
+	if !p.is("AS") {
+		p.signature(f)
+	}
+	if p.is("AS") || p.is("LANGUAGE") && !p.is("LANGUAGE GO") {
+		p.unsupported("a function from a class or a module", "run its code in a service, and state its types, as in "+
+			"CREATE FUNCTION "+QuoteName(f.Name.Text)+"(x STRING) RETURNS STRING WITH ('url' = 'http://127.0.0.1:8080/f'); "+
+			"see docs/build/sql-user-functions.md")
+	}
+	f.InGo = p.accept("LANGUAGE GO")
+	f.Options = p.withOptions()
+
+	key := strings.ToUpper(f.Name.Text)
+	switch {
+	case p.functions[key] == nil:
+		p.functions[key] = f
+		return []Statement{f}
+	case !mayExist:
+		p.fail(f.Name.Pos, "a function called %s exists already; choose another name", f.Name.Text)
+	}
+	return nil
+}
+
+func (p *parser) signature(f *Function) {
+	p.expect("(")
+	if !p.accept(")") {
+		f.Params = p.rowType(")").Members()
+	}
+
+	p.expect("RETURNS")
+	f.Table = p.accept("TABLE")
+	if f.Table {
+		p.expect("(")
+		f.Returns = types.ArrayOf(p.rowType(")"))
+	} else {
+		f.Returns = p.dataType()
+	}
+}
+
+func (p *parser) dropFunction(c *Command) {
+	key := strings.ToUpper(c.Name.Text)
+	if p.functions[key] == nil && !c.IfExists {
+		p.fail(c.Name.Pos, "unknown function %s; write DROP FUNCTION IF EXISTS", c.Name.Text)
+	}
+	delete(p.functions, key)
+}
+
+// userCall reads the arguments of f. The Text of the result is not the name of any built-in function.
+func (p *parser) userCall(at Pos, f *Function) *Expr {
+	var args []*Expr
+	if !p.is(")") {
+		args = commaList(p, p.expr)
+	}
+	p.expect(")")
+
+	e := p.call(at, "the function "+f.Name.Text, args...)
+	e.Function = f
+	return e
+}
+
+// tableFunction reads what follows TABLE( in FROM.
+func (p *parser) tableFunction() *Expr {
+	if p.peek(1).key != "(" {
+		p.expected("the call of a table function")
+	}
+
+	e := p.function()
+	e.InFrom = true
+	p.expect(")")
+	return e
+}

@@ -1,0 +1,118 @@
+package pipelinetest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/topology/invoke"
+	recordstep "github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// standIn replaces a function of a script by the answers that a test file lists.
+type standIn struct {
+	name    string
+	answers []cannedAnswer
+}
+
+// cannedAnswer applies to the calls that have all of its arguments.
+type cannedAnswer struct {
+	// args has the canonical form of each argument by name.
+	args    map[string]string
+	results []invoke.Result
+	err     error
+}
+
+// parseStandIns reads the key functions.
+func (p *parser) parseStandIns(functions entry) {
+	if !functions.given() {
+		return
+	}
+
+	for _, e := range p.entries(functions.value, functions.name) {
+		s := standIn{name: e.name}
+		for _, n := range p.items(e) {
+			s.answers = append(s.answers, p.parseAnswer(n))
+		}
+		instance := func() invoke.Func { return s.call }
+		p.standIns = append(p.standIns, invoke.Function{Name: invoke.StandIn(e.name), New: instance})
+	}
+}
+
+func (p *parser) parseAnswer(n *yaml.Node) (a cannedAnswer) {
+	fields := p.fields(n, "an answer", "args", "returns", "rows", "rejects")
+	if args := fields["args"]; args.given() {
+		a.args = map[string]string{}
+		for _, e := range p.entries(args.value, args.name) {
+			a.args[e.name] = canonicalJSON(p.appendJSON(nil, e.value))
+		}
+	}
+	delete(fields, "args")
+
+	switch {
+	case len(fields) != 1:
+		p.fault(n.Line, "an answer has exactly one of the keys returns, rows and rejects")
+	case fields["returns"].given():
+		a.results = []invoke.Result{{Value: p.appendJSON(nil, fields["returns"].value)}}
+	case fields["rows"].given():
+		for _, row := range p.items(fields["rows"]) {
+			a.results = append(a.results, invoke.Result{Value: p.appendJSON(nil, row)})
+		}
+	default:
+		text, _ := p.scalar(fields["rejects"])
+		a.err = errors.New(text)
+	}
+	return a
+}
+
+// requireCalls reports each stand-in for a function that the pipeline never calls.
+func (p *parser) requireCalls(functions entry) {
+	if !functions.given() {
+		return
+	}
+
+	var called []string
+	for _, o := range p.pipeline.spec.Operators {
+		name := verb.Arg{Items: o.Args}.Get("apply").Get("function").Text
+		if name != "" && !slices.Contains(called, name) {
+			called = append(called, name)
+		}
+	}
+	for _, e := range p.entries(functions.value, functions.name) {
+		if !slices.Contains(called, e.name) {
+			p.unknown(e, "a function that the pipeline calls", called)
+		}
+	}
+}
+
+// call implements invoke.Func. A call without an answer stops the job, so that on_error cannot hide it.
+func (s standIn) call(e *invoke.Event, effects *invoke.Effects) error {
+	given := map[string]string{}
+	if object := jsonNode(e.Value); object != nil {
+		for pair := range slices.Chunk(object.Content, 2) {
+			given[pair[0].Value] = canonical(pair[1])
+		}
+	}
+
+	for _, a := range s.answers {
+		if a.appliesTo(given) {
+			effects.Results = a.results
+			return a.err
+		}
+	}
+	return recordstep.Stop(fmt.Errorf("functions.%s in the test file has no answer for the args %s; add one",
+		s.name, clip.Middle(string(e.Value), 300)))
+}
+
+func (a cannedAnswer) appliesTo(given map[string]string) bool {
+	for name, value := range a.args {
+		if given[name] != value {
+			return false
+		}
+	}
+	return true
+}

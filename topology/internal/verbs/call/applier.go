@@ -1,0 +1,265 @@
+package call
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// applier is the operator of the verb apply. It keeps the order of all records, and not only of those
+// with the same key, because a later step may group them by any column.
+//
+// Over a table it emits the new row of each change, or a tombstone. The stage Rows follows and
+// supplies the old row, so a retraction needs no call.
+type applier struct {
+	*dispatcher
+	*step.Each
+	*application
+	arguments *expression.Program
+	writer    edit.Writer
+
+	// queue has the records, and answers has an element for each of them.
+	queue   backlog
+	answers []answer
+	// released counts the records that have left the queue. The item in a lane has the number of its
+	// record as its offset.
+	released int64
+	// sent counts the items that the lanes have got.
+	sent int
+	// resultBytes is the size of the results in answers.
+	resultBytes int
+
+	effects invoke.Effects
+	buf     []byte
+}
+
+// answer is what the function has made of one record.
+type answer struct {
+	// awaited is the lane of the call, and nil once the answer is complete.
+	awaited *lane
+	// result is JSON, or nil for null.
+	result []byte
+	err    error
+}
+
+var (
+	errStatefulFunction = errors.New("the function has set state or a timer, which needs the verb call or process with key")
+	errNoObject         = errors.New("args is not an object, expected one such as {card: card}")
+)
+
+func newApplier(ctx *verb.Context, s *settings, a *application) (_ verb.Async, err error) {
+	o := &applier{
+		application: a, arguments: ctx.Program(a.result.Value), queue: backlog{pool: new(pool)},
+		writer: edit.NewWriter(&a.in, ctx.Output, []verb.Edit{a.result}),
+	}
+	o.Each = ctx.Each(verb.Func(o.take))
+	if s.local != nil {
+		o.dispatcher, err = newLocalDispatcher(ctx, s, o)
+	} else {
+		o.dispatcher, err = newDispatcher(ctx, s, o, false)
+	}
+	return o, err
+}
+
+// take adds r to the queue, and its arguments to the next lane.
+func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error) {
+	current, err := o.newRow(r)
+	if err != nil {
+		return false, err
+	}
+
+	arguments, cause := o.evaluate(&current)
+	a := answer{err: cause}
+	if arguments != nil {
+		a.awaited = o.all[o.sent%len(o.all)]
+		a.awaited.backlog.add(&record.Record{Value: arguments, Offset: o.released + int64(len(o.answers))}, nil, 0)
+		o.sent++
+	}
+
+	hold := o.watermark.Time
+	if o.watermark.Loading {
+		hold = record.NoTime
+	}
+	o.queue.add(r, nil, hold)
+	o.answers = append(o.answers, a)
+	return false, nil
+}
+
+// newRow returns r with the value that gets a result, which is nil for a deletion and a final change.
+func (o *applier) newRow(r *record.Record) (current record.Record, err error) {
+	current = *r
+	switch {
+	case !o.in.Table:
+	case change.IsFinal(r.Value):
+		current.Value, current.Side = nil, stage.Forget
+	default:
+		_, current.Value, err = change.Rows(r.Value)
+	}
+	return current, err
+}
+
+// evaluate returns the arguments as JSON, or nil if r needs no call.
+func (o *applier) evaluate(r *record.Record) ([]byte, error) {
+	if r.Value == nil {
+		return nil, nil
+	}
+
+	o.ctx.Frame.Load(r)
+	v, err := o.arguments.Eval(o.ctx.Frame)
+	switch {
+	case err != nil, v.IsNull():
+		return nil, err
+	case v.Kind() == row.IsBool && v.Bool():
+		return []byte("{}"), nil
+	case v.Kind() == row.IsJSON && bytes.HasPrefix(v.Text(), []byte("{")):
+		return v.Text(), nil
+	}
+	return nil, errNoObject
+}
+
+func (*applier) open(*entry) error { return nil }
+
+func (o *applier) apply(e *entry, outcome *service.Outcome) error {
+	switch {
+	case outcome.Retry != nil:
+		return errNeedsRetry
+	case len(outcome.Timers) > 0, outcome.State != nil && string(outcome.State) != "null":
+		return outcomeError{errStatefulFunction}
+	case len(outcome.Results) > 1 && !o.list:
+		return outcomeError{fmt.Errorf("a scalar function has %d results, expected at most one", len(outcome.Results))}
+	}
+	if err := convert(&o.effects, outcome, nil); err != nil {
+		return err
+	}
+
+	var a answer
+	switch {
+	case len(outcome.Rejections) > 0:
+		a.err = rejection(outcome.Rejections[0])
+	case o.list:
+		a.result = jsonList(outcome.Results)
+	case len(outcome.Results) > 0:
+		a.result = bytes.Clone(outcome.Results[0].Value)
+	}
+
+	o.answers[e.first.record.Offset-o.released] = a
+	o.resultBytes += len(a.result)
+	e.first.done = true
+	return nil
+}
+
+func jsonList(results []service.Result) []byte {
+	list := []byte{'['}
+	for i, r := range results {
+		if i > 0 {
+			list = append(list, ',')
+		}
+		if r.Value == nil {
+			list = append(list, "null"...)
+		}
+		list = append(list, r.Value...)
+	}
+	return append(list, ']')
+}
+
+// Poll implements verb.Async.
+func (o *applier) Poll(b *record.Batch) (worked bool, err error) {
+	// While the first record waits, the other lanes must not pile up results without a limit.
+	o.only = nil
+	if o.resultBytes > service.MaxReplyBytes {
+		o.only = o.answers[0].awaited
+	}
+	if worked, err = o.poll(); err != nil {
+		return false, err
+	}
+
+	n := 0
+	for ; n < len(o.answers) && o.answers[n].awaited == nil; n++ {
+		if err := o.release(b, &o.queue.items[n].record, o.answers[n]); err != nil {
+			return false, err
+		}
+		o.queue.items[n].done = true
+		o.resultBytes -= len(o.answers[n].result)
+	}
+
+	o.queue.sweep(n)
+	clear(o.answers[:n])
+	o.answers = o.answers[n:]
+	o.released += int64(n)
+	return worked || n > 0, nil
+}
+
+// release appends r with its result to b, or applies on_error. A rejected row leaves its table.
+func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
+	out, err := o.newRow(r)
+	if err != nil {
+		return err
+	}
+	if out.Value != nil && a.err == nil {
+		out.Value, a.err = o.withResult(b, out.Value, a.result)
+	}
+
+	if a.err != nil {
+		err := step.Refuse(o.ctx.Reject, r, fmt.Errorf("function %s: %w", o.result.Through, a.err))
+		if err != nil || !o.in.Table {
+			return err
+		}
+		out.Value = nil
+	}
+	b.Records = append(b.Records, out)
+	return nil
+}
+
+func (o *applier) withResult(b *record.Batch, value, result []byte) (_ []byte, err error) {
+	var v row.Value
+	if result != nil {
+		if v, err = row.FromJSON(bytes.TrimSpace(result)); err != nil {
+			return nil, err
+		}
+	}
+
+	if o.buf, err = o.writer.Append(o.buf[:0], value, []row.Value{v}); err != nil {
+		return nil, err
+	}
+	return format.Copy(b, o.buf), nil
+}
+
+// Advance implements verb.Timed. Watermarks ascend, so the first record has the least hold.
+func (o *applier) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
+	o.watermark = w
+	if len(o.queue.items) > 0 {
+		hold := o.queue.items[0].hold
+		w.Time, w.Loading = min(w.Time, hold), w.Loading || hold == record.NoTime
+	}
+	return verb.Progress{Watermark: w}, nil
+}
+
+// Waiting implements verb.Async.
+func (o *applier) Waiting() int { return len(o.answers) }
+
+// Full implements verb.Async.
+func (o *applier) Full() bool {
+	return o.Waiting() >= o.capacity() || o.queue.bytes+o.resultBytes >= 2*o.lanes*service.MaxCallBytes ||
+		o.dispatcher.Full()
+}
+
+// Pending implements verb.Async. A restore repeats the calls for the answers that have not left.
+func (o *applier) Pending() []record.Record {
+	var own record.Batch // which is never reset
+	for _, it := range o.queue.items {
+		own.Keep(&it.record)
+	}
+	return own.Records
+}

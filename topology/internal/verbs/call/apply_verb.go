@@ -1,0 +1,149 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ApplyVerb returns the definition of the verb apply, for a program with the given Go functions.
+func ApplyVerb(functions []invoke.Function) verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "apply", Form: verb.Section, Keys: append(functionKeys(), serviceKeys()...),
+			Doc: "Adds the result of your function to each record, and keeps the order of the records. " +
+				"The function gets only its arguments. Over a table, Weir stores the rows with their results.",
+		},
+		Compile:  func(c *verb.Compiler) verb.Compiled { return compileApply(c, functions) },
+		NewState: func() verb.State { return new(TableState) },
+	}
+}
+
+// functionKeys returns the keys that determine the results.
+func functionKeys() []verb.Property {
+	return []verb.Property{{
+		Name: "function", Required: true,
+		Doc: "Name of the function. Without `url` and `socket`, it is a Go function of the program.",
+	}, {
+		Name: "args", Required: true,
+		Doc: "Expression for the object of arguments, or `true` for none. " +
+			"If it yields null, the function is not called and the result is null.",
+	}, {
+		Name: "into", Required: true, Doc: "Path of the field for the result.",
+	}, {
+		Name: "list", Enum: []string{"true", "false"},
+		Doc: "With true, the function may have any number of results, and the field gets their list.",
+	}}
+}
+
+// application is what the pipeline file says about an operator with apply.
+type application struct {
+	in format.Shape
+	// result has the field, the arguments and the name of the function.
+	result verb.Edit
+	list   bool
+}
+
+func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
+	section := c.Args.Get("apply")
+	if c.In.Format != format.JSON && c.In.Format != format.Row {
+		c.Errorf(section, "the input has %v, which have no fields; put a map with named fields before it", &c.In)
+		return verb.Compiled{}
+	}
+	if c.In.Table && c.HasKey {
+		c.Errorf(section, "cannot give a table another key; remove key, or put last_row before it")
+	}
+
+	a := application{in: c.In, result: resultEdit(c, section), list: section.Get("list").Text == "true"}
+	s := functionSettings(c, section, functions)
+
+	// Instances that reach the function in different ways run the same pipeline.
+	described := slices.DeleteFunc(slices.Clone(section.Items), func(a verb.Arg) bool {
+		return args.Property(functionKeys(), a.Name) == nil
+	})
+	compiled := verb.Compiled{
+		Does:   args.Describe("apply", verb.Arg{Items: described}),
+		Output: &verb.Output{Edits: []verb.Edit{a.result}}, Async: true,
+		Traits: verb.Traits{
+			Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: !c.In.Table, OpaqueValues: true,
+			Nondeterminism: &verb.Nondeterminism{
+				Kind: "function", Cause: section.Get("function"),
+				Text: "Weir cannot tell whether the function is deterministic. A replay calls it again.",
+			},
+		},
+		New: func(ctx *verb.Context) (verb.Operator, error) { return newApplier(ctx, s, &a) },
+	}
+	if c.In.Table {
+		compiled.Tables, compiled.MakesTable, compiled.MakesFinal = verb.Changes, true, c.In.Final
+		compiled.State, compiled.Time = &TableState{Form: 1, Timed: c.In.Timed}, verb.OnArrival
+	}
+	if s.local == nil {
+		compiled.Probe = s.probe
+	}
+	return compiled
+}
+
+func resultEdit(c *verb.Compiler, section verb.Arg) verb.Edit {
+	into := section.Get("into")
+	path, err := edit.ParsePath(into.Text)
+	if err == nil {
+		err = edit.Check(&c.In, path, false)
+	}
+	if err != nil {
+		c.Errorf(into, "%v", err)
+	}
+	return verb.Edit{Path: path, Value: c.Expression(section.Get("args")), Through: section.Get("function").Text}
+}
+
+// functionSettings chooses between the stand-in of a test, a service and a Go function.
+func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Function) *settings {
+	name := section.Get("function")
+	remote := slices.ContainsFunc(endpoint.Properties(), func(p verb.Property) bool {
+		return section.Get(p.Name).Given()
+	})
+
+	e := service.Endpoint{Timeout: service.DefaultTimeout}
+	if remote {
+		e = endpoint.Parse(c, section)
+	}
+	s := newSettings(c, section, e)
+	s.input.Shape.Format = format.JSON
+
+	for i, f := range functions {
+		if f.Name == invoke.StandIn(name.Text) || f.Name == name.Text && !remote && s.local == nil {
+			s.local = &functions[i]
+		}
+	}
+	if !remote && s.local == nil {
+		c.Errorf(name, "this binary has no Go function %s; register it with weir.WithScalarFunc or "+
+			"weir.WithTableFunc, or give the url of a service, as docs/build/sql-user-functions.md describes", name.Text)
+	}
+	return s
+}
+
+// TableState describes apply over a table. Its rows are all in the stage Rows. The description ties
+// them to the input and to the arguments, so that an edit of either computes them again.
+type TableState struct {
+	Form  int  `json:"form"`
+	Timed bool `json:"timed,omitempty"`
+}
+
+// Tables implements verb.State, which needs one table. It stays empty.
+func (*TableState) Tables() []verb.TableSpec { return []verb.TableSpec{{Name: "none", Hidden: true}} }
+
+// Recomputable reports whether the results can be computed from the current rows of the input.
+func (*TableState) Recomputable() bool { return true }
+
+// HasEventTime implements dag.TimeNeutral.
+func (s *TableState) HasEventTime() bool { return s.Timed }
+
+// WithEventTime implements dag.TimeNeutral.
+func (s *TableState) WithEventTime(timed bool) verb.State {
+	return &TableState{Form: s.Form, Timed: timed}
+}
