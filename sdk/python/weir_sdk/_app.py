@@ -4,7 +4,7 @@ import inspect
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, TypeVar
 
-from . import _server
+from . import _server, _sql
 from ._context import Context
 from ._http import Message, Receive, Router, Send, StartResponse
 from ._json import EXACT, PLAIN
@@ -12,6 +12,7 @@ from ._request import Event
 from ._routes import CallRoute, DeliverRoute, Route
 
 Function = TypeVar("Function", bound=Callable[[Context[Any], Event[Any]], Awaitable[None] | None])
+SQLFunction = TypeVar("SQLFunction", bound=Callable[..., object])
 Receiver = TypeVar("Receiver", bound=Callable[[Event[Any]], object])
 
 
@@ -44,6 +45,21 @@ class App:
             return function
 
         return register
+
+    def scalar_function(
+        self, path: str, *, decimals: bool = False, concurrency: int = 64
+    ) -> Callable[[SQLFunction], SQLFunction]:
+        """Register the code of a CREATE FUNCTION, which gets its arguments by name.
+
+        None stands for NULL. The options are those of call.
+        """
+        return _for_sql(self.call(path, decimals=decimals, concurrency=concurrency), table=False)
+
+    def table_function(
+        self, path: str, *, decimals: bool = False, concurrency: int = 64
+    ) -> Callable[[SQLFunction], SQLFunction]:
+        """As scalar_function, for RETURNS TABLE. The function yields a dict for each row."""
+        return _for_sql(self.call(path, decimals=decimals, concurrency=concurrency), table=True)
 
     def deliver(self, path: str, *, decimals: bool = False) -> Callable[[Receiver], Receiver]:
         """Register function(event) for a sink with deliver.
@@ -87,3 +103,11 @@ class App:
         ):
             raise TypeError("the function must not yield; send results with ctx.emit")
         self._router.routes[path] = route
+
+
+def _for_sql(add: Callable[[Any], object], *, table: bool) -> Callable[[SQLFunction], SQLFunction]:
+    def register(function: SQLFunction) -> SQLFunction:
+        add(_sql.adapt(function, table=table))
+        return function
+
+    return register

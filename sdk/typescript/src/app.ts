@@ -29,6 +29,14 @@ export interface CallOptions {
   concurrency?: number;
 }
 
+/** Computes a value from the arguments A. Both null and undefined stand for NULL. */
+export type ScalarFunction<A> = (args: A) => unknown;
+
+/** Returns or yields an object for each row. */
+export type TableFunction<A> = (
+  args: A,
+) => Iterable<object> | AsyncIterable<object> | PromiseLike<Iterable<object>>;
+
 /** The functions of a service, each at a path. */
 export class App {
   readonly #router: Router;
@@ -53,6 +61,22 @@ export class App {
     if (!Number.isInteger(concurrency) || concurrency < 1)
       throw new RangeError("concurrency must be at least 1");
     return this.#add(path, fn, callRoute(fn as CallFunction, concurrency, this.#log));
+  }
+
+  /** Registers the code of a CREATE FUNCTION, which gets an object with its arguments. */
+  scalarFunction<A>(path: string, fn: ScalarFunction<A>, options?: CallOptions): this {
+    const call: CallFunction = async (ctx, event) => {
+      ctx.emit((await fn(event.value as A)) ?? null);
+    };
+    return this.call(path, call, options);
+  }
+
+  /** As scalarFunction, for RETURNS TABLE. */
+  tableFunction<A>(path: string, fn: TableFunction<A>, options?: CallOptions): this {
+    const call: CallFunction = async (ctx, event) => {
+      for await (const row of await fn(event.value as A)) ctx.emit(row);
+    };
+    return this.call(path, call, options);
   }
 
   /**

@@ -155,3 +155,19 @@ await test("mistakes in the setup are refused", () => {
   );
   assert.throws(() => new App({ token: undefined }), /token/);
 });
+
+await test("the functions of a SQL script get their arguments, and return or yield", async () => {
+  const values = async (app: App): Promise<unknown[][]> => {
+    const body = await send(app, callOf(['{"n":2}']));
+    const reply = JSON.parse(body) as { keys: { emit: { value: unknown }[] }[] };
+    return reply.keys.map((entry) => entry.emit.map((result) => result.value));
+  };
+  const twice = ({ n }: { n: number }): Promise<number> => Promise.resolve(2 * n);
+  function* rows({ n }: { n: number }): Iterable<object> {
+    for (let i = 0; i < n; i++) yield { i };
+  }
+
+  assert.deepEqual(await values(new App().scalarFunction("/f", twice)), [[4]]);
+  assert.deepEqual(await values(new App().scalarFunction("/f", () => undefined)), [[null]]);
+  assert.deepEqual(await values(new App().tableFunction("/f", rows)), [[{ i: 0 }, { i: 1 }]]);
+});
