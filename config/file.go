@@ -69,7 +69,7 @@ func parseDocument(name string, data []byte) *document {
 		return d
 	}
 	if textfile.IsSQL(name) {
-		d.root = d.lowerScript(name, syntax.Source(text), nil)
+		d.root = d.lowerScript(&script{name: name, text: syntax.Source(text)}, nil)
 		return d
 	}
 	d.raw = yamlBreak.Split(string(text), -1)

@@ -13,10 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// sqlKey names a script in place of sources, operators and sinks.
+// sqlKey names or holds a script.
 const sqlKey = "sql"
 
-const sqlDoc = "SQL script in place of sources, operators and sinks. A relative path starts at the pipeline file."
+const sqlDoc = "Path of a SQL script, relative to the pipeline file, or its text as a literal block. " +
+	"It stands in place of sources, operators and sinks, or beside them."
 
 // script is the SQL from which some or all keys of a document come.
 type script struct {
@@ -24,10 +25,13 @@ type script struct {
 	text     syntax.Source
 	pipeline *lower.Pipeline
 	warnings []Fault
+	// linesBefore and indent place a script that is a block of the pipeline file.
+	linesBefore, indent int
 }
 
 func (s *script) fault(e syntax.Error) Fault {
 	line, column := s.text.Position(e.Pos)
+	line, column = s.linesBefore+line, s.indent+column
 	return Fault{Place: s.name, Line: line, Column: column, Message: e.Message, Excerpt: s.text.Excerpt(e.Pos)}
 }
 
@@ -38,7 +42,7 @@ func (s *script) places() map[string]string {
 	}
 	places := map[string]string{}
 	for name, line := range s.pipeline.Lines {
-		places[name] = fmt.Sprintf("%s:%d", s.name, line)
+		places[name] = fmt.Sprintf("%s:%d", s.name, s.linesBefore+line)
 	}
 	return places
 }
@@ -69,10 +73,9 @@ func (c *Config) ScriptBound() string {
 
 // lowerScript returns the top-level mapping for a script, or nil after an error. file is the
 // mapping that names the script, or nil.
-func (d *document) lowerScript(name string, text syntax.Source, file *yaml.Node) *yaml.Node {
+func (d *document) lowerScript(s *script, file *yaml.Node) *yaml.Node {
 	var report syntax.Report
-	s := &script{name: name, text: text}
-	s.pipeline = lower.Job(s.text, &check.Catalog{Columns: scriptSchemas{d.name, file, text}.columns}, &report)
+	s.pipeline = lower.Job(s.text, &check.Catalog{Columns: scriptSchemas{d.name, file, s.text}.columns}, &report)
 	for _, e := range report.Errors {
 		d.faults = append(d.faults, s.fault(e))
 	}
@@ -112,29 +115,58 @@ func (d *document) includeScript(root *yaml.Node) *yaml.Node {
 	i := keyIndex(root, sqlKey)
 	value := root.Content[i+1]
 	root.Content = slices.Delete(root.Content, i, i+2)
-	for _, section := range []string{"sources", "operators", "sinks", sqlKey} {
-		if at := keyIndex(root, section); at >= 0 {
-			d.fault(root.Content[at], section, "cannot stand beside sql, whose script defines the whole pipeline")
-		}
+	if again := keyIndex(root, sqlKey); again >= 0 {
+		d.fault(root.Content[again], sqlKey, "appears twice, expected once")
 	}
-	name, _ := d.text(value, sqlKey)
+
+	s := d.readScript(value)
 	if len(d.faults) > 0 {
+		return nil
+	}
+	lowered := d.lowerScript(s, root)
+	if lowered == nil {
+		return nil
+	}
+	d.mergeScript(root, lowered, "")
+	if len(d.faults) > 0 {
+		return nil
+	}
+	return root
+}
+
+// readScript returns the script that the value of the key sql holds or names, unless it reports an error.
+func (d *document) readScript(value *yaml.Node) *script {
+	if value.Style&yaml.LiteralStyle != 0 && strings.Contains(value.Value, "\n") {
+		return &script{name: d.name, text: syntax.Source(value.Value), linesBefore: value.Line, indent: d.indentOf(value)}
+	}
+
+	name, ok := d.text(value, sqlKey)
+	if !ok {
 		return nil
 	}
 	if !filepath.IsAbs(name) {
 		name = filepath.Join(filepath.Dir(d.name), name)
 	}
+
 	text, err := syntax.ReadFile(name)
-	if err != nil {
+	switch {
+	case err == nil:
+	case strings.ContainsAny(value.Value, ";'\n"): // the error would quote a script, which may have secrets
+		d.fault(value, sqlKey, "names no readable file; for the text of a script, write sql: | and indent it on the next lines")
+	default:
 		d.fault(value, sqlKey, "%v", err)
-		return nil
 	}
-	lowered := d.lowerScript(name, text, root)
-	if lowered == nil {
-		return nil
+	return &script{name: name, text: text}
+}
+
+// indentOf returns the number of spaces that YAML has removed from each line of a literal block.
+func (d *document) indentOf(block *yaml.Node) int {
+	for i, line := range strings.Split(block.Value, "\n") {
+		if line != "" && block.Line+i < len(d.raw) {
+			return max(len(d.raw[block.Line+i])-len(line), 0)
+		}
 	}
-	d.mergeScript(root, lowered, "")
-	return root
+	return 0
 }
 
 // mergeScript adds the keys of a script to those of the file, which take precedence.
@@ -144,6 +176,10 @@ func (d *document) mergeScript(file, lowered *yaml.Node, path string) {
 		switch {
 		case i < 0:
 			file.Content = append(file.Content, pair...)
+		case lower.IsPipeline(path):
+			d.lines[at] = file.Content[i].Line
+			d.fault(file.Content[i], at, "the script has that name too, at %s; rename one of them, "+
+				"or connect them through a table with 'connector' = 'pipeline'", d.script.places()[pair[0].Value])
 		case file.Content[i+1].Tag == "!!null":
 			file.Content[i+1] = pair[1]
 		case file.Content[i+1].Kind == yaml.MappingNode && pair[1].Kind == yaml.MappingNode:
@@ -161,6 +197,10 @@ func (d *document) inScript(f Fault) Fault {
 	if d.script == nil || d.lines[f.Key] > 0 {
 		return f
 	}
+	if parts := strings.Split(f.Key, "."); lower.IsPipeline(f.Key) && len(parts) > 2 && d.lines[join(parts[0], parts[1])] > 0 {
+		return f // a source, an operator or a sink of the file lacks the key
+	}
+
 	at, found := d.script.pipeline.Locate(f.Key)
 	if !found {
 		if f.Key == "job" {

@@ -17,7 +17,7 @@ func TestScriptsInPipelineFiles(t *testing.T) {
 		{want: "2 from file job.sql:2 []"},
 		{file: "parallelism: 3", want: "3 from file p.yaml:3 [job.sql:2:5: parallelism in p.yaml overrides this option]"},
 		{file: "parallelism: x", want: "p.yaml:3: parallelism: "},
-		{file: "sinks: {}", want: "p.yaml:3: sinks: cannot stand beside sql"},
+		{file: "sinks: {u: {topic: v}}", want: "p.yaml:3: sinks.u: the script has that name too, at job.sql:4"},
 		{old: "'2'", changed: "'x'", want: "job.sql:2:5: parallelism: "},
 		{old: "pipeline.name", changed: "weir.instance", want: "SET 'pipeline.name'"},
 		{old: "'t',", changed: "'t', 'weir.on_eror' = 'drop',", want: "job.sql:3:71: sources.t.on_eror: unknown key, did you mean on_error?"},

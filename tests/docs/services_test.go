@@ -19,6 +19,10 @@ func TestServices(t *testing.T) {
 		t.Parallel()
 		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/build/python.md"))
 	})
+	t.Run("sql", func(t *testing.T) {
+		t.Parallel()
+		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/build/sql-user-functions.md"))
+	})
 	for _, example := range []string{"velocity", "carts", "java-handler"} {
 		t.Run(example, func(t *testing.T) {
 			t.Parallel()

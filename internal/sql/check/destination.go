@@ -15,6 +15,9 @@ func (c *checker) destinationColumns(t *Table) {
 
 // updatesNeed returns what t lacks to take changing rows.
 func updatesNeed(t *Table) string {
+	if t.Stream != "" {
+		return "a PRIMARY KEY"
+	}
 	if t.Destination != nil {
 		return "'connector' = 'jdbc' and a PRIMARY KEY"
 	}

@@ -32,6 +32,8 @@ const (
 type Table struct {
 	// Trial is Blackhole, Print or empty.
 	Trial string
+	// Stream is the name in the pipeline file for the connector Pipeline, and otherwise empty.
+	Stream string
 	// Topic is empty with a pattern.
 	Topic string
 	// Upsert is true for the connector upsert-kafka, and for jdbc with a primary key.
@@ -106,12 +108,15 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	if name := o.trial(); name != "" {
 		return Table{Trial: name}
 	}
-	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem)
+	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem, Pipeline)
 	if def.PartitionedBy != nil && name != Filesystem {
 		report.Errorf(def.PartitionedBy[0].Pos, "PARTITIONED BY needs 'connector' = 'filesystem'; for a topic, set 'key.fields'")
 	}
 	if o.failed() {
 		return Table{}
+	}
+	if name == Pipeline {
+		return parsePipeline(def, o)
 	}
 	if name == JDBC || name == Filesystem {
 		return parseDestination(name, def, o)

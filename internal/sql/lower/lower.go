@@ -90,6 +90,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	filterAfterJoins(o.Outputs)
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
 	l.timed = withEventTime(o.Outputs, l.expiry, o.Script.Session)
+	l.shareEventTime()
 	l.demand = newDemand(o.Outputs, l.timed)
 	l.guards = check.NewGuards(l.demand.readers)
 	l.root.set("version", "1")
@@ -105,7 +106,14 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.root.sub("optimizer").set("sql_rules", rules)
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
 	for _, out := range o.Outputs {
-		l.output(out)
+		if !isOfPipeline(out.Target) {
+			l.output(out)
+		}
+	}
+	for _, t := range o.Script.Tables {
+		if isOfPipeline(t) {
+			l.writePipeline(t)
+		}
 	}
 	if len(report.Errors) == 0 && len(o.Script.Functions) > 0 {
 		hoistCalls(&l)

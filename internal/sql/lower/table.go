@@ -16,6 +16,10 @@ var timeKeys = []string{"time", "on_late", "late_topic"}
 
 func (l *lowering) source(r *check.Relation) stream {
 	t := r.Table
+	if isOfPipeline(t) && t.File == "" {
+		return l.readPipeline(r)
+	}
+
 	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	l.endWith(l.Sources[len(l.Sources)-1])

@@ -113,6 +113,9 @@ func (l *lowering) inEventTime(step *check.Relation) {
 
 // dropLate gives the source of a table a policy for late records, unless it has one.
 func (l *lowering) dropLate(r *check.Relation) {
+	if isOfPipeline(r.Table) && r.Table.File == "" { // the pipeline file has its sources
+		return
+	}
 	if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
 		l.report.Warnf(r.Pos, "late records of %s are dropped and counted; "+
 			"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'", r.Name)

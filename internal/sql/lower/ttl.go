@@ -33,6 +33,9 @@ func newExpiry(outputs []*check.Output, session connector.Session) *expiry {
 	var all []*check.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
+		if isOfPipeline(out.Target) {
+			e.retracted = upstream(e.retracted, out.Relation)
+		}
 	}
 
 	for _, r := range all {
@@ -56,7 +59,7 @@ func (e *expiry) addReader(r *check.Relation) {
 	switch q := r.Query; {
 	case q != nil && q.Having != nil:
 		e.retracted = upstream(e.retracted, r)
-	case q == nil, q.Group != nil, q.Where != nil && !readsOnlyKey(q.Where):
+	case q == nil, q.Group != nil, q.Where != nil && !readsOnlyKey(q.Where), q.Where.CallsFunction():
 		for _, in := range r.Inputs() {
 			e.retracted = upstream(e.retracted, in)
 		}
