@@ -152,7 +152,8 @@ func (d *document) readScript(value *yaml.Node) *script {
 	switch {
 	case err == nil:
 	case strings.ContainsAny(value.Value, ";'\n"): // the error would quote a script, which may have secrets
-		d.fault(value, sqlKey, "names no readable file; for the text of a script, write sql: | and indent it on the next lines")
+		d.fault(value, sqlKey, "names no readable file; "+
+			"for the text of a script, write sql: | and indent it on the next lines")
 	default:
 		d.fault(value, sqlKey, "%v", err)
 	}
@@ -197,7 +198,8 @@ func (d *document) inScript(f Fault) Fault {
 	if d.script == nil || d.lines[f.Key] > 0 {
 		return f
 	}
-	if parts := strings.Split(f.Key, "."); lower.IsPipeline(f.Key) && len(parts) > 2 && d.lines[join(parts[0], parts[1])] > 0 {
+	parts := strings.Split(f.Key, ".")
+	if lower.IsPipeline(f.Key) && len(parts) > 2 && d.lines[join(parts[0], parts[1])] > 0 {
 		return f // a source, an operator or a sink of the file lacks the key
 	}
 

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/internal/tool/query"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"
@@ -178,6 +180,39 @@ func TestAnotherOptionOfAFunctionKeepsItsResults(t *testing.T) {
 	}
 }
 
+// The file has other tickets than a new call would get, and later changes must take those back.
+func TestStoredResultsOfAFunctionContinue(t *testing.T) {
+	const text = "SELECT 1, SUM(n) FROM (SELECT COUNT(*) AS n FROM accounts GROUP BY ticket())"
+	b := newBank(t, 1)
+	b.start(declaredFunctions + bankScript(text))
+	b.feed(6)
+	b.commit()
+	if path := os.Getenv("WEIR_WRITE_APPLY"); path != "" {
+		saved, err := b.Save()
+		must(t, err)
+		data, err := json.Marshal(saved)
+		must(t, err)
+		must(t, os.WriteFile(path, append(data, '\n'), 0o600))
+	}
+
+	var saved offline.Saved
+	data, err := os.ReadFile("testdata/apply-1.json")
+	must(t, errors.Join(err, json.Unmarshal(data, &saved)))
+	must(t, b.Restore(saved, b.Options()))
+
+	b.feed(20)
+	b.expectRowsOf(bankScript("SELECT 1, COUNT(*) FROM accounts"))
+}
+
+func TestDeclaringAFunctionChangesNoOperator(t *testing.T) {
+	for _, text := range queriesWithFunctions {
+		script, o := bankScript(withBuiltIns.Replace(text))+"; EXPLAIN;", query.Options{Warn: quiet}
+		if got, want := ask(t, script+declaredFunctions, nil, o), ask(t, script, nil, o); got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
+		}
+	}
+}
+
 func TestStoredResultsExpireWithTheirRows(t *testing.T) {
 	const text = "SELECT amount, same(COUNT(*)) FROM payments GROUP BY amount HAVING COUNT(*) > 0"
 	b := newBank(t, 1)
@@ -201,7 +236,7 @@ func TestStoredResultsExpireWithTheirRows(t *testing.T) {
 
 func askWithFunctions(t *testing.T, script string) string {
 	o := query.Options{Final: true, JSON: true, Warn: quiet, Verbs: goFunctions(t)}
-	return strings.TrimSpace(ask(t, script, map[string]string{"t": `{"n":2}`}, o))
+	return strings.TrimSpace(ask(t, script, map[string]string{"t": `{"n":2}`, "u": `{"n":2}`}, o))
 }
 
 func TestValuesOfEveryTypeSurviveACall(t *testing.T) {
@@ -228,6 +263,8 @@ func TestResultsAndMistakesOfFunctions(t *testing.T) {
 		{"SELECT IF(n = 2, ticket(), 0) AS a, ticket() AS b FROM t", `{"a":1,"b":1}`},
 		{"SELECT * FROM (SELECT n FROM t) WHERE same(n) = 2", `{"n":2}`},
 		{"SELECT * FROM t, LATERAL TABLE(up_to(n - 1))", `{"n":2,"i":1}`},
+		{`CREATE TABLE u (n INT PRIMARY KEY, m AS same(n + 1));
+		  SELECT m FROM t JOIN u FOR SYSTEM_TIME AS OF PROCTIME() ON same(t.n) = u.n`, `{"m":3}`},
 		{"SELECT even(n + 1) FROM t", "function even: odd"},
 		{"SELECT same('a')", "the parameter x of same is of type BIGINT; use CAST"},
 		{"SELECT same()", "same has 1 parameters"},

@@ -37,6 +37,7 @@ operators:
   last_row: {from: totals, key: n, last_row: true}
   over: {from: rows, key: n, over: {select: {c: count()}}}
   sessions: {from: rows, key: n, sessions: {gap: 1m}}
+  window_rows: {from: totals, key: n, window_rows: {time: n}, window: {size: 1m}}
   retime: {from: rows, retime: {from: n, earlier: 1m}}
   process: {from: rows, key: n, process: own}
   call: {from: rows, key: n, call: {url: "http://127.0.0.1:1/f"}}

@@ -44,7 +44,8 @@ func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 	case c.checked[f] != nil:
 		in = c.checked.open(f, q.where)
 	case f.Unnest != nil && f.Unnest.InFrom:
-		c.Errorf(f.Unnest.Pos, "a table function follows the table that has its arguments; write FROM t, LATERAL TABLE(...)")
+		c.Errorf(f.Unnest.Pos, "a table function follows the table that has its arguments; "+
+			"write FROM t, LATERAL TABLE(...)")
 	case f.Unnest != nil:
 		c.Errorf(f.Unnest.Pos, "UNNEST follows the table that has its argument; write FROM t CROSS JOIN UNNEST(...)")
 	case f.AsOf != nil:

@@ -21,6 +21,8 @@ type formula struct {
 	section
 	// forms has, for each sql(...), the expression and then its guards.
 	forms [][]*check.Expr
+	// asRead is the result of text before any change.
+	asRead string
 }
 
 // child returns the key at index i of the mapping.
@@ -80,6 +82,7 @@ func (s section) formulas() (all []formula) {
 	if f.forms == nil {
 		return all
 	}
+	f.asRead = f.text()
 	return append(all, f)
 }
 
@@ -88,11 +91,21 @@ func (f formula) callsFunction() bool {
 }
 
 // write stores the expressions in the Document. It leaves out the guards that would need a call.
+// A formula without a change keeps its spelling, which checkpoints store.
 func (f formula) write() {
+	for i, parts := range f.forms {
+		f.forms[i] = append(parts[:1], slices.DeleteFunc(parts[1:], (*check.Expr).CallsFunction)...)
+	}
+	if text := f.text(); text != f.asRead {
+		f.value.Value = text
+	}
+}
+
+func (f formula) text() string {
 	rest := f.forms
-	f.value.Value = sqlForm.ReplaceAllStringFunc(f.value.Value, func(string) string {
+	return sqlForm.ReplaceAllStringFunc(f.value.Value, func(string) string {
 		parts := rest[0]
 		rest = rest[1:]
-		return expression(parts[0].Text, slices.DeleteFunc(slices.Clone(parts[1:]), (*check.Expr).CallsFunction)...)
+		return expression(parts[0].Text, parts[1:]...)
 	})
 }

@@ -27,7 +27,8 @@ func (l *lowering) shareEventTime() {
 func (l *lowering) readPipeline(r *check.Relation) stream {
 	t := r.Table
 	if l.Local != nil {
-		l.report.Errorf(t.Pos, "%s comes from a pipeline file; run that file with weir dev, or give --input %[1]s=FILE", t.Name)
+		l.report.Errorf(t.Pos, "%s comes from a pipeline file; "+
+			"run that file with weir dev, or give --input %[1]s=FILE", t.Name)
 	}
 	if t.StoredMetadata != nil {
 		l.report.Unsupported(t.Pos, "METADATA or PROCTIME() beside a PRIMARY KEY with this connector",
