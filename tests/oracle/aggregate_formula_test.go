@@ -236,7 +236,7 @@ func TestInvalidFormulas(t *testing.T) {
 		"sum(*) + 1":                         "sum has no argument",
 		`count() + "a"`:                      "int and string",
 		"sum(v) / cuont()":                   "cuont",
-		"last(v) + 1":                        "whose rows have no order",
+		"len(collect(v))":                    "whose rows have no order",
 		strings.Repeat("min(v)+", 101) + "1": "expected at most 100",
 	} {
 		_, err := parse(strings.Replace(changePipeline("out: {from: p, key: key, aggregate: {m: 'FIELD'}}"), "FIELD", field, 1))

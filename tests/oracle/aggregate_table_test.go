@@ -264,7 +264,6 @@ func TestAggregateOfATableInState(t *testing.T) {
 
 func TestAggregateValidation(t *testing.T) {
 	for operator, want := range map[string]string{
-		"aggregate: {a: last(x)}":                        "rows have no order for last",
 		"aggregate: {a: collect(x)}":                     "rows have no order for collect",
 		"aggregate: {a: approx_distinct(x)}":             "use count_distinct",
 		"aggregate: {a: count()}, ttl: 1h":               "remove ttl",

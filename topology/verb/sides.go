@@ -51,6 +51,9 @@ type TwoInputs struct {
 	// AwaitsTable makes every attempt report record.Watermark.Loading until the tables behind the
 	// second input are read to the end that they have then.
 	AwaitsTable bool
+	// ReadsVersions declares that an operator which makes a table reads the table of its second input
+	// by event time.
+	ReadsVersions bool
 	// ByLeftKey declares that the results have the keys that the left records had before their step.
 	// Their values are then updates for the stage that merges the results of a foreign-key join.
 	ByLeftKey bool

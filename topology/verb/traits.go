@@ -24,6 +24,9 @@ type Traits struct {
 	OpaqueValues bool
 	// LatestWins is for the built-in verbs that keep the latest row of each key of a table.
 	LatestWins bool
+	// StoresResults is for a verb without state that computes a result for each new row of a table. The
+	// results are stored as with table: true, so its expressions may read the timestamp of a change.
+	StoresResults bool
 	// Nondeterminism is set if the results can differ between two runs on the same input.
 	Nondeterminism *Nondeterminism
 }

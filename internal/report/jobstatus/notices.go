@@ -128,6 +128,9 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)
+	case notice.VersionExpired:
+		return fmt.Sprintf("%s found no version of its table for %s with a time before join.history. "+
+			"Matches may be missing. Raise join.history, or in SQL the TTL.", n.Node, counted(n.Count, "row"))
 	case notice.NullKeyPart:
 		return fmt.Sprintf("%s received %s with a null part in the key, or an empty key. "+
 			"deduplicate takes nulls as equal, so it may drop unrelated records. "+

@@ -49,6 +49,8 @@ const (
 	TopCut
 	// MatchCut counts the partial matches that were discarded at the limits of their key.
 	MatchCut
+	// VersionExpired counts the rows that found no version of a table, and were older than its history.
+	VersionExpired
 	// WindowCut counts the records of windows that will be skipped, while those are still open.
 	WindowCut
 	// WindowSkipped counts the rows that were not written because a source starts inside their window.
@@ -97,7 +99,7 @@ var names = [causes]string{
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
-	DeleteDropped: "delete_dropped", KeyShared: "key_shared",
+	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
 }
 
 // String returns the published name.

@@ -25,6 +25,7 @@ var effects = [causes]Effect{
 	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
 
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
+	VersionExpired: Mistake,
 
 	Late: Loss, LateDropped: Loss, DelayedDropped: Loss, Dropped: Loss, DeadLetter: Loss, MatchCut: Loss,
 	DeleteDropped: Loss, LateChange: Loss,

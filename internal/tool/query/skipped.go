@@ -20,6 +20,8 @@ func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 		notice.MatchCut:    "partial matches beyond LIMIT ... PARTIAL MATCHES or 4MiB are left out",
 		notice.LateChange:  "changes are left out of windows that had closed",
 		notice.FieldNulled: "records have NULL for a field that does not fit its type",
+
+		notice.VersionExpired: "rows are older than the TTL, and find no version of their table",
 	}
 	if s.examples == nil {
 		s.examples = map[string]string{}

@@ -208,7 +208,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	}
 	if o.Merge != nil {
 		merge := ofStage(o.Merge, o.Name, o.Previously, []string{o.Name})
-		merge.noteArrival(o.Pace.Immediate)
+		merge.noteArrival(o.MergesOnArrival())
 		merge.Mirrors = []string{o.Name}
 		list = append(list, merge)
 	}

@@ -70,6 +70,9 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	if node.Key != nil && node.Compiled.Traits.LatestWins {
 		node.Key.Dating = v.graph.Merged(o.From).Dating
 	}
+	if node.Compiled.Traits.StoresResults {
+		return
+	}
 	for _, e := range node.Expressions {
 		v.checkRowExpression(e.Arg.Path, e.Program)
 	}

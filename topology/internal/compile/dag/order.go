@@ -54,7 +54,8 @@ func (o *OperatorNode) AnyOrder() bool {
 	case o.ordersOnDemand():
 		return true
 	case c.TwoInputs != nil:
-		return o.Op == logical.Join && c.MakesTable && !c.TwoInputs.ByPair
+		two := c.TwoInputs
+		return o.Op == logical.Join && c.MakesTable && !two.ByPair && !two.ReadsVersions && !two.AwaitsTable
 	case o.Op == logical.Extension:
 		_, neutral := c.State.(TimeNeutral)
 		return neutral && c.MakesTable
@@ -75,6 +76,9 @@ func (o *OperatorNode) expires() bool {
 // looksUp reports whether o is a join with at: latest, which sorts neither side.
 func (o *OperatorNode) looksUp() bool {
 	two := o.Compiled.TwoInputs
+	if two != nil && two.AwaitsTable {
+		return true
+	}
 	return two != nil && !o.Compiled.ReportsLate && !o.Compiled.MakesTable && o.Sides[verb.Right].Shape.Table
 }
 

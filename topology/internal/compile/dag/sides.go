@@ -83,3 +83,9 @@ func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (
 		return o.Compiled.TwoInputs.NewSide(ctx.verbContext(o.Verb, nil, NewFrame(o.Sides[side].Scope, ctx)), side, input)
 	}
 }
+
+// MergesOnArrival reports whether the stage Merge has event time and does not sort. A join with
+// at: latest never sorts, so its stage follows the stage Rows.
+func (o *OperatorNode) MergesOnArrival() bool {
+	return o.Pace.Immediate || o.looksUp() && o.Pace.ImmediateRows
+}

@@ -55,6 +55,7 @@ func registrations(functions []invoke.Function) []registration {
 		{join.Verb(), logical.Join},
 		{top.Verb(), logical.TopN},
 		{lastrow.Verb(), logical.Extension},
+		{mapping.OnceVerb(), logical.Extension},
 		{over.Verb(), logical.Extension},
 		{sessions.Verb(), logical.Extension},
 		{windowrows.Verb(), logical.Extension},

@@ -13,7 +13,10 @@ func (o *OperatorNode) ForwardsChanges() bool { return o.PassesTable() && o.Out.
 // joinsAsOf reports whether one side of o is the table of a join with at: as_of.
 func (o *OperatorNode) joinsAsOf(side int) bool {
 	c := &o.Compiled
-	return o.Sides != nil && side == verb.Right && c.ReportsLate && !c.MakesTable && o.Sides[side].Shape.Table
+	if o.Sides == nil || side != verb.Right {
+		return false
+	}
+	return c.TwoInputs.ReadsVersions || c.ReportsLate && !c.MakesTable && o.Sides[side].Shape.Table
 }
 
 // ReadsVersions reports whether one side of o serves only as the table of joins with at: as_of.

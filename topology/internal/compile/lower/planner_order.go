@@ -68,7 +68,9 @@ func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	switch {
 	case st.Role == dag.RoleRows:
 		takeOnArrival(st, o.Out.Timed, o.Pace.ImmediateRows)
-	case st.Role == dag.RoleMerge, st.Role == dag.RoleVerb && o.AnyOrder() && o.Order == nil:
+	case st.Role == dag.RoleMerge:
+		takeOnArrival(st, o.In.Timed, o.MergesOnArrival())
+	case st.Role == dag.RoleVerb && o.AnyOrder() && o.Order == nil:
 		takeOnArrival(st, o.In.Timed, o.Pace.Immediate)
 	}
 }

@@ -9,9 +9,9 @@ import (
 // stores none of its rows.
 func (c *compiler) streamAndFile(two *verb.TwoInputs) {
 	left, right := &c.join.sides[verb.Left], &c.join.sides[verb.Right]
-	if left.Shape.Table {
+	if left.Shape.Table && !c.args.Get("at").Given() {
 		c.Errorf(c.args.Get("with"), "%s is a file, whose changes would not update the rows of the table %s; "+
-			"join a stream, which table: false makes, or put the file into a topic", right.Name, left.Name)
+			"set at: latest to look each new row up once, or put the file into a topic", right.Name, left.Name)
 	}
 	if at := c.args.Get("at"); at.Text == asOf {
 		c.Errorf(at, "%s is a file, which has no history; expected latest", right.Name)

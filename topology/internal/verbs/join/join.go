@@ -30,6 +30,9 @@ const (
 	primaryKey = "primary key"
 	foreignKey = "foreign key"
 	regular    = "regular"
+	// rowsLatest and rowsAsOf are latest and asOf for a left side that is a table.
+	rowsLatest = "latest for a table"
+	rowsAsOf   = "as_of for a table"
 )
 
 // The values of join.type.
@@ -47,7 +50,11 @@ func Verb() verb.Verb {
 		{Name: "ttl", Form: verb.Strings, Doc: "Selects a regular join, which stores both sides, and tells how long a row stays: one value for both sides or one for each, such as 1h or [1h, forever]. A row of a table stays for as long as it can change. Expiry emits nothing."},
 		{Name: "broadcast", Enum: []string{"true", "false"}, Doc: "true joins without a key: each left row meets all rows of a small right side."},
 		{Name: "between", Form: verb.Strings, Doc: "For two streams: the least and the greatest difference of the right event time minus the left one, both included, such as [0s, 15m] or [-1m, 1m]."},
-		{Name: "at", Enum: []string{latest, asOf}, Doc: "For a stream and a table: latest (the default) waits until the table is loaded and then uses its current row. as_of uses the row that was valid at the record's event time."},
+		{Name: "at", Enum: []string{latest, asOf}, Doc: "For a stream and a table: latest (the default) waits until the table is loaded and then uses its current row. as_of uses the row that was valid at the record's event time. For two tables, at makes the join such a lookup for each new left row."},
+		{Name: "time", Doc: "For two tables with at: as_of: expression over left for the time at which a row " +
+			"reads the right table. A null time matches nothing."},
+		{Name: "history", Doc: "For two tables with at: as_of: how long a version of the right table stays " +
+			"after it was replaced, such as 7d or forever."},
 		{Name: "preload", Enum: []string{"true", "false"}, Doc: "With at: as_of, true makes the rows that the table has at the first start valid from the beginning of time."},
 		{Name: "select", Form: verb.Map, Doc: "Named expressions over left and right that become the fields of the result, which is {left, right} by default. A field of an absent side is null."},
 		{Name: "max_per_key", Doc: "For two streams: the most records of one key and side that wait for a match; 100000 by default. A further record goes to on_error. For broadcast: the most rows of the right side; 10000 by default. A further row fails the job."},
@@ -73,6 +80,7 @@ type join struct {
 	sides     [2]verb.Side
 	columns   []verb.Expression
 	on        verb.Expression
+	rowTime   verb.Expression
 	maxPerKey uint64
 	finalAt   expiry.TTL
 	// arrival is true for order: arrival, which continues from the same State.
@@ -94,18 +102,19 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	}}
 	c := compiler{Compiler: vc, args: args, join: j}
 	two := c.kind()
+	c.rowLookup(two)
 	c.checkType()
 	c.order()
 	c.condition()
 	c.deadline()
 	traits := verb.Traits{OpaqueValues: true}
-	if j.Kind == latest {
+	if two.AwaitsTable {
 		traits.Nondeterminism = &verb.Nondeterminism{
 			Kind: "latest_join", Cause: args.Get("at"),
 			Text: "Each record is joined with the row that the table has at that moment. at: as_of joins by event time instead.",
 		}
 	}
-	if j.File && j.Kind == latest {
+	if j.File && two.AwaitsTable {
 		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from the file at that moment."
 	}
 	timing := verb.OnArrival
@@ -138,7 +147,7 @@ func (c *compiler) kind() *verb.TwoInputs {
 		c.regular(two)
 	case right.File:
 		c.streamAndFile(two)
-	case left.Shape.Table && right.Shape.Table:
+	case left.Shape.Table && right.Shape.Table && !args.Get("at").Given():
 		c.twoTables(two)
 	case right.Shape.Table:
 		c.streamAndTable(two)
@@ -154,7 +163,7 @@ func (c *compiler) kind() *verb.TwoInputs {
 func (c *compiler) order() {
 	switch j := c.join; {
 	case j.Kind == regular:
-	case j.Kind == latest || j.Kind == asOf:
+	case j.Kind == latest || j.Kind == asOf || j.looksUpRows():
 		ordering.Refuse(c.Compiler, "a join with a table", "whose order join.at chooses")
 	case j.Kind != interval:
 		ordering.RefuseForTable(c.Compiler)
@@ -254,7 +263,7 @@ func (c *compiler) streamAndTable(two *verb.TwoInputs) {
 
 func (c *compiler) twoTables(two *verb.TwoInputs) {
 	c.checkRightTable()
-	c.refuse("two tables", "at", "preload")
+	c.refuse("two tables", "preload")
 	j := c.join
 	j.Kind, j.Ordered = primaryKey, j.sides[verb.Left].Shape.Timed && j.sides[verb.Right].Shape.Timed
 	j.FinalRows = j.sides[verb.Left].Shape.Final || j.sides[verb.Right].Shape.Final
@@ -314,6 +323,8 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 		h = &primaryKeyJoin{output: out, rows: [2]verb.Table{tables[leftTable], tables[rightTable]}}
 	case foreignKey:
 		h = newForeignKeyJoin(out, tables)
+	case rowsAsOf:
+		h = newVersionLookup(out, tables)
 	default:
 		var err error
 		if h, err = newLookup(out, tables); err != nil {

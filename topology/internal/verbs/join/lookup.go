@@ -18,7 +18,12 @@ func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error)
 	if out.Broadcast {
 		return newBroadcastLookup(out, tables)
 	}
-	return &lookupJoin{output: out, rows: tables[rightTable]}, nil
+
+	h := lookupJoin{output: out, rows: tables[rightTable]}
+	if out.Kind == rowsLatest {
+		return &latestRowLookup{h}, nil
+	}
+	return &h, nil
 }
 
 // Ahead implements step.Ahead.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -53,9 +54,31 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 			return btree.RewriteEntries(e.Value, referrer)
 		case storedTable:
 			return btree.RewriteEntries(e.Value, stored)
+		case versionsTable:
+			return btree.RewriteEntries(e.Value, func(e btree.Entry) ([]byte, error) {
+				return reshapePair(inputs, e.Value, 0)
+			})
+		case lookupsTable:
+			return reshapePair(inputs, e.Value, timeSize+1)
 		case waitingTable:
 			return btree.RewriteEntries(e.Value, waiter)
 		}
 		return e.Value, nil
 	})
+}
+
+// reshapePair rewrites a left and a right row that are stored as a change, from the given offset on.
+func reshapePair(inputs []*keyed.Reshaping, stored []byte, offset int) ([]byte, error) {
+	if len(stored) < offset {
+		return nil, errCorrupt
+	}
+
+	left, right, err := change.Rows(stored[offset:])
+	if err == nil {
+		left, err = inputs[verb.Left].Row(left)
+	}
+	if err == nil {
+		right, err = inputs[verb.Right].Row(right)
+	}
+	return change.Append(slices.Clone(stored[:offset]), left, right), err
 }

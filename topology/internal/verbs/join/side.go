@@ -41,6 +41,9 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	if j.sides[side].Shape.Table { // tables come before streams
 		apply, reject, class = s.tableChange, change.RejectRows(reject), 0
 	}
+	if j.looksUpRows() && side == verb.Left { // a row finds the version of its own millisecond
+		class = 1
+	}
 	if own := &j.sides[side]; j.Ordered || own.Shape.Timed && own.Name != input { // the side merges inputs
 		s.prefix = append(append([]byte{class}, input...), 0)
 	}

@@ -32,6 +32,10 @@ const (
 	finalTable = "final"
 	// deferredTable has the time of each final change that waits, by join key, side and row key.
 	deferredTable = "deferred"
+	// versionsTable has the history of the right table; see versions.
+	versionsTable = "versions"
+	// lookupsTable has a rowLookup by join key and left key.
+	lookupsTable = "lookups"
 )
 
 // The values of State.Form.
@@ -73,13 +77,16 @@ type State struct {
 	// FinalRows is true for a join of two tables whose rows can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
 	expiry.DeadlineState
+	// Time is join.time. History is join.history in milliseconds, and 0 for forever.
+	Time    string `json:"time,omitempty"`
+	History int64  `json:"history,omitempty"`
 }
 
 func (s *State) makesTable() bool {
 	if s.Kind == regular {
 		return s.Type != innerJoin || s.OfTable != [2]bool{}
 	}
-	return s.Kind == primaryKey || s.Kind == foreignKey
+	return s.Kind == primaryKey || s.Kind == foreignKey || s.looksUpRows()
 }
 
 func (s *State) expires() bool {
@@ -91,7 +98,7 @@ func (s *State) Forgets() bool { return s.makesTable() && s.expires() }
 
 // Closes reports whether the join forgets records or rows once the watermark has passed them.
 func (s *State) Closes() bool {
-	return s.reportsLate() || s.Ordered && s.expires()
+	return s.reportsLate() || s.Kind == rowsAsOf || s.Ordered && s.expires()
 }
 
 // Recomputable reports whether the current rows of its tables determine the state, apart from the
@@ -100,7 +107,7 @@ func (s *State) Recomputable() bool {
 	if s.Kind == regular {
 		return s.OfTable == [2]bool{true, true} && !s.expires()
 	}
-	return s.makesTable() || s.Kind == latest
+	return s.makesTable() && !s.looksUpRows() || s.Kind == latest
 }
 
 // keepsUnmatched reports whether a record of a side has a result without a match.
@@ -140,6 +147,11 @@ func (s *State) ownTables() []verb.TableSpec {
 		return []verb.TableSpec{
 			{Name: waitingTable, Keys: verb.CompositeKeys, Unchecked: true, Render: renderTree(s.appendWaiting)},
 			{Name: countsTable, Hidden: true, Unchecked: true},
+		}
+	case rowsAsOf:
+		return []verb.TableSpec{
+			{Name: versionsTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendVersion)},
+			{Name: lookupsTable, Keys: verb.CompositeKeys, Hidden: true},
 		}
 	case primaryKey:
 		return append([]verb.TableSpec{{Name: leftTable, Render: s.renderRow(verb.Left)}}, right...)
@@ -187,6 +199,9 @@ func (s *State) compareArguments(was *State) (c verb.Comparison) {
 		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, and the stored rows of its table would not change", was.Select, s.Select)
 	case was.On != s.On:
 		c.Refusal = fmt.Sprintf("join.on was {%s} and is now {%s}, and the stored rows of its table would not change", was.On, s.On)
+	case was.Time != s.Time:
+		c.Refusal = fmt.Sprintf("join.time was {%s} and is now {%s}, and the stored rows of its table would not change",
+			was.Time, s.Time)
 	case was.FinalRows && !s.FinalRows:
 		c.Refusal = "its rows no longer become final, but it lacks those that did"
 	case was.TTL != s.TTL || was.FinalTTL != s.FinalTTL:

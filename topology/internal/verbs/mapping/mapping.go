@@ -1,4 +1,4 @@
-// Package mapping defines the verb map.
+// Package mapping defines the verbs map and map_once.
 package mapping
 
 import (
@@ -39,25 +39,31 @@ func replace(c *verb.Compiler, arg verb.Arg) verb.Compiled {
 
 // project compiles a map to named columns.
 func project(c *verb.Compiler, fields []verb.Arg) verb.Compiled {
-	out := &verb.Output{Format: format.Row}
-	var values []verb.Expression
+	out, values := columns(c, fields)
+	return verb.Compiled{
+		Output: out, OnlyExpressions: true, Tables: verb.RowByRow,
+		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true},
+		New:    func(ctx *verb.Context) (verb.Operator, error) { return ctx.Each(projection(ctx, values)), nil },
+	}
+}
+
+func columns(c *verb.Compiler, fields []verb.Arg) (out *verb.Output, values []verb.Expression) {
+	out = &verb.Output{Format: format.Row}
 	for _, field := range fields {
 		if value := c.Expression(field); value != nil {
 			values = append(values, value)
 			out.Columns = append(out.Columns, verb.Column{Name: field.Name, Type: value.Type(), Origin: origin(c, value)})
 		}
 	}
-	return verb.Compiled{
-		Output: out, OnlyExpressions: true, Tables: verb.RowByRow,
-		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true},
-		New: func(ctx *verb.Context) (verb.Operator, error) {
-			p := &step.Project{Frame: ctx.Frame, Schema: ctx.Output}
-			for _, value := range values {
-				p.Values = append(p.Values, ctx.Program(value))
-			}
-			return ctx.Each(p), nil
-		},
+	return out, values
+}
+
+func projection(ctx *verb.Context, values []verb.Expression) *step.Project {
+	p := &step.Project{Frame: ctx.Frame, Schema: ctx.Output}
+	for _, value := range values {
+		p.Values = append(p.Values, ctx.Program(value))
 	}
+	return p
 }
 
 func origin(c *verb.Compiler, e verb.Expression) *verb.Origin {

@@ -47,6 +47,14 @@ func Compile(c *verb.Compiler) verb.Compiled {
 	} else if ttl.Expires() {
 		does += ", final after " + c.Args.Get("ttl").Text
 	}
+
+	traits := verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas(), OpaqueValues: true}
+	if hasEdge(columns.Fields()) && !timed {
+		traits.Nondeterminism = &verb.Nondeterminism{
+			Kind: "arrival_order", Cause: aggregates,
+			Text: "first and last follow the order in which changes arrive, so even the final rows can differ.",
+		}
+	}
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: output},
 		State: &State{
@@ -57,7 +65,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 		Does:      does,
 		// Only an operator that buffers records stores their values.
 		OnlyExpressions: !timed, Time: ttl.TimeUse(), Tables: verb.Changes, MakesTable: true, MakesFinal: ttl.Expires(),
-		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas(), OpaqueValues: true},
+		Traits: traits,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			h, err := newHandler(ctx, columns, ttl)
 			if err != nil {
@@ -76,8 +84,8 @@ func check(c *verb.Compiler, results accumulate.Results) {
 		switch arg := c.Args.Get("aggregate").Get(name); {
 		case f == accumulate.ApproxDistinct:
 			c.Errorf(arg, "the input is a table, and %s cannot retract a row that changes; use count_distinct", f)
-		case f.Ordered():
-			c.Errorf(arg, "the input is a table, whose rows have no order for %s; use min, max or collect_sorted, or, %s", f, asStream)
+		case f.Ordered() && !isEdge(f):
+			c.Errorf(arg, "the input is a table, whose rows have no order for %s; use collect_sorted, or, %s", f, asStream)
 		}
 	}
 	if emit := c.Args.Get("emit"); emit.Given() && emit.Text != "every_update" {
@@ -107,8 +115,16 @@ const groupsTable, countedTable = "groups", "counted"
 // Waiting tells whether records wait for the watermark.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
 
-// Recomputable reports that the current rows of the table determine the state.
-func (*State) Recomputable() bool { return true }
+// Recomputable reports whether the current rows of the table determine the state.
+func (s *State) Recomputable() bool { return !hasEdge(s.Fields) }
+
+// hasEdge reports whether a result depends on the order of the changes.
+func hasEdge(fields accumulate.Fields) bool {
+	return slices.ContainsFunc(fields, func(field accumulate.Field) bool {
+		f, _ := accumulate.Parse(field.Function)
+		return isEdge(f)
+	})
+}
 
 // Sorting implements ordering.Sorter.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }

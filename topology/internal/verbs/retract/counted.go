@@ -103,9 +103,7 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 		return added, f.tree.Delete(f.key)
 	}
 	if f.value = binary.AppendVarint(f.value[:0], rows); f.keepsValues() {
-		var fixed [row.FixedSize]byte
-		v.PutFixed(fixed[:])
-		f.value = append(append(f.value, fixed[:]...), v.Text()...)
+		f.value = appendValue(f.value, v)
 	} else if f.function.Sorts() {
 		if f.value, err = v.AppendJSON(f.value); err != nil {
 			return 0, err
@@ -138,12 +136,9 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 
 // read returns the value of an entry, without its number of rows.
 func (f *counted) read(key, value []byte) (row.Value, error) {
-	switch {
-	case !f.keepsValues() && len(key) == binSize:
+	if !f.keepsValues() && len(key) == binSize {
 		return row.OfFloat(accumulate.BinValue(int32(binary.BigEndian.Uint32(key) ^ binBias))), nil
-	case len(value) < row.FixedSize || row.TextSize(value) != uint64(len(value)-row.FixedSize):
-		return row.Value{}, errCorrupt
 	}
 	f.value = append(f.value[:0], value...)
-	return row.Fixed(f.value, f.value[row.FixedSize:]), nil
+	return readValue(f.value)
 }

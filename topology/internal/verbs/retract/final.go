@@ -38,6 +38,11 @@ func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
 			return err
 		}
 	}
+	for _, field := range h.edges {
+		if err := field.keepBest(c, values[field.column]); err != nil {
+			return err
+		}
+	}
 
 	h.group.final++
 	if h.group.final < h.group.rows {
@@ -78,6 +83,11 @@ func (h *handler) expire(c *keyed.Call) error {
 	}
 
 	for _, field := range slices.Concat(h.counted, h.folded) {
+		if err := field.drop(c); err != nil {
+			return err
+		}
+	}
+	for _, field := range h.edges {
 		if err := field.drop(c); err != nil {
 			return err
 		}

@@ -29,6 +29,7 @@ type handler struct {
 	counted      []*counted
 	// folded are the sums and variances of different values.
 	folded []*counted
+	edges  []*edge
 	// group is that of the current call, and stored is the memory that it was read into.
 	group  group
 	stored []byte
@@ -52,9 +53,13 @@ func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (
 	}
 	fields, tree := columns.Fields(), btree.New(table)
 	for i, column := range columns {
-		if column.Function.FoldsDistinct() {
+		switch {
+		case isEdge(column.Function):
+			h.edges = append(h.edges, newEdge(i, column, tree))
+			fields[i].Function = accumulate.CountDistinct.String() // an accumulator that ignores its values
+		case column.Function.FoldsDistinct():
 			h.folded = append(h.folded, newCounted(i, column, tree, h.arguments))
-		} else if isCounted(column.Function) {
+		case isCounted(column.Function):
 			h.counted = append(h.counted, newCounted(i, column, tree, h.arguments))
 			fields[i].Function = accumulate.CountDistinct.String() // only a count, which the handler sets
 		}
@@ -104,6 +109,11 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 	if err := h.apply(c, r, after, 1); err != nil {
 		return err
 	}
+	for _, field := range h.edges {
+		if err := field.apply(c); err != nil {
+			return err
+		}
+	}
 	if last {
 		if err := h.emit(c, r); err != nil {
 			return err
@@ -149,6 +159,9 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 	}
 	if g.rows += weight; err != nil {
 		return err
+	}
+	for _, field := range h.edges {
+		field.note(values[field.column], weight)
 	}
 	for _, field := range h.counted {
 		added, err := field.add(c, values[field.column], weight)
@@ -210,6 +223,11 @@ func (h *handler) result(c *keyed.Call) (_ []byte, err error) {
 	}
 	for _, field := range h.counted {
 		if h.results[field.column], err = field.result(c, h.results[field.column].Int()); err != nil {
+			return nil, err
+		}
+	}
+	for _, field := range h.edges {
+		if h.results[field.column], err = field.result(c); err != nil {
 			return nil, err
 		}
 	}

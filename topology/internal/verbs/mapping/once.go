@@ -1,0 +1,69 @@
+package mapping
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// OnceVerb returns the definition of map_once. Over a table, map computes an old result again to take
+// it back. The results of map_once are stored instead, so they may depend on more than the row.
+func OnceVerb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "map_once", Form: verb.Map,
+			Doc: "Like map with named expressions, for a table. It stores its results, " +
+				"so an expression may read the timestamp of the change.",
+		},
+		Compile: compileOnce,
+	}
+}
+
+func compileOnce(c *verb.Compiler) verb.Compiled {
+	arg := c.Args.Get("map_once")
+	switch {
+	case !c.In.Table:
+		c.Errorf(arg, "needs a table; for a stream, use map")
+	case c.HasKey:
+		c.Errorf(arg, "keeps the keys of its table; remove key, and put last_row before or after it")
+	case len(arg.Items) == 0:
+		c.Errorf(arg, "is empty, expected fields such as changed_at: timestamp")
+	}
+
+	out, values := columns(c, arg.Items)
+	return verb.Compiled{
+		Output: out, OnlyExpressions: true, Tables: verb.Changes, MakesFinal: c.In.Final,
+		Traits: verb.Traits{StoresResults: true},
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			return ctx.Each(&once{project: projection(ctx, values), reject: ctx.Reject}), nil
+		},
+	}
+}
+
+// once turns a change into the input of the stage that stores the results.
+type once struct {
+	project *step.Project
+	reject  step.Reject
+}
+
+// Apply implements step.Func. A row that is rejected still replaces the old one.
+func (o *once) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	if change.IsFinal(r.Value) {
+		r.Value, r.Side = nil, stage.Forget
+		return true, nil
+	}
+
+	whole := r.Value
+	if _, r.Value, err = change.Rows(whole); err != nil || r.Value == nil {
+		return err == nil, err
+	}
+
+	if _, cause := o.project.Apply(b, r); cause != nil {
+		r.Value = whole
+		err = step.Fatal(step.Refuse(o.reject, r, cause))
+		r.Value = nil
+	}
+	return true, err
+}
