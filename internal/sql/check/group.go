@@ -225,7 +225,7 @@ func (g *grouping) aggregate(field string, e *Expr) *Expr {
 		return g.store(field, "collect_distinct", arg, e.Type, e.Pos)
 	}
 	if g.overTable && (e.Name == "first" || e.Name == "last") {
-		return g.refuse(e.Pos, strings.ToUpper(e.Name)+"_VALUE over rows that change", "use MIN or MAX")
+		return g.edgeOfRows(field, e, arg)
 	}
 	if e.Name != "avg" {
 		return g.store(field, e.Name, arg, e.Type, e.Pos)

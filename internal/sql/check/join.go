@@ -35,6 +35,10 @@ type Join struct {
 	Between Span
 	// On has the further conditions that the verb checks, and Filter those that follow it. Each may be nil.
 	On, Filter *Expr
+	// RowTime is set for AsOf with a left side that changes. Each row reads the table at that time.
+	// History is the TTL of the table's replaced versions, as in Group.
+	RowTime *Expr
+	History string
 	// Broadcast is true if every subtask has the whole right side. The keys are not used then.
 	Broadcast bool
 	// OnArrival is true for a regular join that does not wait for the watermark.
@@ -113,17 +117,17 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 	if c.joinKind(j, def, left.names); len(c.Errors) > earlier || c.exhausted() {
 		return nil
 	}
-	if j.Kind == AsOf && !timingOf(c.bind(left.names, def.Right.AsOf), left.names.columns).isTime() {
-		on = append(on, j.Left.lookUpAt(&c.binder, def.Right.AsOf)...)
+	if j.Kind == AsOf {
+		on = append(on, c.timeLookup(q, j, def.Right.AsOf, left.names)...)
 	}
 
-	if j.mayFilterByTime(on) && c.forms.take() {
+	if j.mayFilterByTime(on) && c.prefersInterval(q) {
 		j.Kind, j.infers = Interval, true
 	}
 
 	where := sync.OnceValue(func() []*Expr { return c.borrowed(q, names) })
-	if j.needsInferredBounds(on, where) { // without a TTL, no job can run the regular join
-		j.infers = c.forms.take() || c.script.Session.TTL == "" && ttlEntries(q.hints) == nil
+	if j.needsInferredBounds(on, where) {
+		j.infers = c.prefersInterval(q)
 	}
 	if !c.match(j, def.Pos, on, where) {
 		return nil
@@ -143,6 +147,12 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 		names = scopeOf(j.Left.columns)
 	}
 	return &input{Relation: r, names: names, alias: "the left side", times: times, ttl: longerTTL(j.Left.TTL, j.Right.TTL)}
+}
+
+// prefersInterval reports whether a join that can be an interval join or a regular one is the former.
+// Released versions run the regular join, but only with a TTL. Those jobs must keep their state.
+func (c *checker) prefersInterval(q fromContext) bool {
+	return c.forms.take() || c.script.Session.TTL == "" && ttlEntries(q.hints) == nil
 }
 
 func (c *checker) requireNewAlias(at syntax.Pos, left *input, alias string) {
@@ -198,8 +208,6 @@ func (c *checker) temporal(j *Join, at *Expr, left []Column) {
 	case at.has(hasError):
 	case j.Type != syntax.Inner && j.Type != syntax.Left:
 		c.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+clause, "use JOIN or LEFT JOIN")
-	case j.Left.Input.Updating:
-		c.Unsupported(at.Pos, clause+" for rows that change", "remove the clause to join two tables")
 	case !table.Updating:
 		c.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", clause, j.Alias)
 	case isProcTime(at, left):
@@ -207,7 +215,7 @@ func (c *checker) temporal(j *Join, at *Expr, left []Column) {
 			c.Unsupported(at.Pos, clause+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
 				"name a table with a PRIMARY KEY, which is loaded before the first lookup")
 		}
-	case !timingOf(at, left).known:
+	case !j.Left.canLookUpAt(at, left):
 		c.Errorf(at.Pos, "expected PROCTIME(), or the column of the left side that has its WATERMARK")
 	case !table.versioned:
 		c.Errorf(at.Pos, "%s has no versions; use a table with a PRIMARY KEY and a WATERMARK, "+
@@ -261,6 +269,9 @@ func (j *Join) describeResults() {
 	}
 	for i := range j.Right.columns {
 		j.Right.columns[i].fromKey = nil
+		if j.Right.Input.Updating { // the time at which a row was written is not that of its matches
+			j.Right.columns[i].isProcTime = false
+		}
 	}
 	if j.Kind == Interval {
 		j.delay(j.Left, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)

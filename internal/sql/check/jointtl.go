@@ -30,8 +30,13 @@ func sideTTL(c *checker, q fromContext, side *Side, in *input) (ttl string) {
 	if side.Grows() {
 		ttl = cmp.Or(c.script.Session.TTL, in.ttl)
 	}
+	return hintedTTL(c, q, in.alias, ttl)
+}
+
+// hintedTTL returns the TTL that STATE_TTL gives to an input of a join, or else ttl.
+func hintedTTL(c *checker, q fromContext, alias, ttl string) string {
 	for _, entry := range ttlEntries(q.hints) {
-		if strings.EqualFold(entry.Key, in.alias) {
+		if strings.EqualFold(entry.Key, alias) {
 			ttl, c.joinHints[entry.Pos] = connector.Duration(entry, c.Report), true
 		}
 	}

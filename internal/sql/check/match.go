@@ -104,6 +104,10 @@ func (c *checker) match(j *Join, at syntax.Pos, on []*Expr, where func() []*Expr
 		c.Errorf(at, "FOR SYSTEM_TIME AS OF an event time needs the key of %s; compare each of (%s), unchanged, with =",
 			j.Right.alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
 		return false
+	case m == nil && j.Kind == Latest && j.Left.Input.Updating:
+		c.Errorf(at, "a lookup for rows that change needs the key of %s; compare each of (%s), unchanged, with =, "+
+			"or remove FOR SYSTEM_TIME", j.Right.alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
+		return false
 	case m == nil && j.Kind == Latest:
 		j.On, j.Broadcast = pairCondition(&c.binder, on), true
 	case m == nil:
@@ -205,7 +209,8 @@ func (j *Join) needsInferredBounds(on []*Expr, where func() []*Expr) bool {
 func (j *Join) mayFilterByTime(on []*Expr) bool {
 	trial := *j
 	trial.infers = true
-	return j.Filters() && !j.Left.Input.Updating && !j.Right.Input.Updating && trial.byTime(on) != nil
+	ofStreams := !j.Left.Input.Updating && !j.Right.Input.Updating
+	return j.Filters() && ofStreams && trial.byTime(on) != nil && trial.Between.Lower <= trial.Between.Upper
 }
 
 // byTime also sets j.Between.

@@ -15,7 +15,7 @@ func useKafkaTime(c *checker, at syntax.Pos, in *input) bool {
 	const declare = "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' with a WATERMARK"
 	switch r := byKafkaTime(in.Relation); r {
 	case nil:
-		c.Unsupported(at, "a window on PROCTIME() after a join, a group, a top-N or UNNEST", declare)
+		c.Unsupported(at, "a window on PROCTIME() for rows that come from no table", declare)
 		return false
 	case in.Relation:
 	default:

@@ -54,6 +54,9 @@ func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relati
 	requireHintedTables(c, s, in)
 	ttl, _ := c.hints(s) // without the entries that the joins have used
 	in.names.updating = in.Updating
+	if in.Updating && in.condition == nil && s.Contains(callsProcTime) {
+		c.stampRows(q, s.Pos, in)
+	}
 	r := &Relation{Name: name, Previously: previously, Pos: s.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
 	if r.Columns = c.items(in.names, s); r.Columns == nil {
 		return nil

@@ -41,6 +41,8 @@ type Relation struct {
 	untimed *Relation
 	// retimed is the result of byKafkaTime.
 	retimed *Relation
+	// withTime is the copy that withAnyTime has made.
+	withTime *Relation
 }
 
 // Inputs returns the relations that r reads directly.
@@ -147,6 +149,8 @@ type Query struct {
 	Where  *Expr
 	Group  *Group
 	Having *Expr
+	// Once is true if the columns of a changing row are computed when it is new, and then stored.
+	Once bool
 }
 
 // Group is GROUP BY or DISTINCT.

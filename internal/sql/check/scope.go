@@ -74,6 +74,8 @@ type scope struct {
 	selected []Column
 	// exact is true if a name without a table must match in case, and updating if the rows change.
 	exact, updating bool
+	// stamp replaces PROCTIME() unless it is nil; see stampRows and followRecordTime.
+	stamp *Expr
 	// allowsOver is true in a SELECT list.
 	allowsOver bool
 	// bound checks a call such as TUMBLE_START. It is nil unless GROUP BY has a window.
@@ -148,8 +150,10 @@ func (s *scope) call(b *binder, e *syntax.Expr) *Expr {
 	switch call, bound := windowCall(e); {
 	case e.Text == "ROW":
 		return b.row(s, e)
+	case e.Text == "PROCTIME" && e.Args == nil && s.stamp != nil:
+		return s.stamp
 	case e.Text == "PROCTIME" && s.updating:
-		return b.refuse(e.Pos, "PROCTIME() for rows that change", "use it on a stream")
+		return b.refuse(e.Pos, "PROCTIME() in this place for rows that change", "make it a column of a view")
 	case e.Text == "PROCTIME" && e.Args == nil:
 		return procTime()
 	case call == nil:

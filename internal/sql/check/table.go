@@ -184,7 +184,7 @@ func (c *checker) computeColumns(r *Relation, plain []Column) {
 		switch e := def.Computed; {
 		case e == nil:
 		case r.Updating && e.Kind == syntax.Call && e.Text == "PROCTIME" && e.Args == nil:
-			r.Columns[i].read = t.store("timestamp", procTime().Type)
+			r.Columns[i].read, r.Columns[i].isProcTime = t.store("timestamp", procTime().Type), true
 		default:
 			r.Columns[i].read = c.storable(c.perRow(c.bind(names, def.Computed), "a computed column"))
 		}

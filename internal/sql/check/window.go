@@ -150,6 +150,7 @@ func (w *Window) columnsInUTC(closed bool) []Column {
 
 // windowed applies a window function in FROM. It returns nil after an error.
 func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input {
+	c.followRecordTime(q, call, in)
 	w := c.window(call, in)
 	if w == nil {
 		return nil
@@ -211,6 +212,7 @@ func (c *checker) groupWindow(q fromContext, in *input, s *syntax.Select) bool {
 			c.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
 			return false
 		}
+		c.followRecordTime(q, call, in)
 		if in.window = c.window(call, in); in.window == nil {
 			return false
 		}

@@ -71,6 +71,8 @@ func (known rowTimes) ofColumn(r *Relation, i int) (t timing) {
 	in := func(input *Relation) timing { return timingOf(input.Columns[i].read, known.of(input)) }
 
 	switch {
+	case r.Query != nil && r.Query.Once && isProcTime(r.Columns[i].Value, nil):
+		t = exactly(0)
 	case r.Query != nil && r.Query.Group == nil:
 		t = timingOf(r.Columns[i].Value, known.of(r.Query.Input))
 	case r.Rank != nil:

@@ -25,9 +25,10 @@ func aggregates() Group {
 		Doc: "The sample standard deviation as a `DOUBLE`; null below two values", Aggregate: "stddev",
 	}, {
 		Name: "FIRST_VALUE", Params: "value", result: likeFirst,
-		Doc: "The first value of a stream", Aggregate: "first",
+		Doc:       "The first value of a stream, or the [oldest of changing rows](joins.md#first-and-last-values)",
+		Aggregate: "first",
 	}, {
 		Name: "LAST_VALUE", Params: "value", result: likeFirst,
-		Doc: "The last value of a stream", Aggregate: "last",
+		Doc: "The last value of a stream, or the newest of changing rows", Aggregate: "last",
 	}}, groupAggregates()...)}
 }

@@ -39,7 +39,7 @@ func (l *lowering) join(r *check.Relation) stream {
 		}
 	case check.AsOf:
 		verb.set("at", "as_of")
-		l.inEventTime(j.Left.Input)
+		l.lookupTime(o, r)
 		l.versionsByTime(j.Right.Input)
 	case check.Latest:
 		if !j.Broadcast {

@@ -58,12 +58,14 @@ func TestMistakesWithTimeAreRefused(t *testing.T) {
 		shifted   = "(SELECT page, ts - INTERVAL '1' MONTH AS ts FROM clicks)"
 	)
 	for script, want := range map[string]string{
-		watermark + "n AS n)":                                "is not a timestamp",
-		watermark + "a AS b)":                                "expected a watermark",
-		watermark + "a AS a + INTERVAL '1' SECOND)":          "expected a watermark",
-		watermark + "a AS a - INTERVAL '1' MONTH)":           "expected a watermark",
-		"SELECT 1 FROM clicks c FULL JOIN prices" + asOf:     "use JOIN or LEFT JOIN",
-		"SELECT 1 FROM prices c JOIN prices" + asOf:          "rows that change",
+		watermark + "n AS n)":                            "is not a timestamp",
+		watermark + "a AS b)":                            "expected a watermark",
+		watermark + "a AS a + INTERVAL '1' SECOND)":      "expected a watermark",
+		watermark + "a AS a - INTERVAL '1' MONTH)":       "expected a watermark",
+		"SELECT 1 FROM clicks c FULL JOIN prices" + asOf: "use JOIN or LEFT JOIN",
+
+		"SELECT 1 FROM prices c JOIN prices FOR SYSTEM_TIME AS OF PROCTIME() p ON c.page < p.page": "needs the key of p",
+
 		"SELECT 1 FROM clicks c JOIN clicks" + asOf:          "is a stream",
 		"SELECT 1 FROM " + shifted + " c JOIN prices" + asOf: "that has its WATERMARK",
 	} {

@@ -22,6 +22,8 @@ func (l *lowering) relation(r *check.Relation) stream {
 		out = l.recognize(r)
 	case r.WindowRows != nil:
 		out = l.windowRows(r)
+	case r.Query != nil && r.Query.Once:
+		out = l.stamped(r)
 	case r.Query != nil:
 		out = l.steps(r)
 		l.project(&out, r)

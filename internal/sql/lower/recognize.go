@@ -57,14 +57,15 @@ func (l *lowering) matchWithin(r *check.Relation) string {
 	return "forever"
 }
 
-// requireTimelyMatches refuses r before a step in event time if a match can wait for the end of the
-// input. Such a match would be late. The matches of a pattern with a fixed length never wait.
-func (l *lowering) requireTimelyMatches(r *check.Relation) {
+// warnOfLastMatches warns about r before a step in event time, if the input ends and a match can wait
+// for that end. The matches of a pattern with a fixed length never wait.
+func (l *lowering) warnOfLastMatches(r *check.Relation) {
 	k := r.Recognize
 	varies := slices.ContainsFunc(k.Pattern, func(s rowpattern.Step) bool { return s.Min != s.Max })
-	if varies && k.Within == 0 && !connector.Expires(k.TTL) {
-		l.report.Errorf(r.Pos, "a match may wait until the input ends, which is too late for the next step in event time; "+
-			"add WITHIN INTERVAL '1' HOUR after PATTERN")
+	ends := l.Local != nil || l.Until != ""
+	if varies && ends && k.Within == 0 && !connector.Expires(k.TTL) {
+		l.report.Warnf(r.Pos, "a match that only the end of the input decides is late for the next step "+
+			"in event time; to include it, add WITHIN INTERVAL '1' HOUR after PATTERN")
 	}
 }
 

@@ -27,7 +27,9 @@ func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 		return "expire after " + ttl
 	case ttl == "" && l.Local == nil:
 		fix := l.expiry.fixFor(r)
-		if !r.Join.Filters() { // time bounds alone do not make EXISTS or IN an interval join
+		if r.Join.Filters() {
+			fix += "; a subquery with time bounds needs no TTL"
+		} else {
 			fix += "; time bounds or FOR SYSTEM_TIME AS OF need no TTL"
 		}
 		l.report.Warnf(r.Pos, "the join keeps every row of %s forever; %s", side.Alias(), fix)

@@ -104,7 +104,7 @@ func (l *lowering) inEventTime(step *check.Relation) {
 	for _, r := range upstream(nil, step) {
 		switch {
 		case r.Recognize != nil && r != step:
-			l.requireTimelyMatches(r)
+			l.warnOfLastMatches(r)
 		case r.Table != nil && !r.Updating && l.timed[r]:
 			l.dropLate(r)
 		}

@@ -59,7 +59,7 @@ func (e *expiry) addReader(r *check.Relation) {
 	switch q := r.Query; {
 	case q != nil && q.Having != nil:
 		e.retracted = upstream(e.retracted, r)
-	case q == nil, q.Group != nil, q.Where != nil && !readsOnlyKey(q.Where), q.Where.CallsFunction():
+	case q == nil, q.Once, q.Group != nil, q.Where != nil && !readsOnlyKey(q.Where), q.Where.CallsFunction():
 		for _, in := range r.Inputs() {
 			e.retracted = upstream(e.retracted, in)
 		}

@@ -1,0 +1,37 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+)
+
+// lookupTime sets the time at which the left side of a temporal join reads its table.
+func (l *lowering) lookupTime(o section, r *check.Relation) {
+	j, verb := r.Join, o.sub("join")
+	if j.RowTime == nil {
+		l.inEventTime(j.Left.Input)
+		return
+	}
+
+	history := "forever"
+	if connector.Expires(j.History) {
+		history = j.History
+	} else if j.History == "" && l.Local == nil {
+		l.report.Warnf(r.Pos, "the join keeps every version of %s forever, because a row that changes "+
+			"may have any earlier time; %s", j.Alias, setATTL)
+	}
+
+	verb.setExpr("time", j.OfSides(j.RowTime))
+	verb.set("history", history)
+	o.key.HeadComment += ", and by the versions in join.history"
+}
+
+// stamped writes a query that gives changing rows their PROCTIME().
+func (l *lowering) stamped(r *check.Relation) stream {
+	s := l.relation(r.Query.Input)
+	o := l.stateful(&s, r, "stamp", describe(r.Facts)+"; state is bounded by the rows of the input")
+	for _, c := range l.demand.columns(r) {
+		o.sub("map_once").setExpr(c.Field, c.Value, l.guards.OfColumn(r, c)...)
+	}
+	return s
+}
