@@ -7,37 +7,50 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/query"
 )
 
+// lookupOptions matches the options of the table that is looked up in processing time. Flink cannot
+// do that in a topic, so it gets the connector of PlannedLookup.java.
+var lookupOptions = regexp.MustCompile(`WITH \(.*'topic' = 'prices'.*\)`)
+
 // Flink plans each query with its sink. Nothing runs.
 func TestFlinkGivesTheRecordedVerdicts(t *testing.T) {
-	rewrites := flag.Lookup("rewrite").Value.String() == "true"
-	got := verdicts{Seeds: testrun.Number(t, "WEIR_SEEDS", 1200), Generator: generatorDigest()}
+	recorded := storedVerdicts(t)
+	first, end := seedRange(t, recorded.Seeds)
+	if first > recorded.Seeds {
+		t.Fatalf("the verdicts would have a gap; set WEIR_FIRST_SEED to at most %d", recorded.Seeds)
+	}
+
+	got := verdicts{Seeds: max(end, recorded.Seeds), Generator: generatorDigest()}
+	got.Refused = slices.DeleteFunc(slices.Clone(recorded.Refused), func(seed uint64) bool {
+		return first <= seed && seed < end
+	})
 
 	flink := startFlink(t)
-	for seed := range got.Seeds {
-		q := questionFor(t, newDialectCase(seed).onKafka(intoResults), nil)
+	for seed := first; seed < end; seed++ {
+		script := newDialectCase(seed).onKafka(intoResults)
+		q := questionFor(t, lookupOptions.ReplaceAllString(script, "WITH ('connector' = 'planned-lookup')"), nil)
 		q.PlanOnly = true
 		if answer := flink(t, q); answer.Error != "" {
 			t.Logf("%d: %.150q", seed, answer.Error)
 			got.Refused = append(got.Refused, seed)
 		}
 	}
+	slices.Sort(got.Refused)
 
-	if rewrites {
+	if flag.Lookup("rewrite").Value.String() == "true" {
 		text, err := json.Marshal(got)
 		must(t, err)
 		must(t, os.WriteFile(verdictsFile, append(text, '\n'), 0o600))
 	}
 
-	want := slices.DeleteFunc(readVerdicts(t).Refused, func(seed uint64) bool { return seed >= got.Seeds })
-	if !slices.Equal(got.Refused, want) {
+	if want := readVerdicts(t).Refused; !slices.Equal(got.Refused, want) {
 		t.Errorf("Flink refuses the seeds %v, want %v", got.Refused, want)
 	}
 }
@@ -46,7 +59,7 @@ func TestFlinkGivesTheRecordedVerdicts(t *testing.T) {
 // run it. Each difference needs a person's judgment.
 func TestRowsOfTheDialectAgainstFlink(t *testing.T) {
 	flink := startFlink(t)
-	for _, seed := range readVerdicts(t).accepted(testrun.Number(t, "WEIR_SEEDS", 100)) {
+	for _, seed := range readVerdicts(t).accepted(seedRange(t, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newDialectCase(seed)
 			if c.arbitrary {

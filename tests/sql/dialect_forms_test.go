@@ -141,3 +141,20 @@ var dialectForms = []dialectForm{
 		"AFTER MATCH SKIP «PAST LAST ROW¦TO NEXT ROW» PATTERN («P¦P+¦P{1,2}¦P+?» Q)«¦ WITHIN INTERVAL '30' MINUTE» " +
 		"DEFINE P AS MOD(P.n, 2) = 0, Q AS MOD(Q.n, 2) = 1«¦ AND Q.n > FIRST(P.n) - 4») x"},
 }
+
+// firstClockSeed is the first seed that also draws from clockForms.
+const firstClockSeed = 1200
+
+// withClock is $x with the processing time pt.
+const withClock = "(SELECT k, n, ts, PROCTIME() AS pt FROM $x i)"
+
+// clockForms are the lookups and the windows in processing time.
+var clockForms = []dialectForm{
+	{keeps: streaming | untied, arbitrary: true, text: "SELECT $pair, x.ts FROM " + withClock + " x «¦LEFT »JOIN " +
+		"prices FOR SYSTEM_TIME AS OF x.pt AS y ON «x.k¦x.k¦MOD(x.k, 2)» = y.k«¦¦ AND y.n > 2¦ AND y.n <> x.n»"},
+	{gives: appending, arbitrary: true, text: "SELECT k, $total AS n, MAX(ts) AS ts FROM «TABLE(«" +
+		"TUMBLE(" + withClock + ", DESCRIPTOR(pt), $span)¦" +
+		"«HOP¦CUMULATE»(" + withClock + ", DESCRIPTOR(pt), INTERVAL '10' MINUTE, INTERVAL '20' MINUTE)" +
+		"») x GROUP BY k, window_start, window_end¦" +
+		withClock + " x GROUP BY k, «TUMBLE¦SESSION»(pt, $span)»$having"},
+}

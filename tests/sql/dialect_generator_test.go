@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -29,10 +30,15 @@ type dialectComposer struct {
 	// common has the entries of WITH. A case has either those or views.
 	common   []string
 	usesWith bool
+	forms    []dialectForm
 }
 
 func newDialectCase(seed uint64) dialectCase {
-	c := &dialectComposer{Rand: rand.New(rand.NewPCG(seed, 51))}
+	c := &dialectComposer{Rand: rand.New(rand.NewPCG(seed, 51)), forms: dialectForms}
+	if seed >= firstClockSeed {
+		c.forms = slices.Concat(dialectForms, clockForms)
+	}
+
 	c.zone = c.choose("«UTC¦UTC¦Asia/Kolkata¦Europe/Berlin»")
 	c.timeType = c.choose("«TIMESTAMP¦TIMESTAMP_LTZ»(3)")
 	c.ttl = c.choose("«¦0¦30 d¦" + shortTTL + "»")
@@ -71,7 +77,7 @@ func (c *dialectComposer) choose(text string) string {
 // form returns a form that can have the traits in want. Ties are always allowed.
 func (c *dialectComposer) form(depth int, want traits) dialectForm {
 	for {
-		f := dialectForms[c.IntN(len(dialectForms))]
+		f := c.forms[c.IntN(len(c.forms))]
 		lacksWindows := depth == 1 && f.ofInputs(want)&windowed != 0
 		if want&^(f.gives|f.keeps|untied) == 0 && !lacksWindows {
 			return f
@@ -142,9 +148,13 @@ func (c dialectCase) table(name, rest string) recordedTable {
 
 func (c dialectCase) sources() []recordedTable {
 	const key, watermark = ", PRIMARY KEY (k) NOT ENFORCED", ", WATERMARK FOR ts AS ts - INTERVAL '1' MINUTE"
-	return []recordedTable{
+	tables := []recordedTable{
 		c.table("a", watermark), c.table("b", watermark), c.table("rates", watermark+key), c.table("fees", key),
 	}
+	if strings.Contains(c.script(""), "prices") {
+		tables = append(tables, c.table("prices", key))
+	}
+	return tables
 }
 
 func (c dialectCase) sink() recordedTable {

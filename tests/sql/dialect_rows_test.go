@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -26,7 +25,7 @@ type dialectRow struct {
 }
 
 // dialectInput returns about an hour of rows around midnight in Berlin. None is late, and no two
-// have the same time.
+// with a watermark have the same time.
 func dialectInput(seed uint64) (rows []dialectRow) {
 	random := rand.New(rand.NewPCG(seed, 52))
 	now := time.Date(2026, 3, 28, 22, 30, 0, 0, time.UTC)
@@ -37,6 +36,9 @@ func dialectInput(seed uint64) (rows []dialectRow) {
 			i = random.IntN(len(tables))
 		}
 		rows = append(rows, dialectRow{tables[i], random.IntN(3), random.IntN(9), now})
+		if tables[i] == "fees" {
+			rows = append(rows, dialectRow{"prices", len(rows) % 3, len(rows) % 9, now})
+		}
 	}
 	return rows
 }
@@ -95,7 +97,8 @@ var (
 )
 
 func TestCrashesChangeNoResultOfTheDialect(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
+	first, end := seedRange(t, 20)
+	for seed := first; seed < end; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newDialectCase(seed)
 			c.ttl = cmp.Or(c.ttl, "0")

@@ -28,26 +28,39 @@ type verdicts struct {
 
 // generatorDigest changes when the seeds get other queries.
 func generatorDigest() string {
-	text := fmt.Append(nil, dialectForms, dialectPhrases, dialectWindows)
+	text := fmt.Append(nil, dialectForms, clockForms, dialectPhrases, dialectWindows)
 	for seed := range uint64(20) {
+		text = append(text, newDialectCase(firstClockSeed+seed).onKafka(intoResults)...)
 		text = append(text, newDialectCase(seed).onKafka(intoResults)...)
 	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }
 
-func readVerdicts(t *testing.T) (v verdicts) {
+func storedVerdicts(t *testing.T) (v verdicts) {
 	text, err := os.ReadFile(verdictsFile)
 	must(t, err)
 	must(t, json.Unmarshal(text, &v))
+	return v
+}
+
+// readVerdicts also checks that the verdicts are about the queries of this generator.
+func readVerdicts(t *testing.T) verdicts {
+	v := storedVerdicts(t)
 	if digest := generatorDigest(); v.Generator != digest {
 		t.Fatalf("%s is not for the generator %s; run make flink-test RECORD=1", verdictsFile, digest)
 	}
 	return v
 }
 
-// accepted returns the seeds below limit that Flink accepts.
-func (v verdicts) accepted(limit uint64) (seeds []uint64) {
-	for seed := range min(limit, v.Seeds) {
+// seedRange returns the bounds of WEIR_SEEDS seeds, which begin with WEIR_FIRST_SEED.
+func seedRange(t *testing.T, defaultCount uint64) (first, end uint64) {
+	first = testrun.Number(t, "WEIR_FIRST_SEED", 0)
+	return first, first + testrun.Number(t, "WEIR_SEEDS", defaultCount)
+}
+
+// accepted returns the seeds of a range that Flink accepts.
+func (v verdicts) accepted(first, end uint64) (seeds []uint64) {
+	for seed := first; seed < min(end, v.Seeds); seed++ {
 		if !slices.Contains(v.Refused, seed) {
 			seeds = append(seeds, seed)
 		}
@@ -83,7 +96,7 @@ func (c dialectCase) asQuery(t *testing.T) error {
 }
 
 func TestWeirAcceptsWhatFlinkAccepts(t *testing.T) {
-	seeds, gaps := readVerdicts(t).accepted(testrun.Number(t, "WEIR_SEEDS", 50)), readGaps(t)
+	seeds, gaps := readVerdicts(t).accepted(seedRange(t, 50)), readGaps(t)
 
 	var jobs, queries int
 	for _, seed := range seeds {
