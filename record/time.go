@@ -78,7 +78,7 @@ type Watermark struct {
 	// Loading is true while a table upstream has not been read to the end that it had at the first
 	// start. For the table of a join with at: latest, the end at the start of each attempt counts.
 	Loading bool
-	// Greatest is the greatest event time that the sources upstream have read.
+	// Greatest is the greatest event time, or Kafka timestamp for a TTL, that the sources have read.
 	Greatest int64
 	// Leads is set only in the watermarks with which subtasks tell each other how far their sources
 	// are. Min and Raise leave it out.
@@ -120,8 +120,8 @@ type Clock struct {
 	// Timed is true for a source with event time. Watermark and Greatest may then be NoTime.
 	Timed bool `json:"timed,omitempty"`
 	// Watermark is the partition's watermark, and Greatest is its greatest event time. Without
-	// Timed they are set only while the partition is behind the wall clock: state then does not expire
-	// beyond the Kafka timestamp Greatest until the wall clock has reached Watermark.
+	// Timed, Greatest is a Kafka timestamp. Watermark is then set only while the partition is behind the
+	// wall clock: state does not expire beyond Greatest until the wall clock has reached Watermark.
 	Watermark int64 `json:"watermark,omitempty"`
 	Greatest  int64 `json:"greatest,omitempty"`
 	// Measured is true if InitialEnd is set.

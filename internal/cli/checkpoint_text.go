@@ -174,7 +174,7 @@ func positionRows(m *checkpoint.Manifest) [][]string {
 	positions := slices.SortedFunc(slices.Values(m.Positions), func(a, b record.Position) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 	})
-	clocks := slices.ContainsFunc(positions, func(p record.Position) bool { return p.Clock != record.Clock{} })
+	clocks := slices.ContainsFunc(positions, func(p record.Position) bool { return p.Clock.Timed || p.Clock.Measured })
 	if clocks {
 		rows[0] = append(rows[0], "WATERMARK", "GREATEST TIME", "TABLE")
 	}

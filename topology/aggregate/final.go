@@ -49,8 +49,7 @@ type finalizing struct {
 	// deadline is nil without final_at.
 	deadline *expiry.Deadline
 	// values has the entries with their times in front.
-	values   verb.Table
-	estimate *estimate
+	values verb.Table
 	// passed is the watermark of the results.
 	passed int64
 	result record.Record
@@ -64,11 +63,8 @@ func newFinalizing(ctx *verb.Context, o *Operator, deadline *expiry.Deadline) (_
 	if f.values, err = ctx.Table(valuesTable); err != nil {
 		return nil, err
 	}
-	if f.estimate, err = openEstimate(ctx, o.clock.groups); err != nil {
-		return nil, err
-	}
 
-	f.Operator, err = keyed.New(ctx, keyed.Options{NoKey: errNoKey}, f)
+	f.Operator, err = keyed.New(ctx, keyed.Options{NoKey: errNoKey, Estimates: f.ttl.Estimated()}, f)
 	return f, err
 }
 
@@ -87,13 +83,6 @@ func (f *finalizing) Barrier(n record.CheckpointID, b *record.Batch) (more bool,
 	if err := f.clock.advance(); err != nil {
 		return false, err
 	}
-
-	if !f.ttl.Timed {
-		f.estimate.raise(f.Estimate())
-	}
-	if err := f.estimate.save(); err != nil {
-		return false, err
-	}
 	return f.Operator.Barrier(n, b)
 }
 
@@ -106,7 +95,7 @@ func (f *finalizing) Record(c *keyed.Call, r *record.Record) error {
 
 	// A key far behind the estimated watermark would otherwise be a new row with each record.
 	if !f.ttl.Timed && r.Timestamp >= 0 {
-		f.clock.floor = max(c.Estimate(), f.estimate.time) - f.ttl.Millis
+		f.clock.floor = f.ttl.Floor(c)
 		c.Time = max(c.Time, f.clock.floor)
 	}
 

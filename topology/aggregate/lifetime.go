@@ -300,7 +300,7 @@ type mortal struct {
 }
 
 // Upsert implements Table. An entry that is over is a new one. So is one that the store may have let go of, which matters to records that come very
-// late: whether it has must not show. What they write is kept as if it were just in time, for those that come with them.
+// late: whether it has must not show. What they write is kept for one more TTL.
 func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
 	value, found, err = m.Table.Upsert(group, key, stampSize+size)
 	if err == nil && len(value) < stampSize {
@@ -327,6 +327,9 @@ func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []by
 	}
 	if !found || now != undated || !m.keys {
 		stamp = max(stamp, now, since)
+	}
+	if m.keys && now < since { // with the time since, the key would go at the next step of the clock
+		stamp = max(stamp, m.clock.times[group].now-m.clock.ttl)
 	}
 	binary.BigEndian.PutUint64(value, uint64(stamp)) //nolint:gosec // and read as an int64
 	if m.keys {

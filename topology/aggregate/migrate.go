@@ -85,7 +85,7 @@ func (m *Migration) Clock() (table string, value []byte) {
 // Value returns what becomes of an entry, and whether it goes on at all. The result is valid until the next call. A value that the new type
 // of its field cannot hold is an error. The entries come in the order of their tables, as statestore.Walk has them, so the time of the key groups comes first.
 func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte) ([]byte, bool, error) {
-	if table == timers.Name || table == estimates.Name {
+	if table == timers.Name {
 		return value, m.to.Final, nil
 	}
 	if OfKeyGroup(table) {
@@ -160,7 +160,7 @@ func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error)
 
 // OfKeyGroup says that the entries of a table belong to a key group as such, and to no record.
 func OfKeyGroup(table string) bool {
-	return table == clockTable || table == eventTable || table == estimates.Name
+	return table == clockTable || table == eventTable
 }
 
 // Earlier merges the times of two key groups whose keys come together: none of them is over by the time of the others.

@@ -23,7 +23,7 @@ func (l *Layout) Tables() []verb.TableSpec {
 		tables = append(tables, verb.TableSpec{Name: l.Life.table(), Keys: verb.GroupKey, Merge: Earlier, Unchecked: true})
 	}
 	if l.Final {
-		tables = append(tables, timers, estimates)
+		tables = append(tables, timers)
 	}
 	return tables
 }

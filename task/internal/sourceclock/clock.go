@@ -80,6 +80,9 @@ type source struct {
 	// loads is true for a table whose initial content others wait for. awaited is
 	// topology.Source.Awaited.
 	table, loads, awaited bool
+	// tellsGreatest is true if the watermark has the greatest Kafka timestamp. All subtasks then expire
+	// keys by the same time, whichever records they get. It must not mix with event times.
+	tellsGreatest bool
 	// group is nil for a source without event time. meets lists the groups that meet the source,
 	// including its own.
 	group *group
@@ -99,6 +102,9 @@ func (s *source) timed() bool { return s.time.IsEventTime() }
 
 // estimated reports whether the watermark of the source is an estimate from Kafka timestamps.
 func (s *source) estimated() bool { return s.time != nil && s.time.Estimated }
+
+// firesTimers reports whether timers depend on the estimate.
+func (s *source) firesTimers() bool { return s.estimated() && s.time.FiresTimers }
 
 // Needed reports whether a plan has a source with a clock.
 func Needed(plan *topology.Plan) bool {
@@ -120,6 +126,7 @@ func New(o Options) *Clock {
 			name: planned.Name, time: planned.Time, table: planned.Table, awaited: planned.Awaited,
 			initial: &record.Stamp{Due: record.Beginning},
 		}
+		s.tellsGreatest = s.firesTimers() && len(o.Plan.Meets(i)) == 0
 		if s.loads = s.table && (!s.timed() || s.time.Preload); s.time != nil {
 			s.disorder = s.time.Disorder.Milliseconds()
 		}
@@ -338,6 +345,9 @@ func (c *Clock) update(p *partition, watch time.Time) {
 	if s.watermark = s.watermark.Min(w); s.timed() {
 		w.Greatest = p.clock.Greatest
 	}
+	if s.tellsGreatest {
+		s.watermark.Greatest = max(s.watermark.Greatest, p.clock.Greatest)
+	}
 	if !s.timed() || p.idle || !s.group.meetsAll && !p.caughtUp.IsZero() {
 		w.Time = record.EndOfTime
 	}
@@ -360,6 +370,9 @@ func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 	}
 	if p != nil && p.source.timed() {
 		clock.Timed, clock.Watermark, clock.Greatest = true, p.clock.Watermark, p.clock.Greatest
+	}
+	if p != nil && p.source.firesTimers() {
+		clock.Greatest = max(p.clock.Greatest, 0)
 	}
 	if p != nil && p.quiet.lag > 0 && !p.idle {
 		clock.Watermark, clock.Greatest = p.quiet.until.UnixMilli(), p.clock.Greatest

@@ -40,7 +40,7 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if clock.Timed && source.timed() {
 		return clock
 	}
-	if source.estimated() && clock.Greatest > 0 { // the partition was behind; see noteLag
+	if source.estimated() && clock.Greatest > 0 { // see Clock.Stored
 		return clock
 	}
 	clock.Watermark, clock.Greatest = record.NoTime, record.NoTime

@@ -60,6 +60,9 @@ type Timing struct {
 	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, and
 	// serves only to remove state.
 	Estimated bool
+	// FiresTimers is true if the estimate fires timers. Checkpoints then store it. An aggregate without
+	// final rows stores a clock of its own, and its checkpoints stay readable for release 3763dbf.
+	FiresTimers bool
 }
 
 // IsEventTime reports whether results depend on the watermark. It is false for a nil Timing.

@@ -3,9 +3,13 @@
 // A key over a stream expires a TTL after its last record. A key over a table also waits until all
 // its rows are final, because it must be able to take the others back. With final_at, a time in
 // the rows of the key takes the place of the TTL.
+//
+// TTL has the rules. Timers applies them for a verb that stores the time of each key with its other
+// state, and Keys also stores that time. Package keyed has the clock and sends final rows.
 package expiry
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -76,6 +80,24 @@ func RequireFinalRows(c *verb.Compiler) {
 // Expires reports whether the TTL is set.
 func (t TTL) Expires() bool { return t.Millis > 0 }
 
+// Estimated reports whether keys expire by an estimated watermark; see keyed.Options.Estimates.
+func (t TTL) Estimated() bool { return t.Expires() && !t.Timed }
+
+// CheckTime returns a record error if the record of the call has no time to measure.
+func (t TTL) CheckTime(c *keyed.Call) error {
+	if t.Timed || c.Time >= 0 && c.Time <= record.MaxTime {
+		return nil
+	}
+	return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
+}
+
+// Passed reports whether a record at now starts its key again. The result of that record must not
+// depend on whether the timer of the key has fired.
+func (t TTL) Passed(last, now int64) bool { return t.Expires() && now-last >= t.Millis }
+
+// Floor returns the earliest time at which a record counts for an Estimated TTL.
+func (t TTL) Floor(c *keyed.Call) int64 { return max(c.Estimate(), 0) - t.Millis }
+
 // TimeUse returns verb.Compiled.Time for an operator of package keyed.
 func (t TTL) TimeUse() verb.TimeUse {
 	if t.Expires() {
@@ -96,17 +118,22 @@ func (t TTL) Removal(last int64) int64 {
 func (t TTL) Start(c *keyed.Call) error { return t.StartAt(c, c.Time) }
 
 // StartAt is Start for a record that counts at the time from.
-func (t TTL) StartAt(c *keyed.Call, from int64) error {
+func (t TTL) StartAt(c *keyed.Call, from int64) error { return c.SetTimer(t.FirstTimer(c, from), nil) }
+
+// FirstTimer returns the time of the timer that StartAt sets.
+func (t TTL) FirstTimer(c *keyed.Call, from int64) int64 {
 	if !t.Timed { // the key of a record far behind the estimate must not go at once
 		from = min(max(from, c.Estimate()), record.MaxTime)
 	}
-	return c.SetTimer(t.Removal(from), nil)
+	return t.Removal(from)
 }
 
 // Due reports, in the call for a timer, whether a key with the given last record has expired. If
 // not, it sets the timer again.
-func (t TTL) Due(c *keyed.Call, last int64) (bool, error) {
-	if at := t.Removal(last); at > c.Time {
+func (t TTL) Due(c *keyed.Call, last int64) (bool, error) { return dueAt(c, t.Removal(last)) }
+
+func dueAt(c *keyed.Call, at int64) (bool, error) {
+	if at > c.Time {
 		return false, c.SetTimer(at, nil)
 	}
 	return true, nil

@@ -27,9 +27,9 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 // Keys stores when each key was last used, and keeps a timer for it. The methods of a nil *Keys
 // let no key expire.
 type Keys struct {
-	ttl   TTL
-	used  verb.Table
-	group func(*record.Record) record.KeyGroup
+	timers Timers
+	used   verb.Table
+	group  func(*record.Record) record.KeyGroup
 	// deadline is nil without final_at.
 	deadline *Deadline
 	// row and buf are scratch memory.
@@ -39,10 +39,15 @@ type Keys struct {
 
 // Open returns the keys of an operator whose state embeds KeysState, or nil if ttl is not set.
 func Open(ctx *verb.Context, ttl TTL) (keys *Keys, err error) {
-	if ttl.Expires() {
-		keys = &Keys{ttl: ttl, group: ctx.Group, deadline: ttl.Deadline(ctx)}
-		keys.used, err = ctx.Table(usedTable)
+	if !ttl.Expires() {
+		return nil, nil
 	}
+
+	keys = &Keys{group: ctx.Group, deadline: ttl.Deadline(ctx)}
+	if keys.timers, err = OpenTimers(ctx, ttl); err != nil {
+		return nil, err
+	}
+	keys.used, err = ctx.Table(usedTable)
 	return keys, err
 }
 
@@ -95,17 +100,21 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 
 	now := min(at, record.MaxTime)
 	last, found, err := k.lastUse(c)
+	if err != nil {
+		return false, err
+	}
+
+	if found {
+		err = k.timers.Renew(c, max(now, last))
+	} else {
+		err = k.timers.StartAt(c, at)
+	}
 	if err != nil || found && now <= last {
 		return false, err
 	}
-	if !found {
-		if err := k.ttl.StartAt(c, at); err != nil {
-			return false, err
-		}
-	}
 
 	k.buf = record.AppendTime(k.buf[:0], now)
-	return found && now-last >= k.ttl.Millis, k.used.Put(c.Group, c.Key, k.buf)
+	return found && k.timers.Passed(last, now), k.used.Put(c.Group, c.Key, k.buf)
 }
 
 // Due reports, in the call for a timer, whether the key has had no record for the TTL. The key then
@@ -119,7 +128,7 @@ func (k *Keys) Due(c *keyed.Call) (bool, error) {
 	if err != nil || !found {
 		return err == nil, err
 	}
-	if due, err := k.ttl.Due(c, last); !due {
+	if due, err := k.timers.Due(c, last); !due {
 		return false, err
 	}
 	return true, k.used.Delete(c.Group, c.Key)

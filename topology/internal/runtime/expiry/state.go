@@ -53,7 +53,7 @@ func (s KeysState) ExpiryTables() []verb.TableSpec {
 	if !s.Expires {
 		return nil
 	}
-	return []verb.TableSpec{{Name: usedTable, Unchecked: true, Render: render}}
+	return []verb.TableSpec{{Name: usedTable, Unchecked: true, Render: render}, TimersTable()}
 }
 
 // ExpiryRefusal returns why stored keys cannot continue with s, or "" if they can.

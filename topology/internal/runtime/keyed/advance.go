@@ -16,6 +16,7 @@ const absorbLeaves = 128
 // Advance implements verb.Timed.
 func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress, err error) {
 	o.watermark, o.bypass = w, bypass{}
+	o.newest = max(o.newest, w.Greatest)
 	for _, q := range [...]*queue.Queue{o.queue, o.alarms} {
 		for ; q != nil && !q.Ready() && p.Fired < absorbLeaves && err == nil; p.Fired++ {
 			err = q.Absorb()
@@ -42,9 +43,6 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	p.Buffered += o.queue.Bytes()
 	return p, err
 }
-
-// Estimate is Call.Estimate between calls. It starts again after a restart.
-func (o *Operator) Estimate() int64 { return min(o.watermark.Time, o.newest) }
 
 // limit returns the time before which items are due.
 func (o *Operator) limit(w record.Watermark) int64 {

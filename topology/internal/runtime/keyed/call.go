@@ -72,9 +72,6 @@ func (c *Call) Ended() (greatest int64, ended bool) {
 	return w.Greatest, c.op.opts.Ordered && w.Time == record.EndOfTime
 }
 
-// Estimate returns the time up to which the timers of an operator without event time are due.
-func (c *Call) Estimate() int64 { return c.op.Estimate() }
-
 // Pass emits the record of the call with another value, and with its own due time.
 func (c *Call) Pass(value []byte) { c.emit(c.cause, value, c.cause.Timestamp, c.cause.Due()) }
 

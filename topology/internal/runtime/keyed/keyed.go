@@ -41,6 +41,8 @@ type Options struct {
 	// Holds, in an operator that is not Ordered, selects records that wait while a table is loading.
 	// They keep their order. Timers wait too.
 	Holds func(r *record.Record) bool
+	// Estimates stores Call.Estimate with each checkpoint.
+	Estimates bool
 	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
 	Alarms bool
 	// NewValues declares that no result is a copy of a record. Internal headers are then not buffered.
@@ -85,7 +87,7 @@ type Operator struct {
 	due           lookahead
 	// watermark is the last one that Advance has received.
 	watermark record.Watermark
-	// newest is the greatest timestamp so far on a stream without event time.
+	// newest is the greatest timestamp so far on a stream without event time, or in its sources.
 	newest int64
 	call   Call
 	stamps record.Stamps
@@ -234,6 +236,9 @@ func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err e
 	}
 	if o.opts.Arrival && o.queue.Sequenced() && !o.holding() {
 		o.queue.ResetSequence()
+	}
+	if o.opts.Estimates {
+		o.storeEstimate()
 	}
 	if err = o.queue.Flush(); err == nil && o.alarms != nil {
 		err = o.alarms.Flush()

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/retry"
@@ -67,7 +68,7 @@ func (s *State) RetriesKeys() bool { return s.Form == retryForm }
 
 // Options returns the options of the keyed operator.
 func (s *State) Options() keyed.Options {
-	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true}
+	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true, Estimates: s.eventTTL().Estimated()}
 }
 
 // Waiting tells whether records wait for the watermark.
@@ -77,7 +78,7 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) 
 func (s *State) Tables() []verb.TableSpec {
 	queue, alarms := keyed.QueueTable(keyed.Input{Values: s.Buffered}), keyed.AlarmTable()
 	queue.Hidden, alarms.Hidden = !s.Timed, true // the entry of a key shows its timers
-	tables := []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render, Main: true}}
+	tables := []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render, Main: true}, expiry.TimersTable()}
 	if s.Form == retryForm {
 		tables = append(tables, retry.Tables()...)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
@@ -15,9 +16,10 @@ import (
 // Store holds the state and the timers of one operator in one subtask. It works on one key at a
 // time: Load reads the key, other methods change it in memory, and Save writes it.
 type Store struct {
-	spec  *State
-	ctx   *verb.Context
-	table verb.Table
+	spec   *State
+	ctx    *verb.Context
+	table  verb.Table
+	expiry expiry.Timers
 
 	call  *keyed.Call
 	now   int64
@@ -32,7 +34,12 @@ type Store struct {
 // Open opens the tables of spec.
 func Open(ctx *verb.Context, spec *State) (*Store, error) {
 	table, err := ctx.Table(keysTable)
-	return &Store{spec: spec, ctx: ctx, table: table}, err
+	if err != nil {
+		return nil, err
+	}
+
+	timers, err := expiry.OpenTimers(ctx, spec.eventTTL())
+	return &Store{spec: spec, ctx: ctx, table: table, expiry: timers}, err
 }
 
 // Ahead implements step.Ahead.

@@ -28,6 +28,14 @@ func (s *State) ttlClock() ttlClock {
 	return eventTTL
 }
 
+// eventTTL returns the TTL if it is measured in the times of records.
+func (s *State) eventTTL() expiry.TTL {
+	if s.ProcessingTTL {
+		return expiry.TTL{}
+	}
+	return expiry.TTL{Millis: s.TTL, Timed: s.Timed}
+}
+
 // ttlTime returns the time of an event on the clock of the TTL, and reports whether it has one.
 // Without event time, only records with a Kafka timestamp have a time on the clock eventTTL.
 func (s *Store) ttlTime(e *invoke.Event) (int64, bool) {
@@ -62,42 +70,48 @@ func (s *Store) renew(e *invoke.Event) error {
 	}
 	if s.entry.clock == clock {
 		s.entry.used = max(s.entry.used, now)
-		return nil
+		return s.expiry.Renew(s.call, s.entry.used)
 	}
 	s.entry.clock, s.entry.used = clock, now
-	return s.scheduleExpiry()
+	if clock == processingTTL {
+		return s.setExpiryAlarm()
+	}
+	return s.call.SetTimer(s.expiry.FirstTimer(s.call, now), []byte{byte(eventTTL)})
 }
 
-// expiry returns the time of the queue item that removes the state.
-func (s *Store) expiry() int64 {
-	if s.spec.ProcessingTTL {
-		return s.entry.used + s.spec.TTL
-	}
-	return expiry.TTL{Millis: s.spec.TTL, Timed: s.spec.Timed}.Removal(s.entry.used)
-}
-
-func (s *Store) scheduleExpiry() error {
-	tag := []byte{byte(s.entry.clock)}
-	if s.spec.ProcessingTTL {
-		return s.call.SetAlarm(time.UnixMilli(s.expiry()), tag)
-	}
-	return s.call.SetTimer(s.expiry(), tag)
+func (s *Store) setExpiryAlarm() error {
+	return s.call.SetAlarm(time.UnixMilli(s.entry.used+s.spec.TTL), []byte{byte(processingTTL)})
 }
 
 // expire handles the queue item of a TTL, which an earlier pipeline may have configured.
 func (s *Store) expire(clock ttlClock) error {
-	e, now := &s.entry, s.call.Time
-	if clock == processingTTL {
-		now = s.ctx.Now().UnixMilli()
+	e := &s.entry
+	if clock != e.clock {
+		return nil
 	}
-	switch {
-	case clock != e.clock:
-	case clock != s.spec.ttlClock() || e.state == nil:
-		e.clock = noTTL
-	case s.expiry() > now:
-		return s.scheduleExpiry()
-	default:
-		e.clock, e.state = noTTL, nil
+
+	if clock == s.spec.ttlClock() && e.state != nil {
+		if due, err := s.expiryDue(); !due {
+			return err
+		}
+		e.state = nil
 	}
+	e.clock = noTTL
 	return nil
+}
+
+// expiryDue reports whether the state has expired. If not, it queues the item of the TTL again.
+func (s *Store) expiryDue() (bool, error) {
+	if s.spec.ProcessingTTL {
+		if s.entry.used+s.spec.TTL > s.ctx.Now().UnixMilli() {
+			return false, s.setExpiryAlarm()
+		}
+		return true, nil
+	}
+
+	end, err := s.expiry.End(s.call, s.entry.used)
+	if err != nil || end <= s.call.Time {
+		return err == nil, err
+	}
+	return false, s.call.SetTimer(end, []byte{byte(eventTTL)})
 }

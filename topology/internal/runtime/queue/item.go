@@ -61,26 +61,39 @@ const (
 	summaryKey = 's'
 )
 
-// summary is stored as three uvarints. A key group without items has none.
+// summary is stored as three uvarints, and two more if it has a clock. Releases without a clock
+// ignore those. A key group with neither items nor a clock has no summary.
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
 	inbox, bytes uint64
 	// sequence is above every number from Queue.Sequence that the stored items contain.
 	sequence uint64
+	clock    Clock
 }
 
 func (s summary) encode() []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, s.inbox), s.bytes), s.sequence)
+	b := binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, s.inbox), s.bytes), s.sequence)
+	if s.clock == (Clock{}) {
+		return b
+	}
+	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(s.clock.Estimate)), uint64(s.clock.Renewed))
 }
 
 func decodeSummary(stored []byte) (s summary, err error) {
-	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence} {
+	var estimate, renewed uint64
+	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed} {
+		if field == &estimate && len(stored) == 0 {
+			break
+		}
+
 		var n int
 		if *field, n = binary.Uvarint(stored); n <= 0 {
 			return s, btree.ErrCorrupt
 		}
 		stored = stored[n:]
 	}
+
+	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed)}
 	return s, nil
 }
 

@@ -36,6 +36,9 @@ type Queue struct {
 	// summaries are those of the key groups with stored items, and dirty marks the changed ones.
 	summaries map[record.KeyGroup]summary
 	dirty     map[record.KeyGroup]bool
+	// clocks is nil, or has an element for each of the groups.
+	clocks []Clock
+	groups int
 	// inboxes lists the key groups whose inbox is not empty.
 	inboxes  []record.KeyGroup
 	sequence uint64
@@ -52,6 +55,7 @@ func Open(ctx *verb.Context, name string) (*Queue, error) {
 		return nil, err
 	}
 	q := &Queue{table: table, tree: btree.New(table), summaries: map[record.KeyGroup]summary{}, dirty: map[record.KeyGroup]bool{}}
+	q.groups = ctx.Groups
 	for group := range record.KeyGroup(ctx.Groups) {
 		if ctx.Owns(group) {
 			if err := q.restore(group); err != nil {
@@ -71,6 +75,7 @@ func (q *Queue) restore(group record.KeyGroup) error {
 	if err != nil {
 		return err
 	}
+	q.raiseClock(group, s.clock)
 	q.summaries[group], q.bytes, q.sequence = s, q.bytes+int64(s.bytes), max(q.sequence, s.sequence)
 	if s.inbox > 0 {
 		q.inboxes = append(q.inboxes, group)
@@ -293,11 +298,17 @@ func (q *Queue) gather(entries []btree.Entry, items []Item) []btree.Entry {
 
 func (q *Queue) storeSummaries() (err error) {
 	for group := range q.dirty {
-		if s := q.summaries[group]; s.bytes == 0 {
+		s := q.summaries[group]
+		s.sequence = q.sequence
+		if s.bytes == 0 {
 			delete(q.summaries, group)
+			s = summary{}
+		}
+
+		s.clock = q.Clock(group)
+		if s == (summary{}) {
 			err = q.table.Delete(group, []byte{summaryKey})
 		} else {
-			s.sequence = q.sequence
 			err = q.table.Put(group, []byte{summaryKey}, s.encode())
 		}
 		if err != nil {

@@ -63,6 +63,7 @@ type regrouper struct {
 	groups    int
 	summaries map[record.KeyGroup]summary
 	sequence  uint64
+	clock     Clock
 }
 
 // Add implements verb.Regrouper.
@@ -70,6 +71,7 @@ func (r *regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
 	if len(e.Key) == 1 && e.Key[0] == summaryKey {
 		s, err := decodeSummary(e.Value)
 		r.sequence = max(r.sequence, s.sequence)
+		r.clock = r.clock.later(s.clock)
 		return err
 	}
 	items, err := Items(e)
@@ -98,9 +100,15 @@ func (r *regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
 
 // Finish implements verb.Regrouper.
 func (r *regrouper) Finish(emit func(verb.Entry) error) error {
-	for _, group := range slices.Sorted(maps.Keys(r.summaries)) {
-		s := r.summaries[group]
-		s.sequence = r.sequence
+	for group := range record.KeyGroup(r.groups) {
+		s, hasItems := r.summaries[group]
+		if hasItems {
+			s.sequence = r.sequence
+		} else if r.clock == (Clock{}) {
+			continue
+		}
+
+		s.clock = r.clock
 		if err := emit(verb.Entry{Table: r.table, Group: group, Key: []byte{summaryKey}, Value: s.encode()}); err != nil {
 			return err
 		}

@@ -55,7 +55,10 @@ func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
-	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}, {Name: earlierTable, Keys: verb.CompositeKeys, Hidden: true}}
+	return []verb.TableSpec{
+		keyed.QueueTable(), {Name: passedTable, Render: render},
+		{Name: earlierTable, Keys: verb.CompositeKeys, Hidden: true}, expiry.TimersTable(),
+	}
 }
 
 // Reshaped implements keyed.Reshaper. The state does not describe the input.
@@ -76,6 +79,9 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 func compile(c *verb.Compiler) verb.Compiled {
 	within := compileWithin(c)
 	timed, arrival := c.In.Timed, ordering.OnArrival(c)
+	ttl := expiry.TTL{Millis: within, Timed: timed}
+	estimates := ttl.Estimated() && within != forever
+
 	// Only an operator that buffers records stores their values.
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: !timed, State: &State{Form: 1, Timed: timed}, Time: verb.OnArrivalWithExpiry,
@@ -89,7 +95,12 @@ func compile(c *verb.Compiler) verb.Compiled {
 				return nil, err
 			}
 			h := &handler{arrival: arrival, table: table, ctx: ctx, within: within}
-			operator, err := keyed.New(ctx, keyed.Options{Ordered: timed && !arrival, Arrival: arrival}, h)
+			if h.timers, err = expiry.OpenTimers(ctx, ttl); err != nil {
+				return nil, err
+			}
+
+			options := keyed.Options{Ordered: timed && !arrival, Arrival: arrival, Estimates: estimates}
+			operator, err := keyed.New(ctx, options, h)
 			if err != nil || !timed {
 				return operator, err
 			}
@@ -106,13 +117,11 @@ type handler struct {
 	table   verb.Table
 	ctx     *verb.Context
 	within  int64
+	timers  expiry.Timers
 	// earlier is nil without event time.
 	earlier *btree.Tree
 	buf     []byte
 }
-
-// ttl tells when a key is removed.
-func (h *handler) ttl() expiry.TTL { return expiry.TTL{Millis: h.within, Timed: h.ctx.Timed} }
 
 func (h *handler) passed(c *keyed.Call) (at int64, found bool, err error) {
 	value, found, err := h.table.Get(c.Group, c.Key)
@@ -140,8 +149,8 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		c.Pass(nil)
 		return nil
 	}
-	if !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime) {
-		return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
+	if err := h.timers.CheckTime(c); err != nil {
+		return err
 	}
 	h.watchKey(r)
 	last, found, err := h.passed(c)
@@ -161,10 +170,13 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	h.watchDelay(notice.DelayedPassed, r, c.Time)
 	c.Pass(r.Value)
 	h.buf = record.AppendTime(h.buf[:0], c.Time)
-	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found || h.within == forever {
+	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || h.within == forever {
 		return err
 	}
-	return h.ttl().Start(c)
+	if found {
+		return h.timers.Renew(c, c.Time)
+	}
+	return h.timers.Start(c)
 }
 
 // Timer implements keyed.Handler. The key may have passed again since, or within may have changed.
@@ -176,7 +188,7 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	if err != nil || !found || h.within == forever {
 		return err
 	}
-	if due, err := h.ttl().Due(c, last); !due {
+	if due, err := h.timers.Due(c, last); !due {
 		return err
 	}
 	return h.table.Delete(c.Group, c.Key)

@@ -42,7 +42,7 @@ func (h *handler) remember(c *keyed.Call, at int64) error {
 	if err := h.earlier.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.buf}); err != nil {
 		return err
 	}
-	return c.SetTimer(h.ttl().Removal(at), h.buf)
+	return c.SetTimer(h.timers.Removal(at), h.buf)
 }
 
 // forget handles the timer of an entry. within may have grown since it was set.
@@ -50,7 +50,7 @@ func (h *handler) forget(c *keyed.Call, tag []byte) error {
 	if len(tag) != timeSize || h.earlier == nil {
 		return errCorrupt
 	}
-	if expiry := h.ttl().Removal(record.ReadTime(tag)); expiry > c.Time {
+	if expiry := h.timers.Removal(record.ReadTime(tag)); expiry > c.Time {
 		return c.SetTimer(expiry, tag)
 	}
 	return h.earlier.SelectKey(c.Group, c.Key, nil).Delete(tag)

@@ -319,6 +319,7 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 		h = newIntervalJoin(out, tables)
 	case regular:
 		h, opts.Arrival = newRegularJoin(out, tables), !opts.Ordered
+		opts.Estimates = j.expires() && !j.Ordered
 	case primaryKey:
 		h = &primaryKeyJoin{output: out, rows: [2]verb.Table{tables[leftTable], tables[rightTable]}}
 	case foreignKey:

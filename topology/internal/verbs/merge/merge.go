@@ -55,7 +55,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 			if err != nil {
 				return nil, err
 			}
-			return keyed.New(ctx, keyed.Options{Ordered: state.Timed}, &numberer{table: table, ttl: ttl})
+			options := keyed.Options{Ordered: state.Timed, Estimates: ttl.Estimated()}
+			return keyed.New(ctx, options, &numberer{table: table, ttl: ttl})
 		},
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -111,7 +112,7 @@ func (s *State) migration(sources []int) verb.Migration {
 			renamed[frameTable(source)] = append(renamed[frameTable(source)], frameTable(i))
 		}
 	}
-	queue := keyed.QueueTable().Name
+	queue, timers := keyed.QueueTable().Name, expiry.TimersTable().Name
 	return verb.Migration{Renamed: renamed, Value: func(e verb.Entry) ([]byte, bool, error) {
 		switch e.Table {
 		case headTable:
@@ -123,7 +124,7 @@ func (s *State) migration(sources []int) verb.Migration {
 			w.results = rearranged(w.results, sources)
 			return w.append(nil), true, err
 		}
-		return e.Value, e.Table == queue || renamed[e.Table] != nil, nil
+		return e.Value, e.Table == queue || e.Table == timers || renamed[e.Table] != nil, nil
 	}}
 }
 

@@ -2,30 +2,22 @@ package over
 
 import (
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// deadline returns when the current key is removed, or record.EndOfTime for never.
-func (h *handler) deadline() int64 {
-	switch {
-	case h.ttl > 0:
-		return h.removal(h.head.time)
-	case h.ahead > 0 || h.head.settled > h.head.waiting.first: // only the end of the input gets this far
+// endWithoutTTL returns when the current key is removed if it has no TTL, or record.EndOfTime for never.
+func (h *handler) endWithoutTTL() int64 {
+	if h.ahead > 0 || h.head.settled > h.head.waiting.first { // only the end of the input gets this far
 		return record.MaxTime
 	}
 	return record.EndOfTime
 }
 
-func (h *handler) removal(last int64) int64 {
-	return expiry.TTL{Millis: h.ttl, Timed: h.ctx.Timed}.Removal(last)
-}
-
-// schedule makes sure that a timer fires by the deadline.
+// schedule makes sure that the current key has a timer, if it needs one.
 func (h *handler) schedule(c *keyed.Call) error {
-	at := h.deadline()
-	if h.ttl > 0 && !h.ctx.Timed { // a key that is far behind the estimate would be removed at once
-		at = max(at, h.removal(min(c.Estimate(), record.MaxTime)))
+	at := h.endWithoutTTL()
+	if h.timers.Expires() {
+		at = h.timers.FirstTimer(c, h.head.time)
 	}
 	if at >= h.head.timer {
 		return nil
@@ -35,8 +27,15 @@ func (h *handler) schedule(c *keyed.Call) error {
 }
 
 // expire handles the expiry timer. The key may have had a record since, or the TTL may have changed.
-func (h *handler) expire(c *keyed.Call) error {
-	if h.head.rows > 0 && h.deadline() > c.Time {
+func (h *handler) expire(c *keyed.Call) (err error) {
+	end := h.endWithoutTTL()
+	if h.timers.Expires() {
+		if end, err = h.timers.End(c, h.head.time); err != nil {
+			return err
+		}
+	}
+
+	if h.head.rows > 0 && end > c.Time {
 		h.head.timer = record.EndOfTime
 		return h.save(c, h.schedule(c))
 	}

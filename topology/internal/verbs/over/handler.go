@@ -3,10 +3,10 @@ package over
 import (
 	"cmp"
 	"errors"
-	"fmt"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -33,6 +33,7 @@ type handler struct {
 	items    []frame
 	trackers []tracker
 	waiting  waitingRoom
+	timers   expiry.Timers
 	steps    int
 	buf      []byte
 }
@@ -53,7 +54,12 @@ func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{Ordered: p.ordered, Arrival: !p.ordered, NewValues: true}, h)
+
+	if h.timers, err = expiry.OpenTimers(ctx, expiry.TTL{Millis: p.ttl, Timed: ctx.Timed}); err != nil {
+		return nil, err
+	}
+	options := keyed.Options{Ordered: p.ordered, Arrival: !p.ordered, NewValues: true, Estimates: h.timers.Estimated()}
+	return keyed.New(ctx, options, h)
 }
 
 // Ahead implements step.Ahead.
@@ -95,8 +101,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return nil
 	case h.ordered && r.Timestamp < c.Time:
 		return step.Fatal(h.ctx.Late(r, &eventtime.LateError{Time: r.Timestamp, Watermark: c.Time}))
-	case !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime):
-		return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
+	}
+	if err := h.timers.CheckTime(c); err != nil {
+		return err
 	}
 	if err := h.evaluate(r); err != nil {
 		return err
@@ -142,7 +149,10 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 
 // prepare does the work that precedes a record of the time now. Only this part of a record may yield.
 func (h *handler) prepare(c *keyed.Call, now int64) error {
-	if h.head.rows == 0 || h.ttl > 0 && now-h.head.time >= h.ttl {
+	if err := h.timers.Renew(c, now); err != nil {
+		return err
+	}
+	if h.head.rows == 0 || h.timers.Passed(h.head.time, now) {
 		return h.forget(c)
 	}
 	// Timers have done this, unless the pipeline has changed since.

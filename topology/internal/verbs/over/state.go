@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/row"
@@ -52,7 +53,7 @@ func (s *State) Closes() bool { return s.Timed && !s.Arrival }
 func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{
 		keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: headTable, Render: s.renderHead},
-		{Name: waitingTable, Keys: verb.CompositeKeys, Render: s.renderWaiter},
+		{Name: waitingTable, Keys: verb.CompositeKeys, Render: s.renderWaiter}, expiry.TimersTable(),
 	}
 	for i := range s.Calls {
 		tables = append(tables, verb.TableSpec{Name: frameTable(i), Keys: verb.CompositeKeys, Hidden: true})

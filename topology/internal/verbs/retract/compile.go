@@ -73,7 +73,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 			}
 			h.formulas = results.Evaluator()
 			h.formulas.Follow(ctx.Frame)
-			return keyed.New(ctx, keyed.Options{Ordered: timed}, h)
+			return keyed.New(ctx, keyed.Options{Ordered: timed, Estimates: ttl.Estimated()}, h)
 		},
 	}
 }

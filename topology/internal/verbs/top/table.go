@@ -43,7 +43,7 @@ func newRetracting(s *State, r *ranking) (verb.Operator, error) {
 		}
 		h.finals = btree.New(table)
 	}
-	return keyed.New(r.ctx, keyed.Options{Ordered: s.Timed}, h)
+	return keyed.New(r.ctx, keyed.Options{Ordered: s.Timed, Estimates: r.ttl.Estimated()}, h)
 }
 
 // Recomputable reports whether the current rows of a table determine the state.

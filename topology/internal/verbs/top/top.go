@@ -206,5 +206,6 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 	if err != nil {
 		return nil, err
 	}
+	options.Estimates = r.ttl.Estimated()
 	return keyed.New(ctx, options, &expiring{running: h, keys: keys})
 }

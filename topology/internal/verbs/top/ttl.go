@@ -55,8 +55,8 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
 	}
-	if !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime) {
-		return fmt.Errorf("the record has the Kafka timestamp %d, so its TTL cannot be measured; give the source event time", c.Time)
+	if err := h.ttl.CheckTime(c); err != nil {
+		return err
 	}
 
 	at, err := h.keys.TimeOf(r)

@@ -1,0 +1,86 @@
+package expiry
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// renewedTable has the time at which the last record of a key has counted (8 bytes, big endian), if
+// that record was more than a TTL behind the estimate. The store removes the entries by that time.
+const renewedTable = "renewed"
+
+// TimersTable describes the table of Timers.
+func TimersTable() verb.TableSpec { return verb.TableSpec{Name: renewedTable, Hidden: true} }
+
+// Timers decides when the keys of one subtask are removed. The verb stores the time of each key's
+// last record. It calls Start for a new key, Renew for a later record, and Due for a timer.
+//
+// A key stays for at least a TTL after a record has arrived, however old its Kafka timestamp is.
+type Timers struct {
+	TTL
+	// renewed is nil unless the TTL is Estimated.
+	renewed verb.Table
+// expired is the time before which the entries of renewed have no effect.
+expired int64
+	buf     [timeSize]byte
+}
+
+// OpenTimers returns the timers of an operator whose state includes TimersTable.
+func OpenTimers(ctx *verb.Context, ttl TTL) (t Timers, err error) {
+	t.TTL = ttl
+	if ttl.Estimated() {
+		t.renewed, err = ctx.Table(renewedTable)
+	}
+	return t, err
+}
+
+// Renew notes a further record of the call's key.
+func (t *Timers) Renew(c *keyed.Call, at int64) error {
+	if t.renewed == nil {
+		return nil
+	}
+	floor := t.Floor(c)
+	if max(at, 0) >= floor {
+		return nil
+	}
+
+	c.NoteRenewed(floor)
+	binary.BigEndian.PutUint64(t.buf[:], uint64(floor))
+	return step.Fatal(t.renewed.Put(c.Group, c.Key, t.buf[:]))
+}
+
+// End returns, in the call for a timer, when a key with the given last record is removed.
+func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
+	end := t.Removal(last)
+	if end > c.Time || t.renewed == nil || c.Renewed() == 0 {
+		return end, nil
+	}
+
+	live := c.Time - t.Removal(0) + 1
+	t.expired = max(t.expired, min(live, c.Renewed()+1))
+	t.renewed.Expire(t.expired)
+	if c.Renewed() < live {
+		return end, nil
+	}
+
+	stored, found, err := t.renewed.Get(c.Group, c.Key)
+	switch {
+	case err != nil || !found:
+		return end, step.Fatal(err)
+	case len(stored) != timeSize:
+		return 0, errCorrupt
+	}
+	return t.Removal(int64(binary.BigEndian.Uint64(stored))), nil
+}
+
+// Due is TTL.Due with the records that Renew has noted.
+func (t *Timers) Due(c *keyed.Call, last int64) (bool, error) {
+	end, err := t.End(c, last)
+	if err != nil {
+		return false, err
+	}
+	return dueAt(c, end)
+}

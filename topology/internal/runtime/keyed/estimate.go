@@ -1,0 +1,36 @@
+package keyed
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+)
+
+// Without event time, the watermark follows the wall clock on a quiet topic. The estimate is that
+// watermark, but at most the greatest timestamp so far. Each key group stores it, because the first
+// records after a restart precede the first watermark.
+
+// Estimate returns the time up to which the timers of an operator without event time are due. With
+// Options.Estimates, it does not fall at a restart.
+func (c *Call) Estimate() int64 {
+	if stored := c.op.queue.Clock(c.Group).Estimate; stored > 0 {
+		return max(c.op.estimate(), stored)
+	}
+	return c.op.estimate()
+}
+
+func (o *Operator) estimate() int64 { return min(o.watermark.Time, o.newest, record.MaxTime) }
+
+// Renewed returns the latest time that NoteRenewed has got for the key group, or 0.
+func (c *Call) Renewed() int64 { return c.op.queue.Clock(c.Group).Renewed }
+
+// NoteRenewed stores that a record far behind the estimate has counted at the given time.
+func (c *Call) NoteRenewed(at int64) { c.op.queue.RaiseClock(c.Group, queue.Clock{Renewed: at}) }
+
+func (o *Operator) storeEstimate() {
+	clock := queue.Clock{Estimate: o.estimate()}
+	for group := range record.KeyGroup(o.ctx.Groups) {
+		if o.ctx.Owns(group) {
+			o.queue.RaiseClock(group, clock)
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package queue
+
+import "github.com/weirstream/weir/record"
+
+// Clock has the times of a key group that its timers depend on, for an input without event time.
+// They never fall, and are 0 until they are set.
+type Clock struct {
+	// Estimate is the estimated watermark.
+	Estimate int64
+	// Renewed is the latest time at which a record far behind the estimate has counted.
+	Renewed int64
+}
+
+func (c Clock) later(other Clock) Clock {
+	return Clock{Estimate: max(c.Estimate, other.Estimate), Renewed: max(c.Renewed, other.Renewed)}
+}
+
+// Clock returns the clock of a key group.
+func (q *Queue) Clock(group record.KeyGroup) Clock {
+	if q.clocks == nil {
+		return Clock{}
+	}
+	return q.clocks[group]
+}
+
+// RaiseClock advances the clock of a key group. The next Flush stores it.
+func (q *Queue) RaiseClock(group record.KeyGroup, to Clock) {
+	if q.raiseClock(group, to) {
+		q.dirty[group] = true
+	}
+}
+
+func (q *Queue) raiseClock(group record.KeyGroup, to Clock) (changed bool) {
+	was := q.Clock(group)
+	if was.later(to) == was {
+		return false
+	}
+
+	if q.clocks == nil {
+		q.clocks = make([]Clock, q.groups)
+	}
+	q.clocks[group] = was.later(to)
+	return true
+}
