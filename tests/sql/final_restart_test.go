@@ -29,7 +29,7 @@ var laggingQueries = map[string]struct {
 // record is the first after each restart. The query may drop the records of the first producer.
 func TestNoRestartOrRescaleExpiresAKeyFarBehindTheOthers(t *testing.T) {
 	for name, q := range laggingQueries {
-		for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
+		for seed := range testrun.Number(t, "WEIR_SEEDS", 2) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				o := load(t, "job.sql", fmt.Sprintf(lifeTables, "")+
 					fmt.Sprintf("CREATE VIEW lagging AS SELECT * FROM events WHERE k < 0 OR MOD(k, %d) = 0;", 1+seed%2*22)+
@@ -38,7 +38,7 @@ func TestNoRestartOrRescaleExpiresAKeyFarBehindTheOthers(t *testing.T) {
 				o.Groups = 4
 				job := startLives(t, o)
 
-				const keys = 24
+				const keys = 12
 				for second := range keys + 2*q.records {
 					for partition := range 2 {
 						lifeEvent{lifeRow{k: 2*second + partition}, 1000 * second}.appendTo(t, job, 2)

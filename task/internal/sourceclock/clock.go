@@ -168,7 +168,9 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock) *partition {
 	for _, g := range p.source.meets {
 		p.quiet.trails = append(p.quiet.trails, newTrail(g.idle, watch, p.offset, clock.Greatest))
 	}
-	if p.source.estimated() && clock.Greatest != record.NoTime { // see Stored
+	if p.source.estimated() && clock.Watermark == wasIdle {
+		p.resumeIdle(watch)
+	} else if p.source.estimated() && clock.Greatest != record.NoTime { // see Stored
 		p.clock.Watermark, p.quiet.until = clock.Greatest, time.UnixMilli(clock.Watermark)
 		p.quiet.lag = max(p.quiet.until.Sub(wall), 0)
 	}
@@ -372,7 +374,7 @@ func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 		clock.Timed, clock.Watermark, clock.Greatest = true, p.clock.Watermark, p.clock.Greatest
 	}
 	if p != nil && p.source.firesTimers() {
-		clock.Greatest = max(p.clock.Greatest, 0)
+		clock.Watermark, clock.Greatest = p.storedEstimate()
 	}
 	if p != nil && p.quiet.lag > 0 && !p.idle {
 		clock.Watermark, clock.Greatest = p.quiet.until.UnixMilli(), p.clock.Greatest

@@ -1,6 +1,8 @@
 package sourceclock
 
 import (
+	"time"
+
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
@@ -40,7 +42,7 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if clock.Timed && source.timed() {
 		return clock
 	}
-	if source.estimated() && clock.Greatest > 0 { // see Clock.Stored
+	if source.estimated() && (clock.Greatest > 0 || clock.Watermark == wasIdle) { // see Clock.Stored
 		return clock
 	}
 	clock.Watermark, clock.Greatest = record.NoTime, record.NoTime
@@ -58,4 +60,28 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 		}
 	}
 	return clock
+}
+
+// wasIdle is the record.Clock.Watermark of an idle partition without event time. Earlier releases
+// read it as a lag that has ended.
+const wasIdle = 1
+
+// storedEstimate returns the times of record.Clock for a partition whose estimate fires timers.
+func (p *partition) storedEstimate() (watermark, greatest int64) {
+	if p.quiet.length >= max(p.quiet.idle, p.quiet.lag) {
+		watermark = wasIdle
+	}
+	return watermark, max(p.clock.Greatest, 0)
+}
+
+// resumeIdle lets a partition be idle as soon as a fetch finds no new record. A quiet table would
+// otherwise stop all expiry for the idle period after each restart.
+func (p *partition) resumeIdle(now time.Time) {
+	if p.clock.Greatest == 0 {
+		p.clock.Greatest = record.NoTime
+	}
+	p.clock.Watermark = p.clock.Greatest
+
+	p.quiet.length = p.quiet.idle
+	p.quiet.remember(view{from: now.Add(-p.quiet.idle), length: p.quiet.idle})
 }
