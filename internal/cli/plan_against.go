@@ -30,11 +30,12 @@ func (e *refusalAheadError) Error() string {
 		command = append(command, "--from-savepoint="+e.savepoint)
 	}
 	var reasons []string
-	rebuild := ""
+	rebuild, remedy := "", ""
 	for _, r := range e.refusals {
 		reason := r.Error()
 		if loss := (*sidecar.StateLossError)(nil); errors.As(r, &loss) {
 			reason, rebuild = "it gives state up", loss.Rebuild() // the listing of the changes has the details
+			remedy = loss.Remedy
 		}
 		if errors.As(r, new(*sidecar.NullsError)) {
 			reason = "stored rows lack a field that it reads"
@@ -44,6 +45,9 @@ func (e *refusalAheadError) Error() string {
 	refused := fmt.Sprintf("a start from %s would be refused: %s. ", e.from, strings.Join(reasons, "; "))
 	if rebuild != "" {
 		return refused + "A table would lose its rows, and the job would not read them again. Undo the change, or " + rebuild
+	}
+	if remedy != "" {
+		refused += "You can " + remedy + ". "
 	}
 	return refused + commandLine(command) + " would continue anyway"
 }

@@ -38,6 +38,9 @@ func compileFinal(c *verb.Compiler, layout *Layout) expiry.TTL {
 // Closes reports whether keys close with the watermark.
 func (l *Layout) Closes() bool { return l.HasDeadline() }
 
+// HasTTL reports whether the operator has ttl.
+func (l *Layout) HasTTL() bool { return l.Life != nil && !l.HasDeadline() }
+
 // finalizing is an Operator with final rows. The time in the entry of a key decides both when the
 // key starts again and when its row is final, so the two cannot disagree.
 type finalizing struct {

@@ -21,11 +21,20 @@ type StateLossError struct {
 	keys []string
 	// resuming has topology.Transition.Resuming of all tables among Operators.
 	resuming []string
+	// Remedy is the first topology.Transition.Remedy of Operators.
+	Remedy string
 }
 
 // Error names everything that would be lost, and what else can be done.
 func (e *StateLossError) Error() string {
-	return e.what() + ". Undo the change, or " + cmp.Or(e.Rebuild(), "drop that state") + e.keep()
+	return e.what() + ". Undo the change, or " + cmp.Or(e.Rebuild(), e.afterRemedy("drop that state")) + e.keep()
+}
+
+func (e *StateLossError) afterRemedy(alternative string) string {
+	if e.Remedy == "" {
+		return alternative
+	}
+	return e.Remedy + "; or " + alternative
 }
 
 // Rebuild says how to read the input of a table again. It is empty unless a table would lose its rows,
@@ -33,6 +42,9 @@ func (e *StateLossError) Error() string {
 func (e *StateLossError) Rebuild() string {
 	if len(e.resuming) == 0 {
 		return ""
+	}
+	if e.Remedy != "" {
+		return e.afterRemedy("run the script as a new job, which reads its input again")
 	}
 	return fmt.Sprintf("rebuild the table from its input: replace %s by a copy with a new name, and keep the original "+
 		"only for other operators that read it", strings.Join(e.resuming, " and "))
@@ -69,6 +81,7 @@ func (e *StateLossError) Option() string {
 // AddLoss adds the state that a transition would drop to e.
 func AddLoss(e *StateLossError, t *topology.Transition) {
 	lost := t.Losses()
+	e.Remedy = cmp.Or(e.Remedy, t.Remedy)
 	e.Operators, e.Changes = append(e.Operators, t.Name()), append(e.Changes, lost...)
 	for _, name := range t.Resuming {
 		if !slices.Contains(e.resuming, name) {

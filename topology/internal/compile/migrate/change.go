@@ -57,6 +57,8 @@ type Transition struct {
 	// Resuming is set for a table that starts empty although its input is not read again. It names the
 	// sources and the operators before the table that continue. Under new names, they rebuild the table.
 	Resuming []string
+	// Remedy, if set, says how a SQL script avoids the losses of this operator.
+	Remedy string
 
 	// tables are those of the operator in the pipeline. migrate is verb.Comparison.Migrate.
 	tables  []verb.TableSpec
@@ -184,7 +186,10 @@ func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator strin
 		}
 		list = append(list, removal(before, now, list, o, replaced[o.Name]))
 	}
-	return withSortedCopies(before, now, list)
+
+	list = withSortedCopies(before, now, list)
+	adviseLongTTL(before, now, list)
+	return list
 }
 
 // removal says what becomes of a stored step that no step continues. replacement is the stored

@@ -48,6 +48,9 @@ func (t TTL) State() KeysState {
 	return s
 }
 
+// HasTTL reports whether the operator has ttl.
+func (s KeysState) HasTTL() bool { return s.Expires && !s.HasDeadline() }
+
 // ExpiryTables returns the tables that Open needs.
 func (s KeysState) ExpiryTables() []verb.TableSpec {
 	if !s.Expires {
@@ -58,7 +61,7 @@ func (s KeysState) ExpiryTables() []verb.TableSpec {
 
 // ExpiryRefusal returns why stored keys cannot continue with s, or "" if they can.
 func (s KeysState) ExpiryRefusal(was KeysState) string {
-	if was.Expires && !was.HasDeadline() && !s.Expires {
+	if was.HasTTL() && !s.Expires {
 		return "its keys have timers for their TTL, which cannot be removed; set a long TTL instead"
 	}
 	return s.DeadlineRefusal(was.DeadlineState, was.Expires)

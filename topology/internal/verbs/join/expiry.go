@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// HasTTL reports whether a side has a join.ttl with a duration.
+func (s *State) HasTTL() bool { return s.expires() && !s.HasDeadline() }
+
 // ttlOf returns the TTL of a row, or 0 if it has none.
 func (h *regularJoin) ttlOf(row *storedRow) int64 {
 	side := row.tree.side()

@@ -33,7 +33,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		c.Refusal = fmt.Sprintf("its state was described as %s and is now described as %s", before, now)
 	case was.Expires:
 		c.Refusal = s.ExpiryRefusal(was.KeysState)
-	case s.Expires && !s.HasDeadline():
+	case s.HasTTL():
 		c.Warnings = []string{"the TTL of an existing list begins with the next record of its key"}
 	}
 	return c
