@@ -16,18 +16,10 @@ import (
 func TestABacklogMakesNoRowFinalTooEarly(t *testing.T) {
 	for seed := range testrun.Number(t, "WEIR_SEEDS", 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := &lifeComposer{Rand: rand.New(rand.NewPCG(seed, 7)), events: lifeView{sql: "events"}}
-			fmt.Fprintf(&c.script, lifeTables, [...]string{"", lifeWatermark}[seed%2])
-			events := lifeEvents(c.Rand, nil)
-			for _, e := range events {
-				c.events.rows = append(c.events.rows, e.lifeRow)
-			}
-
-			view := c.tableOrStream()
-			for range 1 + c.IntN(3) {
-				view = c.anyStep(view)
-			}
-			want := c.insert(view, c.IntN(2) == 0)
+			random := rand.New(rand.NewPCG(seed, 7))
+			events := lifeEvents(random, nil)
+			c := newLifeComposer(random, seed%2, events)
+			want := c.insert(c.levels(c.tableOrStream(), c.anyStep), c.IntN(2) == 0)
 			t.Log(c.script.String())
 
 			o := load(t, "job.sql", c.script.String())
@@ -36,6 +28,7 @@ func TestABacklogMakesNoRowFinalTooEarly(t *testing.T) {
 			o.Start = time.UnixMilli(lifeStart + 1000*lifeKeys)
 			job, err := offline.Start(o)
 			must(t, err)
+			appendTiers(t, job)
 			for _, e := range events {
 				e.appendTo(t, job, 2)
 			}

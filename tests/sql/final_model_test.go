@@ -68,7 +68,7 @@ func firstRowsBy(order string, limit int) string {
 }
 
 // lifeSummaries are the queries that summarize each key of $. The first has one row for each key,
-// and the last two need the input table.
+// the last but one needs a stream, and the last needs the input table.
 var lifeSummaries = []struct {
 	sql string
 	of  func(v []int) []int
@@ -91,9 +91,46 @@ var lifeSummaries = []struct {
 // lifeComposer builds a random chain of views over the table events.
 type lifeComposer struct {
 	*rand.Rand
-	events lifeView
+	events []lifeEvent
+	// without marks the streamSteps that are left out.
+	without map[int]bool
+	// stored, if set, are the only inputs of further views, apart from the table tiers.
+	stored []lifeView
 	script strings.Builder
 	views  int
+}
+
+// newLifeComposer begins a script. order is 0 without event time, 1 with it, and 2 to sort by it.
+func newLifeComposer(random *rand.Rand, order uint64, events []lifeEvent) *lifeComposer {
+	c := &lifeComposer{Rand: random, events: events, without: map[int]bool{patternStep: order == 0}}
+	fmt.Fprintf(&c.script, tiersAndZone+lifeTables, [...]string{"", lifeWatermark, lifeWatermark}[order])
+	if order == 2 {
+		c.script.WriteString("SET 'weir.order' = 'time';\n")
+	}
+	return c
+}
+
+// levels adds one to three steps.
+func (c *lifeComposer) levels(view lifeView, next func(lifeView) lifeView) lifeView {
+	for range 1 + c.IntN(3) {
+		view = next(view)
+	}
+	return view
+}
+
+// stream returns the events, behind some of streamSteps.
+func (c *lifeComposer) stream() lifeView {
+	view, events := lifeView{sql: "events"}, c.events
+	for i, step := range streamSteps {
+		if c.IntN(4) == 0 && !c.without[i] {
+			view, events = c.view(step.sql, nil, view), applyStreamStep(i, events)
+		}
+	}
+
+	for _, e := range events {
+		view.rows = append(view.rows, e.lifeRow)
+	}
+	return view
 }
 
 // view declares a query in which $ and # stand for the inputs.
@@ -111,11 +148,21 @@ func (c *lifeComposer) summary(in lifeView, i int) lifeView {
 }
 
 // table returns changing rows that are made of the stream.
-func (c *lifeComposer) table() lifeView { return c.summary(c.events, c.IntN(len(lifeSummaries))) }
+func (c *lifeComposer) table() lifeView {
+	if c.stored != nil {
+		return c.stored[c.IntN(len(c.stored))]
+	}
+
+	in := c.stream()
+	if in.sql != "events" {
+		return c.summary(in, c.IntN(len(lifeSummaries)-1))
+	}
+	return c.summary(in, c.IntN(len(lifeSummaries)))
+}
 
 func (c *lifeComposer) tableOrStream() lifeView {
-	if c.IntN(3) == 0 {
-		return c.events
+	if c.IntN(3) == 0 && c.stored == nil {
+		return c.stream()
 	}
 	return c.table()
 }
@@ -127,12 +174,17 @@ func (c *lifeComposer) filter(in lifeView) lifeView {
 
 // rowByRow adds a step that does not bring the rows of a key together.
 func (c *lifeComposer) rowByRow(in lifeView) lifeView {
-	switch c.IntN(3) {
+	switch c.IntN(4) {
 	case 0:
 		return c.filter(in)
 	case 1:
 		rows := eachLifeRow(in.rows, func(r lifeRow) []lifeRow { return []lifeRow{r, {r.life, r.k, r.n + 1}} })
 		return c.view("SELECT k, e AS n FROM $, UNNEST(ARRAY[n, n + 1]) u (e)", rows, in)
+	case 2:
+		rows := eachLifeRow(in.rows, func(r lifeRow) []lifeRow {
+			return onlyIf(bonusOf(r.n) > 0, lifeRow{r.life, r.k, r.n + bonusOf(r.n)})
+		})
+		return c.view("SELECT k, n + bonus AS n FROM $ JOIN tiers ON id = MOD(n, 5)", rows, in)
 	}
 	other := c.tableOrStream()
 	return c.view("SELECT k, n FROM $ UNION ALL SELECT k, n FROM #", slices.Concat(in.rows, other.rows), in, other)

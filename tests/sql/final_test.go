@@ -108,10 +108,14 @@ func (s stateSizes) requireBounded(t *testing.T) {
 
 // runLives processes events with random schedules, crashes and numbers of subtasks.
 func runLives(t *testing.T, random *rand.Rand, o offline.Options, events []lifeEvent) map[string]string {
-	o.Start, o.Partitions, o.Groups = time.UnixMilli(lifeStart), topology.Partitions{"events": 2}, 4
+	o.Start, o.Partitions, o.Groups = time.UnixMilli(lifeStart-tiersAge), topology.Partitions{"events": 2}, 4
 	o.Random, o.Subtasks, o.Unaligned = random, 1+random.IntN(2), random.IntN(2) == 0
 	job, err := offline.Start(o)
 	must(t, err)
+	appendTiers(t, job)
+	must(t, job.Commit(t.Context()))
+	job.SetClock(time.UnixMilli(lifeStart))
+	must(t, job.Commit(t.Context()))
 
 	var sizes stateSizes
 	for part := range slices.Chunk(events, 6) { // less than a TTL, by which the sides of a join may differ
@@ -138,28 +142,20 @@ func runLives(t *testing.T, random *rand.Rand, o offline.Options, events []lifeE
 func TestATTLBoundsTheStateOfRandomQueries(t *testing.T) {
 	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := &lifeComposer{Rand: rand.New(rand.NewPCG(seed, 51)), events: lifeView{sql: "events"}}
-			fmt.Fprintf(&c.script, lifeTables, [...]string{"", lifeWatermark, lifeWatermark}[seed%3])
-			if seed%3 == 2 {
-				c.script.WriteString("SET 'weir.order' = 'time';\n")
-			}
+			random := rand.New(rand.NewPCG(seed, 51))
 
 			// Right after its TTL, a key is new for the first step, but a later step may still have it.
 			returns := seed / 3 % 3
-			events := lifeEvents(c.Rand, [][]int{nil, {15 * lifeTTL}, {lifeTTL - 1, lifeTTL, lifeTTL + 1}}[returns])
-			for _, e := range events {
-				c.events.rows = append(c.events.rows, e.lifeRow)
-			}
+			events := lifeEvents(random, [][]int{nil, {tiersAge + 15*lifeTTL}, {lifeTTL - 1, lifeTTL, lifeTTL + 1}}[returns])
+			c := newLifeComposer(random, seed%3, events)
 			first, next := c.tableOrStream, c.anyStep
 			if returns == 2 {
 				first, next = c.table, c.rowByRow
+				// A pattern drops records, and a lookup reorders those of a key. Both would lengthen pauses.
+				c.without[patternStep], c.without[lookupStep] = true, seed%3 != 2
 			}
 
-			view := first()
-			for range 1 + c.IntN(3) {
-				view = next(view)
-			}
-			want := c.insert(view, returns == 0 && c.IntN(2) == 0)
+			want := c.insert(c.levels(first(), next), returns == 0 && c.IntN(2) == 0)
 			t.Log(c.script.String())
 
 			requireSameRows(t, runLives(t, c.Rand, load(t, "job.sql", c.script.String()), events), want)
