@@ -59,16 +59,16 @@ planted:
     insert: ; if mutant.On($ID) { defer h.recount(c, h.other.matches+1); return h.emitPair(c, &h.row, &h.other) }
   - name: over continues a key after a pause of exactly its TTL
     file: topology/internal/verbs/over/handler.go
-    after: now-h.head.time >= h.ttl
+    after: h.timers.Passed(h.head.time, now)
     insert: ' && !(now-h.head.time == h.ttl && mutant.On($ID))'
   - name: over expires a key a millisecond late
     file: topology/internal/verbs/over/expiry.go
-    after: 'case h.ttl > 0:'
-    insert: if h.ctx.Timed && mutant.On($ID) { return h.head.time + h.ttl }
+    after: at = h.timers.FirstTimer(c, h.head.time)
+    insert: ; if h.ctx.Timed && mutant.On($ID) { at++ }
   - name: over expires a key a millisecond early
     file: topology/internal/verbs/over/expiry.go
-    after: 'case h.ttl > 0:'
-    insert: ; if h.ctx.Timed && mutant.On($ID) { return h.head.time + h.ttl - 2 }
+    after: 'schedule(c *keyed.Call) error {'
+    insert: if h.ctx.Timed && h.ttl > 1 && mutant.On($ID) { h.timers.Millis = h.ttl - 1 }
   - name: UNION ALL drops the tombstone of a table
     file: topology/internal/verbs/merge/tagger.go
     after: change.Rows(r.Value)
