@@ -228,10 +228,10 @@ sinks:
 			job.SetClock(job.Now().Add(time.Second))
 			if second%10 == 9 {
 				wait(t, job, 0)
-				most = max(most, len(job.State()["unique"]))
+				most = max(most, entriesOfKeys(job, "unique"))
 			}
 		}
-		if passed := len(job.Output("out")); most > 100 || passed < 298 || passed > 300 || timing == "" && passed != 300 {
+		if passed := len(job.Output("out")); most > 66 || passed < 298 || passed > 300 || timing == "" && passed != 300 {
 			t.Fatalf("time%s: the state had up to %d entries, and %d records have passed", timing, most, passed)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir"
+	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 )
 
@@ -34,4 +35,15 @@ func TestATTLKeepsAnActiveKeyFarBehindTheOthers(t *testing.T) {
 			t.Errorf("%s counts %v, want 1 to 9", operator, counts)
 		}
 	}
+}
+
+// entriesOfKeys counts the entries of an operator without the summaries of its queue, of which each
+// key group has at most one.
+func entriesOfKeys(job *offline.Job, operator string) (count int) {
+	for _, e := range job.State()[operator] {
+		if e.Table != "queue" || string(e.Key) != "s" {
+			count++
+		}
+	}
+	return count
 }

@@ -31,8 +31,9 @@ func TestNoRestartOrRescaleExpiresAKeyFarBehindTheOthers(t *testing.T) {
 	for name, q := range laggingQueries {
 		for seed := range testrun.Number(t, "WEIR_SEEDS", 2) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
+				every := 1 + seed%2*22
 				o := load(t, "job.sql", fmt.Sprintf(lifeTables, "")+
-					fmt.Sprintf("CREATE VIEW lagging AS SELECT * FROM events WHERE k < 0 OR MOD(k, %d) = 0;", 1+seed%2*22)+
+					fmt.Sprintf("CREATE VIEW lagging AS SELECT * FROM events WHERE k < 0 OR MOD(k, %d) = 0;", every)+
 					"INSERT INTO result SELECT k, 0, CAST(n AS STRING) FROM ("+q.sql+");")
 				o.Random, o.Partitions = rand.New(rand.NewPCG(seed, 2)), topology.Partitions{"events": 2}
 				o.Groups = 4

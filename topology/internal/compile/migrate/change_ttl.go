@@ -41,7 +41,8 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *Transition) string {
 		replaces := func(o blueprint.OperatorBlueprint) bool {
 			return before.Operator(o.Name) == nil && hasTTL(now, &o) && blueprint.Reaches(now, o.Name, sink.From)
 		}
-		if blueprint.Reaches(before, t.From, writtenTo(before, sink.Topic)) && !slices.ContainsFunc(now.Operators, replaces) {
+		wrote := blueprint.Reaches(before, t.From, writtenTo(before, sink.Topic))
+		if wrote && !slices.ContainsFunc(now.Operators, replaces) {
 			return sink.Topic
 		}
 	}
