@@ -1,5 +1,5 @@
-// Package postgres describes the PostgreSQL table that a sink writes. It does no I/O, so that the
-// compiler does not depend on a driver.
+// Package postgres describes the PostgreSQL table that a sink writes. It does no I/O; its
+// subpackages use the driver.
 package postgres
 
 import (

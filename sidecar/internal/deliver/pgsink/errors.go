@@ -7,13 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/weirstream/weir/internal/report/clip"
-	"github.com/weirstream/weir/internal/report/printable"
+	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/redact"
 )
-
-// maxMessageBytes limits a message that may quote a record.
-const maxMessageBytes = 1024
 
 // SQLSTATE codes.
 const (
@@ -69,4 +65,4 @@ func (e *rowError) with(text string) string {
 
 func (e *rowError) Unwrap() error { return e.cause }
 
-func shorten(text string) string { return printable.Text(clip.Middle(text, maxMessageBytes)) }
+func shorten(text string) string { return pgdial.Shorten(text) }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -65,13 +66,7 @@ func parsePostgres(c *verb.Compiler, given verb.Arg) *postgres.Target {
 		Create: given.Get("create").Text == "true", Batch: defaultPostgresBatch, Timeout: defaultPostgresTimeout,
 		SeveralClusters: given.Get("several_clusters").Text == "true",
 	}
-	if url := given.Get("url"); url.Given() {
-		var err error
-		if t.URL, err = postgres.ParseURL(url.Text); err != nil {
-			c.Errorf(url, "%v", err)
-		}
-		t.URL = t.URL.With("user", given.Get("username").Text).With("password", given.Get("password").Text)
-	}
+	t.URL = endpoint.ParsePostgres(c, given)
 	if rejects := given.Get("rejects"); rejects.Given() && t.Rejects == t.Table {
 		c.Errorf(rejects, "names the sink's own table, expected another one")
 	}

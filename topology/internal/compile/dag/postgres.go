@@ -1,17 +1,16 @@
 package dag
 
-import "github.com/weirstream/weir/topology/verb"
+import (
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/verb"
+)
 
 // PostgresProperty describes the key postgres of a sink. SinkSpec.Postgres holds its value.
 func PostgresProperty() verb.Property {
 	return verb.Property{
 		Name: "postgres", Form: verb.Section,
 		Doc: "Writes each committed record of the topic to a PostgreSQL table, exactly once.",
-		Keys: []verb.Property{
-			{Name: "url", Required: true, Changeable: true, Secret: true,
-				Doc: "The URL of the database, `postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
-			{Name: "username", Changeable: true, Secret: true, Doc: "The user, in place of the one in url. It needs no percent-encoding."},
-			{Name: "password", Changeable: true, Secret: true, Doc: "The password, in place of the one in url. It needs no percent-encoding."},
+		Keys: endpoint.PostgresProperties([]verb.Property{
 			{Name: "table", Required: true, Doc: "The table to write, as `TABLE` or `SCHEMA.TABLE`. " +
 				"If there is no table of exactly this name, one in lower case is used."},
 			{Name: "key", Form: verb.Strings,
@@ -24,7 +23,7 @@ func PostgresProperty() verb.Property {
 				Doc: "Whether topics of this name in several Kafka clusters may write the table; false by default."},
 			{Name: "batch", Doc: "Most records in one transaction, from 1 to 100000; 10000 by default."},
 			{Name: "timeout", Doc: "The limit for one transaction, from 1s to 1h; 30s by default."},
-		},
+		}),
 	}
 }
 

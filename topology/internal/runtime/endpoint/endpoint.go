@@ -1,5 +1,6 @@
 // Package endpoint has the keys of a pipeline file that tell how to reach a service. The verb call
-// and the sink option deliver share them.
+// and the sink option deliver share them. The verb lookup and the sink option postgres share those
+// of a database.
 package endpoint
 
 import (

@@ -1,0 +1,32 @@
+package endpoint
+
+import (
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// PostgresProperties returns the keys that tell how to reach a database, followed by further ones.
+func PostgresProperties(further []verb.Property) []verb.Property {
+	return append([]verb.Property{
+		{Name: "url", Required: true, Changeable: true, Secret: true, Doc: "The URL of the database, " +
+			"`postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
+		{Name: "username", Changeable: true, Secret: true,
+			Doc: "The user, in place of the one in url. It needs no percent-encoding."},
+		{Name: "password", Changeable: true, Secret: true,
+			Doc: "The password, in place of the one in url. It needs no percent-encoding."},
+	}, further...)
+}
+
+// ParsePostgres reads those keys. It returns the zero URL for a section without url.
+func ParsePostgres(c *verb.Compiler, section verb.Arg) postgres.URL {
+	given := section.Get("url")
+	if !given.Given() {
+		return postgres.URL{}
+	}
+
+	url, err := postgres.ParseURL(given.Text)
+	if err != nil {
+		c.Errorf(given, "%v", err)
+	}
+	return url.With("user", section.Get("username").Text).With("password", section.Get("password").Text)
+}
