@@ -127,6 +127,7 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	switch {
 	case p.Form == verb.Section, p.Keys != nil && n.Kind == yaml.MappingNode:
 		a.Items = d.keys(n, path, p.Keys)
+		d.requireLookupURL(a, n, path)
 	case p.Secret && p.Form == verb.Map:
 		a.Items = d.secrets(n, path)
 	case p.Secret, destinationPath.MatchString(path):

@@ -35,8 +35,9 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 	return list
 }
 
-// destinationPath matches the keys of a destination that only a running job needs.
-var destinationPath = regexp.MustCompile(`^sinks\.[^.]+\.(postgres\.(url|username|password)|files\.path)$`)
+// destinationPath matches the keys of a destination or a lookup that only a running job needs.
+var destinationPath = regexp.MustCompile(
+	`^(sinks\.[^.]+|operators\.[^.]+\.lookup)\.(postgres\.(url|username|password)|files\.path)$`)
 
 // secret reads a single secret value, or one that destinationPath matches.
 func (d *document) secret(n *yaml.Node, path string) string {

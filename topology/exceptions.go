@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -13,8 +14,8 @@ import (
 // of the input partitions.
 type Exception struct {
 	// Kind is idleness, wall_clock_guard, table_without_time, input_without_time, latest_join, now,
-	// processing_time_ttl, emit_on_checkpoint, arrival_order or function. An added verb may declare
-	// another.
+	// processing_time_ttl, emit_on_checkpoint, arrival_order, lookup or function. An added verb may
+	// declare another.
 	Kind string `json:"kind"`
 	// Path locates the cause in the pipeline file, such as sources.orders.time.idle.
 	Path string `json:"path"`
@@ -31,12 +32,13 @@ func (e *exceptions) addIf(applies bool, kind, path, text string) {
 }
 
 // Exceptions lists where the results of g can differ between two runs on the same input. spec is
-// what g was compiled from. The result is nil only for a pipeline with neither event time nor
-// tables, which makes no promise of determinism.
+// what g was compiled from. The result is nil only for a pipeline without event time, tables
+// and lookups, which makes no promise of determinism.
 func (g *Graph) Exceptions(spec Spec) []Exception {
 	inner := g.inner()
+	storesOrLooksUp := func(o dag.OperatorNode) bool { return o.Rows != nil || o.Verb == lookup.Name }
 	if !slices.ContainsFunc(inner.Sources, func(s dag.SourceNode) bool { return s.Time != nil || s.Shape.Table }) &&
-		!slices.ContainsFunc(inner.Operators, func(o dag.OperatorNode) bool { return o.Rows != nil }) {
+		!slices.ContainsFunc(inner.Operators, storesOrLooksUp) {
 		return nil
 	}
 	list := exceptions{}

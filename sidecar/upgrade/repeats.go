@@ -154,7 +154,8 @@ func appendedTo(g *topology.Graph, topic string) string {
 // callsOf returns the operators that call a service.
 func callsOf(g *topology.Graph) (names []string) {
 	for _, service := range g.Services() {
-		if service.Call {
+		onlyReads := func(o topology.OperatorNode) bool { return o.Name == service.Name && o.Verb == "lookup" }
+		if service.Call && !slices.ContainsFunc(g.Operators, onlyReads) {
 			names = append(names, service.Name)
 		}
 	}

@@ -3,7 +3,8 @@ package verb
 import "github.com/weirstream/weir/record"
 
 // Async is an Operator that waits for I/O in other goroutines; see [Compiled.Async]. Process copies
-// its records and has no results. Advance must hold the watermark back for the unfinished records.
+// its records, and may have results only while nothing is unfinished.
+// Advance must hold the watermark back for the unfinished records.
 type Async interface {
 	Timed
 	// Poll appends the results of finished work to b, which arrives empty, and starts further work.

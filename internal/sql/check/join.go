@@ -82,6 +82,9 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 		named := *def
 		named.Using, def = naturalColumns(def.Pos, left.names, right.names), &named
 	}
+	if isLookup(def, left, right) {
+		return joinLookup(c, q, def, left, right)
+	}
 	return joinInputs(c, q, def, left, right)
 }
 

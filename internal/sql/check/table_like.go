@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -126,7 +127,7 @@ func (m likeMerger) inherits(feature, part string, redefined bool) bool {
 func (m likeMerger) options(base, own []syntax.Option) (merged []syntax.Option) {
 	for _, option := range base {
 		redefined := slices.ContainsFunc(own, func(o syntax.Option) bool { return o.Key == option.Key })
-		if m.inherits("OPTIONS", "'"+option.Key+"'", redefined) {
+		if m.inherits("OPTIONS", connector.QuoteKey(option.Key), redefined) {
 			merged = append(merged, option)
 		}
 	}

@@ -43,6 +43,8 @@ func (c *checker) positions(r *Relation) *Expr {
 		return c.carryPositions(r.Join.Left)
 	case r.WindowRows != nil && r.WindowRows.Table == nil:
 		return c.carryPositions(r.WindowRows.Rows)
+	case r.Unnest != nil && r.Unnest.Lookup != nil:
+		return c.carryPositions(r.Unnest.Parent)
 	case r.Unnest != nil:
 		text := cast(newExpr(Field, PositionField, types.Of(types.Int)), types.Of(types.String))
 		parts := []*Expr{stringLiteral(""), c.apply(r.Pos, "LPAD", text, intLiteral(positionDigits), stringLiteral("0"))}

@@ -18,6 +18,8 @@ const (
 type Unnest struct {
 	Parent *Side
 	Alias  string
+	// Lookup is set if the rows of a database take the place of the elements.
+	Lookup *Lookup
 
 	collection *Expr
 	// outer keeps a row without elements.

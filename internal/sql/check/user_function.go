@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -44,8 +44,7 @@ func (s *Script) declareFunction(f *syntax.Function, report *syntax.Report) {
 		switch {
 		case slices.Contains(functionOptions, o.Key):
 		case !slices.ContainsFunc(serviceOptions, names):
-			report.Errorf(o.Pos, "unknown option '%s'%s", o.Key,
-				nearest.Hint(o.Key, slices.Concat(functionOptions, serviceOptions)))
+			report.Errorf(o.Pos, "%s", connector.UnknownKey(o.Key, slices.Concat(functionOptions, serviceOptions)))
 		case f.InGo:
 			report.Errorf(o.Pos, "this option is for a service; remove it, or remove LANGUAGE GO")
 		}

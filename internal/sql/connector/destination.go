@@ -2,12 +2,13 @@ package connector
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// The connectors that can only be written. Their rows pass through a topic as JSON.
+// The connectors that are no topics. The rows written to them pass through a topic as JSON.
 const (
 	JDBC       = "jdbc"
 	Filesystem = "filesystem"
@@ -19,6 +20,8 @@ type Destination struct {
 	Parquet   bool
 	// Columns are those of PRIMARY KEY or of PARTITIONED BY. Package check gives them their declared case.
 	Columns []syntax.Name
+	// Lookup is below the verb lookup, for JDBC.
+	Lookup []Setting
 }
 
 // destinationTuning is like tuning.
@@ -62,9 +65,15 @@ func (o *options) need(key, example string) syntax.Option {
 func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 	url := o.need("url", "jdbc:postgresql://HOST:5432/DATABASE")
 	url.Value = strings.TrimPrefix(url.Value, "jdbc:")
-	t.Sink = append(t.Sink, setting(url, "postgres.url"), setting(o.need("table-name", "totals"), "postgres.table"))
-	t.pass(o, "username", "postgres.username")
-	t.pass(o, "password", "postgres.password")
+	database := []Setting{setting(url, "postgres.url"), setting(o.need("table-name", "totals"), "postgres.table")}
+	for _, key := range []string{"username", "password"} {
+		if option, ok := o.take(key); ok {
+			database = append(database, setting(option, "postgres."+key))
+		}
+	}
+	t.Sink = append(t.Sink, database...)
+	t.Destination.Lookup = slices.Concat(database, lookupOptions(o))
+
 	t.Upsert, t.Destination.Columns, t.ISOKey, t.ISOValue = def.PrimaryKey != nil, def.PrimaryKey, true, true
 	if t.KeyFormat = JSON; len(def.PrimaryKey) == 1 { // the sink takes a key of one column as text
 		t.KeyFormat = Raw

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -30,8 +29,11 @@ func newOptions(at syntax.Pos, list []syntax.Option, report *syntax.Report) *opt
 		case i == maxOptions, len(option.Key) > maxKey:
 			report.Errorf(option.Pos, "there may be %d options, with keys of up to %d bytes", maxOptions, maxKey)
 			return o
+		case hasValue(option.Key):
+			report.Errorf(option.Pos, "the key has a space or a sign such as =, and is not shown because it may hold "+
+				"a secret; write 'KEY' = 'VALUE'")
 		case o.has(option.Key):
-			report.Errorf(option.Pos, "'%s' is set twice; remove one", option.Key)
+			report.Errorf(option.Pos, "%s is set twice; remove one", QuoteKey(option.Key))
 		default:
 			o.rest = append(o.rest, option)
 		}
@@ -112,8 +114,11 @@ func (o *options) ignore(keys []string) {
 	}
 }
 
-func (o *options) refuseRest() {
-	for _, option := range o.rest {
-		o.report.Errorf(option.Pos, "unknown option '%s'%s", option.Key, nearest.Hint(option.Key, o.known))
+func (o *options) refuseRest() { o.refusePrefix("") }
+
+// refusePrefix reports the remaining options whose keys start with prefix as unknown.
+func (o *options) refusePrefix(prefix string) {
+	for _, option := range o.takeFunc(func(key string) bool { return strings.HasPrefix(key, prefix) }) {
+		o.report.Errorf(option.Pos, "%s", UnknownKey(option.Key, o.known))
 	}
 }

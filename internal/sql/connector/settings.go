@@ -24,7 +24,7 @@ func Settings(statements []syntax.Statement, report *syntax.Report) (list []synt
 		}
 
 		switch i := slices.IndexFunc(list, func(o syntax.Option) bool { return o.Key == set.Key }); {
-		case i < 0:
+		case i < 0, hasValue(set.Key): // ParseSession refuses such a key
 			list = append(list, *set)
 		case list[i].Value == set.Value:
 		case i >= used:
@@ -32,7 +32,8 @@ func Settings(statements []syntax.Statement, report *syntax.Report) (list []synt
 		case slices.Contains(perJob, set.Key), isListed(sessionTuning, set.Key):
 			report.Warnf(set.Pos, "all statements form one job, which keeps the earlier value of '%s'", set.Key)
 		default:
-			report.Errorf(set.Pos, "'%s' applies to the whole script; keep one value, or split the script into jobs", set.Key)
+			report.Errorf(set.Pos, "%s applies to the whole script; keep one value, or split the script into jobs",
+				QuoteKey(set.Key))
 		}
 	}
 	return list

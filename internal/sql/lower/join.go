@@ -105,6 +105,10 @@ func (l *lowering) rekey(s *stream, r *check.Relation, role string) {
 }
 
 func (l *lowering) unnest(r *check.Relation) stream {
+	if r.Unnest.Lookup != nil {
+		return l.lookup(r)
+	}
+
 	s := l.relation(r.Unnest.Parent.Input)
 	l.dropTombstones(&s, r)
 	l.operator(&s, r, "unnest-"+itemName(r.Unnest.Alias), r.Pos, describe(r.Facts)).setExpr("flat_map", r.Unnest.Rows())

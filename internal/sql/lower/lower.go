@@ -44,6 +44,7 @@ type Pipeline struct {
 	Lines map[string]int
 	// Sources are in the order of their first use.
 	Sources []Source
+	Lookups []Lookup
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
 }

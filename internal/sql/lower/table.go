@@ -23,7 +23,10 @@ func (l *lowering) source(r *check.Relation) stream {
 	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	l.endWith(l.Sources[len(l.Sources)-1])
-	if t.Destination != nil && t.File == "" {
+	if t.Destination != nil && t.File == "" && t.Destination.Connector == connector.JDBC {
+		l.report.Unsupported(t.Pos, "reading all rows of a jdbc table", "look rows up with JOIN "+t.Name+
+			" FOR SYSTEM_TIME AS OF PROCTIME(), or read a topic, such as one that Debezium writes")
+	} else if t.Destination != nil && t.File == "" {
 		l.report.Unsupported(t.Pos, "reading the connector "+t.Destination.Connector,
 			"read a topic, such as one that Debezium writes; weir sql reads a file with --input "+t.Name+"=FILE")
 	}

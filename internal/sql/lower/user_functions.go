@@ -78,6 +78,12 @@ func (h *hoisting) refuseCalls(formulas []formula, what, instead string) {
 
 func (h *hoisting) rewriteOperator(o section) {
 	formulas := o.formulas()
+	if o.index("lookup") >= 0 {
+		isOther := func(f formula) bool { return f.value != o.find("lookup", "on").value }
+		h.refuseCalls(slices.DeleteFunc(slices.Clone(formulas), isOther), "your function in this condition of a lookup",
+			"call it in WHERE, or in a view of the left side")
+	}
+
 	left := h.rewriteInput(o, o.find("from"), "left.", formulas)
 	if o.index("join") >= 0 {
 		h.rewriteInput(o, o.find("join", "with"), "right.", formulas)

@@ -125,7 +125,7 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	if root == nil {
 		return nil, p.err()
 	}
-	top := p.fields(root, "a test file", "pipeline", "schemas", "files", "functions", "tests")
+	top := p.fields(root, "a test file", "pipeline", "schemas", "files", "functions", "lookups", "tests")
 	if !top["tests"].given() || len(p.items(top["tests"])) == 0 {
 		p.fault(root.Line, "the file has no tests, expected the key tests with a list")
 	}
@@ -139,6 +139,7 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	}
 	f.pipeline = p.pipeline
 	p.parseFiles(top["files"])
+	p.parseLookups(top["lookups"], root.Line)
 	p.requireCalls(top["functions"])
 	names := map[string]int{}
 	for _, n := range p.items(top["tests"]) {

@@ -111,11 +111,7 @@ func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader
 	}
 	if file := in.Files[table.File]; file != nil {
 		f.live = f.live || file.pipe != nil && !in.Final
-		var declared []string
-		for _, c := range table.Fields {
-			declared = append(declared, c.Name.Text)
-		}
-		r, err := newFileReader(file, declared)
+		r, err := newFileReader(file, fieldNames(table))
 		if table.Inferred {
 			r.notation = file.inferredNotation()
 		}

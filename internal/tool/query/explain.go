@@ -56,6 +56,8 @@ func mayBeSecret(path, value string) bool {
 	switch {
 	case strings.Contains(value, "@"), strings.Contains(value, "://") && strings.Contains(value, "?"): // a URL with credentials
 		return true
+	case parts[0] == "operators" && parts[2] == "lookup":
+		return parts[3] == "postgres" && parts[4] != "table"
 	case parts[0] == "operators": // an option of a function, whose URL may have a token in its path
 		return parts[3] == "url" || parts[3] == "headers"
 	case parts[0] == "sources", parts[0] == "sinks":

@@ -42,6 +42,9 @@ func (s *session) answer(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := s.standInForDatabase(ctx, p, c); err != nil {
+			return err
+		}
 		e := &execution{session: s, pipeline: p, hasRow: map[string]bool{}, status: display.NewStatus(s.Progress)}
 		if err := e.run(ctx, c); err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/lastrow"
+	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
 	"github.com/weirstream/weir/topology/internal/verbs/match"
 	"github.com/weirstream/weir/topology/internal/verbs/merge"
@@ -53,6 +54,7 @@ func registrations(functions []invoke.Function) []registration {
 		{deduplicate.Verb(), logical.Deduplicate},
 		{match.Verb(), logical.Extension},
 		{join.Verb(), logical.Join},
+		{lookup.Verb(), logical.Extension},
 		{top.Verb(), logical.TopN},
 		{lastrow.Verb(), logical.Extension},
 		{mapping.OnceVerb(), logical.Extension},

@@ -247,7 +247,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		}
 	}
 	p.combine(o, in, verbValidation)
-	if o.Compiled.Async && o.In.Table && len(o.Edits()) > 0 {
+	if o.Compiled.Async && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
 		in[0] = p.entrance(o, in[0])
 	}
 	route := unrouted

@@ -9,7 +9,7 @@
 // undo: the lane builds a new request from its backlog.
 //
 // The dispatcher runs the lanes. What depends on whether the operator has a key is in stateful and
-// stateless.
+// stateless. A Fetcher runs the same dispatcher against a database, for the verb lookup.
 //
 // # Load
 //

@@ -1,0 +1,24 @@
+package config
+
+import (
+	"regexp"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+var lookupPath = regexp.MustCompile(`^operators\.[^.]+\.lookup$`)
+
+// requireLookupURL reports a lookup without a URL. The compiler accepts one, because a trial run and
+// a plan leave out a URL whose variable is not set.
+func (d *document) requireLookupURL(section verb.Arg, n *yaml.Node, path string) {
+	if d.local || d.skipSecrets || !lookupPath.MatchString(path) || len(d.unresolved) > 0 {
+		return
+	}
+
+	database := section.Get("postgres")
+	if database.Given() && database.Get("url").Text == "" && section.Get("stand_in").Text == "" {
+		d.fault(n, path+".postgres.url", "is missing, expected postgres://USER:PASSWORD@HOST:PORT/DATABASE")
+	}
+}

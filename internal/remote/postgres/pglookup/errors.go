@@ -1,0 +1,64 @@
+package pglookup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
+	"github.com/weirstream/weir/internal/report/redact"
+)
+
+// SQLSTATE codes and classes.
+const (
+	dataException     = "22"
+	invalidStatement  = "42"
+	undefinedFunction = "42883"
+	noPrivilege       = "42501"
+	intervention      = "57"
+	queryCanceled     = "57014"
+)
+
+// hasState reports whether err comes from the server, with a code or with a class of codes.
+func hasState(err error, prefix string) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && strings.HasPrefix(e.Code, prefix)
+}
+
+// timeoutError is a query that has taken too long. limit is 0 if the server has ended it.
+type timeoutError struct{ limit time.Duration }
+
+func (e timeoutError) Error() string {
+	const advice = "look for a lock on the table, or create an index on the columns of the key"
+	if e.limit == 0 {
+		return "the server has canceled the query; " + advice
+	}
+	return fmt.Sprintf("no result within the timeout of %v; if the server is up, %s", e.limit, advice)
+}
+
+func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
+
+// describe adds the fix to an error of the server, and marks a message that may quote a key.
+func describe(err error) error {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return err
+	}
+
+	message := errors.New(pgdial.Shorten(e.Message))
+	switch {
+	case e.Code == queryCanceled:
+		return timeoutError{}
+	case e.Code == undefinedFunction:
+		return fmt.Errorf("%w; declare each column of the key with the type that it has in the table", message)
+	case e.Code == noPrivilege:
+		return fmt.Errorf("%w; grant the user SELECT on the table and USAGE on its schema", message)
+	case !hasState(err, invalidStatement) && !hasState(err, intervention):
+		message = redact.Wrap(message)
+	}
+	return fmt.Errorf("SQLSTATE %s: %w", e.Code, message)
+}

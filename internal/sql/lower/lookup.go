@@ -1,0 +1,85 @@
+package lower
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// matchesField holds the results of a changing row that may have several.
+const matchesField = "found"
+
+// Lookup is an operator that reads a jdbc table.
+type Lookup struct {
+	Operator string
+	Table    *check.Table
+}
+
+// lookup writes a map of the carried columns and the verb lookup.
+func (l *lowering) lookup(r *check.Relation) stream {
+	k, parent, role := r.Unnest.Lookup, r.Unnest.Parent, "lookup-"+itemName(r.Unnest.Alias)
+	s := l.relation(parent.Input)
+	l.operator(&s, r, role+"-left", r.Pos, describe(parent.Input.Facts)).setMap(parent.Carried())
+
+	var o section
+	if r.Updating {
+		o = l.stateful(&s, r, role, describe(parent.Input.Facts)+"; state is bounded by the rows of the input")
+	} else {
+		o = l.operator(&s, r, role, r.Pos, describe(r.Facts))
+	}
+	l.Lookups = append(l.Lookups, Lookup{o.key.Value, k.Table})
+
+	verb := o.sub("lookup")
+	lookupTable(verb, k)
+	for _, part := range k.By {
+		verb.sub("by").setExpr(part.Name, part.Value, l.guards.OfLookupKey(r, part)...)
+	}
+	for _, c := range parent.Carried() {
+		verb.sub("keep").set(c.Field, c.Field)
+	}
+	if k.Outer {
+		verb.set("type", "left")
+	}
+	if k.On != nil {
+		verb.setExpr("on", k.On)
+	}
+
+	if r.Updating && !k.Unique {
+		verb.set("into", matchesField)
+		l.operator(&s, r, role+"-each", r.Pos, describe(r.Facts)).set("flat_map", matchesField)
+	}
+	return s
+}
+
+// lookupTable sets the keys that describe the table. For a file, the caller of Lower gives the rows.
+func lookupTable(verb section, k *check.Lookup) {
+	settings := k.Table.Destination.Lookup
+	if k.Table.File != "" {
+		verb.set("stand_in", "{}")
+		settings = slices.DeleteFunc(slices.Clone(settings), func(s connector.Setting) bool {
+			return s.Path[0] == "postgres" && s.Path[1] != "table"
+		})
+	}
+	verb.apply(settings)
+
+	for _, c := range k.Columns() {
+		verb.sub("columns").at(c.Name.Pos).set(c.Name.Text, lookupType(c.Type))
+	}
+	verb.set("prefix", check.LookupPrefix)
+}
+
+// lookupType returns a type of lookup.columns. The expressions convert it to the exact SQL type.
+func lookupType(t types.Type) string {
+	switch {
+	case t.Kind == types.Decimal:
+		return "decimal"
+	case t.IsTimestamp():
+		return "timestamp"
+	case t.IsNested():
+		return "any"
+	}
+	return cmp.Or(columnTypes[t.Kind], "string")
+}

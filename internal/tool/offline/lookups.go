@@ -1,0 +1,38 @@
+package offline
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Lookup is an operator of a topology.Spec that reads a PostgreSQL table.
+type Lookup struct {
+	Operator, Table string
+	section         *verb.Arg
+}
+
+// Lookups returns the lookups of spec.
+func Lookups(spec *topology.Spec) (list []Lookup) {
+	for _, o := range spec.Operators {
+		for i, a := range o.Args {
+			if table := a.Get("postgres").Get("table"); a.Name == "lookup" && table.Given() {
+				list = append(list, Lookup{Operator: o.Name, Table: table.Text, section: &o.Args[i]})
+			}
+		}
+	}
+	return list
+}
+
+const standInKey = "stand_in"
+
+// Connects reports whether the operator reads the real table.
+func (l Lookup) Connects() bool { return l.section.Get(standInKey).Text == "" }
+
+// StandIn replaces the table by JSON objects, in each graph that is compiled from now on.
+func (l Lookup) StandIn(rows []byte) {
+	others := slices.DeleteFunc(slices.Clone(l.section.Items), func(a verb.Arg) bool { return a.Name == standInKey })
+	text := string(rows) + "\n" // an empty text would count as absent
+	l.section.Items = append(others, verb.Arg{Name: standInKey, Text: text})
+}

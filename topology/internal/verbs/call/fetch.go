@@ -1,0 +1,234 @@
+package call
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Store answers keys, as a database does. The subtasks of an instance share it. Each of its errors
+// is an outage, and no record is ever blamed for one.
+type Store interface {
+	// Fetch returns the answers for one or more of the first keys, which all differ. No answer is empty.
+	Fetch(ctx context.Context, keys [][]byte) ([][]byte, error)
+	// Probe returns the error that Fetch would return for any key.
+	Probe(ctx context.Context) error
+	// Close releases the resources that are not in use. The store stays usable.
+	Close()
+	// String names the store in messages.
+	String() string
+}
+
+// Enricher turns records into keys, and answers into results. It belongs to one subtask.
+type Enricher interface {
+	// Key returns the key of r, which is not nil and is valid until the next call. It may change the
+	// value of r. on_error applies to its error.
+	Key(r *record.Record) ([]byte, error)
+	// Known returns the answer for key if the Store need not be asked, and otherwise nil.
+	Known(key []byte, now time.Time) []byte
+	// Learn offers an answer that is not older than asked.
+	Learn(key, answer []byte, asked time.Time)
+	// Emit appends the results of r to dst, with their values in b. Its error ends the attempt.
+	Emit(dst []record.Record, b *record.Batch, r *record.Record, answer []byte) ([]record.Record, error)
+}
+
+// FetchLimits bound the load on a Store.
+type FetchLimits struct {
+	// Batch is the most records of one fetch, and Fetches the most that an instance has in flight.
+	Batch, Fetches int
+	Timeout        time.Duration
+}
+
+// Fetcher builds operators that enrich records from a Store.
+type Fetcher struct {
+	settings settings
+	store    Store
+}
+
+// NewFetcher returns the part of an operator that its subtasks share.
+func NewFetcher(store Store, limits FetchLimits) *Fetcher {
+	// With one lane, all records of a subtask keep their order.
+	s := settings{batch: limits.Batch, lanes: 1}
+	s.throttle = service.NewThrottle(limits.Timeout, limits.Fetches, limits.Batch)
+	s.input.Shape.Format = format.Raw
+	return &Fetcher{settings: s, store: store}
+}
+
+// New returns the operator of one subtask.
+func (f *Fetcher) New(ctx *verb.Context, e Enricher) (_ verb.Async, err error) {
+	o := &fetching{enricher: e}
+	o.Each = ctx.Each(verb.Func(o.arrive))
+	if o.dispatcher, err = newLanes(ctx, &f.settings, o, false); err != nil {
+		return nil, err
+	}
+
+	o.client = &storeClient{Store: f.store, stats: &o.stats, index: map[string]int{}}
+	o.peer = f.store.String()
+	return o, nil
+}
+
+// maxTurnBytes is the size of the results after which Process and Poll finish no further record.
+const maxTurnBytes = 8 << 20
+
+// fetching is the operator of a Fetcher. The value of an item is its key for the Store, and the state
+// of an entry is its known answer.
+type fetching struct {
+	*dispatcher
+	*step.Each
+	enricher Enricher
+	// asked is a time before the current flight began.
+	asked time.Time
+
+	// These describe the current call of Process or Poll.
+	now         time.Time
+	memory      *record.Batch
+	results     []record.Record
+	resultBytes int
+	// stopped is true once a record of the reply has stayed in the backlog. The later ones stay too.
+	stopped bool
+}
+
+func (o *fetching) beginTurn(b *record.Batch) {
+	o.now, o.memory = o.ctx.Now(), b
+	o.resultBytes, o.stopped = 0, false
+}
+
+func (o *fetching) endTurn(b *record.Batch) { b.Records, o.results = o.results, b.Records[:0] }
+
+// Process implements verb.Operator. A record with a known answer passes at once, unless others wait.
+func (o *fetching) Process(b *record.Batch) error {
+	o.beginTurn(b)
+	defer o.endTurn(b)
+	return o.Each.Process(b)
+}
+
+func (o *fetching) arrive(_ *record.Batch, r *record.Record) (keep bool, err error) {
+	key, err := o.enricher.Key(r)
+	if err != nil {
+		return false, err
+	}
+
+	if o.Waiting() == 0 && o.resultBytes < maxTurnBytes {
+		if answer := o.enricher.Known(key, o.now); answer != nil {
+			r.Headers = record.PublicHeaders(r.Headers) // as in the backlog
+			return false, step.Fatal(o.emit(r, answer))
+		}
+	}
+
+	r.Group = o.ctx.Group(r)
+	o.enqueue(r, key, o.watermark.Time)
+	return false, nil
+}
+
+func (o *fetching) emit(r *record.Record, answer []byte) (err error) {
+	first := len(o.results)
+	o.results, err = o.enricher.Emit(o.results, o.memory, r, answer)
+	for i := first; i < len(o.results); i++ {
+		o.resultBytes += len(o.results[i].Value) + eventOverhead
+	}
+	return err
+}
+
+// Advance implements verb.Timed.
+func (o *fetching) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
+	o.watermark = w
+	return verb.Progress{Watermark: o.holdBack(w)}, nil
+}
+
+// Poll implements verb.Async.
+func (o *fetching) Poll(b *record.Batch) (worked bool, err error) {
+	o.beginTurn(b)
+	defer o.endTurn(b)
+	return o.poll()
+}
+
+// open finishes the records with known answers at the head of the backlog.
+func (o *fetching) open(e *entry) error {
+	o.asked = o.now
+	e.state = o.enricher.Known(e.first.value, o.now)
+	if e.state == nil || len(o.all[0].request.entries) > 0 || o.resultBytes >= maxTurnBytes {
+		return nil
+	}
+
+	e.first.done = true
+	return o.emit(&e.first.record, e.state)
+}
+
+func (o *fetching) apply(e *entry, outcome *service.Outcome) error {
+	answer := e.state
+	if outcome.State != nil {
+		answer = outcome.State
+		o.enricher.Learn(e.first.value, answer, o.asked)
+	}
+
+	o.stopped = o.stopped || answer == nil || o.resultBytes >= maxTurnBytes
+	if o.stopped {
+		return nil
+	}
+
+	e.first.done = true
+	return o.emit(&e.first.record, answer)
+}
+
+// storeClient is the transport to a Store. The state of an outcome is the fetched answer, or nil.
+type storeClient struct {
+	Store
+	stats *service.Stats
+	// index has the position of each key in the current fetch.
+	index map[string]int
+}
+
+// Partial implements transport.
+func (*storeClient) Partial() bool { return false }
+
+// Probe implements transport.
+func (c *storeClient) Probe(ctx context.Context, _ string) error {
+	return c.count(0, 0, c.Store.Probe(ctx))
+}
+
+// Do implements transport. It asks once for each key without a known answer.
+func (c *storeClient) Do(ctx context.Context, call *service.Call, reply *service.Reply) error {
+	defer clear(c.index)
+
+	var keys [][]byte
+	for _, e := range call.Entries {
+		key := e.Events[0].Value
+		if _, listed := c.index[string(key)]; !listed && e.State == nil {
+			c.index[string(key)] = len(keys)
+			keys = append(keys, key)
+		}
+	}
+
+	clear(reply.Outcomes)
+	reply.Outcomes = append(reply.Outcomes[:0], make([]service.Outcome, len(call.Entries))...)
+	if keys == nil {
+		return nil
+	}
+
+	begin := time.Now()
+	answers, err := c.Fetch(ctx, keys)
+	for i, e := range call.Entries {
+		if n, listed := c.index[string(e.Events[0].Value)]; listed && n < len(answers) {
+			reply.Outcomes[i].State = answers[n]
+		}
+	}
+	return c.count(len(keys), time.Since(begin), err)
+}
+
+// count adds a fetch to the statistics, and returns its error as an outage.
+func (c *storeClient) count(keys int, took time.Duration, err error) error {
+	if err == nil {
+		c.stats.Called(keys, took, nil)
+		return nil
+	}
+
+	failure := &service.Error{Kind: service.NotNow, TimedOut: errors.Is(err, context.DeadlineExceeded), Cause: err}
+	c.stats.Called(keys, took, failure)
+	return failure
+}

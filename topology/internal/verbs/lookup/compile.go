@@ -1,0 +1,262 @@
+package lookup
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/internal/verbs/call"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	defaultBatch, maxBatch              = 1000, 10_000
+	defaultCacheRows, defaultCacheBytes = 100_000, 32 << 20
+)
+
+// lookup is one compiled operator.
+type lookup struct {
+	table pglookup.Options
+	// by has an expression for each of table.Key.
+	by, keep []verb.Expression
+	// found describes a row of the table. result has the kept fields, and then the same columns.
+	found  row.Schema
+	result format.Shape
+	// on is nil without a condition. onScope is that of result.
+	on      *expression.Program
+	onScope *expression.Scope
+
+	outer, collects, overTable bool
+	cache                      cacheLimits
+}
+
+// compiler fills a lookup.
+type compiler struct {
+	*verb.Compiler
+	*lookup
+	section verb.Arg
+}
+
+func compile(vc *verb.Compiler) verb.Compiled {
+	c := newCompiler(vc)
+	out := c.output()
+
+	if given := c.section.Get("stand_in"); given.Given() {
+		rows, err := newStandIn(&c.table, given.Text)
+		if err != nil {
+			c.Errorf(given, "%v", err)
+		}
+		return c.compiled(out, &store{finder: rows, lookup: c.lookup})
+	}
+
+	database := &store{finder: pglookup.New(c.table), lookup: c.lookup}
+	compiled := c.compiled(out, database)
+	compiled.Probe = database.Probe
+	return compiled
+}
+
+func newCompiler(vc *verb.Compiler) *compiler {
+	section := vc.Args.Get(Name)
+	c := &compiler{Compiler: vc, section: section, lookup: &lookup{
+		outer: section.Get("type").Text == "left", collects: section.Get("into").Given(), overTable: vc.In.Table,
+	}}
+	if c.overTable && c.HasKey {
+		c.Errorf(c.Args.Get("key"), "the input is a table, whose rows keep their keys; remove key, and use lookup.by")
+	}
+
+	c.readDatabase(section.Get("postgres"))
+	c.readColumns()
+	c.readKey()
+	c.readCache(section.Get("cache"))
+	return c
+}
+
+func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
+	limits := call.FetchLimits{Batch: defaultBatch, Fetches: pglookup.Connections, Timeout: c.table.Timeout}
+	if batch := c.section.Get("batch"); batch.Given() {
+		limits.Batch = int(c.Int(batch, 1, maxBatch))
+	}
+	fetcher, l := call.NewFetcher(rows, limits), c.lookup
+
+	compiled := verb.Compiled{
+		Output: out, OnlyExpressions: true, Async: true, Does: c.describe(),
+		Traits: verb.Traits{Idempotent: true, RejectsCleanly: !c.overTable, Nondeterminism: &verb.Nondeterminism{
+			Kind: Name, Cause: c.section,
+			Text: fmt.Sprintf("A record gets the rows that the PostgreSQL table %s has when it is looked up, "+
+				"so a replay can find other rows. A join by event time with a topic of the table's changes is "+
+				"repeatable.", c.table.Name),
+		}},
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			e, err := newEnricher(ctx, l)
+			if err != nil {
+				return nil, err
+			}
+			return fetcher.New(ctx, e)
+		},
+	}
+	if c.overTable {
+		compiled.Tables, compiled.MakesTable, compiled.MakesFinal = verb.Changes, true, c.In.Final
+		compiled.State, compiled.Time = &call.TableState{Form: 1, Timed: c.In.Timed}, verb.OnArrival
+	}
+	return compiled
+}
+
+// describe omits the keys in which the instances of one job may differ.
+func (c *compiler) describe() string {
+	shared := slices.DeleteFunc(slices.Clone(c.section.Items), func(a verb.Arg) bool {
+		return slices.Contains([]string{"postgres", "cache", "batch", "timeout", "stand_in"}, a.Name)
+	})
+	return args.Describe("look up in "+c.table.Name.String(), verb.Arg{Items: shared})
+}
+
+func (c *compiler) readDatabase(database verb.Arg) {
+	table := database.Get("table")
+	name, err := postgres.ParseName(table.Text)
+	if err != nil && table.Given() {
+		c.Errorf(table, "%v", err)
+	}
+
+	c.table.Name = name
+	c.table.URL = endpoint.ParsePostgres(c.Compiler, database)
+	c.table.Timeout = service.DefaultTimeout
+	if timeout := c.section.Get("timeout"); timeout.Given() {
+		c.table.Timeout = c.Duration(timeout, time.Second)
+	}
+}
+
+func (c *compiler) readColumns() {
+	for _, a := range c.section.Get("columns").Items {
+		t, err := schemas.ParseDeclared(a.Text)
+		if err := cmp.Or(err, postgres.CheckIdentifier(a.Name)); err != nil {
+			c.Errorf(a, "%v", err)
+		}
+
+		t = cmp.Or(t, new(schema.Type))
+		c.table.Columns = append(c.table.Columns, schema.Field{Name: a.Name, Type: t})
+		c.found.Columns = append(c.found.Columns, row.Column{Name: a.Name, Type: scalar.Storage(t)})
+	}
+}
+
+func (c *compiler) readKey() {
+	by := c.section.Get("by")
+	if len(by.Items) == 0 {
+		c.Errorf(by, "is empty, expected a column with an expression, such as {id: customer_id}")
+	}
+
+	for _, a := range by.Items {
+		i := c.found.Index(a.Name)
+		if i < 0 || c.found.Columns[i].Type == row.Any {
+			c.Errorf(a, "%s needs a type other than any in lookup.columns", a.Name)
+		} else if value := c.Expression(a); value != nil {
+			c.table.Key = append(c.table.Key, c.table.Columns[i])
+			c.by = append(c.by, value)
+		}
+	}
+}
+
+func (c *compiler) readCache(section verb.Arg) {
+	if !section.Given() {
+		return
+	}
+
+	c.cache = cacheLimits{
+		rows: defaultCacheRows, bytes: defaultCacheBytes, ttl: forever, idle: forever,
+		missing: section.Get("missing").Text != "false",
+	}
+	if ttl := section.Get("ttl"); ttl.Text != "forever" {
+		c.cache.ttl = c.Duration(ttl, time.Millisecond)
+	}
+	if idle := section.Get("idle"); idle.Given() {
+		c.cache.idle = c.Duration(idle, time.Millisecond)
+	}
+	if rows := section.Get("rows"); rows.Given() {
+		c.cache.rows = c.Int(rows, 1, math.MaxInt64)
+	}
+	if size := section.Get("size"); size.Given() {
+		n, err := humanize.ParseBytes(size.Text)
+		if err != nil || n < humanize.KiByte || n > humanize.TiByte {
+			c.Errorf(size, "%q is not a size from 1KiB to 1TiB, expected one such as 64MiB", size.Text)
+		}
+		c.cache.bytes = int64(n)
+	}
+}
+
+// output compiles the results and their condition. Checkpoints store the wording of the origins.
+func (c *compiler) output() *verb.Output {
+	var columns []verb.Column
+	add := func(column verb.Column) {
+		columns = append(columns, column)
+		c.result.Fields.Columns = append(c.result.Fields.Columns, row.Column{Name: column.Name, Type: column.Type})
+		c.result.Types.Value = scalar.With(c.result.Types.Value, column.Origin.Type, column.Name)
+	}
+	c.result.Format = format.Row
+
+	for _, a := range c.section.Get("keep").Items {
+		if value, ok := c.Expression(a).(*expression.Program); ok {
+			c.keep = append(c.keep, value)
+			origin := &verb.Origin{From: []verb.Expression{value}, Means: c.Meaning(value), Type: value.StaticType()}
+			add(verb.Column{Name: a.Name, Type: value.Type(), Origin: origin})
+		}
+	}
+
+	source := c.meaningOfRows()
+	for i, f := range c.table.Columns {
+		name := c.section.Get("prefix").Text + f.Name
+		if c.result.Fields.Index(name) >= 0 {
+			c.Errorf(c.section.Get("keep").Get(name), "is also the name of a column; rename it, or set lookup.prefix")
+		}
+		origin := &verb.Origin{From: c.by, Means: f.Name + " of " + source, Type: f.Type}
+		add(verb.Column{Name: name, Type: c.found.Columns[i].Type, Origin: origin})
+	}
+	c.readCondition(c.section.Get("on"))
+
+	if c.collects {
+		origin := &verb.Origin{From: slices.Concat(c.by, c.keep), Means: "results of " + source}
+		for _, column := range columns {
+			origin.Means += "; " + column.Name + " = " + column.Origin.Means
+		}
+		columns = []verb.Column{{Name: c.section.Get("into").Text, Origin: origin}}
+	}
+	return &verb.Output{Format: format.Row, Columns: columns}
+}
+
+func (c *compiler) meaningOfRows() string {
+	var parts []string
+	for i, value := range c.by {
+		parts = append(parts, c.table.Key[i].Name+" = "+c.Meaning(value))
+	}
+	slices.Sort(parts)
+	return c.table.Name.String() + " by (" + strings.Join(parts, ", ") + ")"
+}
+
+func (c *compiler) readCondition(on verb.Arg) {
+	if !on.Given() {
+		return
+	}
+
+	c.onScope = expression.NewScope(c.result)
+	program, err := c.onScope.Compile(on.Text)
+	switch {
+	case err != nil:
+		c.Errorf(on, "%v", err)
+	case program.Type() != row.Bool && program.Type() != row.Any:
+		c.Errorf(on, "the expression is of type %s, expected a condition", program.Type())
+	}
+	c.on = program
+}

@@ -1,0 +1,298 @@
+package lookup
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// maxResultBytes limits the results of one record.
+const maxResultBytes = 64 << 20
+
+var (
+	errTooLarge    = errors.New("the results of the record exceed 64 MiB; keep fewer fields, or match fewer rows")
+	errSeveralRows = errors.New("several rows match, but a changing row can have only one result; " +
+		"in SQL, correct the PRIMARY KEY of the jdbc table; in a pipeline file, use lookup.into and then flat_map")
+
+	// noKey is the key of a record that matches nothing.
+	noKey = []byte{}
+	// deletion is a change that leaves its key without a row.
+	deletion = change.Append(nil, nil, nil)
+)
+
+// enricher implements call.Enricher.
+type enricher struct {
+	*lookup
+	ctx            *verb.Context
+	keyParts, kept []*expression.Program
+	onFrame        *expression.Frame
+	toJSON         *format.Encoder
+	answers        *cache
+	// start is the origin of the cache's times.
+	start time.Time
+
+	// input is the record in ctx.Frame, and candidate the one in onFrame.
+	input, candidate record.Record
+	// values has the fields of one result, and results has the encoded results of one record.
+	values   []row.Value
+	results  [][]byte
+	key, buf []byte
+}
+
+func newEnricher(ctx *verb.Context, l *lookup) (e *enricher, err error) {
+	e = &enricher{lookup: l, ctx: ctx, answers: newCache(l.cache), start: ctx.Now()}
+	e.values = make([]row.Value, len(l.result.Fields.Columns))
+	for _, part := range l.by {
+		e.keyParts = append(e.keyParts, ctx.Program(part))
+	}
+	for _, value := range l.keep {
+		e.kept = append(e.kept, ctx.Program(value))
+	}
+	if l.on != nil {
+		e.onFrame = l.onScope.Frame(e.topic)
+	}
+
+	e.toJSON, err = format.NewEncoder(l.result, format.JSON)
+	return e, err
+}
+
+func (e *enricher) topic(source int32) string {
+	if source < 0 {
+		return ""
+	}
+	return e.ctx.Topic(source)
+}
+
+// load shows r, or the new row of a change, to the expressions. It reports false if there is no value.
+func (e *enricher) load(r *record.Record) (present bool, err error) {
+	if e.overTable {
+		if change.IsFinal(r.Value) {
+			return false, nil
+		}
+		e.input = *r
+		r = &e.input
+		_, r.Value, err = change.Rows(r.Value)
+	}
+
+	e.ctx.Frame.Load(r)
+	return r.Value != nil, err
+}
+
+// Key implements call.Enricher. A row of a table whose key fails counts as deleted.
+func (e *enricher) Key(r *record.Record) ([]byte, error) {
+	key, cause := e.keyOf(r)
+	if cause == nil || !e.overTable {
+		return key, cause
+	}
+
+	err := step.Refuse(e.ctx.Reject, r, cause)
+	r.Value = deletion
+	return noKey, step.Fatal(err)
+}
+
+func (e *enricher) keyOf(r *record.Record) ([]byte, error) {
+	if present, err := e.load(r); !present {
+		return noKey, err
+	}
+
+	e.key = e.key[:0]
+	for i, f := range e.table.Key {
+		v, err := e.keyParts[i].Eval(e.ctx.Frame)
+		if err != nil {
+			return nil, fmt.Errorf("by.%s: %w", f.Name, err)
+		}
+
+		var ok bool
+		if e.key, ok = appendKeyPart(e.key, v, f.Type.Kind); !ok {
+			return noKey, nil
+		}
+	}
+	return e.key, nil
+}
+
+// Known implements call.Enricher.
+func (e *enricher) Known(key []byte, now time.Time) []byte {
+	if len(key) == 0 {
+		return noRows
+	}
+	return e.answers.get(key, now.Sub(e.start))
+}
+
+// Learn implements call.Enricher.
+func (e *enricher) Learn(key, answer []byte, asked time.Time) {
+	e.answers.put(key, answer, asked.Sub(e.start))
+}
+
+// Emit implements call.Enricher. A tombstone passes, and a row of a table without a result becomes one.
+func (e *enricher) Emit(
+	dst []record.Record, b *record.Batch, r *record.Record, answer []byte,
+) (_ []record.Record, err error) {
+	e.results = e.results[:0]
+	if cause := e.compute(b, r, answer); cause != nil {
+		e.results = e.results[:0]
+		err = step.Refuse(e.ctx.Reject, r, cause)
+	}
+	if len(e.results) == 0 && (e.overTable || r.Value == nil) {
+		e.results = append(e.results, nil)
+	}
+
+	for _, value := range e.results {
+		dst = append(dst, *r)
+		dst[len(dst)-1].Value = value
+	}
+	if e.overTable && change.IsFinal(r.Value) {
+		dst[len(dst)-1].Side = stage.Forget
+	}
+	return dst, err
+}
+
+// compute fills e.results.
+func (e *enricher) compute(b *record.Batch, r *record.Record, answer []byte) (err error) {
+	defer step.Recover(&err)
+
+	if present, err := e.load(r); !present {
+		return err
+	}
+	if answer[0] == hasError {
+		return errors.New(string(answer[1:]))
+	}
+
+	if len(answer) > 1 || e.outer {
+		err = e.evaluateKept()
+	}
+	if err == nil {
+		err = e.addMatches(b, r, answer[1:])
+	}
+	if err == nil && len(e.results) == 0 {
+		err = e.addUnmatched(b, r)
+	}
+
+	switch {
+	case err != nil:
+		return err
+	case e.collects && len(e.results) > 0:
+		return e.collect(b)
+	case e.overTable && len(e.results) > 1:
+		return errSeveralRows
+	}
+	return nil
+}
+
+func (e *enricher) evaluateKept() error {
+	for i, p := range e.kept {
+		v, err := p.Eval(e.ctx.Frame)
+		if err == nil {
+			e.values[i], err = v.As(p.Type())
+		}
+		if err != nil {
+			return fmt.Errorf("keep.%s: %w", e.result.Fields.Columns[i].Name, err)
+		}
+	}
+	return nil
+}
+
+// addMatches adds a result for each of the rows that meets the condition.
+func (e *enricher) addMatches(b *record.Batch, r *record.Record, rows []byte) error {
+	for size := 0; len(rows) > 0; {
+		var found []byte
+		found, rows = cutPart(rows)
+		if err := e.combine(found); err != nil {
+			return err
+		}
+
+		matches, err := e.matches(r)
+		if err != nil {
+			return fmt.Errorf("on: %w", err)
+		}
+		if !matches {
+			continue
+		}
+
+		size += len(e.buf)
+		if size > maxResultBytes {
+			return errTooLarge
+		}
+		e.results = append(e.results, format.Copy(b, e.buf))
+	}
+	return nil
+}
+
+// combine encodes the kept fields and a row of the table in e.buf. With nil, the columns are null.
+func (e *enricher) combine(found []byte) (err error) {
+	columns := e.values[len(e.kept):]
+	clear(columns)
+	for i := 0; found != nil && i < len(columns); i++ {
+		if columns[i], err = e.found.Get(found, i); err != nil {
+			return err
+		}
+	}
+
+	e.buf, err = e.result.Fields.Append(e.buf[:0], e.values)
+	return err
+}
+
+// matches reports whether the result in e.buf meets the condition.
+func (e *enricher) matches(r *record.Record) (bool, error) {
+	if e.on == nil {
+		return true, nil
+	}
+
+	e.candidate = *r
+	e.candidate.Value = e.buf
+	e.onFrame.Load(&e.candidate)
+
+	v, err := e.on.Eval(e.onFrame)
+	if err == nil {
+		v, err = v.As(row.Bool)
+	}
+	return !v.IsNull() && v.Bool(), err
+}
+
+// addUnmatched counts a record without a match, and adds the result of a left join.
+func (e *enricher) addUnmatched(b *record.Batch, r *record.Record) error {
+	cause := notice.Unmatched
+	if e.outer {
+		cause = notice.UnmatchedKept
+		if err := e.combine(nil); err != nil {
+			return err
+		}
+		e.results = append(e.results, format.Copy(b, e.buf))
+	}
+
+	if e.ctx.Notices.Count(cause) {
+		text := "no matching row in " + e.table.Name.String()
+		e.ctx.Notices.Keep(cause, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})
+	}
+	return nil
+}
+
+// collect replaces the results by one row with their list.
+func (e *enricher) collect(b *record.Batch) error {
+	list := []byte{'['}
+	for _, value := range e.results {
+		e.candidate.Value = value
+		if _, err := e.toJSON.Apply(b, &e.candidate); err != nil {
+			return err
+		}
+		list = append(append(list, e.candidate.Value...), ',')
+	}
+	list[len(list)-1] = ']'
+
+	v, err := row.FromJSON(list)
+	if err != nil {
+		return err
+	}
+	e.buf, err = e.ctx.Output.Append(e.buf[:0], []row.Value{v})
+	e.results = append(e.results[:0], format.Copy(b, e.buf))
+	return err
+}

@@ -1,0 +1,80 @@
+package lookup
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// standIn is a finder with fixed rows, by their encoded keys.
+type standIn map[string][]pglookup.Row
+
+// object is a line of the key stand_in.
+type object map[string]json.RawMessage
+
+// cell finds a column as the database does. An absent member is null.
+func (o object) cell(name string) []byte {
+	if text, ok := o[name]; ok {
+		return text
+	}
+	return o[postgres.Fold(name)]
+}
+
+func newStandIn(table *pglookup.Options, text string) (standIn, error) {
+	s := standIn{}
+	lines := json.NewDecoder(strings.NewReader(text))
+	for n := 1; lines.More(); n++ {
+		var members object
+		if lines.Decode(&members) != nil {
+			return nil, fmt.Errorf("row %d is not a JSON object", n)
+		}
+		if err := s.add(table, members); err != nil {
+			return nil, fmt.Errorf("row %d: %w", n, err)
+		}
+	}
+	return s, nil
+}
+
+func (s standIn) add(table *pglookup.Options, members object) error {
+	var key []byte
+	for _, f := range table.Key {
+		v, err := row.FromJSON(members.cell(f.Name))
+		if err != nil || v.IsNull() { // no key finds the row
+			return err
+		}
+
+		var ok bool
+		if key, ok = appendKeyPart(key, v, f.Type.Kind); !ok {
+			return fmt.Errorf("the column %s cannot be read as %s", f.Name, schemas.DeclaredName(f.Type))
+		}
+	}
+
+	var cells pglookup.Row
+	for _, f := range table.Columns {
+		cells = append(cells, members.cell(f.Name))
+	}
+	s[string(key)] = append(s[string(key)], cells)
+	return nil
+}
+
+// Find implements finder.
+func (s standIn) Find(_ context.Context, keys []pglookup.Key) (rows [][]pglookup.Row, _ error) {
+	for _, key := range keys {
+		var encoded []byte
+		for _, part := range key {
+			encoded = appendPart(encoded, part)
+		}
+		rows = append(rows, slices.Clone(s[string(encoded)]))
+	}
+	return rows, nil
+}
+
+// Close implements finder.
+func (standIn) Close() {}

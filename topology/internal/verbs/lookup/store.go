@@ -1,0 +1,100 @@
+package lookup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// An answer starts with one of these bytes.
+const (
+	// hasRows is followed by a part for each row of lookup.found.
+	hasRows byte = iota
+	// hasError is followed by the message for on_error.
+	hasError
+)
+
+var noRows = []byte{hasRows}
+
+func errorAnswer(err error) []byte { return append([]byte{hasError}, err.Error()...) }
+
+// finder is a *pglookup.Table or its stand-in.
+type finder interface {
+	Find(ctx context.Context, keys []pglookup.Key) ([][]pglookup.Row, error)
+	Close()
+}
+
+// store implements call.Store. It converts the rows outside the goroutine of the subtask.
+type store struct {
+	finder
+	*lookup
+}
+
+// String implements call.Store.
+func (*store) String() string { return "the database" }
+
+// Probe implements call.Store.
+func (s *store) Probe(ctx context.Context) error {
+	_, err := s.Find(ctx, nil)
+	return err
+}
+
+// Fetch implements call.Store. It leaves out the last keys if the result is too large.
+func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, err error) {
+	keys := make([]pglookup.Key, len(encoded))
+	for i, rest := range encoded {
+		keys[i] = make(pglookup.Key, len(s.by))
+		for n := range keys[i] {
+			keys[i][n], rest = cutPart(rest)
+		}
+	}
+
+	found, err := s.Find(ctx, keys)
+	for errors.Is(err, pglookup.ErrTooLarge) {
+		if len(keys) == 1 {
+			return [][]byte{errorAnswer(err)}, nil
+		}
+		keys = keys[:max(len(keys)/4, 1)]
+		found, err = s.Find(ctx, keys)
+	}
+
+	for _, rows := range found {
+		answers = append(answers, s.answer(rows))
+	}
+	return answers, err
+}
+
+// answer sorts the rows, so that their order does not depend on the plan of the query.
+func (s *store) answer(rows []pglookup.Row) []byte {
+	slices.SortFunc(rows, func(a, b pglookup.Row) int { return slices.CompareFunc(a, b, bytes.Compare) })
+
+	answer := []byte{hasRows}
+	for _, cells := range rows {
+		encoded, err := s.encode(cells)
+		if err != nil {
+			return errorAnswer(err)
+		}
+		answer = appendPart(answer, encoded)
+	}
+	return answer
+}
+
+func (s *store) encode(cells pglookup.Row) ([]byte, error) {
+	values := make([]row.Value, len(cells))
+	for i, f := range s.table.Columns {
+		v, err := row.FromJSON(cells[i])
+		converted, ok := convert(v, f.Type)
+		if err != nil || !ok {
+			return nil, fmt.Errorf("the column %s of %s has a value that cannot be read as %s; "+
+				"declare another type, or correct the row", f.Name, s.table.Name, schemas.DeclaredName(f.Type))
+		}
+		values[i] = converted
+	}
+	return s.found.Append(nil, values)
+}

@@ -1,0 +1,65 @@
+// Package lookup defines the verb lookup, which joins each record with the rows of a PostgreSQL table.
+//
+// Package call batches the records, keeps their order, holds the watermark back and waits for the end
+// of an outage. This package supplies the keys, the cache and the results.
+//
+// Over a table, the verb looks up only the new row of a change. The stage Rows behind the verb
+// stores the result, and takes exactly that back later, whatever the database has by then.
+package lookup
+
+import (
+	"github.com/weirstream/weir/topology/internal/verbs/call"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Name is the name of the verb, and the kind of its exception to repeatable results.
+const Name = "lookup"
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	database := endpoint.PostgresProperties([]verb.Property{{
+		Name: "table", Required: true, Doc: "The table or view to read, as `TABLE` or `SCHEMA.TABLE`. " +
+			"If there is none of exactly this name, one in lower case is used.",
+	}})
+	args.Property(database, "url").Required = false // package config knows whether its variable may be unset
+
+	newState := func() verb.State { return new(call.TableState) }
+	return verb.Verb{Compile: compile, NewState: newState, Property: verb.Property{
+		Name: Name, Form: verb.Section,
+		Doc: "Joins each record with the rows that a PostgreSQL table has for it at that moment.",
+		Keys: []verb.Property{
+			{Name: "postgres", Form: verb.Section, Required: true, Keys: database, Doc: "The database and the table."},
+			{Name: "columns", Form: verb.Map, Required: true,
+				Doc: "Type of each column to read, such as `int` or `timestamp`. Each becomes a field of the result."},
+			{Name: "by", Form: verb.Map, Required: true,
+				Doc: "For some of the columns, an expression of the record that the column must equal."},
+			{Name: "keep", Form: verb.Map, Required: true,
+				Doc: "Named expressions of the record that become the first fields of the result, as in `map`."},
+			{Name: "prefix", Doc: "Text before the name of each column in the result."},
+			{Name: "on", Doc: "A further condition for a match, over the fields of the result."},
+			{Name: "type", Enum: []string{"inner", "left"},
+				Doc: "`inner`, the default, drops a record without a match. `left` gives it null in each column."},
+			{Name: "into", Doc: "Emits one record with the list of all results in this field, " +
+				"instead of a record for each."},
+			{Name: "cache", Changeable: true, Form: verb.Section, Keys: cacheProperties(),
+				Doc: "Keeps the rows of recent keys in the memory of each subtask. There is no cache by default."},
+			{Name: "batch", Changeable: true, Doc: "Most records in one query, from 1 to 10000; 1000 by default. " +
+				"Weir never waits to fill a query."},
+			{Name: "timeout", Changeable: true, Doc: "The limit for one query, at least 1s; 10s by default."},
+			{Name: "stand_in", Changeable: true, Doc: "JSON objects, one on each line, that replace the table in " +
+				"a trial. Weir then makes no connection."},
+		},
+	}}
+}
+
+func cacheProperties() []verb.Property {
+	return []verb.Property{
+		{Name: "ttl", Required: true, Doc: "How long the rows of a key are used after their query, or `forever`."},
+		{Name: "idle", Doc: "How long the rows of a key are kept after their last use. There is no limit by default."},
+		{Name: "rows", Doc: "Most rows; 100000 by default. A key without rows counts as one."},
+		{Name: "size", Doc: "Most memory; 32MiB by default."},
+		{Name: "missing", Enum: []string{"true", "false"}, Doc: "Whether keys without rows are kept; true by default."},
+	}
+}
