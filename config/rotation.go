@@ -62,7 +62,7 @@ func (c *Config) secretFiles() []*secret.Text {
 	return files
 }
 
-var serviceTLSPath = regexp.MustCompile(`^(operators\.[^.]+\.call|sinks\.[^.]+\.deliver)\.tls$`)
+var serviceTLSPath = regexp.MustCompile(`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver)\.tls$`)
 
 // Credentials lists the secret files and the certificates that a job with this configuration uses.
 func (c *Config) Credentials() secret.Inventory {

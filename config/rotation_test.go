@@ -56,8 +56,10 @@ version: 1
 job: job
 kafka: {tls: `+files+`}
 sources: {in: {topic: in, format: json}}
+operators:
+  f: {from: in, apply: {function: f, args: "true", into: x, url: "https://127.0.0.1:1", tls: {ca: '${CA}'}}}
 sinks:
-  out: {from: in, topic: out, deliver: {url: "https://shop", header_files: {X-Key: '${CA}'}, tls: `+files+`}}
+  out: {from: f, topic: out, deliver: {url: "https://shop", header_files: {X-Key: '${CA}'}, tls: `+files+`}}
 `).Credentials()
 	for _, file := range all.Certificates {
 		all.Secrets = append(all.Secrets, file)
@@ -68,7 +70,10 @@ sinks:
 			t.Error(file.Check())
 		}
 	}
-	want := []string{"sinks.out.deliver.header_files.X-Key", "kafka.tls.ca", "kafka.tls.cert", "sinks.out.deliver.tls.ca", "sinks.out.deliver.tls.cert"}
+	want := []string{
+		"sinks.out.deliver.header_files.X-Key", "kafka.tls.ca", "kafka.tls.cert", "operators.f.apply.tls.ca",
+		"sinks.out.deliver.tls.ca", "sinks.out.deliver.tls.cert",
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -17,6 +17,10 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	}
 	st := &s.opts.Plan.Steps[i]
 	rejection := st.Rejection(r.Source)
+	if st.FunctionError != nil && errors.As(cause, new(deadletter.FunctionError)) {
+		rejection = *st.FunctionError
+	}
+
 	if errors.As(cause, new(deadletter.LateError)) {
 		s.stats.Steps[i].Late.Add(1)
 		rejection = st.Late(r.Source)

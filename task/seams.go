@@ -116,6 +116,8 @@ func (e *RecordError) text(cause string) string {
 		fix = "'weir.on_late' of its table is 'fail': set it to 'dead_letter' or 'drop'; a longer WATERMARK delay helps only records that are read later"
 	case late:
 		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
+	case e.Place != "" && errors.As(e.Cause, new(deadletter.FunctionError)):
+		fix = "fix the function, or set 'on_error' in CREATE FUNCTION to 'dead_letter' or 'drop'"
 	case e.Place != "":
 		fix = "fix the query, or set 'weir.on_error' in CREATE TABLE to 'dead_letter' or 'drop'" + e.whichSources()
 	}

@@ -129,11 +129,12 @@ func TestFunctionsGiveTheRowsOfBuiltInOnesThroughCrashes(t *testing.T) {
 	}
 }
 
-// feedWithCrashes restores checkpoints that have unanswered calls.
+// feedWithCrashes restores checkpoints that have unanswered calls, with other numbers of subtasks.
 func (b *bankJob) feedWithCrashes() {
 	for range 4 {
 		o := b.Options()
 		o.Unaligned = b.random.IntN(3) > 0
+		o.Subtasks = 1 + b.random.IntN(4)
 		must(b.t, b.Restart(o))
 
 		b.feed(6)

@@ -27,6 +27,9 @@ type Traits struct {
 	// StoresResults is for a verb without state that computes a result for each new row of a table. The
 	// results are stored as with table: true, so its expressions may read the timestamp of a change.
 	StoresResults bool
+	// FunctionErrors is for the built-in verb apply. The operator's on_error covers only the errors of
+	// its function. Its other errors, and those downstream, keep the policy of its input.
+	FunctionErrors bool
 	// Nondeterminism is set if the results can differ between two runs on the same input.
 	Nondeterminism *Nondeterminism
 }

@@ -27,6 +27,18 @@ func (e LateError) Error() string { return e.Cause.Error() }
 // Unwrap returns the cause.
 func (e LateError) Unwrap() error { return e.Cause }
 
+// FunctionError marks the cause of a rejection for which the function of the verb apply is responsible.
+type FunctionError struct {
+	Function string
+	Cause    error
+}
+
+// Error names the function and the cause.
+func (e FunctionError) Error() string { return "function " + e.Function + ": " + e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e FunctionError) Unwrap() error { return e.Cause }
+
 // ReasonOf returns the reason for the cause of a rejection.
 func ReasonOf(cause error) Reason {
 	var late interface{ Unused() bool } // see verb.Context.Late

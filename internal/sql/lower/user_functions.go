@@ -198,6 +198,7 @@ func (h *hoisting) writeCall(reader, from section, call check.HoistedCall) {
 	verb.at(f.Name.Pos).set("function", call.Function)
 	verb.set("args", expression(call.Arguments.Text))
 	verb.set("into", call.Field)
+	verb.set("type", strings.ReplaceAll(f.Returns.String(), "${", "$${"))
 	if f.Table {
 		verb.set("list", "true")
 	}

@@ -87,7 +87,8 @@ func (b *planBuilder) operator(o *dag.OperatorNode) {
 
 // add adds a node to which on_error of o applies.
 func (b *planBuilder) add(o *dag.OperatorNode, n logical.Node) *logical.Node {
-	n.DeadLetters = writesTopic(o.OnError)
+	n.DeadLetters = writesTopic(dag.StreamPolicy(o))
+	n.OwnLetters = o.OnError != nil && o.OnError.Policy == dag.DeadLetter
 	return b.Add(n)
 }
 

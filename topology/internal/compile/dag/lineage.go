@@ -130,10 +130,18 @@ func (g *Graph) Merged(streams []string) *Lineage {
 	return a
 }
 
+// StreamPolicy returns the on_error that o sets for its records from here on, or nil.
+func StreamPolicy(o *OperatorNode) *ErrorPolicy {
+	if o.Compiled.Traits.FunctionErrors {
+		return nil
+	}
+	return o.OnError
+}
+
 // FailsOnError reports whether on_error is fail for every record that reaches o.
 func (g *Graph) FailsOnError(o *OperatorNode) bool {
-	if o.OnError != nil {
-		return o.OnError.Policy == Fail
+	if policy := StreamPolicy(o); policy != nil {
+		return policy.Policy == Fail
 	}
 	return !g.Merged(o.Inputs()).Tolerant
 }

@@ -76,6 +76,8 @@ type Behavior struct {
 	Sorts bool
 	// InStep is true if each result has the key and the due time of the record that is being processed.
 	InStep bool
+	// OwnLetters is true if the node writes dead letters, whatever the policy of its stream is.
+	OwnLetters bool
 	// ReportsLate is true if the node applies on_late.
 	ReportsLate bool
 	// DeadLetters tells whether on_error writes to a topic. It is nil if the inputs decide.

@@ -62,5 +62,5 @@ func (n *Node) InputOrdered() bool { return len(n.Inputs) == 1 && n.Inputs[0].Pr
 // WritesRejected reports whether the node may write an input record to a topic for dead letters or
 // late records.
 func (n *Node) WritesRejected() bool {
-	return n.Props.deadLetters || n.ReportsLate && n.Props.lateLetters
+	return n.Props.deadLetters || n.OwnLetters || n.ReportsLate && n.Props.lateLetters
 }

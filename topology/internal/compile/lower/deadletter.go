@@ -17,6 +17,16 @@ type rejecting struct {
 	policies map[int32]dag.ErrorPolicy
 	// late is true if the step also reports late records.
 	late bool
+	// ofFunction is the policy for the errors of the step's function, if that has one of its own.
+	ofFunction *dag.ErrorPolicy
+}
+
+// describeVerb notes which other kinds of rejections the verb of o has.
+func (r *rejecting) describeVerb(o *dag.OperatorNode) {
+	r.late = o.Compiled.ReportsLate
+	if o.Compiled.Traits.FunctionErrors {
+		r.ofFunction = o.OnError
+	}
 }
 
 // refusing is a stream that reaches an output, with the policies for the records that the output's
@@ -51,6 +61,11 @@ func (p *planner) deadLetters() {
 		if r.late {
 			lates := p.rejections(p.latePolicies(r.policies), route)
 			p.plan.Steps[r.step].Lates = lates
+		}
+		if r.ofFunction != nil {
+			own := p.rejections(override(r.policies, *r.ofFunction), route)[0] // it is the same for each source
+			own.Overridden, own.FailingSources = own.Policy == dag.Fail, ""
+			p.plan.Steps[r.step].FunctionError = &own
 		}
 	}
 	for _, r := range p.refusals {

@@ -260,7 +260,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	}
 	all.shape = o.In
 	out := p.append(all, p.verbStep(o, verbValidation))
-	p.rejects[len(p.rejects)-1].late = o.Compiled.ReportsLate
+	p.rejects[len(p.rejects)-1].describeVerb(o)
 	out.shape, out.made = o.Out, all.made || !o.Compiled.PassesValues
 	if !o.Compiled.PassesValues {
 		out.partial = ""
@@ -309,8 +309,8 @@ func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 			s = *p.read(o.Name, from, o.ReadsVersions(verb.Left))
 		}
 		s.shape = o.In
-		if o.OnError != nil {
-			s.policies = override(s.policies, *o.OnError)
+		if policy := dag.StreamPolicy(o); policy != nil {
+			s.policies = override(s.policies, *policy)
 		}
 		inputs = addInput(inputs, p.nameInput(o, from, p.tagInput(o, i, &s)))
 	}

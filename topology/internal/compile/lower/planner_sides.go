@@ -28,7 +28,7 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	all := *p.gather(o.Name, inputs, mainRoute, false)
 	all.shape = format.Shape{Timed: o.In.Timed} // the verb makes the records that it rejects readable
 	out := p.append(&all, st)
-	p.rejects[len(p.rejects)-1].late = o.Compiled.ReportsLate
+	p.rejects[len(p.rejects)-1].describeVerb(o)
 	out.shape, out.made = o.Out, true
 	if two := o.Compiled.TwoInputs; two.ByLeftKey || two.ByPair || two.Broadcast {
 		out.route = unrouted

@@ -56,6 +56,8 @@ type StepDescription struct {
 	Rejects map[string]string `json:"rejects,omitempty"`
 	// Late is Rejects for late records.
 	Late map[string]string `json:"late,omitempty"`
+	// FunctionError is what becomes of a record on which a function with a policy of its own fails.
+	FunctionError string `json:"function_error,omitempty"`
 }
 
 // OutputDescription is a topic that is written.
@@ -115,10 +117,18 @@ func (p *Plan) describeSources() []SourceDescription {
 }
 
 func (p *Plan) describeStep(s Step) StepDescription {
-	return StepDescription{
+	d := StepDescription{
 		Name: s.Name, Does: s.Does, Keyed: s.Keyed, To: p.targets(s.Out),
 		Rejects: p.describeRejections(s.Rejections), Late: p.describeRejections(s.Lates),
 	}
+	if s.FunctionError != nil {
+		d.FunctionError = p.describeRejection(*s.FunctionError)
+	}
+	return d
+}
+
+func (p *Plan) describeRejection(r Rejection) string {
+	return strings.Join(append([]string{r.Policy.String()}, p.targets(r.To)...), " ")
 }
 
 func (p *Plan) describeRejections(list []Rejection) (bySource map[string]string) {
@@ -130,7 +140,7 @@ func (p *Plan) describeRejections(list []Rejection) (bySource map[string]string)
 		if bySource == nil {
 			bySource = map[string]string{}
 		}
-		bySource[p.Sources[source].Name] = strings.Join(append([]string{r.Policy.String()}, p.targets(r.To)...), " ")
+		bySource[p.Sources[source].Name] = p.describeRejection(r)
 	}
 	return bySource
 }
@@ -169,6 +179,9 @@ func (d Description) Text() string {
 			fmt.Fprintf(&b, "  %s: %s%s\n", s.Name, s.Does, arrow(s.To))
 			for _, source := range dag.SortedKeys(s.Rejects) {
 				fmt.Fprintf(&b, "    on error, from %s: %s\n", source, s.Rejects[source])
+			}
+			if s.FunctionError != "" {
+				fmt.Fprintf(&b, "    on error of the function: %s\n", s.FunctionError)
 			}
 			for _, source := range dag.SortedKeys(s.Late) {
 				fmt.Fprintf(&b, "    if late, from %s: %s\n", source, s.Late[source])

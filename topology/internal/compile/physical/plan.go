@@ -101,6 +101,8 @@ type Step struct {
 	EventTime bool
 	// Lates are the Rejections of late records.
 	Lates []Rejection
+	// FunctionError, unless it is nil, replaces Rejections for the errors of the function of apply.
+	FunctionError *Rejection
 	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
 	// and the only one that the chain's inputs lead to.
 	Async bool

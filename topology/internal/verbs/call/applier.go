@@ -2,9 +2,11 @@ package call
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -151,12 +153,26 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 	case o.list:
 		a.result = jsonList(outcome.Results)
 	case len(outcome.Results) > 0:
-		a.result = bytes.Clone(outcome.Results[0].Value)
+		a.result = bytes.Clone(bytes.TrimSpace(outcome.Results[0].Value))
+	}
+	if cause := cmp.Or(a.err, o.checkType(a.result)); cause != nil {
+		a = answer{err: deadletter.FunctionError{Function: o.result.Through, Cause: cause}}
 	}
 
 	o.answers[e.first.record.Offset-o.released] = a
 	o.resultBytes += len(a.result)
 	e.first.done = true
+	return nil
+}
+
+// checkType finds a result that would fail in a later step, where another on_error may apply.
+func (o *applier) checkType(result []byte) error {
+	if o.returns == nil || len(result) == 0 {
+		return nil
+	}
+	if _, misfit := o.returns.Repair(result); misfit != nil {
+		return fmt.Errorf("the result does not fit its type: %w", misfit)
+	}
 	return nil
 }
 
@@ -212,7 +228,7 @@ func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
 	}
 
 	if a.err != nil {
-		err := step.Refuse(o.ctx.Reject, r, fmt.Errorf("function %s: %w", o.result.Through, a.err))
+		err := step.Refuse(o.ctx.Reject, r, a.err)
 		if err != nil || !o.in.Table {
 			return err
 		}
@@ -225,7 +241,7 @@ func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
 func (o *applier) withResult(b *record.Batch, value, result []byte) (_ []byte, err error) {
 	var v row.Value
 	if result != nil {
-		if v, err = row.FromJSON(bytes.TrimSpace(result)); err != nil {
+		if v, err = row.FromJSON(result); err != nil {
 			return nil, err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/invoke"
@@ -16,9 +17,10 @@ import (
 func ApplyVerb(functions []invoke.Function) verb.Verb {
 	return verb.Verb{
 		Property: verb.Property{
-			Name: "apply", Form: verb.Section, Keys: append(functionKeys(), serviceKeys()...),
+			Name: "apply", Form: verb.Section, Keys: slices.Concat(functionKeys(), typeKeys(), serviceKeys()),
 			Doc: "Adds the result of your function to each record, and keeps the order of the records. " +
-				"The function gets only its arguments. Over a table, Weir stores the rows with their results.",
+				"The function gets only its arguments. Over a table, Weir stores the rows with their results. " +
+				"The operator's on_error covers only the errors of the function.",
 		},
 		Compile:  func(c *verb.Compiler) verb.Compiled { return compileApply(c, functions) },
 		NewState: func() verb.State { return new(TableState) },
@@ -42,12 +44,22 @@ func functionKeys() []verb.Property {
 	}}
 }
 
+// typeKeys returns the keys that check the results.
+func typeKeys() []verb.Property {
+	return []verb.Property{{
+		Name: "type", Changeable: true,
+		Doc: "SQL type of the field, such as `ARRAY<INT>`. A result that does not fit is an error of the function.",
+	}}
+}
+
 // application is what the pipeline file says about an operator with apply.
 type application struct {
 	in format.Shape
 	// result has the field, the arguments and the name of the function.
 	result verb.Edit
 	list   bool
+	// returns checks the type of a result. It is nil without the key type.
+	returns *sqleval.Repairer
 }
 
 func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
@@ -61,6 +73,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 	}
 
 	a := application{in: c.In, result: resultEdit(c, section), list: section.Get("list").Text == "true"}
+	a.returns = resultType(c, section.Get("type"))
 	s := functionSettings(c, section, functions)
 
 	// Instances that reach the function in different ways run the same pipeline.
@@ -72,6 +85,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 		Output: &verb.Output{Edits: []verb.Edit{a.result}}, Async: true,
 		Traits: verb.Traits{
 			Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: !c.In.Table, OpaqueValues: true,
+			FunctionErrors: true,
 			Nondeterminism: &verb.Nondeterminism{
 				Kind: "function", Cause: section.Get("function"),
 				Text: "Weir cannot tell whether the function is deterministic. A replay calls it again.",
@@ -99,6 +113,19 @@ func resultEdit(c *verb.Compiler, section verb.Arg) verb.Edit {
 		c.Errorf(into, "%v", err)
 	}
 	return verb.Edit{Path: path, Value: c.Expression(section.Get("args")), Through: section.Get("function").Text}
+}
+
+func resultType(c *verb.Compiler, text verb.Arg) *sqleval.Repairer {
+	if !text.Given() {
+		return nil
+	}
+
+	t, err := sqleval.ParseType(text.Text)
+	if err != nil {
+		c.Errorf(text, "%v", err)
+		return nil
+	}
+	return sqleval.NewRepairer(t)
 }
 
 // functionSettings chooses between the stand-in of a test, a service and a Go function.
