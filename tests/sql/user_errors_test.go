@@ -75,6 +75,15 @@ func TestThePolicyOfAFunctionCoversOnlyItsOwnErrors(t *testing.T) {
 	}
 }
 
+func TestExplainHidesOnlyTheSecretsOfAFunction(t *testing.T) {
+	got := askWithFunctions(t, `CREATE FUNCTION f() RETURNS INT WITH ('url' = 'http://127.0.0.1:1/hunter2',
+		'headers.Authorization' = 'hunter2', 'on_error' = 'dead_letter', 'dead_letter' = 'bad', 'lanes' = '2');
+		EXPLAIN SELECT f() FROM t`)
+	if strings.Contains(got, "hunter2") || !strings.Contains(got, "dead_letter: bad") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestAGoFunctionIsCalledAgainAfterRetry(t *testing.T) {
 	var calls atomic.Int32
 	call := func(_ *invoke.Event, effects *invoke.Effects) error {
