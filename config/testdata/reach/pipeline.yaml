@@ -36,6 +36,7 @@ operators:
   lookup: {from: rows, lookup: {postgres: {url: "postgres://127.0.0.1:1/db", table: t}, columns: {id: int}, by: {id: n}, keep: {n: n}}}
   top: {from: rows, key: n, top: {n: 1, by: n}}
   last_row: {from: totals, key: n, last_row: true}
+  map_once: {from: totals, map_once: {n: n}}
   over: {from: rows, key: n, over: {select: {c: count()}}}
   sessions: {from: rows, key: n, sessions: {gap: 1m}}
   window_rows: {from: totals, key: n, window_rows: {time: n}, window: {size: 1m}}
