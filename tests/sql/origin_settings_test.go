@@ -51,6 +51,12 @@ func TestEditsOfHandWrittenPipelines(t *testing.T) {
 	table := strings.Replace(handWritten("out: {from: in, key: k, aggregate: {c: count()}, table: true}"),
 		"topic: res", `topic: res, key: '"k" + key'`, 1)
 	guarded := handWritten(`out: {from: in, key: 'sql("7 / n::INT", "n::INT <> 0")', deduplicate: {within: 1h}}`)
+	lists := handWritten("out: {from: in, key: k, match: {pattern: A+ B, within: 1m, " +
+		"define: {A: n > 0, B: n > first(m) && n < 9}, select: {x: sum(n), y: max(m)}}}")
+	unique := handWritten("big: {from: in, filter: n > 1}", "once: {from: big, key: id, deduplicate: {within: 1h}}",
+		"out: {from: once, key: k, aggregate: {total: sum(n)}}")
+	unpacked := handWritten("each: {from: in, flat_map: items}", "big: {from: each, filter: n > 1}",
+		"out: {from: big, key: k, aggregate: {total: sum(n)}}")
 
 	for name, c := range map[string]struct{ file, old, edited, want string }{
 		"renamed":               {sums, "sums", "totals", "loses"},
@@ -67,6 +73,10 @@ func TestEditsOfHandWrittenPipelines(t *testing.T) {
 		"a respelled formula":   {pattern, "n > last(A.n) &&", "(n>last( A.n )) and", "keeps"},
 		"another formula":       {pattern, "last(A.n)", "first(A.n)", "loses"},
 		"two cells become one":  {pattern, "m+1", "m + 1", "changes"},
+		"a function of a list":  {lists, "max(m)", "m | max()", "changes"},
+		"one of two readers":    {lists, "sum(n)", "sum(value.n)", "keeps"},
+		"before a deduplicate":  {unique, "n > 1", "n > 2", "warns"},
+		"behind a flat_map":     {unpacked, "n > 1", "n > 2", "warns"},
 		"a respelled sink key":  {table, `"k" + key`, `("k"+key)`, "keeps"},
 		"another sink key":      {table, `"k" + key`, `"j" + key`, "warns"},
 		"respelled with guards": {guarded, "7 / n", "7/n", "keeps"},

@@ -3,9 +3,12 @@ package expression
 import (
 	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/file"
 	"github.com/expr-lang/expr/parser"
+	"github.com/expr-lang/expr/parser/lexer"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -17,14 +20,26 @@ import (
 // SameSyntax returns a function that reports whether a text parses to the same tree as source. It needs
 // no scope, so it also compares formulas such as last(A.price) > 1. It is for Weir's compiler.
 func SameSyntax(source string) func(text string) bool {
-	tree := normalTree(source)
+	tree := sync.OnceValue(func() scalar.Node { return normalTree(source) })
 	return func(text string) bool {
-		return text == source || tree != nil && reflect.DeepEqual(normalTree(text), tree)
+		return SameTokens(text, source) || tree() != nil && reflect.DeepEqual(normalTree(text), tree())
 	}
 }
 
-// normalTree is Parse with canonical texts in the calls of sql.
+// hasPipe reports whether source has the operator |.
+func hasPipe(source string) bool {
+	tokens, _ := lexer.Lex(file.NewSource(source)) // an invalid text has no tree either
+	return slices.ContainsFunc(tokens, func(t lexer.Token) bool { return t.Is(lexer.Operator, "|") })
+}
+
+// normalTree is Parse with canonical texts in the calls of sql. It returns nil if the tree could hide a
+// difference.
 func normalTree(source string) scalar.Node {
+	// max(prices) and prices | max() have one tree, but in a formula only the first is an aggregate.
+	if hasPipe(source) {
+		return nil
+	}
+
 	// The parser demands a predicate or a list from expr's own count and sum.
 	isAggregate := func(c CallSite) bool { return c.Commas == 0 && (c.Name == "count" || c.Name == "sum") }
 	for _, call := range slices.Backward(FindCalls(source, isAggregate)) {

@@ -51,7 +51,7 @@ func (f *Fields) PassesOn(column string) bool {
 		return f.OnlyEdits && f.Formulas[column] == ""
 	}
 	isField := dag.IsName(column) && !expression.Attribute(column)
-	return column == "" || isField && f.Formulas[column] == column+": "+column
+	return column == "" || isField && expression.SameSyntax(column)(f.Expression(column))
 }
 
 // FieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other

@@ -38,6 +38,17 @@ func TestFieldsOf(t *testing.T) {
 	}
 }
 
+func TestOverPassesOnAColumnInAnySpelling(t *testing.T) {
+	f := FieldsOf(&blueprint.OperatorBlueprint{
+		StateKind: "over", Does: "over select: {a: a, b: ( b ), c: value.c, d: a, key: key}",
+	})
+	for column, want := range map[string]bool{"a": true, "b": true, "c": false, "d": false, "e": false, "key": false} {
+		if got := f.PassesOn(column); got != want {
+			t.Errorf("%s: got %t, want %t", column, got, want)
+		}
+	}
+}
+
 // A part of a description that was lost would hide a change.
 func FuzzNothingIsLost(f *testing.F) {
 	for does := range fieldNames {

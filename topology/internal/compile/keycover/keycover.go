@@ -23,6 +23,10 @@ func Reads(p *expression.Program) []unique.Read {
 	return nil
 }
 
+// KeepsAnyKey reports whether a stored expression gives different results for different keys,
+// whatever parts they have.
+func KeepsAnyKey(text string) bool { return keepsWholeKey(expression.Parse(text)) }
+
 // keptReads returns the calls of KEY in e whose different values give different results.
 func keptReads(e *check.Expr) (reads []unique.Read) {
 	if e.Op == check.Part && e.Name == "KEY" {

@@ -41,6 +41,9 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 	if maker := p.now.Operator(stepname.Owner(in.table)); !ok && in.TableKey == "" && maker != nil {
 		keys, ok = translateToTopicKeys(p.before.Sinks[i].TableKey, maker.Key)
 	}
+	if p.before.Sinks[i].TableKey == in.TableKey && p.sinksKeepAnyKey(in.table) {
+		keys, ok = keyTranslation{}, true
+	}
 	if !ok {
 		return false
 	}
@@ -52,6 +55,15 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, streams[0])
 	}
 	return true
+}
+
+// sinksKeepAnyKey reports whether each sink of a table has a key such as "shop-" + key. The tombstone
+// of a former key can then delete no other row.
+func (p *backfillPlanner) sinksKeepAnyKey(table string) bool {
+	ofTable := func(stream string) bool { return tableOf(p.now, stream) == table }
+	return !slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool {
+		return slices.ContainsFunc(k.From, ofTable) && !keycover.KeepsAnyKey(k.TableKey)
+	})
 }
 
 // needsFormerKeys reports whether a topic may have keys that the stored rows of its table do not show.

@@ -1,6 +1,8 @@
 package migrate
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -15,18 +17,31 @@ import (
 // price from last(A.price) > 1.
 type formulaState interface{ FormulaKeys() []string }
 
+// formulasOf returns the fields of an aggregate, or the formulas of a formulaState.
 func formulasOf(o *dag.OperatorNode) (formulas []verb.Arg) {
+	if o.Branch {
+		return nil
+	}
+
+	section := verb.Arg{Items: o.Spec.Args}.Get(o.Verb)
+	if o.Verb == "aggregate" {
+		return section.Items
+	}
 	if state, ok := o.Compiled.State.(formulaState); ok {
 		for _, key := range state.FormulaKeys() {
-			formulas = append(formulas, verb.Arg{Items: o.Spec.Args}.Get(o.Verb).Get(key).Items...)
+			formulas = append(formulas, section.Get(key).Items...)
 		}
 	}
 	return formulas
 }
 
-// formulas returns the stored spellings of the formulas of o.
-func (r *respeller) formulas(o *dag.OperatorNode) (list []check.Respelling) {
+// withFormulas adds the stored spellings of the formulas of o that list lacks.
+func (r *respeller) withFormulas(list []check.Respelling, o *dag.OperatorNode) []check.Respelling {
 	for _, a := range formulasOf(o) {
+		if slices.ContainsFunc(list, func(found check.Respelling) bool { return found.Path == a.Path }) {
+			continue
+		}
+
 		text := spelling.Argument(a.Name, "", "").Find(r.descriptions(o), a.Text, expression.SameSyntax(a.Text))
 		if text != a.Text {
 			list = append(list, check.Respelling{Path: a.Path, Text: text})
@@ -47,17 +62,29 @@ func respelledFormulas(a, b *dag.OperatorNode) (paths []string) {
 	return paths
 }
 
-// sharedArguments returns, for each expression in the formulas of o, the first one with its text. Calls
-// with one text share their state.
-func sharedArguments(o *dag.OperatorNode) (first []int) {
+// storedCalls describes the calls in the formulas of o without their spelling, in the order in which
+// an entry stores them. That order depends on the spelling: an aggregate sorts the calls of a formula
+// by their text, and match stores calls with one text once.
+func storedCalls(o *dag.OperatorNode) []map[string]any {
 	if formulasOf(o) == nil {
 		return nil
 	}
 
-	var texts []string
-	for i, e := range o.Expressions {
-		texts = append(texts, strings.TrimSpace(e.Program.Source()))
-		first = append(first, slices.Index(texts, texts[i]))
+	meanings := map[string]string{}
+	for _, e := range o.Expressions {
+		meanings[strings.TrimSpace(e.Program.Source())] = e.Program.Unguarded().Scalar().Canonical()
 	}
-	return first
+
+	// Checkpoints store the state of a built-in verb in this form, so neither step can fail.
+	var state struct{ Fields, Cells []map[string]any }
+	text, _ := json.Marshal(o.Compiled.State)
+	_ = json.Unmarshal(text, &state)
+
+	calls := slices.Concat(state.Fields, state.Cells)
+	for _, call := range calls {
+		argument, _ := call["argument"].(string)
+		call["argument"] = cmp.Or(meanings[strings.TrimSpace(argument)], argument)
+		delete(call, "name")
+	}
+	return calls
 }

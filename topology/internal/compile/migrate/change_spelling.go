@@ -42,7 +42,7 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 	for i := range blueprint.GraphOf(b).Operators {
 		if o := &blueprint.GraphOf(b).Operators[i]; !o.Branch {
 			durations = append(durations, r.durations(o))
-			expressions = append(expressions, slices.Concat(r.keys(o), r.arguments(o), r.formulas(o)))
+			expressions = append(expressions, slices.Concat(r.keys(o), r.withFormulas(r.arguments(o), o)))
 		}
 	}
 	isEmpty := func(list []check.Respelling) bool { return len(list) == 0 }

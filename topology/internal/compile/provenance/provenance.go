@@ -136,12 +136,13 @@ func (r *tracer) field(streams []string, name string, as types.Type) *Term {
 
 		switch {
 		case !r.followsUntyped:
+			return nil
 		case fields.OnlyEdits && text == "":
 			return r.field(o.From, name, as)
 		case as.Kind == types.Invalid && (described.Maps(o) || fields.OnlyEdits):
 			return r.expression(o.From, text)
 		}
-		return nil
+		return untraced()
 	})
 }
 
@@ -168,7 +169,7 @@ func (r *tracer) selection(streams []string) *Term {
 
 		condition, isFilter := described.Condition(o)
 		if !isFilter {
-			return nil
+			return r.otherSelection(o)
 		}
 		args := []*Term{r.expression(o.From, condition), r.selection(o.From)}
 		return known(&Term{op: check.Call, name: "filter", args: args})

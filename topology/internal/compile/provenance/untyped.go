@@ -32,6 +32,22 @@ func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, follows
 
 func differs(is, was *Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
 
+// untraced stands for the results of an operator such as a join, so that a change behind it still shows.
+func untraced() *Term { return &Term{op: check.Call, name: "results"} }
+
+// otherSelection is selection for an operator that is neither a filter nor a projection.
+func (r *tracer) otherSelection(o *blueprint.OperatorBlueprint) *Term {
+	if !r.followsUntyped {
+		return nil
+	}
+
+	t := untraced()
+	if described.OnlySelects(o) {
+		t.args = []*Term{r.selection(o.From)}
+	}
+	return known(t)
+}
+
 // expression returns the Term of a stored expression in either language.
 func (r *tracer) expression(streams []string, text string) *Term {
 	if e := described.SQL(text); e != nil || !r.followsUntyped {

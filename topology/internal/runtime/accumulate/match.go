@@ -48,7 +48,7 @@ func (fs Fields) Index(name string) int {
 
 // SameCall reports whether two fields have the same function and arguments. Their types may differ.
 func (f Field) SameCall(g Field) bool {
-	return f.Function == g.Function && f.Parameter == g.Parameter && expression.SameTokens(f.Argument, g.Argument)
+	return f.Function == g.Function && f.Parameter == g.Parameter && expression.SameSyntax(f.Argument)(g.Argument)
 }
 
 // FormulaChanges returns what a plan says about the formulas, for the result of Match.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
@@ -41,7 +40,7 @@ func (c Cell) describe(argument string) string {
 }
 
 func (c Cell) same(other Cell) bool {
-	return c.Type == other.Type && c.describe("") == other.describe("") && expression.SameTokens(c.Argument, other.Argument)
+	return c.Type == other.Type && c.describe("") == other.describe("") && c.SameCall(other.Field)
 }
 
 // cellCodec reads and extends the bytes of one Cell. It belongs to one goroutine.
