@@ -11,6 +11,19 @@ import (
 // removes the row from its state, and its readers keep it.
 const Forget = keyed.FinalSide
 
+// OpenChange turns the change r into a record for the stage Rows: its new row, or a tombstone, which
+// has Forget for a final change. A verb whose results cannot be computed again replaces that row by
+// its result, or by a tombstone if it has none. Rows stores the result, and later takes it back.
+func OpenChange(r *record.Record) (err error) {
+	if change.IsFinal(r.Value) {
+		r.Value, r.Side = nil, Forget
+		return nil
+	}
+
+	_, r.Value, err = change.Rows(r.Value)
+	return err
+}
+
 // NewForgettingRows is NewRows behind an operator that uses Forget.
 func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true})

@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/edit"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/row"
@@ -102,12 +101,8 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 // newRow returns r with the value that gets a result, which is nil for a deletion and a final change.
 func (o *applier) newRow(r *record.Record) (current record.Record, err error) {
 	current = *r
-	switch {
-	case !o.in.Table:
-	case change.IsFinal(r.Value):
-		current.Value, current.Side = nil, stage.Forget
-	default:
-		_, current.Value, err = change.Rows(r.Value)
+	if o.in.Table {
+		err = stage.OpenChange(&current)
 	}
 	return current, err
 }

@@ -93,10 +93,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 		},
 		New: func(ctx *verb.Context) (verb.Operator, error) { return newApplier(ctx, s, &a) },
 	}
-	if c.In.Table {
-		compiled.Tables, compiled.MakesTable, compiled.MakesFinal = verb.Changes, true, c.In.Final
-		compiled.State, compiled.Time = &TableState{Form: 1, Timed: c.In.Timed}, verb.OnArrival
-	}
+	StoreResults(&compiled, &c.In)
 	if s.local == nil {
 		compiled.Probe = s.probe
 	}
@@ -154,8 +151,17 @@ func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Fun
 	return s
 }
 
-// TableState describes apply over a table. Its rows are all in the stage Rows. The description ties
-// them to the input and to the arguments, so that an edit of either computes them again.
+// StoreResults puts the stage Rows behind an asynchronous verb if its input is a table. The operator
+// must then use stage.OpenChange.
+func StoreResults(compiled *verb.Compiled, in *format.Shape) {
+	if in.Table {
+		compiled.Tables, compiled.MakesTable, compiled.MakesFinal = verb.Changes, true, in.Final
+		compiled.State, compiled.Time = &TableState{Form: 1, Timed: in.Timed}, verb.OnArrival
+	}
+}
+
+// TableState describes a verb with StoreResults. Its rows are all in the stage Rows. The description
+// ties them to the input and to the arguments, so that an edit of either computes them again.
 type TableState struct {
 	Form  int  `json:"form"`
 	Timed bool `json:"timed,omitempty"`

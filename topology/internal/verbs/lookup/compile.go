@@ -110,10 +110,7 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 			return fetcher.New(ctx, e)
 		},
 	}
-	if c.overTable {
-		compiled.Tables, compiled.MakesTable, compiled.MakesFinal = verb.Changes, true, c.In.Final
-		compiled.State, compiled.Time = &call.TableState{Form: 1, Timed: c.In.Timed}, verb.OnArrival
-	}
+	call.StoreResults(&compiled, &c.In)
 	return compiled
 }
 

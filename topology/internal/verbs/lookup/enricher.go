@@ -75,17 +75,13 @@ func (e *enricher) topic(source int32) string {
 
 // load shows r, or the new row of a change, to the expressions. It reports false if there is no value.
 func (e *enricher) load(r *record.Record) (present bool, err error) {
+	e.input = *r
 	if e.overTable {
-		if change.IsFinal(r.Value) {
-			return false, nil
-		}
-		e.input = *r
-		r = &e.input
-		_, r.Value, err = change.Rows(r.Value)
+		err = stage.OpenChange(&e.input)
 	}
 
-	e.ctx.Frame.Load(r)
-	return r.Value != nil, err
+	e.ctx.Frame.Load(&e.input)
+	return e.input.Value != nil, err
 }
 
 // Key implements call.Enricher. A row of a table whose key fails counts as deleted.
@@ -147,16 +143,13 @@ func (e *enricher) Emit(
 	}
 
 	for _, value := range e.results {
-		dst = append(dst, *r)
+		dst = append(dst, e.input)
 		dst[len(dst)-1].Value = value
-	}
-	if e.overTable && change.IsFinal(r.Value) {
-		dst[len(dst)-1].Side = stage.Forget
 	}
 	return dst, err
 }
 
-// compute fills e.results.
+// compute fills e.input and e.results.
 func (e *enricher) compute(b *record.Batch, r *record.Record, answer []byte) (err error) {
 	defer step.Recover(&err)
 

@@ -2,7 +2,6 @@ package mapping
 
 import (
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -50,13 +49,8 @@ type once struct {
 
 // Apply implements step.Func. A row that is rejected still replaces the old one.
 func (o *once) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
-	if change.IsFinal(r.Value) {
-		r.Value, r.Side = nil, stage.Forget
-		return true, nil
-	}
-
 	whole := r.Value
-	if _, r.Value, err = change.Rows(whole); err != nil || r.Value == nil {
+	if err = stage.OpenChange(r); err != nil || r.Value == nil {
 		return err == nil, err
 	}
 
