@@ -53,7 +53,7 @@ func connect(ctx context.Context, o *Options) (*conn, error) {
 // find gives a key no rows if its column cannot hold it, as with an unknown label of an enum.
 func (c *conn) find(ctx context.Context, keys []Key) ([][]Row, error) {
 	rows, err := c.query(ctx, keys)
-	if !hasState(err, dataException) {
+	if !mayBeOfKey(err) {
 		return rows, err
 	}
 
@@ -68,7 +68,7 @@ func (c *conn) find(ctx context.Context, keys []Key) ([][]Row, error) {
 func (c *conn) appendValid(ctx context.Context, dst, keys []Key) ([]Key, error) {
 	_, err := c.pg.ExecParams(ctx, c.sql.parse, c.sql.parameters(keys), nil, nil, nil).Close()
 	switch {
-	case !hasState(err, dataException), len(keys) == 0:
+	case !mayBeOfKey(err), len(keys) == 0:
 		return append(dst, keys...), err
 	case len(keys) == 1:
 		return append(dst, nil), nil

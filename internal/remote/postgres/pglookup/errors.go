@@ -17,8 +17,11 @@ import (
 const (
 	dataException     = "22"
 	invalidStatement  = "42"
+	syntaxError       = "42601"
+	nameTooLong       = "42622"
 	undefinedFunction = "42883"
 	noPrivilege       = "42501"
+	limitExceeded     = "54"
 	intervention      = "57"
 	queryCanceled     = "57014"
 )
@@ -27,6 +30,13 @@ const (
 func hasState(err error, prefix string) bool {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && strings.HasPrefix(e.Code, prefix)
+}
+
+// mayBeOfKey reports whether the input function of a type can give err for a text. Most give a data
+// exception, but ltree and tsvector give a syntax error, and deep JSON exceeds a limit.
+func mayBeOfKey(err error) bool {
+	return hasState(err, dataException) || hasState(err, syntaxError) || hasState(err, nameTooLong) ||
+		hasState(err, limitExceeded)
 }
 
 // timeoutError is a query that has taken too long. limit is 0 if the server has ended it.

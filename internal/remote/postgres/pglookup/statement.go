@@ -69,6 +69,9 @@ var parameterTypes = map[schema.Kind]string{
 	schema.Timestamp: "timestamptz",
 }
 
+// uncutTypes replace the types that silently cut a long text.
+var uncutTypes = map[string]string{`"char"`: "text", "name": "text"}
+
 // statement is the SQL of a lookup.
 type statement struct {
 	// find returns the position of a key, from 1, and the columns. parse only reads the parameters.
@@ -85,7 +88,7 @@ func (c *catalog) statement(o *Options) (s statement, err error) {
 			return s, err
 		}
 
-		s.keyTypes = append(s.keyTypes, cmp.Or(parameterTypes[f.Type.Kind], typeName))
+		s.keyTypes = append(s.keyTypes, cmp.Or(parameterTypes[f.Type.Kind], uncutTypes[typeName], typeName))
 		parameters = append(parameters, fmt.Sprintf("$%d::%s[]", i+1, s.keyTypes[i]))
 		parts = append(parts, fmt.Sprint("k", i))
 		equalities = append(equalities, column+" = k."+parts[i])

@@ -28,7 +28,12 @@ type database struct {
 	queries, keys atomic.Int64
 	// most, unless it is 0, is the number of keys above which a result is too large.
 	most int
+	// hugeQueries counts the queries for hugeID.
+	hugeQueries atomic.Int64
 }
+
+// hugeID has too many rows.
+const hugeID = -1
 
 func (*database) Close() {}
 
@@ -37,6 +42,7 @@ func (d *database) Find(_ context.Context, keys []pglookup.Key) ([][]pglookup.Ro
 	case d.down.Load():
 		return nil, errors.New("the server is down")
 	case d.most > 0 && len(keys) > d.most:
+		time.Sleep(6 * time.Second) // of the bubble's clock, so that some fetches end early
 		return nil, pglookup.ErrTooLarge
 	}
 	d.queries.Add(1)
@@ -45,6 +51,10 @@ func (d *database) Find(_ context.Context, keys []pglookup.Key) ([][]pglookup.Ro
 	rows := make([][]pglookup.Row, len(keys))
 	for i, key := range keys {
 		id, _ := strconv.Atoi(string(key[0]))
+		if id == hugeID {
+			d.hugeQueries.Add(1)
+			return nil, pglookup.ErrTooLarge
+		}
 		for n := id%3 - 1; n >= 0; n-- {
 			rows[i] = append(rows[i], pglookup.Row{key[0], fmt.Append(nil, n)})
 		}
@@ -166,6 +176,30 @@ func TestKeysAreBatchedAndCached(t *testing.T) {
 				t.Errorf("round %d: %d queries for %d keys, want few for %d", round, d.queries.Load(), d.keys.Load(), want)
 			}
 			job.Wait(30 * time.Second)
+		}
+	})
+}
+
+func TestAFrequentKeyWithTooManyRowsIsFoundOncePerBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const pairs = 300
+		d := new(database)
+		pipeline := strings.Replace(plain(byID), "json", "json, on_error: dead_letter, dead_letter: dead", 1)
+		job := d.start(t, pipeline, offline.Options{})
+
+		var want []string
+		for at := range pairs {
+			send(t, job, at, 1+3*at)
+			send(t, job, at, hugeID)
+			want = append(want, fmt.Sprintf(`{"at":%d,"id":%d,"n":0}`, at, 1+3*at))
+		}
+		must(t, job.Commit(t.Context()))
+
+		if got, dead := values(job, "out"), values(job, "dead"); !slices.Equal(got, want) || len(dead) != pairs {
+			t.Errorf("got %d dead letters and %s", len(dead), got)
+		}
+		if n := d.hugeQueries.Load(); n > pairs/4 {
+			t.Errorf("%d queries have read the key of %d records", n, pairs)
 		}
 	})
 }

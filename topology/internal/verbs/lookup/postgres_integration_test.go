@@ -18,7 +18,8 @@ CREATE TABLE "A ""b"";" AS SELECT 7::int2 small, 9007199254740993 big, 1.50::num
 	true flag, 'a"\,{''); --'::text "x""; y", 'ab'::code code, 'ab'::char(3) padded, 'good'::mood mood, 'NULL' word,
 	'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'::uuid uid, '2026-01-31'::date born, '08:30'::time clock,
 	'2026-01-31 08:00:00.123'::timestamp naive, '2026-01-31 09:00+01'::timestamptz instant, '\x00ff'::bytea raw,
-	'{"a": 1.10}'::jsonb doc, ARRAY[1, NULL] list, NULL::int absent, 'NaN'::float8 nan, 2.5::money cash;
+	'{"a": 1.10}'::jsonb doc, ARRAY[1, NULL] list, NULL::int absent, 'NaN'::float8 nan, 2.5::money cash,
+	'a'::"char" letter, 'a'::tsvector words;
 CREATE VIEW pairs AS SELECT n % 2 a, n % 3 b, n FROM generate_series(1, 9) n;
 CREATE VIEW many AS SELECT least(n, 2) id FROM generate_series(1, 100002) n;
 CREATE USER reader PASSWORD 'hunter2';
@@ -83,7 +84,9 @@ func checkKeyTypes(t *testing.T, url string) {
 		{"born", "date", `"2026-01-31"`, `"2026-01-31 01:00"`}, {"clock", "string", `"08:30:00"`, `"25:00"`},
 		{"naive", "timestamp", `"2026-01-31T08:00:00.123Z"`, `"2026-01-31T08:00:00.1234Z"`},
 		{"instant", "timestamp", `"2026-01-31T08:00:00.000Z"`, "0"}, {"raw", "string", `"AP8="`, `"?"`},
-		{"doc", "string", `"{\"a\": 1.10}"`, `"{"`},
+		{"doc", "string", `"{\"a\": 1.10}"`, `"{"`}, {"letter", "string", `"a"`, `"ab"`},
+		{"doc", "string", `"{\"a\": 1.10}"`, `"` + strings.Repeat("[", 100_000) + `"`},
+		{"words", "string", `"'a'"`, `"'"`},
 	} {
 		job := startOn(t, url, oddTable, fmt.Sprintf("by: {%q: k}, columns: {%[1]q: %q}", c.column, c.declared))
 		want := fmt.Sprintf(`{"i":2,%q:%s}`, c.column, c.value)

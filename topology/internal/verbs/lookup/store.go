@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
@@ -19,6 +20,9 @@ const (
 	// hasError is followed by the message for on_error.
 	hasError
 )
+
+// enoughBytes is the size of the answers after which Fetch makes no further query.
+const enoughBytes = 1 << 20
 
 var noRows = []byte{hasRows}
 
@@ -45,8 +49,41 @@ func (s *store) Probe(ctx context.Context) error {
 	return err
 }
 
-// Fetch implements call.Store. It leaves out the last keys if the result is too large.
-func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, err error) {
+// Fetch implements call.Store. If the result is too large, it asks for fewer keys at a time, and may
+// leave out the last ones. It continues behind a key that is too large on its own, because otherwise
+// each record with that key would repeat the search.
+func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, _ error) {
+	keys, deadline := s.decode(encoded), time.Now().Add(s.table.Timeout)
+
+	for count, size := len(keys), 0; ; {
+		rest := keys[len(answers):]
+		count = min(count, len(rest))
+
+		found, err := s.Find(ctx, rest[:count])
+		switch {
+		case err == nil:
+			count *= 2
+		case !errors.Is(err, pglookup.ErrTooLarge):
+			return nil, err
+		case count > 1:
+			count = max(count/8, 1)
+			continue
+		default:
+			answers = append(answers, errorAnswer(err))
+		}
+
+		for _, rows := range found {
+			answer := s.answer(rows)
+			answers = append(answers, answer)
+			size += len(answer)
+		}
+		if len(answers) == len(keys) || size >= enoughBytes || time.Now().After(deadline) {
+			return answers, nil
+		}
+	}
+}
+
+func (s *store) decode(encoded [][]byte) []pglookup.Key {
 	keys := make([]pglookup.Key, len(encoded))
 	for i, rest := range encoded {
 		keys[i] = make(pglookup.Key, len(s.by))
@@ -54,20 +91,7 @@ func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, 
 			keys[i][n], rest = cutPart(rest)
 		}
 	}
-
-	found, err := s.Find(ctx, keys)
-	for errors.Is(err, pglookup.ErrTooLarge) {
-		if len(keys) == 1 {
-			return [][]byte{errorAnswer(err)}, nil
-		}
-		keys = keys[:max(len(keys)/4, 1)]
-		found, err = s.Find(ctx, keys)
-	}
-
-	for _, rows := range found {
-		answers = append(answers, s.answer(rows))
-	}
-	return answers, err
+	return keys
 }
 
 // answer sorts the rows, so that their order does not depend on the plan of the query.
