@@ -59,6 +59,10 @@ func ParseURL(text string) (URL, error) {
 		rest = after
 	}
 	rest, query, _ := strings.Cut(rest, "?")
+	if strings.Contains(Fold(rest), "password=") {
+		return URL{}, errors.New("has a password before the ?, expected DATABASE?user=USER&password=PASSWORD")
+	}
+
 	hosts, _, _ := strings.Cut(rest, "/")
 	for host := range strings.SplitSeq(hosts, ",") {
 		if !isHostAndPort(host) {

@@ -14,6 +14,8 @@ var urls = map[string]bool{
 	"postgres://db/shop?connect_timeout=HUSH":                        false,
 	"postgres://db/shop?targetServerType=secondary":                  false,
 	"postgres://db/shop?target_session_attrs=standby":                false,
+	"postgres://db/shop&password=HUSH":                               false,
+	"postgres://db;user=u;Password=HUSH":                             false,
 	"postgres://db:65536/shop":                                       false,
 	"postgres://u:HUSH@db/shop\n":                                    true,
 	"postgresql://u:HUSH%40%2F@a:1,[::1]:2/shop?sslmode=verify-full": true,
