@@ -87,7 +87,7 @@ var homes = map[string][]string{
 	"github.com/hashicorp/raft":          {"raftcoord"},
 	"github.com/hashicorp/raft-wal":      {"raftcoord"},
 	"github.com/hashicorp/go-hclog":      {"raftcoord"},
-	"github.com/jackc":                   {"sidecar/internal/deliver/pgsink", "internal/remote/postgres", "tests"},
+	"github.com/jackc":                   {"sidecar/internal/deliver/pgsink", "internal/remote/postgres/pgdial", "internal/remote/postgres/pglookup", "tests"},
 	"github.com/parquet-go":              {"sidecar/internal/deliver/parquetfile"},
 	"github.com/spf13/viper":             {"config"},
 	"github.com/minio/minio-go":          {"internal/remote/store/s3store"},
