@@ -62,7 +62,8 @@ func joinLookup(c *checker, q fromContext, def *syntax.Join, left, right *input)
 		k.addKeys(j, c.borrowed(q, names))
 	}
 	if k.By == nil {
-		c.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; compare a column of %s, unchanged, with =", right.alias)
+		c.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; "+
+			"use = between a column of %s, unchanged, and a value of the same type", right.alias)
 		return nil
 	}
 
