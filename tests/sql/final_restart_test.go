@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -104,5 +105,35 @@ func TestADeduplicationKeepsItsPeriodFarBehindTheOthers(t *testing.T) {
 	}
 	if left := countEntries(job); len(left) > 0 {
 		t.Errorf("the state still has %v", left)
+	}
+}
+
+// The file has a key that only its entry in the table renewed keeps beyond its next timer.
+func TestAStoredRenewalKeepsItsKey(t *testing.T) {
+	o := load(t, "job.yaml", `{version: 1, job: lives, sources: {events: {topic: events, format: json}},
+		operators: {own: {from: events, filter: k < 0}, first: {from: own, key: k, deduplicate: {within: 4s}}},
+		sinks: {result: {from: first, topic: result}}}`)
+	o.Groups = 2
+	writer, job := startLives(t, o), startLives(t, o)
+	for _, second := range []int{0, 7} {
+		commitLives(t, writer, lifeEvent{at: 1000 * second})
+		appendLagging(t, writer, second, lifeRow{k: -1})
+		must(t, writer.Commit(t.Context()))
+
+		lifeEvent{at: 1000 * second}.appendTo(t, job, 1)
+		appendLagging(t, job, second, lifeRow{k: -1})
+	}
+
+	must(t, job.Restore(storedCheckpoint(t, "testdata/renewed-1.json", writer), job.Options()))
+	got, want := entriesOf(job, "first renewed"), entriesOf(writer, "first renewed")
+	if len(got) != 1 || !maps.Equal(got, want) {
+		t.Errorf("the file has %q, want %q", got, want)
+	}
+
+	for _, step := range []struct{ second, keys int }{{10, 1}, {12, 0}} {
+		commitLives(t, job, lifeEvent{at: 1000 * step.second})
+		if keys := len(entriesOf(job, "first passed")); keys != step.keys {
+			t.Errorf("the state has %d keys at second %d, want %d", keys, step.second, step.keys)
+		}
 	}
 }

@@ -146,7 +146,7 @@ func TestATTLBoundsTheStateOfRandomQueries(t *testing.T) {
 
 			// Right after its TTL, a key is new for the first step, but a later step may still have it.
 			returns := seed / 3 % 3
-			pauses := [][]int{nil, {tiersAge + 15*lifeTTL}, {lifeTTL - 1, lifeTTL, lifeTTL + 1}}
+			pauses := [][]int{nil, {15 * lifeTTL}, {lifeTTL - 1, lifeTTL, lifeTTL + 1}}
 			events := lifeEvents(random, pauses[returns])
 			c := newLifeComposer(random, seed%3, events)
 			first, next := c.tableOrStream, c.anyStep

@@ -23,8 +23,8 @@ type Timers struct {
 	TTL
 	// renewed is nil unless the TTL is Estimated.
 	renewed verb.Table
-// expired is the time before which the entries of renewed have no effect.
-expired int64
+	// expired is the time before which the entries of renewed have no effect.
+	expired int64
 	buf     [timeSize]byte
 }
 
