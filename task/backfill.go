@@ -119,6 +119,9 @@ func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
 		if r.Value = deletion; len(rest) > 0 && bytes.Equal(rest[0].Key, r.Key) {
 			r, rest = rest[0], rest[1:]
 		}
+		if sink, _, retired := backfill.CutRetired(r.Key); retired && sink != route.Sink {
+			continue
+		}
 		b.Records = append(b.Records, r)
 	}
 }

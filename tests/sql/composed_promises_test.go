@@ -189,11 +189,6 @@ func TestComposedEditsNeedAFlagOnlyForMissingData(t *testing.T) {
 		t.Log(edited)
 		o, transitions := r.plan(edited)
 		warned := slices.ContainsFunc(transitions, asksOrWarns)
-
-		// The one known exception: a key with the constant place 0 cannot express the former ranks.
-		// They stay in the topic, and the edit needs a flag.
-		const ranks = "QUALIFY place"
-		o.DropState = ttl == "0" && warned && strings.Contains(script, ranks) && !strings.Contains(edited, ranks)
 		if ttl == "0" || !warned {
 			must(t, r.Restart(o))
 			want = editedRows
@@ -201,11 +196,7 @@ func TestComposedEditsNeedAFlagOnlyForMissingData(t *testing.T) {
 
 		r.feed(r.events[45:])
 		must(t, r.Finish(t.Context()))
-		got := lifeResult(r.Job)
-		if o.DropState {
-			maps.DeleteFunc(got, func(key, _ string) bool { return !strings.HasSuffix(key, `"place":0}`) })
-		}
-		requireSameRows(t, got, want)
+		requireSameRows(t, lifeResult(r.Job), want)
 	})
 }
 

@@ -57,7 +57,7 @@ func TestAnEditRewritesTheSink(t *testing.T) {
 	for _, c := range []struct{ query, old, changed, want string }{
 		{counts + "visits GROUP BY tier HAVING n > 0", "> 0", "> 1", "a,x:2"},
 		{counts + "visits GROUP BY tier HAVING n > 1", "HAVING n > 1", "", "a,x:2 b,x:1"},
-		{counts + "visits GROUP BY tier", "'x'", "'y'", "a,x:2 a,y:2 b,x:1 b,y:1"},
+		{counts + "visits GROUP BY tier", "'x'", "'y'", "a,y:2 b,y:1"},
 		{counts + "users GROUP BY tier", "GROUP", "WHERE id = 'u0' GROUP", "a,x:1"},
 		{"SELECT id, 'x', 1 FROM users", "1 FROM users", "2 FROM users WHERE tier = 'b'", "u2,x:2"},
 	} {

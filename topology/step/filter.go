@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -49,6 +50,13 @@ var errNoKey = errors.New("the key is null")
 
 // Apply implements Func.
 func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
+	if r.Value == nil && r.Source < 0 { // a tombstone of a backfill may have the key of its topic already
+		if _, key, retired := backfill.CutRetired(r.Key); retired {
+			r.Key, r.Group = key, record.NoGroup
+			return true, nil
+		}
+	}
+
 	k.Frame.Load(r)
 	v, err := k.Key.Eval(k.Frame)
 	if r.Value == nil && (err != nil || v.IsNull()) {

@@ -10,7 +10,7 @@ import "slices"
 const Version = 1
 
 // SecondVersion marks a Work with one of two additions. A reader may be an operator without state that
-// stores the positions of a ranking. A table may list keys for which it has no entry.
+// stores the positions of a ranking. A table may list keys for which it has no entry, and retired keys.
 const SecondVersion = 2
 
 // Work is a backfill. Blueprints store it as JSON.
@@ -72,4 +72,6 @@ type Route struct {
 	Tombstones bool
 	// Within is Sink.Within. It names an earlier step of the route.
 	Within string
+	// Sink is the name of the sink that the step belongs to, or "".
+	Sink string
 }

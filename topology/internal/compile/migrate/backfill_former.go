@@ -17,7 +17,10 @@ import (
 // formerTable is a stored table whose keys a scan takes over.
 type formerTable struct {
 	name, topic string
-	keys        keyTranslation
+	// formerSink has written the topic, and sink writes it now.
+	formerSink, sink string
+	// keys translates the keys of the table, and retired those that it lists as retired.
+	keys, retired keyTranslation
 }
 
 // inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
@@ -37,7 +40,7 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 
 	i := slices.IndexFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool { return k.Topic == in.Topic })
 	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
-	keys, ok := translateKeys(p.before.Sinks[i].TableKey, in.TableKey, layout)
+	keys, ok := translateKeys(p.before.Sinks[i].TableKey, in.TableKey, layout, p.onlyKey(in.table))
 	if maker := p.now.Operator(stepname.Owner(in.table)); !ok && in.TableKey == "" && maker != nil {
 		keys, ok = translateToTopicKeys(p.before.Sinks[i].TableKey, maker.Key)
 	}
@@ -48,8 +51,15 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 		return false
 	}
 
+	retired, ok := p.translateRetired(p.before.Sinks[i].TableKey, in)
+	if !ok {
+		return false
+	}
+
 	t := transitionTo(p.list, in.table)
-	t.former = append(slices.Clip(t.former), formerTable{name: table, topic: in.Topic, keys: keys})
+	t.former = append(slices.Clip(t.former), formerTable{
+		name: table, topic: in.Topic, formerSink: p.before.Sinks[i].Name, sink: in.Name, keys: keys, retired: retired,
+	})
 	p.work.Version = backfill.SecondVersion
 	if p.followsExpiry(p.before, streams[0]) {
 		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, streams[0])

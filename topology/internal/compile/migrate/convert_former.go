@@ -3,6 +3,7 @@ package migrate
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -26,7 +27,7 @@ func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 	}
 
 	for _, table := range t.former {
-		translate := table.keys.start()
+		translate := table.translator()
 		list := func(former []byte) error {
 			key := translate(former)
 			if key == nil {
@@ -39,4 +40,19 @@ func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 		}
 	}
 	return c.Finish(emit)
+}
+
+// translator returns the function that gives the key to list for a key of f, or nil for none.
+func (f *formerTable) translator() func(key []byte) []byte {
+	ordinary, retired := f.keys.start(f.sink), f.retired.start(f.sink)
+	return func(listed []byte) []byte {
+		sink, key, isRetired := backfill.CutRetired(listed)
+		switch {
+		case !isRetired:
+			return ordinary(listed)
+		case sink == f.formerSink:
+			return retired(key)
+		}
+		return nil
+	}
 }

@@ -7,12 +7,16 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
 	"github.com/weirstream/weir/topology/internal/compile/provenance"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -22,11 +26,15 @@ import (
 type keyTranslation struct {
 	scope   *expression.Scope
 	program *expression.Program
+	// retires tells whether the new table cannot have a key, and written then gives that key as the
+	// topic has it. Both are nil if each key has a translation.
+	retires, written *keyTranslation
 }
 
 // translateKeys solves the new key expression of a sink for the key of its table, which has the given
-// layout. If was is f(KEY('id')) and is is f(KEY(1)), the result is ROW(KEY('id')).
-func translateKeys(was, is string, layout unique.Key) (keyTranslation, bool) {
+// layout. If was is f(KEY('id')) and is is f(KEY(1)), the result is ROW(KEY('id')). only is the result
+// of onlyKey.
+func translateKeys(was, is string, layout unique.Key, only string) (keyTranslation, bool) {
 	if was == "" && is == "" {
 		return keyTranslation{}, true
 	}
@@ -35,15 +43,26 @@ func translateKeys(was, is string, layout unique.Key) (keyTranslation, bool) {
 	if before == nil || now == nil {
 		return keyTranslation{}, false
 	}
-	parts, ok := matchKeyParts(before, now)
+	parts, differs, ok := matchKeyColumns(before, now)
 	if !ok {
 		return keyTranslation{}, false
 	}
 	text, ok := composeKey(parts, layout, 0)
+	if len(parts) == 0 {
+		text, ok = only, only != ""
+	}
 	if !ok {
 		return keyTranslation{}, false
 	}
-	return translateBy(text)
+
+	keys, ok := translateBy(text)
+	if !ok || len(differs) == 0 {
+		return keys, ok
+	}
+	retires, decides := translateBy(strings.Join(differs, " OR "))
+	written, writes := translateBy(before.Text)
+	keys.retires, keys.written = &retires, &written
+	return keys, decides && writes
 }
 
 // translateToTopicKeys is translateKeys for a sink that writes the keys of its table as they are. is
@@ -54,19 +73,51 @@ func translateToTopicKeys(was, is string) (keyTranslation, bool) {
 		return keyTranslation{}, false
 	}
 
-	sameColumn := func(a, b *check.Expr) bool { return a.Type == b.Type && (!a.Constant() || a.Text == b.Text) }
-	if before.Type != now.Type || !slices.EqualFunc(before.Args, now.Args, sameColumn) {
+	formerNames, formerValues := keyColumns(before)
+	names, values := keyColumns(now)
+	sameType := func(a, b *check.Expr) bool { return a.Type == b.Type }
+	if !slices.Equal(formerNames, names) || !slices.EqualFunc(formerValues, values, sameType) {
 		return keyTranslation{}, false
 	}
 	return translateBy(before.Text)
 }
 
+// onlyKey returns the key expression of a table with at most one row, or "" for other tables.
+func (p *backfillPlanner) onlyKey(table string) string {
+	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
+	if o == nil || o.Key == nil || o.Compiled.TwoInputs != nil || o.Compiled.KeyMeans != "" {
+		return ""
+	}
+	if key := o.Key.Program.SQL(); key != nil && key.Constant() {
+		return key.Text
+	}
+	return ""
+}
+
+// translateRetired returns the translation of the keys that an unfinished backfill has retired for
+// the key expression was. The new table may have rows for them.
+func (p *backfillPlanner) translateRetired(was string, in sinkInput) (keyTranslation, bool) {
+	key := described.SQL(was)
+	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {
+		return keyTranslation{}, true
+	}
+	names, values := keyColumns(key)
+	if !slices.ContainsFunc(values, (*check.Expr).Constant) {
+		return keyTranslation{}, true
+	}
+
+	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
+	return translateKeys(asExpression(topicKey(names, values)), in.TableKey, layout, p.onlyKey(in.table))
+}
+
 // translateBy returns the translation that evaluates a SQL expression.
 func translateBy(text string) (keyTranslation, bool) {
 	scope := expression.NewScope(format.Shape{Format: format.JSON})
-	program, err := scope.Compile("sql(" + strconv.Quote(text) + ")")
-	return keyTranslation{scope, program}, err == nil
+	program, err := scope.Compile(asExpression(text))
+	return keyTranslation{scope: scope, program: program}, err == nil
 }
+
+func asExpression(sql string) string { return "sql(" + strconv.Quote(sql) + ")" }
 
 // keyPart is a call of KEY on the new table, and its value in terms of the former key.
 type keyPart struct{ read, value *check.Expr }
@@ -142,7 +193,26 @@ func hasOneForm(read types.Type, layout unique.Key, depth int) bool {
 
 // start returns the function that translates a key. Its result is valid until the next call. It is
 // nil for a key that the sink could not have written.
-func (k keyTranslation) start() func(key []byte) []byte {
+func (k keyTranslation) start(sink string) func(key []byte) []byte {
+	translate := k.evaluator()
+	if k.retires == nil {
+		return translate
+	}
+
+	retires, written := k.retires.evaluator(), k.written.evaluator()
+	return func(key []byte) []byte {
+		if string(retires(key)) != "true" {
+			return translate(key)
+		}
+		if key = written(key); key == nil {
+			return nil
+		}
+		return backfill.AppendRetired(nil, sink, key)
+	}
+}
+
+// evaluator returns the function that applies the program to a key. It gives nil after an error.
+func (k keyTranslation) evaluator() func(key []byte) []byte {
 	if k.program == nil {
 		return func(key []byte) []byte { return key }
 	}

@@ -1,0 +1,63 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+)
+
+// If a column of a sink's key is a constant, no row can have a former key with another value there.
+// The scan lists such a key as retired, and writes its tombstone without the key expression.
+
+// keyColumns returns the values in the key of a sink, and their quoted names. A raw key has no name.
+func keyColumns(key *check.Expr) (names []string, values []*check.Expr) {
+	if key.Op != check.Call || key.Name != "KEY_OBJECT" || len(key.Args)%2 != 0 {
+		return nil, []*check.Expr{key}
+	}
+
+	for pair := range slices.Chunk(key.Args, 2) {
+		names = append(names, pair[0].Text)
+		values = append(values, pair[1])
+	}
+	return names, values
+}
+
+// matchKeyColumns is matchKeyParts for whole keys. A former key is retired if it meets one of the
+// conditions in differs.
+func matchKeyColumns(was, is *check.Expr) (parts []keyPart, differs []string, ok bool) {
+	formerNames, formerValues := keyColumns(was)
+	names, values := keyColumns(is)
+	if !slices.Equal(formerNames, names) || len(formerValues) != len(values) {
+		parts, ok = matchKeyParts(was, is)
+		return parts, nil, ok
+	}
+
+	for i, value := range values {
+		former := formerValues[i]
+		inner, matches := matchKeyParts(former, value)
+		switch {
+		case matches:
+			parts = append(parts, inner...)
+		case value.Constant() && value.Type == former.Type:
+			differs = append(differs, fmt.Sprintf("(%s IS DISTINCT FROM %s)", former.Text, value.Text))
+		default:
+			return nil, nil, false
+		}
+	}
+	return parts, differs, true
+}
+
+// topicKey returns the expression that reads a key with the given columns and writes it again.
+func topicKey(names []string, values []*check.Expr) string {
+	if names == nil {
+		return "KEY()::" + values[0].Type.String()
+	}
+
+	var members []string
+	for i, name := range names {
+		members = append(members, name, fmt.Sprintf("KEY(%s)::%s", name, values[i].Type))
+	}
+	return "KEY_OBJECT(" + strings.Join(members, ", ") + ")"
+}
