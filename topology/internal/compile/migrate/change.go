@@ -57,7 +57,7 @@ type Transition struct {
 	// Resuming is set for a table that starts empty although its input is not read again. It names the
 	// sources and the operators before the table that continue. Under new names, they rebuild the table.
 	Resuming []string
-	// Remedy, if set, says how a SQL script avoids the losses of this operator.
+	// Remedy, if set, says how to avoid the losses of this operator.
 	Remedy string
 
 	// tables are those of the operator in the pipeline. migrate is verb.Comparison.Migrate.

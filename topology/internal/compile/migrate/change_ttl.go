@@ -7,10 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
-// adviseLongTTL sets Transition.Remedy for the state that a SQL job loses because a TTL is gone. The
+// adviseLongTTL sets Transition.Remedy for the state that a job loses because a TTL is gone. The
 // author of a script knows its tables, and not the names of its steps.
 func adviseLongTTL(before, now *blueprint.Blueprint, list []Transition) {
-	if g := blueprint.GraphOf(now); g == nil || len(g.Places) == 0 {
+	if blueprint.GraphOf(now) == nil {
 		return
 	}
 
@@ -24,7 +24,7 @@ func adviseLongTTL(before, now *blueprint.Blueprint, list []Transition) {
 			t := &list[i]
 			if len(t.Losses()) > 0 && blueprint.Reaches(before, cause.From, []string{stepname.Owner(t.Name())}) {
 				t.Remedy = "keep the state with the TTL '36500 d' for the query that writes to " + topic +
-					", in SET 'table.exec.state.ttl' or in its STATE_TTL hint"
+					", in SET 'table.exec.state.ttl' or in its STATE_TTL hint (in a pipeline file, ttl: 36500d)"
 			}
 		}
 	}
