@@ -24,8 +24,8 @@ type Traits struct {
 	OpaqueValues bool
 	// LatestWins is for the built-in verbs that keep the latest row of each key of a table.
 	LatestWins bool
-	// StoresResults is for a verb without state that computes a result for each new row of a table. The
-	// results are stored as with table: true, so its expressions may read the timestamp of a change.
+	// StoresResults is for a verb with MakesTable that computes a result for each new row of a table,
+	// under the same key. The results are stored, so its expressions may read the timestamp of a change.
 	StoresResults bool
 	// FunctionErrors is for the built-in verb apply. The operator's on_error covers only the errors of
 	// its function. Its other errors, and those downstream, keep the policy of its input.

@@ -20,7 +20,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	if compiled.Arrival && compiled.Supersedes {
 		node.Sequence = dag.SequenceStage(node.Out)
 	}
-	if compiled.MakesTable || compiled.Traits.StoresResults || o.Table == "true" && !node.Out.Table {
+	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}
 	handleExpiredRows(node)

@@ -58,7 +58,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	}
 	node.Compiled = v.definition.Compile(compiler)
 	merges := v.checkMerge(o)
-	editsRows := node.In.Table && (len(node.Edits()) > 0 || node.Compiled.Async) // each row keeps its key
+	perRow := len(node.Edits()) > 0 || node.Compiled.Async || node.Compiled.Traits.StoresResults
+	editsRows := node.In.Table && perRow // each row keeps its key
 	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !merges && !editsRows && !broadcasts(node) {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}

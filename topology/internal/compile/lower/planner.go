@@ -247,7 +247,8 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		}
 	}
 	p.combine(o, in, verbValidation)
-	if o.Compiled.Async && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
+	perRow := o.Compiled.Async || o.Compiled.Traits.StoresResults
+	if perRow && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
 		in[0] = p.entrance(o, in[0])
 	}
 	route := unrouted

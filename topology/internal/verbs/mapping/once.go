@@ -3,6 +3,7 @@ package mapping
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -16,7 +17,8 @@ func OnceVerb() verb.Verb {
 			Doc: "Like map with named expressions, for a table. It stores its results, " +
 				"so an expression may read the timestamp of the change.",
 		},
-		Compile: compileOnce,
+		Compile:  compileOnce,
+		NewState: func() verb.State { return new(call.TableState) },
 	}
 }
 
@@ -33,12 +35,21 @@ func compileOnce(c *verb.Compiler) verb.Compiled {
 
 	out, values := columns(c, arg.Items)
 	return verb.Compiled{
-		Output: out, OnlyExpressions: true, Tables: verb.Changes, MakesFinal: c.In.Final,
+		Output: out, OnlyExpressions: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
+		State: &call.TableState{Form: 1, Timed: c.In.Timed}, Time: verb.OnArrival,
 		Traits: verb.Traits{StoresResults: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			return ctx.Each(&once{project: projection(ctx, values), reject: ctx.Reject}), nil
+			return unbuffered{ctx.Each(&once{project: projection(ctx, values), reject: ctx.Reject})}, nil
 		},
 	}
+}
+
+// unbuffered is an operator that holds neither records nor the watermark back.
+type unbuffered struct{ verb.Operator }
+
+// Advance implements verb.Timed.
+func (unbuffered) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
+	return verb.Progress{Watermark: w}, nil
 }
 
 // once turns a change into the input of the stage that stores the results.
