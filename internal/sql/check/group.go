@@ -88,6 +88,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	if w := group.Window; w != nil && w.Gap > 0 && in.names.bound == nil {
 		c.requirePartition(group.Key, w)
 	}
+	g.renewProcTime(in)
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
 		r.Query.Having = g.rewrite(having)

@@ -153,9 +153,11 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 }
 
 // prefersInterval reports whether a join that can be an interval join or a regular one is the former.
-// Released versions run the regular join, but only with a TTL. Those jobs must keep their state.
+// Released versions run the regular join, but only with a TTL and without weir.event_time. Those jobs
+// must keep their state.
 func (c *checker) prefersInterval(q fromContext) bool {
-	return c.forms.take() || c.script.Session.TTL == "" && ttlEntries(q.hints) == nil
+	session := c.script.Session
+	return c.forms.take() || session.DeclaredTime || session.TTL == "" && ttlEntries(q.hints) == nil
 }
 
 func (c *checker) requireNewAlias(at syntax.Pos, left *input, alias string) {

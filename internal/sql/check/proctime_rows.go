@@ -25,3 +25,28 @@ func (c *checker) stampRows(q fromContext, at syntax.Pos, in *input) {
 	in.Relation, in.times = r, []Column{stamp}
 	in.names.columns, in.names.stamp = columns, stamp.read
 }
+
+// carryStamp makes s carry the stamp of its rows, and returns the expression that reads it.
+func (s *Side) carryStamp(stamp *Expr) *Expr {
+	field := s.fields.claim("proctime")
+	s.carried[field] = Column{Field: field, Value: stamp}
+	return stored(stamp, Field, field)
+}
+
+// renewProcTime makes PROCTIME() beside the aggregates the time of the group's own change, unless it
+// is in the key.
+func (g *grouping) renewProcTime(in *input) {
+	if !in.Updating || in.names == nil || in.names.stamp == nil {
+		return
+	}
+	if stamp := in.names.stamp.Text; g.reads[stamp] == nil {
+		g.reads[stamp] = procTime()
+	}
+}
+
+// ReadsProcTime reports whether the value of the column depends on PROCTIME().
+func (c Column) ReadsProcTime() bool { return readsProcTime(c.Value) }
+
+func readsProcTime(e *Expr) bool {
+	return isProcTime(e, nil) || slices.ContainsFunc(e.Args, readsProcTime)
+}

@@ -15,6 +15,9 @@ func (c *checker) followRecordTime(q fromContext, call *syntax.Window, in *input
 	in.names.updating = in.Updating
 	trial := binder{Report: &syntax.Report{}, weight: c.weight, zone: c.zone}
 	by := trial.bind(in.names, call.Time)
+	if callsProcTime(call.Time) { // changing rows have no stamp yet
+		by = procTime()
+	}
 	if !isProcTime(by, in.names.columns) || byKafkaTime(in.Relation) != nil || withAnyTime(in.Relation) == nil {
 		return
 	}

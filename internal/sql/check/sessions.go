@@ -67,6 +67,9 @@ func windowRows(c *checker, q fromContext, w *Window, in *input, where *syntax.E
 		return rows
 	}
 
+	if callsProcTime(w.call.Time) {
+		time = s.Rows.carryStamp(c.place(at, in.names.stamp))
+	}
 	s.Table = &TableWindows{Time: time, Wait: c.tableWait(w, in.Relation)}
 	rows.closed = &Window{start: bounds[0].read, end: bounds[1].read, time: bounds[2].read}
 	bounds[1].timing.window.overTable = true

@@ -70,6 +70,10 @@ func (l *lowering) steps(r *check.Relation) (s stream) {
 }
 
 func (l *lowering) project(s *stream, r *check.Relation) section {
+	if l.stampsGroups(r) {
+		return l.projectOnce(s, r, "group-stamp")
+	}
+
 	o := l.operator(s, r, "select", r.Pos, describe(r.Facts))
 	for _, c := range l.demand.columns(r) {
 		o.sub("map").setExpr(c.Field, c.Value, l.guards.OfColumn(r, c)...)

@@ -1,6 +1,8 @@
 package lower
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 )
@@ -29,9 +31,24 @@ func (l *lowering) lookupTime(o section, r *check.Relation) {
 // stamped writes a query that gives changing rows their PROCTIME().
 func (l *lowering) stamped(r *check.Relation) stream {
 	s := l.relation(r.Query.Input)
-	o := l.stateful(&s, r, "stamp", describe(r.Facts)+"; state is bounded by the rows of the input")
+	l.projectOnce(&s, r, "stamp")
+	return s
+}
+
+// stampsGroups reports whether the query r has PROCTIME() beside its aggregates, and those are a table.
+func (l *lowering) stampsGroups(r *check.Relation) bool {
+	g := r.Query.Group
+	if g == nil || !r.Updating || l.expiry.silent(r) || l.Local != nil && l.Local.Empty[g] {
+		return false
+	}
+	return slices.ContainsFunc(r.Columns, check.Column.ReadsProcTime)
+}
+
+// projectOnce computes the columns of the query r for each new row of a table, and stores them.
+func (l *lowering) projectOnce(s *stream, r *check.Relation, role string) section {
+	o := l.stateful(s, r, role, describe(r.Facts)+"; state is bounded by the rows of the input")
 	for _, c := range l.demand.columns(r) {
 		o.sub("map_once").setExpr(c.Field, c.Value, l.guards.OfColumn(r, c)...)
 	}
-	return s
+	return o
 }
