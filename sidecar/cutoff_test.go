@@ -59,6 +59,14 @@ func salesCount(name, options string) string {
 	return fmt.Sprintf(`%s: {from: s, key: key, aggregate: {n: count()}, %s}`, name, options)
 }
 
+// salesOfATable counts the rows that a table with a row for each sale has in each window.
+func salesOfATable(window string) string {
+	return `t: {from: s, key: at, map: {at: at * 1000}, table: true},
+  r: {from: t, key: '"k"', window: ` + window + `, window_rows: {time: at}},
+  c: {from: r, key: key, window: {size: 1ms}, aggregate: {n: count(), end: max(window_end)}},
+  w: {from: c, map: {window_end: end, n: n}}`
+}
+
 func (b *salesBench) write(timestamp time.Time, seconds []int) {
 	for _, s := range seconds {
 		value := fmt.Appendf(nil, `{"at":%d}`, s)
@@ -141,6 +149,8 @@ func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
 		"provisional": {salesCount("w", "window: {size: 10s}, emit: every_update"), "40:1 40:2 50:1"},
 		"top": {`t: {from: s, key: key, window: {size: 10s}, top: {n: 5, by: at}},
   w: {from: t, map: {window_end: window_end, n: len(top)}}`, "40:2 50:1"},
+		"hops of a table":     {salesOfATable("{size: 20s, every: 10s}"), "50:3 60:1"},
+		"sessions of a table": {salesOfATable("{gap: 5s}"), "50:1"},
 		"behind a join": {`other: {from: s, filter: "true"},
   j: {from: s, key: key, join: {with: other, key: key, between: [0s, 10s], select: {at: left.at}}},
   w: {from: j, key: key, window: {size: 10s}, aggregate: {n: count()}}`, "50:1"},

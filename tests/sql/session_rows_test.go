@@ -169,11 +169,17 @@ func TestSessionsReportWhatTheyCannotTake(t *testing.T) {
 
 // The job restarts after each row, so the size of the session must be stored.
 func TestSQLSetsTheLimitsOfASession(t *testing.T) {
-	const script = `SET 'pipeline.name' = 'shop'; SET '%s' = '%d';
+	wantLimitedSessions(t, "a")
+	wantLimitedSessions(t, "newest")
+}
+
+func wantLimitedSessions(t *testing.T, input string) {
+	script := `SET 'pipeline.name' = 'shop'; SET '%s' = '%d';
 		CREATE TABLE a (note STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
 		  WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
 		CREATE TABLE notes (note STRING) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
-		INSERT INTO notes SELECT note FROM SESSION(TABLE a, DESCRIPTOR(ts), INTERVAL '1' HOUR)`
+		CREATE VIEW newest AS SELECT * FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY note ORDER BY ts DESC) = 1;
+		INSERT INTO notes SELECT note FROM SESSION(TABLE ` + input + `, DESCRIPTOR(ts), INTERVAL '1' HOUR)`
 
 	for setting, limit := range map[string]int{"weir.sessions.max_rows": 2, "weir.sessions.max_bytes": 2500} {
 		job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(script, setting, limit)))
@@ -181,7 +187,7 @@ func TestSQLSetsTheLimitsOfASession(t *testing.T) {
 		t.Cleanup(job.Close)
 
 		for at := range 3 {
-			commitRecord(t, job, "k", fmt.Sprintf(`{"note":"%01000d","ts":%d}`, 0, at))
+			commitRecord(t, job, "k", fmt.Sprintf(`{"note":"%01000d","ts":%d}`, at, at))
 			must(t, job.Restart(job.Options()))
 		}
 

@@ -200,6 +200,53 @@ func TestALargeWindowOfATableLeavesWholeAcrossCrashes(t *testing.T) {
 	})
 }
 
+// The job restarts after each change, so the sizes of the sessions must be stored.
+func TestASessionOfATableLimitsItsCurrentRows(t *testing.T) {
+	job := startRetimed(t, strings.Replace(tableWindows, "time: at}", "time: at, max_rows: 2}", 1), 1)
+	for i, change := range []struct {
+		key string
+		at  int
+	}{
+		{"a", 1000}, {"b", 2000}, {"a", 3000}, // an update needs no further room
+		{"too many", 4000}, {"c", 20_000}, {"joins both", 12_000},
+		{"too many", 5000}, // the old row was not stored, and frees nothing
+	} {
+		changeItem(t, job, change.key, int64(i+1), change.at)
+		must(t, job.Commit(t.Context()))
+		must(t, job.Restart(job.Options()))
+	}
+
+	changeItem(t, job, "z", 50_000, 90_000)
+	wantWindowRows(t, job, "visits", map[[3]int]int{
+		{2000, 1000, 13_000}: 1, {3000, 1000, 13_000}: 1, {20_000, 20_000, 30_000}: 1,
+	})
+}
+
+func TestTheStateOfWindowRowsIsShownAsRows(t *testing.T) {
+	job := startRetimed(t, tableWindows, 1)
+	for i, at := range []int{12_000, 11_000, 11_000, 90_000} { // the last change still waits
+		changeItem(t, job, fmt.Sprint(i), int64(i+1), at)
+	}
+	must(t, job.Commit(t.Context()))
+
+	state, err := job.Options().Graph.StoredState(job.Plan().Blueprint().Operator("visits"))
+	must(t, err)
+
+	var got string
+	for _, table := range state.Tables() {
+		for _, e := range job.State()["visits"] {
+			if e.Table == table.Name && table.Name == "rows" {
+				shown, err := table.Render(e, nil)
+				must(t, err)
+				got += string(shown.JSON)
+			}
+		}
+	}
+	if want := `{"rows":[{"copies":2,"row":{"at":11000}},{"copies":1,"row":{"at":12000}}]}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestWindowRowsNamesWhatItLacks(t *testing.T) {
 	for removed, want := range map[string]string{
 		"table: true,": "needs a table", "window: {gap: 10s},": "needs the option window",

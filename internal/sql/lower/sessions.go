@@ -1,9 +1,6 @@
 package lower
 
-import (
-	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/internal/sql/connector"
-)
+import "github.com/weirstream/weir/internal/sql/check"
 
 // windowRows writes the steps that emit each row with the bounds of a window that has closed.
 func (l *lowering) windowRows(r *check.Relation) stream {
@@ -27,20 +24,27 @@ func (l *lowering) windowRows(r *check.Relation) stream {
 		o.setExpr("key", k.Rows.Key)
 	}
 
-	if k.Table == nil {
-		sessions(o.sub("sessions"), k.Window, l.Script.Session.SessionLimits)
-	} else {
-		o.sub("window_rows").setExpr("time", k.Table.Time)
-		o.sub("window_rows").set("wait", duration(k.Table.Wait))
-		window(o.sub("window"), k.Window)
+	verb := windowRowsVerb(o, k)
+	if k.Window.Gap > 0 {
+		for _, limit := range l.Script.Session.SessionLimits {
+			verb.at(limit.Pos).set(limit.Path[0], limit.Value)
+		}
 	}
 	l.inEventTime(r)
 	return s
 }
 
-func sessions(s section, w *check.Window, limits []connector.Setting) {
-	s.set("gap", duration(w.Gap))
-	for _, limit := range limits {
-		s.at(limit.Pos).set(limit.Path[0], limit.Value)
+// windowRowsVerb gives the operator o its verb, and returns the section of that verb.
+func windowRowsVerb(o section, k *check.WindowRows) section {
+	if k.Table == nil {
+		verb := o.sub("sessions")
+		verb.set("gap", duration(k.Window.Gap))
+		return verb
 	}
+
+	verb := o.sub("window_rows")
+	verb.setExpr("time", k.Table.Time)
+	verb.set("wait", duration(k.Table.Wait))
+	window(o.sub("window"), k.Window)
+	return verb
 }

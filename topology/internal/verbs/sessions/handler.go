@@ -2,9 +2,7 @@ package sessions
 
 import (
 	"encoding/binary"
-	"fmt"
 
-	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
@@ -65,11 +63,8 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 
 	h.buf = keyed.AppendRecord(h.buf[:0], r, h.ctx.Sources)
 	s.bytes += uint64(len(h.buf))
-	switch {
-	case s.rows >= h.maxRows:
-		return errFull(c.Key, h.maxRows, "rows")
-	case s.bytes > h.maxBytes:
-		return errFull(c.Key, h.maxBytes, "bytes")
+	if err := h.limit.Check(c.Key, s.rows+1, s.bytes); err != nil {
+		return err
 	}
 
 	h.number = binary.BigEndian.AppendUint64(h.number[:0], s.rows)
@@ -84,12 +79,6 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	return c.SetTimer(s.end, nil)
-}
-
-func errFull(key []byte, limit uint64, unit string) error {
-	return fmt.Errorf("the session of the key %q would have more than %d %s; raise sessions.max_%[3]s "+
-		"(in SQL, SET 'weir.sessions.max_%[3]s'), shorten the gap, or filter the key out",
-		clip.Middle(string(key), 64), limit, unit)
 }
 
 // Timer implements keyed.Handler. It emits a long session in parts, between which a barrier can pass.

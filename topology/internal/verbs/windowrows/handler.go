@@ -36,6 +36,7 @@ type handler struct {
 	time    *expression.Program
 	rows    rows
 	windows windows
+	limit   window.SessionLimit
 	results window.Bounder
 	// loaded is the record in ctx.Frame.
 	loaded record.Record
@@ -73,7 +74,9 @@ func (h *handler) openWindows() (windows, error) {
 func (h *handler) now(c *keyed.Call) int64 { return max(c.Time, record.MinTime) - h.Wait }
 
 // closeAfter sets the timer of the window whose results have the time last.
-func (h *handler) closeAfter(c *keyed.Call, last int64) error { return c.SetTimer(last+h.Wait, nil) }
+func (h *handler) closeAfter(c *keyed.Call, last int64) error {
+	return step.Fatal(c.SetTimer(last+h.Wait, nil))
+}
 
 // Record implements keyed.Handler. A final row stays in its windows.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
@@ -95,7 +98,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return fmt.Errorf("%s.time %s: %w", name, h.time.Source(), err)
 	}
-	return step.Fatal(h.add(c, r, t, after))
+	return h.add(c, r, t, after)
 }
 
 func (h *handler) timeOf(r *record.Record, row []byte) (int64, error) {
@@ -119,7 +122,12 @@ func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 	if err := h.countIfLate(c, r, t, notice.LateRemoval); err != nil {
 		return err
 	}
-	return h.rows.remove(c, t, row)
+
+	found, err := h.rows.remove(c, t, row)
+	if err != nil || !found {
+		return err
+	}
+	return h.windows.release(c, t, row)
 }
 
 func (h *handler) add(c *keyed.Call, r *record.Record, t int64, row []byte) error {
@@ -127,7 +135,7 @@ func (h *handler) add(c *keyed.Call, r *record.Record, t int64, row []byte) erro
 		return err
 	}
 
-	open, err := h.windows.enter(c, t)
+	open, err := h.windows.enter(c, t, row)
 	if err != nil || !open {
 		return err
 	}

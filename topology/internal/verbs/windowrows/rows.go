@@ -45,13 +45,13 @@ func (s *rows) add(c *keyed.Call, t int64, row []byte) error {
 	return s.set(c, row, copies+1)
 }
 
-// remove takes one copy of a row away, if there is one.
-func (s *rows) remove(c *keyed.Call, t int64, row []byte) error {
+// remove takes one copy of a row away, and reports whether there was one.
+func (s *rows) remove(c *keyed.Call, t int64, row []byte) (found bool, err error) {
 	copies, err := s.find(c, t, row)
 	if err != nil || copies == 0 {
-		return err
+		return false, err
 	}
-	return s.set(c, row, copies-1)
+	return true, s.set(c, row, copies-1)
 }
 
 func (s *rows) dropBefore(c *keyed.Call, t int64) error {

@@ -16,7 +16,7 @@ import (
 
 // Both tables have a tree for each key. That of rowsTable maps the time and the digest of a row to its
 // big-endian number of copies and the row. That of sessionsTable maps the end of an open session to
-// its start. record.AppendTime writes the times.
+// its start, and its big-endian numbers of rows and of bytes. record.AppendTime writes the times.
 const rowsTable, sessionsTable = "rows", "sessions"
 
 const timeSize, countSize = 8, 8

@@ -20,14 +20,14 @@ func Verb() verb.Verb {
 			Name: name, Form: verb.Section,
 			Doc: "Emits the rows that a table has in a window when that window closes, as a stream with the " +
 				"further fields window_start and window_end. It needs the option window.",
-			Keys: []verb.Property{{
+			Keys: append([]verb.Property{{
 				Name: "time", Required: true,
 				Doc: "Expression for the time that puts a row into its windows: milliseconds since the epoch, " +
 					"or a time in a string.",
 			}, {
 				Name: "wait",
 				Doc:  "How long after its end a window still takes changes; 0s by default. Results wait that much longer.",
-			}},
+			}}, window.SessionLimitKeys()...),
 		},
 		Options:  []verb.Property{window.Property()},
 		Compile:  compile,
@@ -50,12 +50,19 @@ func compile(c *verb.Compiler) verb.Compiled {
 		state.Wait = c.Duration(wait, 0).Milliseconds()
 	}
 
+	limit := window.CompileSessionLimit(c, section)
+	for _, key := range window.SessionLimitKeys() {
+		if given := section.Get(key.Name); given.Given() && !state.Window.Sessions() {
+			c.Errorf(given, "is only for sessions; remove it, or give the window a gap")
+		}
+	}
+
 	input, time := c.In.Fields, c.Expression(section.Get("time"))
 	return verb.Compiled{
 		Output: window.RowsWithBounds(c, section), State: state, Time: verb.OnArrival, Tables: verb.Changes,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			results := window.Bounder{Input: input, Output: ctx.Output}
-			return newOperator(&handler{State: state, ctx: ctx, time: ctx.Program(time), results: results})
+			return newOperator(&handler{State: state, ctx: ctx, time: ctx.Program(time), results: results, limit: limit})
 		},
 	}
 }
