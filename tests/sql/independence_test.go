@@ -87,7 +87,7 @@ var (
 		"SELECT /*+ STATE_TTL('live' = '6 s') */ k, SUM(n) AS n FROM live GROUP BY k HAVING COUNT(*) > 0",
 	}
 	formsWithVersions = []string{
-		windowsOf("stock"), windowsOf("newest"),
+		windowsOf("stock"), windowsOf("rates"), windowsOf("high"), windowsOf("newest"),
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN high FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN rates FOR SYSTEM_TIME AS OF a.ts b ON a.k = b.k GROUP BY a.k",
 		"SELECT a.k, SUM(b.n) AS n FROM $S a JOIN newest FOR SYSTEM_TIME AS OF a.ts b ON a.n = b.k GROUP BY a.k",
@@ -257,6 +257,7 @@ func TestAReaderInTimeOrderDelaysNoOther(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(seed), 0))
 			wantIndependent(t, random, "", totalsOf(table), versionsOf(table), true)
 			wantIndependent(t, random, "", totalsOf(table), insertInto("y", windowsOf(table)), true)
+			wantIndependent(t, random, "", insertInto("x", windowsOf(table)), versionsOf(table), true)
 		})
 	}
 }
@@ -393,9 +394,11 @@ func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 
 	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		queries := composeQuery(random, "x", formsOnArrival) + composeQuery(random, "y", formsInTime, formsWithVersions)
+		backfills := false
 		if random.IntN(3) == 0 {
 			table := []string{"rates", "high", "newest", "lasting"}[random.IntN(4)]
 			queries = totalsOf(table) + versionsOf(table)
+			backfills = table != "lasting" // expired rows are not stored
 		}
 		t.Log(queries)
 		onDemand := sharedOptions(t, queries, random)
@@ -416,7 +419,7 @@ func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 				must(t, job.Restart(onDemand))
 			case 45:
 				wantSameRows(t, job, reference, "x", id)
-				sortAlways(t, job, released)
+				sortAlways(t, job, released, backfills)
 			}
 		}
 
@@ -427,18 +430,19 @@ func TestChangesThatWaitSurviveAChangeOfOrder(t *testing.T) {
 	})
 }
 
-// sortAlways restarts a job with time.order: always. That is refused if a reader is ahead of a sorted
-// copy and no backfill can compute it again. The job then continues as it is.
-func sortAlways(t *testing.T, job *offline.Job, o offline.Options) {
-	before := job.Plan().Blueprint()
-	hasCopy := slices.ContainsFunc(before.Operators, func(o topology.OperatorBlueprint) bool { return o.Copied })
+// sortAlways restarts a job with time.order: always. The readers that are ahead of a sorted copy must
+// then be computed again. Unless a backfill is known to do that, the job may refuse. It then
+// continues with the former script.
+func sortAlways(t *testing.T, job *offline.Job, o offline.Options, backfills bool) {
+	before, steps := job.Options(), job.Plan().Blueprint().Operators
+	hasCopy := slices.ContainsFunc(steps, func(o topology.OperatorBlueprint) bool { return o.Copied })
 
-	for _, step := range topology.Compare(before, o.Graph.Blueprint(), func(string) bool { return false }) {
-		if hasCopy && len(step.Losses()) > 0 {
-			return
-		}
+	err := job.Restart(o)
+	if err != nil && hasCopy && !backfills && strings.Contains(err.Error(), "would lose state") {
+		t.Log(err)
+		err = job.Restart(before)
 	}
-	must(t, job.Restart(o))
+	must(t, err)
 }
 
 func TestReadersAheadOfASortedCopyAreComputedAgain(t *testing.T) {

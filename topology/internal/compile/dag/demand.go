@@ -25,6 +25,8 @@ type Demand struct {
 	// AsOf is true if the rows of a table reach a join with at: as_of. Current is true if they reach
 	// any other result.
 	AsOf, Current bool
+	// Windows is true if the rows of a table reach window_rows.
+	Windows bool
 	// TableDeletes and SinkDeletes are true if the tombstones are meant for a table or for a sink. A
 	// condition on the value drops those for a sink on purpose.
 	TableDeletes, SinkDeletes bool

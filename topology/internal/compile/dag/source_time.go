@@ -38,7 +38,7 @@ func TimeProperty() verb.Property {
 			},
 			{
 				Name: "deletes", Enum: []string{"timestamp", "partition"},
-				Doc: "From when a delete counts in the table of a join with at: as_of: " +
+				Doc: "From when a delete counts in the table of window_rows or of a join with at: as_of: " +
 					"from its own timestamp (the default), or from the greatest event time of its partition.",
 			},
 		},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/verbs/windowrows"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -24,10 +25,13 @@ func (o *OperatorNode) ReadsVersions(side int) bool {
 	return o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf && !o.Demand.Current
 }
 
-// addVersionReader is the part of addReader for AsOf and Current.
+// addVersionReader is the part of addReader for AsOf, Current and Windows.
 func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
 	d.Current = d.Current || !o.ReadsVersions(side)
+
+	_, isWindow := o.Compiled.State.(*windowrows.State)
+	d.Windows = d.Windows || isWindow || o.Out.Table && o.Demand.Windows
 }
 
 // HasVersions reports whether a stream has the changes for both kinds of stage.Readers.
@@ -39,6 +43,8 @@ func (g *Graph) HasVersions(stream string) bool {
 }
 
 // DatesDeletes reports whether a delete, for which time.from has no result, counts from its own time.
+// Joins and windows have the same rule, so that adding one does not change the results of the other.
 func (s *SourceNode) DatesDeletes() bool {
-	return s.Rows != nil && s.Demand.AsOf && s.Extraction.Program != nil && !s.UndatedDeletes
+	readByTime := s.Demand.AsOf || s.Demand.Windows
+	return s.Rows != nil && readByTime && s.Extraction.Program != nil && !s.UndatedDeletes
 }
