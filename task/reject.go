@@ -16,19 +16,21 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 		return nil
 	}
 	st := &s.opts.Plan.Steps[i]
-	rejection := st.Rejection(r.Source)
+	rejection, counter, count := st.Rejection(r.Source), &s.stats.Steps[i].Rejected, countError
 	if st.FunctionError != nil && errors.As(cause, new(deadletter.FunctionError)) {
 		rejection = *st.FunctionError
 	}
 
 	if errors.As(cause, new(deadletter.LateError)) {
-		s.stats.Steps[i].Late.Add(1)
-		rejection = st.Late(r.Source)
-		countLate(s.steps[i].notices, rejection.Policy, r, cause)
-	} else {
-		s.stats.Steps[i].Rejected.Add(1)
-		countError(s.steps[i].notices, rejection.Policy, r, cause)
+		rejection, counter, count = st.Late(r.Source), &s.stats.Steps[i].Late, countLate
 	}
+	if rejection.LeftToCopy {
+		countRejected(s.steps[i].notices, notice.FailedInCopy, r, cause)
+		return nil
+	}
+
+	counter.Add(1)
+	count(s.steps[i].notices, rejection.Policy, r, cause)
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)
 	}

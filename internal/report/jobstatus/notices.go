@@ -125,6 +125,9 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 	case notice.LateRemoval:
 		return fmt.Sprintf("%s saw %s replaced or deleted after a window had closed. The results of such a window "+
 			"stay as they are.", n.Node, counted(n.Count, "row"))
+	case notice.FailedInCopy:
+		return fmt.Sprintf("%s left out %s that it could not process. The step runs twice, and only its other copy "+
+			"writes dead letters and warns of drops.", n.Node, records)
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)

@@ -61,6 +61,9 @@ const (
 	// LateRemoval counts the rows that were replaced or deleted after that.
 	LateChange
 	LateRemoval
+	// FailedInCopy counts the records that failed in a step that runs twice, in the copy that leaves
+	// on_error and on_late to the other one.
+	FailedInCopy
 	// Epoch counts the event times in 1970 that are recent times in a larger unit.
 	Epoch
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
@@ -95,7 +98,7 @@ var names = [causes]string{
 	Disorder: "disorder", FastClock: "fast_clock", Idleness: "idleness", Added: "added", Restored: "restored",
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
 	WindowCut: "window_cut", WindowSkipped: "window_skipped", WindowPartial: "window_partial",
-	LateChange: "late_change", LateRemoval: "late_removal",
+	LateChange: "late_change", LateRemoval: "late_removal", FailedInCopy: "failed_in_copy",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",

@@ -16,7 +16,7 @@ const (
 )
 
 var effects = [causes]Effect{
-	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, LateRemoval: Intended,
+	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, LateRemoval: Intended, FailedInCopy: Intended,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,

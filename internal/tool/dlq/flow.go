@@ -147,6 +147,9 @@ func (f *flow) processed(topic string, failures []failure) string {
 				r = maps.Clone(r)
 				stopped, seen := r[node]
 				r[node] = f.stops(node, fail.reason) && (stopped || !seen)
+				if other, found := f.failsAlike(node); found {
+					r[other] = r[node]
+				}
 				next = append(next, r)
 			}
 		}
@@ -158,6 +161,25 @@ func (f *flow) processed(topic string, failures []failure) string {
 		}
 	}
 	return ""
+}
+
+// failsAlike returns the other copy of a step that runs twice, which rejects the same records without
+// a dead letter. It returns none for an operator with state, whose errors may depend on the order.
+func (f *flow) failsAlike(node topology.Target) (other topology.Target, found bool) {
+	if node.Kind != topology.ToStep {
+		return other, false
+	}
+
+	failed := &f.plan.Steps[node.Index]
+	if failed.Keyed && failed.Role == topology.RoleVerb {
+		return other, false
+	}
+
+	i := slices.IndexFunc(f.plan.Steps, func(s topology.Step) bool {
+		paired := s.Name == failed.Name+stepname.Sorted || failed.Name == s.Name+stepname.Sorted
+		return paired && s.Role == failed.Role && s.Owner == failed.Owner
+	})
+	return topology.Target{Kind: topology.ToStep, Index: i}, i >= 0
 }
 
 // stops reports whether a record that node has rejected has left no trace there.

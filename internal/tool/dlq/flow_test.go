@@ -83,6 +83,11 @@ func TestFlow(t *testing.T) {
 			name: "a fork in a route", operators: "r: {from: in, route: {_big: x > 1}}, a: {from: r, filter: x > 0}, b: {from: r, filter: x > 0}",
 			sinks: twoSinks, failed: "a", effect: inOther, preserved: true,
 		},
+		{
+			name: "a table with a sorted copy", source: ", table: true, time: {disorder: 1s, order: on_demand}",
+			operators: "a: {from: in, map: {x: x}}, b: {from: a, key: key, window: {size: 1h}, window_rows: {time: x}}",
+			sinks:     twoSinks, failed: "in.rows", preserved: true,
+		},
 		{name: "an envelope", source: ", envelope: connect", operators: filterA, sinks: sinkA, failed: "in.decode", preserved: true},
 		{name: "behind an envelope", source: ", envelope: connect", operators: filterA, sinks: sinkA, failed: "a"},
 		{name: "flat_map itself", operators: "a: {from: in, flat_map: items}", sinks: sinkA, failed: "a", preserved: true},

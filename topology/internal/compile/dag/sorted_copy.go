@@ -91,6 +91,19 @@ func (o *OperatorNode) SortedInputs() []string {
 	return o.timeInputs()
 }
 
+// CopyHasOtherRows reports whether the sorted copy of an operator can get rows that the original never
+// gets. That is so behind a copied operator with state, such as a last row, which on arrival ignores
+// a row that a newer one has overtaken.
+func (g *Graph) CopyHasOtherRows(name string) bool {
+	edges := g.inputEdges()
+	for input := range reachable(edges, edges[name]) {
+		if o := g.Operator(input); o != nil && o.Pace.Copied && o.Keyed {
+			return true
+		}
+	}
+	return false
+}
+
 // OnlySorted reports whether a source or an operator runs once, and does what a sorted copy would.
 func (g *Graph) OnlySorted(name string) bool {
 	if o := g.Operator(name); o != nil {

@@ -19,6 +19,8 @@ type rejecting struct {
 	late bool
 	// ofFunction is the policy for the errors of the step's function, if that has one of its own.
 	ofFunction *dag.ErrorPolicy
+	// leftToCopy is true if the other copy of the step reports its records.
+	leftToCopy bool
 }
 
 // describeVerb notes which other kinds of rejections the verb of o has.
@@ -55,15 +57,14 @@ func (p *planner) refusable(sink string, output int, s *stream) {
 func (p *planner) deadLetters() {
 	routes := deadLetterRoutes{planner: p, chain: -1, edges: map[deadLetterKey]physical.Target{}}
 	for _, r := range p.rejects {
-		route := func(topic string) []physical.Target { return []physical.Target{routes.fromStep(r, topic)} }
-		rejections := p.rejections(r.policies, route)
+		rejections := routes.ofStep(r, r.policies)
 		p.plan.Steps[r.step].Rejections = rejections
 		if r.late {
-			lates := p.rejections(p.latePolicies(r.policies), route)
+			lates := routes.ofStep(r, p.latePolicies(r.policies))
 			p.plan.Steps[r.step].Lates = lates
 		}
 		if r.ofFunction != nil {
-			own := p.rejections(override(r.policies, *r.ofFunction), route)[0] // it is the same for each source
+			own := routes.ofStep(r, override(r.policies, *r.ofFunction))[0] // it is the same for each source
 			own.Overridden, own.FailingSources = own.Policy == dag.Fail, ""
 			p.plan.Steps[r.step].FunctionError = &own
 		}
@@ -132,6 +133,22 @@ type deadLetterRoutes struct {
 type deadLetterKey struct {
 	from  int
 	topic string
+}
+
+// ofStep returns the rejections of a step. The policy Fail stops the job in either copy of a step.
+func (d *deadLetterRoutes) ofStep(r rejecting, policies map[int32]dag.ErrorPolicy) []physical.Rejection {
+	if !r.leftToCopy {
+		route := func(topic string) []physical.Target { return []physical.Target{d.fromStep(r, topic)} }
+		return d.planner.rejections(policies, route)
+	}
+
+	list := d.planner.rejections(policies, func(string) []physical.Target { return nil })
+	for source, policy := range policies {
+		if policy.Policy != dag.Fail {
+			list[source-physical.NoSource] = physical.Rejection{Policy: dag.Drop, LeftToCopy: true}
+		}
+	}
+	return list
 }
 
 // edge returns the edge that leads from a chain to a dead-letter topic.

@@ -16,9 +16,26 @@ func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 		p.sortedInputs = nil
 	}
 
-	add(o)
-	if o.Pace.Copied {
-		p.sortedCopy(o.Name, func() { add(p.graph.SortedCopy(o)) })
+	p.withCopy(o.Name, func() { add(o) }, func() { add(p.graph.SortedCopy(o)) })
+}
+
+// withCopy plans an owner, and its sorted copy if it has one. Only one of them reports failed records.
+func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
+	start := len(p.rejects)
+	addOriginal()
+	if !p.graph.Stream(owner).Pace.Copied {
+		return
+	}
+
+	middle := len(p.rejects)
+	p.sortedCopy(owner, addCopy)
+
+	quiet := p.rejects[middle:]
+	if p.graph.CopyHasOtherRows(owner) {
+		quiet = p.rejects[start:middle]
+	}
+	for i := range quiet {
+		quiet[i].leftToCopy = true
 	}
 }
 

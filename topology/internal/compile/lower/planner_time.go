@@ -41,10 +41,7 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 		out.shape = node.Shape
 		p.streams[node.Name] = out
 	}
-	finish()
-	if node.Pace.Copied {
-		p.sortedCopy(node.Name, finish)
-	}
+	p.withCopy(node.Name, finish, finish)
 }
 
 // stage leads s to a stage of the source or operator called owner.

@@ -149,6 +149,9 @@ type Rejection struct {
 	// FailingSources names the sources whose on_error makes the policy Fail, with commas between
 	// them. It is set only for results that no single record caused.
 	FailingSources string
+	// LeftToCopy is true if the step runs twice, and its other copy reports the record. The policy
+	// is then Drop.
+	LeftToCopy bool
 }
 
 // Rejection returns what becomes of a record of the given source. For results that no single record caused (source -1) the strictest of what is
