@@ -20,6 +20,8 @@ type backend interface {
 	createUnreferencedFrom(ctx context.Context, name, path string) (record.Blob, error)
 	// openBlob is Store.OpenAt for a file whose size is known.
 	openBlob(ctx context.Context, blob record.Blob) (File, error)
+	// listManifests is Store.List for a job's folder, but may leave out all names except manifests.
+	listManifests(ctx context.Context, job string) ([]string, error)
 }
 
 // backendOf returns the backend of a store. It must not assert s.(backend): a store that embeds
@@ -56,7 +58,11 @@ func (b plainBackend) openBlob(ctx context.Context, blob record.Blob) (File, err
 	return b.OpenAt(ctx, blob.Name)
 }
 
-// bucketBackend opens a blob without a request for its size.
+func (b plainBackend) listManifests(ctx context.Context, job string) ([]string, error) {
+	return b.List(ctx, job)
+}
+
+// bucketBackend saves requests: one for the size of a blob, and those that would list state files.
 type bucketBackend struct {
 	plainBackend
 	bucket *S3
@@ -64,4 +70,8 @@ type bucketBackend struct {
 
 func (b bucketBackend) openBlob(ctx context.Context, blob record.Blob) (File, error) {
 	return s3store.OpenBlob(ctx, b.bucket, blob)
+}
+
+func (b bucketBackend) listManifests(ctx context.Context, job string) ([]string, error) {
+	return s3store.ListPrefixed(ctx, b.bucket, job, checkpointPrefix)
 }

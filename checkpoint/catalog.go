@@ -78,10 +78,14 @@ func (c *Catalog) Ref(id record.CheckpointID, run string) Ref {
 	return Ref{id, run, c.location(id, run)}
 }
 
-const manifestFile = "manifest.json"
+const (
+	manifestFile = "manifest.json"
+	// checkpointPrefix begins the name of the folder of a manifest.
+	checkpointPrefix = "chk-"
+)
 
 func (c *Catalog) location(id record.CheckpointID, run string) string {
-	return fmt.Sprintf("%s/chk-%010d-%s/%s", c.job, id, run, manifestFile)
+	return fmt.Sprintf("%s/%s%010d-%s/%s", c.job, checkpointPrefix, id, run, manifestFile)
 }
 
 // Write stores a manifest, whose Job may be left empty, and returns its location and digest for the witness. All files
@@ -140,7 +144,7 @@ var manifestName = regexp.MustCompile(`/chk-([0-9]{10,18})-([^/]+)/` + regexp.Qu
 
 // List returns the manifests of the job, newest first. Of one checkpoint there may be several, by runs that tried it.
 func (c *Catalog) List(ctx context.Context) ([]Ref, error) {
-	names, err := c.store.List(ctx, c.job)
+	names, err := backendOf(c.store).listManifests(ctx, c.job)
 	if err != nil {
 		return nil, fmt.Errorf("listing the checkpoints of %s: %w", c.job, err)
 	}

@@ -380,3 +380,7 @@ func holdsAnything(folder string) bool {
 	names, _ := f.Readdirnames(1)
 	return len(names) > 0
 }
+
+func (d *Dir) listManifests(ctx context.Context, job string) ([]string, error) {
+	return d.List(ctx, job)
+}

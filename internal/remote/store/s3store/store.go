@@ -169,22 +169,27 @@ func (s *S3) fetch(ctx context.Context, blob record.Blob, path string) error {
 
 // List implements checkpoint.Store.
 func (s *S3) List(ctx context.Context, folder string) (names []string, err error) {
+	return ListPrefixed(ctx, s, folder, "")
+}
+
+// ListPrefixed is List for the names whose part after the folder begins with prefix.
+func ListPrefixed(ctx context.Context, s *S3, folder, prefix string) (names []string, err error) {
 	if !s.validName(folder) {
 		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)
 	}
 	err = s.repeat(ctx, "list", folder, func() error {
-		names, err = s.list(ctx, folder)
+		names, err = s.list(ctx, s.key(folder)+"/"+prefix)
 		return err
 	})
 	slices.Sort(names)
 	return names, err
 }
 
-func (s *S3) list(ctx context.Context, folder string) ([]string, error) {
+func (s *S3) list(ctx context.Context, prefix string) ([]string, error) {
 	var names []string
 	owner := false
-	found := s.core.ListObjectsIter(ctx, s.options.Bucket, minio.ListObjectsOptions{Prefix: s.key(folder) + "/", Recursive: true, FetchOwner: &owner})
-	for o := range found {
+	options := minio.ListObjectsOptions{Prefix: prefix, Recursive: true, FetchOwner: &owner}
+	for o := range s.core.ListObjectsIter(ctx, s.options.Bucket, options) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
