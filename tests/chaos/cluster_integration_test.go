@@ -147,15 +147,9 @@ func memberFaults() []fault {
 			b.must(m.Start())
 		}},
 	}
-	for _, f := range faults() {
-		switch f.name {
-		case "job killed", "job killed twice, the second time while it recovers", "job ended and started", "job paused", "broker and job killed":
-		case "broker killed", "cut off from Kafka":
+	for _, f := range kafkaFaults() {
+		if testrun.Long() || f.name == "broker killed" || f.name == "cut off from Kafka" {
 			all = append(all, f)
-		default:
-			if testrun.Long() {
-				all = append(all, f)
-			}
 		}
 	}
 	return all

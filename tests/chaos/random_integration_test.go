@@ -67,11 +67,7 @@ func faults() []fault {
 			b.wait(b.between(200*time.Millisecond, 8*time.Second))
 			b.kafka.Resume(n)
 		}},
-		{"all connections cut", 2, func(b *bed) {
-			for _, p := range b.kafka.Proxies {
-				p.Cut()
-			}
-		}},
+		{"all connections cut", 2, (*bed).cutKafka},
 		{"cut off from Kafka", 2, func(b *bed) {
 			for _, p := range b.kafka.Proxies {
 				p.Refuse(true)
@@ -96,6 +92,21 @@ func faults() []fault {
 			p.Delay(faultproxy.ToClient, 0)
 		}},
 		{"requests and answers lost", 4, (*bed).lose},
+	}
+}
+
+// kafkaFaults returns the faults that touch no instance of the job.
+func kafkaFaults() []fault {
+	ofJob := []string{
+		"job killed", "job killed twice, the second time while it recovers", "job ended and started", "job paused",
+		"broker and job killed",
+	}
+	return slices.DeleteFunc(faults(), func(f fault) bool { return slices.Contains(ofJob, f.name) })
+}
+
+func (b *bed) cutKafka() {
+	for _, p := range b.kafka.Proxies {
+		p.Cut()
 	}
 }
 
@@ -132,8 +143,15 @@ func TestAtRandom(t *testing.T) {
 	newBed(t, testrun.Number(t, "SEED", 1), three).drawn(faults())
 }
 
-// drawn carries out faults as the environment says, each kind once where it says nothing, and judges.
+// drawn injects faults, and judges the results.
 func (b *bed) drawn(all []fault) {
+	b.t.Helper()
+	b.inject(all)
+	b.judge()
+}
+
+// inject carries out the faults that FAULTS and ONLY select. The default is each kind once.
+func (b *bed) inject(all []fault) {
 	b.t.Helper()
 	all = chosen(all, os.Getenv("ONLY"))
 	if len(all) == 0 {
@@ -143,15 +161,15 @@ func (b *bed) drawn(all []fault) {
 	defer func() {
 		b.t.Logf("repeat with SEED=%d FAULTS=%d; answers and requests lost by kind: %v", testrun.Number(b.t, "SEED", 1), count, b.kafka.Hits())
 	}()
-	for _, f := range draw(all, int(count), b.random) {
+	for i, f := range draw(all, int(count), b.random) {
 		b.wait(b.between(0, 1500*time.Millisecond))
+		b.t.Logf("%s fault %d of %d: %s", time.Now().Format(time.TimeOnly), i+1, count, f.name)
 		f.do(b)
 		b.alive()
 		took := b.awaitCommit(f.name)
 		b.faults.add(f.name, took)
 		b.kafka.InSync()
 	}
-	b.judge()
 }
 
 // chosen keeps the faults whose name has the given part.
