@@ -59,12 +59,12 @@ func TestNexmark(t *testing.T) {
 	rounds := [][]string{nil}
 	for _, name := range chosen("SYSTEMS", "weir,flink-heap,flink-rocksdb") {
 		switch {
-		case name == "weir" || name == sqlSystem || strings.HasPrefix(name, commitPrefix):
+		case kindOf(name) == "weir" || kindOf(name) == sqlSystem:
 			systems[name], rounds[0] = newWeir(t, r, name), append(rounds[0], name)
 		case name == "flink-heap" || name == "flink-rocksdb":
 			systems[name], rounds = &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"}, append(rounds, []string{name})
 		default:
-			t.Fatalf("SYSTEMS: unknown system %q; use weir, weir-sql, %sCOMMIT, flink-heap or flink-rocksdb", name, commitPrefix)
+			t.Fatalf("SYSTEMS: unknown system %q; use weir[@COMMIT], weir-sql[@COMMIT], flink-heap or flink-rocksdb", name)
 		}
 	}
 	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))
@@ -78,7 +78,7 @@ func TestNexmark(t *testing.T) {
 				}
 				t.Run(name+"/"+q.Name, func(t *testing.T) {
 					form := q
-					if name == sqlSystem {
+					if kindOf(name) == sqlSystem {
 						form = q.InSQL()
 					}
 					got := r.measure(t, systems[name], form, want)

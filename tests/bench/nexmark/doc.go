@@ -8,7 +8,7 @@
 //	PARALLELISM  the subtasks of each system, 1 (the default) to 4; they share one core
 //	SYSTEMS      weir, flink-heap, flink-rocksdb, separated by commas; all by default. weir@049076b
 //	             is that commit of the git history, with its own pipelines. weir-sql runs the views
-//	             of examples/nexmark/queries.sql
+//	             of examples/nexmark/queries.sql, and takes a commit too
 //	MEMORY_MIB   memory.limit for Weir; a run that exceeds it fails
 //	BENCH_PERF   a directory for CPU profiles of the working tree's Weir
 //

@@ -95,8 +95,13 @@ func (all *results) tables() string {
 	for _, q := range nexmark.Queries() {
 		of := all.Queries[q.Name]
 		for name, other := range of {
-			if commit, ok := strings.CutPrefix(name, commitPrefix); (ok || name == sqlSystem) && of["weir"].Micros > 0 {
-				commits[commit] = append(commits[commit], pair{query: q.Name, weir: of["weir"], other: other})
+			base := kindOf(name)
+			if name == sqlSystem {
+				base = "weir"
+			}
+			if base != name && of[base].Micros > 0 {
+				title := strings.TrimPrefix(name, "weir@")
+				commits[title] = append(commits[title], pair{query: q.Name, weir: of[base], other: other})
 			}
 		}
 	}

@@ -29,15 +29,19 @@ type weir struct {
 	sql bool
 }
 
-// commitPrefix and a commit name the Weir of that commit in SYSTEMS.
-const commitPrefix = "weir@"
-
 // sqlSystem names the working tree's Weir with the queries in SQL.
 const sqlSystem = "weir-sql"
 
+// kindOf returns the name of a system without its commit, as in weir-sql@23b9540.
+func kindOf(name string) string {
+	kind, _, _ := strings.Cut(name, "@")
+	return kind
+}
+
 func newWeir(t *testing.T, r *rig, name string) weir {
-	w := weir{rig: r, source: testrun.File("."), binary: filepath.Join(t.TempDir(), "weir"), sql: name == sqlSystem}
-	if commit, ok := strings.CutPrefix(name, commitPrefix); ok {
+	w := weir{rig: r, source: testrun.File("."), binary: filepath.Join(t.TempDir(), "weir")}
+	w.sql = kindOf(name) == sqlSystem
+	if _, commit, ok := strings.Cut(name, "@"); ok {
 		archive := filepath.Join(t.TempDir(), "source.tar")
 		run(t, "git", "-C", w.source, "archive", "--output", archive, commit)
 		w.source = t.TempDir()
@@ -54,7 +58,8 @@ func newWeir(t *testing.T, r *rig, name string) weir {
 // pipeline returns the pipeline file of q. name is its job and the topic of its results.
 func (w weir) pipeline(t *testing.T, q nexmark.Query, name string) string {
 	if w.sql {
-		text := run(t, w.binary, "sql", "-f", testrun.File("examples/nexmark/queries.sql"), "EXPLAIN SELECT * FROM "+q.Name)
+		script := filepath.Join(w.source, "examples/nexmark/queries.sql")
+		text := run(t, w.binary, "sql", "-f", script, "EXPLAIN SELECT * FROM "+q.Name)
 		return strings.NewReplacer("topic: weir.result", "topic: "+name, "job: query", "job: "+name).Replace(string(text)) +
 			"checkpoint: {store: \"file://${WEIR_DATA}/checkpoints\"}\nstate: {dir: \"${WEIR_DATA}/state\"}\n"
 	}
