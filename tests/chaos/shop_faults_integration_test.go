@@ -45,7 +45,7 @@ func (d *deployment) podFaults() []fault {
 		{"worker killed", 6, func(b *bed) { d.replace(b.with(admin.RoleWorker)) }},
 		{"pod paused", 4, func(b *bed) { b.pause(b.anyMember(), b.between(100*time.Millisecond, 6*time.Second)) }},
 		{"all pods killed", 1, func(*bed) { d.replace(d.members...) }},
-		{"pod rolled", 4, func(b *bed) {
+		{"pod rolled", 4, func(*bed) {
 			old := d.settledPod()
 			d.awaitHTTP(d.add(1)[0])
 			d.terminate(old)

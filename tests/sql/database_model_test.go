@@ -66,7 +66,7 @@ func randomTags(random *rand.Rand, most int) [][]string {
 // TestARetractionTakesBackTheRowThatWasFound changes the database between the changes of each row.
 func TestARetractionTakesBackTheRowThatWasFound(t *testing.T) {
 	for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { changeRowsAndDatabase(t, uint64(seed)) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { changeRowsAndDatabase(t, seed) })
 	}
 }
 

@@ -117,7 +117,7 @@ func TestFunctionsGiveTheRowsOfBuiltInOnesThroughCrashes(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Log(text)
 			for seed := range testrun.Number(t, "WEIR_SEEDS", 1) {
-				b := newBank(t, 100*uint64(seed)+uint64(i))
+				b := newBank(t, 100*seed+uint64(i))
 				b.start(declaredFunctions + bankScript(text))
 				b.feedWithCrashes()
 				b.expectRowsOf(bankScript(withBuiltIns.Replace(text)))
