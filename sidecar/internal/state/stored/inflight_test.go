@@ -114,8 +114,10 @@ func TestInFlightRecordsFollowARespelledKey(t *testing.T) {
 			From:  Checkpoint{Manifest: &checkpoint.Manifest{Plan: before.Blueprint().Text()}},
 			Files: []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}},
 		}
-		if err := f.Check(t.Context(), &settings.Settings{}, plan); (err == nil) != same || slices.Equal(into, want) != same {
-			t.Errorf("by %s, the records go to %q: %v", key, into, err)
+		err := f.Check(t.Context(), &settings.Settings{}, plan)
+		got := f.Files[0].Channels[0].Into
+		if (err == nil) != same || slices.Equal(got, want) != same {
+			t.Errorf("by %s, the records go to %q: %v", key, got, err)
 		}
 	}
 }
