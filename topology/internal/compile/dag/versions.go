@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/verbs/windowrows"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -30,8 +29,13 @@ func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
 	d.Current = d.Current || !o.ReadsVersions(side)
 
-	_, isWindow := o.Compiled.State.(*windowrows.State)
-	d.Windows = d.Windows || isWindow || o.Out.Table && o.Demand.Windows
+	d.Windows = d.Windows || o.windowsChanges() || o.Out.Table && o.Demand.Windows
+}
+
+// windowsChanges reports whether o puts the changes of a table into windows by their time.
+func (o *OperatorNode) windowsChanges() bool {
+	state, ok := o.Compiled.State.(interface{ WindowsChanges() bool })
+	return ok && state.WindowsChanges()
 }
 
 // HasVersions reports whether a stream has the changes for both kinds of stage.Readers.

@@ -42,6 +42,9 @@ func (*State) Closes() bool { return true }
 // HasWindows reports whether the operator needs verb.Context.Cutoff.
 func (*State) HasWindows() bool { return true }
 
+// WindowsChanges reports whether the results depend on the times of a table's deletes.
+func (*State) WindowsChanges() bool { return true }
+
 // LastResult implements cutoff.Delayer.
 func (s *State) LastResult(t int64) int64 {
 	windows := window.Options{Spec: s.Window}
