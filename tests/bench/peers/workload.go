@@ -59,7 +59,7 @@ type workload struct {
 	sinks int
 }
 
-// workloads returns those that docs/operate/performance.md shows.
+// workloads returns all that the flag -w can select.
 func workloads() []workload {
 	const fast, short, long = 20 * time.Millisecond, 100 * time.Millisecond, time.Second
 	second := []time.Duration{long}
