@@ -13,7 +13,10 @@ var writesToSink = regexp.MustCompile(`(?m)^(sinks:|INSERT INTO)`)
 // TestFirstJobsHaveNoWarnings validates the jobs that a new user is most likely to copy.
 func TestFirstJobsHaveNoWarnings(t *testing.T) {
 	env := []string{"PATH=" + buildWeir(t) + ":" + os.Getenv("PATH"), "MASK_KEY=only-an-example", "EU_BROKERS=127.0.0.1:1"}
-	pages := []string{"README.md", "docs/start/getting-started.md", "docs/start/cookbook.md", "docs/build/sql.md"}
+	pages := []string{
+		"README.md", "docs/start/getting-started.md", "docs/start/cookbook.md", "docs/build/sql.md",
+		"docs/build/sql-user-functions.md",
+	}
 
 	for _, name := range pages {
 		shell{dir: t.TempDir(), env: env}.check(t, readPage(t, name).validations())
