@@ -203,6 +203,9 @@ func unknownFunction(name string) string {
 	if isSecret(name) {
 		return function.ErrMisplacedSecret.Error()
 	}
+	if name == guardedName {
+		return "guarded() takes an expression and its conditions, and must be the whole expression"
+	}
 	if _, exists := builtin.Index[name]; exists {
 		return "the field " + name + " hides the function of that name"
 	}

@@ -123,7 +123,7 @@ func (p *Program) StaticType() *scalar.Type {
 // Composed says that the result is a list or a map, whatever the record: as a value it is JSON.
 func (p *Program) Composed() bool { return p.composed }
 
-// Source is the text that was compiled, without the guards of sql("...").
+// Source is the text that was compiled, without its guards.
 func (p *Program) Source() string { return p.source }
 
 // Names are those of the record that the expression uses.
@@ -204,7 +204,10 @@ func (s *Scope) Compile(source string) (*Program, error) {
 		return nil, s.fault(err)
 	}
 	if texts := sqlTexts(tree.Node); len(texts) > 1 {
-		return s.compileGuarded(source, texts)
+		return s.compileGuardedSQL(source, texts)
+	}
+	if arguments := guardedArguments(source, tree.Node); arguments != nil {
+		return s.compileGuarded(source, arguments)
 	}
 	if text := sqlText(tree.Node); text != nil {
 		return s.compileSQL(source, text)

@@ -15,7 +15,7 @@ func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *fil
 	if left.Key == nil || len(file.Key) == 0 {
 		return
 	}
-	parts, whole := left.Shape.Types.Elements(left.Key.Program.Scalar().Root), left.Key.Program.Type()
+	parts, whole := left.Shape.Types.Elements(left.Key.Program.Unguarded().Scalar().Root), left.Key.Program.Type()
 	switch {
 	case len(file.Key) == 1:
 		if parts != nil && file.CSV != nil {

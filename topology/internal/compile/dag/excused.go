@@ -11,8 +11,7 @@ import (
 // DeletesExcusedRows reports whether o needs change.LiftExcused. Its present guards do not matter,
 // because an edit may have removed them.
 func (o *OperatorNode) DeletesExcusedRows() bool {
-	isSQL := func(e VerbExpression) bool { return e.Program.SQL() != nil }
-	return o.projectsForJoins() && slices.ContainsFunc(o.Expressions, isSQL) || o.SplitsExcusedRows()
+	return o.projectsForJoins() || o.SplitsExcusedRows()
 }
 
 // SplitsExcusedRows reports whether o computes a key for joins that can fail, and has other readers
@@ -22,7 +21,7 @@ func (o *OperatorNode) SplitsExcusedRows() bool {
 		return false
 	}
 	return slices.ContainsFunc(o.Expressions, func(e VerbExpression) bool {
-		return o.Demand.joinKeys.Has(e.Arg.Name) && e.Program.SQL() != nil && e.Program.SQL().CanFail()
+		return o.Demand.joinKeys.Has(e.Arg.Name) && e.Program.CanFail()
 	})
 }
 

@@ -53,7 +53,7 @@ func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 	if e := key.SQL(); e != nil {
 		return ofSQL(e)
 	}
-	if elements := in.Elements(key.Scalar().Root); elements != nil || key.Constant() {
+	if elements := in.Elements(key.Unguarded().Scalar().Root); elements != nil || key.Constant() {
 		return unique.List(make([]unique.Key, len(elements))...)
 	}
 	return unique.Key{}

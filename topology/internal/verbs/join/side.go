@@ -100,10 +100,10 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		s.send(b, r, joinKey{text: r.Key}, &envelope{row: after})
 		return nil
 	}
-	oldKey, was, _ := s.rowKey(b, r, before)
-	if before != nil && s.key.SQL() != nil {
-		was = true // a guard that has since been removed may have given the row a null key
-	}
+
+	// If the old key fails, a guard that has since been removed may have given the row a null key.
+	oldKey, _, _ := s.rowKey(b, r, before)
+	was := before != nil
 	newKey, is, err := s.rowKey(b, r, after)
 	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
 	if was && (moved || !is) {
