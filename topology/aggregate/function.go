@@ -32,6 +32,7 @@ const (
 	VarSampDistinct = Function(accumulate.VarSampDistinct)
 	VarPopDistinct  = Function(accumulate.VarPopDistinct)
 	CollectOnce     = Function(accumulate.CollectOnce)
+	PercentileCont  = Function(accumulate.PercentileCont)
 )
 
 // String returns the name in a pipeline file.

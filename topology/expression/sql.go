@@ -132,6 +132,10 @@ func attributeOf(e *check.Expr) string {
 	return strings.ToLower(e.Name)
 }
 
+func readsBinaryHeaders(e *check.Expr) bool {
+	return e.Op == check.Part && attributeOf(e) == check.Headers && e.Type.Holds(types.Bytes)
+}
+
 // sqlInput implements sqleval.Inputs.
 func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
 	read := s.sqlReader(e)
@@ -146,6 +150,8 @@ func (s *Scope) sqlReader(e *check.Expr) (read evaluator) {
 		read = s.field(e.Name)
 	case e.Name == "VALUE":
 		read = s.value()
+	case readsBinaryHeaders(e):
+		read = func(f *Frame) (row.Value, error) { return row.FromJSON(sqleval.BinaryHeaders(f.record)) }
 	case attributeOf(e) == check.Headers:
 		read = func(f *Frame) (row.Value, error) {
 			text, _ := json.Marshal(headers(f.record)) // a map of strings always has a JSON form

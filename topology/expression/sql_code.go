@@ -41,6 +41,8 @@ func (s *Scope) addSQLReaders(e *check.Expr, columns map[*check.Expr]scalar.Colu
 	switch {
 	case e.Op == check.Field && !strings.Contains(e.Name, "."):
 		columns[e] = s.sqlColumn(e.Name)
+	case readsBinaryHeaders(e): // the reader of that attribute gives text
+		return
 	case e.Op == check.Part:
 		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + attributeOf(e)}}}
 	default:

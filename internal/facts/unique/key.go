@@ -101,6 +101,6 @@ func (k Key) readAs(t types.Type) Verdict {
 
 // KeepsApart reports whether a conversion gives different results for different values.
 func KeepsApart(from, to types.Type) bool {
-	return to.Kind == types.String || from.IsInteger() && to.IsInteger() ||
+	return to.Kind == types.String && from.Kind != types.Bytes || from.IsInteger() && to.IsInteger() ||
 		types.Assignable(from, to) && types.Lossless(from, to)
 }

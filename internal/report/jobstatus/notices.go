@@ -93,6 +93,9 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.CollectCut:
 		return fmt.Sprintf("%s left %s out of full lists of collect. The limit is 100 by default; collect(x, 1000) sets the highest.",
 			n.Node, counted(n.Count, "value"))
+	case notice.PercentileRounded:
+		return fmt.Sprintf("%s approximates the percentiles of %s with more than 4,096 different values. "+
+			"Round the argument to choose the precision.", n.Node, counted(n.Count, "group"))
 	case notice.TopCut:
 		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", n.Node, counted(n.Count, "row"))
 	case notice.MatchCut:

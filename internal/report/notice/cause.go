@@ -47,6 +47,8 @@ const (
 	// CollectCut counts the values, and TopCut the rows, that did not fit into a list.
 	CollectCut
 	TopCut
+	// PercentileRounded counts the groups with too many different values for an exact percentile.
+	PercentileRounded
 	// MatchCut counts the partial matches that were discarded at the limits of their key.
 	MatchCut
 	// VersionExpired counts the rows that found no version of a table, and were older than its history.
@@ -100,7 +102,8 @@ var names = [causes]string{
 	WindowCut: "window_cut", WindowSkipped: "window_skipped", WindowPartial: "window_partial",
 	LateChange: "late_change", LateRemoval: "late_removal", FailedInCopy: "failed_in_copy",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
-	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
+	PercentileRounded: "percentile_rounded",
+	LeftBeforeMatch:   "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
 }

@@ -23,6 +23,7 @@ var effects = [causes]Effect{
 	KafkaKeyKept: Suspect, KeyShared: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
 	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
+	PercentileRounded: Suspect,
 
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
 	VersionExpired: Mistake,

@@ -35,6 +35,8 @@ type binder struct {
 	around []*scope
 	// missingBounds counts the errors that a copy of each record for each window would avoid.
 	missingBounds int
+	// suppliesValues is true once an expression has needed a value from supplied.
+	suppliesValues bool
 }
 
 func (b *binder) fail(at syntax.Pos, format string, args ...any) *Expr {
@@ -91,6 +93,8 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 		bound = b.member(b.bind(names, e.Args[0]), e.Name)
 	case e.Function != nil, e.InFrom:
 		bound = bindUserCall(b, names, e)
+	case e.Site != "":
+		bound = bindUnrepeatable(b, names, e)
 	case e.Kind == syntax.Call:
 		if bound = b.shorthand(names, e); bound == nil {
 			bound = b.call(names, e)
@@ -158,6 +162,8 @@ func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
 		return listing{b, e}.check(names)
 	case f.Aggregate == groupingCall:
 		return groupingBits(b, names, e)
+	case f.Aggregate == percentileCall:
+		return bindPercentile(b, names, e)
 	case f.Aggregate != "":
 		return b.aggregate(names, e)
 	case e.Distinct || e.Filter != nil:

@@ -22,7 +22,7 @@ func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 			entries = append(entries, []*Expr{w.start, w.end})
 			continue
 		}
-		key := c.storable(c.bind(in.names, e))
+		key := c.storable(c.bind(in.names, s.AsSelected(e)))
 		if e.Kind == syntax.Literal && e.Type.IsInteger() {
 			key = c.atPosition(e, r.Columns, "GROUP BY")
 		}
@@ -227,6 +227,9 @@ func (g *grouping) aggregate(field string, e *Expr) *Expr {
 	}
 	if g.overTable && (e.Name == "first" || e.Name == "last") {
 		return g.edgeOfRows(field, e, arg)
+	}
+	if e.Name == percentileCall {
+		return g.percentile(field, e, arg)
 	}
 	if e.Name != "avg" {
 		return g.store(field, e.Name, arg, e.Type, e.Pos)

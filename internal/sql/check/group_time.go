@@ -143,7 +143,7 @@ func readsOnly(e *Expr, values []*Expr) bool {
 	if e.Constant() || slices.ContainsFunc(values, func(v *Expr) bool { return sameText(e, v) }) {
 		return true
 	}
-	if e.Op == Field || e.Op == Part || isClock(e) {
+	if e.Op == Field || e.Op == Part || isClock(e) || isSupplied(e) {
 		return false
 	}
 	return !slices.ContainsFunc(e.Args, func(arg *Expr) bool { return !readsOnly(arg, values) })

@@ -131,6 +131,9 @@ func (h *Hoister) overStream(e *Expr) *Expr {
 // resultOf returns the field with the result of a call, and adds the call unless an earlier one covers it.
 func (h *Hoister) resultOf(call *Expr, conditions []*Expr) string {
 	c := HoistedCall{Function: call.Args[0].Name, call: h.overStream(call)}
+	if isSupplied(call) { // it cannot fail, and all its readers must get one value
+		conditions = nil
+	}
 	for _, e := range conditions {
 		// The clock may give another answer by the time that the expression reads the result.
 		if h.canCompute(e) && !e.contains(isClock) {
@@ -149,7 +152,7 @@ func (h *Hoister) resultOf(call *Expr, conditions []*Expr) string {
 		b := &binder{Report: &syntax.Report{}}
 		c.Arguments = b.apply(0, "CASE", likeWhere(c.conditions), c.Arguments, null())
 	}
-	c.Field = strings.ToLower(c.Function) + "_" + shortHash(c.Function+c.Arguments.Text)
+	c.Field = strings.ToLower(strings.ReplaceAll(c.Function, "-", "_")) + "_" + shortHash(c.Function+c.Arguments.Text)
 	h.Calls = append(h.Calls, c)
 	return c.Field
 }

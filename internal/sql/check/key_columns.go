@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// rawIntegers has the key_format of each type besides STRING that a raw key may have.
-var rawIntegers = map[types.Kind]string{types.Int: intkey.Int32, types.BigInt: intkey.Int64}
+// rawKeys has the key_format of each type besides STRING that a raw key may have.
+var rawKeys = map[types.Kind]string{types.Int: intkey.Int32, types.BigInt: intkey.Int64, types.Bytes: "bytes"}
 
 // KeyColumns returns the columns in the key of a record, with the names that they have there.
 func (t *Table) KeyColumns() (columns []syntax.ColumnDef) {
@@ -36,7 +36,7 @@ func (t *Table) KeyEncoding() string {
 	case t.KeyFormat == connector.CSV:
 		return "csv"
 	case t.KeyFormat == connector.Raw && t.Destination == nil && len(t.key) == 1:
-		return rawIntegers[t.columns[t.key[0]].Type.Kind]
+		return rawKeys[t.columns[t.key[0]].Type.Kind]
 	}
 	return ""
 }
@@ -61,7 +61,8 @@ func (t *Table) keyType() string {
 // checkKeyFormat reports the columns that the key of a topic cannot hold.
 func (t *Table) checkKeyFormat(report *syntax.Report) {
 	if t.hasTextKey() && (len(t.key) != 1 || t.columns[t.key[0]].Type.Kind != types.String) {
-		report.Errorf(t.Pos, "a raw key is one column of type STRING, INT or BIGINT; use 'key.format' = 'json' for others")
+		report.Errorf(t.Pos, "a raw key is one column of type STRING, BYTES, INT or BIGINT; "+
+			"use 'key.format' = 'json' for others")
 	}
 	if t.Format == connector.Debezium && t.KeyEncoding()+t.KeyPrefix != "" {
 		report.Errorf(t.Pos, "debezium-json has its own keys; use 'connector' = 'kafka' without the options for keys")

@@ -180,7 +180,8 @@ func widens(from, to types.Type) bool {
 	if from.IsNumber() && to.IsNumber() {
 		return to.Kind == types.Double || types.Lossless(from, to)
 	}
-	return from.IsTime() && to.IsTimestamp() && to.Precision >= min(from.Precision, 3)
+	return from.IsTemporal() && to.HasClock() && from.IsTime() == to.IsTime() &&
+		to.Precision >= min(from.Precision, 3)
 }
 
 // completeColumns gives the columns the weight of the key, which their stored meanings quote. It also

@@ -64,6 +64,10 @@ func (c *checker) written(e *Expr, iso bool) *Expr {
 	return c.apply(e.Pos, "JSON_TIME", e, stringLiteral(" "))
 }
 
+// derivedSchemaTakes reports whether a derived Avro schema takes values of type t as they are held.
+// It takes days and milliseconds, but needs bytes in base64.
+func derivedSchemaTakes(t types.Type) bool { return !t.Holds(types.Bytes) }
+
 func (c *checker) insert(s *syntax.Insert) *Output {
 	earlier := len(c.Errors)
 	target := c.lookup(s.Table)
@@ -110,8 +114,11 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column,
 			value := c.zone.cast(assigned[i].Value, def.Type)
 			switch {
 			case def.Metadata != "":
-				value, attributes = c.zone.cast(value, metadataType(metadata[def.Metadata])), append(attributes, def)
-			case t.Format != connector.Avro || t.NamesSchema(): // a derived schema takes days and milliseconds
+				value = c.zone.cast(value, metadataType(metadata[def.Metadata], def.Type))
+				attributes = append(attributes, def)
+			case t.Format == connector.Raw && def.Type.Kind == types.Bytes:
+				value = c.apply(value.Pos, "RAW_BYTES", value)
+			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
 				value = c.written(value, t.ISOValue)
 			}
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})

@@ -143,7 +143,7 @@ func (p *overPlanner) inputs() (columns []Column) {
 	parts := map[string]*Expr{}
 	for _, column := range p.whole.Columns {
 		column.Value.walk(func(e *Expr) {
-			if e.Op == Field || e.Op == Part {
+			if e.Op == Field || e.Op == Part || isSupplied(e) {
 				parts[e.Text] = p.place(column.Value.Pos, e)
 			}
 		})
@@ -151,7 +151,7 @@ func (p *overPlanner) inputs() (columns []Column) {
 	for _, text := range slices.Sorted(maps.Keys(parts)) {
 		e := parts[text]
 		name := fieldFor(e.Name)
-		if e.Op == Part {
+		if e.Op != Field {
 			name = strings.ToLower(e.Name) + "_" + shortHash(text)
 		}
 		name = p.taken.claim(name)

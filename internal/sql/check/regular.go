@@ -64,6 +64,9 @@ func neverNull(b *binder, e *Expr, common types.Type) *Expr {
 		}
 		return b.apply(e.Pos, "COALESCE", e, zero)
 	}
+	if common.Kind == types.Bytes { // a cast would merge the values that are not UTF-8
+		return b.apply(e.Pos, "COALESCE", b.apply(e.Pos, "HEX", e), stringLiteral(""))
+	}
 	return b.apply(e.Pos, "COALESCE", cast(cast(e, common), types.Of(types.String)), stringLiteral(""))
 }
 

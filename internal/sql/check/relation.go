@@ -183,6 +183,8 @@ type Aggregate struct {
 	Pos             syntax.Pos
 	// Argument is nil for count().
 	Argument *Expr
+	// Fraction is the number after the argument of a percentile, and otherwise empty.
+	Fraction string
 	// OfNothing is the result for an empty input.
 	OfNothing *Expr
 }

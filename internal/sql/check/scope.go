@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // matches returns the indexes of the names that equal name. If there are none and name has no quotes,
@@ -174,7 +175,10 @@ func (s *scope) column(b *binder, name syntax.Name) *Expr {
 			return s.selected[found[0]].Value
 		}
 		upper := strings.ToUpper(name.Text)
-		if instead := function.Missing(upper); instead != "" && (strings.HasPrefix(upper, "CURRENT_") || strings.HasPrefix(upper, "LOCAL")) {
+		if t := localClocks[upper]; t.Kind == types.Time { // a column with such a name hides the function
+			return b.zone.cast(b.apply(name.Pos, "NOW"), t)
+		}
+		if instead := function.Missing(upper); instead != "" && strings.HasPrefix(upper, "CURRENT_") {
 			return b.refuse(name.Pos, upper, instead)
 		}
 	case len(found) > 1 && s.columns[found[0]].table != s.columns[found[1]].table:

@@ -19,6 +19,8 @@ type Script struct {
 	Tables  []*Table
 	// Functions has the functions of CREATE FUNCTION by name.
 	Functions map[string]*syntax.Function
+	// SuppliesValues is true if the script has a call such as RAND(), which is lowered like those.
+	SuppliesValues bool
 	// Inserts are the INSERT statements outside EXPLAIN.
 	Inserts []*Output
 	// Last has the outputs of the last SELECT or EXPLAIN, and LastPos its position.
@@ -100,6 +102,7 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 		c.warnOfAgingRows(slices.Concat(c.script.Inserts, c.script.Last))
 	}
 	c.script.named = c.visible
+	c.script.SuppliesValues = c.suppliesValues
 	return &c.script
 }
 

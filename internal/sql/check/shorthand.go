@@ -7,6 +7,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// localClocks has the types of the functions that read the wall clock in the session's zone.
+var localClocks = map[string]types.Type{
+	"CURRENT_DATE": types.Of(types.Date), "LOCALTIMESTAMP": types.Of(types.Timestamp),
+	"CURRENT_TIME": {Kind: types.Time}, "LOCALTIME": {Kind: types.Time},
+}
+
 // shorthand checks a call that stands for other calls. It returns nil for any other call.
 func (b *binder) shorthand(names resolver, e *syntax.Expr) *Expr {
 	switch e.Text {
@@ -21,14 +27,11 @@ func (b *binder) shorthand(names resolver, e *syntax.Expr) *Expr {
 		if len(e.Args) == 0 {
 			return b.apply(e.Pos, "EXTRACT", stringLiteral("EPOCH"), b.apply(e.Pos, "NOW"))
 		}
-	case "CURRENT_DATE", "LOCALTIMESTAMP":
+	case "CURRENT_DATE", "LOCALTIMESTAMP", "CURRENT_TIME", "LOCALTIME":
 		if len(e.Args) > 0 {
 			return b.fail(e.Pos, "%s takes no argument", e.Text)
 		}
-		if e.Text == "CURRENT_DATE" {
-			return b.zone.cast(b.apply(e.Pos, "NOW"), types.Of(types.Date))
-		}
-		return b.zone.cast(b.apply(e.Pos, "NOW"), types.Of(types.Timestamp))
+		return b.zone.cast(b.apply(e.Pos, "NOW"), localClocks[e.Text])
 	}
 	return nil
 }

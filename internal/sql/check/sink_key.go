@@ -67,7 +67,7 @@ func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr
 		}
 
 		value = c.zone.cast(value, t.columns[i].Type)
-		if t.KeyFormat != connector.Avro || t.NamesKeySchema() { // a derived schema takes days and milliseconds
+		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
 			value = c.written(value, t.ISOKey)
 		}
 		members = append(members, stringLiteral(t.nameInKey(i)), value)

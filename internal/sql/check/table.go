@@ -50,7 +50,11 @@ var metadata = map[string]types.Kind{
 	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ, Headers: types.Map,
 }
 
-func metadataType(kind types.Kind) types.Type {
+// metadataType returns the type in which a column of the declared type gets metadata of a kind.
+func metadataType(kind types.Kind, declared types.Type) types.Type {
+	if kind == types.Map && declared.Holds(types.Bytes) {
+		return types.Nest(kind, types.Member{Type: types.Of(types.Bytes)})
+	}
 	if kind == types.Map {
 		return types.Nest(kind, types.Member{Type: types.Of(types.String)})
 	}
@@ -201,11 +205,13 @@ func (c *checker) metadata(def syntax.ColumnDef, r *Relation) *Expr {
 		}
 	}
 
-	switch t := metadataType(kind); {
+	switch t := metadataType(kind, def.Type); {
 	case !known:
 		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
 	case !types.Castable(t, def.Type):
 		return c.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	case r.Updating && t.Holds(types.Bytes):
+		return r.Table.store("headers_base64", t)
 	case r.Updating:
 		return c.zone.cast(r.Table.store(attribute, t), def.Type)
 	default:
@@ -225,9 +231,9 @@ func (t *Table) store(attribute string, as types.Type) *Expr {
 }
 
 func (c *checker) checkRaw(t *Table) {
-	isOneString := len(t.Fields) == 1 && t.Fields[0].Type.Kind == types.String
-	if t.Format == connector.Raw && !t.onLines() && !isOneString {
-		c.Errorf(t.Pos, "the format raw takes exactly one column, of type STRING; use json for others")
+	fits := len(t.Fields) == 1 && (t.Fields[0].Type.Kind == types.String || t.Fields[0].Type.Kind == types.Bytes)
+	if t.Format == connector.Raw && !t.onLines() && !fits {
+		c.Errorf(t.Pos, "the format raw takes exactly one column, of type STRING or BYTES; use json for others")
 	}
 }
 

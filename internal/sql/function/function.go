@@ -63,6 +63,9 @@ var classes = map[string]class{
 	"'literal'":  {is(types.String), types.String},
 	"unit":       {is(types.String), types.String},
 	"time":       {types.Type.IsTime, types.Timestamp},
+	"temporal":   {types.Type.IsTemporal, types.Timestamp},
+	"bytes":      {is(types.Bytes), types.Bytes},
+	"data":       {func(t types.Type) bool { return t.Kind == types.String || t.Kind == types.Bytes }, types.String},
 }
 
 var index = sync.OnceValue(func() map[string]*Function {

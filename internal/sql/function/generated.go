@@ -12,8 +12,11 @@ func generated() Group {
 		Doc: "The JSON key of a sink, from names and values", Example: "KEY_OBJECT('id', 7)", Gives: `{"id":7}`,
 	}, {
 		Name: "JSON_TIME", Params: "value, 'literal'", result: written,
-		Doc:     "A time as a sink writes it, with the text between date and hour",
+		Doc:     "A time or bytes as a sink writes them, with the text between date and hour",
 		Example: "JSON_TIME(TO_TIMESTAMP_LTZ(500), 'T')", Gives: "1970-01-01T00:00:00.5Z",
+	}, {
+		Name: "RAW_BYTES", Params: "bytes", result: gives(types.String),
+		Doc: "Bytes as the format `raw` writes them", Example: "RAW_BYTES(X'6162')", Gives: "ab",
 	}, {
 		Name: "JSON_PATH", Params: "string, 'literal', 'literal', any, any, 'literal'", result: jsonPath,
 		Doc:     "Reads a path, with the values for `ON EMPTY` and `ON ERROR`, and the cases that fail",

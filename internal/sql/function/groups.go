@@ -1,6 +1,10 @@
 package function
 
-import "github.com/weirstream/weir/internal/sql/types"
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
 
 // MaxListed limits the values of LISTAGG and ARRAY_AGG, as the verb aggregate does. MaxCopies limits
 // the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
@@ -20,6 +24,10 @@ func groupAggregates() []Function {
 	}, {
 		Name: "VAR_POP", Params: "number", result: doubles,
 		Doc: "The population variance as a `DOUBLE`", Aggregate: "var_pop",
+	}, {
+		Name: "PERCENTILE", Params: "number, number", result: doubles, Aggregate: "percentile_cont",
+		Doc: "The interpolated value at a literal fraction from 0 to 1, or an array for an `ARRAY` of fractions. " +
+			"Over a stream, it is [exact up to 4,096 different values](sql.md#percentiles)",
 	}, {
 		Name: "ARRAY_AGG", Params: "value", result: array, Aggregate: "collect",
 		Doc: "A [list](../build/tables.md#lists) of up to 1,000 values. It keeps nulls, except with `IGNORE NULLS`",
@@ -94,6 +102,10 @@ func joinedValues(args []Arg) (types.Type, error) {
 func rowCopies([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Int)), nil }
 
 func counts(args []Arg) (types.Type, error) {
+	if args[0].Type.Kind == types.Bytes {
+		return types.Type{}, errors.New("the keys of a MAP are strings; write COLLECT(TO_BASE64(x))")
+	}
+
 	args[0].Type = types.Of(types.String)
 	return mapOf(types.Of(types.Int)), nil
 }

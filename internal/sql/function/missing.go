@@ -17,19 +17,12 @@ type Lack struct {
 
 // Lacks lists the functions that Weir refuses with advice.
 func Lacks() []Lack {
-	const replay = "a replay must give the same result, so derive it from a unique column"
 	return []Lack{
-		{"RAND RANDOM", replay, "hashBucket(id, 1000000) / 1e6"},
-		{"RAND_INTEGER", replay, "hashBucket(id, 10)"},
-		{"UUID", replay, "uuid5('url', id)"},
-		{"CURRENT_TIME LOCALTIME", "use a string for the time of day", "DATE_FORMAT(NOW(), 'HH:mm:ss')"},
-		{"CURRENT_WATERMARK", "remove the call; 'weir.on_late' decides what happens to late records", ""},
-		{"ENCODE DECODE UNHEX", "there is no type BYTES, so keep the value in a STRING, which is UTF-8", ""},
+		{"RANDOM", "use the name that Flink has", "RAND()"},
 		{"PARSE_JSON TRY_PARSE_JSON", "there is no type VARIANT, so read the string", "JSON_VALUE(s, '$.name')"},
 		{"OBJECT_OF OBJECT_UPDATE", "use a row", "NAMED_ROW('id', id)"},
 		{"TYPEOF", "DESCRIBE in the shell shows the types of a view", ""},
 		{"CURRENT_DATABASE", "write the name as a string", "'default_database'"},
-		{"PERCENTILE", "use the approximate aggregate percentile in a pipeline file", ""},
 		{"LENGTH LEN", "use CHAR_LENGTH", ""},
 		{"DATE_TRUNC", "use FLOOR(time TO unit)", ""},
 	}

@@ -101,7 +101,7 @@ func predicates() []Function {
 		Doc:     "Whether a string is JSON. `OBJECT`, `ARRAY` or `SCALAR` may follow. Never null",
 		Example: "'[1]' IS JSON OBJECT", Gives: "FALSE",
 	}, {
-		Name: "OVERLAPS", Params: "time, operand, time, operand", result: gives(types.Boolean),
+		Name: "OVERLAPS", Params: "temporal, operand, temporal, operand", result: gives(types.Boolean),
 		Doc:     "Whether two periods have a moment in common. A period includes both ends",
 		Example: "(DATE '2026-05-01', INTERVAL '2' DAY) OVERLAPS (DATE '2026-05-03', DATE '2026-05-09')", Gives: "TRUE",
 	}}

@@ -32,7 +32,7 @@ func unify(args []Arg) (types.Type, error) {
 // are compared exactly, so they stay as they are.
 func compare(args []Arg) (types.Type, error) {
 	converted := slices.Clone(args)
-	if i := slices.IndexFunc(args, func(a Arg) bool { return a.Type.IsTime() }); i >= 0 {
+	if i := slices.IndexFunc(args, func(a Arg) bool { return a.Type.IsTemporal() }); i >= 0 {
 		for j := range converted {
 			if converted[j].Type.Kind == types.String {
 				converted[j].Type = types.Of(args[i].Type.Kind)
@@ -97,7 +97,7 @@ func arithmetic(op byte) rule {
 			return withInterval(op, a, b)
 		}
 		switch common, ok := types.Common(a, b); {
-		case common.IsTime():
+		case common.IsTemporal():
 			return common, errors.New("a time can only be moved by an INTERVAL; use TIMESTAMPDIFF for the distance of two")
 		case !ok, !common.IsNumber() && common.Kind != types.Null:
 			return common, errTypes
@@ -136,7 +136,7 @@ func withInterval(op byte, a, b types.Type) (types.Type, error) {
 	switch {
 	case op == '*' && a.IsInteger():
 		return b, nil
-	case (op == '+' || op == '-') && (a.IsTime() || a == b):
+	case (op == '+' || op == '-') && (a.IsTemporal() || a == b):
 		return a, nil
 	}
 	return a, errTypes
@@ -171,12 +171,25 @@ func sign(args []Arg) (types.Type, error) {
 	return args[0].Type, nil
 }
 
+var errNoDate = errors.New("a TIME has no date; use HOUR, MINUTE, SECOND or MILLISECOND")
+
+func extract(args []Arg) (types.Type, error) {
+	ofClock := []string{"HOUR", "MINUTE", "SECOND", "MILLISECOND", "MICROSECOND", "NANOSECOND"}
+	if args[1].Type.Kind == types.Time && !slices.Contains(ofClock, args[0].Text) {
+		return types.Type{}, errNoDate
+	}
+	return types.Of(types.BigInt), nil
+}
+
 func floor(args []Arg) (types.Type, error) {
 	switch t := args[0].Type; {
 	case len(args) == 1 && (t.IsNumber() || t.Kind == types.Null):
 		return round(args)
-	case len(args) == 2 && t.IsTime():
-		_, err := unit(args[1])
+	case len(args) == 2 && t.IsTemporal():
+		u, err := unit(args[1])
+		if t.Kind == types.Time && (u.Kind == types.Months || u.Size >= types.Day) {
+			return t, errNoDate
+		}
 		return t, err
 	}
 	return types.Type{}, errors.New("expected a number, or a time with a unit as in FLOOR(t TO HOUR)")
@@ -213,13 +226,17 @@ func toLocal(args []Arg) (types.Type, error) {
 }
 
 func fromLocal(args []Arg) (types.Type, error) {
-	if t := args[0].Type; !t.IsTime() && t.Kind != types.String {
+	if t := args[0].Type; !t.IsTemporal() && t.Kind != types.String {
 		return t, errTypes
 	}
 	return types.Of(types.TimestampLTZ), nil
 }
 
 func timestampDiff(args []Arg) (types.Type, error) {
+	if args[1].Type.IsTime() != args[2].Type.IsTime() {
+		return types.Type{}, errTypes
+	}
+
 	_, err := unit(args[0])
 	return types.Of(types.Int), err
 }

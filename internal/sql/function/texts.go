@@ -59,11 +59,11 @@ func texts() Group {
 }
 
 func textEdits() Group {
-	return Group{"Searching and editing text", "", []Function{{
-		Name: "STARTSWITH", Params: "string, string", result: gives(types.Boolean),
+	return Group{"Searching and editing text", "`data` is a `STRING` or `BYTES`.", []Function{{
+		Name: "STARTSWITH", Params: "data, data", result: compare,
 		Doc: "Whether the first string starts with the second", Example: "STARTSWITH('green', 'gr')", Gives: "TRUE",
 	}, {
-		Name: "ENDSWITH", Params: "string, string", result: gives(types.Boolean),
+		Name: "ENDSWITH", Params: "data, data", result: compare,
 		Doc: "Whether the first string ends with the second", Example: "ENDSWITH('green', 'gr')", Gives: "FALSE",
 	}, {
 		Name: "LOCATE", Params: "string, string, [int]", result: gives(types.Int),
@@ -92,7 +92,7 @@ func textEdits() Group {
 		Name: "REPEAT", Params: "string, int", result: gives(types.String),
 		Doc: "The string a number of times", Example: "REPEAT('ab', 2)", Gives: "abab",
 	}, {
-		Name: "ELT", Params: "int, string...", result: gives(types.String),
+		Name: "ELT", Params: "int, data...", result: nthValue,
 		Doc: "The string with a number, or null. The others may be null", Example: "ELT(2, NULL, 'b')", Gives: "b",
 	}, {
 		Name: "PRINTF", Params: "'literal', [any...]", result: gives(types.String),
@@ -110,3 +110,5 @@ func textEdits() Group {
 		Doc: "Whether the string is a number. False for null", Example: "IS_DECIMAL('-7.5')", Gives: "TRUE",
 	}}}
 }
+
+func nthValue(args []Arg) (types.Type, error) { return unify(args[1:]) }

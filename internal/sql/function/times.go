@@ -7,14 +7,14 @@ import (
 )
 
 func times() Group {
-	const doc = "Times are in the years 1 to 9999. " +
+	const doc = "A `time` is a `DATE` or a timestamp in the years 1 to 9999. A `temporal` may also be a `TIME`.\n" +
 		"A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
 		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones).\n" +
 		"`E` is `EEE`. Except in `UNIX_TIMESTAMP` and `FROM_UNIXTIME`, `uuuu` is `yyyy`, and `S` may stand\n" +
 		"1 to 9 times. A pattern that writes also has `D DDD` for the day of the year, `w ww` for the week, and\n" +
 		"`YYYY YY` for the year of that week. These weeks start on Sunday, and week 1 contains January 1."
 	return Group{"Time", doc, []Function{{
-		Name: "EXTRACT", Params: "unit, time", result: gives(types.BigInt),
+		Name: "EXTRACT", Params: "unit, temporal", result: extract,
 		Doc: "One of the next ten parts, `DAY`, `DOY`, `DOW`, `ISODOW`, `ISOYEAR`, `DECADE`, `CENTURY`, " +
 			"`MILLENNIUM`, `MILLISECOND`, `MICROSECOND`, `NANOSECOND` or `EPOCH`",
 		Example: "EXTRACT(EPOCH FROM DATE '1970-01-02')", Gives: "86400",
@@ -40,19 +40,19 @@ func times() Group {
 		Name: "DAYOFWEEK", Params: "time", result: gives(types.BigInt),
 		Doc: "1 for Sunday to 7 for Saturday", Example: "DAYOFWEEK(DATE '2026-05-17')", Gives: "1",
 	}, {
-		Name: "HOUR", Params: "time", result: gives(types.BigInt),
+		Name: "HOUR", Params: "temporal", result: gives(types.BigInt),
 		Doc: "0 to 23", Example: "HOUR(TIMESTAMP '2026-05-17 08:09:10')", Gives: "8",
 	}, {
-		Name: "MINUTE", Params: "time", result: gives(types.BigInt),
+		Name: "MINUTE", Params: "temporal", result: gives(types.BigInt),
 		Doc: "0 to 59", Example: "MINUTE(TIMESTAMP '2026-05-17 08:09:10')", Gives: "9",
 	}, {
-		Name: "SECOND", Params: "time", result: gives(types.BigInt),
+		Name: "SECOND", Params: "temporal", result: gives(types.BigInt),
 		Doc: "0 to 59", Example: "SECOND(TIMESTAMP '2026-05-17 08:09:10')", Gives: "10",
 	}, {
-		Name: "TIMESTAMPADD", Params: "unit, int, time", result: timestampAdd,
+		Name: "TIMESTAMPADD", Params: "unit, int, temporal", result: timestampAdd,
 		Doc: "A later time", Example: "TIMESTAMPADD(WEEK, 2, DATE '2026-05-17')", Gives: "2026-05-31",
 	}, {
-		Name: "TIMESTAMPDIFF", Params: "unit, time, time", result: timestampDiff,
+		Name: "TIMESTAMPDIFF", Params: "unit, temporal, temporal", result: timestampDiff,
 		Doc:     "The whole units from the first time to the second",
 		Example: "TIMESTAMPDIFF(MONTH, DATE '2026-05-17', DATE '2026-07-16')", Gives: "1",
 	}, {

@@ -15,7 +15,7 @@ import (
 var columnTypes = map[types.Kind]string{
 	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",
 	types.Double: "float", types.String: "string", types.Date: "date", types.Timestamp: "local_timestamp",
-	types.TimestampLTZ: "timestamp",
+	types.TimestampLTZ: "timestamp", types.Time: "time", types.Bytes: "bytes",
 }
 
 // sinkOptions sets the keys of a sink that follow from the options of its table.

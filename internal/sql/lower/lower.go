@@ -116,7 +116,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 			l.writePipeline(t)
 		}
 	}
-	if len(report.Errors) == 0 && len(o.Script.Functions) > 0 {
+	if len(report.Errors) == 0 && (len(o.Script.Functions) > 0 || o.Script.SuppliesValues) {
 		hoistCalls(&l)
 	}
 	if len(report.Errors) > 0 {

@@ -98,6 +98,9 @@ func aggregates(o section, list []check.Aggregate) {
 		if a.Limit() > 0 {
 			argument += fmt.Sprint(", ", a.Limit())
 		}
+		if a.Fraction != "" {
+			argument += ", " + a.Fraction
+		}
 		fields.at(a.Pos).set(a.Field, a.Function+"("+argument+")")
 	}
 }

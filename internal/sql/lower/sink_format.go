@@ -14,9 +14,14 @@ func writeMetadata(sink section, out *check.Output) {
 	var fields []string
 	for _, def := range out.Metadata {
 		name := syntax.QuoteName(def.Name.Text)
-		if fields = append(fields, def.Name.Text); def.Metadata == check.Headers {
+		fields = append(fields, def.Name.Text)
+
+		switch {
+		case def.Type.Holds(types.Bytes):
+			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, BYTES>"))
+		case def.Metadata == check.Headers:
 			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, STRING>"))
-		} else {
+		default:
 			sink.at(def.Name.Pos).set("timestamp", expression("COALESCE("+name+"::BIGINT, METADATA('timestamp')::BIGINT)"))
 		}
 	}

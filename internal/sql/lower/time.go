@@ -67,7 +67,7 @@ func whereNeeded(all []*check.Relation, e *expiry) map[*check.Relation]bool {
 
 func needsTime(r *check.Relation) bool {
 	switch {
-	case r.Recognize != nil, r.WindowRows != nil:
+	case r.Recognize != nil, r.WindowRows != nil, r.ReadsWatermark():
 		return true
 	case r.Join != nil:
 		return r.Join.Kind == check.Interval || r.Join.Kind == check.AsOf

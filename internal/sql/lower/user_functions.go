@@ -24,8 +24,9 @@ const maxApplies = 500
 // contents tells what the records of a stream hold besides their columns.
 type contents struct {
 	calls []check.HoistedCall
-	// raw is true if the value is a string. boxed is true once that string is in rawField.
-	raw, boxed bool
+	// raw is the SQL type of a value with the format raw, or empty. boxed is true once it is in rawField.
+	raw   string
+	boxed bool
 }
 
 type hoisting struct {
@@ -51,8 +52,12 @@ func filterAfterJoins(outputs []*check.Output) {
 
 func hoistCalls(l *lowering) {
 	h := hoisting{lowering: l, written: l.operators, streams: map[string]contents{}}
+	for _, s := range l.Sources {
+		if l.sources.find(s.Name, "format").value.Value == "string" {
+			h.streams[s.Name] = contents{raw: s.Table.Fields[0].Type.String()}
+		}
+	}
 	for _, source := range l.sources.children() {
-		h.streams[source.key.Value] = contents{raw: source.find("format").value.Value == "string"}
 		h.refuseCalls(source.formulas(), "a WATERMARK on the result of your function",
 			"compute the time with built-in functions, or write the rows to a topic first")
 	}
@@ -112,8 +117,8 @@ func (h *hoisting) rewriteOperator(o section) {
 // that names the input, and side begins the names of its fields in the condition of a join.
 func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula) contents {
 	in := h.streams[from.value.Value]
-	if in.raw && !in.boxed && slices.ContainsFunc(formulas, formula.callsFunction) {
-		h.insert(o, from, "value", "the value as a field").sub("map").set(rawField, expression("VALUE()::STRING"))
+	if in.raw != "" && !in.boxed && slices.ContainsFunc(formulas, formula.callsFunction) {
+		h.insert(o, from, "value", "the value as a field").sub("map").set(rawField, expression("VALUE()::"+in.raw))
 		in.boxed = true
 	}
 	if in.boxed {
@@ -191,13 +196,21 @@ func (h *hoisting) insert(reader, from section, role, about string) section {
 }
 
 func (h *hoisting) writeCall(reader, from section, call check.HoistedCall) {
-	f := h.Script.Functions[call.Function]
 	o := h.insert(reader, from, call.Function, "calls "+call.Function+"; over a table, each row is stored with its result")
 
 	verb := o.sub("apply")
-	verb.at(f.Name.Pos).set("function", call.Function)
+	f, isDeclared := h.Script.Functions[call.Function]
+	at := reader.pos
+	if isDeclared {
+		at = f.Name.Pos
+	}
+	verb.at(at).set("function", call.Function)
 	verb.set("args", expression(call.Arguments.Text))
 	verb.set("into", call.Field)
+	if !isDeclared {
+		return
+	}
+
 	verb.set("type", strings.ReplaceAll(f.Returns.String(), "${", "$${"))
 	if f.Table {
 		verb.set("list", "true")

@@ -180,6 +180,8 @@ type Expr struct {
 	// Function is set for the call of a function of the script. InFrom is true inside TABLE(...).
 	Function *Function
 	InFrom   bool
+	// Site is set in a script for a call such as RAND(), and tells it from other calls.
+	Site string
 	// Listing is set for LISTAGG and ARRAY_AGG.
 	Listing *Listing
 	Query   *Select

@@ -39,6 +39,7 @@ func (p *parser) function() (e *Expr) {
 		distinct := !p.accept("ALL") && p.accept("DISTINCT")
 		e = p.call(t.pos, t.key, p.arguments(t.key)...)
 		e.Distinct = distinct
+		e.Site = p.sites.next(t.key)
 	}
 	p.refuse(unsupportedInCall)
 	p.expect(")")

@@ -16,6 +16,7 @@ var typeNames = map[string]types.Kind{
 	"FLOAT": types.Double, "REAL": types.Double, "DOUBLE": types.Double,
 	"STRING": types.String, "VARCHAR": types.String, "CHAR": types.String, "TEXT": types.String,
 	"DATE": types.Date, "TIMESTAMP": types.Timestamp, "TIMESTAMP_LTZ": types.TimestampLTZ,
+	"TIME": types.Time, "BYTES": types.Bytes, "BINARY": types.Bytes, "VARBINARY": types.Bytes,
 }
 
 func (p *parser) scalarType() types.Type {
@@ -28,7 +29,7 @@ func (p *parser) scalarType() types.Type {
 		p.fail(name.pos, "expected a type such as STRING or BIGINT, found %s%s", name, hint)
 	case types.Double:
 		p.accept("PRECISION")
-	case types.String:
+	case types.String, types.Bytes:
 		if p.accept("(") {
 			p.integer("length", 1, math.MaxInt32)
 			p.expect(")")
@@ -40,17 +41,26 @@ func (p *parser) scalarType() types.Type {
 			}
 			p.expect(")")
 		}
+	case types.Time:
+		t.Precision = min(p.precisionOr(0), 3)
+		p.accept("WITHOUT TIME ZONE")
 	case types.Timestamp, types.TimestampLTZ:
-		if t.Precision = 6; p.accept("(") {
-			t.Precision = p.integer("precision", 0, 9)
-			p.expect(")")
-		}
+		t.Precision = p.precisionOr(6)
 		if !p.accept("WITHOUT TIME ZONE") && p.accept("WITH LOCAL TIME ZONE") {
 			t.Kind = types.TimestampLTZ
 		}
 	}
 	p.refuse(unsupportedTypes) // as in INT MULTISET
 	return t
+}
+
+// precisionOr reads the digits of a second's fraction, if the type states them.
+func (p *parser) precisionOr(digits int) int {
+	if p.accept("(") {
+		digits = p.integer("precision", 0, 9)
+		p.expect(")")
+	}
+	return digits
 }
 
 func (p *parser) integer(what string, least, most int) int {

@@ -63,7 +63,8 @@ func (p *parser) call(at Pos, name string, args ...*Expr) *Expr {
 func (p *parser) cast(t token, arg *Expr) *Expr {
 	e := p.call(t.pos, t.key, arg)
 	typeName, hasLength, length := p.peek(0), p.peek(1).key == "(", p.peek(2)
-	if e.Kind, e.Type = Cast, p.dataType(); e.Type.Kind == types.String && hasLength {
+	e.Kind, e.Type = Cast, p.dataType()
+	if hasLength && (e.Type.Kind == types.String || e.Type.Kind == types.Bytes) {
 		return p.withLength(e, typeName, length)
 	}
 	return e

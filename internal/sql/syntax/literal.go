@@ -2,6 +2,7 @@ package syntax
 
 import (
 	"cmp"
+	"encoding/hex"
 	"strconv"
 	"strings"
 
@@ -29,6 +30,10 @@ func (p *parser) literal() *Expr {
 		return p.interval(t.pos)
 	case p.accept("DATE", "TIMESTAMP"):
 		return p.time(t)
+	case p.accept("TIME"):
+		return p.timeOfDay(t.pos)
+	case p.peek(1).pos == t.pos+1 && p.peek(1).kind == stringToken && p.accept("X"):
+		return p.bytes(t.pos)
 	default:
 		p.refuse(unsupportedTypes)
 	}
@@ -75,4 +80,25 @@ func (p *parser) time(keyword token) *Expr {
 		to = types.Type{Kind: types.Timestamp, Precision: min(digits, 9)}
 	}
 	return &Expr{Kind: Cast, Pos: keyword.pos, Text: "CAST", Type: to, Args: []*Expr{text}}
+}
+
+// timeOfDay returns the string after TIME as a cast.
+func (p *parser) timeOfDay(at Pos) *Expr {
+	text := constant(p.pos(), types.String, p.text())
+	if _, ok := timetext.ParseTimeOfDay(text.Text); !ok {
+		p.fail(text.Pos, "the string is not a TIME, expected '08:00:00' or '08:00:00.250'")
+	}
+
+	_, fraction, _ := strings.Cut(text.Text, ".")
+	to := types.Type{Kind: types.Time, Precision: min(len(fraction), 3)}
+	return &Expr{Kind: Cast, Pos: at, Text: "CAST", Type: to, Args: []*Expr{text}}
+}
+
+// bytes returns the string after X as a call.
+func (p *parser) bytes(at Pos) *Expr {
+	digits := constant(p.pos(), types.String, strings.ToUpper(p.text()))
+	if _, err := hex.DecodeString(digits.Text); err != nil {
+		p.fail(digits.Pos, "expected two hexadecimal digits for each byte, as in X'00FF'")
+	}
+	return p.call(at, "UNHEX", digits)
 }

@@ -38,6 +38,7 @@ type parser struct {
 	namespace    namespace
 	// functions has the functions that the script has declared so far, by their names in upper case.
 	functions map[string]*Function
+	sites     callSites
 }
 
 func newParser(text Source, limit int) *parser {

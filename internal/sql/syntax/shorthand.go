@@ -28,17 +28,31 @@ func (p *parser) atClock() bool {
 // ReadsClock reports whether e calls NOW() or one of its synonyms.
 func (e *Expr) ReadsClock() bool {
 	isClock := e.Text == "NOW" || e.Text == "CURRENT_ROW_TIMESTAMP" || clockWords[e.Text] ||
-		e.Text == "UNIX_TIMESTAMP" && len(e.Args) == 0
+		e.Text == "CURRENT_TIME" || e.Text == "LOCALTIME" || e.Text == "UNIX_TIMESTAMP" && len(e.Args) == 0
 	return e.Kind == Call && isClock || slices.ContainsFunc(e.Args, (*Expr).ReadsClock)
 }
 
-// withLength applies the length of VARCHAR(n) or CHAR(n) to a cast. typeName and length are the first
-// and the third token of the type.
+// withLength applies the length of a type such as VARCHAR(n) to a cast. typeName and length are the
+// first and the third token of the type.
 func (p *parser) withLength(cast *Expr, typeName, length token) *Expr {
 	n, _ := strconv.Atoi(length.text) // the type has been checked
+	if cast.Type.Kind == types.Bytes {
+		return p.withByteLength(cast, n, typeName.key == "BINARY")
+	}
+
 	size := constant(length.pos, types.Int, strconv.Itoa(n))
 	if typeName.key == "CHAR" {
 		return p.call(cast.Pos, "RPAD", cast, size, constant(length.pos, types.String, " "))
 	}
 	return p.call(cast.Pos, "LEFT", cast, size)
+}
+
+// withByteLength cuts BYTES to n bytes. With pads, it fills a shorter value with zeros.
+func (p *parser) withByteLength(value *Expr, n int, pads bool) *Expr {
+	at := value.Pos
+	digits, size := p.call(at, "HEX", value), p.number(at, strconv.FormatInt(2*int64(n), 10))
+	if pads {
+		return p.call(at, "UNHEX", p.call(at, "RPAD", digits, size, constant(at, types.String, "0")))
+	}
+	return p.call(at, "UNHEX", p.call(at, "LEFT", digits, size))
 }

@@ -12,6 +12,7 @@ func (*Drop) statement() {}
 
 func (p *parser) statement() []Statement {
 	p.refuse(unsupportedStatements)
+	p.restartSites()
 	switch at := p.pos(); {
 	case p.accept("CREATE TABLE", "CREATE TEMPORARY TABLE"):
 		return []Statement{p.createTable()}
@@ -66,6 +67,7 @@ func (p *parser) runnable() (list []Statement) {
 	switch {
 	case p.accept("STATEMENT SET BEGIN", "BEGIN STATEMENT SET ;"):
 		for p.is("INSERT") {
+			p.restartSites()
 			list = append(list, p.insert())
 			p.expect(";")
 		}

@@ -66,8 +66,7 @@ var (
 	}
 	unsupportedTypes = []construct{
 		{"MULTISET|VARIANT", "", useJSON},
-		{"TIME", "", "use a STRING, such as DATE_FORMAT(ts, 'HH:mm:ss')"},
-		{"BYTES|BINARY|VARBINARY|RAW|INTERVAL", "", "use STRING or BIGINT"},
+		{"RAW|INTERVAL", "", "use BYTES, STRING or BIGINT"},
 		{"WITH TIME ZONE", "", "use TIMESTAMP_LTZ"},
 	}
 )

@@ -46,9 +46,14 @@ func (t Type) Element() Type {
 	return l.Type
 }
 
-// Written returns t with STRING in place of each date and timestamp, as JSON output has them.
+// Holds reports whether t or one of its members, at any depth, is of kind k.
+func (t Type) Holds(k Kind) bool {
+	return t.Kind == k || slices.ContainsFunc(t.Members(), func(m Member) bool { return m.Type.Holds(k) })
+}
+
+// Written returns t with STRING in place of each temporal type and BYTES, as JSON output has them.
 func (t Type) Written() Type {
-	if t.IsTime() {
+	if t.IsTemporal() || t.Kind == Bytes {
 		return Of(String)
 	}
 	members := t.Members()

@@ -20,6 +20,9 @@ const (
 	Decimal
 	Double
 	String
+	// Bytes is held as a string of hexadecimal digits, and Time as milliseconds since midnight.
+	Bytes
+	Time
 	// Date is held as days since 1970, and the timestamps as milliseconds.
 	Date
 	Timestamp
@@ -39,6 +42,7 @@ var names = [...]string{
 	Invalid: "INVALID", Null: "NULL", Boolean: "BOOLEAN", TinyInt: "TINYINT", SmallInt: "SMALLINT", Int: "INT",
 	BigInt: "BIGINT", Decimal: "DECIMAL", Double: "DOUBLE", String: "STRING", Date: "DATE", Timestamp: "TIMESTAMP",
 	TimestampLTZ: "TIMESTAMP_LTZ", Millis: "INTERVAL DAY TO SECOND", Months: "INTERVAL YEAR TO MONTH", Row: "ROW",
+	Bytes: "BYTES", Time: "TIME",
 }
 
 // MaxPrecision limits the digits of a DECIMAL.
@@ -47,7 +51,7 @@ const MaxPrecision = 38
 // Type is a SQL type. Every type includes null.
 type Type struct {
 	Kind Kind
-	// Precision counts all digits of a decimal, or the digits of a timestamp's fraction.
+	// Precision counts all digits of a decimal, or the digits of a second's fraction.
 	Precision int
 	// Scale counts the digits after the point of a decimal.
 	Scale int
@@ -56,10 +60,10 @@ type Type struct {
 	members any
 }
 
-// Of returns the type of a kind. A timestamp has three digits.
+// Of returns the type of a kind. A timestamp and a TIME have three digits.
 func Of(k Kind) Type {
 	t := Type{Kind: k}
-	if t.IsTimestamp() {
+	if t.HasClock() {
 		t.Precision = 3
 	}
 	return t
@@ -92,7 +96,7 @@ func (t Type) String() string {
 		return t.nestedText()
 	case t.Kind == Decimal:
 		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
-	case t.IsTimestamp():
+	case t.HasClock():
 		return fmt.Sprintf("%s(%d)", names[t.Kind], t.Precision)
 	}
 	return names[t.Kind]
@@ -109,6 +113,12 @@ func (t Type) IsTimestamp() bool { return t.Kind == Timestamp || t.Kind == Times
 
 // IsTime reports whether t is a timestamp or a DATE.
 func (t Type) IsTime() bool { return t.Kind == Date || t.IsTimestamp() }
+
+// HasClock reports whether t is a timestamp or a TIME.
+func (t Type) HasClock() bool { return t.Kind == Time || t.IsTimestamp() }
+
+// IsTemporal reports whether t is a timestamp, a DATE or a TIME.
+func (t Type) IsTemporal() bool { return t.Kind == Time || t.IsTime() }
 
 // IsInterval reports whether t is an interval.
 func (t Type) IsInterval() bool { return t.Kind == Millis || t.Kind == Months }
@@ -142,7 +152,7 @@ func Common(a, b Type) (Type, bool) {
 		return commonNested(a, b)
 	case a.IsNumber() && b.Kind == Decimal:
 		return FitDecimal(max(a.WholeDigits(), b.WholeDigits()), max(a.Scale, b.Scale)), true
-	case a.IsTime() && b.IsTime():
+	case a.IsTime() && b.IsTime(), a.Kind == Time && b.Kind == Time:
 		return Type{Kind: b.Kind, Precision: max(a.Precision, b.Precision)}, true
 	}
 	return b, a.IsNumber() && b.IsNumber()
@@ -159,6 +169,10 @@ func Castable(from, to Type) bool {
 		return byMember(from, to, Castable)
 	case from.Kind == String, to.Kind == String:
 		return true
+	case from.Kind == Bytes, to.Kind == Bytes:
+		return from.Kind == to.Kind
+	case from.Kind == Time, to.Kind == Time:
+		return from.HasClock() && to.HasClock()
 	case to.Kind == Boolean:
 		return from.Kind == Boolean || from.IsInteger()
 	}
@@ -181,7 +195,7 @@ func Lossless(from, to Type) bool {
 		return byMember(from, to, Lossless)
 	case to.Kind == Double:
 		return from.Kind == Double
-	case to.IsTimestamp():
+	case to.HasClock():
 		return to.Precision >= min(from.Precision, 3)
 	}
 	return to.Scale >= from.Scale

@@ -107,7 +107,7 @@ func (c constants) addSQL(expression string) {
 				}
 			}
 		case "CAST", "TRY_CAST", "TO_TIMESTAMP", "TO_DATE":
-			if e.Type.IsNumber() || e.Type.IsTime() || e.Type.Kind == types.Boolean {
+			if e.Type.IsNumber() || e.Type.IsTemporal() || e.Type.Kind == types.Boolean {
 				c.parsedAs[field] = sqlcolumns.SchemaType(e.Type)
 			}
 		case "FROM_UNIXTIME":

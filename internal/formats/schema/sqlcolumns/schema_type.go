@@ -9,6 +9,7 @@ var schemaKinds = map[types.Kind]schema.Kind{
 	types.Boolean: schema.Bool, types.TinyInt: schema.Int, types.SmallInt: schema.Int, types.Int: schema.Int,
 	types.BigInt: schema.Int, types.Decimal: schema.Decimal, types.Double: schema.Float, types.String: schema.String,
 	types.Date: schema.Date, types.Timestamp: schema.LocalTimestamp, types.TimestampLTZ: schema.Timestamp,
+	types.Time: schema.Time, types.Bytes: schema.Bytes,
 	types.Array: schema.List, types.Map: schema.Map, types.Struct: schema.Record,
 }
 
@@ -18,7 +19,7 @@ func SchemaType(t types.Type) *schema.Type {
 	switch t.Kind {
 	case types.Decimal:
 		result.Precision, result.Scale = t.Precision, t.Scale
-	case types.Timestamp, types.TimestampLTZ:
+	case types.Time, types.Timestamp, types.TimestampLTZ:
 		result.Scale = 3
 	case types.Array, types.Map:
 		result.Element = SchemaType(t.Element())

@@ -58,7 +58,7 @@ var kinds = map[schema.Kind]types.Kind{
 	schema.Timestamp: types.TimestampLTZ, schema.LocalTimestamp: types.Timestamp, schema.Date: types.Date,
 }
 
-// typeOf returns STRING for the types that SQL lacks, which loses nothing of their JSON form.
+// typeOf returns STRING for the types that kinds lacks, which loses nothing of their JSON form.
 func typeOf(t *schema.Type) types.Type {
 	switch {
 	case t.Kind == schema.Decimal && t.Precision > 0 && t.Precision <= types.MaxPrecision:

@@ -66,7 +66,7 @@ func (c *catalog) column(name string) (sql, typeName string, err error) {
 // parameterTypes hold every value of a kind unchanged. Other keys are read as the column's type.
 var parameterTypes = map[schema.Kind]string{
 	schema.Bool: "boolean", schema.Int: "bigint", schema.Decimal: "numeric", schema.Date: "date",
-	schema.Timestamp: "timestamptz",
+	schema.Timestamp: "timestamptz", schema.Time: "time", schema.Bytes: "bytea",
 }
 
 // uncutTypes replace the types that silently cut a long text.

@@ -108,8 +108,8 @@ func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *dag.SinkNode) 
 		c.Errorf(key, "is missing, but the sink writes a table; name the columns that take its key, or %s", asStream)
 	case len(key.Items) > 0 && !sink.Encoding.KeepsKeysTogether():
 		c.Errorf(key, "needs the records of one key in one partition; set the sink's partitioner to murmur2 or crc32")
-	case len(key.Items) > 0 && sink.Encoding.KeyFormat == "csv":
-		c.Errorf(key, "cannot be read from key_format csv; use key_format json")
+	case len(key.Items) > 0 && (sink.Encoding.KeyFormat == "csv" || sink.Encoding.KeyFormat == "bytes"):
+		c.Errorf(key, "cannot be read from key_format %s; use key_format json", sink.Encoding.KeyFormat)
 	case len(key.Items) > 1 && intkey.IsFormat(sink.Encoding.KeyFormat):
 		c.Errorf(key, "has several columns, expected one for key_format %s", sink.Encoding.KeyFormat)
 	}

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
@@ -60,6 +61,9 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 		text, err = o.csvKeys.Decode(r.Key)
 	case o.keys != nil:
 		o.decoded, err = o.keys.Decode(o.decoded[:0], r)
+		text = o.decoded
+	case keyFormat == schemas.BytesKey:
+		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
 		text = o.decoded
 	case intkey.IsFormat(keyFormat):
 		var n int64

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
@@ -21,16 +22,17 @@ func metadataProperty() verb.Property {
 	return verb.Property{
 		Name: "metadata", Form: verb.Map,
 		Doc: "Fields to set from the Kafka record, so that a table stores them, as in `{written: timestamp}`. " +
-			"Each is topic, partition, offset, timestamp, headers, or change_time of a Debezium event.",
+			"Each is topic, partition, offset, timestamp, headers, headers_base64, or change_time of a Debezium event.",
 	}
 }
 
-const changeTime = "change_time"
+const changeTime, binaryHeaders = "change_time", "headers_base64"
 
 var attributeTypes = map[string]schema.Type{
 	"topic": {Kind: schema.String}, "partition": {Kind: schema.Int}, "offset": {Kind: schema.Int},
 	"timestamp": {Kind: schema.Int}, changeTime: {Kind: schema.Int},
-	"headers": {Kind: schema.Map, Element: &schema.Type{Kind: schema.String}},
+	"headers":     {Kind: schema.Map, Element: &schema.Type{Kind: schema.String}},
+	binaryHeaders: {Kind: schema.Map, Element: &schema.Type{Kind: schema.Bytes, Nullable: true}},
 }
 
 // metadata is the compiled key of that name.
@@ -145,6 +147,8 @@ func (o *Operator) appendAttribute(dst []byte, r *record.Record, attribute strin
 		return strconv.AppendInt(dst, r.Offset, 10)
 	case "timestamp":
 		return strconv.AppendInt(dst, r.Timestamp, 10)
+	case binaryHeaders:
+		return append(dst, sqleval.BinaryHeaders(r)...)
 	case changeTime:
 		return strconv.AppendInt(dst, o.envelope.Event().Time(r.Timestamp), 10)
 	}

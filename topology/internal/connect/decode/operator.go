@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
@@ -271,6 +272,9 @@ func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	switch {
 	case o.source.typedKey != nil:
 		return o.typedKey(r)
+	case o.source.key.format == schemas.BytesKey:
+		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
+		return row.FromJSON(o.decoded)
 	case intkey.IsFormat(o.source.key.format):
 		n, err := intkey.Decode(o.source.key.format, r.Key)
 		return row.OfInt(n), err

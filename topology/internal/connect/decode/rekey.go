@@ -10,7 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/intkey"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -137,6 +139,8 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 	switch keyFormat := o.source.key.format; {
 	case len(r.Key) == 0:
 		return nil, nil
+	case keyFormat == schemas.BytesKey:
+		text = logical.AppendBytes(o.canonical[:0], r.Key)
 	case intkey.IsFormat(keyFormat):
 		var n int64
 		n, err = intkey.Decode(keyFormat, r.Key)

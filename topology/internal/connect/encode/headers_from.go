@@ -7,8 +7,10 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -28,6 +30,9 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 	if err != nil || object[0] != '{' {
 		return nil, errors.New("the result is not an object, expected a member for each header")
 	}
+
+	checked := s.headersFrom.SQL()
+	isBinary := checked != nil && checked.Type.Kind == types.Map && checked.Type.Element().Kind == types.Bytes
 	count := 0
 	err = lazyjson.Members(object, func(name, member []byte) error {
 		h := record.Header{Key: format.Copy(b, name)}
@@ -42,7 +47,9 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 		if err != nil || v.IsNull() {
 			return err
 		}
-		if v.Kind() == row.IsString {
+		if isBinary {
+			member = sqleval.Bytes(v)
+		} else if v.Kind() == row.IsString {
 			member = v.Text()
 		}
 		h.Value = format.Copy(b, member)

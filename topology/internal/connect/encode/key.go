@@ -1,6 +1,7 @@
 package encode
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -10,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -47,13 +49,16 @@ func hasMember(text []byte, name string) bool {
 	return len(text) > 0 && text[0] == '{' && lazyjson.Fields(text, []string{name}, found[:]) == nil && found[0] != nil
 }
 
-// appendPlainKey appends a key in the format int32, int64, json or csv.
+// appendPlainKey appends a key in the format int32, int64, json, csv or bytes.
 func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
 	if s.KeyFormat == "json" {
 		return appendKeyJSON(dst, key, s.key.known)
 	}
 	if s.KeyFormat == csvtext.Name {
 		return appendCSVKey(dst, key)
+	}
+	if s.KeyFormat == schemas.BytesKey {
+		return base64.StdEncoding.AppendDecode(dst, key)
 	}
 	v, err := row.ParseText(key, row.Int)
 	if err != nil {

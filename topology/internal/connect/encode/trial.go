@@ -4,11 +4,12 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
 )
 
 // Options implements topology.SinkNode.SchemaOptions.
 func (s *Sink) Options() (key, value serde.Options) {
-	if s.plainKey() && s.KeyFormat != csvtext.Name { // CSV is readable as it is
+	if s.plainKey() && s.KeyFormat != csvtext.Name && s.KeyFormat != schemas.BytesKey { // shown as they are
 		return serde.Options{Format: s.KeyFormat, Key: true}, s.value.options
 	}
 	return s.key.options, s.value.options

@@ -15,9 +15,12 @@ import (
 // IsFormat reports whether name is a format with schemas.
 func IsFormat(name string) bool { return slices.Contains(serde.Formats(), name) }
 
+// BytesKey is the format of a binary key. Inside the pipeline, the key is its text in base64.
+const BytesKey = "bytes"
+
 // KeyFormats lists the values of key_format.
 func KeyFormats() []string {
-	return append([]string{"raw", "string", "int32", "int64", "json", "csv"}, serde.Formats()...)
+	return append([]string{"raw", "string", "int32", "int64", "json", "csv", BytesKey}, serde.Formats()...)
 }
 
 func commonKeys(version, framing string) []verb.Property {

@@ -22,6 +22,7 @@ func simpleTypes() map[string]schema.Type {
 	return map[string]schema.Type{
 		"bool": {Kind: schema.Bool}, "int": {Kind: schema.Int}, "float": {Kind: schema.Float}, "string": {Kind: schema.String},
 		"bytes": {Kind: schema.Bytes}, "uuid": {Kind: schema.UUID}, "date": {Kind: schema.Date},
+		"time":      {Kind: schema.Time, Scale: 3},
 		"timestamp": {Kind: schema.Timestamp, Scale: 3}, "timestamp(3)": {Kind: schema.Timestamp, Scale: 3},
 		"timestamp(6)": {Kind: schema.Timestamp, Scale: 6}, "timestamp(9)": {Kind: schema.Timestamp, Scale: 9},
 	}
@@ -80,6 +81,10 @@ func DeclaredName(t *scalar.Type) string {
 	switch {
 	case t.Kind == schema.Date:
 		return "date"
+	case t.Kind == schema.Time:
+		return "time"
+	case t.Kind == schema.Bytes:
+		return "bytes"
 	case t.Kind == schema.Timestamp:
 		return fmt.Sprintf("timestamp(%d)", t.Scale)
 	case t.Precision > 0:

@@ -51,7 +51,7 @@ func Storage(t types.Type) row.Type {
 		return row.Decimal
 	case types.Double:
 		return row.Float
-	case types.String:
+	case types.String, types.Bytes:
 		return row.String
 	}
 	return row.Int
@@ -114,7 +114,7 @@ func builderOf(e *check.Expr) builder {
 
 	families := []map[string]builder{
 		logic, numbers, trigonometry, texts, textEdits, regexps, encodings, times,
-		documents, jsonTexts, nested, arrayFunctions, mapFunctions, rows, groups,
+		documents, jsonTexts, nested, arrayFunctions, mapFunctions, rows, groups, binaries, randomNumbers,
 	}
 	for _, group := range families {
 		if b := group[e.Name]; b != nil {
@@ -178,11 +178,14 @@ func read(e *check.Expr, input Eval) Eval {
 	what := "field " + e.Name
 	if e.Op == check.Part {
 		what = e.Text
+		if e.Name == "VALUE" && e.Type.Kind == types.Bytes {
+			return then(input, func(v row.Value) (row.Value, error) { return ofBytes(v.Text()) })
+		}
 		if e.Name == "KEY" {
 			for _, selector := range e.Args {
 				input = then(input, keyPart(selector))
 			}
-			if e.Type.IsTime() {
+			if e.Type.IsTemporal() {
 				input = then(input, numberInKey)
 			}
 		}

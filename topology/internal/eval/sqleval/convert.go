@@ -38,11 +38,28 @@ func convert(v row.Value, to types.Type) (row.Value, error) {
 	switch {
 	case to.Kind == types.Boolean:
 		return toBoolean(v, to)
+	case to.Kind == types.Bytes:
+		return toBytes(v, to)
+	case to.Kind == types.Time:
+		return toTimeOfDay(v, to)
 	case to.IsTime():
 		return toTime(v, to)
 	case to.Kind == types.Double:
 		return toDouble(v, to)
 	}
+	return toExact(v, to)
+}
+
+// Respell returns a value that is not null as a sink writes type t, and reports whether it fits t.
+func Respell(v row.Value, t types.Type) (_ row.Value, ok bool) {
+	v, err := convert(v, t)
+	if err == nil {
+		v, err = written(v, t, []byte("T"))
+	}
+	return v, err == nil
+}
+
+func toExact(v row.Value, to types.Type) (row.Value, error) {
 	exact, err := v.As(row.Decimal)
 	if err != nil {
 		return null, cannotRead(v, to)
@@ -94,6 +111,17 @@ func toTime(v row.Value, to types.Type) (row.Value, error) {
 	return timeValue(t.UnixMilli(), to)
 }
 
+func toTimeOfDay(v row.Value, to types.Type) (row.Value, error) {
+	millis, ok := v.Int(), v.Kind() == row.IsInt
+	if v.Kind() == row.IsString {
+		millis, ok = timetext.ParseTimeOfDay(string(v.Text()))
+	}
+	if !ok || millis < 0 || millis >= types.Day {
+		return null, cannotRead(v, to)
+	}
+	return timeValue(millis, to)
+}
+
 var errNotFinite = errors.New("the DOUBLE is infinite or not a number")
 
 // finite returns a DOUBLE. Its zero has no sign, so that equal values have equal texts.
@@ -141,17 +169,19 @@ func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 		return format(v, from)
 	case to.IsNested():
 		return rebuild(v, from, to, castValue)
+	case from.Kind == types.String && to.Kind == types.Bytes:
+		return ofBytes(v.Text())
 	case from.Kind == types.Boolean:
 		return convert(row.OfInt(v.Int()), to)
 	case to.IsInteger():
 		return truncate(v, to)
-	case from.IsTime():
+	case from.IsTemporal():
 		v, err = timeValue(millisOf(v, from), to)
 	default:
 		v, err = convert(v, to)
 	}
 	if to.IsTimestamp() && to.Precision < 3 {
-		v = row.OfInt(floorTo(v.Int(), [...]int64{1000, 100, 10}[to.Precision]))
+		v = row.OfInt(floorTo(v.Int(), millisPerDigit[to.Precision]))
 	}
 	return v, err
 }
@@ -187,10 +217,18 @@ func format(v row.Value, from types.Type) (row.Value, error) {
 	case from.Kind == types.Date:
 		return row.OfString(timeOf(v, from).Format(time.DateOnly)), nil
 	case from.IsTimestamp():
-		layout := strings.TrimSuffix(time.DateTime+"."+strings.Repeat("0", from.Precision), ".")
-		return row.OfString(timeOf(v, from).Format(layout)), nil
+		return row.OfString(timeOf(v, from).Format(withFraction(time.DateTime, from))), nil
+	case from.Kind == types.Time:
+		return row.OfString(timeOf(v, from).Format(withFraction(time.TimeOnly, from))), nil
+	case from.Kind == types.Bytes:
+		return charsets["UTF8"].decode(Bytes(v))
 	}
 	return convert(v, types.Of(types.String))
+}
+
+// withFraction adds the digits of t after the seconds of a layout.
+func withFraction(layout string, t types.Type) string {
+	return strings.TrimSuffix(layout+"."+strings.Repeat("0", t.Precision), ".")
 }
 
 // formatDouble always writes a point, and an exponent below 0.001 and from 10,000,000.

@@ -18,11 +18,11 @@ import (
 )
 
 var encodings = map[string]builder{
-	"ASCII": plain(firstByte), "CHR": plain(character), "BIN": plain(binaryDigits), "HEX": plain(hexDigits),
-	"TO_BASE64": plain(toBase64), "FROM_BASE64": plain(fromBase64),
+	"ASCII": plain(firstByte), "CHR": plain(character), "BIN": plain(binaryDigits), "HEX": overData(plain(hexDigits)),
+	"TO_BASE64": overData(plain(toBase64)), "FROM_BASE64": overData(plain(fromBase64)),
 	"URL_ENCODE": plain(encodeURL), "URL_DECODE": plain(decodeURL), "PARSE_URL": plain(parseURL),
 	"SHA1": hashing(sha1.New), "SHA224": hashing(sha256.New224), "SHA384": hashing(sha512.New384),
-	"SHA512": hashing(sha512.New), "SHA2": sha2,
+	"SHA512": hashing(sha512.New), "SHA2": overData(sha2),
 }
 
 func firstByte(v []row.Value) (row.Value, error) {
@@ -76,7 +76,7 @@ func digest(h hash.Hash, text row.Value) row.Value {
 }
 
 func hashing(newHash func() hash.Hash) builder {
-	return plain(func(v []row.Value) (row.Value, error) { return digest(newHash(), v[0]), nil })
+	return overData(plain(func(v []row.Value) (row.Value, error) { return digest(newHash(), v[0]), nil }))
 }
 
 var (

@@ -54,7 +54,7 @@ var zero = row.OfInt(0)
 
 func (o operator) body(e *check.Expr) body {
 	switch {
-	case e.Type.IsTime():
+	case e.Type.IsTemporal():
 		return shift(e)
 	case len(e.Args) == 1:
 		return func(v []row.Value) (row.Value, error) { return o.apply(zero, v[0], e.Type) }
@@ -118,7 +118,7 @@ func sign(e *check.Expr) body {
 
 func rounding(mode decimal.Rounding, toWhole func(float64) float64) builder {
 	return typed(func(e *check.Expr) body {
-		if e.Type.IsTime() {
+		if e.Type.IsTemporal() {
 			return roundTime(e)
 		}
 		return func(v []row.Value) (row.Value, error) {

@@ -35,7 +35,7 @@ func operandsOf(e *check.Expr, args []Eval) (list []operand) {
 
 // shared builds a call of a function that pipeline files have too.
 func shared(name string) builder {
-	return func(e *check.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) }
+	return overData(func(e *check.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) })
 }
 
 func bind(name string, operands []operand) (*function.Call, error) {

@@ -74,6 +74,13 @@ var edgeCases = map[string]string{
 	"ARRAY[12345678901234567890.10][1]":        "12345678901234567890.10",
 	"JSON_ARRAY(ARRAY[DATE '2026-01-02'])":     `[["2026-01-02"]]`,
 	"JSON_OBJECT('a': NULL ABSENT ON NULL)":    "{}",
+	"X'0'":                                     "invalid: expected two hexadecimal",
+	"x::BYTES":                                 "error: field x: the ",
+	"ENCODE('a', 'EBCDIC')":                    "invalid: the character set",
+	"xxhash(X'61') = xxhash('a')":              "TRUE",
+	"TIME '24:00:00'":                          "invalid: the string is not a TIME",
+	"(TIMESTAMP '1969-12-31 23:00:01')::TIME":  "23:00:01",
+	"FLOOR(TIME '08:00:00' TO DAY)":            "invalid: a TIME has no date",
 	"JSON_ARRAY()":                             "[]",
 	"9223372036854775807 + x":                  "error: 9223372036854775807 + 2 is outside",
 	"-9223372036854775808 / -1":                "error: ",
@@ -143,7 +150,7 @@ func TestEdgeCases(t *testing.T) {
 func TestAllFunctionsKeepTheirTypes(t *testing.T) {
 	values := []string{
 		"NULL", "x", "-1.50", "2e0", "'DAY'", "TRUE", "x::DATE", "x::TIMESTAMP", "INTERVAL '1' HOUR",
-		"ARRAY['a', NULL]", "MAP['a', 1.5]",
+		"ARRAY['a', NULL]", "MAP['a', 1.5]", "X'00FF'", "TIME '23:59:59.5'",
 	}
 	for _, name := range function.Names() {
 		for _, a := range values {

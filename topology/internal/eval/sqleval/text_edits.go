@@ -13,8 +13,8 @@ import (
 )
 
 var textEdits = map[string]builder{
-	"STARTSWITH": plain(test(func(v []row.Value) bool { return bytes.HasPrefix(v[0].Text(), v[1].Text()) })),
-	"ENDSWITH":   plain(test(func(v []row.Value) bool { return bytes.HasSuffix(v[0].Text(), v[1].Text()) })),
+	"STARTSWITH": hasAffix(bytes.HasPrefix),
+	"ENDSWITH":   hasAffix(bytes.HasSuffix),
 	"IS_DECIMAL": withNulls(test(func(v []row.Value) bool { return decimalNumber.Match(v[0].Text()) })),
 
 	"IS_DIGIT": consistsOf(unicode.IsDigit), "IS_ALPHA": consistsOf(unicode.IsLetter),
@@ -41,6 +41,10 @@ func intOr(v []row.Value, i int, otherwise int64) int64 {
 	return otherwise
 }
 
+func hasAffix(has func(text, affix []byte) bool) builder {
+	return overData(plain(test(func(v []row.Value) bool { return has(v[0].Text(), v[1].Text()) })))
+}
+
 func consistsOf(class func(rune) bool) builder {
 	return withNulls(test(func(v []row.Value) bool {
 		return len(v[0].Text()) > 0 && len(bytes.TrimLeftFunc(v[0].Text(), class)) == 0
@@ -54,16 +58,50 @@ func occurrence(text, part []byte, start, n int64) int64 {
 		return 1
 	}
 
-	skipped, _ := cut(text, max(start, 1)-1)
-	at := len(skipped) - 1
-	for range n {
-		distance := bytes.Index(text[at+1:], part)
-		if distance < 0 {
-			return 0
-		}
-		at += 1 + distance
+	skipped, rest := cut(text, max(start, 1)-1)
+	at := nthIndex(rest, part, n)
+	if at < 0 {
+		return 0
 	}
-	return length(text[:at]) + 1
+	return length(text[:len(skipped)+at]) + 1
+}
+
+// nthIndex returns the offset of the nth part in text, or -1. It searches as Knuth, Morris and Pratt
+// do, because a new search after each of many overlapping occurrences would take quadratic time.
+func nthIndex(text, part []byte, n int64) int {
+	if n == 1 {
+		return bytes.Index(text, part)
+	}
+
+	// border[i] is the length of the longest proper prefix of part[:i] that is also its suffix.
+	border := make([]int32, len(part)+1)
+	extend := func(matched int32, next byte) int32 {
+		for matched > 0 && part[matched] != next {
+			matched = border[matched]
+		}
+		if part[matched] == next {
+			matched++
+		}
+		return matched
+	}
+	for i := 1; i < len(part); i++ {
+		border[i+1] = extend(border[i], part[i])
+	}
+
+	var matched int32
+	for i, next := range text {
+		matched = extend(matched, next)
+		if int(matched) < len(part) {
+			continue
+		}
+
+		n--
+		if n == 0 {
+			return i + 1 - len(part)
+		}
+		matched = border[matched]
+	}
+	return -1
 }
 
 func locate(v []row.Value) (row.Value, error) {

@@ -17,7 +17,8 @@ var texts = map[string]builder{
 
 	"CHAR_LENGTH": plain(func(v []row.Value) (row.Value, error) { return row.OfInt(length(v[0].Text())), nil }),
 
-	"UPPER": ofText(bytes.ToUpper), "LOWER": ofText(bytes.ToLower), "MD5": ofText(md5Digits), "SHA256": shared("sha256"),
+	"UPPER": ofText(bytes.ToUpper), "LOWER": ofText(bytes.ToLower),
+	"MD5": overData(ofText(md5Digits)), "SHA256": shared("sha256"),
 	"TRIM": trim(bytes.Trim), "LTRIM": trim(bytes.TrimLeft), "RTRIM": trim(bytes.TrimRight),
 	"SUBSTRING": plain(substring), "LEFT": plain(left), "RIGHT": plain(right), "LPAD": pad(true), "RPAD": pad(false),
 	"REPLACE": plain(replace), "POSITION": plain(position), "SPLIT_INDEX": plain(splitIndex),

@@ -1,6 +1,7 @@
 package sqleval
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -39,13 +40,18 @@ func millisOf(v row.Value, t types.Type) int64 {
 
 func timeOf(v row.Value, t types.Type) time.Time { return time.UnixMilli(millisOf(v, t)).UTC() }
 
-// timeValue is the reverse of millisOf.
+// millisPerDigit has the value of the last digit for each precision.
+var millisPerDigit = [...]int64{1000, 100, 10, 1}
+
+// timeValue is the reverse of millisOf. A TIME drops the days, and the digits that its type lacks.
 func timeValue(millis int64, t types.Type) (row.Value, error) {
 	switch {
 	case millis < firstMillis, millis >= endMillis:
 		return null, errYears
 	case t.Kind == types.Date:
 		return row.OfInt(floorTo(millis, types.Day) / types.Day), nil
+	case t.Kind == types.Time:
+		return row.OfInt(floorTo(millis, millisPerDigit[t.Precision]) - floorTo(millis, types.Day)), nil
 	}
 	return row.OfInt(millis), nil
 }
@@ -218,14 +224,20 @@ func jsonTime(e *check.Expr) body {
 	return func(v []row.Value) (row.Value, error) { return written(v[0], e.Args[0].Type, v[1].Text()) }
 }
 
-// written returns v with each time in it as text. separator stands between date and hour.
+// written returns v with its times and bytes as text. separator stands between date and hour.
 func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
 	if t.IsNested() {
 		return rebuild(v, t, t, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
 	}
-	if !t.IsTime() {
+	switch {
+	case t.Kind == types.Bytes:
+		return row.OfText(base64.StdEncoding.AppendEncode(nil, Bytes(v))), nil
+	case t.Kind == types.Time:
+		return row.OfString(timeOf(v, t).Format("15:04:05.999")), nil
+	case !t.IsTime():
 		return v, nil
 	}
+
 	at := timeOf(v, t)
 	text := at.AppendFormat(make([]byte, 0, 24), time.DateOnly)
 	if t.Kind != types.Date {

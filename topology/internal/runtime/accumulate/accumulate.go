@@ -125,16 +125,21 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 	if kind == Collect {
 		return &collection{limit: int64(parameter)}, countSize, err
 	}
+	if kind == PercentileCont {
+		return &continuous{fraction: parameter}, countSize + 1, err
+	}
 	return &percentile{percent: parameter}, countSize, err
 }
 
-// ReportTo makes collect count the values that its limit cuts.
+// ReportTo makes collect count the values that its limit cuts, and percentile_cont its rounding.
 func (a *Accumulators) ReportTo(notices *notice.Counters) {
 	for _, f := range a.fields {
 		switch c := f.function.(type) {
 		case *collection:
 			c.notices = notices
 		case *firstOccurrences:
+			c.notices = notices
+		case *continuous:
 			c.notices = notices
 		case *sortedCollection:
 			c.notices = notices

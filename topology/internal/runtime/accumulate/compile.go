@@ -154,7 +154,7 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 		return Column{}, false
 	}
 	column, argument := Column{Name: arg.Name, Function: f}, arg.Slice(open+1, len(text)-1)
-	if f == Percentile || f.Collects() {
+	if f.Ranks() || f.Collects() {
 		end, parameter, err := cutParameter(f, argument.Text)
 		if err != nil {
 			c.Errorf(arg, "%v", err)
@@ -196,10 +196,16 @@ func parseParameter(f Function, text string) (float64, error) {
 		}
 		return float64(n), nil
 	}
-	if p, err := strconv.ParseFloat(text, 64); err == nil && p >= 0 && p <= 100 {
+
+	most, example := 100.0, "95"
+	if f == PercentileCont {
+		most, example = 1, "0.95"
+	}
+	if p, err := strconv.ParseFloat(text, 64); err == nil && p >= 0 && p <= most {
 		return p, nil
 	}
-	return 0, fmt.Errorf("%s expects a number from 0 to 100 after the expression, such as percentile(latency, 95)", f)
+	return 0, fmt.Errorf("%s expects a number from 0 to %v after the expression, such as %s(latency, %s)",
+		f, most, f, example)
 }
 
 func checkArgument(c *verb.Compiler, arg verb.Arg, f Function, argument *expression.Program) bool {

@@ -34,6 +34,7 @@ const (
 	VarSampDistinct
 	VarPopDistinct
 	CollectOnce
+	PercentileCont
 )
 
 var names = [...]string{
@@ -42,6 +43,7 @@ var names = [...]string{
 	Stddev: "stddev", Collect: "collect", CollectSorted: "collect_sorted", CollectDistinct: "collect_distinct",
 	StddevPop: "stddev_pop", VarSamp: "var_samp", VarPop: "var_pop", SumDistinct: "sum_distinct",
 	VarSampDistinct: "var_samp_distinct", VarPopDistinct: "var_pop_distinct", CollectOnce: "collect_once",
+	PercentileCont: "percentile_cont",
 }
 
 // String returns the name in a pipeline file.
@@ -65,6 +67,9 @@ func (f Function) Sorts() bool { return f == CollectSorted || f == CollectDistin
 // Collects reports whether the result is a list with a limit.
 func (f Function) Collects() bool { return f == Collect || f == CollectOnce || f.Sorts() }
 
+// Ranks reports whether the result is a percentile.
+func (f Function) Ranks() bool { return f == Percentile || f == PercentileCont }
+
 // Deviates reports whether the result is a standard deviation or a variance.
 func (f Function) Deviates() bool { return f == Stddev || f == StddevPop || f.isVariance() }
 
@@ -76,7 +81,7 @@ func (f Function) takesLists() bool {
 }
 
 func (f Function) numeric() bool {
-	return f.plain() == Sum || f == Avg || f == Percentile || f.Deviates()
+	return f.plain() == Sum || f == Avg || f.Ranks() || f.Deviates()
 }
 
 // Accepts reports whether the function takes arguments of type t, and describes those that it takes.
@@ -95,7 +100,7 @@ func (f Function) Result(t row.Type) row.Type {
 	switch {
 	case f == Count, f == CountDistinct, f == ApproxDistinct:
 		return row.Int
-	case f == Avg && t != row.Decimal, f == Percentile, f.Deviates():
+	case f == Avg && t != row.Decimal, f.Ranks(), f.Deviates():
 		return row.Float
 	case f.Collects():
 		return row.Any
@@ -121,6 +126,8 @@ func (f Function) check(v row.Value) error {
 		return fmt.Errorf("%v is not a finite number and cannot be stored", v.Float())
 	case f.Deviates() && math.Abs(v.Float()) > f.maxDeviating() && v.IsNumber():
 		return fmt.Errorf("%s expects a number from %v to %v", f, -f.maxDeviating(), f.maxDeviating())
+	case f == PercentileCont && v.IsNumber() && !finite(v.Float()):
+		return fmt.Errorf("%s expects a number that fits into a float", f)
 	case f == Count && v.Kind() != row.IsBool:
 		return fmt.Errorf("%s expects a condition, but the value is of type %s", f, v.Kind())
 	case f.numeric() && !v.IsNumber():

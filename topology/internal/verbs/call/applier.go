@@ -83,7 +83,10 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 
 	arguments, cause := o.evaluate(&current)
 	a := answer{err: cause}
-	if arguments != nil {
+	if arguments != nil && o.builtin != nil {
+		a.result = o.builtin.result(o.watermark)
+		o.resultBytes += len(a.result)
+	} else if arguments != nil {
 		a.awaited = o.all[o.sent%len(o.all)]
 		a.awaited.backlog.add(&record.Record{Value: arguments, Offset: o.released + int64(len(o.answers))}, nil, 0)
 		o.sent++

@@ -31,7 +31,8 @@ func ApplyVerb(functions []invoke.Function) verb.Verb {
 func functionKeys() []verb.Property {
 	return []verb.Property{{
 		Name: "function", Required: true,
-		Doc: "Name of the function. Without `url` and `socket`, it is a Go function of the program.",
+		Doc: "Name of the function. Without `url` and `socket`, it is a Go function of the program, " +
+			"or `weir-random` (63 random bits), `weir-uuid` or `weir-watermark` (milliseconds or null).",
 	}, {
 		Name: "args", Required: true,
 		Doc: "Expression for the object of arguments, or `true` for none. " +
@@ -60,6 +61,8 @@ type application struct {
 	list   bool
 	// returns checks the type of a result. It is nil without the key type.
 	returns *sqleval.Repairer
+	// builtin is nil for a function of the user, and for the stand-in of a test.
+	builtin *builtin
 }
 
 func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
@@ -92,6 +95,11 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 			},
 		},
 		New: func(ctx *verb.Context) (verb.Operator, error) { return newApplier(ctx, s, &a) },
+	}
+	if s.local == &neverCalled {
+		a.builtin = builtins[a.result.Through]
+		compiled.Traits.Nondeterminism.Kind = a.builtin.kind
+		compiled.Traits.Nondeterminism.Text = a.builtin.text
 	}
 	StoreResults(&compiled, &c.In)
 	if s.local == nil {
@@ -143,6 +151,9 @@ func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Fun
 		if f.Name == invoke.StandIn(name.Text) || f.Name == name.Text && !remote && s.local == nil {
 			s.local = &functions[i]
 		}
+	}
+	if !remote && s.local == nil && builtins[name.Text] != nil {
+		s.local = &neverCalled
 	}
 	if !remote && s.local == nil {
 		c.Errorf(name, "this binary has no Go function %s; register it with weir.WithScalarFunc or "+

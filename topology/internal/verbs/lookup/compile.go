@@ -139,7 +139,7 @@ func (c *compiler) readDatabase(database verb.Arg) {
 
 func (c *compiler) readColumns() {
 	for _, a := range c.section.Get("columns").Items {
-		t, err := schemas.ParseDeclared(a.Text)
+		t, err := parseColumnType(a.Text)
 		if err := cmp.Or(err, postgres.CheckIdentifier(a.Name)); err != nil {
 			c.Errorf(a, "%v", err)
 		}
@@ -148,6 +148,13 @@ func (c *compiler) readColumns() {
 		c.table.Columns = append(c.table.Columns, schema.Field{Name: a.Name, Type: t})
 		c.found.Columns = append(c.found.Columns, row.Column{Name: a.Name, Type: scalar.Storage(t)})
 	}
+}
+
+func parseColumnType(text string) (*schema.Type, error) {
+	if text == "time" || text == "bytes" {
+		return schemas.ParseType(text)
+	}
+	return schemas.ParseDeclared(text)
 }
 
 func (c *compiler) readKey() {

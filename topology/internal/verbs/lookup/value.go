@@ -10,8 +10,10 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -70,6 +72,10 @@ func convert(v row.Value, t *schema.Type) (_ row.Value, ok bool) {
 		return row.OfText(text), err == nil
 	case t.Kind == schema.Date, t.Kind == schema.Timestamp:
 		return toTime(v, t)
+	case t.Kind == schema.Time:
+		return sqleval.Respell(v, types.Of(types.Time))
+	case t.Kind == schema.Bytes:
+		return sqleval.Respell(v, types.Of(types.Bytes))
 	case t.Kind == schema.Bool && v.Kind() == row.IsString:
 		b, err := strconv.ParseBool(string(v.Text()))
 		return row.OfBool(b), err == nil

@@ -17,6 +17,7 @@ import (
 //	max             the same with all bits inverted   the same
 //	count_distinct  Arguments.AppendDistinct          rows (varint)
 //	percentile      accumulate.Bin + 2^31 (4 bytes)   rows (varint)
+//	percentile_cont as min, of the value as a float
 //	sorted lists    accumulate.AppendSortKey          rows (varint), JSON
 //
 // The accumulator has the number of keys for the distinct functions, and otherwise that of values.
@@ -36,7 +37,7 @@ type counted struct {
 const binSize, binBias = 4, 1 << 31
 
 func isCounted(f accumulate.Function) bool {
-	return f == accumulate.Min || f == accumulate.Max || f.Distinct() || f == accumulate.Percentile || f.Sorts()
+	return f == accumulate.Min || f == accumulate.Max || f.Distinct() || f.Ranks() || f.Sorts()
 }
 
 func newCounted(i int, column accumulate.Column, tree *btree.Tree, arguments *accumulate.Arguments) *counted {
@@ -49,7 +50,7 @@ func newCounted(i int, column accumulate.Column, tree *btree.Tree, arguments *ac
 }
 
 func (f *counted) keepsValues() bool {
-	return f.function == accumulate.Min || f.function == accumulate.Max
+	return f.function == accumulate.Min || f.function == accumulate.Max || f.function == accumulate.PercentileCont
 }
 
 func (f *counted) isDistinct() bool {
@@ -76,6 +77,9 @@ func (f *counted) appendKey(dst []byte, v row.Value) ([]byte, error) {
 func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, err error) {
 	if v.IsNull() {
 		return 0, nil
+	}
+	if f.function == accumulate.PercentileCont {
+		v = row.OfFloat(v.Float())
 	}
 	if f.keepsValues() {
 		v = accumulate.Comparable(v)
@@ -120,6 +124,9 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 	if f.function.Sorts() {
 		return f.list(c)
 	}
+	if f.function == accumulate.PercentileCont {
+		return f.interpolate(c, count)
+	}
 	rank := accumulate.Rank(f.percent, count) // 0 for min and max
 	err = f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
 		rows, n := binary.Varint(e.Value)
@@ -132,6 +139,20 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 		return rank >= 0, err
 	})
 	return result, err
+}
+
+func (f *counted) interpolate(c *keyed.Call, count int64) (row.Value, error) {
+	search := accumulate.NewInterpolation(f.percent, count)
+	err := f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
+		rows, n := binary.Varint(e.Value)
+		if n <= 0 {
+			return false, errCorrupt
+		}
+
+		v, err := readValue(e.Value[n:])
+		return search.Next(v.Float(), rows), err
+	})
+	return search.Result, err
 }
 
 // read returns the value of an entry, without its number of rows.

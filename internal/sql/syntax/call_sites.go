@@ -1,0 +1,62 @@
+package syntax
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// unrepeatable are the functions whose arguments do not determine their results.
+var unrepeatable = wordSet("RAND RAND_INTEGER UUID CURRENT_WATERMARK")
+
+// callSites names the calls of those functions. Checkpoints store the names, so they depend on no
+// other statement. Outside a script, owner is empty.
+type callSites struct {
+	owner string
+	count int
+}
+
+// restartSites begins the statement that comes next. The calls in a table or a view carry its name,
+// because they can meet those of a query in one expression.
+func (p *parser) restartSites() {
+	p.sites = callSites{owner: "query"}
+	if !p.is("CREATE") {
+		return
+	}
+
+	afterName := []string{"(", "AS", "WITH", "LIKE", "COMMENT", ";"}
+	for i := 2; p.peek(i).kind != endToken && !slices.Contains(afterName, p.peek(i).key); i++ {
+		p.sites.owner = "in " + p.peek(i).text
+	}
+}
+
+// next returns Expr.Site for a call of a function.
+func (s *callSites) next(function string) string {
+	if s.owner == "" || !unrepeatable[function] {
+		return ""
+	}
+
+	s.count++
+	return fmt.Sprint(s.owner, " ", s.count)
+}
+
+// AsSelected returns the item that is written like e, if e has a call such as RAND(). Otherwise it
+// returns e. An entry of GROUP BY and its column then have one value.
+func (s *Select) AsSelected(e *Expr) *Expr {
+	if !e.Contains(func(part *Expr) bool { return part.Site != "" }) {
+		return e
+	}
+
+	for _, item := range s.Items {
+		if writtenAlike(item.Expr, e) {
+			return item.Expr
+		}
+	}
+	return e
+}
+
+func writtenAlike(a, b *Expr) bool {
+	return a.Kind == b.Kind && a.Text == b.Text && a.Type == b.Type && a.Query == b.Query &&
+		strings.EqualFold(a.Table.Text, b.Table.Text) && a.Name.Text == b.Name.Text &&
+		slices.EqualFunc(a.Args, b.Args, writtenAlike)
+}

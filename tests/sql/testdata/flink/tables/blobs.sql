@@ -1,0 +1,1 @@
+CREATE TABLE blobs (id INT, b BYTES, c VARBINARY(4), s STRING, h STRING)

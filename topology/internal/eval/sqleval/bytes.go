@@ -1,0 +1,96 @@
+package sqleval
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// A value of BYTES is a string of bytesPrefix and hexadecimal digits in lower case. Such strings
+// survive JSON and sort as their bytes do, so no operator needs to know the type. The prefix tells them
+// from the base64 of a topic.
+const bytesPrefix = `\x`
+
+var binaries = map[string]builder{
+	"UNHEX": plain(unhex), "ENCODE": withCharset(charset.encode), "DECODE": overData(withCharset(charset.decode)),
+	"RAW_BYTES": plain(func(v []row.Value) (row.Value, error) { return row.OfText(Bytes(v[0])), nil }),
+}
+
+var errBytesSize = errors.New("the BYTES value is larger than 16MiB")
+
+func ofBytes(data []byte) (row.Value, error) {
+	if len(data) > function.MaxResult {
+		return null, errBytesSize
+	}
+	return row.OfText(hex.AppendEncode([]byte(bytesPrefix), data)), nil
+}
+
+// Bytes returns the content of a value of BYTES that is not null.
+func Bytes(v row.Value) []byte {
+	data, _ := hex.AppendDecode(nil, v.Text()[len(bytesPrefix):]) // ofBytes has written the digits
+	return data
+}
+
+// toBytes reads base64, or a value that an earlier step has computed.
+func toBytes(v row.Value, to types.Type) (row.Value, error) {
+	if v.Kind() != row.IsString {
+		return null, cannotRead(v, to)
+	}
+
+	digits, isHeld := bytes.CutPrefix(v.Text(), []byte(bytesPrefix))
+	if isHeld && len(digits)%2 == 0 && len(bytes.TrimLeft(digits, "0123456789abcdef")) == 0 {
+		return v, nil
+	}
+
+	data, err := base64.StdEncoding.AppendDecode(nil, v.Text())
+	if err != nil {
+		return null, fmt.Errorf("%w, expected base64 with padding", cannotRead(v, to))
+	}
+	return ofBytes(data)
+}
+
+// overData lets a function of strings take BYTES too. It then gets their content as its text.
+func overData(build builder) builder {
+	return func(e *check.Expr, args []Eval) (Eval, error) {
+		args = slices.Clone(args)
+		for i, arg := range e.Args {
+			if arg.Type.Kind == types.Bytes {
+				args[i] = then(args[i], func(v row.Value) (row.Value, error) { return row.OfText(Bytes(v)), nil })
+			}
+		}
+		return build(e, args)
+	}
+}
+
+// unhex gives a zero byte for the first of an odd number of digits, as Flink does.
+func unhex(v []row.Value) (row.Value, error) {
+	odd := len(v[0].Text()) % 2
+	data, err := hex.DecodeString("0"[:odd] + string(v[0].Text()))
+	if err != nil {
+		return null, nil //nolint:nilerr // the meaning of UNHEX
+	}
+
+	clear(data[:odd])
+	return ofBytes(data)
+}
+
+// BinaryHeaders returns the headers of r as a JSON object that can be read as MAP<STRING, BYTES>.
+func BinaryHeaders(r *record.Record) []byte {
+	values := map[string][]byte{}
+	for _, h := range record.PublicHeaders(r.Headers) {
+		values[string(h.Key)] = h.Value
+	}
+
+	text, _ := json.Marshal(values) // such a map always has a JSON form
+	return text
+}

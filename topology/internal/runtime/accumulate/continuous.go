@@ -1,0 +1,149 @@
+package accumulate
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// continuous implements percentile_cont. The slot has the number of values, and then the number of low
+// bits that each has lost (1 byte). The tail has a tally for each different value, in ascending order:
+// the value as a float (8 bytes) and its count (8 bytes).
+//
+// Values lose the fewest bits that leave maxTallies, which gives the same tail in any order.
+type continuous struct {
+	fraction float64
+	notices  *notice.Counters
+	buf      []byte
+}
+
+// Without fractionBits, only the signs and exponents remain, and those are fewer than maxTallies.
+const floatSize, tallySize, maxTallies, fractionBits = 8, 16, 4096, 52
+
+func tallied(tally []byte) float64 { return math.Float64frombits(binary.BigEndian.Uint64(tally)) }
+
+// shortened rounds x towards zero by clearing its lowest bits. A zero has no sign.
+func shortened(x float64, lost byte) float64 {
+	x = math.Float64frombits(math.Float64bits(x) >> lost << lost)
+	if x == 0 {
+		return 0
+	}
+	return x
+}
+
+// appendTally adds to the last tally of dst if that has the value x.
+func appendTally(dst []byte, x float64, count int64) []byte {
+	if last := len(dst) - tallySize; last >= 0 && tallied(dst[last:]) == x {
+		addInt(dst[last+floatSize:], count)
+		return dst
+	}
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, math.Float64bits(x)), uint64(count))
+}
+
+// appendTallies merges two lists. If b is empty, dst may be a[:0].
+func appendTallies(dst, a, b []byte, lost byte) []byte {
+	for len(a)+len(b) > 0 {
+		if len(a) == 0 || len(b) > 0 && tallied(b) < tallied(a) {
+			a, b = b, a
+		}
+		dst = appendTally(dst, shortened(tallied(a), lost), readInt(a[floatSize:]))
+		a = a[tallySize:]
+	}
+	return dst
+}
+
+func (f *continuous) add(c *cell, v row.Value, _ []byte, _ int64) error {
+	if len(c.tail)%tallySize != 0 {
+		return errCorrupt
+	}
+
+	addInt(c.slot, 1)
+	x := shortened(v.Float(), c.slot[countSize])
+	at := tallySize * sort.Search(len(c.tail)/tallySize, func(i int) bool { return tallied(c.tail[i*tallySize:]) >= x })
+	if at < len(c.tail) && tallied(c.tail[at:]) == x {
+		addInt(c.tail[at+floatSize:], 1)
+		return nil
+	}
+
+	f.buf = append(f.buf[:0], c.tail[:at]...)
+	f.buf = append(appendTally(f.buf, x, 1), c.tail[at:]...)
+	return f.fit(c)
+}
+
+func (f *continuous) merge(c *cell, other cell) error {
+	if len(c.tail)%tallySize != 0 || len(other.tail)%tallySize != 0 {
+		return errCorrupt
+	}
+
+	addInt(c.slot, readInt(other.slot))
+	c.slot[countSize] = max(c.slot[countSize], other.slot[countSize])
+	f.buf = appendTallies(f.buf[:0], c.tail, other.tail, c.slot[countSize])
+	return f.fit(c)
+}
+
+// fit makes f.buf the tail, with at most maxTallies.
+func (f *continuous) fit(c *cell) error {
+	for lost := &c.slot[countSize]; len(f.buf) > maxTallies*tallySize; {
+		if *lost >= fractionBits {
+			return errCorrupt
+		}
+		if *lost == 0 {
+			f.notices.Add(notice.PercentileRounded, 1)
+		}
+
+		*lost++
+		f.buf = appendTallies(f.buf[:0], f.buf, nil, *lost)
+	}
+
+	c.tail = f.buf
+	return nil
+}
+
+func (f *continuous) result(c cell) (row.Value, error) {
+	n := readInt(c.slot)
+	if n == 0 {
+		return row.Value{}, nil
+	}
+
+	search := NewInterpolation(f.fraction, n)
+	for tally := range slices.Chunk(c.tail, tallySize) {
+		if len(tally) == tallySize && !search.Next(tallied(tally), readInt(tally[floatSize:])) {
+			return search.Result, nil
+		}
+	}
+	return row.Value{}, errCorrupt
+}
+
+// Interpolation finds percentile_cont among values that it gets in ascending order.
+type Interpolation struct {
+	// Result is set once Next has returned false.
+	Result row.Value
+
+	position, previous float64
+	seen               int64
+}
+
+// NewInterpolation starts the search among n values.
+func NewInterpolation(fraction float64, n int64) Interpolation {
+	return Interpolation{position: fraction * float64(n-1)}
+}
+
+// Next takes a value that occurs count times, and reports whether the search needs another.
+func (s *Interpolation) Next(x float64, count int64) (more bool) {
+	below, above := math.Floor(s.position), math.Ceil(s.position)
+	if s.seen+count <= int64(above) {
+		s.seen += count
+		s.previous = x
+		return true
+	}
+
+	if s.seen > int64(below) { // the conversions rule out a fused operation, which only some CPUs have
+		x = float64((above-s.position)*s.previous) + float64((s.position-below)*x)
+	}
+	s.Result = row.OfFloat(x)
+	return false
+}
