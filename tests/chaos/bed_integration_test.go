@@ -74,6 +74,8 @@ type pipeline struct {
 	Peers              []string
 	Topics             verify.Topics
 	TransactionTimeout time.Duration
+	// DefaultTimeouts leaves out the short request timeouts that make faults quick.
+	DefaultTimeouts bool
 	// Interval is that of the checkpoints, Rate the number of views a second.
 	Interval time.Duration
 	Rate     int

@@ -50,7 +50,16 @@ func (b *bed) load(entries int) {
 			batch = append(batch, kafkatest.Record{Partition: int32(at % partitions), Key: []byte(id), Value: fmt.Appendf(nil, `{"id":%q,"pad":%q}`, id, pad)})
 		}
 		b.kafka.Produce(b.Ballast, batch...)
+		b.awaitBallast(at - ballastAhead)
 	}
+	b.awaitBallast(entries)
+}
+
+// ballastAhead is the number of entries by which the load may be ahead of the job.
+const ballastAhead = 100_000
+
+func (b *bed) awaitBallast(entries int) {
+	b.t.Helper()
 	b.kafka.Until("the ballast is in the state", func(ctx context.Context) error {
 		s, err := b.members[0].status(ctx)
 		if err != nil {

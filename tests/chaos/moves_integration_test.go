@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -31,44 +32,10 @@ func TestPausesOfMoves(t *testing.T) {
 	testrun.OnlyLong(t, "the tests of moves in package sidecar")
 	t.Setenv("WEIR__SHUTDOWN_TIMEOUT", moveLimit.String())
 
-	if baseline := os.Getenv("BASELINE"); baseline != "" {
-		t.Run("baseline", func(t *testing.T) {
-			d := throttledDeployment(t, baseline)
-			d.measureRoll()
-			d.measureKill()
-			d.judge()
-		})
-	}
-
-	t.Run("preloads", func(t *testing.T) {
-		d := throttledDeployment(t, "")
-		d.measureRoll()
-		d.judge()
-	})
-
-	t.Run("standbys", func(t *testing.T) {
-		t.Setenv("WEIR__CLUSTER__STANDBYS", "1")
-		d := throttledDeployment(t, "")
-		for _, m := range d.members {
-			d.awaitStatus(m, func(s admin.Status) bool {
-				p := s.Peers.Preload
-				return p != nil && p.Bytes > 0 && p.MissingBytes == 0
-			})
-		}
-		d.measureKill()
-		d.judge()
-	})
-}
-
-// throttledDeployment starts three pods of a program, or of the working tree, and fills their state.
-func throttledDeployment(t *testing.T, program string) *deployment {
 	store := throttle(t, s3test.Start(t).URL, testrun.Number(t, "STORE_KB_S", 2000)*1000)
-	d := &deployment{bed: idleBed(t, 1, func(p *pipeline) {
-		p.S3, p.Ballast, p.Light = store, p.Job+"-ballast", true
-	})}
-	if program != "" {
-		d.program = program
-	}
+	d := &deployment{bed: idleBed(t, 1, withBallast, func(p *pipeline) { p.S3 = store })}
+	current := d.program
+	d.program = cmp.Or(os.Getenv("BASELINE"), current)
 
 	d.file = d.writePipeline()
 	d.startFeed(1)
@@ -76,11 +43,40 @@ func throttledDeployment(t *testing.T, program string) *deployment {
 	d.with(admin.RoleCoordinator)
 	d.load(int(3 * 1000 * testrun.Number(t, "STATE_MB", 10)))
 	d.awaitCommit("the ballast")
-	return d
+
+	if d.program != current {
+		d.measure("baseline, roll", d.rollOntoEmptyDisks)
+		d.measureKill("baseline, kill of a worker", admin.RoleWorker)
+		d.program = current
+		d.measure("roll from the baseline onto this binary", d.rollOntoEmptyDisks)
+	}
+	d.measure("roll", d.rollOntoEmptyDisks)
+
+	t.Setenv("WEIR__CLUSTER__STANDBYS", "1")
+	d.measure("roll that turns standbys on", d.rollOntoEmptyDisks)
+	d.awaitStandbys()
+	d.measureKill("kill of a worker with a standby", admin.RoleWorker)
+	d.awaitStandbys()
+	d.measureKill("kill of the coordinator with a standby", admin.RoleCoordinator)
+	d.judge()
 }
 
-func (d *deployment) measureRoll() {
+// withBallast prepares a job for a benchmark with large state.
+func withBallast(p *pipeline) {
+	p.Ballast = p.Job + "-ballast"
+	p.Light = true
+	p.DefaultTimeouts = true
+}
+
+// measure reports the longest time between two commits during change.
+func (d *deployment) measure(name string, change func()) {
 	began := time.Now()
+	change()
+	d.t.Logf("%s: took %.0f s, longest pause %.1f s",
+		name, time.Since(began).Seconds(), d.ledger.longestGap(began).Seconds())
+}
+
+func (d *deployment) rollOntoEmptyDisks() {
 	for _, old := range slices.Clone(d.members) {
 		pod := d.add(1)[0]
 		d.awaitStatus(pod, func(s admin.Status) bool { return len(s.Members) == len(d.members) })
@@ -88,14 +84,26 @@ func (d *deployment) measureRoll() {
 		d.members = d.except(old)
 		d.awaitWork()
 	}
-	d.t.Logf("longest pause of the roll: %v", d.ledger.longestGap(began).Round(time.Millisecond))
 }
 
-func (d *deployment) measureKill() {
-	began := time.Now()
-	d.killPods(d.with(admin.RoleWorker))
+// measureKill kills a pod, and replaces it after the measurement.
+func (d *deployment) measureKill(name string, role admin.Role) {
+	d.measure(name, func() {
+		d.killPods(d.with(role))
+		d.awaitWork()
+	})
+
+	d.add(1)
 	d.awaitWork()
-	d.t.Logf("longest pause of the kill: %v", d.ledger.longestGap(began).Round(time.Millisecond))
+}
+
+func (d *deployment) awaitStandbys() {
+	for _, m := range d.members {
+		d.awaitStatus(m, func(s admin.Status) bool {
+			p := s.Peers.Preload
+			return p != nil && !p.Move && p.Bytes > 0 && p.MissingBytes == 0
+		})
+	}
 }
 
 // awaitWork waits for a commit of an attempt in which exactly the present pods have subtasks.

@@ -5,8 +5,10 @@ job: {{.Job}}
 kafka:
   brokers: [{{range $i, $b := .Brokers}}{{if $i}}, {{end}}"{{$b}}"{{end}}]
   transaction_timeout: {{.TransactionTimeout}}
+{{- if not .DefaultTimeouts}}
   control_timeout: 2s
   request_timeout: 5s
+{{- end}}
   start_timeout: 60s
 
 checkpoint:
@@ -14,7 +16,8 @@ checkpoint:
   alignment: {{.Alignment}}
 {{- if .S3}}
   store: s3://weir/{{.Job}}
-  s3: {endpoint: "{{.S3}}", access_key: weir-tests, secret_key: not-a-secret, request_timeout: 2s}
+  s3: {endpoint: "{{.S3}}", access_key: weir-tests, secret_key: not-a-secret
+    {{- if not .DefaultTimeouts}}, request_timeout: 2s{{end}}}
 {{- else if .KafkaStore}}
   store: kafka://{{.Job}}-weir-checkpoints
 {{- else}}

@@ -3,6 +3,8 @@ SET 'pipeline.name' = '{{.Job}}';
 SET 'parallelism.default' = '1';
 SET 'table.exec.source.idle-timeout' = '0';
 SET 'weir.cluster.standbys' = '1';
+SET 'weir.cluster.remove_after' = '3s';
+SET 'weir.cluster.join_delay' = '500ms';
 SET 'weir.kafka.brokers' = '{{range $i, $b := .Brokers}}{{if $i}},{{end}}{{$b}}{{end}}';
 SET 'weir.kafka.control_timeout' = '2s';
 SET 'weir.kafka.request_timeout' = '5s';

@@ -21,7 +21,7 @@ import (
 func TestASQLDeploymentAtRandom(t *testing.T) {
 	testrun.OnlyLong(t, "TestClusterAtRandom and TestASQLJobIsUpgradedBetweenKills")
 	s := startShopJob(t)
-	s.inject(slices.Concat(kafkaFaults(), s.podFaults(), s.preloadFaults(), s.outages()))
+	s.injectRounds(slices.Concat(s.podFaults(), s.preloadFaults()), kafkaFaults(), s.outages())
 	s.judge()
 }
 
@@ -48,7 +48,8 @@ func (d *deployment) podFaults() []fault {
 		{"pod rolled", 4, func(*bed) {
 			old := d.settledPod()
 			d.awaitHTTP(d.add(1)[0])
-			d.terminate(old)
+			d.must(old.Signal(syscall.SIGTERM))
+			d.awaitExit(old)
 		}},
 	}
 }
@@ -102,11 +103,13 @@ func (d *deployment) duringPreload(strike func(old, receiver *member)) {
 	d.must(old.Signal(syscall.SIGTERM))
 	d.wait(d.between(0, 200*time.Millisecond))
 	strike(old, receiver)
-	if old.Exited() == nil {
-		return
+	if old.Exited() != nil {
+		d.awaitExit(old)
 	}
+}
 
-	// A stop that the fault has disturbed may end with any status, but it must end.
+// awaitExit waits for a pod that stops. Other faults may disturb the stop, so any status is right.
+func (d *deployment) awaitExit(old *member) {
 	select {
 	case err := <-old.Exited():
 		_ = old.Ended(err)

@@ -24,8 +24,8 @@ func TestCostOfStores(t *testing.T) {
 
 	for _, store := range []string{"kafka", "s3"} {
 		t.Run(store, func(t *testing.T) {
-			b := newBed(t, 1, three, func(p *pipeline) {
-				p.Interval, p.Ballast, p.Light = time.Second, p.Job+"-ballast", true
+			b := newBed(t, 1, three, withBallast, func(p *pipeline) {
+				p.Interval = time.Second
 				p.KafkaStore = store == "kafka"
 				if !p.KafkaStore {
 					p.S3 = s3test.Start(t).URL
