@@ -26,6 +26,14 @@ type Snapshot struct {
 // Checkpoint returns the number that Freeze was given.
 func (s *Snapshot) Checkpoint() record.CheckpointID { return s.n }
 
+// smallChanges is the size up to which the round trips of an upload take longer than its bytes.
+const smallChanges = 1 << 20
+
+// Small reports whether Persist stores only a few changes, and so needs little memory.
+func (s *Snapshot) Small() bool {
+	return s.frozen.Scope() == memtable.Changes && s.frozen.Bytes() <= smallChanges
+}
+
 // Persist stores the snapshot durably and returns where it lies. It runs in the background of the stream, strictly in
 // the order of freezing, one at a time. After an error other than ErrOrder it may be called again; what has been
 // uploaded is not uploaded twice. Store.Err then tells whether trying again is allowed.

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 )
@@ -81,14 +83,12 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && len(cp.overtaken) == 0, Results: cp.results,
 	}
 	begin := time.Now()
-	for _, f := range cp.snapshots {
-		h, err := f.snapshot.Persist(ctx)
-		if err != nil {
-			return fmt.Errorf("checkpoint %d of operator %s: %w", cp.id, f.operator, err)
-		}
-		h.Subtask, h.Operator, h.Backfilling = r.opts.Index, f.operator, f.backfilling
-		report.States = append(report.States, h)
+	states, err := r.persist(ctx, cp)
+	if err != nil {
+		return err
 	}
+	report.States = states
+
 	if len(cp.overtaken) > 0 {
 		h, err := r.opts.Keep(ctx, cp.id, cp.overtaken)
 		if err != nil {
@@ -108,6 +108,51 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	failpoint.Pass(failpoint.WritesAcknowledged)
 	report.Write = time.Since(begin)
 	return r.opts.Report(ctx, report)
+}
+
+// smallAtOnce bounds the small snapshots that one subtask persists at the same time.
+const smallAtOnce = 16
+
+// persist stores the snapshots of a checkpoint, and returns their handles in the same order. Small
+// ones overlap, so that the latency of the store does not add up over the operators. The others
+// come one at a time, which bounds their memory.
+func (r *reporter) persist(ctx context.Context, cp *checkpoint) ([]record.StateHandle, error) {
+	if len(cp.snapshots) == 0 {
+		return nil, nil
+	}
+
+	handles := make([]record.StateHandle, len(cp.snapshots))
+	persistOne := func(ctx context.Context, i int) error {
+		f := cp.snapshots[i]
+		h, err := f.snapshot.Persist(ctx)
+		if err != nil {
+			return fmt.Errorf("checkpoint %d of operator %s: %w", cp.id, f.operator, err)
+		}
+		h.Subtask, h.Operator, h.Backfilling = r.opts.Index, f.operator, f.backfilling
+		handles[i] = h
+		return nil
+	}
+
+	var large []int
+	small, smallCtx := errgroup.WithContext(ctx)
+	small.SetLimit(smallAtOnce)
+	for i, f := range cp.snapshots {
+		if sized, ok := f.snapshot.(SizedSnapshot); ok && sized.Small() {
+			small.Go(func() error { return persistOne(smallCtx, i) })
+		} else {
+			large = append(large, i)
+		}
+	}
+	if err := small.Wait(); err != nil {
+		return nil, err
+	}
+
+	for _, i := range large {
+		if err := persistOne(ctx, i); err != nil {
+			return nil, err
+		}
+	}
+	return handles, nil
 }
 
 func (r *reporter) awaitWritten(ctx context.Context, n record.CheckpointID) error {

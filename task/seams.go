@@ -71,6 +71,14 @@ type Snapshot interface {
 	Persist(ctx context.Context) (record.StateHandle, error)
 }
 
+// SizedSnapshot is a Snapshot that knows whether it is small.
+type SizedSnapshot interface {
+	Snapshot
+	// Small reports whether Persist mostly waits for the store. It may then be called from another
+	// goroutine, at the same time as for other operators of the same checkpoint.
+	Small() bool
+}
+
 // ErrStateLost says that state cannot be made durable from here any more, as after a failed fsync.
 var ErrStateLost = errors.New("the state on this disk must not be trusted any more")
 

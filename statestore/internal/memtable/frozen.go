@@ -26,6 +26,7 @@ const (
 type Frozen struct {
 	cache      *Cache
 	generation uint32
+	scope      Scope
 	bytes      int
 	tables     []string
 	expired    []int64
@@ -48,7 +49,7 @@ type frozenShard struct {
 // Freeze ends the current generation and returns a view of it. Its cost depends on the number of
 // key groups, not on the number of entries.
 func (c *Cache) Freeze(scope Scope) *Frozen {
-	f := &Frozen{cache: c, generation: c.generation, bytes: c.dirtyBytes, tables: c.TableNames()}
+	f := &Frozen{cache: c, generation: c.generation, scope: scope, bytes: c.dirtyBytes, tables: c.TableNames()}
 	c.spare.Lock()
 	f.shards, c.spare.shards = c.spare.shards, nil
 	c.spare.Unlock()
@@ -74,6 +75,9 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	c.frozenBytes.Add(int64(f.bytes))
 	return f
 }
+
+// Scope returns the argument of Freeze.
+func (f *Frozen) Scope() Scope { return f.scope }
 
 // freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the
 // shard.

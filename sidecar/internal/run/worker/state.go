@@ -231,6 +231,9 @@ type snapshot struct {
 	frozen     *statestore.Snapshot
 }
 
+// Small implements task.SizedSnapshot.
+func (s *snapshot) Small() bool { return s.frozen.Small() }
+
 // Persist implements task.Snapshot.
 func (s *snapshot) Persist(ctx context.Context) (h record.StateHandle, err error) {
 	what := fmt.Sprintf("the state of operator %s in subtask %d at checkpoint %d", s.state.operator, s.state.subtask, s.checkpoint)
