@@ -2,6 +2,10 @@ package checkpoint
 
 import (
 	"context"
+	"fmt"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/record"
@@ -22,6 +26,8 @@ type backend interface {
 	openBlob(ctx context.Context, blob record.Blob) (File, error)
 	// listManifests is Store.List for a job's folder, but may leave out all names except manifests.
 	listManifests(ctx context.Context, job string) ([]string, error)
+	// removeAll is Store.Remove for each name, in any order. It counts those known to be removed.
+	removeAll(ctx context.Context, names []string) (int, error)
 }
 
 // backendOf returns the backend of a store. It must not assert s.(backend): a store that embeds
@@ -30,6 +36,8 @@ func backendOf(s Store) backend {
 	switch s := s.(type) {
 	case *Dir:
 		return s
+	case *Kafka:
+		return topicBackend{plainBackend{s}, s}
 	case *S3:
 		return bucketBackend{plainBackend{s}, s}
 	}
@@ -60,6 +68,45 @@ func (b plainBackend) openBlob(ctx context.Context, blob record.Blob) (File, err
 
 func (b plainBackend) listManifests(ctx context.Context, job string) ([]string, error) {
 	return b.List(ctx, job)
+}
+
+// removalsAtOnce bounds the parallel removals. Each checkpoint frees files of every subtask, and
+// each removal from a remote store takes a round trip.
+const removalsAtOnce = 8
+
+func (b plainBackend) removeAll(ctx context.Context, names []string) (int, error) {
+	var removed atomic.Int64
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(removalsAtOnce)
+	for _, name := range names {
+		group.Go(func() error {
+			if err := b.Remove(ctx, name); err != nil {
+				return fmt.Errorf("removing %s: %w", name, err)
+			}
+			removed.Add(1)
+			return nil
+		})
+	}
+
+	err := group.Wait()
+	return int(removed.Load()), err
+}
+
+func (d *Dir) removeAll(ctx context.Context, names []string) (int, error) {
+	return plainBackend{d}.removeAll(ctx, names)
+}
+
+// topicBackend removes many files in a few requests.
+type topicBackend struct {
+	plainBackend
+	topic *Kafka
+}
+
+func (b topicBackend) removeAll(ctx context.Context, names []string) (int, error) {
+	if err := b.topic.RemoveAll(ctx, names); err != nil {
+		return 0, fmt.Errorf("removing %d files: %w", len(names), err)
+	}
+	return len(names), nil
 }
 
 // bucketBackend saves requests: one for the size of a blob, and those that would list state files.

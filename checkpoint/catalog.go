@@ -140,7 +140,8 @@ func (c *Catalog) Read(ctx context.Context, location, committed string) (*Manife
 	return m, nil
 }
 
-var manifestName = regexp.MustCompile(`/chk-([0-9]{10,18})-([^/]+)/` + regexp.QuoteMeta(manifestFile) + `$`)
+var manifestName = regexp.MustCompile(
+	`/` + checkpointPrefix + `([0-9]{10,18})-([^/]+)/` + regexp.QuoteMeta(manifestFile) + `$`)
 
 // List returns the manifests of the job, newest first. Of one checkpoint there may be several, by runs that tried it.
 func (c *Catalog) List(ctx context.Context) ([]Ref, error) {

@@ -7,10 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/testhook/planted"
@@ -280,30 +277,18 @@ func (k *collection) removePins(ctx context.Context) (err error) {
 	return err
 }
 
-// removalsAtOnce bounds the parallel removals: each checkpoint frees files of every subtask, and a store at a distance takes its
-// time with each.
-const removalsAtOnce = 8
-
-func (k *collection) removeBlobs(ctx context.Context, names []string) error {
-	var removed atomic.Int64
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(removalsAtOnce)
+func (k *collection) removeBlobs(ctx context.Context, names []string) (err error) {
+	var unused []string
 	for _, name := range names {
 		rest, shared := strings.CutPrefix(name, k.catalog.shared()+"/")
 		needed := k.needed[name] && !planted.Is(planted.RemoveShared)
 		if !shared || needed || !k.freed[name] && !k.orphan(rest) {
 			continue
 		}
-		group.Go(func() error {
-			if err := k.catalog.store.Remove(ctx, name); err != nil {
-				return fmt.Errorf("removing %s: %w", name, err)
-			}
-			removed.Add(1)
-			return nil
-		})
+		unused = append(unused, name)
 	}
-	err := group.Wait()
-	k.done.Blobs = int(removed.Load())
+
+	k.done.Blobs, err = backendOf(k.catalog.store).removeAll(ctx, unused)
 	return err
 }
 

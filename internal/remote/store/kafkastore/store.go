@@ -10,7 +10,6 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/remote/store/contract"
-	"github.com/weirstream/weir/record"
 )
 
 // Options say where a store is.
@@ -155,63 +154,4 @@ func (s *Store) List(ctx context.Context, folder string) (names []string, _ erro
 	}
 	slices.Sort(names)
 	return names, nil
-}
-
-// Remove implements checkpoint.Store. It removes the entries before their chunks (rule 6).
-func (s *Store) Remove(ctx context.Context, name string) error {
-	var entries []*entry
-	err := s.lookUp(ctx, name, Deciding, func(x *index) { entries = slices.Clone(x.byName[name]) })
-	if err != nil {
-		return err
-	}
-	return s.removeEntries(ctx, partitionOf(name), entries)
-}
-
-func (s *Store) removeEntries(ctx context.Context, partition int32, entries []*entry) error {
-	removals := make([]record.Record, len(entries))
-	for i, e := range entries {
-		removals[i].Key = e.key[:]
-		if partition == sharedPartition {
-			removals[i].Value = []byte(removedValue)
-		}
-	}
-	if err := s.appendRepeatable(ctx, partition, removals...); err != nil {
-		return err
-	}
-
-	for _, e := range entries {
-		if err := s.removeChunks(ctx, e); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *Store) removeChunks(ctx context.Context, e *entry) error {
-	tombstones := make([]record.Record, len(e.offsets))
-	for i := range tombstones {
-		tombstones[i].Key = chunkKey(e.upload, i)
-	}
-	return s.appendRepeatable(ctx, e.partition, tombstones...)
-}
-
-// removalsPerBatch keeps a batch of removals smaller than a chunk.
-const removalsPerBatch = 4096
-
-// appendRepeatable writes records whose duplicates do no harm: removals and markers.
-func (s *Store) appendRepeatable(ctx context.Context, partition int32, records ...record.Record) error {
-	for batch := range slices.Chunk(records, removalsPerBatch) {
-		err := retry(ctx, func() (err error) {
-			if partition < firstChunkPartition {
-				_, err = s.views[partition].append(ctx, batch...)
-			} else {
-				_, err = s.log.append(ctx, partition, batch...)
-			}
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

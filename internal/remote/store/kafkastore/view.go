@@ -25,6 +25,7 @@ const maxLag = 20 * time.Second
 // view keeps the index of one entry partition up to date. Any goroutine may use it.
 type view struct {
 	log       topicLog
+	appender  *appender
 	partition int32
 	topic     *atomic.Pointer[topicInfo]
 
@@ -53,7 +54,10 @@ type view struct {
 }
 
 func newView(log topicLog, partition int32, topic *atomic.Pointer[topicInfo]) *view {
-	return &view{log: log, partition: partition, topic: topic, turn: make(chan struct{}, 1), index: newIndex(partition)}
+	return &view{
+		log: log, appender: newAppender(log, partition), partition: partition, topic: topic,
+		turn: make(chan struct{}, 1), index: newIndex(partition),
+	}
 }
 
 // age returns the time since t. The monotonic clock stands still while a machine is suspended.
@@ -186,7 +190,7 @@ func (v *view) apply(r *record.Record, topic *topicInfo) {
 // append writes records, which the next use of the view includes. It does not need the turn.
 func (v *view) append(ctx context.Context, records ...record.Record) (int64, error) {
 	known := v.end.Load()
-	offset, err := v.log.append(ctx, v.partition, records...)
+	offset, err := v.appender.append(ctx, records)
 	if err != nil {
 		return 0, err
 	}
