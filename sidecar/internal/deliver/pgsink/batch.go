@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 )
@@ -187,10 +188,10 @@ func (b *batch) leaveOut(t *table, name, value []byte) error {
 	switch {
 	case isNull(value):
 	case !t.target.Declared:
-		field := redact.Wrap(errors.New(shorten(string(name))))
+		field := redact.Wrap(errors.New(pgdial.Shorten(string(name))))
 		return fmt.Errorf("%w: this field has no writable column in table %s; add the column", field, t.name)
 	case b.leftOut == "":
-		b.leftOut = shorten(string(name))
+		b.leftOut = pgdial.Shorten(string(name))
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (e *rowError) Error() string {
 	if e.cause.Detail != "" {
 		text += ": " + e.cause.Detail
 	}
-	return e.with(shorten(text))
+	return e.with(pgdial.Shorten(text))
 }
 
 // Redacted implements redact.Redacter.
@@ -64,5 +64,3 @@ func (e *rowError) with(text string) string {
 }
 
 func (e *rowError) Unwrap() error { return e.cause }
-
-func shorten(text string) string { return pgdial.Shorten(text) }
