@@ -129,8 +129,8 @@ func (s *shopJob) startOrders() {
 	s.stopFeed, s.fed = stop, make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && sleep.For(ctx, 200*time.Millisecond) == nil {
-			err = s.advance(2)
+		for err == nil && sleep.For(ctx, 500*time.Millisecond) == nil {
+			err = s.advance(5)
 		}
 		s.fed <- err
 	}()
