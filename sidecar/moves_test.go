@@ -36,6 +36,8 @@ type gatedBucket struct {
 	gate      atomic.Pointer[chan struct{}]
 	// attemptGate holds the markers of attempts, as gate holds preloads.
 	attemptGate atomic.Pointer[chan struct{}]
+	// restoreGate holds the downloads of restores.
+	restoreGate atomic.Pointer[chan struct{}]
 	// held is the number of requests at the gates.
 	held atomic.Int64
 }
@@ -51,6 +53,7 @@ func (b *gatedBucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method != http.MethodGet || !exists || strings.HasSuffix(key, ".json"):
 	case b.restoring.Load():
 		b.restored.Add(int64(len(content.([]byte))))
+		b.waitAt(b.restoreGate.Load(), r)
 	case len(content.([]byte)) > 10*ballastKeySize:
 		b.waitAt(b.gate.Load(), r)
 	}
@@ -285,6 +288,32 @@ func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
 	j.awaitWorkers(2)
 	j.wantPreloaded(false)
 	j.checkResults()
+}
+
+func TestAStopKeepsItsPreloadThroughASlowRestore(t *testing.T) {
+	testrun.OnlyLong(t, "TestOverlappingStopsPreloadForAnotherRevision")
+	j := newMovingJob(t, func(*movingJob, *instance) {})
+	coordinator := j.awaitWorkers(3)
+	workers := slices.DeleteFunc(slices.Clone(j.members), func(m *instance) bool { return m == coordinator })
+	stopping, crashing := workers[0], workers[1]
+
+	releasePreloads := j.bucket.hold()
+	stopping.job.StartHandover()
+	j.processesDuringAPreload()
+
+	// The restore takes twice the time after which a job counts as down.
+	c := stopping.settings.Cluster
+	gate := make(chan struct{})
+	j.bucket.restoreGate.Store(&gate)
+	time.AfterFunc(2*(2*(c.Heartbeat+c.Election)+c.MemberTimeout), func() { close(gate) })
+	crashing.crash()
+	<-gate
+
+	j.processesDuringAPreload()
+	j.awaitWorkers(2)
+
+	releasePreloads()
+	stopping.stop()
 }
 
 // A coordinator plans no moves between attempts, so a spare must not wait for its plan.

@@ -99,10 +99,10 @@ func (c *Node) AwaitPreloads(ctx context.Context) {
 			return
 		}
 
-		// An instance whose subtasks have moved only waits for its turn to leave. As a spare, its
-		// state is Running even while the job is down.
+		// An instance whose subtasks have moved only waits for its turn to leave. A restore counts
+		// as work, however long it takes.
 		owns := slices.Contains(order.Owners, c.port.Instance())
-		if owns && c.opts.Status.State() == jobstatus.Running {
+		if owns && c.opts.Host.Deployed() {
 			worked = time.Now()
 		}
 

@@ -59,6 +59,9 @@ func NewHost(env Env) *Host {
 // Preloads returns the loader from whose cache the deployments restore.
 func (h *Host) Preloads() *preload.Loader { return h.preloads }
 
+// Deployed reports whether this process restores or runs subtasks.
+func (h *Host) Deployed() bool { return len(h.slot) > 0 }
+
 // Settled reports whether all records that this process has processed are committed.
 func (h *Host) Settled() bool { return !h.uncommitted.Load() }
 
