@@ -23,8 +23,9 @@ type wire struct {
 // errSilent ends a request. The server, or something on the way, has stopped to take or to send.
 var errSilent = errors.New("nothing was heard of the server for checkpoint.s3.request_timeout")
 
-// connections is how many idle connections are kept: as many as there are uploads of one snapshot and of parts.
-const connections = 16
+// connections is how many idle connections are kept: enough for the small files that four subtasks
+// upload at the same time.
+const connections = 64
 
 func newWire(o S3Options) (*wire, error) {
 	files := secret.NewClientTLS("checkpoint.s3", o.CA, "", "")
