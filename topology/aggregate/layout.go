@@ -69,6 +69,9 @@ func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
 	return l
 }
 
+// StoredCalls returns the calls in the order in which an entry stores them. It is for Weir's compiler.
+func (l *Layout) StoredCalls() []accumulate.Call { return l.shared().Calls() }
+
 // shared returns the fields as package accumulate has them.
 func (l *Layout) shared() (fields accumulate.Fields) {
 	for _, f := range l.Fields {

@@ -9,6 +9,8 @@ type Traits struct {
 	// Idempotent declares that a record which arrives a second time has no further effect on state or
 	// on a service.
 	Idempotent bool
+	// OnlyReads declares that the requests of the operator change nothing in its service.
+	OnlyReads bool
 	// RejectsCleanly declares that a record which goes to on_error has had no result and no effect.
 	RejectsCleanly bool
 	// PassesRecords declares that each result has the key, the value and the headers of its record. It

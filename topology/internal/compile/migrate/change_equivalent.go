@@ -59,7 +59,7 @@ func sameModifiers(a, b *dag.OperatorNode) bool {
 // must then be equal, because an accumulator depends on the type of its argument. Otherwise a built-in
 // verb may read a column as total or as value.total, although the second has the type any.
 func sameState(a, b *dag.OperatorNode) bool {
-	if !reflect.DeepEqual(storedCalls(a), storedCalls(b)) {
+	if !slices.Equal(storedCalls(a), storedCalls(b)) {
 		return false
 	}
 

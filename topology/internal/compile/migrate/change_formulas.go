@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/spelling"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -63,11 +63,18 @@ func respelledFormulas(a, b *dag.OperatorNode) (paths []string) {
 	return paths
 }
 
+// callStorer is a verb.State that stores a value for each call in its formulas.
+type callStorer interface {
+	// StoredCalls returns the calls in the order in which an entry stores them.
+	StoredCalls() []accumulate.Call
+}
+
 // storedCalls describes the calls in the formulas of o without their spelling, in the order in which
 // an entry stores them. That order depends on the spelling: an aggregate sorts the calls of a formula
 // by their text, and match stores calls with one text once.
-func storedCalls(o *dag.OperatorNode) []map[string]any {
-	if formulasOf(o) == nil {
+func storedCalls(o *dag.OperatorNode) []accumulate.Call {
+	state, ok := o.Compiled.State.(callStorer)
+	if !ok {
 		return nil
 	}
 
@@ -76,16 +83,10 @@ func storedCalls(o *dag.OperatorNode) []map[string]any {
 		meanings[strings.TrimSpace(e.Program.Source())] = e.Program.Unguarded().Scalar().Canonical()
 	}
 
-	// Checkpoints store the state of a built-in verb in this form, so neither step can fail.
-	var state struct{ Fields, Cells []map[string]any }
-	text, _ := json.Marshal(o.Compiled.State)
-	_ = json.Unmarshal(text, &state)
-
-	calls := slices.Concat(state.Fields, state.Cells)
-	for _, call := range calls {
-		argument, _ := call["argument"].(string)
-		call["argument"] = cmp.Or(meanings[strings.TrimSpace(argument)], argument)
-		delete(call, "name")
+	calls := state.StoredCalls()
+	for i, call := range calls {
+		calls[i].Name = ""
+		calls[i].Argument = cmp.Or(meanings[strings.TrimSpace(call.Argument)], call.Argument)
 	}
 	return calls
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -23,7 +24,7 @@ func ApplyVerb(functions []invoke.Function) verb.Verb {
 				"The operator's on_error covers only the errors of the function.",
 		},
 		Compile:  func(c *verb.Compiler) verb.Compiled { return compileApply(c, functions) },
-		NewState: func() verb.State { return new(TableState) },
+		NewState: func() verb.State { return new(stage.TableState) },
 	}
 }
 
@@ -101,7 +102,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 		compiled.Traits.Nondeterminism.Kind = a.builtin.kind
 		compiled.Traits.Nondeterminism.Text = a.builtin.text
 	}
-	StoreResults(&compiled, &c.In)
+	stage.StoreResults(&compiled, &c.In)
 	if s.local == nil {
 		compiled.Probe = s.probe
 	}
@@ -160,34 +161,4 @@ func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Fun
 			"weir.WithTableFunc, or give the url of a service, as docs/build/sql-user-functions.md describes", name.Text)
 	}
 	return s
-}
-
-// StoreResults puts the stage Rows behind an asynchronous verb if its input is a table. The operator
-// must then use stage.OpenChange.
-func StoreResults(compiled *verb.Compiled, in *format.Shape) {
-	if in.Table {
-		compiled.Tables, compiled.MakesTable, compiled.MakesFinal = verb.Changes, true, in.Final
-		compiled.State, compiled.Time = &TableState{Form: 1, Timed: in.Timed}, verb.OnArrival
-	}
-}
-
-// TableState describes a verb with StoreResults. Its rows are all in the stage Rows. The description
-// ties them to the input and to the arguments, so that an edit of either computes them again.
-type TableState struct {
-	Form  int  `json:"form"`
-	Timed bool `json:"timed,omitempty"`
-}
-
-// Tables implements verb.State, which needs one table. It stays empty.
-func (*TableState) Tables() []verb.TableSpec { return []verb.TableSpec{{Name: "none", Hidden: true}} }
-
-// Recomputable reports whether the results can be computed from the current rows of the input.
-func (*TableState) Recomputable() bool { return true }
-
-// HasEventTime implements dag.TimeNeutral.
-func (s *TableState) HasEventTime() bool { return s.Timed }
-
-// WithEventTime implements dag.TimeNeutral.
-func (s *TableState) WithEventTime(timed bool) verb.State {
-	return &TableState{Form: s.Form, Timed: timed}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
@@ -110,7 +111,8 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 			return fetcher.New(ctx, e)
 		},
 	}
-	call.StoreResults(&compiled, &c.In)
+	compiled.Traits.OnlyReads = true
+	stage.StoreResults(&compiled, &c.In)
 	return compiled
 }
 

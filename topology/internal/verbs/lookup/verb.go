@@ -10,7 +10,7 @@ package lookup
 import (
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
-	"github.com/weirstream/weir/topology/internal/verbs/call"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -25,7 +25,7 @@ func Verb() verb.Verb {
 	}})
 	args.Property(database, "url").Required = false // package config knows whether its variable may be unset
 
-	newState := func() verb.State { return new(call.TableState) }
+	newState := func() verb.State { return new(stage.TableState) }
 	return verb.Verb{Compile: compile, NewState: newState, Property: verb.Property{
 		Name: Name, Form: verb.Section,
 		Doc: "Joins each record with the rows that a PostgreSQL table has for it at that moment.",

@@ -3,7 +3,6 @@ package mapping
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
-	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -18,7 +17,7 @@ func OnceVerb() verb.Verb {
 				"so an expression may read the timestamp of the change.",
 		},
 		Compile:  compileOnce,
-		NewState: func() verb.State { return new(call.TableState) },
+		NewState: func() verb.State { return new(stage.TableState) },
 	}
 }
 
@@ -36,7 +35,7 @@ func compileOnce(c *verb.Compiler) verb.Compiled {
 	out, values := columns(c, arg.Items)
 	return verb.Compiled{
 		Output: out, OnlyExpressions: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
-		State: &call.TableState{Form: 1, Timed: c.In.Timed}, Time: verb.OnArrival,
+		State: &stage.TableState{Form: 1, Timed: c.In.Timed}, Time: verb.OnArrival,
 		Traits: verb.Traits{StoresResults: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			return unbuffered{ctx.Each(&once{project: projection(ctx, values), reject: ctx.Reject})}, nil

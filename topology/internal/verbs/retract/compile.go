@@ -129,6 +129,9 @@ func hasEdge(fields accumulate.Fields) bool {
 // Sorting implements ordering.Sorter.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
+// StoredCalls returns the calls in the order in which an entry stores them.
+func (s *State) StoredCalls() []accumulate.Call { return s.Fields.Calls() }
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{

@@ -44,6 +44,9 @@ func (*State) Waiting() ordering.Waiting { return ordering.Always }
 // Sorting implements ordering.Sorter.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Window.Ordered(), false }
 
+// StoredCalls returns the calls in the order in which an entry stores them.
+func (s *State) StoredCalls() []accumulate.Call { return s.Fields.Calls() }
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := s.Window.Tables(s.Input, func(dst, cell []byte) ([]byte, error) {
