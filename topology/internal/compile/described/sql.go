@@ -42,3 +42,18 @@ func LeftField(text string) string {
 	}
 	return c.Path[1].Name
 }
+
+// List returns the expression of a flat_map.
+func List(o *blueprint.OperatorBlueprint) string { return strings.TrimPrefix(o.Does, "flat_map ") }
+
+// JoinOption returns the value of a key of join, or "".
+func JoinOption(o *blueprint.OperatorBlueprint, key string) string {
+	for _, section := range splitOutside(strings.TrimPrefix(Computation(o), "join "), "; ") {
+		for _, entry := range splitOutside(section, ", ") {
+			if value, found := strings.CutPrefix(entry, key+": "); found {
+				return value
+			}
+		}
+	}
+	return ""
+}

@@ -210,13 +210,18 @@ func sameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range continuing(list) {
 		p := operatorPair{before, now, before.Operator(t.From), now.Operator(t.To)}
-		if !p.aggregates() || p.sameSteps() {
+		if !combinesRecords(p.is) || p.sameSteps() {
 			continue
 		}
 
 		was := provenance.Input{Pipeline: before, Streams: p.was.From}
 		is := provenance.Input{Pipeline: now, Streams: p.is.From}
 		otherRecords := is.HasOtherRecords(was)
+		if !p.aggregates() && (otherRecords || p.hasOtherArguments(was, is)) {
+			t.warn("", verb.Kept, "the steps before it have changed, and its results also include what the former "+
+				"steps gave it; to avoid that, reprocess the input in a new job")
+		}
+
 		for _, f := range accumulators(p.is) {
 			stored := accumulators(p.was)
 			i := stored.Index(f.Name)
@@ -230,4 +235,20 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
 			}
 		}
 	}
+}
+
+// combinesRecords reports whether one result of o can depend on records of different periods.
+func combinesRecords(o *blueprint.OperatorBlueprint) bool {
+	return accumulates(o) || o.StateVerb() == topKind && len(o.Mirrors) == 0
+}
+
+// hasOtherArguments reports whether an unchanged formula seems to get other values from is than from was.
+func (p operatorPair) hasOtherArguments(was, is provenance.Input) bool {
+	did, does := described.FieldsOf(p.was), described.FieldsOf(p.is)
+	for name, formula := range does.Formulas {
+		if formula == did.Formulas[name] && is.HasOtherValues(was, does.Expression(name)) {
+			return true
+		}
+	}
+	return false
 }

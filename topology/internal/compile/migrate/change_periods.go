@@ -12,6 +12,9 @@ import (
 // overKind is the kind of state of the verb over, which adds its results to those of its input.
 const overKind = "over"
 
+// topKind is the kind of state of the verb top.
+const topKind = "top"
+
 // warnOfMixedPeriods warns of each operator whose accumulators start empty in the middle of a stream,
 // if its results meet those of accumulators that continue. The verbs warn of their own new fields.
 func warnOfMixedPeriods(before, now *blueprint.Blueprint, list []Transition) {

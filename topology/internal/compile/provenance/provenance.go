@@ -103,7 +103,7 @@ func (r *tracer) value(streams []string, e *check.Expr) *Term {
 	switch {
 	case e.Op == check.Field:
 		return r.field(streams, e.Name, e.Type)
-	case e.Op == check.Part && (e.Name != "METADATA" || e.Args[0].Name != check.Tombstone):
+	case e.Op == check.Part && !r.followsUntyped && (e.Name != "METADATA" || e.Args[0].Name != check.Tombstone):
 		return nil // a blueprint does not show where a key or a timestamp changes
 	}
 
@@ -115,6 +115,10 @@ func (r *tracer) value(streams []string, e *check.Expr) *Term {
 }
 
 func (r *tracer) field(streams []string, name string, as types.Type) *Term {
+	if join := r.joinOf(streams); join != nil {
+		return r.sideField(join, name, as)
+	}
+
 	return r.union(streams, func(stream string) *Term {
 		o := r.pipeline.Operator(stream)
 		if o == nil {
@@ -142,7 +146,7 @@ func (r *tracer) field(streams []string, name string, as types.Type) *Term {
 		case as.Kind == types.Invalid && (described.Maps(o) || fields.OnlyEdits):
 			return r.expression(o.From, text)
 		}
-		return untraced()
+		return r.otherField(o, name, as)
 	})
 }
 

@@ -32,22 +32,6 @@ func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, follows
 
 func differs(is, was *Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
 
-// untraced stands for the results of an operator such as a join, so that a change behind it still shows.
-func untraced() *Term { return &Term{op: check.Call, name: "results"} }
-
-// otherSelection is selection for an operator that is neither a filter nor a projection.
-func (r *tracer) otherSelection(o *blueprint.OperatorBlueprint) *Term {
-	if !r.followsUntyped {
-		return nil
-	}
-
-	t := untraced()
-	if described.OnlySelects(o) {
-		t.args = []*Term{r.selection(o.From)}
-	}
-	return known(t)
-}
-
 // expression returns the Term of a stored expression in either language.
 func (r *tracer) expression(streams []string, text string) *Term {
 	if e := described.SQL(text); e != nil || !r.followsUntyped {
@@ -62,7 +46,13 @@ func (r *tracer) untyped(streams []string, n scalar.Node) *Term {
 		return &Term{op: check.Literal, name: n.Type.String() + ":" + n.Text}
 	case scalar.Column:
 		return r.column(streams, n)
+	case scalar.Opaque:
+		return r.untyped(streams, n.Syntax)
 	case scalar.Call:
+		if e := innerSQL(n); e != nil {
+			return r.value(streams, e)
+		}
+
 		t := &Term{op: check.Call, name: n.Fn}
 		for _, arg := range n.Args {
 			t.args = append(t.args, r.untyped(streams, arg))
@@ -72,13 +62,27 @@ func (r *tracer) untyped(streams []string, n scalar.Node) *Term {
 	return nil
 }
 
+// innerSQL reads a call sql("...") that is an argument, as in an aggregate. It returns nil for any other.
+func innerSQL(call scalar.Call) *check.Expr {
+	if call.Fn != "weir.sql" || len(call.Args) != 1 {
+		return nil
+	}
+
+	text, _ := call.Args[0].(scalar.Const)
+	return expression.TypedSQL(text.Text)
+}
+
 func (r *tracer) column(streams []string, c scalar.Column) *Term {
 	t := &Term{op: check.Part, name: c.Name()}
-	if c.Kind == scalar.Field {
+	members := c.Path[1:]
+	if r.joinOf(streams) != nil && len(members) > 0 {
+		t = r.field(streams, c.Name()+"."+members[0].Name, types.Type{})
+		members = members[1:]
+	} else if c.Kind == scalar.Field {
 		t = r.field(streams, c.Name(), types.Type{})
 	}
 
-	for _, step := range c.Path[1:] {
+	for _, step := range members {
 		t = known(&Term{op: check.Call, name: "." + step.Name, args: []*Term{t}})
 	}
 	return t
