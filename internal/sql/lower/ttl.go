@@ -183,8 +183,14 @@ func (l *lowering) warnOfReturningKeys(join *check.Relation) {
 		return
 	}
 
+	fix := "SET 'weir.order' = 'time'"
+	lacksWatermark := func(r *check.Relation) bool { return r.Table != nil && !r.Timed }
+	if slices.ContainsFunc(upstream(nil, join), lacksWatermark) {
+		fix = "give the tables a WATERMARK and " + fix
+	}
+
 	l.report.Warnf(join.Pos, "if a key returns after its TTL, its matches in this join depend on the order of arrival; "+
-		"give the tables a WATERMARK and SET 'weir.order' = 'time', or choose a TTL that is longer than the life of a key")
+		"%s, or choose a TTL that is longer than the life of a key", fix)
 }
 
 // readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.
