@@ -90,7 +90,8 @@ func runRescaled(t *testing.T, graph *topology.Graph, inputs []timedInput, rando
 	must(t, job.Commit(t.Context()))
 
 	for name, entries := range countEntries(job) {
-		if strings.Contains(name, "-windows ") {
+		onePerGroup := strings.HasSuffix(name, " open") && entries <= job.Plan().Groups
+		if strings.Contains(name, "-windows ") && !onePerGroup {
 			t.Errorf("%s still has %d entries", name, entries)
 		}
 	}

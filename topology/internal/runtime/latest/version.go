@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -51,6 +52,9 @@ func (d Dating) Around(rekey step.Func) step.Func {
 func takeVersion(r *record.Record) (v version, fixed bool) {
 	record.AppendTime(v[:0], r.Timestamp)
 	binary.BigEndian.PutUint64(v[timeBytes:], uint64(r.Offset+1))
+	if r.Partition == change.ScannedPartition {
+		record.AppendTime(v[:0], record.MinTime)
+	}
 
 	last := len(r.Headers) - 1
 	if last < 0 || !r.Headers[last].Internal() || !bytes.Equal(r.Headers[last].Key, timeHeader) {

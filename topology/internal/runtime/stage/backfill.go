@@ -149,7 +149,7 @@ func (s *scan) admit(c *keyed.Call, row *storedRow) (bool, error) {
 func (s *scan) emit(group record.KeyGroup, key []byte, row *storedRow) {
 	r := record.Record{
 		Key: format.Copy(s.out, key), Group: group, Value: change.Pack(s.out, nil, row.emitted),
-		Timestamp: s.ctx.Now().UnixMilli(), Source: -1, Partition: -1, Offset: -1,
+		Timestamp: s.ctx.Now().UnixMilli(), Source: -1, Partition: change.ScannedPartition, Offset: -1,
 	}
 	if s.ctx.Timed { // this origin sorts before that of a preloaded change, which has the same due time
 		s.origin = btree.AppendTerminated(append(s.origin[:0], 0), key)

@@ -18,26 +18,42 @@ import (
 // operator holds the watermark back by State.Wait, because results have the times of their windows.
 type operator struct {
 	*keyed.Operator
-	wait int64
+	handler *handler
+	// reached is the time before which windows have begun to close.
+	reached int64
 }
 
 // Advance implements verb.Timed. The watermarks that mark the start and the end of an input stay.
 func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	p, err := o.Operator.Advance(w, b)
+	if p.Watermark.Time > record.Beginning { // otherwise, rows of a backfill may still wait
+		o.reached = max(o.reached, w.Time)
+	}
 	if t := p.Watermark.Time; t > record.Beginning+1 && t < record.EndOfTime {
-		p.Watermark.Time -= o.wait
+		p.Watermark.Time -= o.handler.Wait
 	}
 	return p, err
 }
 
+// Barrier implements verb.Operator.
+func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
+	if f, ok := o.handler.windows.(fixed); ok {
+		if err := f.progress.store(f.grid, o.reached, f.Wait); err != nil {
+			return false, err
+		}
+	}
+	return o.Operator.Barrier(n, b)
+}
+
 type handler struct {
 	*State
-	ctx     *verb.Context
-	time    *expression.Program
-	rows    rows
-	windows windows
-	limit   window.SessionLimit
-	results window.Bounder
+	ctx      *verb.Context
+	time     *expression.Program
+	rows     rows
+	windows  windows
+	limit    window.SessionLimit
+	results  window.Bounder
+	progress progress
 	// loaded is the record in ctx.Frame.
 	loaded record.Record
 }
@@ -53,8 +69,12 @@ func newOperator(h *handler) (verb.Operator, error) {
 		return nil, err
 	}
 
+	if h.progress, err = openProgress(h.ctx); err != nil {
+		return nil, err
+	}
+
 	ordered, err := keyed.New(h.ctx, keyed.Options{Ordered: true, NewValues: true}, h)
-	return &operator{ordered, h.Wait}, err
+	return &operator{Operator: ordered, handler: h, reached: record.NoTime}, err
 }
 
 func (h *handler) openWindows() (windows, error) {
@@ -98,7 +118,13 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return fmt.Errorf("%s.time %s: %w", name, h.time.Source(), err)
 	}
-	return h.add(c, r, t, after)
+
+	if r.Partition == change.ScannedPartition {
+		c.Time = max(c.Time, h.progress.open)
+	} else if err := h.countIfLate(c, r, t, notice.LateChange); err != nil {
+		return err
+	}
+	return h.add(c, t, after)
 }
 
 func (h *handler) timeOf(r *record.Record, row []byte) (int64, error) {
@@ -130,11 +156,7 @@ func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 	return h.windows.release(c, t, row)
 }
 
-func (h *handler) add(c *keyed.Call, r *record.Record, t int64, row []byte) error {
-	if err := h.countIfLate(c, r, t, notice.LateChange); err != nil {
-		return err
-	}
-
+func (h *handler) add(c *keyed.Call, t int64, row []byte) error {
 	open, err := h.windows.enter(c, t, row)
 	if err != nil || !open {
 		return err
