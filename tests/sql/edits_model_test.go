@@ -102,7 +102,7 @@ func (j editedJob) String() string {
 		j.input.name, j.reader.name, j.ttl, j.inTimeOrder, j.filtered, j.increased)
 }
 
-func either(condition bool, yes, no string) string {
+func textIf(condition bool, yes, no string) string {
 	if condition {
 		return yes
 	}
@@ -125,14 +125,14 @@ func declareTarget(name string) string {
 func (j editedJob) script() string {
 	return strings.Join([]string{
 		"SET 'pipeline.name' = 'shop';" + declaredTime,
-		"SET 'table.exec.state.ttl' = '" + either(j.ttl, "20 s", "0") + "';",
-		"SET 'weir.order' = '" + either(j.inTimeOrder, "time", "arrival") + "';",
+		"SET 'table.exec.state.ttl' = '" + textIf(j.ttl, "20 s", "0") + "';",
+		"SET 'weir.order' = '" + textIf(j.inTimeOrder, "time", "arrival") + "';",
 		declareInputs("") + declareTarget("res") + declareTarget("other_stock") + declareTarget("other_sales"),
 		"INSERT INTO other_stock SELECT 0, SUM(v) FROM stock;",
 		"INSERT INTO other_sales SELECT 0, SUM(v) FROM sales;",
 		"CREATE VIEW given AS " + j.input.query + ";",
-		"CREATE VIEW edited AS SELECT k, v + " + either(j.increased, "5000", "1") + " AS v" +
-			either(j.input.timed, ", ts", "") + " FROM given WHERE v > " + either(j.filtered, "300", "0") + ";",
+		"CREATE VIEW edited AS SELECT k, v + " + textIf(j.increased, "5000", "1") + " AS v" +
+			textIf(j.input.timed, ", ts", "") + " FROM given WHERE v > " + textIf(j.filtered, "300", "0") + ";",
 		"INSERT INTO res " + j.reader.query,
 	}, "\n")
 }
