@@ -34,8 +34,9 @@ func countNotices(job *offline.Job, cause notice.Cause) (count int64) {
 
 const toDeadLetters = "'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'dead'"
 
-// The third row is overtaken, so the last row on arrival never has it.
-func TestAStepThatRunsTwiceReportsARecordOnce(t *testing.T) {
+// The third row is overtaken, so the last row on arrival never has it. Behind a last row, each
+// copy therefore reports its own failures.
+func TestAStepThatRunsTwiceReportsEachFailure(t *testing.T) {
 	run := func(table, topic, policy string) *offline.Job {
 		job := startRatios(t, table, policy)
 		sharedRow{topic, 0, 1, 0, sharedClock}.sendTo(t, job)
@@ -48,17 +49,39 @@ func TestAStepThatRunsTwiceReportsARecordOnce(t *testing.T) {
 	}
 
 	for table, topic := range map[string]string{"rates": "rates", "newest": "live"} {
-		if n := len(run(table, topic, toDeadLetters).Output("dead")); n != 2 {
-			t.Errorf("%s: got %d dead letters, want 2", table, n)
+		want := map[string]int{"rates": 2, "newest": 3}[table]
+		if n := len(run(table, topic, toDeadLetters).Output("dead")); n != want {
+			t.Errorf("%s: got %d dead letters, want %d", table, n, want)
 		}
 
 		job := run(table, topic, "'weir.on_error' = 'drop'")
-		if n := countNotices(job, notice.Dropped); n != 2 {
-			t.Errorf("%s: got %d drops, want 2", table, n)
+		if n := countNotices(job, notice.Dropped); n != int64(want) {
+			t.Errorf("%s: got %d drops, want %d", table, n, want)
 		}
-		if countNotices(job, notice.FailedInCopy) == 0 {
-			t.Errorf("%s: the other copy counts no failures", table)
+		if n := countNotices(job, notice.FailedInCopy); (n > 0) != (table == "rates") {
+			t.Errorf("%s: the copy has left %d failures to the original", table, n)
 		}
+	}
+}
+
+// The sum is 0 only in the order of arrival.
+func TestAFailureOnArrivalAloneGetsADeadLetter(t *testing.T) {
+	job, err := offline.Start(load(t, "job.yaml", `{version: 1, job: j,
+		sources: {in: {topic: in, format: json, on_error: dead_letter, dead_letter: dead, table: true,
+			time: {from: ts, disorder: 5s, order: on_demand}}},
+		operators: {sums: {from: in, key: k, aggregate: {n: sum(n), ts: max(ts)}},
+			ratios: {from: sums, map: {n: 12 % n, ts: ts}},
+			closed: {from: ratios, key: key, window: {size: 1h}, window_rows: {time: ts}}},
+		sinks: {x: {from: ratios, topic: x}, y: {from: closed, topic: y}}}`))
+	must(t, err)
+	t.Cleanup(job.Close)
+
+	must(t, job.Commit(t.Context()))
+	commitRecord(t, job, "a", `{"k":1,"n":0,"ts":2000}`)
+	commitRecord(t, job, "b", `{"k":1,"n":5,"ts":1000}`)
+	must(t, job.Finish(t.Context()))
+	if n := len(job.Output("dead")); n != 1 {
+		t.Errorf("got %d dead letters, want 1", n)
 	}
 }
 

@@ -91,9 +91,9 @@ func (o *OperatorNode) SortedInputs() []string {
 	return o.timeInputs()
 }
 
-// CopyHasOtherRows reports whether the sorted copy of an operator can get rows that the original never
-// gets. That is so behind a copied operator with state, such as a last row, which on arrival ignores
-// a row that a newer one has overtaken.
+// CopyHasOtherRows reports whether an operator and its sorted copy can each get rows that the other
+// never gets. That is so behind a copied operator with state, whose intermediate rows depend on the
+// order of its input.
 func (g *Graph) CopyHasOtherRows(name string) bool {
 	edges := g.inputEdges()
 	for input := range reachable(edges, edges[name]) {

@@ -19,23 +19,22 @@ func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	p.withCopy(o.Name, func() { add(o) }, func() { add(p.graph.SortedCopy(o)) })
 }
 
-// withCopy plans an owner, and its sorted copy if it has one. Only one of them reports failed records.
+// withCopy plans an owner, and its sorted copy if it has one. A step of the copy leaves its failed
+// records to the original only if that fails for the same ones.
 func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
-	start := len(p.rejects)
 	addOriginal()
 	if !p.graph.Stream(owner).Pace.Copied {
 		return
 	}
 
-	middle := len(p.rejects)
+	start := len(p.rejects)
 	p.sortedCopy(owner, addCopy)
 
-	quiet := p.rejects[middle:]
-	if p.graph.CopyHasOtherRows(owner) {
-		quiet = p.rejects[start:middle]
-	}
-	for i := range quiet {
-		quiet[i].leftToCopy = true
+	differs := p.graph.CopyHasOtherRows(owner)
+	for i := start; i < len(p.rejects); i++ {
+		st := &p.plan.Steps[p.rejects[i].step]
+		differs = differs || st.Keyed && st.Role == dag.RoleVerb // a sum may overflow in only one order
+		p.rejects[i].leftToCopy = !differs
 	}
 }
 
