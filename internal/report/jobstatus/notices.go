@@ -127,7 +127,9 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 			"without a window.", n.Node, counted(n.Count, "change"))
 	case notice.LateRemoval:
 		return fmt.Sprintf("%s saw %s replaced or deleted after a window had closed. The results of such a window "+
-			"stay as they are.", n.Node, counted(n.Count, "row"))
+			"still count the old row. To keep windows open for longer, raise window_rows.wait (in SQL, SET "+
+			"'weir.window_rows.wait'). If old deletes are replayed with new timestamps, set time.deletes: partition.",
+			n.Node, counted(n.Count, "row"))
 	case notice.FailedInCopy:
 		return fmt.Sprintf("%s left out %s that it could not process. The step runs twice, and only its other copy "+
 			"writes dead letters and warns of drops.", n.Node, records)

@@ -16,11 +16,11 @@ const (
 )
 
 var effects = [causes]Effect{
-	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, LateRemoval: Intended, FailedInCopy: Intended,
+	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
-	KafkaKeyKept: Suspect, KeyShared: Suspect,
+	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
 	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
 	PercentileRounded: Suspect,
