@@ -92,6 +92,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
 		r.Query.Having = g.rewrite(having)
+		c.refuseProcTimeInHaving(r)
 	}
 	if len(g.aggregates) == 0 { // the verb needs a field, and this one never changes
 		g.store("present$", "max", intLiteral(1), types.Of(types.Int), r.Pos)

@@ -44,6 +44,14 @@ func (g *grouping) renewProcTime(in *input) {
 	}
 }
 
+// refuseProcTimeInHaving refuses a condition that could not be repeated for the old row of a group.
+func (c *checker) refuseProcTimeInHaving(r *Relation) {
+	if having := r.Query.Having; r.Updating && readsProcTime(having) {
+		c.Unsupported(having.Pos, "PROCTIME() outside an aggregate in HAVING",
+			"write MAX(PROCTIME()), or select PROCTIME() in a view and filter that view with WHERE")
+	}
+}
+
 // ReadsProcTime reports whether the value of the column depends on PROCTIME().
 func (c Column) ReadsProcTime() bool { return readsProcTime(c.Value) }
 
