@@ -119,12 +119,17 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return fmt.Errorf("%s.time %s: %w", name, h.time.Source(), err)
 	}
 
+	var missed bool
 	if r.Partition == change.ScannedPartition {
 		c.Time = max(c.Time, h.progress.open)
-	} else if err := h.countIfLate(c, r, t, notice.LateChange); err != nil {
+		missed, err = h.windows.missed(c, t)
+	} else {
+		missed, err = h.countIfLate(c, r, t, notice.LateChange)
+	}
+	if err != nil {
 		return err
 	}
-	return h.add(c, t, after)
+	return h.add(c, t, after, missed)
 }
 
 func (h *handler) timeOf(r *record.Record, row []byte) (int64, error) {
@@ -145,7 +150,7 @@ func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 		return nil //nolint:nilerr // the row went to on_error when it was new, and was not stored
 	}
 
-	if err := h.countIfLate(c, r, t, notice.LateRemoval); err != nil {
+	if _, err := h.countIfLate(c, r, t, notice.LateRemoval); err != nil {
 		return err
 	}
 
@@ -156,24 +161,25 @@ func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 	return h.windows.release(c, t, row)
 }
 
-func (h *handler) add(c *keyed.Call, t int64, row []byte) error {
-	open, err := h.windows.enter(c, t, row)
+func (h *handler) add(c *keyed.Call, t int64, row []byte, missed bool) error {
+	open, err := h.windows.enter(c, t, row, missed)
 	if err != nil || !open {
 		return err
 	}
 	return h.rows.add(c, t, row)
 }
 
-func (h *handler) countIfLate(c *keyed.Call, r *record.Record, t int64, cause notice.Cause) error {
+// countIfLate reports whether a window of the time t has closed, and counts the row if so.
+func (h *handler) countIfLate(c *keyed.Call, r *record.Record, t int64, cause notice.Cause) (bool, error) {
 	missed, err := h.windows.missed(c, t)
 	if err != nil || !missed || !h.ctx.Notices.Count(cause) {
-		return err
+		return missed, err
 	}
 
 	text := fmt.Sprintf("a row of the key %q has the time %s, and windows had closed up to %s",
 		c.Key, eventtime.Format(t), eventtime.Format(h.now(c)))
 	h.ctx.Notices.Keep(cause, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})
-	return nil
+	return true, nil
 }
 
 // Timer implements keyed.Handler.

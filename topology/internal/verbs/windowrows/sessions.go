@@ -92,9 +92,9 @@ func (s *sessions) missed(c *keyed.Call, t int64) (bool, error) {
 	return !found, err
 }
 
-func (s *sessions) enter(c *keyed.Call, t int64, row []byte) (bool, error) {
-	if missed, err := s.missed(c, t); err != nil || missed {
-		return false, err
+func (s *sessions) enter(c *keyed.Call, t int64, row []byte, missed bool) (bool, error) {
+	if missed {
+		return false, nil
 	}
 
 	w := session{Bounds: window.Bounds{Start: t, End: t + s.Window.Gap}, rows: 1, bytes: uint64(len(row))}

@@ -10,8 +10,9 @@ type windows interface {
 	// missed reports whether a window of the time t has closed.
 	missed(c *keyed.Call, t int64) (bool, error)
 	// enter sets the timer for a new row, and reports whether any window of that row is open.
-	// A row that does not fit gets an error for on_error, and changes nothing.
-	enter(c *keyed.Call, t int64, row []byte) (open bool, err error)
+	// A row that does not fit gets an error for on_error, and changes nothing. missed is the
+	// result of that method for t.
+	enter(c *keyed.Call, t int64, row []byte, missed bool) (open bool, err error)
 	// release notes that a stored row was taken back.
 	release(c *keyed.Call, t int64, row []byte) error
 	// closing returns the window that the timer of c closes, if there is one.
@@ -30,7 +31,7 @@ func (f fixed) missed(c *keyed.Call, t int64) (bool, error) {
 	return f.grid.FirstOf(t).End <= f.now(c), nil
 }
 
-func (f fixed) enter(c *keyed.Call, t int64, _ []byte) (bool, error) {
+func (f fixed) enter(c *keyed.Call, t int64, _ []byte, _ bool) (bool, error) {
 	w := f.grid.FirstOf(max(t, f.now(c)))
 	if t < w.Start {
 		return false, nil
