@@ -54,6 +54,8 @@ type Blueprint struct {
 	removed []string
 	// loading names the sources for which Loading is true.
 	loading []string
+	// timed tells, for each source with a stored position, whether it had event time.
+	timed map[string]bool
 }
 
 // SourceBlueprint is a topic that is read.
@@ -283,13 +285,23 @@ func (b *Blueprint) NoteOffsets(source string) {
 	}
 }
 
-// NoteClocks tells a stored blueprint how far its checkpoint has read the tables with event time.
+// NoteClocks tells a stored blueprint which sources had event time, and how far its checkpoint has
+// read the tables among them.
 func (b *Blueprint) NoteClocks(positions []record.Position) {
+	b.timed = map[string]bool{}
 	for _, p := range positions {
+		source := subscription.SourceOf(p.Source)
+		b.timed[source] = b.timed[source] || p.Clock.Timed
 		if c := p.Clock; c.Timed && c.Greatest != record.NoTime && p.Offset < c.InitialEnd {
-			b.loading = dag.AppendNew(b.loading, subscription.SourceOf(p.Source))
+			b.loading = dag.AppendNew(b.loading, source)
 		}
 	}
+}
+
+// HadEventTime reports whether a source of a stored blueprint had event time, if NoteClocks has told.
+func HadEventTime(b *Blueprint, source string) (timed, known bool) {
+	timed, known = b.timed[source]
+	return timed, known
 }
 
 // Loading reports whether a table with event time has read only a part of its initial rows.

@@ -198,6 +198,7 @@ func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator strin
 	adviseLongTTL(before, now, list)
 	adviseEventTime(before, now, list)
 	adviseOwnInput(now, list, blocked)
+	warnOfOtherTimestamps(before, now, list)
 	return list
 }
 

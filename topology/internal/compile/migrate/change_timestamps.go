@@ -1,0 +1,56 @@
+package migrate
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The warnings of warnOfOtherTimestamps, each for a list of topics.
+const (
+	gainsEventTime = "it gains event time, which replaces the Kafka timestamps in the results for %s and in their " +
+		"TTLs, and a record with an invalid time now fails; in SQL, SET 'weir.event_time' = 'declared' keeps " +
+		"later edits from changing that again"
+	losesEventTime = "it loses event time, so the results for %s and their TTLs now go by Kafka timestamps; " +
+		"in SQL, SET 'weir.event_time' = 'declared' keeps the event time of a table with a WATERMARK"
+)
+
+// warnOfOtherTimestamps warns of each source that gains or loses event time while it goes on feeding
+// a topic. In a script, an edit of one query can do that to the others.
+func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list []Transition) {
+	g := blueprint.GraphOf(now)
+	if g == nil || len(list) == 0 {
+		return
+	}
+
+	last := &list[len(list)-1] // a source has no transition of its own
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		was, known := blueprint.HadEventTime(before, s.Name)
+		if !known || was == s.Time.IsEventTime() {
+			continue
+		}
+
+		warning := gainsEventTime
+		if was {
+			warning = losesEventTime
+		}
+		if topics := stillFed(before, now, s.Name); topics != nil {
+			reason := fmt.Sprintf(warning, strings.Join(topics, ", "))
+			last.Changes = append(last.Changes, Change{Operator: s.Name, Fate: verb.Kept, Warning: true, Reason: reason})
+		}
+	}
+}
+
+// stillFed returns the topics that a source feeds in both pipelines.
+func stillFed(before, now *blueprint.Blueprint, source string) (topics []string) {
+	for _, k := range now.Sinks {
+		if blueprint.Reaches(now, source, k.From) && blueprint.Reaches(before, source, writtenTo(before, k.Topic)) {
+			topics = dag.AppendNew(topics, k.Topic)
+		}
+	}
+	return topics
+}
