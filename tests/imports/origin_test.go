@@ -37,10 +37,7 @@ var originTests = []struct {
 		[]string{
 			// These read the syntax of each language.
 			"topology/expression/", "config/pipeline.go", "topology/internal/verbs/match/formula.go", compiler + "keycover/",
-			// Only sql("...") has guards.
-			compiler + "dag/excused.go", "topology/internal/verbs/join/side.go",
-			// Only sql("...") has types in its stored text.
-			compiler + "described/sql.go", compiler + "provenance/", compiler + "migrate/key_translation.go",
+			compiler + "described/", compiler + "provenance/",
 		},
 	},
 }

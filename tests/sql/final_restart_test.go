@@ -44,7 +44,8 @@ func TestNoRestartOrRescaleExpiresAKeyFarBehindTheOthers(t *testing.T) {
 
 				const keys = 12
 				for second := range keys + 2*q.records {
-					job.Wait(time.Duration(seed%2) * 20 * time.Second) // a plain aggregate removes no key in its first minute
+					// A plain aggregate removes no key in its first minute.
+					job.Wait(time.Duration(seed%2) * 20 * time.Second)
 					for partition := range 2 {
 						lifeEvent{lifeRow{k: 2*second + partition}, 1000 * second}.appendTo(t, job, 2)
 						must(t, job.Commit(t.Context()))

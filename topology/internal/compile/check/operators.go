@@ -152,7 +152,7 @@ func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) 
 	if node.Key == nil {
 		return node.In.Key
 	}
-	name, _ := cutKeyType(o.Key)
+	name, _ := dag.CutKeyType(o.Key)
 	if !dag.IsName(name) {
 		return row.Column{}
 	}

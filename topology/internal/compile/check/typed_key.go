@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -10,19 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// cutKeyType splits a key such as "shop as int". It returns any other key whole, with an empty type.
-// No expression consists of three such names.
-func cutKeyType(source string) (key, typeName string) {
-	words := strings.Fields(source)
-	if len(words) == 3 && dag.IsName(words[0]) && words[1] == "as" && dag.IsName(words[2]) {
-		return words[0], words[2]
-	}
-	return source, ""
-}
-
 // compileKey compiles a key with an optional type. It returns nil after a fault.
 func (c *compilation) compileKey(path string, scope *expression.Scope, source string) *expression.Program {
-	key, typeName := cutKeyType(source)
+	key, typeName := dag.CutKeyType(source)
 	program := c.compile(path, scope, key)
 	switch known := []string{"int", "float", "decimal", "bool"}; {
 	case program == nil || typeName == "":

@@ -33,16 +33,16 @@ func Meaning(in *format.Shape, name string) string {
 // AllOfValue finds a value of which not only one member is taken.
 var AllOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
 
-// asDecimal marks a meaning that involves decimals. The string "1.50" and the decimal 1.50 are
+// AsDecimal marks a meaning that involves decimals. The string "1.50" and the decimal 1.50 are
 // different keys, so a key must not become a decimal unnoticed.
-const asDecimal = " as decimal"
+const AsDecimal = " as decimal"
 
 // MeaningOf is what an expression over a stream stands for.
 func MeaningOf(in *format.Shape, p *expression.Program) string {
 	p = p.Unguarded()
 	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
-	if p.UsesDecimals() && !strings.Contains(m, asDecimal) {
-		m += asDecimal
+	if p.UsesDecimals() && !strings.Contains(m, AsDecimal) {
+		m += AsDecimal
 	}
 	return m
 }
@@ -71,11 +71,16 @@ func inSourceTerms(in *format.Shape, p *expression.Program) string {
 			made = append(made, name+" = "+m)
 		}
 	}
+	return Where(p.Source(), made)
+}
+
+// Where returns the meaning of an expression, given entries such as "total = a + b" for its names.
+func Where(source string, made []string) string {
 	if len(made) == 0 {
-		return p.Source()
+		return source
 	}
 	slices.Sort(made)
-	return p.Source() + " where " + strings.Join(slices.Compact(made), ", ")
+	return source + " where " + strings.Join(slices.Compact(made), ", ")
 }
 
 // OrElse is between the meanings of a name where records come on several ways.
@@ -111,6 +116,16 @@ func IsName(source string) bool {
 		}
 	}
 	return source != ""
+}
+
+// CutKeyType splits a key such as "shop as int". It returns any other key whole, with an empty type.
+// No expression consists of three such names.
+func CutKeyType(source string) (key, typeName string) {
+	words := strings.Fields(source)
+	if len(words) == 3 && IsName(words[0]) && words[1] == "as" && IsName(words[2]) {
+		return words[0], words[2]
+	}
+	return source, ""
 }
 
 // WholeValue is the name under which expressions have all columns of a row. What else needs all of them is noted like that.

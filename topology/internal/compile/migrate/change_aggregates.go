@@ -82,6 +82,11 @@ func (p operatorPair) sameValue(was, is string) bool {
 		provenance.Value(p.now, p.is.From, is).Continues(provenance.Value(p.before, p.was.From, was))
 }
 
+// sameKeyValues is sameValue for the keys of the operators.
+func (p operatorPair) sameKeyValues() bool {
+	return provenance.Key(p.now, p.is).Continues(provenance.Key(p.before, p.was))
+}
+
 // inCurrentWords returns a copy of before in which each aggregate over a stream has the key and the
 // arguments of its successor, wherever those give the same values.
 func inCurrentWords(before, now *blueprint.Blueprint) *blueprint.Blueprint {
@@ -98,7 +103,7 @@ func inCurrentWords(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		if fields := p.rewordedFields(); !slices.Equal(fields, accumulators(p.was)) {
 			setArguments(reworded.Operator(p.was.Name), fields)
 		}
-		if p.sameValue(p.was.Key, is.Key) {
+		if p.sameKeyValues() {
 			p.rewordKeys(&reworded)
 		}
 	}

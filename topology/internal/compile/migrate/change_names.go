@@ -76,7 +76,7 @@ func (p operatorPair) samePlace() bool {
 	if !p.aggregates() {
 		return sameKey && (&paths{from: p.before, to: p.now}).sameOperator(p.was, p.is) && p.sameSteps()
 	}
-	return (sameKey || p.sameValue(p.was.Key, p.is.Key)) && p.sameRecords() && p.keepsAccumulators()
+	return (sameKey || p.sameKeyValues()) && p.sameRecords() && p.keepsAccumulators()
 }
 
 // keepsAccumulators reports whether the new aggregate computes all that the stored one has.

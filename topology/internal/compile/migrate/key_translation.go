@@ -39,7 +39,14 @@ func translateKeys(was, is string, layout unique.Key, only string) (keyTranslati
 		return keyTranslation{}, true
 	}
 
-	before, now := described.SQL(was), described.SQL(is)
+	if !described.EscapeAlike(was, is) {
+		return keyTranslation{}, false
+	}
+	return solveKeys(described.Key(was), described.Key(is), was, layout, only)
+}
+
+// solveKeys is translateKeys for checked expressions. inTopic gives the bytes that before has written.
+func solveKeys(before, now *check.Expr, inTopic string, layout unique.Key, only string) (keyTranslation, bool) {
 	if before == nil || now == nil {
 		return keyTranslation{}, false
 	}
@@ -48,8 +55,13 @@ func translateKeys(was, is string, layout unique.Key, only string) (keyTranslati
 		return keyTranslation{}, false
 	}
 	text, ok := composeKey(parts, layout, 0)
-	if len(parts) == 0 {
+	switch {
+	case len(parts) == 0:
 		text, ok = only, only != ""
+	case text == before.Text:
+		text = inTopic
+	default:
+		text = asExpression(text)
 	}
 	if !ok {
 		return keyTranslation{}, false
@@ -59,8 +71,8 @@ func translateKeys(was, is string, layout unique.Key, only string) (keyTranslati
 	if !ok || len(differs) == 0 {
 		return keys, ok
 	}
-	retires, decides := translateBy(strings.Join(differs, " OR "))
-	written, writes := translateBy(before.Text)
+	retires, decides := translateBy(asExpression(strings.Join(differs, " OR ")))
+	written, writes := translateBy(inTopic)
 	keys.retires, keys.written = &retires, &written
 	return keys, decides && writes
 }
@@ -68,7 +80,7 @@ func translateKeys(was, is string, layout unique.Key, only string) (keyTranslati
 // translateToTopicKeys is translateKeys for a sink that writes the keys of its table as they are. is
 // computes those keys, and must give the columns that was has given.
 func translateToTopicKeys(was, is string) (keyTranslation, bool) {
-	before, now := described.SQL(was), described.SQL(is)
+	before, now := described.Key(was), described.KeyOutline(is)
 	if before == nil || now == nil || before.Op != now.Op || before.Name != now.Name {
 		return keyTranslation{}, false
 	}
@@ -79,7 +91,7 @@ func translateToTopicKeys(was, is string) (keyTranslation, bool) {
 	if !slices.Equal(formerNames, names) || !slices.EqualFunc(formerValues, values, sameType) {
 		return keyTranslation{}, false
 	}
-	return translateBy(before.Text)
+	return translateBy(was)
 }
 
 // onlyKey returns the key expression of a table with at most one row, or "" for other tables.
@@ -88,8 +100,8 @@ func (p *backfillPlanner) onlyKey(table string) string {
 	if o == nil || o.Key == nil || o.Compiled.TwoInputs != nil || o.Compiled.KeyMeans != "" {
 		return ""
 	}
-	if key := o.Key.Program.SQL(); key != nil && key.Constant() {
-		return key.Text
+	if key := described.Key(o.Key.Program.Source()); key != nil && key.Constant() {
+		return o.Key.Program.Source()
 	}
 	return ""
 }
@@ -97,7 +109,7 @@ func (p *backfillPlanner) onlyKey(table string) string {
 // translateRetired returns the translation of the keys that an unfinished backfill has retired for
 // the key expression was. The new table may have rows for them.
 func (p *backfillPlanner) translateRetired(was string, in sinkInput) (keyTranslation, bool) {
-	key := described.SQL(was)
+	key := described.Key(was)
 	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {
 		return keyTranslation{}, true
 	}
@@ -107,13 +119,14 @@ func (p *backfillPlanner) translateRetired(was string, in sinkInput) (keyTransla
 	}
 
 	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
-	return translateKeys(asExpression(topicKey(names, values)), in.TableKey, layout, p.onlyKey(in.table))
+	before := described.Key(asExpression(topicKey(names, values)))
+	return solveKeys(before, described.Key(in.TableKey), "key", layout, p.onlyKey(in.table))
 }
 
-// translateBy returns the translation that evaluates a SQL expression.
+// translateBy returns the translation that evaluates an expression.
 func translateBy(text string) (keyTranslation, bool) {
 	scope := expression.NewScope(format.Shape{Format: format.JSON})
-	program, err := scope.Compile(asExpression(text))
+	program, err := scope.Compile(text)
 	return keyTranslation{scope: scope, program: program}, err == nil
 }
 

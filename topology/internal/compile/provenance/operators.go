@@ -68,7 +68,7 @@ func (r *tracer) element(o *blueprint.OperatorBlueprint, name string) *Term {
 
 // otherSelection is selection for an operator that is neither a filter nor a projection.
 func (r *tracer) otherSelection(o *blueprint.OperatorBlueprint) *Term {
-	if !r.followsUntyped {
+	if !r.guesses {
 		return nil
 	}
 

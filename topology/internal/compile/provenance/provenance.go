@@ -24,7 +24,7 @@ const maxSteps = 1024
 
 // Value returns what an expression computes from the records of the streams.
 func Value(b *blueprint.Blueprint, streams []string, expression string) *Term {
-	return (&tracer{pipeline: b}).value(streams, described.SQL(expression))
+	return (&tracer{pipeline: b}).expression(streams, expression).unstored()
 }
 
 // Selection returns what decides which records of the sources reach the streams.
@@ -65,8 +65,8 @@ func Unwidened(e *check.Expr) *check.Expr {
 type tracer struct {
 	pipeline *blueprint.Blueprint
 	steps    int
-	// followsUntyped is true if the terms may include expressions that state no types.
-	followsUntyped bool
+	// guesses is true if the terms only have to show changes. Equal terms then prove nothing.
+	guesses bool
 }
 
 // known returns t, or nil if one of its arguments is unknown.
@@ -103,7 +103,7 @@ func (r *tracer) value(streams []string, e *check.Expr) *Term {
 	switch {
 	case e.Op == check.Field:
 		return r.field(streams, e.Name, e.Type)
-	case e.Op == check.Part && !r.followsUntyped && (e.Name != "METADATA" || e.Args[0].Name != check.Tombstone):
+	case e.Op == check.Part && !r.guesses && (e.Name != "METADATA" || e.Args[0].Name != check.Tombstone):
 		return nil // a blueprint does not show where a key or a timestamp changes
 	}
 
@@ -138,12 +138,16 @@ func (r *tracer) field(streams []string, name string, as types.Type) *Term {
 			return r.value(o.From, e)
 		}
 
-		switch {
-		case !r.followsUntyped:
+		switch copied := copiedField(text); {
+		case described.Maps(o) && copied != "":
+			return r.field(o.From, copied, as)
+		case described.Maps(o) && as.Kind == types.Invalid:
+			return r.stored(r.expression(o.From, text))
+		case !r.guesses:
 			return nil
 		case fields.OnlyEdits && text == "":
 			return r.field(o.From, name, as)
-		case as.Kind == types.Invalid && (described.Maps(o) || fields.OnlyEdits):
+		case as.Kind == types.Invalid && fields.OnlyEdits:
 			return r.expression(o.From, text)
 		}
 		return r.otherField(o, name, as)
@@ -164,7 +168,7 @@ func (r *tracer) selection(streams []string) *Term {
 		if o == nil {
 			return r.source(stream)
 		}
-		if described.Maps(o) || r.followsUntyped && described.FieldsOf(o).OnlyEdits {
+		if described.Maps(o) || r.guesses && described.FieldsOf(o).OnlyEdits {
 			return r.selection(o.From)
 		}
 		if l := r.lookup(o); l != nil && l.OneForEach() {

@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// A blueprint lacks the types of fields, unless an expression states them. Without types, different
-// terms still show a change, but equal ones prove nothing. They may cause a warning, and never keep state.
+// A blueprint lacks the types of fields, unless an expression states them. Equal terms then give equal
+// values if the sources declare the same types. A changed declaration shows in the stored type of an
+// accumulator and in the meaning of a key, which are compared with and without a renamed column.
 
 // Input is the input of an operator.
 type Input struct {
@@ -28,13 +29,13 @@ func (in Input) HasOtherValues(was Input, text string) bool {
 	return differs(in.tracer().expression(in.Streams, text), was.tracer().expression(was.Streams, text))
 }
 
-func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, followsUntyped: true} }
+func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, guesses: true} }
 
 func differs(is, was *Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
 
 // expression returns the Term of a stored expression in either language.
 func (r *tracer) expression(streams []string, text string) *Term {
-	if e := described.SQL(text); e != nil || !r.followsUntyped {
+	if e := described.SQL(text); e != nil {
 		return r.value(streams, e)
 	}
 	return r.untyped(streams, expression.Parse(text))
@@ -51,6 +52,9 @@ func (r *tracer) untyped(streams []string, n scalar.Node) *Term {
 	case scalar.Call:
 		if e := innerSQL(n); e != nil {
 			return r.value(streams, e)
+		}
+		if n.Fn == "weir.sql" && !r.guesses { // its text states no types, and hides the fields that it reads
+			return nil
 		}
 
 		t := &Term{op: check.Call, name: n.Fn}
@@ -73,17 +77,59 @@ func innerSQL(call scalar.Call) *check.Expr {
 }
 
 func (r *tracer) column(streams []string, c scalar.Column) *Term {
-	t := &Term{op: check.Part, name: c.Name()}
+	var t *Term
 	members := c.Path[1:]
-	if r.joinOf(streams) != nil && len(members) > 0 {
+	switch {
+	case r.joinOf(streams) != nil && len(members) > 0:
 		t = r.field(streams, c.Name()+"."+members[0].Name, types.Type{})
 		members = members[1:]
-	} else if c.Kind == scalar.Field {
+	case c.Kind == scalar.Field:
 		t = r.field(streams, c.Name(), types.Type{})
+	case r.guesses: // a blueprint does not show where a key or a timestamp changes
+		t = &Term{op: check.Part, name: c.Name()}
+	}
+
+	if c.ViaValue && !r.guesses { // value.total may ignore the declared type
+		t = call("value", t)
 	}
 
 	for _, step := range members {
-		t = known(&Term{op: check.Call, name: "." + step.Name, args: []*Term{t}})
+		if step.Optional && !r.guesses {
+			t = call("?", t)
+		}
+		t = call("."+step.Name, t)
+	}
+	return t
+}
+
+func call(name string, arg *Term) *Term {
+	return known(&Term{op: check.Call, name: name, args: []*Term{arg}})
+}
+
+// copiedField returns the field that a stored expression only names, or "".
+func copiedField(text string) string {
+	c, _ := expression.Parse(text).(scalar.Column)
+	if c.Kind != scalar.Field || len(c.Path) != 1 || c.ViaValue {
+		return ""
+	}
+	return c.Name()
+}
+
+const storedName = "stored"
+
+// stored returns the Term of a column that t computes. As an operand, that column can differ from its
+// expression: 0.1 is a decimal beside a decimal, and a float in a column.
+func (r *tracer) stored(t *Term) *Term {
+	if r.guesses {
+		return t
+	}
+	return call(storedName, t)
+}
+
+// unstored reverses stored for a Term that is no operand.
+func (t *Term) unstored() *Term {
+	if t != nil && t.op == check.Call && t.name == storedName {
+		return t.args[0]
 	}
 	return t
 }

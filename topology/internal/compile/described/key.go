@@ -1,0 +1,119 @@
+package described
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Key reads a stored key in either language as a SQL expression that gives the same value, or returns
+// nil. The bytes may differ, because only one language escapes characters such as < in JSON.
+func Key(text string) *check.Expr { return keyReader{}.read(text) }
+
+// KeyOutline is Key for a key that may read fields. A field without a type counts as a string, so the
+// result shows how the key is composed, and must not be evaluated.
+func KeyOutline(text string) *check.Expr { return keyReader{readsFields: true}.read(text) }
+
+// EscapeAlike reports whether two stored keys write equal values as equal bytes.
+func EscapeAlike(a, b string) bool { return (SQL(a) == nil) == (SQL(b) == nil) }
+
+type keyReader struct{ readsFields bool }
+
+func (r keyReader) read(text string) *check.Expr {
+	if e := SQL(text); e != nil {
+		return e
+	}
+
+	root := expression.Parse(text)
+	if c, ok := root.(scalar.Call); ok && c.Fn == "object" {
+		return expression.TypedSQL(r.object(c.Args))
+	}
+	return expression.TypedSQL(r.sql(root))
+}
+
+// sql returns the SQL text of n, or "" if it knows none.
+func (r keyReader) sql(n scalar.Node) string {
+	switch n := n.(type) {
+	case scalar.Const:
+		return literal(n)
+	case scalar.Column:
+		if n.Kind == scalar.Attribute && n.Name() == dag.RecordKey && len(n.Path) == 1 {
+			return "KEY()::STRING"
+		}
+		if r.readsFields {
+			return "field::STRING"
+		}
+	case scalar.Call:
+		if n.Fn == "expr.string" && len(n.Args) == 1 && isText(n.Args[0]) {
+			return r.sql(n.Args[0])
+		}
+		if name := keyFunctions[n.Fn]; name != "" && (n.Fn != "+" || isText(n)) {
+			return r.call(name, n.Args)
+		}
+	}
+	return ""
+}
+
+// keyFunctions has the SQL names of the calls of which keys are made.
+var keyFunctions = map[string]string{
+	"+": "CONCAT", "list": "ROW", "weir.sha256": "SHA256", "weir.uuid5": "uuid5", "weir.hmacSHA256": "hmacSHA256",
+	"weir.secretEnv": "secretEnv", "weir.secretFile": "secretFile",
+}
+
+// isText reports whether a node that keyReader.sql knows is a string.
+func isText(n scalar.Node) bool {
+	switch n := n.(type) {
+	case scalar.Const:
+		return n.Type == row.String
+	case scalar.Call:
+		return n.Fn != "list" && (n.Fn != "+" || isText(n.Args[0]))
+	}
+	return true
+}
+
+func (r keyReader) call(name string, args []scalar.Node) string {
+	texts := make([]string, len(args))
+	for i, arg := range args {
+		texts[i] = r.sql(arg)
+	}
+
+	if slices.Contains(texts, "") {
+		return ""
+	}
+	return name + "(" + strings.Join(texts, ", ") + ")"
+}
+
+// object sorts the members by name, as a key has them.
+func (r keyReader) object(pairs []scalar.Node) string {
+	members := map[string][]scalar.Node{}
+	for _, n := range pairs {
+		pair, _ := n.(scalar.Call)
+		name, _ := pair.Args[0].(scalar.Const)
+		if name.Type != row.String || members[name.Text] != nil {
+			return ""
+		}
+		members[name.Text] = pair.Args
+	}
+
+	var args []scalar.Node
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		args = append(args, members[name]...)
+	}
+	return r.call("KEY_OBJECT", args)
+}
+
+func literal(c scalar.Const) string {
+	switch c.Type {
+	case row.String:
+		return "'" + strings.ReplaceAll(c.Text, "'", "''") + "'"
+	case row.Int, row.Bool:
+		return c.Text
+	}
+	return ""
+}
