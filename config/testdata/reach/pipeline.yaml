@@ -55,6 +55,7 @@ sinks:
   json_schema: {from: rows, topic: to-json_schema, format: json_schema, schema: {file: row.json}}
   json: {from: wide, topic: to-json, format: json, key: n, omit: m, omit_key: true, timestamp: n, partitioner: crc32}
   headers: {from: rows, topic: to-headers, headers: {a: n}, headers_from: "{b: n}"}
+  binary: {from: rows, topic: to-binary, headers_from: "{b: string(n)}", headers_from_base64: true}
   net: {from: totals, topic: to-net, emit: on_checkpoint}
   routed: {from: rows, topic_from: '"n-" + string(n)', topics: n-1, topic_pattern: "n-.*"}
   deliver: {from: rows, topic: to-service, deliver: {url: "http://127.0.0.1:1/f"}}

@@ -18,7 +18,8 @@ func writeMetadata(sink section, out *check.Output) {
 
 		switch {
 		case def.Type.Holds(types.Bytes):
-			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, BYTES>"))
+			sink.at(def.Name.Pos).set("headers_from", expression("JSON_TIME("+name+"::MAP<STRING, BYTES>, 'T')"))
+			sink.set("headers_from_base64", "true")
 		case def.Metadata == check.Headers:
 			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, STRING>"))
 		default:

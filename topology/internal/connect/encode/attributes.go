@@ -94,6 +94,9 @@ func (a *Attributes) Does() string {
 	if a.headersFrom != nil {
 		parts = append(parts, "headers from "+a.headersFrom.Source())
 	}
+	if a.sink.decodesHeaders {
+		parts = append(parts, "decode them from base64")
+	}
 	for _, h := range a.headers {
 		parts = append(parts, fmt.Sprintf("header %s: %s", h.name, h.value.Source()))
 	}

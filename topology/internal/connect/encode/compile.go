@@ -27,6 +27,10 @@ func Properties() []verb.Property {
 		{Name: "key_schema", Form: verb.Section, Keys: schemas.SinkKeys(), Doc: "Schema of the keys."},
 		{Name: "headers", Form: verb.Map, Doc: "Expression of each header to set. It replaces the record's headers of that name, and null removes them."},
 		{Name: "headers_from", Doc: "Expression of an object with up to 1000 members, each of which sets a header. The key headers applies afterwards."},
+		{
+			Name: "headers_from_base64", Enum: []string{"true", "false"},
+			Doc: "true decodes each member of headers_from from base64, for binary headers.",
+		},
 		{Name: "omit", Form: verb.Strings, Doc: "Fields of a map or an aggregate that the sink's expressions may read, but that are left out of the value."},
 		{
 			Name: "omit_key", Enum: []string{"true", "false"},
@@ -55,6 +59,9 @@ type Sink struct {
 	// NetChanges is true with emit: on_checkpoint.
 	NetChanges bool
 
+	// decodesHeaders is true with headers_from_base64.
+	decodesHeaders bool
+
 	value, key part
 	leftOut    atomic.Pointer[string]
 }
@@ -79,6 +86,7 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	get := func(name string) verb.Arg { return schemas.Get(given, name) }
 	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
 	s.OmitsKey = r.Enum(get("omit_key"), Properties()) == "true"
+	s.decodesHeaders = r.Enum(get("headers_from_base64"), Properties()) == "true"
 	s.NetChanges = r.Enum(get("emit"), Properties()) == "on_checkpoint"
 	if s.NetChanges && (s.OmitsKey || s.Partitioner == roundRobin) {
 		r.Errorf(get("emit"), "on_checkpoint is for a topic in which a record replaces the previous one with its key; "+

@@ -7,10 +7,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -31,8 +30,6 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 		return nil, errors.New("the result is not an object, expected a member for each header")
 	}
 
-	checked := s.headersFrom.SQL()
-	isBinary := checked != nil && checked.Type.Kind == types.Map && checked.Type.Element().Kind == types.Bytes
 	count := 0
 	err = lazyjson.Members(object, func(name, member []byte) error {
 		h := record.Header{Key: format.Copy(b, name)}
@@ -47,14 +44,14 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 		if err != nil || v.IsNull() {
 			return err
 		}
-		if isBinary {
-			member = sqleval.Bytes(v)
+		if s.sink.decodesHeaders {
+			member, err = logical.ParseBytes(nil, member)
 		} else if v.Kind() == row.IsString {
 			member = v.Text()
 		}
 		h.Value = format.Copy(b, member)
 		headers = append(headers, h)
-		return nil
+		return err
 	})
 	return headers, err
 }
