@@ -140,7 +140,8 @@ func (c *Config) validateRemoteSource(check checker, s *topology.SourceSpec) {
 	// A schema ID means something else in the job's registry, so there is no fallback to it.
 	keys := verb.Arg{Items: s.Decoding}
 	needs := func(format, section string) bool {
-		return slices.Contains(serde.Formats(), format) && keys.Get(section).Get("file").Text == ""
+		local := keys.Get(section).Get("file").Text + keys.Get(section).Get("text").Text
+		return slices.Contains(serde.Formats(), format) && local == ""
 	}
 	check(!needs(s.Format, "schema") && !needs(keys.Get("key_format").Text, "key_schema"), path,
 		"needs a schema, expected %s%s.url or a schema file", clusterPath(name), registrySection)

@@ -119,6 +119,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Cluster.resolve(l, c.Job, c.State.Dir)
 	if d.script != nil {
 		d.script.pipeline.NameTopics(c.Job)
+		d.refuseDatagen()
 	}
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets

@@ -225,3 +225,17 @@ func (d *document) scriptWarnings() []Fault {
 	}
 	return slices.Clone(d.script.warnings)
 }
+
+// refuseDatagen reports the sources whose rows only a trial run makes up.
+func (d *document) refuseDatagen() {
+	for _, s := range d.script.pipeline.Sources {
+		if d.local || s.Table == nil || s.Table.Generator == nil {
+			continue
+		}
+
+		f := d.script.fault(*syntax.Errorf(s.Table.Pos,
+			"datagen runs in weir sql, weir dev and weir playground; for a job, read a topic"))
+		d.faults = append(d.faults, f)
+		d.unresolved = append(d.unresolved, f)
+	}
+}

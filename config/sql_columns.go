@@ -40,7 +40,7 @@ func (s scriptSchemas) columns(t *check.Table) ([]syntax.ColumnDef, error) {
 	}
 	ctx := context.Background() // schema_registry.timeout limits each request
 	o := sqlcolumns.Options(topic, &t.Table, filepath.Dir(s.name))
-	if o.File != "" {
+	if o.IsLocal() {
 		return sqlcolumns.OfFile(ctx, o)
 	}
 	if _, err := strconv.Atoi(o.Version); err != nil {

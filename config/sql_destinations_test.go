@@ -41,7 +41,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		{"BY (s)", "BY (z)", "column z"},
 		{"(22, 2)", "(22, 2), PRIMARY KEY (s) NOT ENFORCED", "only append"},
 		{"'parquet'", "'orc'", "use 'parquet' or 'json'"},
-		{"rolling-policy.file-size", "partition-commit.delay", "committing partitions"},
+		{"rolling-policy.file-size", "partition-commit.policy.kind", "committing partitions"},
 		{"-n FROM t", "n FROM lake", "reading the connector filesystem"},
 		{"pipeline.name", "weir.instance", "give --job"},
 	} {

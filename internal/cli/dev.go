@@ -110,7 +110,7 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 
 // options reads the input files, and writes the warnings about all files.
 func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas) (dev.Options, error) {
-	inputs, err := f.readInputs(local.Config, schemas, cmd.InOrStdin())
+	inputs, err := f.readInputs(cmd, local.Config, schemas)
 	if err == nil {
 		err = local.Config.CheckFiles()
 	}
@@ -172,8 +172,13 @@ func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) 
 }
 
 // readInputs reads the input of each source topic. The path - stands for stdin.
-func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas, stdin io.Reader) (map[string]*dev.Input, error) {
+func (f devFlags) readInputs(
+	cmd *cobra.Command, c *config.Config, schemas *trialschema.Schemas,
+) (map[string]*dev.Input, error) {
 	files, err := f.inputFiles(c, schemas)
+	if err == nil && !f.playground {
+		err = addGenerated(files, c, cmd.ErrOrStderr())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +192,7 @@ func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas, std
 		inputs[topic] = &dev.Input{}
 		if file, given := files[topic]; given {
 			if file.Path == "-" {
-				file.Path, file.Stream = "<stdin>", stdin
+				file.Path, file.Stream = "<stdin>", cmd.InOrStdin()
 			}
 			if inputs[topic], err = dev.Read(file, f.partitions); err != nil {
 				return nil, err
@@ -200,7 +205,7 @@ func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas, std
 // inputFiles returns the file that --input or --records names for each topic.
 func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (map[string]dev.File, error) {
 	sources, names := c.Spec.Sources, sourceNames(c)
-	if len(f.inputs)+len(f.records) == 0 && !f.playground {
+	if len(f.inputs)+len(f.records) == 0 && !f.playground && len(datagenTables(c, time.Time{})) == 0 {
 		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
 			strings.Join(names, ", "), firstTopicSource(c).Name)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/cli/render"
+	"github.com/weirstream/weir/internal/tool/datagen"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/generate"
 	"github.com/weirstream/weir/topology"
@@ -17,7 +18,9 @@ import (
 // generatedFeed generates the records of the playground's input topics that got none from a file.
 type generatedFeed struct {
 	// sources holds the generator of each topic.
-	sources    map[string]namedGenerator
+	sources map[string]namedGenerator
+	// tables holds the datagen table of each topic.
+	tables     map[string]*datagen.Table
 	rate       int
 	partitions int32
 	messages   io.Writer
@@ -29,8 +32,15 @@ type namedGenerator struct {
 }
 
 func newFeed(c *config.Config, o dev.Options, rate int, messages io.Writer) *generatedFeed {
-	f := &generatedFeed{map[string]namedGenerator{}, rate, o.Partitions, messages}
+	f := &generatedFeed{map[string]namedGenerator{}, map[string]*datagen.Table{}, rate, o.Partitions, messages}
+	tables := datagenTables(c, time.Now())
 	for _, topic := range slices.Sorted(maps.Keys(o.Inputs)) {
+		if table := tables[topic]; table != nil && len(o.Inputs[topic].Records()) == 0 {
+			table.PerSecond = min(table.PerSecond, maxRate)
+			f.tables[topic] = table
+			f.announce(topic, int(table.PerSecond))
+			continue
+		}
 		if rate == 0 || len(o.Inputs[topic].Records()) > 0 || slices.Contains(c.Graph.IntermediateTopics(), topic) {
 			continue
 		}
@@ -42,14 +52,21 @@ func newFeed(c *config.Config, o dev.Options, rate int, messages io.Writer) *gen
 			continue
 		}
 		f.sources[topic] = namedGenerator{source, name}
-		fmt.Fprintf(messages, "generating %s a second for source %s\n", render.Count(rate, "record"), name)
+		f.announce(name, rate)
 	}
 	return f
+}
+
+func (f *generatedFeed) announce(source string, rate int) {
+	fmt.Fprintf(f.messages, "generating %s a second for source %s\n", render.Count(rate, "record"), source)
 }
 
 // next returns the records of one second. It drops a generator whose records do not fit the schema.
 func (f *generatedFeed) next(now time.Time) dev.Batch {
 	batch := dev.Batch{}
+	for topic, table := range f.tables {
+		batch[topic] = dueRecords(table, now)
+	}
 	for topic, s := range f.sources {
 		records, err := s.Next(f.rate, now, f.partitions)
 		if err != nil {

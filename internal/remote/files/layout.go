@@ -64,7 +64,7 @@ func (t *Target) Choices(earlier Layout) []*Target {
 	oldColumns := *t
 	oldColumns.Declared = earlier.Declared
 	oldColumns.SetColumns(loadFields(earlier.Columns))
-	if t.Format == Parquet && len(oldColumns.Fields) > 0 {
+	if t.Format == Parquet && earlier.Format != CSV && len(oldColumns.Fields) > 0 {
 		choices = append(choices, &oldColumns)
 	}
 

@@ -14,6 +14,7 @@ import (
 const (
 	Parquet = "parquet"
 	JSONL   = "jsonl"
+	CSV     = "csv"
 )
 
 // Target is the compiled key files of a sink.
@@ -21,10 +22,12 @@ type Target struct {
 	// Path is file:///PATH or s3://BUCKET/PREFIX. Package config validates it.
 	Path   string
 	Format string
-	// Fields are the columns of a Parquet file. Each decimal has a precision.
+	// Fields are the columns of a Parquet or CSV file. Each decimal has a precision.
 	Fields []schema.Field
 	// Columns are Fields and the columns that InPath leaves out.
 	Columns []schema.Field
+	// NewRowEncoder is nil unless the format is CSV.
+	NewRowEncoder func(columns []schema.Field) RowEncoder
 	// Known are the known fields of the records.
 	Known []schema.Field
 	// Declared is true if a field without a column is left out. Otherwise its record is refused.
@@ -48,6 +51,10 @@ type Target struct {
 // Partitioner sets values[i] to the text that r has for Target.PartitionBy[i]. The text of null is
 // empty. A Partitioner belongs to one goroutine.
 type Partitioner func(r *record.Record, values [][]byte) error
+
+// RowEncoder returns a JSON object as a CSV row without a line break, which is valid until the next
+// call. A RowEncoder belongs to one goroutine.
+type RowEncoder func(object []byte) ([]byte, error)
 
 // Bucket returns the parts of a path in S3. ok is false for a directory.
 func (t *Target) Bucket() (bucket, prefix string, ok bool) {

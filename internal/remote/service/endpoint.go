@@ -62,7 +62,7 @@ func (t TLS) files() secret.ClientTLS {
 	return secret.NewClientTLS("tls", t.CAFile, t.CertFile, t.KeyFile)
 }
 
-// String returns the address without user info, query and headers. It is safe to print and store.
+// String returns the address without user info, path, query and headers, which may be secret.
 func (e Endpoint) String() string {
 	u, err := e.target()
 	switch {
@@ -71,7 +71,7 @@ func (e Endpoint) String() string {
 	case e.URL == "":
 		return "unix:" + e.Socket
 	}
-	text := u.Scheme + "://" + u.Host + u.EscapedPath()
+	text := u.Scheme + "://" + u.Host
 	if e.Socket != "" {
 		text += " on unix:" + e.Socket
 	}

@@ -21,6 +21,8 @@ type Catalog struct {
 	Topic func(name string) error
 	// Columns returns the columns of a table that lists none. It may be nil.
 	Columns func(*Table) ([]syntax.ColumnDef, error)
+	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
+	InMemory bool
 }
 
 // discovery completes the tables of a script from a Catalog.
@@ -29,6 +31,27 @@ type discovery struct {
 	report *syntax.Report
 	// topics has the topics that the script reads without declaring them.
 	topics []binding
+	// inserted has the targets of the INSERT statements.
+	inserted []syntax.Name
+}
+
+// standIn lets a table without an input be read like a file, if the script itself gives its rows.
+func (d *discovery) standIn(t *Table) {
+	isInserted := t.definition.Query != nil || slices.ContainsFunc(d.inserted, func(name syntax.Name) bool {
+		return len(matches(name, []string{t.Name})) > 0
+	})
+	isTopic := t.Destination == nil && t.Trial == "" && t.Stream == ""
+
+	switch {
+	case t.File != "":
+	case t.Generator != nil:
+		t.File = t.Name
+	case d.InMemory && isInserted && isTopic && slices.ContainsFunc(t.columns, isPhysical):
+		t.File, t.InMemory, t.ExceptKey = t.Name, true, false
+		if t.Format == "" && t.definition.PrimaryKey != nil {
+			t.Upsert, t.KeyFormat = true, connector.JSON
+		}
+	}
 }
 
 // fileOf returns the entry of Files for a table, or "".
@@ -72,9 +95,9 @@ func isPhysical(c syntax.ColumnDef) bool { return c.Computed == nil && c.Metadat
 func (d *discovery) infer(t *Table, def *syntax.CreateTable) {
 	inferable := t.onLines() && t.Trial == "" || t.Destination == nil && (t.Format == connector.Avro || t.Format == connector.JSON)
 	switch {
-	case slices.ContainsFunc(t.columns, isPhysical):
+	case slices.ContainsFunc(t.columns, isPhysical), t.Generator != nil && t.columns != nil:
 		return
-	case d.Columns == nil || !inferable:
+	case d.Columns == nil || !inferable || t.Generator != nil:
 		if t.columns == nil {
 			d.report.Errorf(t.Pos, "the columns of this table cannot be inferred; list them after its name")
 		}

@@ -23,7 +23,8 @@ func newViewInputs() viewInputs {
 // use notes that a statement names r. It returns r, or nil after an error.
 func (v *viewInputs) use(name syntax.Name, r *Relation, report *syntax.Report) *Relation {
 	if input := v.dropped[r]; input != "" && r != nil {
-		report.Errorf(name.Pos, "%s reads %s, which was dropped; drop the view too, and create it again", name.Text, input)
+		report.Errorf(name.Pos, "%s reads %s, which was dropped or altered; drop the view too, and create it again",
+			name.Text, input)
 		return nil
 	}
 

@@ -11,7 +11,10 @@ import (
 )
 
 // rawKeys has the key_format of each type besides STRING that a raw key may have.
-var rawKeys = map[types.Kind]string{types.Int: intkey.Int32, types.BigInt: intkey.Int64, types.Bytes: "bytes"}
+var rawKeys = map[types.Kind]string{
+	types.TinyInt: intkey.Int8, types.SmallInt: intkey.Int16, types.Int: intkey.Int32, types.BigInt: intkey.Int64,
+	types.Bytes: "bytes",
+}
 
 // KeyColumns returns the columns in the key of a record, with the names that they have there.
 func (t *Table) KeyColumns() (columns []syntax.ColumnDef) {
@@ -61,7 +64,7 @@ func (t *Table) keyType() string {
 // checkKeyFormat reports the columns that the key of a topic cannot hold.
 func (t *Table) checkKeyFormat(report *syntax.Report) {
 	if t.hasTextKey() && (len(t.key) != 1 || t.columns[t.key[0]].Type.Kind != types.String) {
-		report.Errorf(t.Pos, "a raw key is one column of type STRING, BYTES, INT or BIGINT; "+
+		report.Errorf(t.Pos, "a raw key is one column of type STRING or BYTES, or one integer; "+
 			"use 'key.format' = 'json' for others")
 	}
 	if t.Format == connector.Debezium && t.KeyEncoding()+t.KeyPrefix != "" {

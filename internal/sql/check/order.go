@@ -90,9 +90,8 @@ func (c *checker) limited(r *Relation) *Relation {
 	if r == nil || r.numbering == nil || r.numbering.number >= 0 {
 		return r
 	}
-	if n := r.numbering; n.Limit == syntax.NoLimit {
-		c.Unsupported(n.Pos, "ORDER BY without LIMIT", "add LIMIT, or sort the last query of weir sql --final")
-		return nil
+	if r.numbering.Limit == syntax.NoLimit {
+		return inTimeOrder(c, r)
 	}
 	ranked := c.rank(r, r.numbering.Limit+r.numbering.Offset)
 	if ranked == nil {

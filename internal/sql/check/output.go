@@ -24,6 +24,8 @@ type Output struct {
 	// Order is set if the caller must sort and limit the final rows. The last column then has a list
 	// of the values to sort by, and is not part of the result.
 	Order *syntax.Order
+	// First is set instead of Order if the caller must apply LIMIT and OFFSET to a stream as it arrives.
+	First *syntax.Order
 	// Metadata has the columns of Relation that set the timestamp or the headers of a record.
 	Metadata []syntax.ColumnDef
 }
@@ -36,11 +38,15 @@ func (c *checker) output(s syntax.Statement) *Output {
 	return c.result(s.(*syntax.Select), false)
 }
 
-// result checks a SELECT statement. With final, it leaves ORDER BY and LIMIT to the caller.
-func (c *checker) result(s *syntax.Select, final bool) *Output {
+// result checks a SELECT statement. With runs, it may leave ORDER BY and LIMIT to the caller.
+func (c *checker) result(s *syntax.Select, runs bool) *Output {
 	r, out := c.block(Result, s), &Output{}
-	if r != nil && r.numbering != nil && s.Order != nil && final {
+	switch {
+	case r == nil || r.numbering == nil || s.Order == nil || !runs:
+	case c.final:
 		r, out.Order = c.sorted(r), s.Order
+	case s.Order.By == nil && !r.numbering.candidates.Updating:
+		r, out.First = r.numbering.candidates, s.Order
 	}
 	if r = c.complete(r); r == nil {
 		return nil
@@ -80,6 +86,8 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 		return nil
 	case t == nil:
 		c.Errorf(s.Table.Pos, "%s is a view; INSERT needs a table", target.Name)
+	case t.Generator != nil:
+		c.Errorf(s.Table.Pos, "%s makes up its rows; insert into a table with another connector", t.Name)
 	case t.Trial != "":
 		return c.trial(s, t, r)
 	case t.Format == connector.Debezium:
@@ -116,10 +124,10 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column,
 			case def.Metadata != "":
 				value = c.zone.cast(value, metadataType(metadata[def.Metadata], def.Type))
 				attributes = append(attributes, def)
-			case t.Format == connector.Raw && def.Type.Kind == types.Bytes:
+			case t.Format == connector.Raw && def.Type.Kind == types.Bytes && !t.InMemory:
 				value = c.apply(value.Pos, "RAW_BYTES", value)
 			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
-				value = c.written(value, t.ISOValue)
+				value = c.written(t.forSchemaText(value), t.ISOValue)
 			}
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}

@@ -77,7 +77,9 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	for _, s := range statements {
 		switch s := s.(type) {
 		case *syntax.Explain:
-			c.runsOnce = false
+			c.runsOnce, c.inputs.InMemory = false, false
+		case *syntax.Insert:
+			c.inputs.inserted = append(c.inputs.inserted, s.Table)
 		case *syntax.CreateTable:
 			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return name == c.inputs.fileOf(s.Name) })
 		}
@@ -113,6 +115,8 @@ func (c *checker) statement(statement syntax.Statement) {
 		createTable(c, s)
 	case *syntax.Function:
 		c.script.declareFunction(s, c.Report)
+	case *syntax.Show:
+		c.WarnOnce(s.Pos, "a script skips SHOW and DESCRIBE; to see their output, pipe it into weir sql")
 	case *syntax.Drop:
 		dropName(c, s)
 	case *syntax.View:
@@ -123,7 +127,7 @@ func (c *checker) statement(statement syntax.Statement) {
 	case *syntax.Insert:
 		c.addInsert(s)
 	case *syntax.Select:
-		out, _ := inEitherForm(c, func() *Output { return c.result(s, c.final) })
+		out, _ := inEitherForm(c, func() *Output { return c.result(s, true) })
 		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{out}, s.Pos, false
 	case *syntax.Explain:
 		c.script.Last, c.script.LastPos, c.script.Explain = nil, s.Pos, true

@@ -15,8 +15,13 @@ type Table struct {
 	connector.Table
 	Name string
 	Pos  syntax.Pos
-	// File is the table's entry in Catalog.Files, a topic that is read like a file, or empty.
+	// File is the table's entry in Catalog.Files, a topic that is read like a file, or empty. With a
+	// Generator or InMemory it is the name of the table.
 	File string
+	// InMemory is true if the table has only the rows that the script inserts; see Catalog.InMemory.
+	InMemory bool
+	// Origin is the position of CREATE TABLE, also after ALTER TABLE.
+	Origin syntax.Pos
 	// Inferred is true if the columns come from Catalog.Columns.
 	Inferred bool
 	// Fields are the columns in the value of a record.
@@ -40,6 +45,9 @@ type Table struct {
 
 // Tombstone is the metadata that tells whether a record has no value.
 const Tombstone = "tombstone"
+
+// Deleted is the field that marks a line of a file as the deletion of its row.
+const Deleted = "__weir_deleted"
 
 // Headers is the metadata with the headers of a record.
 const Headers = "headers"
@@ -66,6 +74,9 @@ func (t *Table) ReadsTopic() bool {
 	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" })
 }
 
+// TimeColumn returns the name after WATERMARK FOR, or "".
+func (t *Table) TimeColumn() string { return t.definition.TimeColumn.Text }
+
 // KeyNames returns the names of the columns in the key of a record.
 func (t *Table) KeyNames() (names []string) {
 	for _, i := range t.key {
@@ -81,8 +92,9 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	earlier := len(c.Errors)
 	t := &Table{
 		Table: connector.Parse(def, c.Report), Name: def.Name.Text, Pos: def.Name.Pos,
-		File: c.inputs.inputOf(def), definition: def, columns: def.Columns,
+		File: c.inputs.inputOf(def), definition: def, columns: def.Columns, Origin: def.Name.Pos,
 	}
+	c.inputs.standIn(t)
 	if len(c.Errors) == earlier {
 		c.inputs.infer(t, def)
 	}
@@ -103,6 +115,9 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 		t.checkKeyFormat(c.Report)
 	} else if len(c.Errors) == earlier {
 		c.destinationColumns(t)
+	}
+	if t.NeedsSchema() && !t.onLines() {
+		t.SetSchema(t.Pos, t.avroSchema(c.Report))
 	}
 	if t.KeyEncoding() != "" && !t.onLines() {
 		t.KeyType = t.keyType()

@@ -16,6 +16,11 @@ func createTable(c *checker, s *syntax.CreateTable) {
 			"and 'key.fields' or the PRIMARY KEY chooses among them")
 	}
 
+	if s.Alters {
+		alterTable(c, s)
+		return
+	}
+
 	def := s
 	var insert *syntax.Insert
 	switch {
@@ -35,6 +40,24 @@ func createTable(c *checker, s *syntax.CreateTable) {
 	if insert != nil {
 		c.addInsert(insert)
 	}
+}
+
+// alterTable replaces a table for the statements that follow.
+func alterTable(c *checker, s *syntax.CreateTable) {
+	def := expandLike(c, *s)
+	if def == nil {
+		return
+	}
+
+	former := c.lookup(s.Name).Table
+	def.Name.Text = former.Name
+	dropName(c, &syntax.Drop{Name: def.Name, IfExists: true})
+
+	r := c.table(def)
+	if r != nil {
+		r.Table.Origin = former.Origin
+	}
+	c.declare(def.Name, r)
 }
 
 // expandAs returns the two statements that CREATE TABLE AS stands for, or nil after an error. Declared

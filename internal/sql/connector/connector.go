@@ -51,6 +51,10 @@ type Table struct {
 	ExceptKey bool
 	// IgnoresParseErrors is true if a field that does not fit its type is null.
 	IgnoresParseErrors bool
+	// AvroEvents is true for debezium-avro-confluent, whose Format is Debezium.
+	AvroEvents bool
+	// plainAvro is true for the format avro, whose Format is Avro too.
+	plainAvro bool
 	// RequiresFields is true if a missing field is a record error.
 	RequiresFields bool
 	// ISOKey and ISOValue are true if timestamps are written with a T.
@@ -59,6 +63,8 @@ type Table struct {
 	Source, Sink, Job []Setting
 	// Destination is nil for a topic.
 	Destination *Destination
+	// Generator is nil unless the connector is Datagen.
+	Generator *Generator
 	// Dialect is below a source or a sink that has the format csv.
 	Dialect []Setting
 }
@@ -75,12 +81,16 @@ func (t *Table) SourceKey(path string) string {
 
 // NamesSchema reports whether the table has a given schema, so that a sink derives none.
 func (t *Table) NamesSchema() bool {
-	return t.SourceKey("schema.file") != "" || t.SourceKey("schema.version") != ""
+	return t.namesSchemaIn("schema")
 }
 
 // NamesKeySchema is NamesSchema for the keys.
 func (t *Table) NamesKeySchema() bool {
-	return t.SourceKey("key_schema.file") != "" || t.SourceKey("key_schema.version") != ""
+	return t.namesSchemaIn("key_schema")
+}
+
+func (t *Table) namesSchemaIn(section string) bool {
+	return t.SourceKey(section+".file")+t.SourceKey(section+".text")+t.SourceKey(section+".version") != ""
 }
 
 // setOnBoth sets a key of the source and of the sink.
@@ -108,12 +118,15 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	if name := o.trial(); name != "" {
 		return Table{Trial: name}
 	}
-	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem, Pipeline)
+	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem, Datagen, Pipeline)
 	if def.PartitionedBy != nil && name != Filesystem {
 		report.Errorf(def.PartitionedBy[0].Pos, "PARTITIONED BY needs 'connector' = 'filesystem'; for a topic, set 'key.fields'")
 	}
 	if o.failed() {
 		return Table{}
+	}
+	if name == Datagen {
+		return parseDatagen(def, o)
 	}
 	if name == Pipeline {
 		return parsePipeline(def, o)

@@ -17,7 +17,8 @@ const (
 // Destination describes a table with the connector JDBC or Filesystem.
 type Destination struct {
 	Connector string
-	Parquet   bool
+	// Parquet and CSV tell the format of files.
+	Parquet, CSV bool
 	// Columns are those of PRIMARY KEY or of PARTITIONED BY. Package check gives them their declared case.
 	Columns []syntax.Name
 	// Lookup is below the verb lookup, for JDBC.
@@ -83,6 +84,27 @@ func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 // flinkSize matches a size with a unit. Flink's units are powers of 1,024.
 var flinkSize = regexp.MustCompile(`(?i)^\s*(\d+)\s*([kmg])b?\s*$`)
 
+func (t *Table) fileFormat(o *options) {
+	switch o.require("format", "parquet", JSON, CSV) {
+	case JSON:
+		t.Sink = append(t.Sink, Setting{o.at, []string{"files", "format"}, "jsonl"})
+		t.ISOValue = o.choose("json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+		checkEncoding(o, "json.")
+	case CSV:
+		t.Destination.CSV = true
+		t.Sink = append(t.Sink, Setting{o.at, []string{"files", "format"}, CSV})
+		t.csv(o, "csv.")
+		checkEncoding(o, "csv.")
+	default:
+		t.Destination.Parquet = true
+	}
+
+	// Flink uses these only to read files.
+	o.ignore([]string{
+		"csv.ignore-parse-errors", "csv.allow-comments", "json.ignore-parse-errors", "json.fail-on-missing-field", "source.",
+	})
+}
+
 func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 	path := o.need("path", "s3://BUCKET/PREFIX")
 	if scheme, rest, _ := strings.Cut(path.Value, "://"); scheme == "s3a" || scheme == "s3p" {
@@ -92,10 +114,7 @@ func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 	}
 	t.Sink = append(t.Sink, setting(path, "files.path"))
 	t.Destination.Columns = def.PartitionedBy
-	if t.Destination.Parquet = o.require("format", "parquet", JSON) == "parquet"; !t.Destination.Parquet {
-		t.Sink = append(t.Sink, Setting{o.at, []string{"files", "format"}, "jsonl"})
-		t.ISOValue = o.choose("json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
-	}
+	t.fileFormat(o)
 	if every, ok := o.take("sink.rolling-policy.rollover-interval"); ok {
 		every.Value = Duration(every, o.report)
 		t.Sink = append(t.Sink, setting(every, "files.roll.every"))
@@ -104,9 +123,13 @@ func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 		size.Value = flinkSize.ReplaceAllString(size.Value, "${1}${2}iB")
 		t.Sink = append(t.Sink, setting(size, "files.roll.size"))
 	}
-	for _, option := range o.takePrefix("sink.partition-commit.") {
-		o.report.Unsupported(option.Pos, "committing partitions", "remove the option; Weir writes to no metastore and no success file")
+	if def.PartitionedBy != nil { // otherwise Flink commits no partitions either
+		for _, option := range o.takePrefix("sink.partition-commit.policy.") {
+			o.report.Unsupported(option.Pos, "committing partitions",
+				"remove the option; Weir writes to no metastore and no success file")
+		}
 	}
+	o.ignore([]string{"sink.partition-commit.", "partition.time-extractor."})
 	if def.PrimaryKey != nil {
 		o.report.Errorf(def.PrimaryKey[0].Pos, "SQL can only append to files; to write them, remove the PRIMARY KEY; "+
 			"to look rows up, use a source with file in a pipeline file")

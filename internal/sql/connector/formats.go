@@ -1,9 +1,16 @@
 package connector
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
 
 // plainAvro is Avro without the ID of a registered schema.
 const plainAvro = "avro"
+
+// debeziumAvro is Debezium with the keys and values of Avro.
+const debeziumAvro = "debezium-avro-confluent"
 
 // keyFormat takes the options that describe the key of a record.
 func (t *Table) keyFormat(o *options) {
@@ -40,7 +47,7 @@ func (t *Table) valueFormat(o *options) {
 	if o.has("value.format") {
 		prefix = "value."
 	}
-	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro)
+	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro)
 	if o.has("format") && t.Format != "" {
 		o.choose("format", t.Format)
 	}
@@ -51,8 +58,10 @@ func (t *Table) valueFormat(o *options) {
 		t.csv(o, prefix)
 	case JSON:
 		t.RequiresFields = o.choose(prefix+"fail-on-missing-field", "true", "false") == "true"
+	case debeziumAvro:
+		t.Format, t.AvroEvents = Debezium, true
 	case plainAvro:
-		t.unframedAvro(o)
+		t.unframedAvro(o, prefix)
 	}
 	t.registry(o, prefix, "schema")
 
@@ -78,11 +87,19 @@ func checkEncoding(o *options, prefix string) {
 	o.ignore([]string{prefix + "decode.json-parser.enabled"})
 }
 
-func (t *Table) unframedAvro(o *options) {
-	if !o.has("weir.schema.file") {
-		o.report.Errorf(o.at, "the format avro needs the schema of its records; name a file with it in 'weir.schema.file'")
-	}
+func (t *Table) unframedAvro(o *options, prefix string) {
+	o.choose(prefix+"encoding", "binary")
+	o.choose(prefix+"timestamp_mapping.legacy", "true", "false") // both give the same bytes
+	o.ignore([]string{prefix + "codec"})
 
-	t.Format = Avro
+	t.Format, t.plainAvro = Avro, true
 	t.setOnBoth(Setting{o.at, []string{"schema", "framing"}, "none"})
+}
+
+// NeedsSchema reports whether the columns must give the schema with which the values are read.
+func (t *Table) NeedsSchema() bool { return t.plainAvro && !t.NamesSchema() }
+
+// SetSchema gives the table the schema of its values.
+func (t *Table) SetSchema(at syntax.Pos, text string) {
+	t.setOnBoth(Setting{at, []string{"schema", "text"}, text})
 }

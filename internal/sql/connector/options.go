@@ -33,7 +33,9 @@ func newOptions(at syntax.Pos, list []syntax.Option, report *syntax.Report) *opt
 			report.Errorf(option.Pos, "the key has a space or a sign such as =, and is not shown because it may hold "+
 				"a secret; write 'KEY' = 'VALUE'")
 		case o.has(option.Key):
-			report.Errorf(option.Pos, "%s is set twice; remove one", QuoteKey(option.Key))
+			report.Warnf(option.Pos, "%s is set twice, and the last value applies", QuoteKey(option.Key))
+			o.takeFunc(func(key string) bool { return key == option.Key })
+			o.rest = append(o.rest, option)
 		default:
 			o.rest = append(o.rest, option)
 		}

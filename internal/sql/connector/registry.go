@@ -34,7 +34,7 @@ func (t *Table) registry(o *options, prefix, section string) {
 		}
 	}
 	if inline, ok := o.take(prefix + "schema"); ok {
-		o.report.Errorf(inline.Pos, "move the schema to a file, and name that in 'weir.%s.file'", section)
+		t.setOnBoth(setting(inline, section+".text"))
 	}
 
 	for _, names := range registryKeys {

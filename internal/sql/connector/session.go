@@ -48,7 +48,11 @@ var sessionTuning = []string{
 	"table.dynamic-table-options.enabled", "table.exec.resource.", "table.exec.async-lookup.", "table.exec.async-state.",
 	"table.exec.sink.upsert-materialize", "table.exec.sink.keyed-shuffle", "table.exec.source.cdc-events-duplicate",
 	"table.exec.uid.", "table.exec.rank.", "classloader.", "heartbeat.", "metrics.", "rest.", "yarn.", "kubernetes.",
+	"execution.detached", "slot.", "cluster.", "web.", "akka.", "pekko.", "env.", "high-availability.",
 }
+
+// displayName matches a pipeline.name that is only a title, because no topic can begin with it.
+var displayName = regexp.MustCompile(`^[^$]*[^\w.$-][^$]*$`)
 
 // ParseSession reads the SET statements of a script.
 func ParseSession(list []syntax.Option, report *syntax.Report) Session {
@@ -67,7 +71,10 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	o.choose("execution.runtime-mode", "streaming", "automatic")
 	o.choose("execution.type", "streaming")
 	o.choose("table.sql-dialect", "default")
-	if name, ok := o.take("pipeline.name"); ok {
+	if name, ok := o.take("pipeline.name"); displayName.MatchString(name.Value) {
+		report.Warnf(name.Pos, "'pipeline.name' is ignored, because the name of a job has only letters, digits, dots, "+
+			"dashes and underscores")
+	} else if ok {
 		s.Job = append(s.Job, setting(name, "job"))
 	}
 	if parallelism, ok := o.take("parallelism.default"); ok {

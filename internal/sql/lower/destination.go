@@ -70,6 +70,14 @@ func fileColumns(files section, t *check.Table) {
 	for _, name := range t.Destination.Columns {
 		files.sub("partition_by").at(name.Pos).set(name.Text, fmt.Sprintf("value[%q]", name.Text))
 	}
+	if t.Destination.CSV {
+		var names []string
+		for _, c := range t.Fields {
+			names = append(names, c.Name.Text)
+		}
+		files.apply(t.Dialect)
+		files.sub("csv").setList("columns", names...)
+	}
 	if t.Destination.Parquet {
 		declareParquetColumns(files, t)
 	}

@@ -32,13 +32,14 @@ func TestAdviceOnOptionsCanBeFollowed(t *testing.T) {
 	wantUsefulAdvice(t, map[string]string{
 		"'SASL_SSL'": reading("AS_JSON, 'properties.sasl.mechanism' = 'PLAIN', " +
 			"'properties.security.protocol' = '«PLAINTEXT¦SASL_SSL»'" + withJAAS + "'PlainLoginModule required'"),
-		"use PlainLoginModule":  reading(withSASL + withJAAS + "'«Krb5¦Plain»LoginModule required'"),
-		"keep only username":    reading(withSASL + withJAAS + "'ScramLoginModule required username=a «tokenauth=true¦»'"),
-		"= 'PEM'":               reading("AS_JSON, 'properties.ssl.keystore.type' = '«JKS¦PEM»'"),
-		"truststore.location'":  reading("AS_JSON, 'properties.ssl.truststore.«certificates¦location»' = 'x'"),
-		"limit the versions":    reading("AS_JSON«, 'properties.ssl.enabled.protocols' = 'TLSv1.3'¦»"),
-		"remove the option":     reading("AS_JSON«, 'properties.interceptor.classes' = 'x.Encrypt'¦»"),
-		"'weir.schema.file'":    reading("'format' = 'avro'«¦, 'weir.schema.file' = 't.avsc'»"),
+		"use PlainLoginModule": reading(withSASL + withJAAS + "'«Krb5¦Plain»LoginModule required'"),
+		"keep only username":   reading(withSASL + withJAAS + "'ScramLoginModule required username=a «tokenauth=true¦»'"),
+		"= 'PEM'":              reading("AS_JSON, 'properties.ssl.keystore.type' = '«JKS¦PEM»'"),
+		"truststore.location'": reading("AS_JSON, 'properties.ssl.truststore.«certificates¦location»' = 'x'"),
+		"limit the versions":   reading("AS_JSON«, 'properties.ssl.enabled.protocols' = 'TLSv1.3'¦»"),
+		"remove the option":    reading("AS_JSON«, 'properties.interceptor.classes' = 'x.Encrypt'¦»"),
+		"'weir.schema.file'": reading("'format' = 'avro'") +
+			"CREATE TABLE u (a ARRAY<FLOAT>) WITH ('topic' = 'u'«¦, 'weir.schema.file' = 'u.avsc'») LIKE t",
 		"'key.format' = 'json'": reading("AS_JSON, 'key.fields' = 'k;n', 'key.format' = '«raw¦json»'"),
 		"the same options":      reading("AS_JSON«, 'scan.bounded.mode' = 'latest-offset'¦»") + "COPY",
 		"'topic-pattern' = 'a|b'": "CREATE TABLE t (k STRING, n BIGINT) " +

@@ -62,10 +62,18 @@ func (l *lowering) source(r *check.Relation) stream {
 		o.setExpr("key", t.LineKey)
 		o.set("filter", "true")
 		o.set("table", "true")
+		l.applyDeletes(&out, r)
 	case r.Updating:
 		s.set("table", "true")
 	}
 	return out
+}
+
+// applyDeletes removes the rows of a file whose last line is a deletion.
+func (l *lowering) applyDeletes(s *stream, r *check.Relation) {
+	if l.Local != nil {
+		l.operator(s, r, "kept", r.Pos, describe(r.Facts)).set("filter", `value["`+check.Deleted+`"] == nil`)
+	}
 }
 
 // requireFields sets the key of a source for the option fail-on-missing-field.
@@ -104,6 +112,13 @@ func (l *lowering) decoding(s section, t *check.Table) {
 		s.set("format", "string")
 		return
 	case t.Format == connector.Avro && t.File == "" && l.Local == nil: // a local run gets the values as JSON
+		s.set("format", "avro")
+		return
+	case debezium && t.AvroEvents:
+		if l.Local != nil {
+			l.report.Unsupported(t.Pos, "debezium-avro-confluent in weir sql", "run a job, or give --input "+t.Name+"=FILE")
+		}
+		s.set("envelope", "debezium")
 		s.set("format", "avro")
 		return
 	case debezium:

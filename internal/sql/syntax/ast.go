@@ -27,6 +27,9 @@ func (*Explain) statement()     {}
 
 // CreateTable declares a topic or a file.
 type CreateTable struct {
+	// Alters is true for ALTER TABLE. The table then replaces the one that Like names.
+	Alters bool
+
 	Name        Name
 	IfNotExists bool
 	Columns     []ColumnDef
@@ -51,6 +54,9 @@ type ColumnDef struct {
 	// Metadata names the attribute of the Kafka record that the column holds.
 	Metadata         string
 	Virtual, NotNull bool
+
+	// Spelling has the words of the type in upper case, each after a space.
+	Spelling string
 }
 
 // Option is 'key' = 'value'. The value may be a secret.

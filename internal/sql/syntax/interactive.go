@@ -98,7 +98,8 @@ func (s Source) Words() (words []string) {
 // Keywords returns the words that a shell completes.
 func Keywords() []string {
 	return slices.AppendSeq(strings.Fields(`ARRAY ASC BIGINT BOOLEAN CAST DATE DAY DECIMAL DESC DESCRIBE DESCRIPTOR DOUBLE
-		DROP ENFORCED EXPLAIN FILTER HELP HOP HOUR INT INTERVAL INTO KEY METADATA MINUTE OVER PARTITION PRIMARY QUALIFY QUIT RESET
+		DROP ENFORCED EXPLAIN FILTER FUNCTIONS HELP HOP HOUR INT INTERVAL INTO KEY METADATA MINUTE OVER
+		PARTITION PRIMARY QUALIFY QUIT RESET
 		ROW_NUMBER SECOND SESSION SET SHOW STRING SYSTEM_TIME TABLES TIMESTAMP TIMESTAMP_LTZ TUMBLE UNNEST VIEW VIEWS
 		WATERMARK WINDOW_END WINDOW_START`), maps.Keys(reserved))
 }
@@ -110,6 +111,8 @@ type Action uint8
 const (
 	ShowTables Action = iota
 	ShowViews
+	ShowFunctions
+	ShowUserFunctions
 	Describe
 	DropTable
 	DropView
@@ -146,6 +149,10 @@ func (p *parser) command() *Command {
 		return &Command{Action: ShowTables}
 	case p.accept("SHOW VIEWS"):
 		return &Command{Action: ShowViews}
+	case p.accept("SHOW FUNCTIONS"):
+		return &Command{Action: ShowFunctions}
+	case p.accept("SHOW USER FUNCTIONS"):
+		return &Command{Action: ShowUserFunctions}
 	case p.accept("DESCRIBE TABLE", "DESCRIBE", "DESC"):
 		return &Command{Action: Describe, Name: p.tableName()}
 	case p.accept("DROP TABLE", "DROP TEMPORARY TABLE"):
@@ -164,7 +171,7 @@ func (p *parser) command() *Command {
 	case p.accept("QUIT", "EXIT"):
 		return &Command{Action: Quit}
 	case p.accept("SHOW"):
-		p.expected("TABLES or VIEWS")
+		p.expected("TABLES, VIEWS or FUNCTIONS")
 	case p.accept("DROP"):
 		p.expected("TABLE, VIEW or FUNCTION")
 	default:

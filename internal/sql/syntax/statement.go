@@ -1,6 +1,10 @@
 package syntax
 
-import "github.com/weirstream/weir/internal/report/nearest"
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+)
 
 // Drop is DROP TABLE or DROP VIEW.
 type Drop struct {
@@ -9,6 +13,20 @@ type Drop struct {
 }
 
 func (*Drop) statement() {}
+
+// Show is SHOW or DESCRIBE in a script.
+type Show struct{ Pos Pos }
+
+func (*Show) statement() {}
+
+// skipShow reads the rest of SHOW or DESCRIBE. It stops at a word that begins another statement,
+// so that a missing semicolon cannot hide that statement.
+func (p *parser) skipShow() {
+	ends := wordSet("; ALTER BEGIN CREATE DROP EXECUTE EXPLAIN INSERT SELECT SET USE WITH")
+	for !p.done() && !ends[p.peek(0).key] {
+		p.next()
+	}
+}
 
 func (p *parser) statement() []Statement {
 	p.refuse(unsupportedStatements)
@@ -33,6 +51,11 @@ func (p *parser) statement() []Statement {
 	case p.accept("ADD JAR"): // connectors are built in, and CREATE FUNCTION has its own error
 		p.text()
 		return nil
+	case p.accept("ALTER TABLE"):
+		return []Statement{p.alterTable()}
+	case p.accept("SHOW CREATE", "SHOW", "DESCRIBE", "DESC"):
+		p.skipShow()
+		return []Statement{&Show{at}}
 	case p.is("DROP"):
 		return p.drop()
 	case p.accept("CREATE"):
@@ -117,8 +140,10 @@ func (p *parser) option() Option {
 }
 
 // withOptions reads an optional WITH (...).
-func (p *parser) withOptions() []Option {
-	if !p.accept("WITH (") || p.accept(")") {
+func (p *parser) withOptions() []Option { return p.optionsAfter("WITH") }
+
+func (p *parser) optionsAfter(keyword string) []Option {
+	if !p.accept(keyword+" (") || p.accept(")") {
 		return nil
 	}
 
@@ -132,12 +157,7 @@ func (p *parser) withOptions() []Option {
 func (p *parser) createTable() *CreateTable {
 	t := &CreateTable{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName()}
 	if p.accept("(") {
-		for more := true; more; more = p.accept(",") {
-			p.tableElement(t)
-		}
-		if !p.accept(")") {
-			p.expected("a comma or )")
-		}
+		p.tableElements(t)
 	}
 	p.comment()
 	p.distribution(t)
@@ -156,6 +176,16 @@ func (p *parser) createTable() *CreateTable {
 		t.Query = p.query()
 	}
 	return t
+}
+
+// tableElements reads a list up to its closing parenthesis.
+func (p *parser) tableElements(t *CreateTable) {
+	for more := true; more; more = p.accept(",") {
+		p.tableElement(t)
+	}
+	if !p.accept(")") {
+		p.expected("a comma or )")
+	}
 }
 
 func (p *parser) tableElement(t *CreateTable) {
@@ -189,13 +219,24 @@ func (p *parser) primaryKey(t *CreateTable, columns []Name) {
 	p.accept("NOT ENFORCED")
 }
 
+// wordsSince returns the keys of the tokens from an index up to the next token, each after a space.
+func (p *parser) wordsSince(first int) string {
+	var words strings.Builder
+	for i := first; i < min(p.at, len(p.tokens)); i++ {
+		words.WriteString(" " + p.tokens[i].key)
+	}
+	return words.String()
+}
+
 func (p *parser) columnDef(t *CreateTable) ColumnDef {
 	c := ColumnDef{Name: p.name()}
 	if p.accept("AS") {
 		c.Computed = p.expr()
 		return c
 	}
+	first := p.at
 	c.Type = p.dataType()
+	c.Spelling = p.wordsSince(first)
 	c.NotNull = !p.accept("NULL") && p.accept("NOT NULL")
 	if p.accept("METADATA") {
 		if c.Metadata = c.Name.Text; p.accept("FROM") {

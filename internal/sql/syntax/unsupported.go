@@ -26,9 +26,8 @@ const (
 var (
 	unsupportedStatements = []construct{
 		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
-		{"ALTER|CREATE OR REPLACE", "", "edit the CREATE statement, or use DROP and CREATE"},
+		{"ALTER VIEW|ALTER FUNCTION|ALTER DATABASE|CREATE OR REPLACE", "", "edit the CREATE statement, or use DROP and CREATE"},
 		{"RESET", "RESET in a script", "remove it, because each SET applies to the whole script"},
-		{"SHOW|DESCRIBE|DESC", "SHOW or DESCRIBE in a script", "type or pipe it into the shell, which weir sql starts without a query"},
 		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
 		{"CREATE CATALOG", "", "remove it, and declare each topic with CREATE TABLE"},
 		{"LOAD MODULE|USE MODULES|CALL", "", "remove it, and declare your own code with CREATE FUNCTION"},

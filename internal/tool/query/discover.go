@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
@@ -22,10 +24,17 @@ type inputs struct {
 	topics map[string]*topic
 	// failure is the first error during the check that is no mistake in the script.
 	failure error
+	// inserted has the rows of each table in memory, by its position. They are nil while being computed.
+	inserted map[syntax.Pos]*Input
+	// started is the time of the first row of each datagen table.
+	started time.Time
+	// With asText, sampled times and nested values are strings. Otherwise hasParsedText reports
+	// whether there are any.
+	asText, hasParsedText bool
 }
 
 func (in *inputs) catalog(ctx context.Context) *check.Catalog {
-	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files))}
+	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil}
 	c.Columns = func(t *check.Table) ([]syntax.ColumnDef, error) {
 		columns, err := in.columns(ctx, t)
 		return columns, in.note(err)
@@ -77,7 +86,7 @@ func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
 }
 
 func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.ColumnDef, error) {
-	if o := sqlcolumns.Options("", &table.Table, in.dir()); o.File != "" {
+	if o := sqlcolumns.Options("", &table.Table, in.dir()); o.IsLocal() {
 		columns, err := sqlcolumns.OfFile(ctx, o)
 		if err != nil {
 			return nil, mistake{err}
@@ -85,7 +94,8 @@ func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.Col
 		return columns, nil
 	}
 	if file := in.Files[table.File]; file != nil {
-		return file.columns(ctx, in.Final)
+		columns, err := file.columns(ctx, in.Final)
+		return in.sampled(columns, table.TimeColumn()), err
 	}
 	t, err := in.topicOf(ctx, table)
 	if err != nil {
@@ -99,7 +109,10 @@ func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.Col
 	if err = t.inspect(ctx); err == nil && t.columns == nil {
 		err = mistake{fmt.Errorf("topic %s has no JSON objects to take the columns from; list them in CREATE TABLE", t.Name)}
 	}
-	return t.columns, err
+	if t.schema != nil {
+		return t.columns, err
+	}
+	return in.sampled(t.columns, table.TimeColumn()), err
 }
 
 // open returns the reader of a table, and notes in f whether its records arrive over time. table is
@@ -109,13 +122,17 @@ func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader
 		single, _ := ReadFile("", strings.NewReader("{}"), nil) // only a path can fail
 		return newFileReader(single, nil)
 	}
-	if file := in.Files[table.File]; file != nil {
+	if file := cmp.Or(in.Files[table.File], in.inserted[table.Pos]); file != nil {
 		f.live = f.live || file.pipe != nil && !in.Final
 		r, err := newFileReader(file, fieldNames(table))
+		r.keyed = table.LineKey != nil
 		if table.Inferred {
 			r.notation = file.inferredNotation()
 		}
 		return r, err
+	}
+	if table.Generator != nil {
+		return in.generate(table, f), nil
 	}
 	t, err := in.topicOf(ctx, table)
 	if err != nil {

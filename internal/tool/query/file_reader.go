@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/tool/query/rowfile"
 	"github.com/weirstream/weir/record"
 )
 
@@ -21,6 +24,8 @@ type fileReader struct {
 	in       *Input
 	lane     lane
 	notation notation
+	// keyed is true for a table with a PRIMARY KEY.
+	keyed bool
 	// jumps has the last rows that do not start one line after their predecessor. line is that of
 	// the last row.
 	jumps []jump
@@ -54,7 +59,7 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 		return InputError{err}
 	}
 	for _, r := range chunk {
-		if r.Value, err = f.notation.rewrite(r.Value); err != nil {
+		if r.Value, err = f.valueOf(r); err != nil {
 			return InputError{fmt.Errorf("%s:%d: %w", f.in.name, r.Line, err)}
 		}
 		f.noteLine(r.Line)
@@ -65,6 +70,37 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 		f.in.warn(f.in.name + ": the file has no records")
 	}
 	return nil
+}
+
+// valueOf returns the value of the record for a row.
+func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
+	if r.Deletes && !f.keyed {
+		return nil, errors.New("the line deletes a row, so the table needs a key; " +
+			"write CREATE TABLE name (PRIMARY KEY (id) NOT ENFORCED)")
+	}
+
+	value, err := f.notation.rewrite(r.Value)
+	if f.keyed {
+		value = withDeleted(value, r.Deletes)
+	}
+	return value, err
+}
+
+// withDeleted returns an object with the field check.Deleted. A damaged row stays damaged.
+func withDeleted(object []byte, deleted bool) []byte {
+	open, ok := bytes.CutSuffix(object, []byte("}"))
+	if !ok {
+		return object
+	}
+
+	comma, mark := ",", "null"
+	if string(bytes.TrimSpace(open)) == "{" {
+		comma = ""
+	}
+	if deleted {
+		mark = "true"
+	}
+	return fmt.Appendf(nil, `%s%s"%s":%s}`, open, comma, check.Deleted, mark)
 }
 
 func (f *fileReader) noteLine(line int) {

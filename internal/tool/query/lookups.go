@@ -62,6 +62,9 @@ func (in *Input) allRows(ctx context.Context, t *check.Table) (lines []byte, _ e
 			if _, invalid := lazyjson.Value(r.Value); invalid != nil {
 				return nil, fmt.Errorf("%s:%d: %w", in.name, r.Line, invalid)
 			}
+			if r.Deletes {
+				return nil, fmt.Errorf("%s:%d: the file of a jdbc table cannot delete a row; remove both lines", in.name, r.Line)
+			}
 			lines = append(append(lines, r.Value...), '\n')
 		}
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/query/display"
 )
 
@@ -147,6 +148,24 @@ func (r *remaining) finish() error {
 		r.Row(mark, object)
 	}
 	return r.Close()
+}
+
+// firstRows applies LIMIT and OFFSET to a stream.
+type firstRows struct {
+	result
+	order *syntax.Order
+	seen  int
+}
+
+func (f *firstRows) add(key, object []byte) {
+	if f.seen >= f.order.Offset && !f.complete() {
+		f.result.add(key, object)
+	}
+	f.seen++
+}
+
+func (f *firstRows) complete() bool {
+	return f.order.Limit != syntax.NoLimit && f.seen-f.order.Offset >= f.order.Limit
 }
 
 // live is the result that updates in place.

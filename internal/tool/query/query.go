@@ -12,6 +12,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/sql/check"
@@ -117,14 +118,39 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 	return s.script.Describe(), nil
 }
 
-// checked returns a session whose report has the mistakes of the script.
+// checked returns a session whose report has the mistakes of the script. A script that is valid only
+// with strings in place of sampled times and nested values gets those strings.
 func checked(ctx context.Context, o Options) (*session, error) {
-	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{Options: &o, topics: map[string]*topic{}}}
+	s := newSession(ctx, o, false)
+	if s.inputs.failure == nil && s.inputs.hasParsedText && !s.compiles() {
+		if withText := newSession(ctx, o, true); withText.compiles() {
+			s = withText
+		}
+	}
+	return s, s.inputs.failure
+}
+
+// compiles reports whether the script is valid, and compares no sampled time with other text.
+func (s *session) compiles() bool {
+	if s.script == nil || s.script.Last == nil || s.script.Explain {
+		return s.script != nil
+	}
+
+	trial := *s
+	trial.report, trial.Warn = syntax.Report{}, func(string) {}
+	p, _, err := trial.compile(&lower.Local{})
+	return err == nil && (s.inputs.asText || !readsTextAsTime(p.Root))
+}
+
+func newSession(ctx context.Context, o Options, asText bool) *session {
+	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{
+		Options: &o, topics: map[string]*topic{}, inserted: map[syntax.Pos]*Input{}, started: time.Now(), asText: asText,
+	}}
 	for _, part := range o.Parts[1:] {
 		s.text += separator + part.Text
 	}
 	s.script = check.Check(s.text, s.inputs.catalog(ctx), o.Final, &s.report)
-	return s, s.inputs.failure
+	return s
 }
 
 func (s *session) run(ctx context.Context) error {
@@ -138,9 +164,7 @@ func (s *session) run(ctx context.Context) error {
 	if s.script.Explain {
 		return s.explain()
 	}
-	if s.script.Inserts != nil {
-		s.Warn("weir sql writes no topic, and skips the INSERT statements")
-	}
+	s.warnOfInserts()
 	return s.answer(ctx)
 }
 

@@ -103,6 +103,9 @@ func (e *execution) run(ctx context.Context, c *config.Config) error {
 func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error) {
 	partitions := topology.Partitions{}
 	for _, source := range e.pipeline.Sources {
+		if err := e.runInserts(ctx, source.Table); err != nil {
+			return err
+		}
 		r, err := e.inputs.open(ctx, source.Table, &e.feed)
 		if errors.As(err, new(mistake)) {
 			e.report.Errorf(source.Table.Pos, "%v", err)
@@ -115,6 +118,9 @@ func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error
 		partitions[source.Name] = len(r.lanes())
 	}
 	e.feed.now, e.shown, e.result = time.Now(), time.Now(), e.newResult()
+	if first := e.script.Last[0].First; first != nil {
+		e.result = &firstRows{result: e.result, order: first}
+	}
 	o := offline.Options{Graph: graph, Partitions: partitions, Start: e.feed.now}
 	e.job, err = offline.StartStreaming(o, offline.Streams{Source: &e.feed, Write: e.write})
 	return err
@@ -152,7 +158,7 @@ func (e *execution) process(ctx context.Context) error {
 		if !loading && !e.feed.endless {
 			e.job.End()
 		}
-		for !e.feed.done(loading) && (e.pipeline.Probes != nil || !e.result.complete()) {
+		for !e.feed.done(loading) && (e.Final && e.pipeline.Probes != nil || !e.result.complete()) {
 			if err := e.step(ctx, loading); err != nil {
 				return err
 			}

@@ -23,7 +23,7 @@ var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
 type sample struct {
 	rows, size int
 	columns    []syntax.ColumnDef
-	numbers    []digits
+	shapes     []shape
 	index      map[string]int
 	// cells is used for CSV only. result derives notation from it.
 	cells    []cells
@@ -71,47 +71,46 @@ func (s *sample) note(name, value []byte) {
 	i, known := s.index[string(name)]
 	switch {
 	case known:
-		common, ok := types.Common(s.columns[i].Type, typeOf(value))
-		if s.columns[i].Type = common; !ok {
-			s.columns[i].Type = types.Of(types.String)
-		}
 	case len(s.columns) < maxFound && columnName.Match(name):
 		if i = len(s.columns); i == 0 {
 			s.index = map[string]int{}
 		}
-		s.index[string(name)], s.numbers = i, append(s.numbers, digits{})
+		s.index[string(name)], s.shapes = i, append(s.shapes, shape{})
 		s.cells = append(s.cells, cells{})
-		s.columns = append(s.columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}, Type: typeOf(value)})
+		s.columns = append(s.columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}})
 	default:
 		return
 	}
-	s.numbers[i].note(value)
+	s.shapes[i].note(value, 0)
 }
 
 func (s *sample) result() []syntax.ColumnDef {
 	s.notation = newNotation(s.cells)
 	for i, c := range s.columns {
-		switch c.Type.Kind {
-		case types.Null:
-			s.columns[i].Type = types.Of(types.String)
-		case types.Double:
-			s.columns[i].Type = s.numbers[i].mixedType()
-		}
-		s.columns[i].Type = s.notation.decide(c.Name.Text, &s.cells[i], s.columns[i].Type)
+		s.columns[i].Type = s.notation.decide(c.Name.Text, &s.cells[i], s.shapes[i].result())
 	}
 	return s.columns
 }
 
-func typeOf(value []byte) types.Type {
+func kindOf(value []byte) types.Kind {
+	switch value[0] {
+	case '{':
+		return types.Struct
+	case '[':
+		return types.Array
+	case '"':
+		return kindOfText(value)
+	}
+
 	switch v, _ := row.FromJSON(value); v.Kind() { // an error shows when the query reads the value
 	case row.Null:
-		return types.Of(types.Null)
+		return types.Null
 	case row.IsBool:
-		return types.Of(types.Boolean)
+		return types.Boolean
 	case row.IsInt:
-		return types.Of(types.BigInt)
+		return types.BigInt
 	case row.IsFloat:
-		return types.Of(types.Double)
+		return types.Double
 	}
-	return types.Of(types.String)
+	return types.String
 }

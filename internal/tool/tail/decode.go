@@ -23,7 +23,7 @@ const Auto = "auto"
 
 // Formats lists the formats of keys and values.
 func Formats() []string {
-	return append([]string{Auto, "raw", "string", "int32", "int64", "json"}, serde.Formats()...)
+	return append([]string{Auto, "raw", "string", "int8", "int16", "int32", "int64", "json"}, serde.Formats()...)
 }
 
 // Form tells what the bytes of a Datum are.
@@ -73,7 +73,7 @@ func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d
 	switch {
 	case o.Format == "raw", intkey.IsFormat(o.Format), catalog == nil && !d.always:
 		return d, nil
-	case d.always && (catalog == nil || o.File != "" || o.Framing == serde.NoFraming):
+	case d.always && (catalog == nil || o.IsLocal() || o.Framing == serde.NoFraming):
 		if catalog == nil {
 			d.catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close
 		}

@@ -96,6 +96,7 @@ func options(topic, format string, section verb.Arg) serde.Options {
 	o := serde.Options{
 		Topic: topic, Format: cmp.Or(format, Auto), Subject: section.Get("subject").Text, Strategy: section.Get("strategy").Text,
 		Version: section.Get("version").Text, File: section.Get("file").Text, Framing: section.Get("framing").Text,
+		Text: section.Get("text").Text,
 	}
 	record := section.Get("record")
 	if record.Text != "" {

@@ -48,10 +48,10 @@ func partsOf(g *topology.Graph) (parts []part) {
 func hasSchema(o serde.Options) bool { return slices.Contains(serde.Formats(), o.Format) }
 
 // derives reports whether Weir makes the schema of p.
-func (p *part) derives() bool { return p.sink && p.File == "" && p.Version == "" }
+func (p *part) derives() bool { return p.sink && !p.IsLocal() && p.Version == "" }
 
 // registered reports whether p expects its schema in a registry.
-func (p *part) registered() bool { return p.File == "" && !p.derives() }
+func (p *part) registered() bool { return !p.IsLocal() && !p.derives() }
 
 // subjects returns the subjects of p. With a subject for each record, their values are the names of
 // the records. It returns none for options that are invalid, which the compiler reports.

@@ -111,7 +111,7 @@ func (s *Schemas) startRegistry(parts []part) (err error) {
 		return err
 	}
 	s.producers = serde.NewCatalog(s.client, nil)
-	if s.local.HasRegistry() || slices.ContainsFunc(parts, func(p part) bool { return p.File == "" }) {
+	if s.local.HasRegistry() || slices.ContainsFunc(parts, func(p part) bool { return !p.IsLocal() }) {
 		s.jobs = s.producers
 		s.local.UseRegistry(s.registry.URL())
 	} else {

@@ -62,10 +62,11 @@ func (s *Schemas) writer(ctx context.Context, o serde.Options, record string) (w
 	}
 	o.Subject, o.Records = subject, listOf(record)
 	switch {
-	case o.File != "" && s.filled[subject]:
-		o.Subject += " " + o.File // another source reads the subject, and must keep its latest version
+	case o.IsLocal() && s.filled[subject]:
+		// Another source reads the subject, and must keep its latest version.
+		o.Subject += " " + cmp.Or(o.File, strconv.Itoa(len(s.encoders)))
 		return s.register(ctx, o)
-	case o.File != "", o.Version != "" && o.Version != "latest":
+	case o.IsLocal(), o.Version != "" && o.Version != "latest":
 		return s.register(ctx, o)
 	}
 	versions, err := s.client.Versions(ctx, subject)

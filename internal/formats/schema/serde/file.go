@@ -37,6 +37,10 @@ func loadFile(o Options) (*localSchema, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Text != "" {
+		return loadText(f, o.Text)
+	}
+
 	l := &fileLoader{format: f, root: filepath.Clean(o.File), files: map[string]registry.Schema{}, paths: map[string]string{}}
 	root, err := l.load(l.root)
 	if err != nil {
@@ -51,6 +55,23 @@ func loadFile(o Options) (*localSchema, error) {
 		return nil, optionErrorf("file", "%s: %v", o.File, err)
 	}
 	return &localSchema{draft{root, l.files}, s}, nil
+}
+
+func loadText(f format, text string) (*localSchema, error) {
+	root := registry.Schema{Text: text, Type: f.registryType}
+	if f.name == Avro {
+		root.Text = avro.WithoutComments(text)
+	}
+
+	source, err := registry.Resolve(root, nil) // root has no references
+	if err != nil {
+		return nil, optionErrorf("text", "%v", err)
+	}
+	s, err := f.Parse(source)
+	if err != nil {
+		return nil, optionErrorf("text", "%v", err)
+	}
+	return &localSchema{draft{root, nil}, s}, nil
 }
 
 func (l *fileLoader) load(path string) (registry.Schema, error) {

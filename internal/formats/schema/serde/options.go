@@ -46,16 +46,21 @@ type Options struct {
 	// SkipOthers makes a source return ErrSkipped, and no record error, for a record of another type.
 	SkipOthers bool
 	// Version is a version of the subject, or "latest". If it is empty, a source takes the latest,
-	// and a sink without File derives its schema.
+	// and a sink without a local schema derives its schema.
 	Version string
 	// File is the path of a local schema.
 	File string
+	// Text is a local schema without references, instead of File.
+	Text string
 	// Framing is empty for the default: PrefixFraming with a registry, and NoFraming without one. A
 	// source with a registry accepts both the prefix and the header.
 	Framing string
 	// TypeField names a field that a source adds to each value. It holds the record's full name.
 	TypeField string
 }
+
+// IsLocal reports whether the schema is given by File or Text.
+func (o Options) IsLocal() bool { return o.File != "" || o.Text != "" }
 
 // OptionError is a mistake in the options, or a schema that does not fit them.
 type OptionError struct {

@@ -42,7 +42,7 @@ func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
 	r := c.OpenReader(o)
 	var err error
 	switch {
-	case o.File != "":
+	case o.IsLocal():
 		err = r.loadFile()
 	case c.registry == nil:
 		err = optionErrorf("", "format %s needs a schema; set schema_registry.url, or file to a local schema", o.Format)

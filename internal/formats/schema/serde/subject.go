@@ -28,6 +28,8 @@ func (o Options) check() error {
 		return optionErrorf("strategy", "%q is not a strategy, expected topic, record or topic_record", o.Strategy)
 	case !slices.Contains([]string{"", PrefixFraming, HeaderFraming, NoFraming}, o.Framing):
 		return optionErrorf("framing", "%q is not a framing, expected prefix, header or none", o.Framing)
+	case o.Text != "" && o.File+o.Version != "":
+		return optionErrorf("text", "conflicts with file and version, expected one of them")
 	case o.File != "" && o.Version != "":
 		return optionErrorf("version", "conflicts with file, expected one of them")
 	case strings.HasPrefix(o.Subject, ":."):

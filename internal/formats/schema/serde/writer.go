@@ -36,7 +36,7 @@ func (c *Catalog) Writer(ctx context.Context, o Options, name string, t *schema.
 	err := w.check()
 	switch {
 	case err != nil:
-	case o.File != "":
+	case o.IsLocal():
 		err = w.useFile(ctx, t)
 	case o.Version != "":
 		err = w.useVersion(ctx, t)
@@ -61,7 +61,7 @@ func (w *Writer) check() error {
 	case len(o.Records) > 1:
 		return optionErrorf("record", "names %d records, expected one for a sink", len(o.Records))
 	case w.catalog.registry != nil:
-	case o.File == "":
+	case !o.IsLocal():
 		return optionErrorf("", "format %s needs a schema; set schema_registry.url, or file to a local schema", o.Format)
 	case w.framing == PrefixFraming || w.framing == HeaderFraming:
 		return optionErrorf("framing", "%s needs a schema ID; set schema_registry.url, or framing to none", w.framing)
@@ -114,7 +114,8 @@ func (w *Writer) useFile(ctx context.Context, t *schema.Type) error {
 	if err != nil {
 		return err
 	}
-	if err := w.choose(local.schema, "the schema in "+w.options.File, t); err != nil || w.framing == NoFraming {
+	origin := "the schema in " + cmp.Or(w.options.File, "the pipeline")
+	if err := w.choose(local.schema, origin, t); err != nil || w.framing == NoFraming {
 		return err
 	}
 	if w.subject, err = w.options.subject(w.message.Name()); err != nil {

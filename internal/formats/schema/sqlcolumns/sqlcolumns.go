@@ -24,7 +24,7 @@ func Options(topic string, t *connector.Table, dir string) serde.Options {
 	}
 	o := serde.Options{
 		Topic: topic, Format: serde.Avro, Subject: key("subject"), Strategy: key("strategy"),
-		Version: key("version"), File: key("file"), Framing: key("framing"),
+		Version: key("version"), File: key("file"), Text: key("text"), Framing: key("framing"),
 	}
 	if name := key("record"); name != "" {
 		o.Records = []string{name}
@@ -35,9 +35,13 @@ func Options(topic string, t *connector.Table, dir string) serde.Options {
 	return o
 }
 
-// OfFile returns the columns of o.File, without a registry.
+// OfFile returns the columns of o.File or o.Text, without a registry.
 func OfFile(ctx context.Context, o serde.Options) ([]syntax.ColumnDef, error) {
-	reader, err := serde.NewCatalog(nil, nil).Reader(ctx, serde.Options{Format: o.Format, File: o.File, Records: o.Records})
+	local := serde.Options{Format: o.Format, File: o.File, Text: o.Text, Records: o.Records}
+	reader, err := serde.NewCatalog(nil, nil).Reader(ctx, local)
+	if err != nil && o.File == "" {
+		return nil, fmt.Errorf("the schema of the table is invalid: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("'weir.schema.file': %w", err)
 	}

@@ -49,12 +49,32 @@ func (j *jsonRows) next() (Row, error) {
 		case j.inArray && c != '{':
 			return r, errors.New("an element of the JSON array is not an object, expected one object for each row")
 		}
+		if n := j.signLength(); n > 0 {
+			r.Deletes = c == '-'
+			_, _ = j.in.Discard(n) // signLength has buffered the bytes
+			c = '{'
+		}
 		if err := j.scan(c == '{'); err != nil && !errors.Is(err, io.EOF) {
 			return r, err
 		}
 		if !bytes.HasPrefix(j.text, []byte("```")) { // a Markdown code fence
 			j.loose, r.Value = !j.inArray, j.value()
 			return r, nil
+		}
+	}
+}
+
+// signLength returns the length of the + or - that comes next, with its spaces, if an object follows.
+// Otherwise it returns 0. It waits for no byte beyond the line.
+func (j *jsonRows) signLength() int {
+	for n := 0; ; n++ {
+		switch next, err := j.in.Peek(n + 1); {
+		case err != nil, !isOneOf(next[0], "+-"): // the next read meets an error again
+			return 0
+		case next[n] == '{':
+			return n
+		case n > 0 && !isOneOf(next[n], " \t"):
+			return 0
 		}
 	}
 }
@@ -77,7 +97,7 @@ func (j *jsonRows) scan(object bool) error {
 			return err
 		}
 		if c == '\n' {
-			if j.line++; !object || n.inString || j.startsRow() {
+			if j.line++; !object || n.inString || j.signLength() > 0 || j.startsRow() {
 				return nil
 			}
 		}

@@ -26,6 +26,8 @@ type Row struct {
 	Value []byte
 	// Untyped is true for CSV, whose members are all strings or null.
 	Untyped bool
+	// Deletes is true for a JSON object after a minus sign.
+	Deletes bool
 }
 
 // format reads rows. With an error, the row has the line of that error.
@@ -78,7 +80,8 @@ func (r *Reader) detect() (format, error) {
 		return nil, err
 	}
 	extension := strings.ToLower(filepath.Ext(r.name))
-	if extension != ".csv" && extension != ".tsv" && (strings.Contains(extension, "json") || isOneOf(first, "{[`\t")) {
+	isJSON := strings.Contains(extension, "json") || isOneOf(first, "{[`\t") || j.signLength() > 0
+	if extension != ".csv" && extension != ".tsv" && isJSON {
 		return j, nil
 	}
 	return newCSVRows(j.in, j.line-1, r.columns)

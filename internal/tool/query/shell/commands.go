@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/query"
 	"github.com/weirstream/weir/internal/tool/query/display"
@@ -24,6 +25,7 @@ const help = `A statement ends with a semicolon, and may have several lines.
   CREATE TABLE ...; CREATE VIEW ...;         define a name for this session
   DROP TABLE name; DROP VIEW name;           remove a definition; the topic stays
   SHOW TABLES; SHOW VIEWS; DESCRIBE name;    list tables, topics and columns
+  SHOW FUNCTIONS; SHOW USER FUNCTIONS;       list all functions, or your own
   SET 'execution.runtime-mode' = 'batch';    stop at the end; 'streaming' follows
   SET 'key' = 'value'; RESET 'key';          change another setting
 Tab completes, Ctrl-R searches the history, Ctrl-C ends a query, and Ctrl-D ends the shell.
@@ -33,6 +35,10 @@ func (s *Shell) command(ctx context.Context, part query.Part, c *syntax.Command)
 	switch c.Action {
 	case syntax.ShowTables, syntax.ShowViews:
 		return s.show(ctx, c.Action == syntax.ShowViews)
+	case syntax.ShowFunctions:
+		return s.showFunctions(function.Callable())
+	case syntax.ShowUserFunctions:
+		return s.showFunctions(nil)
 	case syntax.Describe:
 		return s.describe(ctx, part, c.Name)
 	case syntax.DropTable, syntax.DropView:
@@ -121,6 +127,26 @@ func (s *Shell) show(ctx context.Context, onlyViews bool) error {
 			rows = append(rows, []string{name, kinds[name]})
 		}
 	}
+	return s.print([]string{"name", "kind"}, rows)
+}
+
+// showFunctions lists the given built-in functions, and those of the session.
+func (s *Shell) showFunctions(builtIn []string) error {
+	var rows [][]string
+	for _, name := range builtIn {
+		f, kind := function.Find(name), "scalar"
+		if f.Aggregate != "" {
+			kind = "aggregate"
+		}
+		rows = append(rows, []string{name, kind})
+	}
+	for _, d := range s.definitions {
+		if d.removedBy == syntax.DropFunction {
+			rows = append(rows, []string{d.name, "user"})
+		}
+	}
+
+	slices.SortFunc(rows, slices.Compare)
 	return s.print([]string{"name", "kind"}, rows)
 }
 

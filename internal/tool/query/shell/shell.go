@@ -22,7 +22,7 @@ var errQuit = errors.New("quit")
 // modeKey is the setting that chooses between following topics and reading them to their end.
 const modeKey = "execution.runtime-mode"
 
-// definition is a CREATE TABLE, a CREATE VIEW or a SET.
+// definition is a CREATE, an ALTER, an INSERT or a SET.
 type definition struct {
 	// removedBy is DropTable, DropView or Reset, and name is the argument of that command.
 	removedBy syntax.Action
@@ -84,7 +84,14 @@ func (s *Shell) execute(ctx context.Context, part query.Part) error {
 		return nil
 	}
 	switch st := statements[0].(type) {
+	case *syntax.Insert:
+		if query.InsertsInMemory(ctx, s.script(s.definitions, part)) {
+			return s.amend(ctx, part, st.Table)
+		}
 	case *syntax.CreateTable:
+		if st.Alters {
+			return s.amend(ctx, part, st.Name)
+		}
 		return s.create(ctx, definition{syntax.DropTable, st.Name.Text, part}, st.IfNotExists)
 	case *syntax.View:
 		return s.create(ctx, definition{syntax.DropView, st.Name.Text, part}, st.IfNotExists)
@@ -103,6 +110,16 @@ func (s *Shell) create(ctx context.Context, d definition, mayExist bool) error {
 		return nil
 	}
 	return s.redefine(ctx, append(s.definitions, d))
+}
+
+// amend keeps an INSERT or an ALTER until its table is dropped.
+func (s *Shell) amend(ctx context.Context, part query.Part, table syntax.Name) error {
+	kinds, _ := s.tables(ctx) // the check reports brokers that do not respond
+	name, unknown := resolve(table, kinds)
+	if unknown != nil {
+		return mistake(part, unknown)
+	}
+	return s.create(ctx, definition{syntax.DropTable, name, part}, false)
 }
 
 func (s *Shell) set(ctx context.Context, part query.Part, o *syntax.Option) error {

@@ -60,3 +60,17 @@ func TestTheHistoryHasNoSecrets(t *testing.T) {
 		t.Errorf("others can read the history: %v", err)
 	}
 }
+
+func TestShowFunctions(t *testing.T) {
+	var out strings.Builder
+	if err := withOrders(&out).Pipe(t.Context(), "stdin", strings.NewReader("SHOW FUNCTIONS")); err != nil {
+		t.Fatal(err)
+	}
+
+	got := strings.Join(strings.Fields(out.String()), " ")
+	for text, want := range map[string]bool{"SUM aggregate": true, "SUBSTR scalar": true, "JSON_TIME": false, "+": false} {
+		if strings.Contains(got, text) != want {
+			t.Errorf("the list has %q: %v, want %v", text, !want, want)
+		}
+	}
+}

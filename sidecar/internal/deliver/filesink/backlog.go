@@ -16,6 +16,14 @@ type layout struct {
 	schema *parquetfile.Schema
 }
 
+// columns returns fileKey.columns.
+func (l *layout) columns() *layout {
+	if l.target.Format == files.JSONL {
+		return nil
+	}
+	return l
+}
+
 // period is a range of the topic with the layouts for its records, in the order of preference.
 type period struct {
 	// next is the period that follows, or nil.
@@ -92,7 +100,7 @@ func (w *writer) place(r *record.Record) (refusal error) {
 		o := &routers[i]
 		dir, object, err := o.route(r)
 		if err == nil {
-			w.add(dir, o.schema, r.Offset, object)
+			w.add(dir, o.columns(), r.Offset, object)
 			return nil
 		}
 		if o.layout == w.sink.current {

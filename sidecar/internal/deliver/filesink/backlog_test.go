@@ -49,7 +49,7 @@ func changedRig(t *testing.T, before, after string, adjust func([]layouts.Period
 // lastFile describes the directory and the columns of the file that was begun last.
 func (r *rig) lastFile() string {
 	file := r.spool.dirs[len(r.spool.dirs)-1]
-	o := r.routers[slices.IndexFunc(r.routers, func(o router) bool { return o.schema == file.schema })]
+	o := r.routers[slices.IndexFunc(r.routers, func(o router) bool { return o.columns() == file.columns })]
 	var columns []string
 	for _, f := range o.target.Fields {
 		columns = append(columns, f.Name+" "+files.KindName(f.Type.Kind))
@@ -103,4 +103,20 @@ func TestABacklogKeepsItsColumnsAndDirectories(t *testing.T) {
 			must(t, err)
 		})
 	}
+}
+
+func TestCSVFilesKeepTheColumnsOfTheirRecords(t *testing.T) {
+	const keys = "; format: csv, partition_by: {p: p}, csv: {separator: '|', columns: "
+	r := changedRig(t, "map: {a: i, b: s, p: s}"+keys+"[b, p, a]}", "map: {c: s, p: s}"+keys+"[c]}", nil)
+	for _, value := range []string{`{"a":1.50,"b":"x|\"\n","p":"k"}`, `{"c":"","p":"k"}`, `{"c":[1,2],"p":"k"}`} {
+		must(t, r.put("", value))
+	}
+	if n := len(r.spool.dirs); n != 2 {
+		t.Errorf("%d files, want one for each list of columns", n)
+	}
+
+	_, err := r.Flush(t.Context())
+	must(t, err)
+	r.resumeAt(3)
+	r.want(map[string]string{"p=k": "\"x|\"\"\n\"|1.50\n\"\"\n[1,2]\n"})
 }

@@ -22,17 +22,24 @@ type router struct {
 	partitioner files.Partitioner
 	values      [][]byte
 	dir, object []byte
+	// toRow is nil unless the format is CSV.
+	toRow files.RowEncoder
 }
 
 func newRouter(l *layout) router {
-	if l.target.NewPartitioner == nil {
-		return router{layout: l}
+	o := router{layout: l}
+	if l.target.NewPartitioner != nil {
+		o.partitioner = l.target.NewPartitioner()
+		o.values = make([][]byte, len(l.target.PartitionBy))
 	}
-	return router{layout: l, partitioner: l.target.NewPartitioner(), values: make([][]byte, len(l.target.PartitionBy))}
+	if l.target.NewRowEncoder != nil {
+		o.toRow = l.target.NewRowEncoder(l.target.Fields)
+	}
+	return o
 }
 
-// route returns the directory and the JSON object of r, or the reason to refuse r. Both are
-// valid until the next call.
+// route returns the directory and the JSON object or CSV row of r, or the reason to refuse r. Both
+// are valid until the next call.
 func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 	if object, err = lazyjson.Value(r.Value); err != nil || object[0] != '{' {
 		return nil, nil, errNotObject
@@ -43,6 +50,9 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 	}
 	if err == nil && o.schema != nil {
 		err = o.schema.Check(object)
+	}
+	if err == nil && o.toRow != nil {
+		object, err = o.toRow(object)
 	}
 	if err == nil && o.partitioner != nil {
 		err = o.partitioner(r, o.values)

@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"os"
 	"slices"
-
-	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
 )
 
 const (
@@ -39,8 +37,8 @@ type extent struct{ at, size int64 }
 type fileKey struct {
 	// name is that of the directory.
 	name string
-	// schema is nil for JSON Lines.
-	schema *parquetfile.Schema
+	// columns is nil for JSON Lines, whose files take the records of all layouts.
+	columns *layout
 }
 
 type spooledDir struct {
@@ -52,10 +50,10 @@ type spooledDir struct {
 	buffer []byte
 }
 
-func (s *spool) add(dir []byte, schema *parquetfile.Schema, offset int64, value []byte) {
-	d := s.byName[fileKey{string(dir), schema}]
+func (s *spool) add(dir []byte, columns *layout, offset int64, value []byte) {
+	d := s.byName[fileKey{string(dir), columns}]
 	if d == nil {
-		d = &spooledDir{fileKey: fileKey{string(dir), schema}, firstOffset: offset}
+		d = &spooledDir{fileKey: fileKey{string(dir), columns}, firstOffset: offset}
 		s.dirs, s.byName[d.fileKey] = append(s.dirs, d), d
 		s.indexBytes += len(dir) + dirCost
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// encoder writes JSON objects in the format of a file.
+// encoder writes the values of a spool in the format of a file.
 type encoder interface {
 	Add(object []byte) error
 	Close() error
@@ -33,15 +33,29 @@ func (e lineEncoder) Add(object []byte) error {
 // Close implements encoder.
 func (e lineEncoder) Close() error { return e.to.Flush() }
 
+// rowEncoder writes the rows of a CSV file.
+type rowEncoder struct{ to *bufio.Writer }
+
+// Add implements encoder.
+func (e rowEncoder) Add(row []byte) error {
+	_, _ = e.to.Write(row) // WriteByte returns the error too
+	return e.to.WriteByte('\n')
+}
+
+// Close implements encoder.
+func (e rowEncoder) Close() error { return e.to.Flush() }
+
 // encoderFor returns the encoder and the extension of a file.
 func (s *Sink) encoderFor(file fileKey, to io.Writer) (encoder, string) {
 	switch {
 	case file.name == rejectsDir:
 		return lineEncoder{bufio.NewWriter(to)}, "rejected"
-	case file.schema == nil:
+	case file.columns == nil:
 		return lineEncoder{bufio.NewWriter(to)}, s.Target.Format
+	case file.columns.schema == nil:
+		return rowEncoder{bufio.NewWriter(to)}, s.Target.Format
 	}
-	return file.schema.NewWriter(to), s.Target.Format
+	return file.columns.schema.NewWriter(to), s.Target.Format
 }
 
 // stage encodes the values of one directory, and stores the file for the pending commit.

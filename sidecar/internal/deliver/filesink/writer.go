@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
-	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
 )
 
 // idleCommit is the time after which an offset is stored although it has passed no value, but only
@@ -129,12 +128,12 @@ func (w *writer) take(r *record.Record, undecodable error) error {
 	return w.place(r)
 }
 
-func (w *writer) add(dir []byte, schema *parquetfile.Schema, offset int64, object []byte) {
+func (w *writer) add(dir []byte, columns *layout, offset int64, object []byte) {
 	if w.empty() {
 		w.due = w.sink.now().Add(w.sink.Target.RollEvery)
 		w.durable.Offset = offset // after an accepted loss, the stored offset may be higher
 	}
-	w.spool.add(dir, schema, offset, object)
+	w.spool.add(dir, columns, offset, object)
 }
 
 func (w *writer) reject(r *record.Record, cause error) {

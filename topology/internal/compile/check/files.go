@@ -62,8 +62,9 @@ func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNod
 	if t.Format == files.Parquet {
 		c.parquetColumns(compiler, given.Get("fields"), t, sink, value)
 	} else if a := given.Get("fields"); a.Given() {
-		compiler.Errorf(a, "has no effect with format: jsonl; remove it")
+		compiler.Errorf(a, "has no effect with format: %s; remove it", t.Format)
 	}
+	c.csvFiles(schemas.Get(given, files.CSV), t, sink)
 	checkLevels(compiler, given.Get("partition_by"), t, slices.Concat(fields, t.Fields))
 	return t
 }

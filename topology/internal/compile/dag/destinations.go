@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -16,7 +17,9 @@ func FilesProperty() verb.Property {
 		Doc: "Writes each committed record of the topic to exactly one file in a directory or a bucket.",
 		Keys: []verb.Property{
 			{Name: "path", Required: true, Doc: "Where the files go, `file:///PATH` or `s3://BUCKET/PREFIX`. A bucket is reached with `checkpoint.s3`."},
-			{Name: "format", Enum: []string{files.Parquet, files.JSONL}, Doc: "Format of the files; parquet by default."},
+			{Name: "format", Enum: []string{files.Parquet, files.JSONL, files.CSV},
+				Doc: "Format of the files; parquet by default."},
+			csvtext.FilesProperty(),
 			{Name: "partition_by", Form: verb.Map, Doc: "Expression of each level of directories, which are called NAME=VALUE."},
 			{Name: "fields", Form: verb.Map, Doc: "Type of each Parquet column to change or to add, such as `timestamp` or `decimal(12,2)`."},
 			{Name: "roll", Form: verb.Section, Doc: "When the waiting records of a Kafka partition become files.", Keys: []verb.Property{

@@ -42,6 +42,14 @@ func SinkProperty() verb.Property {
 	})
 }
 
+// FilesProperty describes the key files.csv of a sink.
+func FilesProperty() verb.Property {
+	p := property(verb.Property{Name: "columns", Form: verb.Strings, Doc: "Fields to write, in order; required."})
+	p.Keys[0].Doc = "Character between the columns, or tab. The default is a comma."
+	p.Keys[1].Doc = "Decimal mark. The default is point."
+	return p
+}
+
 func property(own verb.Property) verb.Property {
 	return verb.Property{Name: Name, Form: verb.Section, Doc: "Options of format: csv.", Keys: []verb.Property{
 		{Name: "separator", Doc: "Character between the columns, or tab. The default is a comma; in a file it is detected."},

@@ -153,7 +153,7 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	}
 	options, ok := r.Options(of, keys)
 	_, topic := subscription.CutCluster(of.Topic)
-	if ok && topic == "" && options.Subject == "" && options.File == "" && options.Strategy != serde.RecordStrategy {
+	if ok && topic == "" && options.Subject == "" && !options.IsLocal() && options.Strategy != serde.RecordStrategy {
 		r.Errorf(of.Section, "needs subject, file or strategy: record, because the source has no single topic to name the subject after")
 		return nil
 	}

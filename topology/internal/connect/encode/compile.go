@@ -131,7 +131,7 @@ func identifier(name string) string {
 }
 
 // derives reports whether Weir makes the schema.
-func (p *part) derives() bool { return p.options.File == "" && p.options.Version == "" }
+func (p *part) derives() bool { return !p.options.IsLocal() && p.options.Version == "" }
 
 func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
 	if p.known = t; p.options.Format == "" {

@@ -20,7 +20,8 @@ const BytesKey = "bytes"
 
 // KeyFormats lists the values of key_format.
 func KeyFormats() []string {
-	return append([]string{"raw", "string", "int32", "int64", "json", "csv", BytesKey}, serde.Formats()...)
+	plain := []string{"raw", "string", "int8", "int16", "int32", "int64", "json", "csv", BytesKey}
+	return append(plain, serde.Formats()...)
 }
 
 func commonKeys(version, framing string) []verb.Property {
@@ -33,6 +34,7 @@ func commonKeys(version, framing string) []verb.Property {
 		{Name: "record", Form: verb.Strings, Doc: "Full name of the record or message. A source may list several event types."},
 		{Name: "version", Doc: version},
 		{Name: "file", Doc: "Schema file, relative to the pipeline file."},
+		{Name: "text", Doc: "The schema itself, instead of a file. It cannot refer to other files."},
 		{Name: "framing", Enum: []string{serde.PrefixFraming, serde.HeaderFraming, serde.NoFraming}, Doc: framing},
 	}
 }
@@ -114,7 +116,7 @@ func (r *Resolver) Options(p *Part, keys []verb.Property) (o serde.Options, ok b
 	o = serde.Options{
 		Format: p.Format, Topic: p.Topic, Key: p.Key, Subject: text("subject"), Strategy: text("strategy"),
 		Version: text("version"), File: text("file"), Framing: text("framing"), TypeField: text("type_field"),
-		SkipOthers: text("others") == "skip",
+		SkipOthers: text("others") == "skip", Text: text("text"),
 	}
 	for _, name := range p.Section.Get("record").Items {
 		o.Records = append(o.Records, name.Text)

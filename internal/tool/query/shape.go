@@ -1,0 +1,155 @@
+package query
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/tool/generate"
+)
+
+// A nested value with more levels or more parts stays JSON text.
+const maxShapeDepth, maxShapeParts = 8, 200
+
+// shape finds the type that holds all sampled values of a column, or of a part of one.
+type shape struct {
+	name string
+	// kind is Invalid until a value other than null is noted.
+	kind    types.Kind
+	numbers digits
+	// parts has the fields of a ROW, or the element of an ARRAY.
+	parts []*shape
+	// size counts the parts at all levels.
+	size int
+}
+
+// note takes a valid JSON value.
+func (s *shape) note(value []byte, depth int) {
+	if s.kind == types.String {
+		return
+	}
+
+	switch kind := kindOf(value); {
+	case kind == types.Null:
+		return
+	case s.kind == types.Invalid, s.kind == kind:
+		s.kind = kind
+	case types.Of(kind).IsNumber() && types.Of(s.kind).IsNumber():
+		s.kind = types.Double
+	default:
+		s.kind = types.String
+	}
+
+	switch s.kind {
+	case types.Array:
+		_ = lazyjson.Elements(value, func(element []byte) error { // the value is valid
+			s.notePart([]byte("element"), element, depth)
+			return nil
+		})
+	case types.Struct:
+		_ = lazyjson.Members(value, func(name, member []byte) error { // the value is valid
+			s.notePart(name, member, depth)
+			return nil
+		})
+	default:
+		s.numbers.note(value)
+	}
+}
+
+func (s *shape) notePart(name, value []byte, depth int) {
+	i := slices.IndexFunc(s.parts, func(part *shape) bool { return part.name == string(name) })
+	if i < 0 && (depth == maxShapeDepth || !columnName.Match(name)) || s.size > maxShapeParts {
+		*s = shape{name: s.name, kind: types.String}
+	}
+	if s.kind == types.String {
+		return
+	}
+
+	if i < 0 {
+		i = len(s.parts)
+		s.parts = append(s.parts, &shape{name: string(name)})
+		s.size++
+	}
+	before := s.parts[i].size
+	s.parts[i].note(value, depth+1)
+	s.size += s.parts[i].size - before
+}
+
+func (s *shape) result() types.Type {
+	var members []types.Member
+	for _, part := range s.parts {
+		members = append(members, types.Member{Name: part.name, Type: part.result()})
+	}
+
+	switch {
+	case s.kind == types.Invalid, s.kind == types.Struct && members == nil:
+		return types.Of(types.String)
+	case s.kind == types.Double:
+		return s.numbers.mixedType()
+	case s.kind == types.Array && members == nil:
+		return types.ArrayOf(types.Of(types.String))
+	case s.kind == types.Array:
+		return types.ArrayOf(members[0].Type)
+	case s.kind == types.Struct:
+		return types.Nest(types.Struct, members...)
+	}
+	return types.Of(s.kind)
+}
+
+var startsWithDate = regexp.MustCompile(`^"\d{4}-\d\d-\d\d`)
+
+// kindOfText returns the kind of a JSON string. A time that would lose digits stays a string.
+func kindOfText(value []byte) types.Kind {
+	if !startsWithDate.Match(value) {
+		return types.String
+	}
+
+	text := string(cellText(value))
+	switch at, hasOffset, ok := timetext.Parse(text); {
+	case !ok, at.Nanosecond()%int(time.Millisecond) != 0:
+		return types.String
+	case hasOffset:
+		return types.TimestampLTZ
+	case len(text) == len(time.DateOnly):
+		return types.Date
+	}
+	return types.Timestamp
+}
+
+// sampled returns the columns of a sample for a table. The checker gives timeColumn its type.
+func (in *inputs) sampled(columns []syntax.ColumnDef, timeColumn string) []syntax.ColumnDef {
+	columns = slices.Clone(columns)
+	for i, c := range columns {
+		switch {
+		case !c.Type.IsNested() && !c.Type.IsTime():
+		case in.asText, strings.EqualFold(c.Name.Text, timeColumn):
+			columns[i].Type = types.Of(types.String)
+		default:
+			in.hasParsedText = true
+		}
+	}
+	return columns
+}
+
+// readsTextAsTime reports whether an expression below n converts a string that may be no time, as
+// the comparison of a timestamp with '2026-01' does.
+func readsTextAsTime(n *yaml.Node) bool {
+	for _, e := range generate.SQLParts(n.Value) {
+		converts := e.Op == check.Cast || e.Op == check.Call && e.Name == "FROM_LOCAL"
+		if !converts || !e.Type.IsTime() || e.Args[0].Type.Kind != types.String {
+			continue
+		}
+		if _, _, isTime := timetext.Parse(e.Args[0].Name); e.Args[0].Op != check.Literal || !isTime {
+			return true
+		}
+	}
+	return slices.ContainsFunc(n.Content, readsTextAsTime)
+}
