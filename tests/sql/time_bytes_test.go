@@ -144,3 +144,17 @@ SELECT r.* FROM l JOIN r FOR SYSTEM_TIME AS OF PROCTIME() ON l.b = r.b AND l.t =
 		t.Errorf("got %s, want %s", got, row)
 	}
 }
+
+func TestAColumnNamedLocaltimeHidesTheClockInAJoinOfThree(t *testing.T) {
+	const view = "SET 'table.exec.state.ttl' = '1 h'; CREATE VIEW v AS SELECT id, 'x' k FROM t;"
+	const lines = `{"id":1,"localtime":"x"}` + "\n" + `{"id":2,"localtime":"y"}`
+
+	for _, text := range []string{
+		"SELECT t.id FROM v, v w, t WHERE t.id = v.id AND w.id = v.id AND localtime = v.k",
+		"SELECT t.id FROM t, v, v w WHERE t.id = v.id AND w.id = t.id AND LocalTime = v.k",
+	} {
+		if got := finalRowsOver(t, "id INT, localtime STRING", lines, view+text); got != `{"id":1}` {
+			t.Errorf("%s gives %s, want only the id 1", text, got)
+		}
+	}
+}

@@ -175,7 +175,8 @@ func (s *scope) column(b *binder, name syntax.Name) *Expr {
 			return s.selected[found[0]].Value
 		}
 		upper := strings.ToUpper(name.Text)
-		if t := localClocks[upper]; t.Kind == types.Time { // a column with such a name hides the function
+		// A column with such a name hides the function. With s.exact, a later input may have it.
+		if t := localClocks[upper]; t.Kind == types.Time && !name.Quoted {
 			return b.zone.cast(b.apply(name.Pos, "NOW"), t)
 		}
 		if instead := function.Missing(upper); instead != "" && strings.HasPrefix(upper, "CURRENT_") {
