@@ -62,7 +62,7 @@ var leaves = map[string][]string{
 	"internal/tool/tail":          {"record", "topology", "internal/broker/scan", "internal/formats/schema"},
 	"internal/tool/scaffold":      {"topology", "config", "internal/broker/scan", "internal/formats/schema", "internal/tool/tail"},
 	"internal/tool/pipelinetest":  {"record", "topology", "config", "task", "internal/tool/offline", "internal/tool/trialschema"},
-	"internal/tool/query":         {"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema", "internal/tool/generate", "internal/tool/offline", "internal/tool/scaffold", "internal/tool/tail"},
+	"internal/tool/query":         {"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema", "internal/tool/offline", "internal/tool/scaffold", "internal/tool/tail"},
 	"internal/tool/trialschema":   {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
 	"internal/remote/postgres":    {"internal/formats/schema"},
 	"internal/remote/files":       {"record", "internal/formats/schema"},

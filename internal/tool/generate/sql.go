@@ -16,9 +16,9 @@ import (
 
 var sqlForm = regexp.MustCompile(`\bsql\(("(?:[^"\\]|\\.)*")`)
 
-// SQLParts returns all parts of each sql("...") in text, outermost first. It leaves out an expression
+// sqlParts returns all parts of each sql("...") in text, outermost first. It leaves out an expression
 // that does not state the types of its fields.
-func SQLParts(text string) (parts []*check.Expr) {
+func sqlParts(text string) (parts []*check.Expr) {
 	untyped := func(string) (types.Type, error) { return types.Type{}, nil }
 	for _, found := range sqlForm.FindAllStringSubmatch(text, -1) {
 		inner, _ := strconv.Unquote(found[1]) // an empty text does not parse
@@ -64,7 +64,7 @@ func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key 
 
 	fields, key = map[string]types.Type{}, map[string]types.Type{}
 	for _, text := range texts {
-		for _, e := range SQLParts(text) {
+		for _, e := range sqlParts(text) {
 			switch {
 			case e.Op == check.Field:
 				fields[e.Name] = e.Type
@@ -87,7 +87,7 @@ func parseType(text string) types.Type {
 
 // addSQL notes what the SQL in an expression expects of fields.
 func (c constants) addSQL(expression string) {
-	for _, e := range SQLParts(expression) {
+	for _, e := range sqlParts(expression) {
 		if len(e.Args) == 0 {
 			continue
 		}
@@ -143,7 +143,7 @@ func uncast(e *check.Expr) *check.Expr {
 // addCopies notes the fields of a map that only rename a field.
 func (c constants) addCopies(fields []topology.NamedText) {
 	for _, f := range fields {
-		if parts := SQLParts(f.Text); len(parts) > 0 {
+		if parts := sqlParts(f.Text); len(parts) > 0 {
 			c.origins[f.Name] = c.fieldOf(parts[0])
 		}
 	}

@@ -28,7 +28,7 @@ type inputs struct {
 	inserted map[syntax.Pos]*Input
 	// started is the time of the first row of each datagen table.
 	started time.Time
-	// With asText, sampled times and nested values are strings. Otherwise hasParsedText reports
+	// With asText, sampled times and nested values are strings. hasParsedText reports
 	// whether there are any.
 	asText, hasParsedText bool
 }

@@ -115,22 +115,28 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 	if err != nil {
 		return nil, err
 	}
+
+	if s.inputs.asText && s.inputs.hasParsedText {
+		if typed := newSession(ctx, o, false); typed.script != nil {
+			s = typed
+		}
+	}
 	return s.script.Describe(), nil
 }
 
-// checked returns a session whose report has the mistakes of the script. A script that is valid only
-// with strings in place of sampled times and nested values gets those strings.
+// checked returns a session whose report has the mistakes of the script. Sampled times and nested
+// values get their types only if the script needs them: a string also holds what the sample missed.
 func checked(ctx context.Context, o Options) (*session, error) {
-	s := newSession(ctx, o, false)
+	s := newSession(ctx, o, true)
 	if s.inputs.failure == nil && s.inputs.hasParsedText && !s.compiles() {
-		if withText := newSession(ctx, o, true); withText.compiles() {
-			s = withText
+		if typed := newSession(ctx, o, false); typed.script != nil || s.script == nil {
+			s = typed
 		}
 	}
 	return s, s.inputs.failure
 }
 
-// compiles reports whether the script is valid, and compares no sampled time with other text.
+// compiles reports whether the script is valid.
 func (s *session) compiles() bool {
 	if s.script == nil || s.script.Last == nil || s.script.Explain {
 		return s.script != nil
@@ -138,8 +144,8 @@ func (s *session) compiles() bool {
 
 	trial := *s
 	trial.report, trial.Warn = syntax.Report{}, func(string) {}
-	p, _, err := trial.compile(&lower.Local{})
-	return err == nil && (s.inputs.asText || !readsTextAsTime(p.Root))
+	_, _, err := trial.compile(&lower.Local{})
+	return err == nil
 }
 
 func newSession(ctx context.Context, o Options, asText bool) *session {

@@ -6,14 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
-	"github.com/weirstream/weir/internal/tool/generate"
 )
 
 // A nested value with more levels or more parts stays JSON text.
@@ -128,28 +124,14 @@ func kindOfText(value []byte) types.Kind {
 func (in *inputs) sampled(columns []syntax.ColumnDef, timeColumn string) []syntax.ColumnDef {
 	columns = slices.Clone(columns)
 	for i, c := range columns {
-		switch {
-		case !c.Type.IsNested() && !c.Type.IsTime():
-		case in.asText, strings.EqualFold(c.Name.Text, timeColumn):
+		if !c.Type.IsNested() && !c.Type.IsTime() {
+			continue
+		}
+
+		in.hasParsedText = true
+		if in.asText || strings.EqualFold(c.Name.Text, timeColumn) {
 			columns[i].Type = types.Of(types.String)
-		default:
-			in.hasParsedText = true
 		}
 	}
 	return columns
-}
-
-// readsTextAsTime reports whether an expression below n converts a string that may be no time, as
-// the comparison of a timestamp with '2026-01' does.
-func readsTextAsTime(n *yaml.Node) bool {
-	for _, e := range generate.SQLParts(n.Value) {
-		converts := e.Op == check.Cast || e.Op == check.Call && e.Name == "FROM_LOCAL"
-		if !converts || !e.Type.IsTime() || e.Args[0].Type.Kind != types.String {
-			continue
-		}
-		if _, _, isTime := timetext.Parse(e.Args[0].Name); e.Args[0].Op != check.Literal || !isTime {
-			return true
-		}
-	}
-	return slices.ContainsFunc(n.Content, readsTextAsTime)
 }
