@@ -34,6 +34,7 @@ func TestRowsAreWrittenAndReadInTheirEncoding(t *testing.T) {
 			"", "02027d" + "0204" + "02d00f" + "02d00f" + "0202ff" + "02d00f"},
 		{"r ROW<a ARRAY<BOOLEAN>, m MAP<STRING, ROW<t TIMESTAMP(3)>>>", avro,
 			`{"r":{"a":[true,null],"m":{"x":{"t":"1970-01-01 00:00:01"}}}}`, "", "02" + "020402010000" + "020202780202d00f00"},
+		{"t TIMESTAMP(9)", avro, `{"t":"1970-01-01 00:00:00.001"}`, "", "02" + "80897a"},
 		{"k SMALLINT, n INT", rawKey, `{"k":-32768,"n":1}`, "8000", "0202"},
 		{"k TINYINT, n INT", rawKey, `{"k":-2,"n":1}`, "fe", "0202"},
 		{"t TIMESTAMP(3)", inline, `{"t":"1970-01-01 00:00:01"}`, "", "0000000001" + "d00f"},

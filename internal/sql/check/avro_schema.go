@@ -59,6 +59,8 @@ func (w *avroWriter) typeOf(t types.Type) string {
 	switch {
 	case t.Kind == types.Decimal:
 		return fmt.Sprintf(`{"type":"bytes","logicalType":"decimal","precision":%d,"scale":%d}`, t.Precision, t.Scale)
+	case t.IsTimestamp() && t.Precision > 6:
+		return strings.Replace(avroScalars[t.Kind], "millis", "nanos", 1)
 	case t.IsTimestamp() && t.Precision > 3:
 		return strings.Replace(avroScalars[t.Kind], "millis", "micros", 1)
 	case t.Kind == types.Array:
