@@ -7,7 +7,7 @@ package datagen
 import (
 	"crypto/sha256"
 	"encoding/base64"
-"fmt"
+	"fmt"
 	"math/big"
 	"math/rand/v2"
 	"strconv"
