@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/offline"
@@ -22,7 +21,6 @@ var laggingQueries = map[string]struct {
 	"first row": {"SELECT k, n FROM lagging QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) = 1", 2, 1},
 	"join":      {"SELECT a.k, b.n FROM lagging a JOIN lagging b ON a.k = b.k AND a.n < b.n", 2, 2},
 	"group":     {"SELECT k, COUNT(*) AS n FROM lagging GROUP BY k HAVING COUNT(*) > 0", 7, 7},
-	"plain":     {"SELECT k, COUNT(*) AS n FROM lagging GROUP BY k", 7, 7},
 	"top":       {"SELECT k, n FROM lagging QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY n) = 1", 7, 1},
 	"over":      {"SELECT k, COUNT(*) OVER (PARTITION BY k ORDER BY pt) AS n FROM lagging", 7, 7},
 	"regrouped": {"SELECT k, SUM(c) AS n FROM (SELECT k, n, COUNT(*) AS c FROM lagging GROUP BY k, n) GROUP BY k", 7, 7},
@@ -44,8 +42,6 @@ func TestNoRestartOrRescaleExpiresAKeyFarBehindTheOthers(t *testing.T) {
 
 				const keys = 12
 				for second := range keys + 2*q.records {
-					// A plain aggregate removes no key in its first minute.
-					job.Wait(time.Duration(seed%2) * 20 * time.Second)
 					for partition := range 2 {
 						lifeEvent{lifeRow{k: 2*second + partition}, 1000 * second}.appendTo(t, job, 2)
 						must(t, job.Commit(t.Context()))

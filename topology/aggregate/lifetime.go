@@ -70,8 +70,6 @@ type clock struct {
 	now int64
 	// floor is the earliest time that a Kafka timestamp counts as.
 	floor int64
-	// estimate is how far the slowest partition of an input without event time is, or 0.
-	estimate int64
 	// lead is added to the due time of the current record. It is 0 without final_at.
 	lead int64
 	// watermark is the last one that the operator was given, and record.EndOfTime if it gets none.
@@ -159,7 +157,14 @@ func (c *clock) advance() error {
 		c.went = now
 		return c.turn(min(passed, c.ttl-1), 0, c.ttl) // a key that was used since the last barrier has the time of that
 	}
-	return c.followEstimate(now)
+	if now.Sub(c.went) < idleAfter { // a partition that is behind may not have come yet
+		return nil
+	}
+	reached, moved := c.reached(now)
+	if reached = min(reached, now.UnixMilli(), c.watermark); !moved || !c.isStep(reached) {
+		return nil
+	}
+	return c.turn(0, reached, 2*c.ttl) // for records that come late
 }
 
 // inputTime is how far a partition of a source has got.
@@ -219,13 +224,6 @@ func (c *clock) turn(by, to, before int64) error {
 		t := &c.times[g]
 		t.now = max(t.now+by, to)
 		t.since = max(t.since, t.now-before+1)
-	}
-	return c.store()
-}
-
-// store saves the times of all key groups, and tells the tables which entries they may remove.
-func (c *clock) store() error {
-	for _, g := range c.groups {
 		if err := c.save(g); err != nil {
 			return err
 		}
@@ -330,8 +328,8 @@ func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []by
 	if !found || now != undated || !m.keys {
 		stamp = max(stamp, now, since)
 	}
-	if m.keys && now != undated {
-		stamp = max(stamp, m.clock.keptFrom(group))
+	if m.keys && now < since { // with the time since, the key would go at the next step of the clock
+		stamp = max(stamp, m.clock.times[group].now-m.clock.ttl)
 	}
 	binary.BigEndian.PutUint64(value, uint64(stamp)) //nolint:gosec // and read as an int64
 	if m.keys {

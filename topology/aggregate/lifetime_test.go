@@ -70,9 +70,6 @@ func (m *mortals) expect(at int64, key, value string) string {
 		maps.DeleteFunc(m.seen, func(one string, _ int64) bool { return strings.HasPrefix(one, key+"/") })
 	}
 	k.used = max(k.used, at, m.since)
-	if m.by == EventTime {
-		k.used = max(k.used, m.reached-testTTL)
-	}
 	k.count++
 	if value != "null" {
 		k.last = value

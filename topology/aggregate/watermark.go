@@ -3,10 +3,8 @@ package aggregate
 import (
 	"encoding/binary"
 	"math"
-	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -15,7 +13,6 @@ import (
 func (o *Operator) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	if o.clock != nil {
 		o.clock.watermark = w.Time
-		o.clock.noteEstimate(w)
 	}
 	return verb.Progress{Watermark: w}, nil
 }
@@ -31,48 +28,6 @@ func (c *clock) followWatermark() error {
 		return nil
 	}
 	return c.turn(0, reached, c.ttl)
-}
-
-// noteEstimate follows the watermark of an input without event time, as keyed.Call.Estimate does.
-func (c *clock) noteEstimate(w record.Watermark) {
-	if estimate := min(w.Time, w.Greatest); c.event && !c.opts.Timed && estimate > c.estimate {
-		c.estimate = min(estimate, c.opts.Now().UnixMilli())
-	}
-}
-
-// keptFrom returns the earliest time from which a record keeps its key, however old its timestamp is.
-func (c *clock) keptFrom(group record.KeyGroup) int64 {
-	return expiry.TTL{Millis: c.ttl}.FloorAt(max(c.estimate, c.times[group].now))
-}
-
-// followEstimate advances the clock of an input without event time. It stores the estimate, because
-// the first records after a restart precede the first watermark.
-func (c *clock) followEstimate(wall time.Time) error {
-	settled := c.settled(wall)
-	now, since := max(c.estimate, settled), settled-expiry.TTL{Millis: c.ttl}.Removal(0)+1
-	if !c.isStep(now) && since-c.least().since < c.step() {
-		return nil
-	}
-
-	for _, g := range c.groups {
-		t := &c.times[g]
-		t.now, t.since = max(t.now, now), max(t.since, since)
-	}
-	return c.store()
-}
-
-// settled returns the time by which keys are removed, or 0 if none may go yet. It stays behind the
-// estimate while older records come, so that one record from the future removes no key.
-func (c *clock) settled(wall time.Time) int64 {
-	if wall.Sub(c.went) < idleAfter { // a partition that is behind may not have come yet
-		return 0
-	}
-
-	reached, moved := c.reached(wall)
-	if !moved {
-		return 0
-	}
-	return max(0, min(reached, wall.UnixMilli(), c.watermark))
 }
 
 // isStep reports whether an event time is far enough ahead to advance the clock.

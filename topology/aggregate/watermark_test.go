@@ -1,8 +1,6 @@
 package aggregate
 
 import (
-	"math/rand/v2"
-	"strconv"
 	"testing"
 	"time"
 
@@ -49,44 +47,19 @@ func TestAChangedKeyOutlivesTheBarrierThatEmitsIt(t *testing.T) {
 	}
 }
 
-// One key is behind the estimate, and has a record before that has advanced by a TTL.
-func TestAKeyBehindTheEstimateStaysForItsTTL(t *testing.T) {
-	for seed := range uint64(40) {
-		random := rand.New(rand.NewPCG(seed, 0))
-		m := &mortals{by: EventTime, now: 1e12}
-		m.open(t)
+// One recent timestamp in a backlog raises the estimate of the source for good.
+func TestAPauseRestartsAKeyBehindAStrayTimestamp(t *testing.T) {
+	m := &mortals{by: EventTime, now: 1e12}
+	m.open(t)
 
-		advance := func(by int64) {
-			m.now += by
-			m.feedAt(m.now, "punctual", "{}")
-			_, err := m.op.Advance(record.Watermark{Time: m.now, Greatest: m.now}, nil)
-			if err == nil && random.IntN(2) == 0 {
-				err = m.barrier()
-				m.reclaim()
-				if random.IntN(10) == 0 {
-					m.open(t)
-				}
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
+	m.feedAt(m.now, "stray", "{}")
+	if _, err := m.op.Advance(record.Watermark{Time: m.now, Greatest: m.now}, nil); err != nil {
+		t.Fatal(err)
+	}
 
-		lag := testTTL + random.Int64N(3*testTTL)
-		for n := 1; n < 30; n++ {
-			for range 3 {
-				advance(random.Int64N(testTTL * 32 / 100))
-			}
-			if got := m.feedAt(m.now-lag, "behind", "{}"); got != strconv.Itoa(n)+" null 0" {
-				t.Fatalf("seed %d: record %d gives %s", seed, n, got)
-			}
-		}
-
-		for range 30 {
-			advance(testTTL)
-		}
-		if m.tables[valuesTable].rows["behind"] != nil {
-			t.Errorf("seed %d: the key never expires", seed)
+	for at := m.now - 50*testTTL; at < m.now; at += testTTL {
+		if got, want := m.feedAt(at, "a", "{}"), "1 null 0"; got != want {
+			t.Fatalf("at %d: got %s, want %s", at, got, want)
 		}
 	}
 }

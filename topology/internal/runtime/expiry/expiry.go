@@ -96,10 +96,7 @@ func (t TTL) CheckTime(c *keyed.Call) error {
 func (t TTL) Passed(last, now int64) bool { return t.Expires() && now-last >= t.Millis }
 
 // Floor returns the earliest time at which a record counts for an Estimated TTL.
-func (t TTL) Floor(c *keyed.Call) int64 { return t.FloorAt(c.Estimate()) }
-
-// FloorAt is Floor for a given estimate.
-func (t TTL) FloorAt(estimate int64) int64 { return max(estimate, 0) - t.Millis }
+func (t TTL) Floor(c *keyed.Call) int64 { return max(c.Estimate(), 0) - t.Millis }
 
 // TimeUse returns verb.Compiled.Time for an operator of package keyed.
 func (t TTL) TimeUse() verb.TimeUse {
