@@ -90,8 +90,7 @@ func runRescaled(t *testing.T, graph *topology.Graph, inputs []timedInput, rando
 	must(t, job.Commit(t.Context()))
 
 	for name, entries := range countEntries(job) {
-		onePerGroup := strings.HasSuffix(name, " open") && entries <= job.Plan().Groups
-		if strings.Contains(name, "-windows ") && !onePerGroup {
+		if strings.Contains(name, "-windows ") {
 			t.Errorf("%s still has %d entries", name, entries)
 		}
 	}

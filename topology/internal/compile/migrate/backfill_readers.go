@@ -26,8 +26,6 @@ const (
 	tableMaker
 	// lookup joins a stream with a table. It holds the stream back while the table is loading.
 	lookup
-	// tableWindow has the rows of a table in their open windows.
-	tableWindow
 )
 
 // kindOf classifies the operator of b that is called name.

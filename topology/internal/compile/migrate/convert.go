@@ -67,17 +67,6 @@ func (e RegroupError) Error() string {
 // OperatorDecides marks an error that a restart would repeat.
 func (RegroupError) OperatorDecides() bool { return true }
 
-// prematureError means that an edit needs a later checkpoint of the old pipeline.
-type prematureError struct{ cause error }
-
-// Error implements error.
-func (e prematureError) Error() string {
-	return e.cause.Error() + "; run the old pipeline until it has caught up, stop it gracefully, and deploy again"
-}
-
-// OperatorDecides marks an error that a restart would repeat.
-func (prematureError) OperatorDecides() bool { return true }
-
 // Convert calls emit for each entry that e becomes. Entries must arrive in the order of their
 // tables' names. A value that cannot be migrated gives a *MigrationError.
 func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {

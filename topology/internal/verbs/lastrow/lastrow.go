@@ -12,6 +12,8 @@ import (
 // Name is the name of the verb.
 const Name = "last_row"
 
+const rowsTable = "rows"
+
 // Verb returns the definition.
 func Verb() verb.Verb {
 	return verb.Verb{
@@ -36,7 +38,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		Time:   latest.TimeUse(c),
 		Traits: verb.Traits{LatestWins: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			table, err := ctx.Table(latest.Table)
+			table, err := ctx.Table(rowsTable)
 			if err != nil {
 				return nil, err
 			}
@@ -56,7 +58,7 @@ type State struct {
 func (s *State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{
 		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
-		{Name: latest.Table, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
+		{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
 	}
 }
 

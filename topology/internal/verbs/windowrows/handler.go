@@ -18,42 +18,26 @@ import (
 // operator holds the watermark back by State.Wait, because results have the times of their windows.
 type operator struct {
 	*keyed.Operator
-	handler *handler
-	// reached is the time before which windows have begun to close.
-	reached int64
+	wait int64
 }
 
 // Advance implements verb.Timed. The watermarks that mark the start and the end of an input stay.
 func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	p, err := o.Operator.Advance(w, b)
-	if p.Watermark.Time > record.Beginning { // otherwise, rows of a backfill may still wait
-		o.reached = max(o.reached, w.Time)
-	}
 	if t := p.Watermark.Time; t > record.Beginning+1 && t < record.EndOfTime {
-		p.Watermark.Time -= o.handler.Wait
+		p.Watermark.Time -= o.wait
 	}
 	return p, err
 }
 
-// Barrier implements verb.Operator.
-func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
-	if f, ok := o.handler.windows.(fixed); ok {
-		if err := f.progress.store(f.grid, o.reached, f.Wait); err != nil {
-			return false, err
-		}
-	}
-	return o.Operator.Barrier(n, b)
-}
-
 type handler struct {
 	*State
-	ctx      *verb.Context
-	time     *expression.Program
-	rows     rows
-	windows  windows
-	limit    window.SessionLimit
-	results  window.Bounder
-	progress progress
+	ctx     *verb.Context
+	time    *expression.Program
+	rows    rows
+	windows windows
+	limit   window.SessionLimit
+	results window.Bounder
 	// loaded is the record in ctx.Frame.
 	loaded record.Record
 }
@@ -69,12 +53,8 @@ func newOperator(h *handler) (verb.Operator, error) {
 		return nil, err
 	}
 
-	if h.progress, err = openProgress(h.ctx); err != nil {
-		return nil, err
-	}
-
 	ordered, err := keyed.New(h.ctx, keyed.Options{Ordered: true, NewValues: true}, h)
-	return &operator{Operator: ordered, handler: h, reached: record.NoTime}, err
+	return &operator{ordered, h.Wait}, err
 }
 
 func (h *handler) openWindows() (windows, error) {
@@ -119,13 +99,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return fmt.Errorf("%s.time %s: %w", name, h.time.Source(), err)
 	}
 
-	var missed bool
-	if r.Partition == change.ScannedPartition {
-		c.Time = max(c.Time, h.progress.open)
-		missed, err = h.windows.missed(c, t)
-	} else {
-		missed, err = h.countIfLate(c, r, t, notice.LateChange)
-	}
+	missed, err := h.countIfLate(c, r, t, notice.LateChange)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,6 @@ func (s *State) Tables() []verb.TableSpec {
 		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
 		{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
 		{Name: sessionsTable, Keys: verb.CompositeKeys, Hidden: true},
-		{Name: openTable, Keys: verb.GroupKey, Merge: later, Hidden: true},
 	}
 }
 
