@@ -158,3 +158,17 @@ func TestAColumnNamedLocaltimeHidesTheClockInAJoinOfThree(t *testing.T) {
 		}
 	}
 }
+
+// One draw keeps half of the rows, and two would keep a quarter. The bounds are six deviations away.
+func TestARandomConditionOfACommaJoinIsDrawnOnce(t *testing.T) {
+	const query = `SET 'table.exec.state.ttl' = '1 h';
+SELECT COUNT(*) BETWEEN 400 AND 600 AS half FROM t a, t b WHERE a.id = b.id AND a.id + RAND_INTEGER(2) = b.id`
+
+	var lines []string
+	for id := range 1000 {
+		lines = append(lines, fmt.Sprintf(`{"id":%d}`, id))
+	}
+	if got := finalRowsOver(t, "id INT", strings.Join(lines, "\n"), query); got != `{"half":true}` {
+		t.Errorf("got %s, want about half of the rows", got)
+	}
+}

@@ -36,13 +36,14 @@ func splitAnd(e *syntax.Expr) []*syntax.Expr {
 	return []*syntax.Expr{e}
 }
 
-// borrowed returns the conditions of WHERE that need only names. WHERE still checks them all.
+// borrowed returns the conditions of WHERE that need only names. WHERE still checks them all, so
+// those with a call such as RAND() are left out: it would have another value each time.
 func (c *checker) borrowed(q fromContext, names *scope) (conditions []*Expr) {
 	within := *names
 	within.exact = q.joined // a later input may have the exact name
 	for _, e := range splitAnd(q.where) {
 		trial := binder{Report: &syntax.Report{}, weight: c.weight, zone: c.zone}
-		if bound := trial.bind(&within, e); !bound.has(hasError | hasAggregate) {
+		if bound := trial.bind(&within, e); !bound.has(hasError|hasAggregate) && !bound.contains(isSupplied) {
 			conditions = append(conditions, trial.conjuncts(bound)...)
 		}
 		// The search for an unknown name counts too, so that many conditions over many joins end quickly.
