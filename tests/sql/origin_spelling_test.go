@@ -73,11 +73,9 @@ func TestASinkWithAPrefixDeletesItsFormerKeys(t *testing.T) {
 		expectRowsOfFreshJob(t, fmt.Sprintf(prefixed, "n"), fmt.Sprintf(prefixed, key))
 	}
 
-	// Here the tombstone of the former key would delete the only row.
+	// Here a tombstone for the former key would delete the only row.
 	constant := withKey(`'"all"'`)
-	if got := outcome(t, fmt.Sprintf(constant, `'"a"'`), fmt.Sprintf(constant, `'"b"'`)); got != "loses" {
-		t.Errorf("the edit %s, want loses", got)
-	}
+	expectRowsOfFreshJob(t, fmt.Sprintf(constant, `'"a"'`), fmt.Sprintf(constant, `'"b"'`))
 }
 
 func TestSimilarFormulasDiffer(t *testing.T) {
