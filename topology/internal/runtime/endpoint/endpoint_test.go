@@ -45,7 +45,7 @@ func TestParse(t *testing.T) {
 	fields := func(e service.Endpoint) []any {
 		return []any{e.URL, e.Socket, e.Timeout, e.Headers, e.HeaderFiles, e.TLS}
 	}
-	if faults != "" || !reflect.DeepEqual(fields(got), fields(want)) || got.String() != "https://shop:8443/totals on unix:s.sock" {
+	if faults != "" || !reflect.DeepEqual(fields(got), fields(want)) || got.String() != "https://shop:8443 on unix:s.sock" {
 		t.Errorf("got %#v, shown as %s; %s", got, got, faults)
 	}
 	if got, faults := parse(t, "socket: s.sock"); faults != "" || got.Timeout != service.DefaultTimeout || got.String() != "unix:s.sock" {
