@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"strings"
@@ -135,13 +136,19 @@ func TestStopTellsOfAnEndWithoutTheLastCheckpoint(t *testing.T) {
 			}
 			var status int
 			var out, errOut strings.Builder
+			var requests atomic.Int64
+			ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
 			stopped := make(chan struct{})
 			go func() {
 				defer close(stopped)
-				status = Run(t.Context(), Program{}, []string{"stop", file, "--address", address}, &out, &errOut)
+				status = Run(ctx, Program{}, []string{"stop", file, "--address", address}, &out, &errOut)
 			}()
 			if c.kill {
 				r.await("a job that stops", func(s jobstatus.Status) bool { return s.State == jobstatus.Draining })
+
+				// The job drains before it responds. A further request shows that the command has the response.
+				before := requests.Load()
+				r.await("the command's next request", func(jobstatus.Status) bool { return requests.Load() > before })
 				if err := r.instance.Kill(); err != nil {
 					t.Error(err)
 				}
