@@ -13,7 +13,7 @@ func TestGuides(t *testing.T) {
 	guides := []string{
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "tables.md",
 		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-shell.md", "expiry.md",
-		"sql-and-yaml.md", "postgres-lookups.md",
+		"sql-and-yaml.md", "postgres-lookups.md", "topic-from.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {
