@@ -27,10 +27,8 @@ type membership interface {
 	// KeepIdleness and Idleness carry the idleness of partitions from a drained attempt to the next.
 	KeepIdleness(control.Idleness)
 	Idleness(manifest string) []task.Idleness
-	// SetSecondForms tells whether the attempt keeps state in form 2.
-	SetSecondForms(used bool)
-	// SetShortcuts tells whether the plan of the attempt takes shortcuts.
-	SetShortcuts(used bool)
+	// SetStateLevel sets the peer level that an instance needs to read the state of the attempt.
+	SetStateLevel(level int)
 	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
 	Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error
 	Replicate(context.Context, ...raftcoord.Command) error
@@ -87,11 +85,8 @@ func (solo) KeepIdleness(control.Idleness) {}
 // Idleness implements membership.
 func (solo) Idleness(string) []task.Idleness { return nil }
 
-// SetSecondForms implements membership.
-func (solo) SetSecondForms(bool) {}
-
-// SetShortcuts implements membership.
-func (solo) SetShortcuts(bool) {}
+// SetStateLevel implements membership.
+func (solo) SetStateLevel(int) {}
 
 // SelectWorkers implements membership.
 func (s solo) SelectWorkers(context.Context, int) (worker.Team, error) {

@@ -4,8 +4,6 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/formats/backfill"
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/internal/state/preload"
@@ -24,10 +22,8 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	a.Plan.ChooseStateForms(a.Transitions, !a.team.FirstForms)
-	a.membership.SetSecondForms(len(a.Plan.SecondForms()) > 0)
-	a.Plan.ChooseShortcuts(a.Transitions, !a.team.NoShortcuts)
-	a.membership.SetShortcuts(len(a.Plan.Shortcuts()) > 0)
+	stateLevel := a.chooseStateFeatures()
+	a.membership.SetStateLevel(stateLevel)
 	a.team.Attempt, a.team.Brokers = a.Number, a.writtenTo()
 	in := assign.Input{
 		Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.team.Brokers, Holdings: a.team.Holdings,
@@ -56,23 +52,6 @@ func (a *attempt) preloadableSize() int64 {
 		return 0
 	}
 	return preload.Size(a.Base.States)
-}
-
-// requiredLevel returns the peer level that a worker needs to continue from the restored state.
-func (a *attempt) requiredLevel() (level int) {
-	if work := topology.BackfillOf(a.Transitions); work != nil {
-		level = peer.LevelBackfill
-		if work.Version == backfill.SecondVersion {
-			level = peer.LevelSecondBackfill
-		}
-	}
-	if topology.ContinuesSecondForm(a.Transitions) {
-		level = max(level, peer.LevelStateForms)
-	}
-	if topology.ContinuesShortcut(a.Transitions) {
-		level = max(level, peer.LevelShortcuts)
-	}
-	return level
 }
 
 // useBasicPlan replaces the plan by the one that instances below peer.LevelChecks build too.

@@ -62,8 +62,7 @@ func (c *Node) SelectWorkers(ctx context.Context, level int) (worker.Team, error
 	}
 
 	for _, m := range others {
-		team.FirstForms = team.FirstForms || m.level < peer.LevelStateForms
-		team.NoShortcuts = team.NoShortcuts || m.level < peer.LevelShortcuts
+		team.Levels = append(team.Levels, m.level)
 		if !slices.Contains(picked, m.id) {
 			continue
 		}

@@ -83,11 +83,9 @@ type Node struct {
 	needsMajority atomic.Bool
 	// requiredLevel is the peer level for which the last workers were selected.
 	requiredLevel atomic.Int64
-	// secondForms is true if the last attempt that this instance planned keeps state in form 2.
-	secondForms atomic.Bool
-	// shortcuts is the same for topology.Plan.Shortcuts.
-	shortcuts atomic.Bool
-	moves     movePlanning
+	// stateLevel is the peer level for the state of the last attempt that this instance planned.
+	stateLevel atomic.Int64
+	moves      movePlanning
 	// stopping is true once AwaitPreloads was called.
 	stopping atomic.Bool
 	// idleness is that of the last final checkpoint, or nil.

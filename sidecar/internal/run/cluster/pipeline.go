@@ -24,12 +24,9 @@ func unfitReason(revision, cause string) string {
 // tooOld reports whether m would refuse the plan of the attempt.
 func (c *Node) tooOld(m *remote) bool { return int64(m.level) < c.requiredLevel.Load() }
 
-// SetSecondForms tells whether the attempt keeps state in form 2. An instance that cannot read that
-// form is then not ready, so that a roll to its release stalls before it ends the job.
-func (c *Node) SetSecondForms(used bool) { c.secondForms.Store(used) }
-
-// SetShortcuts is SetSecondForms for topology.Plan.Shortcuts.
-func (c *Node) SetShortcuts(used bool) { c.shortcuts.Store(used) }
+// SetStateLevel sets the peer level that an instance needs to read the state of the attempt. An
+// instance below it is not ready, so that a roll to its release stalls before it ends the job.
+func (c *Node) SetStateLevel(level int) { c.stateLevel.Store(int64(level)) }
 
 // spareReason returns why the connected instance m has no subtasks, or "" if it may get some. unable
 // is true if m must not report ready. all are the connected instances, and full is true if every
@@ -46,11 +43,8 @@ func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, 
 	if reason != "" {
 		return reason, true
 	}
-	if c.secondForms.Load() && m.level < peer.LevelStateForms {
-		return "the job has state in form 2, which its version of Weir cannot read; upgrade this instance", true
-	}
-	if c.shortcuts.Load() && m.level < peer.LevelShortcuts {
-		return "the job's state depends on an optimizer rule that its version of Weir lacks; upgrade this instance", true
+	if int64(m.level) < c.stateLevel.Load() {
+		return "the job has state in a form that its version of Weir cannot read; upgrade this instance", true
 	}
 	if c.tooOld(m) {
 		return "the attempt began with a backfill, which its version of Weir cannot run; upgrade this instance", false

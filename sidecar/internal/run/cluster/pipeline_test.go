@@ -27,8 +27,9 @@ func TestAnEarlierReleaseIsASpareInABackfill(t *testing.T) {
 func TestAnEarlierReleaseIsNotReadyWithStateInForm2(t *testing.T) {
 	c := &Node{registry: newRegistry(0, nil, slog.New(slog.DiscardHandler))}
 	all := []*remote{{id: "old", level: peer.LevelStateForms - 1}, {id: "new", level: peer.LevelStateForms}}
-	for _, used := range []bool{true, false} {
-		c.SetSecondForms(used)
+	for _, level := range []int{peer.LevelStateForms, 0} {
+		c.SetStateLevel(level)
+		used := level > 0
 		for _, m := range all {
 			want := used && m.id == "old"
 			if reason, unable := c.spareReason(m, all, false); unable != want || (reason != "") != want {
@@ -40,7 +41,7 @@ func TestAnEarlierReleaseIsNotReadyWithStateInForm2(t *testing.T) {
 
 func TestAnEarlierReleaseIsNotReadyWithShortcuts(t *testing.T) {
 	c := &Node{registry: newRegistry(0, nil, slog.New(slog.DiscardHandler))}
-	c.SetShortcuts(true)
+	c.SetStateLevel(peer.LevelShortcuts)
 
 	for level, want := range map[int]bool{peer.LevelShortcuts - 1: true, peer.LevelShortcuts: false} {
 		m := &remote{id: "other", level: level}
