@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The flag -rewrite updates the file. Checkpoints store the words after "skips", which must not change.
+// The flag -rewrite updates the file.
 func TestRulesInExplain(t *testing.T) {
 	nexmark, err := os.ReadFile("../../examples/nexmark/queries.sql")
 	must(t, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
 // Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed
@@ -113,8 +114,8 @@ type OperatorBlueprint struct {
 	OnlySorted bool `json:"only_sorted,omitempty"`
 	// SameAs names the step that has the entries of this one. Skips describes the rows that a join has
 	// not stored. Plan.Blueprint sets both; see dag.Shortcut. Release 23b9540 refuses them.
-	SameAs string   `json:"same_as,omitempty"`
-	Skips  []string `json:"skips,omitempty"`
+	SameAs string      `json:"same_as,omitempty"`
+	Skips  []skip.Rows `json:"skips,omitempty"`
 	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys. Release
 	// 23b9540 refuses both.
 	KeptBy  string `json:"kept_by,omitempty"`
@@ -284,6 +285,9 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 		}
 		if o.StateForm != 0 && o.StateForm != SecondStateForm {
 			return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, ErrVersion)
+		}
+		if slices.ContainsFunc(o.Skips, func(r skip.Rows) bool { return r.Version != skip.Version }) {
+			return nil, fmt.Errorf("operator %s has skipped rows by an unknown version of a rule: %w", o.Name, ErrVersion)
 		}
 	}
 	return b, nil

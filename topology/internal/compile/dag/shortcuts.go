@@ -14,9 +14,9 @@ type Shortcut struct {
 	Operator string
 	// SameAs names an equal operator, whose state and results serve for both.
 	SameAs string
-	// Skips describes rows that a join need not store. Checkpoints store this text, and the state
-	// continues only in a graph that offers the same text, so its form must not change.
-	Skips string
+	// Skips identifies rows that a join need not store. The state continues only in a graph that
+	// offers to skip the same rows.
+	Skips *skip.Rows
 	// Test finds those rows in one Side. Its expressions are compiled in Scope.
 	Test  skip.Test
 	Side  int
@@ -30,7 +30,12 @@ type Shortcut struct {
 }
 
 // ID identifies the shortcut among the instances of one revision.
-func (s *Shortcut) ID() string { return s.Operator + ": " + s.SameAs + s.Skips + s.Keeps }
+func (s *Shortcut) ID() string {
+	if s.Skips != nil {
+		return s.Operator + ": " + s.Skips.ID()
+	}
+	return s.Operator + ": " + s.SameAs + s.Keeps
+}
 
 // Shortcuts lists each shortcut after those that it needs.
 type Shortcuts []*Shortcut
@@ -49,7 +54,7 @@ func (list Shortcuts) RunsAs(operator string) string {
 // because their conditions may differ.
 func (list Shortcuts) Allow(s *Shortcut) bool {
 	serves := func(other *Shortcut) bool { return other.SameAs == s.Operator }
-	if s.Skips != "" && (list.RunsAs(s.Operator) != s.Operator || slices.ContainsFunc(list, serves)) {
+	if s.Skips != nil && (list.RunsAs(s.Operator) != s.Operator || slices.ContainsFunc(list, serves)) {
 		return false
 	}
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
 // A backfill continues after a restart only if pipelineText is unchanged.
@@ -15,7 +16,7 @@ func TestAShortcutIsNoChangeOfThePipeline(t *testing.T) {
 	want := textOf(blueprint.OperatorBlueprint{Name: "a"})
 	for _, stored := range []blueprint.OperatorBlueprint{
 		{Name: "a", SameAs: "b"},
-		{Name: "a", Skips: []string{"the left rows that fail n > 0"}},
+		{Name: "a", Skips: []skip.Rows{{Side: "left", Unless: "(n::INT > 0)"}}},
 		{Name: "a", KeptBy: "b", RowKeys: "rank"},
 	} {
 		if got := textOf(stored); got != want {

@@ -22,10 +22,10 @@ func offered(b *blueprint.Blueprint) dag.Shortcuts {
 func refuseSkippedRows(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range continuing(list) {
 		for _, rows := range before.Operator(t.From).Skips {
-			same := func(s *dag.Shortcut) bool { return s.Operator == t.To && s.Skips == rows }
-			if !slices.ContainsFunc(offered(now), same) && !slices.Contains(now.Operator(t.To).Skips, rows) {
+			same := func(s *dag.Shortcut) bool { return s.Operator == t.To && s.Skips.Equal(rows) }
+			if !slices.ContainsFunc(offered(now), same) && !slices.ContainsFunc(now.Operator(t.To).Skips, rows.Equal) {
 				t.giveUp("with optimizer.prune_state, it has not stored %s, and may now need them; "+
-					"undo that change to keep the state", rows)
+					"undo that change to keep the state", rows.String())
 				break
 			}
 		}
@@ -43,7 +43,7 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 		}
 
 		shares := s.SameAs != "" && kept.Allow(s) && staysShared(before, list, s)
-		if shares || slices.Contains(before.Operator(t.From).Skips, s.Skips) {
+		if shares || slices.ContainsFunc(before.Operator(t.From).Skips, s.Skips.Equal) {
 			kept = append(kept, s)
 			t.shortcuts = append(t.shortcuts, s.ID())
 		}

@@ -1,10 +1,8 @@
 package shortcut
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -50,8 +48,7 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 			continue
 		}
 
-		shortcut.Skips = fmt.Sprintf("the %s rows whose %s cannot be the %s of %s",
-			dag.SideNames[side], c.row.Name, function, describeGroup(windows, group))
+		shortcut.Skips.Best = &skip.Best{Function: function, Field: c.row.Name, Group: namesOf(group), Windows: windows}
 		shortcut.Test = skip.Beaten{Value: programs[0], Least: function == "min", Group: programs[1:], Windows: windows}
 		shortcut.Needs = [][2]string{g.origins(s.toRows.start, s.toAggregate.start)}
 		shortcut.Off = j.needsAllRows(side) || j.state.HasTTL() || !s.countsEachRow(g) ||
@@ -115,15 +112,12 @@ func readsKeyPart(e *check.Expr, i int) bool {
 	return e != nil && e.Op == check.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Name == strconv.Itoa(i+1)
 }
 
-// sameTime lets only rows with one event time beat each other.
-var sameTime = skip.Windows{Size: 1}
-
 // windowsOf returns the windows within which rows compete. They are those of the aggregate in an
 // interval join. In a regular join, the rows must be the results of windows themselves.
 func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, ok bool) {
 	if !j.state.HasInterval() {
 		maker := g.Operator(g.longestPathTo(s.toRows.start).start)
-		return sameTime, s.Out.Table && s.Compiled.Traits.Results == verb.RunningRows &&
+		return skip.SameTime(), s.Out.Table && s.Compiled.Traits.Results == verb.RunningRows &&
 			maker != nil && maker.Compiled.Traits.Results == verb.FinalRows
 	}
 
@@ -135,14 +129,9 @@ func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, 
 	return w, ok && w.Upper-w.Lower < 2*w.Size-1 // otherwise each row can match a second window
 }
 
-// describeGroup is part of dag.Shortcut.Skips.
-func describeGroup(w skip.Windows, fields []*check.Expr) string {
-	parts := []string{"their window"}
-	if w != sameTime {
-		parts[0] += fmt.Sprintf(" (size %dms, offset %dms, between %dms and %dms)", w.Size, w.Offset, w.Lower, w.Upper)
-	}
+func namesOf(fields []*check.Expr) (names []string) {
 	for _, e := range fields {
-		parts = append(parts, e.Name)
+		names = append(names, e.Name)
 	}
-	return strings.Join(parts, " and ")
+	return names
 }

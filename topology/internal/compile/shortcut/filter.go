@@ -20,7 +20,7 @@ func filterBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 				continue
 			}
 
-			s.Skips = "the " + dag.SideNames[side] + " rows that fail " + c.Text
+			s.Skips.Unless = c.Text
 			s.Test = skip.Unless{Condition: programs[0]}
 			s.Off = c.afterError
 			offers = append(offers, offer{s, "changing or removing that condition"})

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
@@ -158,6 +159,7 @@ func ofSide(e *check.Expr, side int) *check.Expr {
 // over that side. ok is false if one of them does not compile there.
 func (j *storingJoin) skipping(side int, list ...*check.Expr) (s dag.Shortcut, all []*expression.Program, ok bool) {
 	s = dag.Shortcut{Operator: j.Name, Side: side, Scope: expression.NewScope(j.Sides[side].Shape)}
+	s.Skips = &skip.Rows{Version: skip.Version, Side: dag.SideNames[side]}
 	for _, e := range list {
 		p, err := s.Scope.Compile("sql(" + strconv.Quote(e.Text) + ")")
 		if err != nil {

@@ -55,13 +55,17 @@ func add(g *dag.Graph, rule string, o offer) {
 		return
 	}
 
-	did := "skips " + o.Skips + ", if it starts empty"
-	if o.SameAs != "" {
-		did = "takes the results of " + o.SameAs + ", if both start empty"
-	}
-	if o.Keeps != "" {
-		did = "keeps the table " + o.Keeps + ", if both are new"
-	}
-	note := rewrite.Note{Rule: rule, Node: o.Operator, Did: did, RulesOut: o.rulesOut}
+	note := rewrite.Note{Rule: rule, Node: o.Operator, Did: describe(&o.Shortcut), RulesOut: o.rulesOut}
 	g.Explanation.Rules = append(g.Explanation.Rules, note)
+}
+
+// describe returns rewrite.Note.Did.
+func describe(s *dag.Shortcut) string {
+	switch {
+	case s.SameAs != "":
+		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.Keeps != "":
+		return "keeps the table " + s.Keeps + ", if both are new"
+	}
+	return "skips " + s.Skips.String() + ", if it starts empty"
 }

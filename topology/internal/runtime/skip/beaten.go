@@ -25,9 +25,11 @@ type Beaten struct {
 
 // Windows are tumbling windows, in milliseconds. The result of a window has its last millisecond.
 type Windows struct {
-	Size, Offset int64
+	Size   int64 `json:"size"`
+	Offset int64 `json:"offset"`
 	// A row matches the results from Lower to Upper after its own time.
-	Lower, Upper int64
+	Lower int64 `json:"lower"`
+	Upper int64 `json:"upper"`
 }
 
 // of returns the result time of the window of a row, and whether the row can match no other window.

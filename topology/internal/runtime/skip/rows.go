@@ -1,0 +1,55 @@
+package skip
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// Version is the value of Rows.Version that this binary reads and writes.
+const Version = 1
+
+// Rows identifies the rows that a Test drops. Checkpoints store it as JSON. It has either Unless or Best.
+type Rows struct {
+	Version int `json:"version"`
+	// Side is left or right.
+	Side string `json:"side"`
+	// Unless is the condition that the rows fail, in the canonical form that sql("...") stores.
+	Unless string `json:"unless,omitempty"`
+	Best   *Best  `json:"best,omitempty"`
+}
+
+// Best identifies the rows that Beaten drops.
+type Best struct {
+	// Function is max or min.
+	Function string   `json:"function"`
+	Field    string   `json:"field"`
+	Group    []string `json:"group,omitempty"`
+	Windows  Windows  `json:"windows"`
+}
+
+// SameTime returns the windows in which only rows with one event time compete.
+func SameTime() Windows { return Windows{Size: 1} }
+
+// ID returns the stored form of r.
+func (r *Rows) ID() string {
+	text, _ := json.Marshal(r) // it has only strings and integers
+	return string(text)
+}
+
+// Equal reports whether r, which may be nil, identifies the same rows as other.
+func (r *Rows) Equal(other Rows) bool { return r != nil && r.ID() == other.ID() }
+
+// String describes the rows for a message. Nothing stores or compares the result.
+func (r *Rows) String() string {
+	if r.Best == nil {
+		return fmt.Sprintf("the %s rows that fail %s", r.Side, r.Unless)
+	}
+
+	window := "their window"
+	if w := r.Best.Windows; w != SameTime() {
+		window += fmt.Sprintf(" (size %dms, offset %dms, between %dms and %dms)", w.Size, w.Offset, w.Lower, w.Upper)
+	}
+	group := strings.Join(append([]string{window}, r.Best.Group...), " and ")
+	return fmt.Sprintf("the %s rows whose %s cannot be the %s of %s", r.Side, r.Best.Field, r.Best.Function, group)
+}
