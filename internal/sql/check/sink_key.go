@@ -16,8 +16,10 @@ func (c *checker) insertChanges(s *syntax.Insert, t *Table, r *Relation) *Output
 	}
 
 	at, assigned := s.Table.Pos, c.assign(s, t, r)
-	if keysAgree(t, r, assigned) {
-		return c.write(at, t, r, assigned, c.sinkKey(t, assigned, func(c Column) *Expr { return c.fromKey }))
+	equal := equalitiesOf(r)
+	if keysAgree(t, r, assigned, equal) {
+		fromKey := func(c Column) *Expr { return equal.keyPartsIn(r.Key, c)[0] }
+		return c.write(at, t, r, assigned, c.sinkKey(t, assigned, fromKey))
 	}
 
 	r = c.lastRowByKey(t, r, assigned)
@@ -25,13 +27,16 @@ func (c *checker) insertChanges(s *syntax.Insert, t *Table, r *Relation) *Output
 }
 
 // keysAgree reports whether each row of r has a key of its own in t, which never changes.
-func keysAgree(t *Table, r *Relation, assigned []Column) bool {
+func keysAgree(t *Table, r *Relation, assigned []Column, equal equalities) bool {
 	var reads []unique.Read
 	for _, i := range t.key {
-		if assigned[i].fromKey == nil {
+		parts := equal.keyPartsIn(r.Key, assigned[i])
+		if parts == nil {
 			return false
 		}
-		reads = append(reads, assigned[i].keyRead(t.columns[i].Type))
+		for _, part := range parts {
+			reads = append(reads, Column{fromKey: part}.keyRead(t.columns[i].Type))
+		}
 	}
 	return r.Key.isDeterminedBy(reads)
 }
