@@ -48,6 +48,11 @@ var ruleWords = map[string]string{
 	"INPUT":  "[a|a|some_rows]",
 	"WINDOW": "[TUMBLE($INPUT, ts, $TEN)|HOP($INPUT, ts, INTERVAL '5' SECOND, $TEN)]",
 	"SUMS":   "SELECT k, [COUNT(*)|SUM(n)|SUM(6 / m)] AS n, $BOUNDS FROM $WINDOW [|WHERE n > 1] GROUP BY k, $BOUNDS",
+	"WIDE": "k INT, n BIGINT, m BIGINT, d DECIMAL(4,1), s STRING, u STRING, ts TIMESTAMP(3), " +
+		"WATERMARK FOR ts AS ts - INTERVAL '2' SECOND",
+	"TEXTS": "CREATE TABLE texts ($WIDE) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json', @policy);",
+	"TABLE": "CREATE TABLE latest (id INT PRIMARY KEY NOT ENFORCED, $WIDE) " + upserts + "'a', @errors);",
+	"USED":  "[n|n|CHAR_LENGTH(s)|CHAR_LENGTH(u)]",
 	"STORES": "[$SUMS|SELECT x.k, y.n FROM a x JOIN b y ON x.n = y.m [AND x.k = y.k|AND $NEAR]|" +
 		"SELECT k, n FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY k, m ORDER BY ts) = 1|" +
 		"SELECT k, n FROM TUMBLE(a, ts, $TEN) QUALIFY ROW_NUMBER() OVER (PARTITION BY $BOUNDS ORDER BY n, k) <= 2|" +
@@ -77,6 +82,20 @@ var ruleQueries = map[string][]string{
 			"AND $SAFE [|AND $NEAR])) u GROUP BY p, q",
 		"$COUNT (SELECT x.n p, z.n q FROM a x [|LEFT] JOIN b y ON x.d = y.d [|LEFT|RIGHT] JOIN b z ON z.d = x.d " +
 			"AND z.k = y.k AND $SAFE WHERE $SAFE AND z.m > 0) u GROUP BY p, q",
+	},
+	"prune_before_join": {
+		"$TEXTS CREATE VIEW v AS SELECT x.n, x.s, y.u FROM texts x JOIN texts y ON [x.d = y.d|x.s = y.u] " +
+			"[|AND $NEAR] [|AND x.u < y.s] [|WHERE $ANY]; $APPEND SELECT n, $USED FROM v [||WHERE s > u]",
+		"$TEXTS CREATE VIEW v AS SELECT z.n, x.s, y.u FROM texts x [|LEFT|FULL] JOIN texts y ON x.d = y.d " +
+			"[|LEFT] JOIN texts z ON z.d = y.d [|AND z.s = x.s]; $COUNT (SELECT n p, $USED q FROM v) w GROUP BY p, q",
+		"$TABLE CREATE VIEW v AS SELECT x.n, x.s, y.u FROM latest x [|LEFT] JOIN latest y " +
+			"ON [x.k = y.id|x.id = y.id|x.s = y.s]; $COUNT (SELECT n p, $USED q FROM v) w GROUP BY p, q",
+	},
+	"prune_table": {
+		"$TABLE INSERT INTO counted SELECT id, 0, $USED FROM latest [|WHERE m > 0]",
+		"$TABLE INSERT INTO counted SELECT k, 0, [SUM($USED)|MAX(m)|COUNT(*)] FROM latest [|WHERE d > 2] GROUP BY k",
+		"$TABLE $APPEND SELECT x.n, [y.m|CHAR_LENGTH(s)] FROM a x [|LEFT] JOIN latest FOR SYSTEM_TIME AS OF x.ts y " +
+			"ON x.n = y.id [|; INSERT INTO counted SELECT id, 0, k FROM latest]",
 	},
 	"best_before_join": {
 		"$APPEND SELECT x.k, x.n FROM $INPUT1 x [||LEFT] JOIN (SELECT window_end e, $BEST($VALUE1) v [|||, MAX(m) o] " +
@@ -116,8 +135,10 @@ func spellOut(random *rand.Rand, text string) string {
 }
 
 func ruleScript(random *rand.Rand, policy, queries string) string {
+	onError, _, _ := strings.Cut(policy, ", 'weir.on_late'")
+	policies := strings.NewReplacer("@policy", policy, "@errors", onError)
 	return fmt.Sprintf(ruleTables, policy) + "CREATE VIEW some_rows AS SELECT * FROM a WHERE n <> 8;\n" +
-		spellOut(random, queries) + ";\n"
+		policies.Replace(spellOut(random, queries)) + ";\n"
 }
 
 // ruleRecords returns records with ties, nulls and wrong types. Some are late, some are tombstones, and
@@ -138,12 +159,24 @@ func ruleRecords(random *rand.Rand, count int) (all []record.Record) {
 
 		r := record.Record{Partition: random.Int32N(2), Timestamp: int64(at)}
 		if random.IntN(30) > 0 {
-			r.Value = fmt.Appendf(nil, `{"k":%v,"n":%v,"m":%v,"d":%v,"ts":%d}`, odd(random.IntN(3)),
-				odd(random.IntN(9)), odd(random.IntN(3)), odd(float64(random.IntN(24))/2), at)
+			r.Value = fmt.Appendf(nil, `{"k":%v,"n":%v,"m":%v,"d":%v,"ts":%d,"id":%d,"s":%q,"u":%q}`,
+				odd(random.IntN(3)), odd(random.IntN(9)), odd(random.IntN(3)), odd(float64(random.IntN(24))/2), at,
+				rowID(i, r), strings.Repeat("x", 50+i%4), strings.Repeat("x", 50+i%7))
 		}
 		all = append(all, r)
 	}
 	return all
+}
+
+// rowID keeps each row of a table in one partition.
+func rowID(index int, r record.Record) int { return 2*(index%5) + int(r.Partition) }
+
+// withTableKeys gives the results of ruleRecords the keys that $TABLE needs.
+func withTableKeys(records []record.Record) []record.Record {
+	for i, r := range records {
+		records[i].Key = fmt.Appendf(nil, `{"id":%d}`, rowID(i, r))
+	}
+	return records
 }
 
 // ruleJob is a job over ruleTables.
@@ -216,6 +249,25 @@ func (j ruleJob) savedWork(rule string, plain ruleJob) bool {
 		}
 	}
 	return false
+}
+
+// savedBytes reports whether a step to which a rule applies stores less than in plain.
+func (j ruleJob) savedBytes(rule string, plain ruleJob) bool {
+	for _, note := range j.Options().Graph.Explain().Rules {
+		if note.Rule == rule && j.storedBytes(note.Node) < plain.storedBytes(note.Node) {
+			return true
+		}
+	}
+	return false
+}
+
+// storedBytes measures the values in the state of an operator or of a source.
+func (j ruleJob) storedBytes(owner string) (size int) {
+	state := j.State()
+	for _, e := range slices.Concat(state[owner], state[owner+".rows"]) {
+		size += len(e.Value)
+	}
+	return size
 }
 
 // recordsInto counts the input of a step in the first subtask.

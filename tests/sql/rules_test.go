@@ -21,9 +21,11 @@ func TestRulesInExplain(t *testing.T) {
 	nexmark, err := os.ReadFile("../../examples/nexmark/queries.sql")
 	must(t, err)
 
+	alsoShown := []string{"store_once", "left_until", "right_until", "event_time"}
 	datadriven.RunTest(t, "testdata/optimizer/plans", func(t *testing.T, d *datadriven.TestData) (notes string) {
+		last := strings.LastIndex(d.Input, "\n") + 1
 		script := map[string]string{
-			"nexmark": string(nexmark) + "EXPLAIN " + d.Input,
+			"nexmark": string(nexmark) + d.Input[:last] + "EXPLAIN " + d.Input[last:],
 			"default": ruleScript(nil, dropsRecords, d.Input) + "EXPLAIN",
 			"pruned":  prunesState + ruleScript(nil, dropsRecords, d.Input) + "EXPLAIN",
 			"letters": prunesState + ruleScript(nil, writesLetters, d.Input) + "EXPLAIN",
@@ -32,7 +34,8 @@ func TestRulesInExplain(t *testing.T) {
 		load(t, "job.yaml", file)
 
 		for line := range strings.Lines(file) {
-			if rule, _, _ := strings.Cut(strings.TrimPrefix(line, "# Rule "), ":"); ruleQueries[rule] != nil {
+			name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "# Rule "), ":")
+			if ruleQueries[name] != nil || slices.Contains(alsoShown, name) {
 				notes += line
 			}
 		}
@@ -74,6 +77,9 @@ func compareRules(t *testing.T, seed uint64, rule, text string) bool {
 	}()
 
 	records := ruleRecords(random, 90)
+	if strings.Contains(text, "$TABLE") {
+		records = withTableKeys(records)
+	}
 	plain := startRuleJob(t, rulesOff+script, offline.Options{})
 	job := startRuleJob(t, script, offline.Options{Random: random, Subtasks: 2, Unaligned: random.IntN(2) == 0})
 	whole := startRuleGraph(t, offline.Options{Graph: job.Options().Graph})
@@ -99,10 +105,13 @@ func compareRules(t *testing.T, seed uint64, rule, text string) bool {
 
 	whole.send(records)
 	wantRuleRows(t, whole.finish(), want)
+	if strings.HasPrefix(rule, "prune_") {
+		return len(want) > 0 && whole.savedBytes(rule, plain) && !whole.savedWork(rule, plain)
+	}
 	return len(want) > 0 && whole.savedWork(rule, plain)
 }
 
-// allRules has a query for each rule.
+// allRules has a query for each rule that shares or skips rows.
 const allRules = `SET 'table.exec.state.ttl' = '0';
 CREATE VIEW u AS SELECT k, SUM(n) AS n FROM TUMBLE(a, ts, $TEN) WHERE n > 0 GROUP BY k, $BOUNDS;
 CREATE VIEW v AS SELECT k, SUM(n) AS n FROM TUMBLE(a, ts, $TEN) WHERE (n > 0) GROUP BY k, $BOUNDS;
@@ -179,8 +188,8 @@ func TestStoredShortcutsContinue(t *testing.T) {
 	restored.commit(before)
 
 	must(t, restored.Restore(storedCheckpoint(t, "testdata/shortcuts-1.json", whole.Job), restored.Options()))
-	if got := restored.Plan().Shortcuts(); len(got) != len(ruleQueries) {
-		t.Errorf("the job continues with %q, want a shortcut of each rule", got)
+	if got := restored.Plan().Shortcuts(); len(got) != 3 {
+		t.Errorf("the job continues with %q, want the three shortcuts of allRules", got)
 	}
 
 	whole.send(after)

@@ -116,6 +116,8 @@ type OperatorBlueprint struct {
 	// not stored. Plan.Blueprint sets both; see dag.Shortcut. Release 23b9540 refuses them.
 	SameAs string      `json:"same_as,omitempty"`
 	Skips  []skip.Rows `json:"skips,omitempty"`
+	// Pruned replaces Kept if a shortcut has dropped further fields. Release 23b9540 refuses it.
+	Pruned [][]string `json:"pruned,omitempty"`
 	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys. Release
 	// 23b9540 refuses both.
 	KeptBy  string `json:"kept_by,omitempty"`

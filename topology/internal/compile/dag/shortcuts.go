@@ -11,6 +11,7 @@ import (
 // Shortcut is a cheaper way to run an operator, which changes what the operator stores. A graph only
 // offers it. An attempt takes it if the operator starts empty, or has taken it before.
 type Shortcut struct {
+	// Operator names an operator, or the step that stores the table of a source.
 	Operator string
 	// SameAs names an equal operator, whose state and results serve for both.
 	SameAs string
@@ -23,6 +24,11 @@ type Shortcut struct {
 	Scope *expression.Scope
 	// Keeps names the reader whose table the operator keeps, and RowKeys is verb.Context.RowKeys.
 	Keeps, RowKeys string
+	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
+	Fields [][]string
+	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
+	// arrive here lack fields too. This shortcut is then taken in any case, so that checkpoints say so.
+	Follows []string
 	// Needs has the pairs of operators that must run as one.
 	Needs [][2]string
 	// Off is true if no operator may start with the shortcut. A join that has it skips no more rows.
@@ -31,6 +37,9 @@ type Shortcut struct {
 
 // ID identifies the shortcut among the instances of one revision.
 func (s *Shortcut) ID() string {
+	if s.Fields != nil {
+		return s.Operator + " pruned"
+	}
 	if s.Skips != nil {
 		return s.Operator + ": " + s.Skips.ID()
 	}
@@ -50,11 +59,12 @@ func (list Shortcuts) RunsAs(operator string) string {
 	return operator
 }
 
-// Allow reports whether s can apply together with the list. A join that serves two queries skips nothing,
-// because their conditions may differ.
+// Allow reports whether s can apply together with the list. A join that serves two queries omits nothing,
+// because their conditions and their columns may differ.
 func (list Shortcuts) Allow(s *Shortcut) bool {
 	serves := func(other *Shortcut) bool { return other.SameAs == s.Operator }
-	if s.Skips != nil && (list.RunsAs(s.Operator) != s.Operator || slices.ContainsFunc(list, serves)) {
+	omits := s.Skips != nil || s.Fields != nil
+	if omits && (list.RunsAs(s.Operator) != s.Operator || slices.ContainsFunc(list, serves)) {
 		return false
 	}
 
@@ -77,4 +87,19 @@ func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 		}
 		return operator, nil
 	}
+}
+
+// Pruning returns the shortcut with Fields for a step, or nil.
+func (list Shortcuts) Pruning(step string) *Shortcut {
+	for _, s := range list {
+		if s.Operator == step && s.Fields != nil {
+			return s
+		}
+	}
+	return nil
+}
+
+// Force reports whether s must be taken together with the list; see Shortcut.Follows.
+func (list Shortcuts) Force(s *Shortcut) bool {
+	return slices.ContainsFunc(s.Follows, func(join string) bool { return list.Pruning(join) != nil })
 }

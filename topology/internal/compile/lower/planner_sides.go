@@ -48,7 +48,8 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 		s.policies = override(s.policies, *o.OnError)
 	}
 	name, key, v := o.Name+"."+dag.SideNames[side], dag.RecordKey, dag.ValidateNone
-	build := p.marked(name, p.plan.Shortcuts().Skipping(o.Name, side, o.BuildSide(side, from)))
+	build := p.plan.Shortcuts().Skipping(o.Name, side, o.BuildSide(side, from))
+	build = p.marked(name, p.pruned(o.Name, side, build))
 	if len(node.From) > 1 {
 		name += "." + from
 	}

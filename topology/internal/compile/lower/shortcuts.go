@@ -59,3 +59,14 @@ func (p *planner) unneeded() map[string]bool {
 	}
 	return unneeded
 }
+
+// pruned returns build, which is that of the step where an input of a join or a table arrives, with
+// the fields that a shortcut keeps. They replace those of the step's marks.
+func (p *planner) pruned(step string, input int, build dag.Builder) dag.Builder {
+	taken := p.plan.Shortcuts()
+	s := taken.Pruning(step)
+	if s == nil || s.Off || !taken.Allow(s) || s.Fields[input] == nil {
+		return build
+	}
+	return dag.Configure(build, func(setup *dag.StepSetup) { setup.Marks.Keep = s.Fields[input] })
+}

@@ -17,6 +17,7 @@ func TestAShortcutIsNoChangeOfThePipeline(t *testing.T) {
 	for _, stored := range []blueprint.OperatorBlueprint{
 		{Name: "a", SameAs: "b"},
 		{Name: "a", Skips: []skip.Rows{{Side: "left", Unless: "(n::INT > 0)"}}},
+		{Name: "a", Pruned: [][]string{{"n"}}},
 		{Name: "a", KeptBy: "b", RowKeys: "rank"},
 	} {
 		if got := textOf(stored); got != want {

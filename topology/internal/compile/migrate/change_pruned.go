@@ -12,11 +12,31 @@ import (
 // refusePrunedRecords gives up stored records that may lack a column which the pipeline needs.
 func refusePrunedRecords(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range continuing(list) {
-		if need := prunedNeed(before.Operator(t.From), amongStoredColumns(*now.Operator(t.To), t.inputs)); need != "" {
+		was, is := withShortcutFields(*before.Operator(t.From), *now.Operator(t.To), now)
+		if need := prunedNeed(was, amongStoredColumns(*is, t.inputs)); need != "" {
 			t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
 				"undo that change to keep the state", need)
 		}
 	}
+}
+
+// withShortcutFields returns a stored step and its successor in now. If a shortcut has pruned the stored
+// step, Kept of both has the fields of that shortcut.
+func withShortcutFields(
+	was, is blueprint.OperatorBlueprint, now *blueprint.Blueprint,
+) (stored, successor *blueprint.OperatorBlueprint) {
+	stored, successor = &was, &is
+	if was.Pruned == nil {
+		return stored, successor
+	}
+
+	stored.Kept = was.Pruned
+	if s := offered(now).Pruning(is.Name); s != nil {
+		successor.Kept = s.Fields
+	} else if is.Pruned != nil {
+		successor.Kept = is.Pruned
+	}
+	return stored, successor
 }
 
 // amongStoredColumns limits Kept to the columns that converted rows take from the stored rows.
@@ -49,7 +69,8 @@ func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
 			continue
 		}
 		if i >= len(is.Kept) || is.Kept[i] == nil {
-			return "whole records, as it does with a topic for dead letters or late records, or without that setting"
+			return "whole records, as it does if it uses all their fields, " +
+				"with a topic for dead letters or late records, or without that setting"
 		}
 		for _, name := range is.Kept[i] {
 			if !slices.Contains(kept, name) {
@@ -64,11 +85,12 @@ func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
 // needed. They may have been pruned for that operator or for one upstream.
 func prunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
-		if was.Kept == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
+		if was.Kept == nil && was.Pruned == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
 			return false
 		}
 		return !slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
-			return (is.Name == was.Name || is.Previously == was.Name) && prunedNeed(&was, &is) == ""
+			continues := is.Name == was.Name || is.Previously == was.Name
+			return continues && prunedNeed(withShortcutFields(was, is, now)) == ""
 		})
 	})
 }

@@ -43,7 +43,8 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 		}
 
 		shares := s.SameAs != "" && kept.Allow(s) && staysShared(before, list, s)
-		if shares || slices.ContainsFunc(before.Operator(t.From).Skips, s.Skips.Equal) {
+		was := before.Operator(t.From)
+		if shares || s.Fields != nil && was.Pruned != nil || slices.ContainsFunc(was.Skips, s.Skips.Equal) {
 			kept = append(kept, s)
 			t.shortcuts = append(t.shortcuts, s.ID())
 		}
@@ -111,8 +112,9 @@ func ChooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
 
 	var taken dag.Shortcuts
 	for _, s := range p.KeyRules().Graph.Shortcuts {
-		starts := mayStart && !s.Off && !hasState[s.Operator] && !hasState[s.SameAs] && taken.Allow(s)
-		if starts && mayStartKeeping(list, s) || slices.Contains(stored, s.ID()) {
+		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs]
+		starts := mayStart && !s.Off && empty && taken.Allow(s)
+		if starts && mayStartKeeping(list, s) || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)
 		}
 	}

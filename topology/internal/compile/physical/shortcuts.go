@@ -47,6 +47,8 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 				o.SameAs = s.SameAs + strings.TrimPrefix(o.Name, s.Operator)
 			case s.Keeps != "" && o.Name == s.Keeps+stepname.Rows:
 				o.KeptBy, o.RowKeys = s.Operator, s.RowKeys
+			case s.Fields != nil && o.Name == s.Operator:
+				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:
 				o.Skips = append(o.Skips, *s.Skips)
 			}

@@ -26,7 +26,7 @@ func pruneExchange(p *logical.Plan, did func(*logical.Node, string)) {
 			continue
 		}
 		key := n.Inputs[0]
-		if keep := kept(&key.Shape, required[key].Results); keep != nil {
+		if keep := Kept(&key.Shape, required[key].Results); keep != nil {
 			key.Marks.Keep, key.Marks.IfAligned = keep, true
 			several := "subtasks"
 			if len(keep) == 0 {
@@ -46,7 +46,7 @@ func declareStored(p *logical.Plan) {
 		}
 		stored := make([][]string, len(n.Inputs))
 		for i, in := range n.Inputs {
-			if stored[i] = kept(&in.Shape, required[n].Inputs[i]); stored[i] != nil {
+			if stored[i] = Kept(&in.Shape, required[n].Inputs[i]); stored[i] != nil {
 				n.Marks.Stored = stored
 			}
 		}
@@ -85,29 +85,36 @@ func reads(n *logical.Node, input int) (columns needed.Columns) {
 		return needed.All()
 	}
 	for _, e := range n.Exprs {
-		for _, name := range e.Names() {
-			isField := !expression.Attribute(name) || name == in.Key.Name
-			if n.Op == logical.Join {
-				var side int
-				side, name = expression.SideOf(name)
-				if side != input {
-					continue
-				}
-				isField = name != "key" || in.Fields.Index(name) >= 0
+		columns = columns.Union(ReadBy(e, n, input))
+	}
+	return columns
+}
+
+// ReadBy returns the columns of an input that an expression of n reads.
+func ReadBy(e *expression.Program, n *logical.Node, input int) (columns needed.Columns) {
+	in := &n.Inputs[input].Shape
+	for _, name := range e.Names() {
+		isField := !expression.Attribute(name) || name == in.Key.Name
+		if n.Op == logical.Join {
+			var side int
+			side, name = expression.SideOf(name)
+			if side != input {
+				continue
 			}
-			if name == "" || name == "value" {
-				return needed.All()
-			}
-			if isField {
-				columns = columns.With(name)
-			}
+			isField = name != "key" || in.Fields.Index(name) >= 0
+		}
+		if name == "" || name == "value" {
+			return needed.All()
+		}
+		if isField {
+			columns = columns.With(name)
 		}
 	}
 	return columns
 }
 
-// kept returns the columns that pruned values of a shape have, or nil if nothing can be dropped.
-func kept(shape *format.Shape, required needed.Columns) []string {
+// Kept returns the columns that pruned values of a shape have, or nil if nothing can be dropped.
+func Kept(shape *format.Shape, required needed.Columns) []string {
 	if shape.Format == format.JSON {
 		return required.Names()
 	}

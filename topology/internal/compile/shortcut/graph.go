@@ -14,6 +14,8 @@ type graph struct {
 	*dag.Graph
 	// readers has the readers of each stream. nil stands for a sink.
 	readers map[string][]*dag.OperatorNode
+	// used is nil without optimizer.prune_state.
+	used *usage
 	// compared has the results of equal.
 	compared map[[2]string]bool
 }

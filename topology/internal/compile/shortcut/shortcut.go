@@ -2,27 +2,32 @@
 // graph as it is, and offers a dag.Shortcut. A script therefore has one lowering, one revision and
 // one description of its state, whichever rules apply; see docs/internals/compiler.md.
 //
-// The rules about joins read only expressions of the form sql("..."), whose types are all known.
+// The rules that skip rows read only expressions of the form sql("..."), whose types are all known.
 package shortcut
 
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 )
 
-// rule finds the shortcuts of one operator.
+// rule finds shortcuts.
 type rule struct {
 	name string
-	find func(g *graph, o *dag.OperatorNode) []offer
+	// find returns those of an operator, and ofSource those of a source. A rule has one of the two.
+	find     func(g *graph, o *dag.OperatorNode) []offer
+	ofSource func(g *graph, s *dag.SourceNode) []offer
 }
 
 var rules = []rule{
-	{"share_equal", shareEqual},
-	{"filter_before_join", filterBeforeJoin},
-	{"best_before_join", bestBeforeJoin},
-	{"store_once", storeOnce},
+	{name: "share_equal", find: shareEqual},
+	{name: "filter_before_join", find: filterBeforeJoin},
+	{name: "best_before_join", find: bestBeforeJoin},
+	{name: "store_once", find: storeOnce},
+	{name: "prune_table", ofSource: pruneTable},
+	{name: "prune_before_join", find: pruneBeforeJoin},
 }
 
 // offer is a shortcut with the edits that it rules out. Such a shortcut needs optimizer.prune_state.
@@ -35,13 +40,31 @@ type offer struct {
 // off, because stored state may still depend on them.
 func Offer(g *dag.Graph, options rewrite.Options) {
 	indexed := newGraph(g)
+	if options.PruneState {
+		indexed.used = indexed.usedColumns()
+	}
+
 	for _, r := range rules {
-		for i := range g.Operators {
-			for _, found := range r.find(indexed, &g.Operators[i]) {
+		r.apply(indexed, func(offers []offer) {
+			for _, found := range offers {
 				found.Off = found.Off || options.NoRules || found.rulesOut != "" && !options.PruneState
 				add(g, r.name, found)
 			}
+		})
+	}
+}
+
+// apply passes on the offers for one node at a time, because those for the next may depend on them.
+func (r rule) apply(g *graph, found func([]offer)) {
+	if r.ofSource != nil {
+		for i := range g.Sources {
+			found(r.ofSource(g, &g.Sources[i]))
 		}
+		return
+	}
+
+	for i := range g.Operators {
+		found(r.find(g, &g.Operators[i]))
 	}
 }
 
@@ -55,7 +78,7 @@ func add(g *dag.Graph, rule string, o offer) {
 		return
 	}
 
-	note := rewrite.Note{Rule: rule, Node: o.Operator, Did: describe(&o.Shortcut), RulesOut: o.rulesOut}
+	note := rewrite.Note{Rule: rule, Node: stepname.Owner(o.Operator), Did: describe(&o.Shortcut), RulesOut: o.rulesOut}
 	g.Explanation.Rules = append(g.Explanation.Rules, note)
 }
 
@@ -64,6 +87,8 @@ func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.Fields != nil:
+		return "stores " + describeFields(s.Fields) + ", if it starts empty"
 	case s.Keeps != "":
 		return "keeps the table " + s.Keeps + ", if both are new"
 	}

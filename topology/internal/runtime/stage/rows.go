@@ -128,6 +128,8 @@ type rows struct {
 	scan *scan
 	// dates is nil unless a reader needs the order of the rows.
 	dates *Dates
+	// prune drops the unused fields of a row. It is nil if rows stay whole.
+	prune func(*record.Batch, *record.Record)
 }
 
 // NewRows returns the operator of the stage Rows behind an operator.
@@ -150,6 +152,12 @@ func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	h := &rows{
 		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
 		versions: o.Versions, datedDeletes: o.DatedDeletes,
+	}
+	if ctx.Prune != nil {
+		h.prune = func(b *record.Batch, r *record.Record) {
+			ctx.Frame.Load(r)
+			r.Value = ctx.Prune(b, r.Value)
+		}
 	}
 	if h.byOffset {
 		var err error
@@ -240,6 +248,9 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 
 // applyFromSource makes r the row of its key, unless the key has a newer one.
 func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if h.prune != nil {
+		h.prune(c.Batch, r)
+	}
 	if e, ok := rowkey.Detach(r); ok {
 		return h.applyClaimed(c, r, s, e)
 	}
