@@ -142,6 +142,7 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 	if j.Kind == Regular {
 		j.OnArrival = !c.script.Session.InTimeOrder
 		written[0].TTL, written[1].TTL = sideTTL(c, q, written[0], left), sideTTL(c, q, written[1], right)
+		j.findBounds(c, on, where)
 	}
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: j.facts()}
 	if r.branches > maxBranches {

@@ -18,6 +18,8 @@ type Side struct {
 	Key *Expr
 	// TTL is as in Group, for a side of a regular join.
 	TTL string
+	// Until computes the last event time of the other side that a row can match. It may be nil.
+	Until *Expr
 	// Retime is nil unless a temporal join reads its table at another time than the event time.
 	Retime *Retime
 

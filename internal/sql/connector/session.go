@@ -23,6 +23,8 @@ type Session struct {
 	DeclaredTime bool
 	// FinalWindows makes the rows of a key with a window bound final when that window closes.
 	FinalWindows bool
+	// BoundedJoins lets a regular join forget the rows that only a late record could match.
+	BoundedJoins bool
 	// MiniBatch makes GROUP BY over a stream emit its rows at checkpoints.
 	MiniBatch bool
 	// Zone is the name of the time zone, or empty for UTC.
@@ -60,6 +62,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	s := Session{InTimeOrder: o.choose("weir.order", "time", "arrival") == "time"}
 	s.DeclaredTime = o.choose("weir.event_time", "declared", "needed") == "declared"
 	s.FinalWindows = o.choose("weir.final_windows", "true", "false") == "true"
+	s.BoundedJoins = o.choose("weir.bounded_joins", "true", "false") == "true"
 	if name, ok := o.take("table.local-time-zone"); ok && name.Value != "UTC" {
 		if _, err := zone.Load(name.Value); err != nil {
 			report.Errorf(name.Pos, "%v", err)

@@ -21,6 +21,8 @@ func (l *lowering) sideTTL(side *check.Side) string {
 // sideBound describes what limits the stored rows of a side. If nothing does, a job gets a warning.
 func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	switch ttl := l.expiry.ofSide(side); {
+	case side.Until != nil:
+		return "end with their time bound (weir.bounded_joins)"
 	case !side.Grows() && l.expiry.final[side.Input] == "":
 		return "are bounded by their table"
 	case connector.Expires(ttl):
@@ -52,6 +54,7 @@ func (l *lowering) regular(o section, r *check.Relation) {
 	}
 	verb.setList("ttl", l.sideTTL(j.Left), l.sideTTL(j.Right))
 	l.finalAt(o, r)
+	l.until(verb, r)
 	if final := l.expiry.final; final[r] != "" && final[j.Left.Input] == "" && final[j.Right.Input] == "" {
 		o.set("final", "true")
 	}
@@ -62,3 +65,24 @@ func (l *lowering) regular(o section, r *check.Relation) {
 		o.set("table", "false")
 	}
 }
+
+// until writes the time bounds of a regular join, if it has any.
+func (l *lowering) until(verb section, r *check.Relation) {
+	j := r.Join
+	if !j.Bounded() {
+		return
+	}
+
+	if j.Left.Until != nil {
+		verb.setExpr("left_until", j.OfSides(j.Left.Until))
+	}
+	if j.Right.Until != nil {
+		verb.setExpr("right_until", j.OfSides(j.Right.Until))
+	}
+	if !l.timed[r] {
+		verb.set("event_time", "false")
+	}
+	l.inEventTime(r)
+}
+
+func isBoundedJoin(r *check.Relation) bool { return r.Join != nil && r.Join.Bounded() }

@@ -52,17 +52,30 @@ func whereNeeded(all []*check.Relation, e *expiry) map[*check.Relation]bool {
 			timed[side.Input] = timed[side.Input] || side.Input.Timed && expires(side)
 		}
 	}
+	spreadTime(all, timed, func(*check.Relation) bool { return true })
+
+	// The bounds of a join need event time only before it, so the steps behind it stay as they are.
+	for _, r := range all {
+		if isBoundedJoin(r) {
+			timed[r.Join.Left.Input], timed[r.Join.Right.Input] = true, true
+		}
+	}
+	spreadTime(all, timed, func(r *check.Relation) bool { return !isBoundedJoin(r) })
+	return timed
+}
+
+// spreadTime passes event time both ways between each relation that connects accepts and its inputs.
+func spreadTime(all []*check.Relation, timed map[*check.Relation]bool, connects func(*check.Relation) bool) {
 	for spreading := true; spreading; {
 		spreading = false
 		for _, r := range all {
 			for _, in := range r.Inputs() {
-				if r.Timed && in.Timed && timed[r] != timed[in] {
+				if r.Timed && in.Timed && timed[r] != timed[in] && connects(r) {
 					timed[r], timed[in], spreading = true, true, true
 				}
 			}
 		}
 	}
-	return timed
 }
 
 func needsTime(r *check.Relation) bool {

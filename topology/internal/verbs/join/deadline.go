@@ -25,7 +25,7 @@ func (c *compiler) deadline() {
 
 // reportsLate returns verb.Compiled.ReportsLate.
 func (s *State) reportsLate() bool {
-	return s.Kind == interval || s.Kind == asOf || s.HasDeadline() && s.OfTable != [2]bool{true, true}
+	return s.Kind == interval || s.Kind == asOf || s.bounded() || s.HasDeadline() && s.OfTable != [2]bool{true, true}
 }
 
 // setDeadline sets the timer of h.row, if it needs one. It reports false if r is late or has an error.

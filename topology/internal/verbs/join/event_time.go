@@ -6,9 +6,9 @@ import "github.com/weirstream/weir/topology/verb"
 func (s *State) HasEventTime() bool { return s.Ordered }
 
 // WithEventTime describes the same entries for an input with or without event time.
-// It returns nil if records can be late for the join.
+// It returns nil if the matches or the final rows of the join depend on event time.
 func (s *State) WithEventTime(timed bool) verb.State {
-	if s.reportsLate() || s.Kind == rowsAsOf || s.HasDeadline() {
+	if s.Kind == interval || s.Kind == asOf || s.Kind == rowsAsOf || s.HasDeadline() {
 		return nil
 	}
 

@@ -86,6 +86,10 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	if len(tag) == 0 {
 		return errCorrupt
 	}
+	if tag[0] >= sweepTag {
+		return h.sweeper.fire(c, tag)
+	}
+
 	name := treeName(tag[0])
 	h.row, err = h.store.load(c, name, tag[1:])
 	switch ttl := h.ttlOf(&h.row); {

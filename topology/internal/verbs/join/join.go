@@ -64,6 +64,16 @@ func Verb() verb.Verb {
 				"forever]. A row of a table stays for as long as it can change. Expiry emits nothing.",
 		},
 		{
+			Name: untilKeys[verb.Left], Doc: "For an inner join of two streams with ttl: expression over left for the " +
+				"last event time, in epoch milliseconds, of a right record that the row can match. The row leaves the " +
+				"state after that time, and late right records go to on_late. A condition must rule out later matches.",
+		},
+		{Name: untilKeys[verb.Right], Doc: "The same as left_until, for the rows of the right side."},
+		{
+			Name: "event_time", Enum: []string{"true", "false"},
+			Doc: "With ttl and order: arrival, false gives the results no event time, although both sides have it.",
+		},
+		{
 			Name: "broadcast", Enum: []string{"true", "false"},
 			Doc: "true joins without a key: each left row meets all rows of a small right side.",
 		},
@@ -117,6 +127,7 @@ type join struct {
 	sides     [2]verb.Side
 	columns   []verb.Expression
 	on        verb.Expression
+	until     [2]verb.Expression
 	rowTime   verb.Expression
 	maxPerKey uint64
 	finalAt   expiry.TTL
@@ -144,6 +155,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	c.order()
 	c.condition()
 	c.deadline()
+	c.until()
+	c.resultTime(two)
 	traits := verb.Traits{OpaqueValues: true}
 	if two.AwaitsTable {
 		traits.Nondeterminism = &verb.Nondeterminism{

@@ -19,7 +19,8 @@ const scanBytes = 1 << 20
 // stored last, so a call that resumes finds the same old one.
 type regularJoin struct {
 	results
-	store rowStore
+	store   rowStore
+	sweeper *sweeper
 	// deadline is nil without final_at.
 	deadline *expiry.Deadline
 	// recounted are the rows of the other side that the call has counted or marked as expired.
@@ -30,9 +31,11 @@ type regularJoin struct {
 }
 
 func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
-	return &regularJoin{
+	h := &regularJoin{
 		results: results{output: out}, store: newRowStore(out.join, own), deadline: out.finalAt.Deadline(out.ctx),
 	}
+	h.sweeper = newSweeper(out, &h.store)
+	return h
 }
 
 // Ahead implements step.Ahead.
@@ -58,6 +61,9 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 		if !h.standsAlone(r.Side, 0) {
 			return nil
 		}
+	}
+	if h.sweeper.isLate(c, r) {
+		return h.late(r)
 	}
 	if e.nullKey {
 		h.cause.Key = nil
@@ -92,6 +98,9 @@ func (h *regularJoin) finish(c *keyed.Call, r *record.Record) error {
 		if err := h.setExpiry(c, &h.row); err != nil {
 			return err
 		}
+	}
+	if err := h.sweeper.add(c, &h.row); err != nil {
+		return err
 	}
 	if !h.counts(r.Side) {
 		h.row.matches = 0

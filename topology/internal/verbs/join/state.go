@@ -77,6 +77,8 @@ type State struct {
 	// FinalRows is true for a join of two tables whose rows can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
 	expiry.DeadlineState
+	// Until has join.left_until and join.right_until. Release 23b9540 refuses this member.
+	Until [2]string `json:"until,omitzero"`
 	// Time is join.time. History is join.history in milliseconds, and 0 for forever.
 	Time    string `json:"time,omitempty"`
 	History int64  `json:"history,omitempty"`
@@ -182,7 +184,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	case was.Ordered != s.Ordered:
 		c.Refusal = "one of its tables has gained or lost event time"
 	default:
-		return s.compareArguments(was)
+		c = s.compareArguments(was)
+		c.Warnings = append(c.Warnings, s.untilWarnings(was)...)
 	}
 	return c
 }

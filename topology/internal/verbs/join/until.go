@@ -1,0 +1,180 @@
+package join
+
+import (
+	"bytes"
+	"hash/maphash"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// With join.left_until, a row leaves once the watermark has passed the time that it names. A row that
+// stays longer changes no result, so the rows of a key share timers. One timer, called a sweep, covers
+// the rows that were due in one second and that end in one second.
+
+const (
+	sweepMillis = 1000
+	// The tag of a sweep is sweepTag plus the side, and the start of the second in which its rows were
+	// due. The tags of the other timers begin with a treeName.
+	sweepTag = 8
+	// recentSweeps is the number of timers that a subtask remembers, and maxRecentSweep the size of one.
+	recentSweeps, maxRecentSweep = 4096, 256
+)
+
+// sweeper removes the rows of a regular join that can match no further record.
+type sweeper struct {
+	*output
+	store *rowStore
+	// programs is nil for a side whose rows stay.
+	programs [2]*expression.Program
+	// recent has some of the pending sweeps by their hashes, which saves setting them again.
+	recent [][]byte
+	seed   maphash.Seed
+	// sweep is the tag, the time and the key of the last call of slot.
+	sweep []byte
+}
+
+// idRange has the identities from from up to but not including to.
+type idRange struct{ from, to []byte }
+
+func newSweeper(out *output, store *rowStore) *sweeper {
+	s := &sweeper{output: out, store: store, seed: maphash.MakeSeed()}
+	for side, e := range out.until {
+		s.programs[side] = out.ctx.Program(e)
+	}
+	if out.bounded() {
+		s.recent = make([][]byte, recentSweeps)
+	}
+	return s
+}
+
+// isLate reports whether rows that match r may have left. A record that has begun must finish its results.
+func (s *sweeper) isLate(c *keyed.Call, r *record.Record) bool {
+	return s.programs[1-r.Side] != nil && c.Time > r.Timestamp && c.Cursor == nil
+}
+
+// lastMatch returns the last event time that a row can match.
+func (s *sweeper) lastMatch(stored *storedRow) int64 {
+	switch v, err := s.evaluate(stored); {
+	case err == nil && v.IsNull():
+		return record.MinTime
+	case err == nil && v.Kind() == row.IsInt:
+		return v.Int()
+	}
+	return record.EndOfTime // the condition behind the bound reports the error for each pair
+}
+
+func (s *sweeper) evaluate(stored *storedRow) (_ row.Value, err error) {
+	defer step.Recover(&err)
+
+	s.show(&record.Record{}, stored.with(half{}))
+	s.ctx.Frame.Load(&s.result)
+	return s.programs[stored.tree.side()].Eval(s.ctx.Frame)
+}
+
+// add sets the sweep of a new row, if its side has a bound.
+func (s *sweeper) add(c *keyed.Call, stored *storedRow) error {
+	if s.programs[stored.tree.side()] == nil {
+		return nil
+	}
+	return s.schedule(c, stored, max(s.lastMatch(stored), c.Time))
+}
+
+func (s *sweeper) schedule(c *keyed.Call, stored *storedRow, last int64) error {
+	if last > record.MaxTime {
+		return nil
+	}
+
+	at := startOfSecond(last) + sweepMillis - 1
+	slot := s.slot(c.Key, stored.tree.side(), startOfSecond(record.ReadTime(stored.id)), at)
+	if bytes.Equal(*slot, s.sweep) {
+		return nil
+	}
+	if len(s.sweep) <= maxRecentSweep {
+		*slot = append((*slot)[:0], s.sweep...)
+	}
+	return c.SetTimer(at, s.sweep[:1+timeSize])
+}
+
+func startOfSecond(t int64) int64 { return t - (t%sweepMillis+sweepMillis)%sweepMillis }
+
+// slot sets s.sweep, and returns its place in s.recent.
+func (s *sweeper) slot(key []byte, side uint8, due, at int64) *[]byte {
+	s.sweep = append(s.sweep[:0], sweepTag+side)
+	s.sweep = record.AppendTime(s.sweep, due)
+	s.sweep = record.AppendTime(s.sweep, at)
+	s.sweep = append(s.sweep, key...)
+	return &s.recent[maphash.Bytes(s.seed, s.sweep)%recentSweeps]
+}
+
+// fire handles the timer of a sweep.
+func (s *sweeper) fire(c *keyed.Call, tag []byte) error {
+	side := tag[0] - sweepTag
+	if side > verb.Right || len(tag) != 1+timeSize {
+		return errCorrupt
+	}
+	if s.programs[side] == nil { // an edit has removed the bound
+		return nil
+	}
+
+	due := record.ReadTime(tag[1:])
+	slot := s.slot(c.Key, side, due, c.Time)
+	*slot = (*slot)[:0]
+
+	second := idRange{from: tag[1:], to: record.AppendTime(nil, due+sweepMillis)}
+	if c.Cursor != nil {
+		second.from = c.Cursor
+	}
+
+	tree := s.store.tree(c, treeName(side))
+	ended, err := s.findEnded(c, tree, second)
+	if err != nil {
+		return err
+	}
+	for _, run := range ended {
+		if err := tree.DeleteRange(run.from, run.to); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findEnded returns the runs of rows in a range that can leave. It sets the sweeps of the other rows
+// again, because an edit may have moved their bound. After scanBytes, it leaves the rest to a later call.
+func (s *sweeper) findEnded(c *keyed.Call, tree *btree.Tree, within idRange) (ended []idRange, err error) {
+	var stored storedRow
+	read, inRun := 0, false
+
+	err = tree.Scan(within.from, func(e btree.Entry) (bool, error) {
+		if bytes.Compare(e.Key, within.to) >= 0 {
+			return false, nil
+		}
+		if read >= scanBytes {
+			c.Resume(e.Key)
+			return false, nil
+		}
+
+		read += len(e.Key) + len(e.Value)
+		if err := stored.read(e, c.Key); err != nil {
+			return false, err
+		}
+		if last := s.lastMatch(&stored); last > c.Time {
+			inRun = false
+			return true, s.schedule(c, &stored, last)
+		}
+
+		if !inRun {
+			ended = append(ended, idRange{from: bytes.Clone(e.Key)})
+			inRun = true
+		}
+		run := &ended[len(ended)-1]
+		run.to = append(append(run.to[:0], e.Key...), 0)
+		return true, nil
+	})
+	return ended, err
+}
