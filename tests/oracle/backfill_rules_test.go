@@ -60,7 +60,9 @@ func TestAComputedTableIsScannedAtOneEventTime(t *testing.T) {
 
 func TestABackfillDoesNotRestoreThePrunedFieldsOfHeldRecords(t *testing.T) {
 	lookup := func(field string) string {
-		text := overTable("out: {from: s, key: key, join: {with: p, select: {a: left.a, x: "+field+"}}}", outSink)
+		// The filter makes the table keep v, which the join drops at first.
+		text := overTable("valued: {from: p, filter: v != nil}; "+
+			"out: {from: s, key: key, join: {with: valued, select: {a: left.a, x: "+field+"}}}", outSink)
 		return optimizer(true, true) + strings.Replace(text, "dead_letter, dead_letter: dead", "drop", 1)
 	}
 	job := withRows(t, lookup("right.g"), 1)

@@ -54,10 +54,10 @@ func optimizer(rules, pruneState bool) string {
 
 // optimizablePipeline returns a random pipeline in which a rule, chosen at random, fires.
 func optimizablePipeline(t *testing.T, random *rand.Rand) (p *randomPipeline, on, off *topology.Graph) {
-	rule := []string{"skip_sort", "prune_exchange", "prune_state"}[random.IntN(3)]
+	rule := []string{"skip_sort", "prune_exchange", "prune_state", "prune_table"}[random.IntN(4)]
 	for range 1000 {
 		p = newRandomPipeline(random)
-		text, pruneState := p.String(), rule == "prune_state" || p.chance(2)
+		text, pruneState := p.String(), rule == "prune_state" || rule == "prune_table" || p.chance(2)
 		text = strings.Replace(text, "dead_letter, dead_letter: dead", "drop", choose(p, -1, -1, 0, 1))
 		text = strings.Replace(text, "dead_letter, late_topic: late", "drop", choose(p, -1, -1, 0, 1))
 		on = compile(t, optimizer(true, pruneState)+text)
@@ -73,7 +73,7 @@ func optimizablePipeline(t *testing.T, random *rand.Rand) (p *randomPipeline, on
 }
 
 func TestRandomPipelinesGiveTheSameBytesWithAndWithoutRules(t *testing.T) {
-	forSeeds(t, 24, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 32, func(t *testing.T, random *rand.Rand) {
 		p, on, off := optimizablePipeline(t, random)
 		var first, events []event
 		for _, e := range randomEvents(random, p.sources()) {
