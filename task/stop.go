@@ -44,6 +44,7 @@ func catchUp(s *Subtask, c *chain) (worked bool, err error) {
 	cp := c.stopping
 	if s.opts.Now().Before(cp.catchUpEnd) {
 		if !c.ready() {
+			s.time.wakeAt(cp.catchUpEnd)
 			return false, nil
 		}
 
