@@ -194,17 +194,3 @@ sinks:
 		})
 	}
 }
-
-func TestThePlanNamesTheLimitsOfTheLatestRow(t *testing.T) {
-	before := declareInputs("") + `SET 'pipeline.name' = 'shop';
-		CREATE TABLE res (k BIGINT PRIMARY KEY, v BIGINT) WITH ('topic' = 'res', ` + cdcResults + `);
-		INSERT INTO res SELECT k / 10, v FROM stock WHERE v > `
-
-	var plan string
-	for _, transition := range compareScripts(t, before+"0", before+"1") {
-		plan += fmt.Sprintln(transition.Changes)
-	}
-	if !strings.Contains(plan, "another may win") {
-		t.Errorf("the plan is:\n%s", plan)
-	}
-}

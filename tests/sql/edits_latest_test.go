@@ -16,6 +16,8 @@ type sharedKeys struct {
 	input                        string
 	keys, least                  int
 	ttl, eventTime, sorted, wide bool
+	// earlier takes the event time of stock from another column.
+	earlier bool
 }
 
 var rekeyedInputs = map[string]string{
@@ -27,16 +29,24 @@ var rekeyedInputs = map[string]string{
 func (q sharedKeys) readsStock() bool { return strings.Contains(rekeyedInputs[q.input], "stock") }
 
 func (q sharedKeys) script() string {
+	inputs := declareInputs("")
+	if q.earlier {
+		inputs = strings.Replace(inputs, "ENFORCED, v INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts",
+			"ENFORCED, v INT, ts TIMESTAMP(3), sent AS ts - INTERVAL '1' MINUTE, WATERMARK FOR sent AS sent", 1)
+	}
+
 	return fmt.Sprintf(`SET 'pipeline.name' = 'shop'; SET 'table.exec.state.ttl' = '%s'; SET 'weir.order' = '%s'; %s %s
 INSERT INTO res SELECT MOD(k, %d), v%s FROM %s WHERE v > %d`,
 		textIf(q.ttl, "20 s", "0"), textIf(q.sorted, "time", "arrival"), textIf(q.eventTime, declaredTime, ""),
-		declareInputs("")+strings.Replace(declareTarget("res"), "v BIGINT", "v BIGINT"+textIf(q.wide, ", w BIGINT", ""), 1),
+		inputs+strings.Replace(declareTarget("res"), "v BIGINT", "v BIGINT"+textIf(q.wide, ", w BIGINT", ""), 1),
 		q.keys, textIf(q.wide, ", -v", ""), strings.Replace(rekeyedInputs[q.input], "> 0", fmt.Sprint("> ", q.least), 1),
 		q.least)
 }
 
 type modelRow struct {
 	k, v int
+	// place and changed count the records up to the last change of v, and of any column.
+	place, changed int
 	// final is the value in the sink of a row that has expired.
 	final string
 }
@@ -85,9 +95,29 @@ func (m *latestModel) write(second, n int, updates bool) {
 			m.rows = append(m.rows[:at], m.rows[at+1:]...)
 		}
 
+		row.place, row.changed = len(m.job.input), len(m.job.input)
 		m.rows = append(m.rows, row)
 		m.job.sendAt(textIf(m.readsStock(), "stock", "sales"), row.k, v, int64(1000*second+i/2))
 	}
+}
+
+// touch changes only the time of half of the rows, which the sink does not get.
+func (m *latestModel) touch(second int) {
+	for _, i := range m.job.random.Perm(len(m.rows))[:len(m.rows)/2] {
+		row := &m.rows[i]
+		row.changed = len(m.job.input)
+		m.job.sendAt(textIf(m.readsStock(), "stock", "sales"), row.k, row.v, int64(1000*second))
+	}
+}
+
+// forgetFiltered gives the filtered rows the places at which an edit would add them.
+func (m *latestModel) forgetFiltered() {
+	for i, r := range m.rows {
+		if m.value(r) == "" {
+			m.rows[i].place = r.changed
+		}
+	}
+	slices.SortStableFunc(m.rows, func(a, b modelRow) int { return a.place - b.place })
 }
 
 // expire lets the first n rows expire.
@@ -123,8 +153,9 @@ func (m *latestModel) check(t *testing.T) {
 func (m *latestModel) deploy() {
 	before := m.script()
 	m.job.dropsState = false
+	m.forgetFiltered()
 
-	switch kind := m.job.random.IntN(4); {
+	switch kind := m.job.random.IntN(5); {
 	case kind == 0 && !m.wide:
 		m.wide = true
 	case kind == 1 && !m.sorted:
@@ -132,6 +163,8 @@ func (m *latestModel) deploy() {
 	case kind == 2 && !m.sorted && !m.ttl:
 		m.eventTime = !m.eventTime
 		m.job.dropsState = !m.eventTime && !m.readsStock() && m.input != "outer" // for the stage order
+	case kind == 3 && !m.sorted && m.readsStock() && m.eventTime:
+		m.earlier = !m.earlier
 	default:
 		m.least = (m.least + 7000) % 10_000
 	}
@@ -156,6 +189,8 @@ func TestTheLatestRowWinsThroughEdits(t *testing.T) {
 			m.write(15, 20, !m.ttl)
 			if m.ttl {
 				m.expire(early)
+			} else if m.input == "table" || m.input == "last" {
+				m.touch(30)
 			}
 			m.job.commit()
 
@@ -166,6 +201,7 @@ func TestTheLatestRowWinsThroughEdits(t *testing.T) {
 				m.write(second, 3, !m.ttl)
 			}
 			m.check(t)
+			m.job.expectNoSavedPlaces()
 		})
 	}
 }
@@ -191,6 +227,19 @@ func TestManyRowsOfAKeyKeepTheirOrderUnderAnotherClock(t *testing.T) {
 		job.sendAt("stock", k, 0, 2000)
 	}
 	expectRow(t, job.finishedRows("res"), 0, 99)
+}
+
+func TestANewRowWinsUnderAnEarlierEventTime(t *testing.T) {
+	q := sharedKeys{input: "table", keys: 1, eventTime: true}
+	job := newBank(t, 1)
+	job.start(q.script())
+	job.sendAt("stock", 1, 10, 100_000)
+	job.commit()
+
+	q.earlier = true
+	must(t, job.Restore(storedCheckpoint(t, "testdata/event-times-1.json", job.Job), job.options(q.script())))
+	job.sendAt("stock", 2, 20, 101_000)
+	expectRow(t, job.finishedRows("res"), 0, 20)
 }
 
 // The checkpoint has the dates of a source's rows, and those of an operator's results.
@@ -226,7 +275,7 @@ func TestANewRowReplacesARecomputedOne(t *testing.T) {
 	expectRow(t, job.finishedRows("res"), 0, 600)
 }
 
-func TestARecomputedTableNeedsTheFlagUnlessTheKeyIsUnique(t *testing.T) {
+func TestARecomputedTableNeedsNoFlagUnderAnyKey(t *testing.T) {
 	const groups = "SUM(v + 1) FROM stock GROUP BY k"
 	const pairs = "a.v FROM stock a JOIN stock b ON a.v = b.v AND a.v + 1 > b.k"
 	for query, unique := range map[string]bool{
@@ -240,13 +289,12 @@ func TestARecomputedTableNeedsTheFlagUnlessTheKeyIsUnique(t *testing.T) {
 
 		job := tradingJob(t, before)
 		o := job.options(now)
-		if err := job.Restart(o); unique != (err == nil) {
-			t.Errorf("%s: the start without the flag gives %v", query, err)
+		must(t, job.Restart(o))
+		must(t, job.Checkpoint(t.Context()))
+		if saves := job.savedPlaces() > 0; saves == unique {
+			t.Errorf("%s: the restore saves places: %t", query, saves)
 		}
 
-		// The rows keep the dates of their keys, which this edit does not affect.
-		o.DropState = true
-		must(t, job.Restart(o))
 		if got, want := job.finishedRows("res"), job.replayed(now).finishedRows("res"); !maps.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", query, got, want)
 		}

@@ -113,7 +113,8 @@ func TestStoredFinalRowsContinue(t *testing.T) {
 	}{
 		"testdata/final-1.json":          {fmt.Sprintf(finalPipeline, ""), nil},
 		"testdata/final-timed-1.json":    {fmt.Sprintf(finalPipeline, ", time: {from: ts, disorder: 1s}"), nil},
-		"testdata/final-waiting-1.json":  {waitingPipeline, []string{"primary deferred", "foreign deferred", "last rows"}},
+		"testdata/final-waiting-1.json":  {waitingPipeline, []string{"primary deferred", "foreign deferred"}},
+		"testdata/final-waiting-2.json":  {waitingPipeline, []string{"last rows"}},
 		"testdata/final-at-1.json":       {deadlinePipeline, []string{"sums values", "groups used", "firsts used"}},
 		"testdata/final-estimate-1.json": {estimatePipeline, []string{"sums queue"}},
 	} {

@@ -11,7 +11,7 @@ const Version = 1
 
 // SecondVersion marks a Work with one of these additions. A reader may have windows, or be an operator
 // without state that stores the positions of a ranking. A table may list keys for which it has no
-// entry, and retired keys.
+// entry, and retired keys. A reader may have saved the places of the rows that share a key.
 const SecondVersion = 2
 
 // Work is a backfill. Blueprints store it as JSON.

@@ -23,6 +23,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 		before.NoteOffsets(subscription.SourceOf(p.Source))
 	}
 	before.NoteClocks(from.Offsets())
+	before.InFlight = hasInFlight(from)
 	list := compare(s, from, before)
 	for declineConversions(s.Restore, before, list) {
 		list = compare(s, from, before)

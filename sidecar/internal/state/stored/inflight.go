@@ -24,6 +24,14 @@ type InFlight struct {
 	Transitions []topology.Transition
 }
 
+func hasInFlight(from State) bool {
+	s, ok := from.(interface{ inFlight() []record.InFlight })
+	return ok && len(s.inFlight()) > 0
+}
+
+func (c Checkpoint) inFlight() []record.InFlight { return c.InFlight }
+func (s Savepoint) inFlight() []record.InFlight  { return s.InFlight }
+
 // InFlightRecords returns the in-flight records of the savepoint.
 func (s Savepoint) InFlightRecords(list []topology.Transition) InFlight {
 	return InFlight{From: s, Files: s.InFlight, Content: s.Content, Transitions: list}

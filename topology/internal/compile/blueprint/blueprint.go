@@ -42,6 +42,8 @@ type Blueprint struct {
 	// Dropping names the operators whose state the user gives up. Compare then takes a new name of such
 	// an operator, or of one of its fields, as a request to start empty.
 	Dropping []string `json:"-"`
+	// InFlight tells a stored blueprint that its checkpoint has in-flight records.
+	InFlight bool `json:"-"`
 	// Cutoffs is stored with the operators; see cutoffsEntry.
 	Cutoffs cutoff.ByOperator `json:"-"`
 
@@ -51,6 +53,8 @@ type Blueprint struct {
 	pickers []string
 	// lacking is stored with the operators; see lackingEntry.
 	lacking Lacking
+	// clocks is the result of clocksOf. It is stored like lacking.
+	clocks map[string]clock
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
 	// loading names the sources for which Loading is true.
@@ -169,6 +173,7 @@ func Of(g *dag.Graph) *Blueprint {
 			s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Deliver != nil, tableKey(s), s.Route != nil,
 		})
 	}
+	b.clocks = clocksOf(b, g)
 	return b
 }
 
@@ -258,7 +263,7 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 
 // Text is the form in which a blueprint is kept.
 func (b *Blueprint) Text() string {
-	text, _ := json.Marshal(b.packCutoffs().packLacking()) // nothing in it can fail to be written
+	text, _ := json.Marshal(b.packed()) // nothing in it can fail to be written
 	return string(text)
 }
 
@@ -275,7 +280,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	if err := d.Decode(b); err != nil {
 		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
 	}
-	if err := errors.Join(b.checkSQLRules(), b.unpackLacking(), b.unpackCutoffs()); err != nil {
+	if err := errors.Join(b.checkSQLRules(), b.unpack()); err != nil {
 		return nil, err
 	}
 	if w := b.Backfill; w != nil && w.Version != backfill.Version && w.Version != backfill.SecondVersion {

@@ -10,7 +10,7 @@ import (
 // dateRows tells an operator that keeps the latest row of each key, and its table, how to date a row.
 func (v *verbCompilation) dateRows(from []string) {
 	in := v.graph.Merged(from)
-	v.node.Key.Dating = in.Dating
+	v.node.Key.Tagging = latest.Tagging{Dating: in.Dating, Origins: !v.node.Compiled.Traits.UniqueKey}
 	dateTables(v.graph, from, in.Dating)
 }
 

@@ -252,8 +252,8 @@ type KeyChange struct {
 	Carry *KeyCarry
 	// Deletes is true if tombstones are meant to delete rows of a destination.
 	Deletes bool
-	// Dating is that of the former keys, before a verb with verb.Traits.LatestWins.
-	Dating latest.Dating
+	// Tagging is set before a verb with verb.Traits.LatestWins.
+	Tagging latest.Tagging
 }
 
 // String returns the expression.

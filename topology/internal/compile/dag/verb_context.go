@@ -165,7 +165,7 @@ func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	if k.Deletes {
 		rekey.Notices = ctx.Notices
 	}
-	return ctx.each(k.Dating.Around(k.Carry.around(ctx.pruning(rekey), f)), f), nil
+	return ctx.each(k.Tagging.Around(k.Carry.around(ctx.pruning(rekey), f)), f), nil
 }
 
 // NewFrame returns a frame that knows the names of topics.

@@ -88,7 +88,7 @@ func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error
 	rows.Changes[0].Reason = "its rows are replaced, and passed on once they are complete"
 	p.tables[rows.To] = recomputedTable
 	p.scan(store.Name)
-	p.requireDates(o)
+	p.keepOrder(o)
 	return nil
 }
 

@@ -93,6 +93,8 @@ type Transition struct {
 	former []formerTable
 	// finals is set for a computed step that keeps its final rows, and for the table of its results.
 	finals *finalRows
+	// places is set for a computed step that keeps the order of its rows.
+	places *keptPlaces
 	// needsInFlight is true for a computed reader if the scan may not cover its in-flight records.
 	needsInFlight bool
 	// copying tells what becomes of the sorted copy of the step. shared is true for a sorted copy

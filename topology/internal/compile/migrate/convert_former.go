@@ -45,6 +45,10 @@ func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 
 // convertOwn converts the entries that the operator of t has stored itself.
 func convertOwn(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	if err := t.places.convert(t.source(), c, walk, emit); err != nil {
+		return err
+	}
+
 	spared, err := t.finals.convert(c, walk, emit)
 	if err != nil {
 		return err

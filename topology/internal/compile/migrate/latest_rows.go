@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -27,55 +28,44 @@ func mayShareKeys(o *dag.OperatorNode) bool {
 	return o.Compiled.Traits.LatestWins && !o.Compiled.Traits.UniqueKey && o.Key != nil
 }
 
-// hasDates reports whether the rows of o come from a table that has stored their dates for it.
-func (p *backfillPlanner) hasDates(o *dag.OperatorNode) bool {
-	g, table := blueprint.GraphOf(p.now), tableOf(p.now, o.From[0])
-	for p.tables[table] != keptTable {
-		rows := g.RowsOf(stepname.Owner(table))
-		if rows == nil || rows.Dates == nil || !rows.Dates.Inherited {
-			return false
-		}
-		table = tableOf(p.now, g.Operator(stepname.Owner(table)).From[0])
-	}
-
-	for reader := transitionTo(p.list, o.Name).From; ; {
-		dated, _ := tablePath(p.before, p.before.Operator(reader).From[0])
-		if dated == transitionTo(p.list, table).From {
-			return true
-		}
-
-		reader = stepname.Owner(dated)
-		if _, storesResults := p.storedState(reader).(*stage.TableState); !storesResults {
-			return false
-		}
-	}
-}
-
-// requireDates reports a computed reader that needs an order which its table has not stored.
-func (p *backfillPlanner) requireDates(o *dag.OperatorNode) {
+// keepOrder lets the rows of a computed reader keep their places. It warns if the job lacks their order.
+func (p *backfillPlanner) keepOrder(o *dag.OperatorNode) {
 	if !mayShareKeys(o) {
 		return
 	}
 
 	t := transitionTo(p.list, o.Name)
-	if p.keptLatest(o) && p.hasDates(o) {
-		t.note("of rows that share a key, another may win if a column that is not selected has changed, " +
-			"or if an earlier release wrote them")
-		return
+	stored := p.keptLatest(o) && !p.before.InFlight // the scan replaces changes that o has not seen
+	if stored {
+		t.Empty, t.tables, t.migrate = false, o.Tables, dropEntries
+		t.places = new(keptPlaces)
+		p.work.Version = backfill.SecondVersion
 	}
 
-	table := tableOf(p.now, o.From[0])
-	reason := "if several rows of " + stepname.Owner(table) + " share a key, an older one may win, " +
-		"because the job has not stored when they changed"
-	if p.storedState(t.From) == nil {
-		t.warn("", Computed, reason)
-		return
+	if !stored || !p.sameOrigins(p.before.Operator(t.From).From[0], o.From[0]) {
+		t.warn("", Computed, "if several rows of "+stepname.Owner(tableOf(p.now, o.From[0]))+
+			" share a key, an older one may win, because the job has not stored their order")
 	}
-	t.add("", verb.Incompatible, true, "%s; only that order is lost, and no row", reason)
 }
 
-// ageRows makes the stored rows older than all new ones where a source gains or loses event time. Kafka
-// timestamps and event times cannot be compared.
+// sameOrigins reports whether a key means the same row in a stored stream and in a current one.
+func (p *backfillPlanner) sameOrigins(was, is string) bool {
+	table := tableOf(p.now, is)
+	if table == "" || !p.sameTable(was, is) {
+		return false
+	}
+	if p.tables[table] != recomputedTable {
+		return p.tables[table] == keptTable
+	}
+
+	verbs, former := blueprint.VerbsOf(p.now), transitionTo(p.list, table).From
+	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
+	return p.sameKeyLayout(p.before.Operator(former), p.now.Operator(table)) && did.KeyMeans == does.KeyMeans &&
+		slices.EqualFunc(did.From, does.From, p.sameOrigins)
+}
+
+// ageRows makes the stored rows older than all new ones where a source gets another clock, because the
+// times of two clocks cannot be compared.
 func ageRows(before, now *blueprint.Blueprint, list []Transition) {
 	g := blueprint.GraphOf(now)
 	if g == nil {
@@ -103,6 +93,9 @@ func ageRows(before, now *blueprint.Blueprint, list []Transition) {
 func (t *Transition) ageLatest() {
 	t.migrateFirst(latest.Age)
 	t.note("its stored rows count as older than all new ones")
+	if t.places != nil {
+		t.places.aged = true
+	}
 	if t.finals != nil {
 		t.finals.aged = true
 	}
@@ -110,17 +103,18 @@ func (t *Transition) ageLatest() {
 
 // warnOfDatedPairs warns of the times that a join has stored with the records of a stream.
 func (t *Transition) warnOfDatedPairs(o *dag.OperatorNode) {
-	if mayShareKeys(o) && o.Key.Dating != nil {
+	if mayShareKeys(o) && o.Key.Tagging.Dating != nil {
 		t.warn("", verb.Kept, "the records that its join has stored keep their former timestamps; if one finds "+
 			"a new partner and several rows share a key, an older row may win")
 	}
 }
 
-// changesClock reports whether a source of a stream gains or loses event time.
+// changesClock reports whether a source of a stream gains, loses or changes its event time.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.HadEventTime(before, s.Name)
-		return known && had != s.Time.IsEventTime() && blueprint.Reaches(now, s.Name, []string{stream})
+		changes := known && had != s.Time.IsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
+		return changes && blueprint.Reaches(now, s.Name, []string{stream})
 	})
 }
 

@@ -46,8 +46,20 @@ func decodeSize(stored []byte) (size, error) {
 
 // Table describes the table of a list.
 func Table(name string) verb.TableSpec {
+	return tableOf(name, func(key []byte) []byte { return key })
+}
+
+// CompositeTable describes the table of a list whose keys are results of verb.AppendKey.
+func CompositeTable(name string) verb.TableSpec {
+	return tableOf(name, func(composite []byte) []byte {
+		key, _, _ := verb.SplitKey(composite)
+		return key
+	})
+}
+
+func tableOf(name string, recordKey func(listed []byte) []byte) verb.TableSpec {
 	return verb.TableSpec{Name: name, Keys: verb.MixedKeys, Hidden: true, Regroup: func(groups int) verb.Regrouper {
-		return regrouper{NewWriter(name), groups}
+		return regrouper{NewWriter(name), groups, recordKey}
 	}}
 }
 

@@ -66,12 +66,13 @@ func (w *Writer) Finish(emit func(verb.Entry) error) error {
 // regrouper moves a list to another number of key groups.
 type regrouper struct {
 	*Writer
-	groups int
+	groups    int
+	recordKey func(listed []byte) []byte
 }
 
 // Add implements verb.Regrouper.
 func (r regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
-	return Keys(e, func(key []byte) error { return r.Push(record.GroupOf(key, r.groups), key, emit) })
+	return Keys(e, func(key []byte) error { return r.Push(record.GroupOf(r.recordKey(key), r.groups), key, emit) })
 }
 
 // Keys passes each key in a stored entry of a list to visit.

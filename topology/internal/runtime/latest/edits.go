@@ -42,6 +42,9 @@ func inIndex(e verb.Entry) (found, root bool) {
 
 // Age is the verb.Migration.Value that applies Version.Aged to all stored rows.
 func Age(e verb.Entry) (value []byte, keep bool, err error) {
+	if e.Table == savedTable {
+		return AgePlace(e.Value), true, nil
+	}
 	if found, _ := inIndex(e); !found {
 		return e.Value, true, nil
 	}
@@ -55,6 +58,13 @@ func Age(e verb.Entry) (value []byte, keep bool, err error) {
 		}
 	})
 	return value, true, err
+}
+
+// AgePlace applies Version.Aged to a result of PlacesIn.
+func AgePlace(stored []byte) []byte {
+	p := readPlace(stored)
+	p.version = p.version.Aged()
+	return p.append(nil)
 }
 
 // Final is the latest final row of a key.

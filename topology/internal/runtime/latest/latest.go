@@ -31,9 +31,10 @@ const maxWatched = 4096
 
 type operator struct {
 	*keyed.Operator
-	ctx  *verb.Context
-	form Form
-	rows rows
+	ctx   *verb.Context
+	form  Form
+	rows  rows
+	saved savedPlaces
 	// shared has the keys that have changed lately, and have several rows.
 	shared map[string]sharedKey
 }
@@ -47,12 +48,18 @@ type sharedKey struct {
 // New returns the operator of a verb with verb.Compiled.MakesTable. table has verb.CompositeKeys.
 func New(ctx *verb.Context, table verb.Table, form Form) (_ verb.Operator, err error) {
 	o := &operator{ctx: ctx, form: form, rows: rows{tree: btree.New(table)}, shared: map[string]sharedKey{}}
+	if o.saved, err = openSaved(ctx); err != nil {
+		return nil, err
+	}
+
 	o.Operator, err = keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, o)
 	return o, err
 }
 
 // CatchesUpAtStop reports whether an edit may need a checkpoint in which no change waits.
-func (o *operator) CatchesUpAtStop() bool { return o.ctx.Timed && !o.ctx.Immediate }
+func (o *operator) CatchesUpAtStop() bool { return o.sorts() }
+
+func (o *operator) sorts() bool { return o.ctx.Timed && !o.ctx.Immediate }
 
 // Ahead implements step.Ahead.
 func (o *operator) Ahead(records []record.Record) int {
@@ -108,34 +115,37 @@ func (o *operator) apply(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	v, fixed := takeVersion(r)
+	t := takeTag(r)
 
-	was, err := o.remove(r, before)
+	was, err := o.remove(r, before, t.origin)
 	if err != nil || after == nil || change.IsFinal(r.Value) {
 		return err
 	}
-	if fixed && was.sameTime(v) {
-		v = was
-	} else if fixed {
-		v = v.Capped(c)
+
+	p, saved, err := o.saved.take(c, t.origin)
+	if err != nil {
+		return err
+	}
+	if !saved || r.Partition != change.ScannedPartition {
+		p = place{version: t.version(c, r, was)}
 	}
 
 	id, stored, cause := o.form.Store(r, after)
 	if cause != nil {
 		return o.ctx.Reject(r, cause)
 	}
-	return o.rows.add(id, stored, v)
+	return o.rows.add(placed{id, t.origin, p}, stored)
 }
 
 // remove takes an old row out of those that can change, and returns its version.
-func (o *operator) remove(r *record.Record, row []byte) (v Version, err error) {
+func (o *operator) remove(r *record.Record, row, origin []byte) (v Version, err error) {
 	if row == nil {
 		return v, nil
 	}
 
 	// A row that cannot be stored was rejected when it was new.
 	if id, stored, cause := o.form.Store(r, row); cause == nil {
-		v, err = o.rows.remove(id)
+		v, err = o.rows.remove(id, origin)
 		if err == nil && change.IsFinal(r.Value) {
 			err = o.rows.keepFinal(stored, v)
 		}

@@ -1,6 +1,7 @@
 package latest
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -14,11 +15,13 @@ import (
 // Each key has two trees. The one without a name maps the ID of a row to the number of such rows
 // (uvarint) and the stored row. The tree indexTree has these entries:
 //
-//	key                          value
-//	'v', digest of the ID        the version
-//	'o', inverted version, ID    nothing; written only while the key has different rows
-//	'f'                          the version and the stored row of the latest final row
-//	'w'                          the greatest time of a final change, as record.AppendTime writes it
+//	key                                 value
+//	'v', digest of the ID, origin       the version, and the tie unless it is the ID
+//	'o', inverted version, tie, origin  the length of the origin (a byte), and the ID unless it is the tie
+//	'f'                                 the version and the stored row of the latest final row
+//	'w'                                 the greatest time of a final change, as record.AppendTime writes it
+//
+// A row gets its entry 'o' once the key has a second row.
 //
 // Release 23b9540 maintains only the first tree. So a row may have no version, which makes it the
 // oldest, and the index may name a row that is gone.
@@ -61,7 +64,7 @@ func readCounted(value []byte) (count uint64, stored []byte, err error) {
 	return count, value[n:], nil
 }
 
-// rows are the rows of one key. Equal rows share the version of the latest one.
+// rows are the rows of one key. Equal rows without origins share the version of the latest one.
 type rows struct {
 	tree  *btree.Tree
 	group record.KeyGroup
@@ -73,26 +76,6 @@ type rows struct {
 
 func (s *rows) byID() *btree.Tree  { return s.tree.SelectKey(s.group, s.key, nil) }
 func (s *rows) index() *btree.Tree { return s.tree.SelectKey(s.group, s.key, []byte{indexTree}) }
-
-func (s *rows) versionName(id []byte) []byte {
-	s.name = AppendDigest(append(s.name[:0], versionEntry), id)
-	return s.name
-}
-
-func (s *rows) orderName(id []byte, v Version) []byte {
-	s.name = append(s.name[:0], orderEntry)
-	for _, b := range v {
-		s.name = append(s.name, ^b)
-	}
-	s.name = append(s.name, id...)
-	return s.name
-}
-
-func (s *rows) versionOf(id []byte) (v Version, err error) {
-	stored, _, err := s.index().Get(s.versionName(id))
-	copy(v[:], stored)
-	return v, err
-}
 
 // load returns the number of rows with an ID. If there is one, it sets s.row.
 func (s *rows) load(id []byte) (uint64, error) {
@@ -129,76 +112,74 @@ func (s *rows) first() ([][]byte, error) {
 	return s.firstIDs[:n], err
 }
 
-func (s *rows) add(id, stored []byte, v Version) error {
+// add stores a row. A saved tie gets its entry in the order at once, because only that entry has the
+// whole tie for a further edit.
+func (s *rows) add(row placed, stored []byte) error {
 	others, err := s.first()
 	if err != nil {
 		return err
 	}
-	count, err := s.load(id)
-	if err != nil {
-		return err
-	}
-	if err := s.save(id, stored, count+1); err != nil {
-		return err
-	}
-
-	was, err := s.unindex(id)
-	if err != nil {
-		return err
-	}
-	if count > 0 && was.after(v) {
-		v = was
-	}
-	if err := s.index().Put(btree.Entry{Key: s.versionName(id), Value: v[:]}); err != nil || len(others) == 0 {
-		return err
-	}
-
-	if len(others) == 1 { // a single row has needed no order
+	if len(others) == 1 {
 		if err := s.order(others[0]); err != nil {
 			return err
 		}
 	}
-	return s.order(id)
-}
 
-func (s *rows) order(id []byte) error {
-	v, err := s.versionOf(id)
+	count, err := s.load(row.id)
 	if err != nil {
 		return err
 	}
-	return s.index().Put(btree.Entry{Key: s.orderName(id, v)})
+	if err := s.save(row.id, stored, count+1); err != nil {
+		return err
+	}
+
+	was, found, err := s.find(row.id, row.origin)
+	if err != nil || count > 0 && was.version.after(row.version) {
+		return err
+	}
+	if found {
+		if err := s.unindex(was); err != nil {
+			return err
+		}
+	}
+	return s.addToIndex(row, len(others) > 0 || len(row.tie) > 0)
 }
 
-// unindex removes the entries of a row from the index, and returns its version.
-func (s *rows) unindex(id []byte) (Version, error) {
-	v, err := s.versionOf(id)
-	if err == nil && v != (Version{}) {
-		err = s.index().Delete(s.versionName(id))
+func (s *rows) addToIndex(row placed, ordered bool) error {
+	if bytes.Equal(row.tie, row.id) {
+		row.tie = nil
 	}
-	if err != nil {
-		return v, err
+
+	s.value = row.append(s.value[:0])
+	err := s.index().Put(btree.Entry{Key: s.versionName(row.id, row.origin), Value: s.value})
+	if err != nil || !ordered {
+		return err
 	}
-	return v, s.index().Delete(s.orderName(id, v))
+	return s.index().Put(s.orderEntryOf(row))
 }
 
-// remove removes one row with an ID, and returns its version.
-func (s *rows) remove(id []byte) (v Version, err error) {
+// remove removes one row, and returns its version.
+func (s *rows) remove(id, origin []byte) (v Version, err error) {
 	count, err := s.load(id)
 	if err != nil {
 		return v, err
 	}
 
-	if count > 1 {
-		if err := s.save(id, s.row, count-1); err != nil {
+	if count <= 1 {
+		if err := s.byID().Delete(id); err != nil {
 			return v, err
 		}
-		return s.versionOf(id)
+		return s.unindexAll(id)
 	}
 
-	if err := s.byID().Delete(id); err != nil {
+	if err := s.save(id, s.row, count-1); err != nil {
 		return v, err
 	}
-	return s.unindex(id)
+	row, found, err := s.find(id, origin)
+	if err != nil || !found || len(origin) == 0 {
+		return row.version, err
+	}
+	return row.version, s.unindex(row)
 }
 
 // final returns the latest final row, or nil. The row is valid until the next call.
@@ -238,40 +219,16 @@ func (s *rows) last() (stored []byte, open int, err error) {
 		return final, 0, err
 	}
 
-	id := ids[0]
-	if len(ids) > 1 {
-		if id, err = s.lastInOrder(id); err != nil {
+	row := placed{id: ids[0]}
+	if len(ids) > 1 || final != nil {
+		if row, err = s.lastInOrder(row.id); err != nil {
 			return nil, 0, err
 		}
 	}
-	if final != nil {
-		if v, err := s.versionOf(id); err != nil || finalVersion.after(v) {
-			return final, len(ids), err
-		}
+	if final != nil && finalVersion.after(row.version) {
+		return final, len(ids), nil
 	}
 
-	_, err = s.load(id)
+	_, err = s.load(row.id)
 	return s.row, len(ids), err
-}
-
-// lastInOrder returns the ID of the latest row in the index, or else fallback.
-func (s *rows) lastInOrder(fallback []byte) ([]byte, error) {
-	for {
-		var name []byte
-		err := s.index().Scan([]byte{orderEntry}, func(e btree.Entry) (bool, error) {
-			name = append(name, e.Key...)
-			return false, nil
-		})
-		if err != nil || len(name) <= versionBytes || name[0] != orderEntry {
-			return fallback, err
-		}
-
-		id := name[1+versionBytes:]
-		if count, err := s.load(id); err != nil || count > 0 {
-			return id, err
-		}
-		if err := s.index().Delete(name); err != nil {
-			return nil, err
-		}
-	}
 }

@@ -3,13 +3,9 @@ package latest
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/step"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 const timeBytes, versionBytes = 8, 16
@@ -63,42 +59,7 @@ func (v Version) Header(b *record.Batch) record.Header {
 // returns zero for a key without one.
 type Dating func(key []byte) (time uint64)
 
-var timeHeader, versionHeader = []byte("row time"), []byte("row version")
-
-// Around returns rekey, with the time of the former key in an internal header. d may be nil.
-func (d Dating) Around(rekey step.Func) step.Func {
-	if d == nil {
-		return rekey
-	}
-
-	return verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
-		time := d(r.Key)
-		keep, err := rekey.Apply(b, r)
-		if keep && time != 0 && r.Partition != change.ScannedPartition {
-			value := append(b.Alloc(len(record.InternalPrefix) + timeBytes)[:0], record.InternalPrefix...)
-			value = binary.BigEndian.AppendUint64(value, time)
-			r.Headers = append(slices.Clip(r.Headers), record.Header{Key: timeHeader, Value: value})
-		}
-		return keep, err
-	})
-}
-
-// takeVersion returns the version of the new row of r. fixed is true if the time comes from a Dating,
-// whose header it removes. Otherwise the time is the timestamp of r.
-func takeVersion(r *record.Record) (v Version, fixed bool) {
-	if r.Partition == change.ScannedPartition {
-		return ScannedVersion(r), false
-	}
-
-	v = NewVersion(r.Timestamp, r.Offset)
-	last := len(r.Headers) - 1
-	if last < 0 || !r.Headers[last].Internal() || !bytes.Equal(r.Headers[last].Key, timeHeader) {
-		return v, false
-	}
-	copy(v[:timeBytes], r.Headers[last].Value[len(record.InternalPrefix):])
-	r.Headers = r.Headers[:last:last]
-	return v, true
-}
+var versionHeader = []byte("row version")
 
 // ScannedVersion reads the result of Version.Header.
 func ScannedVersion(r *record.Record) (v Version) {

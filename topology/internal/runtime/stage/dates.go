@@ -9,7 +9,7 @@ import (
 )
 
 // If several rows of a table get the same key downstream, the latest wins. Such a table stores the date
-// of each row's last change, so that a backfill chooses the same row again.
+// of each row's last change, which orders the scanned rows for which the reader has saved no place.
 
 // Dates makes the stage Rows store the dates of its rows.
 type Dates struct {

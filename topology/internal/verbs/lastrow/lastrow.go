@@ -57,10 +57,10 @@ type State struct {
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	return []verb.TableSpec{
+	return append([]verb.TableSpec{
 		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
 		{Name: latest.Table, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
-	}
+	}, latest.SavedTables()...)
 }
 
 // Waiting tells whether records wait for the watermark.

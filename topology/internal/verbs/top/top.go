@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/row"
@@ -139,6 +140,9 @@ func (s *State) Tables() []verb.TableSpec {
 		tables = append(tables, verb.TableSpec{Name: listsTable, Unchecked: true, Hidden: true})
 	case s.FinalRows:
 		tables = append(tables, verb.TableSpec{Name: finalTable, Keys: verb.CompositeKeys, Hidden: true})
+	}
+	if s.Table { // the description does not show top.latest
+		tables = append(tables, latest.SavedTables()...)
 	}
 	return append(tables, s.ExpiryTables()...)
 }

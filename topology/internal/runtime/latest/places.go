@@ -1,0 +1,164 @@
+package latest
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+)
+
+// place is where a row stands among the rows of its key.
+type place struct {
+	version Version
+	// tie orders rows with equal versions. It is empty if the ID of the row does so. Otherwise it is
+	// the ID that the row had before a backfill.
+	tie []byte
+}
+
+func (p place) append(dst []byte) []byte { return append(append(dst, p.version[:]...), p.tie...) }
+
+func readPlace(stored []byte) (p place) {
+	n := copy(p.version[:], stored)
+	p.tie = bytes.Clone(stored[n:])
+	return p
+}
+
+// placed is a row in the index.
+type placed struct {
+	// origin tells which row of the input table this is. It is empty under a unique key.
+	id, origin []byte
+	place
+}
+
+func (s *rows) versionName(id, origin []byte) []byte {
+	s.name = append(AppendDigest(append(s.name[:0], versionEntry), id), origin...)
+	return s.name
+}
+
+// orderEntryOf returns the entry that sorts a row. It is valid until the next call of s.
+func (s *rows) orderEntryOf(row placed) btree.Entry {
+	s.name = append(s.name[:0], orderEntry)
+	for _, b := range row.version {
+		s.name = append(s.name, ^b)
+	}
+
+	s.value = append(s.value[:0], byte(len(row.origin)))
+	if len(row.tie) == 0 {
+		s.name = append(s.name, row.id...)
+	} else {
+		s.name = append(s.name, row.tie...)
+		s.value = append(s.value, row.id...)
+	}
+
+	s.name = append(s.name, row.origin...)
+	return btree.Entry{Key: s.name, Value: s.value}
+}
+
+// readOrderEntry reverses orderEntryOf, and reports false for other entries. It always sets the tie.
+func readOrderEntry(e btree.Entry) (row placed, ok bool) {
+	end := len(e.Key)
+	if len(e.Value) > 0 {
+		end -= int(e.Value[0])
+		row.id = e.Value[1:]
+	}
+	if end <= versionBytes || e.Key[0] != orderEntry {
+		return row, false
+	}
+
+	for i := range row.version {
+		row.version[i] = ^e.Key[1+i]
+	}
+	row.tie, row.origin = e.Key[1+versionBytes:end], e.Key[end:]
+	if len(row.id) == 0 {
+		row.id = row.tie
+	}
+	return row, true
+}
+
+// readVersionEntry returns a row without its ID, and reports false for other entries.
+func readVersionEntry(e btree.Entry) (row placed, ok bool) {
+	if len(e.Key) <= digestBytes || e.Key[0] != versionEntry {
+		return row, false
+	}
+	return placed{origin: e.Key[1+digestBytes:], place: readPlace(e.Value)}, true
+}
+
+// find returns the indexed row with an ID and an origin.
+func (s *rows) find(id, origin []byte) (row placed, found bool, err error) {
+	stored, found, err := s.index().Get(s.versionName(id, origin))
+	return placed{id, origin, readPlace(stored)}, found, err
+}
+
+// findAny returns one of the indexed rows with an ID.
+func (s *rows) findAny(id []byte) (row placed, found bool, err error) {
+	prefix := s.versionName(id, nil)
+	err = s.index().Scan(prefix, func(e btree.Entry) (bool, error) {
+		if origin, ok := bytes.CutPrefix(e.Key, prefix); ok {
+			row, found = placed{id, bytes.Clone(origin), readPlace(e.Value)}, true
+		}
+		return false, nil
+	})
+	return row, found, err
+}
+
+func (s *rows) unindex(row placed) error {
+	if err := s.index().Delete(s.versionName(row.id, row.origin)); err != nil {
+		return err
+	}
+	return s.index().Delete(s.orderEntryOf(row).Key)
+}
+
+// unindexAll removes all rows with an ID from the index, and returns their greatest version.
+func (s *rows) unindexAll(id []byte) (v Version, err error) {
+	for {
+		row, found, err := s.findAny(id)
+		if err != nil || !found {
+			return v, err
+		}
+
+		if row.version.after(v) {
+			v = row.version
+		}
+		if err := s.unindex(row); err != nil {
+			return v, err
+		}
+	}
+}
+
+// order gives the only row of a key the entry that it has not needed so far.
+func (s *rows) order(id []byte) error {
+	row, found, err := s.findAny(id)
+	if err != nil || !found {
+		return err
+	}
+	return s.index().Put(s.orderEntryOf(row))
+}
+
+// lastInOrder returns the latest row in the index, or else the one with the ID fallback.
+func (s *rows) lastInOrder(fallback []byte) (placed, error) {
+	for {
+		var first btree.Entry
+		err := s.index().Scan([]byte{orderEntry}, func(e btree.Entry) (bool, error) {
+			both := slices.Concat(e.Key, e.Value)
+			first = btree.Entry{Key: both[:len(e.Key)], Value: both[len(e.Key):]}
+			return false, nil
+		})
+		if err != nil {
+			return placed{}, err
+		}
+
+		row, ok := readOrderEntry(first)
+		if !ok {
+			row, _, err = s.findAny(fallback)
+			row.id = fallback
+			return row, err
+		}
+
+		if count, err := s.load(row.id); err != nil || count > 0 {
+			return row, err
+		}
+		if err := s.index().Delete(first.Key); err != nil {
+			return row, err
+		}
+	}
+}

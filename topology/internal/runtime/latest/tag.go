@@ -1,0 +1,94 @@
+package latest
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Tagging tells what the operator must know of the key that a row has had in its table. An internal
+// header carries that: the result of Dating, and then the origin.
+type Tagging struct {
+	// Dating may be nil.
+	Dating Dating
+	// Origins is true if rows may share their new key. The origin of a row is a hash of its former key.
+	Origins bool
+}
+
+const originBytes = 8
+
+var tagHeader = []byte("row time")
+
+// Around returns rekey with the addition of the header.
+func (t Tagging) Around(rekey step.Func) step.Func {
+	if t.Dating == nil && !t.Origins {
+		return rekey
+	}
+
+	return verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
+		header := t.header(b, r.Key)
+		keep, err := rekey.Apply(b, r)
+		if keep {
+			r.Headers = append(slices.Clip(r.Headers), header)
+		}
+		return keep, err
+	})
+}
+
+func (t Tagging) header(b *record.Batch, key []byte) record.Header {
+	var time uint64
+	if t.Dating != nil {
+		time = t.Dating(key)
+	}
+
+	value := append(b.Alloc(len(record.InternalPrefix) + timeBytes + originBytes)[:0], record.InternalPrefix...)
+	value = binary.BigEndian.AppendUint64(value, time)
+	if t.Origins {
+		value = binary.BigEndian.AppendUint64(value, xxhash.Sum64(key))
+	}
+	return record.Header{Key: tagHeader, Value: value}
+}
+
+// tag is the content of the header. It is zero for a record without one.
+type tag struct {
+	time   uint64
+	origin []byte
+}
+
+// takeTag removes the header from r.
+func takeTag(r *record.Record) tag {
+	last := len(r.Headers) - 1
+	if last < 0 || !r.Headers[last].Internal() || !bytes.Equal(r.Headers[last].Key, tagHeader) {
+		return tag{}
+	}
+
+	value := r.Headers[last].Value[len(record.InternalPrefix):]
+	if len(value) != timeBytes && len(value) != timeBytes+originBytes {
+		return tag{}
+	}
+
+	r.Headers = r.Headers[:last:last]
+	return tag{binary.BigEndian.Uint64(value), value[timeBytes:]}
+}
+
+// version returns the version of the new row of r. was is that of the old row.
+func (t tag) version(c *keyed.Call, r *record.Record, was Version) Version {
+	v := NewVersion(r.Timestamp, r.Offset)
+	switch {
+	case r.Partition == change.ScannedPartition:
+		return ScannedVersion(r)
+	case t.time == 0:
+		return v
+	case was.sameTime(v.At(t.time)):
+		return was
+	}
+	return v.At(t.time).Capped(c)
+}
