@@ -58,6 +58,7 @@ func TestJoinsAndRanksKeepTheirState(t *testing.T) {
 		"WHERE of a join": {joined, "TRUE", "a.n + 1 = b.n"},
 		"renamed join":    {joined, "old AS SELECT", "new AS SELECT /*+ PREVIOUSLY('old') */", "FROM old", "FROM new"},
 		"order of items":  {ranked, "k, n, ROW", "n, k, ROW"},
+		"an unread item":  {ranked, "k, n, ROW", "k, m, n, ROW"},
 		"WHERE of a rank": {ranked, "TRUE", "m > 0"},
 		"renamed rank":    {ranked, "old AS SELECT", "new AS SELECT /*+ PREVIOUSLY('old') */", "FROM old", "FROM new"},
 	} {
@@ -73,7 +74,6 @@ func TestJoinsAndRanksKeepTheirState(t *testing.T) {
 func TestEditsThatStoredRowsCannotFollowAreRefused(t *testing.T) {
 	for _, edit := range [][3]string{
 		{joined, "a.g = b.g", "a.g = b.n"}, {ranked, "<= 3", "<= 2"}, {ranked, "DESC", "ASC"},
-		{ranked, "k, n, ROW", "k, m, n, ROW"},
 	} {
 		if continueEvents(t, edit[0], load(t, "job.sql", strings.Replace(edit[0], edit[1], edit[2], 1))) == nil {
 			t.Errorf("the job continues with %s in place of %s", edit[2], edit[1])

@@ -1,6 +1,10 @@
 package check
 
 import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
@@ -26,6 +30,49 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 		}
 	}
 }
+
+// TracedColumns is dag.OperatorNode.NeededColumns, which follows the rows of a top to their readers if
+// the graph has compiler.trace_elements.
+func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
+	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
+	if !g.Settings.TraceElements || o.Op != logical.TopN || slices.ContainsFunc(g.Sinks, writes) {
+		return o.NeededColumns(side)
+	}
+
+	for _, p := range o.Programs() {
+		if p != nil {
+			columns = columns.WithPaths(p.Paths()...)
+		}
+	}
+	for i := range g.Operators {
+		switch reader := &g.Operators[i]; {
+		case !slices.Contains(reader.Inputs(), o.Name):
+		case unpacksRow(reader):
+			columns = columns.Union(reader.Demand.Columns)
+		default:
+			return needed.All()
+		}
+	}
+	return columns
+}
+
+// unpacksRow reports whether a reader of a top only makes one ranked row the value of its record.
+func unpacksRow(o *dag.OperatorNode) bool {
+	if o.Op != logical.Project || len(o.Expressions) != 1 || o.Out.Format != format.JSON || o.KeepsFields() {
+		return false
+	}
+
+	p := o.Expressions[0].Program
+	field, isColumn := p.Scalar().Root.(scalar.Column)
+	isElement := isColumn && field.Kind == scalar.Field && field.Name() == elementField
+	if !isElement && !isFirstElement(p.Scalar().Root) {
+		return false
+	}
+	return o.Key == nil || !slices.ContainsFunc(p.Names(), needed.Columns{}.WithPaths(o.Key.Program.Paths()...).Has)
+}
+
+// elementField has the row in the results of a top with output: changes.
+const elementField = "element"
 
 // isFirstElement reports whether n reads the first element of a field that is a list.
 func isFirstElement(n scalar.Node) bool {

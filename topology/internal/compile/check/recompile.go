@@ -35,6 +35,7 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 		streams: map[string]*format.Shape{},
 	}
 	c.graph.Settings = g.Settings
+	c.graph.Unquoted = g.Unquoted
 	for _, s := range g.Sources {
 		c.spec.Sources = append(c.spec.Sources, written.SourceSpec{Name: s.Name})
 		c.known, c.streams[s.Name] = append(c.known, s.Name), &s.Shape

@@ -284,7 +284,9 @@ func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
 		origin.From = append(origin.From, e.Program)
 	}
 	for _, made := range slices.Sorted(maps.Keys(v.node.In.Made)) {
-		origin.Means += "; " + made + " = " + v.node.In.Made[made]
+		if !slices.Contains(v.graph.Unquoted[v.node.Name], made) {
+			origin.Means += "; " + made + " = " + v.node.In.Made[made]
+		}
 	}
 	return origin
 }

@@ -57,6 +57,8 @@ type Graph struct {
 	Edited bool
 	// TextLimit raises MaxTextBytes in a graph that is only compared with a stored blueprint.
 	TextLimit int
+	// Unquoted has, by operator, the input columns that the meanings of its results omit in such a graph.
+	Unquoted map[string][]string
 }
 
 // SourceView is a topic to read.

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/check"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -84,6 +85,6 @@ func readFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, si
 	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:
 		return g.Stream(owner).Demand.Columns
 	default:
-		return g.Operator(owner).NeededColumns(side)
+		return check.TracedColumns(g, g.Operator(owner), side)
 	}
 }

@@ -88,5 +88,5 @@ func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
 	if slices.ContainsFunc(resuming, func(name string) bool { return now.Source(name) == nil }) {
 		remedy += ", which you rename too"
 	}
-	return remedy
+	return remedy + "; if that removes state, weir plan then prints the --drop-state for it"
 }

@@ -77,15 +77,40 @@ func withStoredSinkKeys(now, before *blueprint.Blueprint) *blueprint.Blueprint {
 }
 
 // withStoredMeanings recompiles g for a blueprint that words its meanings in another way: in full where
-// g may have a digest, or with another compiler.trace_elements. It returns nil for any other blueprint.
+// g may have a digest, with another compiler.trace_elements, or without the columns that a top has
+// gained. It returns nil for any other blueprint.
 func withStoredMeanings(g *dag.Graph, before *blueprint.Blueprint) *dag.Graph {
 	stored := *g
 	stored.TextLimit = described.LongestFullMeaning(before)
 	stored.Settings.TraceElements = blueprint.SettingsOf(before).TraceElements
-	if stored.TextLimit <= dag.MaxTextBytes && stored.Settings == g.Settings {
+	stored.Unquoted = unreadAdditions(g, before)
+	if stored.TextLimit <= dag.MaxTextBytes && stored.Settings == g.Settings && len(stored.Unquoted) == 0 {
 		return nil
 	}
 	return check.Recompile(&stored, nil)
+}
+
+// unreadAdditions returns the columns that the rows of each top have gained, and that nothing reads.
+func unreadAdditions(g *dag.Graph, before *blueprint.Blueprint) map[string][]string {
+	added := map[string][]string{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		was := blueprint.Predecessor(before, o.Name, o.Previously)
+		if was == nil || o.Compiled.Traits.Results != verb.Rankings {
+			continue
+		}
+
+		read := check.TracedColumns(g, o, verb.Left)
+		for _, input := range storedInputs(was, nil) {
+			for _, c := range o.In.Fields.Columns {
+				had := slices.ContainsFunc(input.Columns, func(stored [2]string) bool { return stored[0] == c.Name })
+				if !had && !read.Has(c.Name) {
+					added[o.Name] = append(added[o.Name], c.Name)
+				}
+			}
+		}
+	}
+	return added
 }
 
 // One call of adopt recompiles the graph minTrials times, or until it has compiled maxTrialExpressions
