@@ -101,3 +101,8 @@ func (p *Plan) CopyLacking(from *Plan) { p.inner().SetLacking(blueprint.LackingO
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
 	return migrate.KeyFormNotes(g.inner(), transitions)
 }
+
+// RemovedArrivalSteps returns the steps NAME.order of before that let no record wait, and that now lacks.
+func RemovedArrivalSteps(before, now *Blueprint) []string {
+	return migrate.RemovedArrivalSteps(before, now)
+}

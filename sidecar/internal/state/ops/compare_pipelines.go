@@ -20,7 +20,8 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	plan.ChooseShortcuts(nil, true)
-	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now)}
+	empty := topology.RemovedArrivalSteps(plan.Blueprint(), now.Blueprint())
+	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now), empty}
 	var cursors []record.Position
 	for _, sink := range before.Delivering() {
 		cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic})
@@ -43,6 +44,9 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	c.Changes = append(c.Changes, inputs.StartsOf(before).Ignored(now, from.positions)...)
 	c.refuse(inputs.CheckAssumedNames(s, from.positions))
 	c.Assumptions = assumptions(before, now, name)
+	for _, step := range empty {
+		c.Assumptions = append(c.Assumptions, "The step "+step+" is empty, because it has never sorted its records.")
+	}
 	if plan.Shortcuts() != nil {
 		c.Assumptions = append(c.Assumptions,
 			"The operators started empty with the rules that weir plan lists for "+name+".")
@@ -54,11 +58,13 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 type assumedCheckpoint struct {
 	file, blueprint string
 	positions       []record.Position
+	// empty names the steps without entries.
+	empty []string
 }
 
 func (a assumedCheckpoint) String() string             { return "a checkpoint of " + a.file }
 func (a assumedCheckpoint) Blueprint() []byte          { return []byte(a.blueprint) }
-func (a assumedCheckpoint) Holds(string) bool          { return true }
+func (a assumedCheckpoint) Holds(step string) bool     { return !slices.Contains(a.empty, step) }
 func (a assumedCheckpoint) Offsets() []record.Position { return a.positions }
 
 // assumptions returns Comparison.Assumptions.

@@ -1,0 +1,85 @@
+package sql
+
+import (
+	"maps"
+	"strings"
+	"testing"
+)
+
+func TestARemovedQueryNeedsNoFlagUnlessItMayBeRenamed(t *testing.T) {
+	for _, input := range []string{"stream", "table"} {
+		before := jobOf(input, "tumble").script()
+		removed, _, _ := strings.Cut(before, "INSERT INTO res")
+		expectRemoval(t, 1, before)
+
+		for name, now := range map[string]string{
+			"a mistyped target": strings.NewReplacer(" res ", " rse ", "'res'", "'rse'").Replace(before),
+			"another query":     removed + "INSERT INTO res SELECT k, v FROM sales",
+			"the setting":       "SET 'weir.compiler.drop_removed' = 'false';" + removed,
+		} {
+			losses := 0
+			for _, transition := range compareScripts(t, before, now) {
+				losses += len(transition.Losses())
+			}
+			if losses == 0 {
+				t.Errorf("%s: %s needs no flag", input, name)
+			}
+		}
+	}
+}
+
+// expectRemoval removes the query of res without a flag, and checks the results of the other queries.
+func expectRemoval(t *testing.T, seed uint64, before string) {
+	now, _, _ := strings.Cut(before, "INSERT INTO res")
+	job := newBank(t, seed)
+	job.start(before)
+	job.trade(0, 20)
+	job.interrupt(before, now)
+	job.crashSoon(now)
+	job.trade(20, 25)
+
+	fresh := job.replayed(now)
+	for _, topic := range []string{"other_stock", "other_sales"} {
+		if got, want := job.finishedRows(topic), fresh.finishedRows(topic); !maps.Equal(got, want) {
+			t.Errorf("%s has %v, want %v", topic, got, want)
+		}
+	}
+}
+
+func TestAnUnusedColumnUnderARankingNeedsNoFlag(t *testing.T) {
+	for _, ranking := range []string{
+		"ORDER BY ts DESC) AS n FROM sales) WHERE n = 1",
+		"ORDER BY v DESC, ts) AS n FROM sales) WHERE n <= 2",
+	} {
+		before := "SET 'pipeline.name' = 'shop';" + declareInputs("") + declareTarget("res") +
+			"INSERT INTO res SELECT MOD(v, 7), SUM(k) FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k " + ranking +
+			" GROUP BY MOD(v, 7)"
+		now := strings.Replace(before, "v INT,", "v INT, extra INT,", 1)
+
+		job := tradingJob(t, before)
+		warnings, err := job.edit(now)
+		if err != nil || len(warnings) > 0 {
+			t.Fatalf("%s: error: %v, warnings: %v", ranking, err, warnings)
+		}
+		job.trade(editSecond, editSecond+10)
+		if got, want := job.finishedRows("res"), job.replayed(now).finishedRows("res"); !maps.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", ranking, got, want)
+		}
+
+		_, err = job.edit(strings.Replace(now, "SUM(k)", "SUM(extra)", 1))
+		if err == nil || !strings.Contains(err.Error(), "would read nulls") {
+			t.Errorf("%s: reading the column gives %v", ranking, err)
+		}
+	}
+}
+
+func TestAFurtherColumnChangesAKeyOfTheWholeRankedRow(t *testing.T) {
+	for key, want := range map[string]string{"n": "changes", "value": "loses"} {
+		before := handWritten("rows: {from: in, map: {k: k, n: n}}",
+			"best: {from: rows, key: k, top: {n: 2, by: [n], output: changes}}", "each: {from: best, map: element}",
+			"out: {from: each, key: "+key+", aggregate: {c: count()}}") + "compiler: {trace_elements: true}\n"
+		if got := outcome(t, before, strings.Replace(before, "n: n}", "n: n, x: x}", 1)); got != want {
+			t.Errorf("with the key %s, the edit %s, want %s", key, got, want)
+		}
+	}
+}
