@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-var lookupPath = regexp.MustCompile(`^operators\.[^.]+\.lookup$`)
+var lookupPath = regexp.MustCompile(`^(operators\.[^.]+\.lookup|sources\.[^.]+\.fill)$`)
 
-// requireLookupURL reports a lookup without a URL. The compiler accepts one, because a trial run and
+// requireLookupURL reports a lookup or a fill without a URL. The compiler accepts one, because a trial run and
 // a plan leave out a URL whose variable is not set.
 func (d *document) requireLookupURL(section verb.Arg, n *yaml.Node, path string) {
 	if d.local || d.skipSecrets || !lookupPath.MatchString(path) || len(d.unresolved) > 0 {

@@ -22,7 +22,7 @@ func sourceProperties() []property {
 	return append([]property{
 		{
 			Name: "topic", Doc: "Topic to read, or CLUSTER:TOPIC for one in an entry of kafka_clusters. " +
-				"A source needs this key, topic_pattern or file.",
+				"A source needs this key, topic_pattern, file or fill.",
 		},
 		{
 			Name: "topic_pattern", Doc: "Regular expression (RE2) that selects the topics to read by their whole " +
@@ -56,6 +56,7 @@ func sourceProperties() []property {
 			Name: "table", Enum: []string{"true", "false"},
 			Doc: "Reads the topic as a table with one row for each key, which a tombstone deletes.",
 		},
+		topology.FillProperty(),
 	}, append(topology.DecodingProperties(), topology.FileProperties()...)...)
 }
 
@@ -275,7 +276,7 @@ func (d *document) source(it verb.Arg) topology.SourceSpec {
 		Format: it.Get("format").Text, Fields: fields, Start: start,
 		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text, Time: it.Get("time"),
 		OnLate: it.Get("on_late").Text, LateTopic: it.Get("late_topic").Text, Table: it.Get("table").Text,
-		Decoding: d.schemaKeys(it, topology.DecodingProperties()), File: d.fileKeys(it),
+		Decoding: d.schemaKeys(it, topology.DecodingProperties()), File: d.fileKeys(it), Fill: it.Get("fill"),
 	}
 }
 

@@ -36,7 +36,8 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 	return list
 }
 
-var lookupAddress = regexp.MustCompile(`^operators\.[^.]+\.lookup\.postgres\.(url|username|password)$`)
+var lookupAddress = regexp.MustCompile(
+	`^(operators\.[^.]+\.lookup|sources\.[^.]+\.fill)\.postgres\.(url|username|password)$`)
 
 // isAddress reports whether path is a key of a destination or a lookup that only a running job needs.
 func (d *document) isAddress(path string) bool {

@@ -9,8 +9,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/topology"
 )
 
 // sqlKey names or holds a script.
@@ -63,8 +65,12 @@ func (c *Config) ScriptTable(source string) *check.Table {
 }
 
 // ScriptBound returns the end that 'scan.bounded.mode' gives the input of a script, as weir run --until
-// takes it. It is empty for other pipelines.
+// takes it. A pipeline that fills all its topics ends with them. The result is empty for others.
 func (c *Config) ScriptBound() string {
+	isEndless := func(s topology.SourceNode) bool { return s.Fill == nil && s.File == nil }
+	if c.Graph != nil && !slices.ContainsFunc(c.Graph.Sources, isEndless) {
+		return connector.UntilEnd
+	}
 	if c.doc == nil || c.doc.script == nil {
 		return ""
 	}

@@ -32,6 +32,8 @@ type supervisor struct {
 	worked *attempt
 	// left describes an attempt that could not be drained in time.
 	left *leftovers
+	// filled is true once fillTopics has succeeded.
+	filled bool
 }
 
 func newSupervisor(v services, m membership, lastCommit func() (checkpoint.Ref, error)) *supervisor {
@@ -200,6 +202,9 @@ func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	}
 	err := s.completion.check(ctx) // the previous coordinator may have finished the run
 	if err != nil {
+		return a, err
+	}
+	if err := s.fillTopics(ctx); err != nil {
 		return a, err
 	}
 	if a.Layout, err = s.resolver.LayOut(ctx); err != nil {

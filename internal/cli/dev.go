@@ -194,16 +194,19 @@ func (f devFlags) readInputs(
 			"use files for all but one",
 			strings.Join(piped, " and "))
 	}
-	inputs := map[string]*dev.Input{}
+	inputs, fills := map[string]*dev.Input{}, c.Graph.Fills()
 	for _, topic := range c.Graph.Inputs(slices.Collect(maps.Keys(files))) {
 		inputs[topic] = &dev.Input{}
 		if file, given := files[topic]; given {
 			if file.Path == "-" {
 				file.Path, file.Stream = "<stdin>", cmd.InOrStdin()
 			}
-			if inputs[topic], err = dev.Read(file, f.partitions); err != nil {
-				return nil, err
-			}
+			inputs[topic], err = dev.Read(file, f.partitions)
+		} else if rows := fills[topic]; rows != nil {
+			inputs[topic], err = dev.ReadFill(cmd.Context(), rows, f.partitions)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 	return inputs, nil
@@ -212,7 +215,7 @@ func (f devFlags) readInputs(
 // inputFiles returns the file that --input or --records names for each topic.
 func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (map[string]dev.File, error) {
 	sources, names := c.Spec.Sources, sourceNames(c)
-	if len(f.inputs)+len(f.records) == 0 && !f.playground && len(datagenTables(c, time.Time{})) == 0 {
+	if len(f.inputs)+len(f.records) == 0 && !f.playground && len(datagenTables(c, time.Time{}))+len(c.Graph.Fills()) == 0 {
 		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
 			strings.Join(names, ", "), firstTopicSource(c).Name)
 	}
@@ -232,7 +235,7 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 		if file := c.Graph.Sources[i].File; file != nil {
 			return nil, fmt.Errorf("%s %s: source %s reads %s and takes no input", flag, argument, name, file.Path)
 		}
-		topic = cmp.Or(topic, sources[i].Topic)
+		topic = cmp.Or(topic, c.Graph.Sources[i].Topic)
 		if !c.Graph.Sources[i].Reads(topic) {
 			return nil, fmt.Errorf("%s %s names no topic of the source, expected %s/TOPIC=PATH with a topic that matches %s",
 				flag, argument, name, cmp.Or(sources[i].TopicPattern, sources[i].Topic))

@@ -162,6 +162,9 @@ func complete(ctx context.Context, c *config.Config, partitions topology.Partiti
 	if err != nil {
 		return err
 	}
+	for topic := range c.Graph.Fills() { // the job creates it
+		partitions[topic] = max(partitions[topic], 1)
+	}
 	_, outputs := c.Graph.Topics()
 	var missing []string
 	for _, t := range append(inputs, outputs...) {

@@ -26,6 +26,7 @@ var direction = map[string][]string{
 	"topology": {
 		"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
 		"internal/remote/postgres", "internal/remote/files", "internal/remote/custom", "internal/remote/destination",
+		"internal/remote/fill",
 	},
 	"barrier":    {"record", "internal/testhook/planted"},
 	"statestore": {"record", "internal/testhook/planted"},
@@ -88,12 +89,13 @@ var leaves = map[string][]string{
 	"internal/remote/files": {
 		"record", "internal/formats/schema", "internal/remote/destination", "internal/remote/store/s3store",
 	},
+	"internal/remote/fill":       {"internal/remote/postgres"},
 	"internal/remote/custom":     {"record"},
 	"internal/remote/store":      {"record", "internal/broker/kafka", "internal/broker/wire"},
 	"internal/remote/peer":       {"internal/report/seldom"},
 	"internal/testhook/planted":  {"record"},
 	"internal/broker/rendezvous": {"internal/broker/kafka"},
-	"internal/tool/provision":    {"topology", "internal/broker/kafka", "internal/remote/store"},
+	"internal/tool/provision":    {"topology", "internal/broker/kafka", "internal/remote/store", "internal/remote/fill"},
 	"internal/tool/produce":      {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan"},
 	"internal/tool/generate": {
 		"topology", "internal/tool/dev", "internal/tool/embedded", "internal/formats/schema", "internal/tool/trialschema",
@@ -102,7 +104,7 @@ var leaves = map[string][]string{
 	"internal/tool/demo": {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
 	"internal/tool/dev": {
 		"record", "task", "topology", "internal/report/observe", "internal/tool/embedded", "internal/tool/offline",
-		"internal/tool/trialschema",
+		"internal/tool/trialschema", "internal/remote/fill",
 	},
 }
 
@@ -127,14 +129,14 @@ var homes = map[string][]string{
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/tool/embedded", "internal/formats/schema/registry", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr": {
 		"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan", "internal/tool/dlq",
-		"internal/broker/rendezvous", "tests",
+		"internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
 	},
 	"go.opentelemetry.io": {"tests"},
 	"github.com/aws":      {"internal/broker/kafka"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
 	"github.com/twmb/franz-go": {
 		"internal/tool/embedded", "internal/tool/produce", "internal/broker/kafka", "internal/broker/scan",
-		"internal/tool/dlq", "internal/broker/rendezvous", "tests",
+		"internal/tool/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
 	},
 }
 

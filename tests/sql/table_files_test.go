@@ -40,9 +40,10 @@ func TestAQueryReadsAFilesystemTable(t *testing.T) {
 		{")", "rough.csv", "'csv'", "", "rough.csv:2: the row has more or fewer columns"},
 		{")", "inches.csv", "'csv', 'csv.disable-quote-character' = 'true'", `{"id":1,"s":"\"a"}{"id":2,"s":"5\""}`, ""},
 		{")", "inches.csv", "'csv', 'csv.field-delimiter' = ';'", "", "inches.csv:1: a quote is misplaced"},
+		{")", "plain.csv", "'csv', 'csv.ignore-first-line' = 'true'", `{"id":null,"s":""}{"id":1,"s":"b,\nc"}`, ""},
 		{")", "bad", "'csv'", "", "bad/2:2"},
 		{") PARTITIONED BY (s)", "bad", "'csv'", "", "is in no directory s=VALUE"},
-		{")", "missing", "'csv'", "", "the 'path' of t cannot be read"},
+		{")", "missing", "'csv'", "", "the path cannot be read"},
 		{")", "lake", "'parquet'", "", "give --input t=FILE"},
 	} {
 		script := fmt.Sprintf("CREATE OR REPLACE TABLE t (id INT, s STRING%s WITH ('connector' = 'filesystem', "+
@@ -52,5 +53,17 @@ func TestAQueryReadsAFilesystemTable(t *testing.T) {
 		if !strings.Contains(got, c.failure) || c.failure == "" && strings.ReplaceAll(got, "\n", "") != c.rows {
 			t.Errorf("%+v gives %s", c, got)
 		}
+	}
+}
+
+func TestADroppedCSVRowIsReportedWithItsCause(t *testing.T) {
+	path, warnings := t.TempDir()+"/t.csv", ""
+	must(t, os.WriteFile(path, []byte("1\n2,3\n"), 0o600))
+
+	ask(t, "CREATE TABLE t (id INT) WITH ('connector' = 'filesystem', 'path' = '"+path+"', 'format' = 'csv', "+
+		"'csv.ignore-parse-errors' = 'true'); SELECT * FROM t", nil,
+		query.Options{Final: true, Warn: func(text string) { warnings += text }})
+	if !strings.Contains(warnings, "t.csv:2: the row has more or fewer columns") {
+		t.Error(warnings)
 	}
 }

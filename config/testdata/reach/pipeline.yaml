@@ -17,6 +17,7 @@ sources:
   keyed: {topic: keyed, format: json, table: true, key_type: ROW<n INT>, metadata: {written: timestamp}}
   changes: {topic: changes, format: json, envelope: debezium, primary_key: n, decimals: {price: 2}}
   file: {file: rows.csv, key: n, settle: 1s}
+  filled: {fill: {rows: '{"n": 1}'}}
 operators:
   of_raw: {from: raw, map: {n: len(value)}}
   of_string: {from: string, map: {n: len(value)}}

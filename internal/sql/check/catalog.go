@@ -23,8 +23,6 @@ type Catalog struct {
 	Columns func(*Table) ([]syntax.ColumnDef, error)
 	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
 	InMemory bool
-	// ReadsPaths is true if the caller reads the files of a filesystem table.
-	ReadsPaths bool
 }
 
 // discovery completes the tables of a script from a Catalog.
@@ -46,7 +44,7 @@ func (d *discovery) standIn(t *Table) {
 
 	switch {
 	case t.File != "":
-	case t.Generator != nil, d.ReadsPaths && t.IsFiles() && slices.ContainsFunc(t.columns, isPhysical):
+	case t.Generator != nil:
 		t.File = t.Name
 	case d.InMemory && isInserted && isTopic && slices.ContainsFunc(t.columns, isPhysical):
 		t.File, t.InMemory, t.ExceptKey = t.Name, true, false

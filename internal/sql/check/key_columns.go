@@ -44,8 +44,10 @@ func (t *Table) KeyEncoding() string {
 	return ""
 }
 
-// hasTextKey reports whether the key of a record is the text of one column.
-func (t *Table) hasTextKey() bool { return t.KeyFormat == connector.Raw && t.KeyEncoding() == "" }
+// hasTextKey reports whether the key of a record that is read is the text of one column.
+func (t *Table) hasTextKey() bool {
+	return t.KeyFormat == connector.Raw && t.KeyEncoding() == "" && t.Destination == nil
+}
 
 // keyType sorts the members by name, so that their order in PRIMARY KEY may change. CSV has no names,
 // and needs that order.

@@ -16,7 +16,7 @@ type Table struct {
 	Name string
 	Pos  syntax.Pos
 	// File is the table's entry in Catalog.Files, a topic that is read like a file, or empty. With a
-	// Generator, InMemory or Catalog.ReadsPaths it is the name of the table.
+	// Generator or InMemory it is the name of the table.
 	File string
 	// InMemory is true if the table has only the rows that the script inserts; see Catalog.InMemory.
 	InMemory bool
@@ -85,6 +85,9 @@ func (t *Table) KeyNames() (names []string) {
 	}
 	return names
 }
+
+// IsFilled reports whether a job copies the rows of the table to a topic in order to read them.
+func (t *Table) IsFilled() bool { return t.Destination != nil && t.File == "" }
 
 // onLines reports whether the records are the lines of a file, which have no keys.
 func (t *Table) onLines() bool { return t.File != "" || t.Format == "" }

@@ -70,13 +70,8 @@ type Table struct {
 }
 
 // SourceKey returns the value of a key of the source, such as schema.version, or "".
-func (t *Table) SourceKey(path string) string { return valueAt(t.Source, path) }
-
-// DialectKey is SourceKey for a key of Dialect, such as csv.separator.
-func (t *Table) DialectKey(path string) string { return valueAt(t.Dialect, path) }
-
-func valueAt(settings []Setting, path string) string {
-	for _, s := range settings {
+func (t *Table) SourceKey(path string) string {
+	for _, s := range t.Source {
 		if strings.Join(s.Path, ".") == path {
 			return s.Value
 		}
@@ -181,7 +176,7 @@ func (t *Table) ownKeys(o *options) {
 		switch key := s.Path[0]; {
 		case slices.Contains(derivedKeys, key):
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
-		case slices.Contains(sourceKeys, key) && t.Destination == nil:
+		case slices.Contains(sourceKeys, key):
 			t.Source = append(t.Source, s)
 		case slices.Contains(sinkKeys, key):
 			t.Sink = append(t.Sink, s)

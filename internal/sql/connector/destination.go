@@ -20,9 +20,10 @@ type Destination struct {
 	Connector string
 	// Parquet and CSV tell the format of files.
 	Parquet, CSV bool
-	// Path is the option of that name. Comments is true if a line of CSV may begin with #.
-	Path     string
-	Comments bool
+	// Fill is below the key fill of a source that reads all rows.
+	Fill []Setting
+	// Monitored is true if the table asks for the files that appear later.
+	Monitored bool
 	// Unquoted is true if a quote in CSV is an ordinary character.
 	Unquoted bool
 	// Columns are those of PRIMARY KEY or of PARTITIONED BY. Package check gives them their declared case.
@@ -82,6 +83,7 @@ func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 		}
 	}
 	t.Sink = append(t.Sink, database...)
+	t.Destination.Fill = database
 	t.Destination.Lookup = slices.Concat(database, lookupOptions(o))
 
 	t.Upsert, t.Destination.Columns, t.ISOKey, t.ISOValue = def.PrimaryKey != nil, def.PrimaryKey, true, true
@@ -106,9 +108,10 @@ func (t *Table) fileFormat(o *options) {
 		t.Destination.CSV = true
 		t.Sink = append(t.Sink, Setting{o.at, []string{"files", "format"}, CSV})
 		t.csv(o, "csv.")
-		t.IgnoresParseErrors = o.isTrue("csv.ignore-parse-errors")
-		t.Destination.Unquoted = o.isTrue("csv.disable-quote-character")
-		t.Destination.Comments = o.isTrue("csv.allow-comments")
+		t.IgnoresParseErrors = t.csvFlag(o, "ignore-parse-errors", "lenient")
+		t.Destination.Unquoted = t.csvFlag(o, "disable-quote-character", "unquoted")
+		t.csvFlag(o, "allow-comments", "comments")
+		t.csvFlag(o, "ignore-first-line", "skip_header")
 		checkEncoding(o, "csv.")
 	default:
 		t.Destination.Parquet = true
@@ -119,9 +122,19 @@ func (t *Table) fileFormat(o *options) {
 	})
 }
 
+// csvFlag reports whether an option for reading CSV is true, and then sets its key below fill.csv.
+func (t *Table) csvFlag(o *options, option, key string) bool {
+	isSet := o.isTrue("csv." + option)
+	if isSet {
+		t.Destination.Fill = append(t.Destination.Fill, Setting{o.at, []string{CSV, key}, "true"})
+	}
+	return isSet
+}
+
 func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 	path := o.need("path", "s3://BUCKET/PREFIX")
-	t.Destination.Path = path.Value
+	t.Destination.Fill = []Setting{setting(path, "path")}
+	t.Destination.Monitored = o.has("source.monitor-interval")
 	if scheme, rest, _ := strings.Cut(path.Value, "://"); scheme == "s3a" || scheme == "s3p" {
 		path.Value = "s3://" + rest
 	} else if strings.HasPrefix(path.Value, "/") {

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// lookupTuning is like tuning. Lookups are always asynchronous and retried, and never scan a table.
+// lookupTuning is like tuning. Lookups are always asynchronous and retried, and a scan is one query.
 var lookupTuning = []string{
 	"lookup.max-retries", "lookup.async", "scan.fetch-size", "scan.auto-commit", "scan.partition.",
 	"filter.handling.policy",

@@ -23,12 +23,8 @@ func (l *lowering) source(r *check.Relation) stream {
 	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	l.endWith(l.Sources[len(l.Sources)-1])
-	if t.Destination != nil && t.File == "" && t.Destination.Connector == connector.JDBC {
-		l.report.Unsupported(t.Pos, "reading all rows of a jdbc table", "look rows up with JOIN "+t.Name+
-			" FOR SYSTEM_TIME AS OF PROCTIME(), or read a topic, such as one that Debezium writes")
-	} else if t.Destination != nil && t.File == "" {
-		l.report.Unsupported(t.Pos, "reading the connector filesystem in a job",
-			"run the query with weir sql; to look rows up, use a source with file in a pipeline file")
+	if t.IsFilled() {
+		l.fill(s.sub("fill"), t)
 	}
 	local := l.Local != nil || t.File != ""
 	if local {
@@ -55,7 +51,7 @@ func (l *lowering) source(r *check.Relation) stream {
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)
 	}
-	out := stream{names: []string{s.key.Value}, tombstones: !r.Updating && t.File == ""}
+	out := stream{names: []string{s.key.Value}, tombstones: !r.Updating && t.File == "" && !t.IsFilled()}
 	switch {
 	case t.LineKey != nil:
 		o := l.operator(&out, r, "table", t.Pos, describe(r.Facts)+"; the last line of a key wins")
@@ -97,8 +93,9 @@ func (l *lowering) requireOptions(t *check.Table) {
 
 // refuseNestedCSV reports the columns that a cell cannot fill, because a cell is read as a string.
 func (l *lowering) refuseNestedCSV(t *check.Table) {
+	isCSV := t.Format == connector.CSV || t.IsFiles() && t.Destination.CSV
 	for _, c := range t.Fields {
-		if t.Format == connector.CSV && t.File == "" && c.Type.IsNested() {
+		if isCSV && t.File == "" && c.Type.IsNested() {
 			l.report.Unsupported(c.Name.Pos, "reading ARRAY, MAP or ROW from CSV", "declare "+c.Name.Text+" as STRING")
 		}
 	}
@@ -137,18 +134,6 @@ func (l *lowering) decoding(s section, t *check.Table) {
 		}
 		s.sub("fields").at(c.Name.Pos).set(c.Name.Text, declared)
 	}
-}
-
-// singleRow writes the input of a query without FROM.
-func (l *lowering) singleRow(r *check.Relation) stream {
-	if l.Local == nil {
-		l.report.Errorf(r.Pos, "a query of a job needs FROM with a table; only weir sql runs VALUES and SELECT alone")
-	}
-	s := l.add(l.sources, l.operators, "single-row", r.Pos, "one row")
-	s.set("topic", s.key.Value)
-	s.set("format", "json")
-	l.Sources = append(l.Sources, Source{Name: s.key.Value, Loaded: true})
-	return stream{names: []string{s.key.Value}}
 }
 
 // ResultTopic is the topic to which a SELECT statement writes. No source has such a name.

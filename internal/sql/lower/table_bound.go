@@ -1,14 +1,19 @@
 package lower
 
-import "github.com/weirstream/weir/internal/sql/connector"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+)
 
 // endWith takes the bound of the newest source as that of the job, which has one for all its sources.
 func (l *lowering) endWith(s Source) {
+	first := slices.IndexFunc(l.Sources, func(s Source) bool { return s.Table != nil && !s.Table.IsFilled() })
 	switch t := s.Table; {
-	case l.Local != nil:
-	case len(l.Sources) > 1 && t.Until != l.Until:
+	case l.Local != nil, t.IsFilled():
+	case len(l.Sources) > first+1 && t.Until != l.Until:
 		l.report.Errorf(t.Pos, "all inputs of a job end together; give %s and %s the same options 'scan.bounded.*'",
-			l.Sources[0].Name, t.Name)
+			l.Sources[first].Name, t.Name)
 	case s.Loaded && t.Until != "" && t.Until != connector.UntilEnd:
 		l.report.Errorf(t.Pos, "a job reads %s to its end, because it needs no event time of it; "+
 			"use 'scan.bounded.mode' = 'latest-offset'", t.Name)

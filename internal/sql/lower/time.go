@@ -101,8 +101,10 @@ func (l *lowering) eventTime(s section, t *check.Table) {
 	if !l.Script.Session.InTimeOrder {
 		s.setDefault("order", "on_demand")
 	}
+	if l.Local != nil || t.IsFilled() {
+		s.setDefault("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
+	}
 	if l.Local != nil {
-		s.set("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
 		s.set("idle", cmp.Or(t.SourceKey("time.idle"), l.Script.Session.Idle, localIdle))
 		if follow := t.SourceKey("time.follow"); follow != "" {
 			s.set("follow", follow)

@@ -56,6 +56,8 @@ type Input struct {
 	sample [][]byte
 	// lines holds the line on which each record starts, by partition and offset.
 	lines [][]int
+	// paths replaces path in a result of ReadFill, and has the file of each record.
+	paths []string
 }
 
 // piece is the text of one record and the line on which it starts.
@@ -221,7 +223,11 @@ func (in *Input) place(partition, offset int) string {
 	if partition < 0 || partition >= len(in.lines) || offset < 0 || offset >= len(in.lines[partition]) {
 		return ""
 	}
-	return fmt.Sprintf("%s:%d", in.path, in.lines[partition][offset])
+	path := in.path
+	if in.paths != nil {
+		path = in.paths[offset]
+	}
+	return fmt.Sprintf("%s:%d", path, in.lines[partition][offset])
 }
 
 // sampleSize is the number of records that Members inspects.

@@ -43,6 +43,7 @@ func loadPipeline(ctx context.Context, name string, verbs *topology.Registry, fi
 		return nil, err
 	}
 	p := &pipeline{spec: local.Config.Spec, verbs: verbs, schemas: schemas, graph: local.Config.Graph}
+	p.withoutFills()
 	for _, sink := range p.graph.Sinks {
 		for _, topic := range sink.NamedTopics() {
 			p.addSink(&sink, topic)

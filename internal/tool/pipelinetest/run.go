@@ -72,6 +72,9 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 		return nil, err
 	}
 	defer r.job.Close()
+	if err := r.sendConstants(ctx); err != nil {
+		return nil, err
+	}
 	out, seen := &outcome{received: map[int]map[*output][]record.Record{}}, map[*output]int{}
 	for i := range t.steps {
 		if s := &t.steps[i]; s.kind == expectStep {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/remote/fill"
 	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/topology"
 )
@@ -64,10 +65,15 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 	if err != nil {
 		return nil, err
 	}
+	fills := g.Fills()
 	for i := range topics {
 		if t := &topics[i]; t.State == Missing {
 			t.Partitions, t.ReplicationFactor = partitions, o.ReplicationFactor
 			maps.Copy(t.Config, o.Config)
+			if fills[t.Name] != nil {
+				t.Partitions = 1
+				maps.Copy(t.Config, fill.TopicSettings())
+			}
 		}
 	}
 	if o.CheckpointTopic == "" {

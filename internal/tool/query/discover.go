@@ -8,13 +8,13 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/topology"
 )
 
 // inputs finds the files and the topics behind the tables of one run.
@@ -35,7 +35,7 @@ type inputs struct {
 }
 
 func (in *inputs) catalog(ctx context.Context) *check.Catalog {
-	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil, ReadsPaths: true}
+	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil}
 	c.Columns = func(t *check.Table) ([]syntax.ColumnDef, error) {
 		columns, err := in.columns(ctx, t)
 		return columns, in.note(err)
@@ -120,15 +120,11 @@ func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.Col
 	return in.sampled(t.columns, table.TimeColumn()), err
 }
 
-// open returns the reader of a table, and notes in f whether its records arrive over time. table is
-// nil for the single row of a query without FROM.
-func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader, error) {
-	if table == nil {
-		single, _ := ReadFile("", strings.NewReader("{}"), nil) // only a path can fail
-		return newFileReader(single, nil)
-	}
-	if err := in.findFiles(table); err != nil {
-		return nil, err
+// open returns the reader of a source, and notes in f whether its records arrive over time. table is
+// nil for the single row of a query without FROM, which has a Fill.
+func (in *inputs) open(ctx context.Context, node *topology.SourceNode, table *check.Table, f *feed) (reader, error) {
+	if node.Fill != nil {
+		return newFileReader(&Input{name: node.Fill.String(), warn: in.Warn, filled: node.Fill.Read(ctx)}, nil)
 	}
 	if file := cmp.Or(in.Files[table.File], in.inserted[table.Pos]); file != nil {
 		f.live = f.live || file.pipe != nil && !in.Final

@@ -66,6 +66,8 @@ func mayBeSecret(path, value string) bool {
 		return parts[3] == "postgres" && parts[4] != "table"
 	case parts[0] == "operators": // an option of a function, whose URL may have a token in its path
 		return parts[2] == "apply" && (parts[3] == "url" || parts[3] == "headers")
+	case parts[0] == "sources" && parts[2] == "fill":
+		return len(parts) > 4 && parts[3] == "postgres" && parts[4] != "table"
 	case parts[0] == "sources", parts[0] == "sinks":
 		return !slices.Contains(plainKeys, parts[2]) && !slices.Contains(plainKeys, strings.Join(parts[2:], "."))
 	}

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -11,12 +10,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/internal/tool/query/rowfile"
 	"github.com/weirstream/weir/record"
 )
 
-// maxJumps limits fileReader.jumps.
+// maxJumps limits fileReader.jumps and fileReader.damage.
 const maxJumps = 1 << 18
 
 // fileReader delivers an Input as one partition, whose offsets count the rows.
@@ -31,6 +30,8 @@ type fileReader struct {
 	// the last row.
 	jumps []jump
 	line  int
+	// damage has the causes of the first damaged rows, by offset.
+	damage map[int64]error
 }
 
 type jump struct {
@@ -42,7 +43,7 @@ type jump struct {
 func newFileReader(in *Input, declared []string) (*fileReader, error) {
 	p, err := in.start(declared)
 	// The end lies beyond all rows, so that the whole file is the initial content of a table.
-	r := &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1}
+	r := &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1, damage: map[int64]error{}}
 	if in.pipe != nil {
 		r.lane.arrived = in.pipe.arrived
 	}
@@ -66,7 +67,8 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 			return InputError{fmt.Errorf("%s:%d: %w", cmp.Or(r.File, f.in.name), r.Line, err)}
 		}
 		f.noteLine(r.File, r.Line)
-		l.queue = append(l.queue, record.Record{Value: r.Value, Offset: l.next, Timestamp: now.UnixMilli()})
+		f.noteDamage(r.Damage)
+		l.queue = append(l.queue, record.Record{Key: r.Key, Value: r.Value, Offset: l.next, Timestamp: now.UnixMilli()})
 		l.next++
 	}
 	if l.ended && l.next == 0 {
@@ -77,6 +79,9 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 
 // valueOf returns the value of the record for a row.
 func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
+	if f.in.filled != nil {
+		return r.Value, nil
+	}
 	if r.Deletes && !f.keyed {
 		return nil, errors.New("the line deletes a row, so the table needs a key; " +
 			"write CREATE TABLE name (PRIMARY KEY (id) NOT ENFORCED)")
@@ -92,23 +97,9 @@ func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
 // withDeleted returns an object with the field check.Deleted. A damaged row stays damaged.
 func withDeleted(object []byte, deleted bool) []byte {
 	if deleted {
-		return withMember(object, `"`+check.Deleted+`":true`)
+		return rowfile.WithMember(object, `"`+check.Deleted+`":true`)
 	}
-	return withMember(object, `"`+check.Deleted+`":null`)
-}
-
-// withMember returns an object with a further member, which is JSON text.
-func withMember(object []byte, member string) []byte {
-	open, ok := bytes.CutSuffix(object, []byte("}"))
-	if !ok {
-		return object
-	}
-
-	comma := ","
-	if string(bytes.TrimSpace(open)) == "{" {
-		comma = ""
-	}
-	return fmt.Appendf(nil, `%s%s%s}`, open, comma, member)
+	return rowfile.WithMember(object, `"`+check.Deleted+`":null`)
 }
 
 func (f *fileReader) noteLine(file string, line int) {
@@ -128,4 +119,18 @@ func (f *fileReader) place(_ int32, offset int64) string {
 		}
 	}
 	return fmt.Sprintf("row %d of %s", offset+1, f.in.name)
+}
+
+func (f *fileReader) noteDamage(cause error) {
+	if cause != nil && len(f.damage) < maxJumps {
+		f.damage[f.lane.next] = cause
+	}
+}
+
+// causeAt returns the reader's own cause for a damaged row, and otherwise ofJob.
+func (s feedSource) causeAt(offset int64, ofJob string) string {
+	if f, ok := s.reader.(*fileReader); ok && f.damage[offset] != nil {
+		return f.damage[offset].Error()
+	}
+	return ofJob
 }

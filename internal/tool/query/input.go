@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math"
 	"os"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/tool/query/rowfile"
 )
 
 // The limits of a chunk, which is what a query reads from a file at once.
@@ -23,11 +24,11 @@ type InputError struct{ error }
 type Input struct {
 	name string
 	warn func(string)
-	// One of content, pipe and files is set. content returns the bytes from their beginning, and
+	// One of content, pipe and filled is set. content returns the bytes from their beginning, and
 	// their count.
 	content func() (io.ReadCloser, int64, error)
 	pipe    *pipe
-	files   *tableFiles
+	filled  iter.Seq2[rowfile.Row, error]
 	// notation belongs to the last result of columns. warned is true once its warnings were given.
 	notation notation
 	warned   bool
@@ -90,8 +91,8 @@ func (in *Input) start(declared []string) (pass, error) {
 	if in.pipe != nil {
 		return in.pipe.start(declared), nil
 	}
-	if in.files != nil {
-		return &filesPass{tableFiles: in.files}, nil
+	if in.filled != nil {
+		return newFilledPass(in.filled), nil
 	}
 	file, size, err := in.content()
 	if err != nil {
@@ -109,9 +110,11 @@ type filePass struct {
 	rows    *rowfile.Reader
 }
 
-func (p *filePass) chunk() (chunk []rowfile.Row, _ error) {
+func (p *filePass) chunk() ([]rowfile.Row, error) { return readChunk(p.rows.Next) }
+
+func readChunk(next func() (rowfile.Row, error)) (chunk []rowfile.Row, _ error) {
 	for size := 0; size < chunkBytes && len(chunk) < chunkRows; {
-		r, err := p.rows.Next()
+		r, err := next()
 		if err != nil {
 			return chunk, err
 		}

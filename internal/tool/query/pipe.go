@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/weirstream/weir/internal/tool/query/rowfile"
+	"github.com/weirstream/weir/internal/formats/rowfile"
 )
 
 // A pipe keeps its last keptBytes, in which each row counts with rowOverhead bytes more. That is

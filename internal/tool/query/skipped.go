@@ -34,10 +34,12 @@ func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 		text := s.examples[key]
 		if e, _ := notices.TakeExample(n.Node, n.Cause); e != nil && text == "" {
 			text = "; for example"
+			cause := e.Text
 			if e.Source != notice.NoSource && f.sources[e.Source].Table != nil {
 				text += " " + f.sources[e.Source].place(e.Partition, e.Offset)
+				cause = f.sources[e.Source].causeAt(e.Offset, cause)
 			}
-			text += ": " + e.Text
+			text += ": " + cause
 		}
 		s.examples[key], lines = text, append(lines, fmt.Sprintf("%s: %d%s", kinds[n.Cause], n.Count, text))
 	}

@@ -83,6 +83,8 @@ type source struct {
 	// loads is true for a table whose initial content others wait for. awaited is
 	// topology.Source.Awaited.
 	table, loads, awaited bool
+	// filled is topology.Source.Filled.
+	filled bool
 	// tellsGreatest is true if the watermark has the greatest Kafka timestamp. All subtasks then expire
 	// keys by the same time, whichever records they get. It must not mix with event times.
 	tellsGreatest bool
@@ -133,7 +135,7 @@ func New(o Options) *Clock {
 		s := &c.sources[i]
 		*s = source{
 			name: planned.Name, time: planned.Time, table: planned.Table, awaited: planned.Awaited,
-			initial: &record.Stamp{Due: record.Beginning}, writers: planned.Writers,
+			initial: &record.Stamp{Due: record.Beginning}, writers: planned.Writers, filled: planned.Filled,
 		}
 		s.tellsGreatest = s.firesTimers() && len(o.Plan.Meets(i)) == 0
 		s.loads = s.table && (!s.timed() || s.time.Preload)
@@ -333,7 +335,7 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 		p.counted += seen
 	}
 
-	if c.bounded {
+	if c.bounded || p.source.filled && p.source.timed() {
 		p.finished = true
 	} else if t != nil && t.Idle > 0 {
 		p.idle = p.quiet.length >= max(t.Idle, p.quiet.lag)

@@ -27,7 +27,7 @@ type conn struct {
 	expiry *time.Timer
 }
 
-func connect(ctx context.Context, o *Options) (*conn, error) {
+func dial(ctx context.Context, o *Options) (*pgconn.PgConn, error) {
 	pg, err := pgdial.Connect(ctx, o.URL, o.Timeout, func(config *pgconn.Config) {
 		// The zone decides which key equals a timestamp without a zone.
 		maps.DeleteFunc(config.RuntimeParams, func(name, _ string) bool { return strings.EqualFold(name, "TimeZone") })
@@ -37,6 +37,14 @@ func connect(ctx context.Context, o *Options) (*conn, error) {
 		return nil, err
 	}
 	pg.Frontend().SetMaxBodyLen(maxBytes)
+	return pg, nil
+}
+
+func connect(ctx context.Context, o *Options) (*conn, error) {
+	pg, err := dial(ctx, o)
+	if err != nil {
+		return nil, err
+	}
 
 	c := &conn{pg: pg}
 	columns, err := readCatalog(ctx, pg, o.Name)

@@ -1,4 +1,4 @@
-// Package pglookup reads the rows of a PostgreSQL table that have given keys.
+// Package pglookup reads the rows of a PostgreSQL table that have given keys. Scan reads all rows.
 //
 // One statement serves a whole batch. Each part of the key is one array parameter, and each row comes
 // back with the position of its key. PostgreSQL therefore decides which values are equal. A connection

@@ -54,7 +54,7 @@ func Find(
 		}
 		t, err := unread(ctx, client.Cluster, source, positions)
 		// A table without event time means its latest rows. Compaction has removed earlier ones.
-		if node := inputs.Node(s.Graph, source.Name); err == nil && s.Until != End &&
+		if node := inputs.Node(s.Graph, source.Name); err == nil && s.Until != End && node.Fill == nil &&
 			(!node.Shape.Table || node.Time.IsEventTime()) {
 			err = cut(ctx, client, t, s.Until)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/topics/filling"
 )
 
 // Error means that a deferred check has failed.
@@ -38,6 +39,9 @@ func Check(
 	ctx context.Context, cluster *kafka.Cluster, catalog *checkpoint.Catalog, s *settings.Settings, report func(string),
 ) (*Deferred, error) {
 	if err := negotiate(ctx, cluster, s); err != nil {
+		return nil, err
+	}
+	if err := filling.CreateTopics(ctx, cluster, s); err != nil {
 		return nil, err
 	}
 	defers := false

@@ -33,6 +33,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.checkWritersOfDestinations()
 	c.loops()
 	c.patternLoops()
+	c.fillTopics()
 	c.requireLatePolicies()
 	c.refusePreloadedStreams()
 	c.requireReaders()
@@ -104,8 +105,10 @@ func (c *compilation) sources() {
 		if c.fileSource(path, s) {
 			continue
 		}
+		rows := c.sourceFill(path, &s)
 		shape, ok := c.sourceShape(path, s)
 		node := dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}}
+		node.Fill = rows
 		c.sourceTopics(path, s, &node)
 		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
 			node.OnError = *p

@@ -87,6 +87,7 @@ func (c *compilation) refuseTopicKeys(path string, s written.SourceSpec) {
 	}
 	refuse("topic", s.Topic != "")
 	refuse("topic_pattern", s.TopicPattern != "")
+	refuse("fill", s.Fill.Given())
 	refuse("start", s.Start != written.Start{})
 	refuse("on_error", s.OnError != "")
 	refuse("dead_letter", s.DeadLetter != "")

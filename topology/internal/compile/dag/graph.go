@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/remote/fill"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
@@ -74,6 +75,8 @@ type SourceView struct {
 	OnLate *ErrorPolicy
 	// File is nil for a source that reads topics.
 	File *filetable.Source
+	// Fill has the rows that the job writes to Topic once. It is nil if others write the topic.
+	Fill *fill.Input
 
 	pattern *subscription.Pattern
 	node    *SourceNode

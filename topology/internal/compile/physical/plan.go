@@ -61,6 +61,8 @@ type Source struct {
 	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
 	// before the join takes records of the stream.
 	Awaited bool
+	// Filled is true if the topic has all its records before the job reads it.
+	Filled bool
 	// DatesDeletes is true if a tombstone without an event time is due at its own timestamp.
 	DatesDeletes bool
 	// Writers names the sources from whose records the job itself writes Topic.

@@ -55,6 +55,8 @@ type SourceSpec struct {
 	Decoding []verb.Arg
 	// File holds the keys of FileProperties.
 	File []verb.Arg
+	// Fill holds the keys of FillProperty.
+	Fill verb.Arg
 }
 
 // OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.

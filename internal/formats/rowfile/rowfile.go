@@ -4,6 +4,7 @@ package rowfile
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,10 @@ type Row struct {
 	Line int
 	// Value is invalid JSON for a damaged row of a JSON file, so that the table's policy can decide.
 	Value []byte
+	// Damage tells what is wrong with a row of a lenient Layout. Value then has that message.
+	Damage error
+	// Key is set by a caller that knows the key of the table.
+	Key []byte
 	// Untyped is true for CSV, whose members are all strings or null.
 	Untyped bool
 	// Deletes is true for a JSON object after a minus sign.
@@ -62,6 +67,9 @@ func (r *Reader) Next() (next Row, err error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%s:%d: %w", r.name, max(next.Line, 1), err)
 	}
+	if next.Damage != nil {
+		next.Value = fmt.Appendf(nil, "%s:%d: %v", r.name, next.Line, next.Damage)
+	}
 	return next, err
 }
 
@@ -96,3 +104,17 @@ func (r *Reader) detect() (format, error) {
 }
 
 func isOneOf(c byte, set string) bool { return strings.IndexByte(set, c) >= 0 }
+
+// WithMember returns an object with a further member, which is JSON text.
+func WithMember(object []byte, member string) []byte {
+	open, ok := bytes.CutSuffix(object, []byte("}"))
+	if !ok {
+		return object
+	}
+
+	comma := ","
+	if string(bytes.TrimSpace(open)) == "{" {
+		comma = ""
+	}
+	return fmt.Appendf(nil, `%s%s%s}`, open, comma, member)
+}

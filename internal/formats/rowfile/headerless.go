@@ -20,6 +20,8 @@ type Layout struct {
 	Null string
 	// Comments is true if the lines that begin with # are skipped.
 	Comments bool
+	// SkipsFirst is true if the first row is a header, whose names do not matter.
+	SkipsFirst bool
 	// Unquoted is true if a quote is an ordinary character.
 	Unquoted bool
 	// Lenient is true if a row may lack its last columns, and the table's policy decides about a damaged one.
@@ -46,6 +48,8 @@ type headerlessRows struct {
 	// lines replaces in with Unquoted, and line counts them.
 	lines *bufio.Reader
 	line  int
+	// begun is true after the first row.
+	begun bool
 }
 
 func newHeaderlessRows(l *Layout, text io.Reader) *headerlessRows {
@@ -89,6 +93,11 @@ func (h *headerlessRows) splitLine() (cells []string, line int, err error) {
 func (h *headerlessRows) next() (Row, error) {
 	h.budget.left = maxRow
 	cells, line, err := h.cells()
+	if err == nil && h.SkipsFirst && !h.begun {
+		cells, line, err = h.cells()
+	}
+	h.begun = true
+
 	if bad, ok := errors.AsType[*csv.ParseError](err); ok {
 		if bad.Line > bad.StartLine {
 			// The quote has taken in later lines, which may be good rows.
@@ -122,7 +131,7 @@ func (h *headerlessRows) next() (Row, error) {
 
 func (h *headerlessRows) damaged(line int, cause error) (Row, error) {
 	if h.Lenient {
-		return Row{Line: line, Value: []byte("{")}, nil
+		return Row{Line: line, Damage: cause}, nil
 	}
 	return Row{Line: line}, cause
 }

@@ -1,0 +1,95 @@
+package lower
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// fill writes the section with which a source gets all rows of a filesystem or a jdbc table.
+func (l *lowering) fill(s section, t *check.Table) {
+	l.checkFill(t)
+	s.apply(t.Destination.Fill)
+	s.apply(t.Dialect)
+	if key := t.KeyNames(); key != nil {
+		s.setList("key", slices.Sorted(slices.Values(key))...)
+	}
+
+	var levels []string
+	if t.IsFiles() && t.Destination.Columns != nil {
+		for _, name := range t.Destination.Columns {
+			levels = append(levels, name.Text)
+		}
+		s.setList("partition_by", levels...)
+	}
+	if t.IsFiles() && !t.Destination.CSV {
+		return
+	}
+
+	for _, c := range t.Fields {
+		switch columns := s.sub("columns").at(c.Name.Pos); {
+		case slices.Contains(levels, c.Name.Text):
+		case c.Type.Kind == types.String:
+			columns.set(c.Name.Text, "string")
+		default:
+			columns.set(c.Name.Text, "any")
+		}
+	}
+}
+
+func (l *lowering) checkFill(t *check.Table) {
+	writesTable := func(out *check.Output) bool { return out.Target != nil && out.Target.Origin == t.Origin }
+	switch {
+	case t.Destination.Parquet:
+		l.report.Unsupported(t.Pos, "reading Parquet", "convert the files to JSON or CSV; "+
+			"in weir sql, you can then give --input "+t.Name+"=FILE")
+	case l.Local != nil:
+	case t.Destination.Monitored:
+		l.report.Unsupported(t.Pos, "watching a directory for new files",
+			"remove 'source.monitor-interval' to read the files once, or write each file to a topic with weir produce")
+	case slices.ContainsFunc(l.Outputs, writesTable):
+		l.report.Errorf(t.Pos, "a job reads %s once, before it has inserted any row there; "+
+			"read the query of the INSERT through a view, or run two jobs one after the other", t.Name)
+	}
+}
+
+// singleRow writes the input of VALUES, or of a query without FROM.
+func (l *lowering) singleRow(r *check.Relation) stream {
+	var s section
+	if l.Local == nil {
+		s = l.add(l.sources, l.operators, l.constantsName(r), r.Pos, "one row")
+	} else {
+		s = l.add(l.sources, l.operators, "single-row", r.Pos, "one row")
+		s.set("topic", s.key.Value)
+	}
+
+	s.sub("fill").setList("rows", "{}")
+	s.set("format", "json")
+	l.Sources = append(l.Sources, Source{Name: s.key.Value, Loaded: true})
+	return stream{names: []string{s.key.Value}}
+}
+
+// constantsName names the source of a single row after the constants that are computed from it. The
+// offset of that source tells whether they are written, so the name must not depend on the position
+// of the statement.
+func (l *lowering) constantsName(single *check.Relation) string {
+	var all []*check.Relation
+	for _, out := range l.Outputs {
+		all = upstream(all, out.Relation)
+	}
+	reader := all[slices.IndexFunc(all, func(r *check.Relation) bool { return slices.Contains(r.Inputs(), single) })]
+
+	digest := sha256.New()
+	if reader.Unnest != nil {
+		fmt.Fprintln(digest, reader.Unnest.Rows().Text)
+	}
+	for _, c := range reader.Columns {
+		if c.Value != nil {
+			fmt.Fprintln(digest, c.Value.Text)
+		}
+	}
+	return itemName(fmt.Sprintf("%s-values-%x", reader.Name, digest.Sum(nil)[:4]))
+}

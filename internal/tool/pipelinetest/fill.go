@@ -1,0 +1,48 @@
+package pipelinetest
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// withoutFills makes each source with fill read an ordinary topic, to which a test can send records.
+func (p *pipeline) withoutFills() {
+	for i := range p.graph.Sources {
+		if node := &p.graph.Sources[i]; node.Fill != nil {
+			s := &p.spec.Sources[i]
+			s.Fill = verb.Arg{}
+			s.Topic = node.Topic
+			s.Format = "json"
+		}
+	}
+}
+
+// sendConstants processes the rows that the pipeline itself lists. A test reads no files or tables.
+func (r *run) sendConstants(ctx context.Context) error {
+	sent := false
+	for topic, in := range r.pipeline.graph.Fills() {
+		if in.Rows == nil {
+			continue
+		}
+
+		for row, err := range in.Read(ctx) {
+			if err == nil {
+				_, err = r.job.Append(topic, record.Record{Key: row.Key, Value: row.Value, Timestamp: r.timeline.start})
+			}
+			if err != nil {
+				return err
+			}
+		}
+		sent = true
+	}
+	if !sent {
+		return nil
+	}
+
+	if err := r.job.Settle(ctx); err != nil {
+		return err
+	}
+	return r.job.Commit(ctx)
+}

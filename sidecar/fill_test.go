@@ -1,0 +1,78 @@
+package sidecar_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// useScript makes a script the job. Its table copies has the column n, and $FILE stands for the
+// options of the CSV file whose path is returned.
+func (b *bench) useScript(statements string) (path string) {
+	path = filepath.Join(b.t.TempDir(), "rows.csv")
+	script := strings.NewReplacer(
+		"$FILE", "WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '"+path+"')",
+		"$IN", "WITH ('connector' = 'kafka', 'format' = 'csv', 'topic' = '"+b.in+"')",
+		"\n", " ", "\t", "",
+	).Replace(statements)
+
+	b.settings.Graph = b.graphOf("sql: |\n  CREATE TABLE copies (n BIGINT) "+
+		"WITH ('connector' = 'kafka', 'format' = 'csv', 'topic' = '%s');\n  %s\n", b.copies, script)
+	return path
+}
+
+func writeRows(t *testing.T, path, rows string) {
+	if err := os.WriteFile(path, []byte(rows), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestAFillReplacesOneThatWasInterrupted(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+	path := b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f")
+	b.settings.Until = "2020-01-01T00:00:00Z" // a time does not cut the rows
+
+	writeRows(t, path, "7\n8,9\n")
+	b.start()
+	if err := <-b.done; err == nil || !strings.Contains(err.Error(), "rows.csv:2") {
+		t.Fatalf("a damaged row gives %v", err)
+	}
+
+	topic := b.settings.Graph.Sources[0].Topic
+	b.e.Transactional(topic).Begin().Write(topic, keyedText(0, "", `{"n":7}`))
+	writeRows(t, path, "1\n2\n")
+	b.finishes()
+	b.wantCopies("1", "2")
+}
+
+func TestALiveJobReadsFilesAndValuesOnce(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+	path := b.useScript(`
+		CREATE TABLE orders (id INT) $IN;
+		CREATE TABLE prices (id INT PRIMARY KEY NOT ENFORCED, n INT, ts STRING) $FILE;
+		CREATE TABLE events (id INT, n INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) $FILE;
+		INSERT INTO copies VALUES (1), (2);
+		INSERT INTO copies SELECT SUM(n) FROM events GROUP BY TUMBLE(ts, INTERVAL '1' DAY);
+		INSERT INTO copies SELECT n FROM orders o JOIN prices FOR SYSTEM_TIME AS OF PROCTIME() p ON o.id = p.id`)
+	writeRows(t, path, "1,30,2090-01-01 00:00:00\n01,40,2090-01-01 00:00:01\n")
+
+	b.e.Produce(b.in, keyedText(0, "k", "1"))
+	b.start()
+	awaitValues(b.e, b.copies, "1\n2\n40\n70\n")
+	b.crash()
+
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	b.e.Produce(b.in, keyedText(0, "k", "1"))
+	b.start()
+	awaitValues(b.e, b.copies, "1\n2\n40\n40\n70\n")
+	b.stop()
+	b.wantCopies("1", "2", "40", "40", "70")
+}

@@ -1,0 +1,53 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/remote/fill"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/internal/connect/fillkeys"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sourceFill returns the compiled section fill, or nil without one. It gives s its topic and format.
+func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input {
+	if !s.Fill.Given() {
+		return nil
+	}
+
+	s.Fill.Path = path + ".fill"
+	in := fillkeys.Compile(&verb.Compiler{Errorf: c.errorf}, s.Fill)
+	in.Strict = cmp.Or(s.OnError, "fail") == "fail"
+
+	s.Topic = cmp.Or(s.Topic, in.Topic(c.spec.Job))
+	if subscription.IsRemote(s.Topic) {
+		c.fault(path+".topic", "is in another cluster, which the job cannot fill; remove this key")
+	}
+	s.Format = cmp.Or(s.Format, "json")
+	if s.Format != "json" {
+		c.fault(path+".format", "fill writes JSON, also for CSV files; remove this key")
+	}
+	if s.Start != (written.Start{}) {
+		c.fault(path+".start", "would skip the rows of fill; remove one of them")
+	}
+	return in
+}
+
+// fillTopics refuses a filled topic that would get other records too.
+func (c *compilation) fillTopics() {
+	_, outputs := c.graph.Topics()
+	content := map[string]string{}
+	for _, s := range c.graph.Sources {
+		if s.Fill == nil {
+			continue
+		}
+
+		own := s.Fill.Topic("")
+		if slices.Contains(outputs, s.Topic) || cmp.Or(content[s.Topic], own) != own {
+			c.fault("sources."+s.Name+".topic", "the job also writes other records to %s; remove this key", s.Topic)
+		}
+		content[s.Topic] = own
+	}
+}

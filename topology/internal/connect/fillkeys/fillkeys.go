@@ -1,0 +1,161 @@
+// Package fillkeys declares and checks the section fill of a source.
+package fillkeys
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/rowfile"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/fill"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const connectTimeout = 30 * time.Second
+
+// Property describes the section.
+func Property() verb.Property {
+	database := endpoint.PostgresProperties([]verb.Property{
+		{Name: "table", Required: true, Doc: "The table or the view, as TABLE or SCHEMA.TABLE."},
+	})
+	database[0].Required = false // a plan leaves out a URL whose variable is not set
+
+	return verb.Property{
+		Name: "fill", Form: verb.Section,
+		Doc: "Rows that the job writes to the topic once, before it reads them. The source then needs no topic.",
+		Keys: []verb.Property{
+			{Name: "rows", Form: verb.Strings, Doc: "The rows, each as the text of a JSON object."},
+			{Name: "path", Doc: "Local file or directory, with JSON unless columns is set. " +
+				"A relative path starts at the working directory."},
+			{Name: "postgres", Form: verb.Section, Keys: database, Doc: "PostgreSQL table to read."},
+			{Name: "columns", Form: verb.Map, Doc: "The columns of the table, or those of CSV files in order, " +
+				"each with string or any. An empty CSV cell is null unless its column has string."},
+			{Name: "key", Form: verb.Strings, Doc: "Columns that form the key of each record, as a JSON object."},
+			{Name: "partition_by", Form: verb.Strings, Doc: "Columns whose values come from directories NAME=VALUE."},
+			{Name: "csv", Form: verb.Section, Keys: csvKeys(), Doc: "The dialect of CSV files."},
+		},
+	}
+}
+
+func csvKeys() []verb.Property {
+	flag := []string{"true", "false"}
+	return []verb.Property{
+		{Name: "separator", Doc: "The character between two cells; a comma by default."},
+		{Name: "null_text", Doc: "The text of a null."},
+		{Name: "skip_header", Enum: flag, Doc: "Skips the first row of each file."},
+		{Name: "comments", Enum: flag, Doc: "Skips the lines that begin with #."},
+		{Name: "unquoted", Enum: flag, Doc: "Makes a quote an ordinary character."},
+		{Name: "lenient", Enum: flag, Doc: "Lets a row lack its last cells, and leaves a damaged row to on_error."},
+	}
+}
+
+// Compile checks the section. It reads neither files nor a database.
+func Compile(c *verb.Compiler, section verb.Arg) *fill.Input {
+	section = args.Check(c.Errorf, section, Property().Keys)
+	in := &fill.Input{Key: texts(section.Get("key"))}
+
+	var applicable []string
+	switch {
+	case section.Get("rows").Given():
+		applicable = []string{"rows", "key"}
+		in.Rows = rows(c, section.Get("rows"))
+	case section.Get("postgres").Given():
+		applicable = []string{"postgres", "key", "columns"}
+		in.Table = table(c, section)
+	case section.Get("path").Given():
+		applicable = []string{"path", "key", "columns", "partition_by", "csv"}
+		in.Files = files(c, section)
+	default:
+		c.Errorf(section, "needs rows, path or postgres")
+		return in
+	}
+
+	for _, a := range section.Items {
+		if !slices.Contains(applicable, a.Name) {
+			c.Errorf(a, "has no effect with %s; remove one of them", applicable[0])
+		}
+	}
+	return in
+}
+
+func texts(list verb.Arg) (all []string) {
+	for _, item := range list.Items {
+		all = append(all, item.Text)
+	}
+	return all
+}
+
+func rows(c *verb.Compiler, list verb.Arg) []string {
+	for i, item := range list.Items {
+		if !strings.HasPrefix(item.Text, "{") || !json.Valid([]byte(item.Text)) {
+			c.Errorf(list, `row %d is no JSON object, expected a text such as '{"id": 1}'`, i+1)
+		}
+	}
+	return texts(list)
+}
+
+func columns(c *verb.Compiler, list verb.Arg) (all []rowfile.Column) {
+	if len(list.Items) == 0 {
+		c.Errorf(list, "is missing, expected the columns, such as {id: any, name: string}")
+	}
+	for _, item := range list.Items {
+		if item.Text != "string" && item.Text != "any" {
+			c.Errorf(item, "expected string or any; declare other types in the fields of the source")
+		}
+		all = append(all, rowfile.Column{Name: item.Name, IsText: item.Text == "string"})
+	}
+	return all
+}
+
+func table(c *verb.Compiler, section verb.Arg) *pglookup.Options {
+	database := section.Get("postgres")
+	name, err := postgres.ParseName(database.Get("table").Text)
+	if err != nil {
+		c.Errorf(database.Get("table"), "%v", err)
+	}
+
+	o := &pglookup.Options{URL: endpoint.ParsePostgres(c, database), Name: name, Timeout: connectTimeout}
+	for _, column := range columns(c, section.Get("columns")) {
+		field := schema.Field{Name: column.Name, Type: &schema.Type{Kind: schema.Any}}
+		if column.IsText {
+			field.Type.Kind = schema.String
+		}
+		o.Columns = append(o.Columns, field)
+	}
+	return o
+}
+
+func files(c *verb.Compiler, section verb.Arg) *fill.Files {
+	path, csv := section.Get("path"), section.Get("csv")
+	f := &fill.Files{
+		Path:   strings.TrimPrefix(strings.TrimPrefix(path.Text, "file://"), "file:"),
+		Levels: texts(section.Get("partition_by")),
+	}
+	if f.Path == "" || strings.Contains(f.Path, "://") {
+		c.Errorf(path, "is no local path; copy or mount the files, and name their directory")
+	}
+	if !csv.Given() && !section.Get("columns").Given() {
+		return f
+	}
+
+	separator, _, rest, err := strconv.UnquoteChar(cmp.Or(csv.Get("separator").Text, ","), '"')
+	if err != nil || rest != "" {
+		c.Errorf(csv.Get("separator"), `must be one character, such as ';' or '\t'`)
+	}
+
+	isTrue := func(name string) bool { return csv.Get(name).Text == "true" }
+	f.Layout = rowfile.Layout{
+		Columns: columns(c, section.Get("columns")), Separator: separator, Null: csv.Get("null_text").Text,
+		SkipsFirst: isTrue("skip_header"), Comments: isTrue("comments"), Unquoted: isTrue("unquoted"),
+		Lenient: isTrue("lenient"),
+	}
+	return f
+}
