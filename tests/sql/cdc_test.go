@@ -276,3 +276,34 @@ func TestAPrimaryKeyThatIsNullForAWhile(t *testing.T) {
 	must(t, sendChanges(t, job, `0@6 a u `+two+` `+null, `0@7 a d `+null+` null`, `0@7 a`))
 	wantCompacted(t, job, "copied", nil)
 }
+
+func TestWithoutAPrimaryKeyTheKafkaKeyIdentifiesARow(t *testing.T) {
+	job, err := offline.Start(load(t, "job.sql", cdcSettings+`
+		CREATE TABLE items (n INT) WITH ('topic' = 'items', `+cdcOptions+`);
+		CREATE TABLE pairs (n INT PRIMARY KEY, c BIGINT) WITH ('topic' = 'pairs', `+cdcResults+`);
+		INSERT INTO pairs SELECT a.n, COUNT(*) FROM items a JOIN items b ON a.n = b.n GROUP BY a.n`))
+	must(t, err)
+	defer job.Close()
+
+	must(t, sendChanges(t, job, `0@1 {"id":1} c null {"n":5}`, `0@1 {"id":2} c null {"n":4}`,
+		`0@1 {"id":3} c null {"n":5}`, `0@1 {"id":2} u null {"n":5}`, `0@1 {"id":3} d null null`, `0@1 {"id":3}`))
+	wantCompacted(t, job, "pairs", map[string]string{`{"n":5}`: `{"n":5,"c":4}`})
+
+	if sendChanges(t, job, `0@1 - c null {"n":5}`) == nil {
+		t.Error("an event without any key is accepted")
+	}
+}
+
+func TestChangeEventsOfGoldenGate(t *testing.T) {
+	job, err := offline.Start(cdcCopy(t, idAndNumber, ", 'format' = 'ogg-json'"))
+	must(t, err)
+	defer job.Close()
+
+	appendAndCommit(t, job, "items", []record.Record{
+		{Value: []byte(`{"op_type":"I","after":{"id":2,"n":4}}`)},
+		{Value: []byte(`{"op_type":"I","after":{"id":3,"n":4}}`)},
+		{Value: []byte(`{"op_type":"U","before":{"id":2,"n":4},"after":{"id":1,"n":5}}`)},
+		{Value: []byte(`{"op_type":"D","before":{"id":3,"n":4},"after":null}`)},
+	})
+	wantCompacted(t, job, "copied", map[string]string{`{"id":1}`: `{"id":1,"n":5}`})
+}

@@ -23,6 +23,8 @@ type Catalog struct {
 	Columns func(*Table) ([]syntax.ColumnDef, error)
 	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
 	InMemory bool
+	// RenamesTopics is true if the records arrive without the name of their topic.
+	RenamesTopics bool
 }
 
 // discovery completes the tables of a script from a Catalog.

@@ -77,7 +77,7 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	for _, s := range statements {
 		switch s := s.(type) {
 		case *syntax.Explain:
-			c.runsOnce, c.inputs.InMemory = false, false
+			c.runsOnce, c.inputs.InMemory, c.inputs.RenamesTopics = false, false, false
 		case *syntax.Insert:
 			c.inputs.inserted = append(c.inputs.inserted, s.Table)
 		case *syntax.CreateTable:

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -70,11 +71,6 @@ func metadataType(kind types.Kind, declared types.Type) types.Type {
 	return types.Of(kind)
 }
 
-// ReadsTopic reports whether a column holds the topic of its record.
-func (t *Table) ReadsTopic() bool {
-	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" })
-}
-
 // TimeColumn returns the name after WATERMARK FOR, or "".
 func (t *Table) TimeColumn() string { return t.definition.TimeColumn.Text }
 
@@ -106,6 +102,7 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 		return nil
 	}
 	r := &Relation{Name: t.Name, Pos: t.Pos, Table: t, Facts: Facts{Updating: def.PrimaryKey != nil}}
+	r.Updating = r.Updating || t.Format == connector.Debezium && !t.onLines()
 	for _, column := range t.columns {
 		if slices.ContainsFunc(r.Columns, func(other Column) bool { return other.Name == column.Name.Text }) {
 			c.Errorf(column.Name.Pos, "the table has a column %s already; remove one", column.Name.Text)
@@ -140,8 +137,8 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 func (c *checker) keyColumns(r *Relation, names []syntax.Name) {
 	t := r.Table
 	switch changes := t.Upsert || t.Format == connector.Debezium; {
-	case changes && (names == nil || len(t.KeyFields) > 0):
-		c.Errorf(t.Pos, "upsert-kafka and debezium-json need a PRIMARY KEY, and take no 'key.fields'")
+	case t.Upsert && names == nil, changes && len(t.KeyFields) > 0:
+		c.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
 	case !changes && names != nil && t.Format != "" && !t.IsFiles():
 		c.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
 	}
@@ -230,6 +227,9 @@ func (c *checker) metadata(def syntax.ColumnDef, r *Relation) *Expr {
 		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
 	case !types.Castable(t, def.Type):
 		return c.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	case attribute == "topic" && c.inputs.RenamesTopics && r.Table.File == "":
+		name, _ := envref.Expand(r.Table.Topic) // reading the topic reports an unset variable
+		return c.zone.cast(stringLiteral(name), def.Type)
 	case r.Updating && t.Holds(types.Bytes):
 		return r.Table.store("headers_base64", t)
 	case r.Updating:
@@ -267,6 +267,10 @@ func (c *checker) uniqueKey(r *Relation) {
 			column.fromKey = stored(column.read, Part, "KEY", intLiteral(n+1))
 		}
 		r.Key, parts = append(r.Key, *column), append(parts, column.read)
+	}
+	if t.definition.PrimaryKey == nil { // Debezium has put the primary key into the Kafka key
+		key := newExpr(Part, "KEY", types.Of(types.String))
+		r.Key = []Column{{Name: "unknown without a PRIMARY KEY", read: key, fromKey: key}}
 	}
 	r.loadable = true
 	switch {

@@ -12,6 +12,9 @@ const plainAvro = "avro"
 // debeziumAvro is Debezium with the keys and values of Avro.
 const debeziumAvro = "debezium-avro-confluent"
 
+// goldenGate has the change events of Oracle GoldenGate, which the envelope of Debezium also reads.
+const goldenGate = "ogg-json"
+
 // keyFormat takes the options that describe the key of a record.
 func (t *Table) keyFormat(o *options) {
 	if fields, ok := o.take("key.fields"); ok {
@@ -47,7 +50,7 @@ func (t *Table) valueFormat(o *options) {
 	if o.has("value.format") {
 		prefix = "value."
 	}
-	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro)
+	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro, goldenGate)
 	if o.has("format") && t.Format != "" {
 		o.choose("format", t.Format)
 		if o.hasPrefix(t.Format + ".") { // the options may belong to either name
@@ -63,6 +66,8 @@ func (t *Table) valueFormat(o *options) {
 		t.RequiresFields = o.choose(prefix+"fail-on-missing-field", "true", "false") == "true"
 	case debeziumAvro:
 		t.Format, t.AvroEvents = Debezium, true
+	case goldenGate:
+		t.Format = Debezium
 	case plainAvro:
 		t.unframedAvro(o, prefix)
 	}

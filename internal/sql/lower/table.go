@@ -111,10 +111,7 @@ func (l *lowering) decoding(s section, t *check.Table) {
 	case t.Format == connector.Avro && t.File == "" && l.Local == nil: // a local run gets the values as JSON
 		s.set("format", "avro")
 		return
-	case debezium && t.AvroEvents:
-		if l.Local != nil {
-			l.report.Unsupported(t.Pos, "debezium-avro-confluent in weir sql", "run a job, or give --input "+t.Name+"=FILE")
-		}
+	case debezium && t.AvroEvents && l.Local == nil:
 		s.set("envelope", "debezium")
 		s.set("format", "avro")
 		return
@@ -129,7 +126,7 @@ func (l *lowering) decoding(s section, t *check.Table) {
 	}
 	for _, c := range t.Fields {
 		declared := "any"
-		if debezium && c.Type.Kind == types.Decimal { // the envelope then detects base64
+		if debezium && !t.AvroEvents && c.Type.Kind == types.Decimal { // the envelope then detects base64
 			declared = "decimal"
 		}
 		s.sub("fields").at(c.Name.Pos).set(c.Name.Text, declared)

@@ -18,7 +18,7 @@ func (l *lowering) primaryKey(s section, t *check.Table) {
 	case i >= 0 && t.Source[i].Value != "":
 		l.report.Errorf(t.Source[i].Pos, "'weir.primary_key' follows from PRIMARY KEY; "+
 			"remove it, or set it to '' to identify the rows by their Kafka keys")
-	case i < 0 && t.Format == connector.Debezium && t.File == "" && !t.ExceptKey:
+	case i < 0 && t.Format == connector.Debezium && t.File == "" && !t.ExceptKey && t.KeyNames() != nil:
 		s.setList("primary_key", t.KeyNames()...)
 	}
 }

@@ -35,7 +35,7 @@ type inputs struct {
 }
 
 func (in *inputs) catalog(ctx context.Context) *check.Catalog {
-	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil}
+	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil, RenamesTopics: true}
 	c.Columns = func(t *check.Table) ([]syntax.ColumnDef, error) {
 		columns, err := in.columns(ctx, t)
 		return columns, in.note(err)
@@ -79,8 +79,8 @@ func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
 		return nil, mistake{
 			fmt.Errorf("%s has no input; give --input %[1]s=FILE, or --brokers for a table with a 'topic'", t.Name),
 		}
-	case t.Topic == "" || t.ReadsTopic():
-		return nil, mistake{errors.New("--brokers with 'topic-pattern' or the metadata topic is not supported; run a job")}
+	case t.Topic == "":
+		return nil, mistake{errors.New("--brokers with 'topic-pattern' is not supported; run a job")}
 	}
 	name, err := envref.Expand(t.Topic)
 	if err != nil {

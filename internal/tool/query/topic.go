@@ -114,7 +114,7 @@ func (t *topic) schemaFor(ctx context.Context, table *check.Table) (*serde.Reade
 	case table.Format == "":
 		err := t.inspect(ctx)
 		return t.schema, err
-	case table.Format != connector.Avro:
+	case table.Format != connector.Avro && !table.AvroEvents:
 		return nil, nil
 	case t.cluster.Schemas == nil && table.SourceKey("schema.framing") == serde.NoFraming:
 		catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close

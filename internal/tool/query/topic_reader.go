@@ -63,6 +63,9 @@ func (r *topicReader) openDecoders(ctx context.Context) error {
 	}
 
 	switch {
+	case r.table.AvroEvents: // a connector has its own converter for keys, so each key tells its format
+		r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, serde.Options{Topic: r.Name, Key: true})
+		return err
 	case r.table.KeyFormat != connector.Avro:
 		return nil
 	case r.cluster.Schemas == nil:

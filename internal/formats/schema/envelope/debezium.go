@@ -26,6 +26,9 @@ func (e *Event) read(event []byte) (row []byte, what Action, err error) {
 		return nil, Skip, err
 	}
 	op, row := members[0], members[1]
+	if op == nil {
+		op = goldenGateOp(event)
+	}
 	*e = Event{op: op, before: members[2], source: members[3], processed: members[4]}
 
 	switch string(op) {
@@ -47,6 +50,18 @@ func (e *Event) read(event []byte) (row []byte, what Action, err error) {
 		return nil, Skip, errNoEvent
 	}
 	return nil, Skip, fmt.Errorf("op is %s, so %w", logical.Show(op), errNoEvent)
+}
+
+// goldenGateOps has the op for each op_type of Oracle GoldenGate, whose events have before and after too.
+var goldenGateOps = map[string][]byte{
+	`"I"`: []byte(`"c"`), `"U"`: []byte(`"u"`), `"D"`: []byte(`"d"`), `"T"`: []byte(`"t"`),
+}
+
+// goldenGateOp returns nil for any other event.
+func goldenGateOp(event []byte) []byte {
+	var opType [1][]byte
+	_ = lazyjson.Fields(event, []string{"op_type"}, opType[:]) // the event is valid JSON
+	return goldenGateOps[string(opType[0])]
 }
 
 // isHeartbeat reports whether event has a time and nothing else.
