@@ -88,6 +88,23 @@ func TestChangeEventsInAvro(t *testing.T) {
 	}
 }
 
+func TestADerivedAvroSchemaHasRows(t *testing.T) {
+	server := srfake.New()
+	defer server.Close()
+	job := startWithSchemas(t, `SET pipeline.name=shop;
+		CREATE TABLE a (r ROW<s STRING, t TIMESTAMP(3), items ARRAY<ROW<n INT>>>)
+		  WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
+		CREATE TABLE b WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'avro-confluent',
+		  'avro-confluent.url' = '`+server.URL()+`') AS SELECT * FROM a`)
+	const row = `{"r":{"t":"1970-01-01 00:00:00.005","items":[{"n":3},null]}}`
+	appendAndCommit(t, job, "a", []record.Record{{Value: []byte(row)}})
+
+	// Each value follows the branch of its union: 0 for null, and otherwise 2.
+	if got := fmt.Sprint(job.Output("b")[0].Value[5:]); got != "[2 0 2 10 2 4 2 2 6 0 0]" {
+		t.Errorf("the value is %s", got)
+	}
+}
+
 func TestCSVFilesHaveTheColumnsOfTheirTable(t *testing.T) {
 	t.Setenv("WEIR__JOB", "shop")
 	c, err := config.Parse("job.sql", []byte(`SET 'pipeline.name' = 'Orders to the lake';

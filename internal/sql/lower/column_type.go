@@ -12,23 +12,25 @@ import (
 // declareParquetColumns passes on the types of a table, including the nested ones.
 func declareParquetColumns(files section, t *check.Table) {
 	for _, c := range t.Fields {
-		files.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, parquetColumnType(c.Type))
+		files.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, fieldType(c.Type, "local_timestamp"))
 	}
 }
 
-// parquetColumnType returns t as a type of files.fields.
-func parquetColumnType(t types.Type) string {
+// fieldType returns t as a type of files.fields or schema.fields. timestamp is that of a TIMESTAMP.
+func fieldType(t types.Type, timestamp string) string {
 	switch t.Kind {
 	case types.Decimal:
 		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale)
+	case types.Timestamp:
+		return timestamp
 	case types.Array:
-		return "list(" + parquetColumnType(t.Element()) + ")"
+		return "list(" + fieldType(t.Element(), timestamp) + ")"
 	case types.Map:
-		return "map(" + parquetColumnType(t.Element()) + ")"
+		return "map(" + fieldType(t.Element(), timestamp) + ")"
 	case types.Struct:
 		var members []string
 		for _, m := range t.Members() {
-			members = append(members, fmt.Sprintf("%q %s", m.Name, parquetColumnType(m.Type)))
+			members = append(members, fmt.Sprintf("%q %s", m.Name, fieldType(m.Type, timestamp)))
 		}
 		return "record(" + strings.Join(members, ", ") + ")"
 	default:

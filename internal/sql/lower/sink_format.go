@@ -1,7 +1,6 @@
 package lower
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/check"
@@ -45,29 +44,6 @@ func (l *lowering) deriveAvro(derived section, record string, columns []syntax.C
 	// Several INSERT statements must register one schema, so its name cannot be that of the sink.
 	derived.setDefault("record", "weir."+strings.ReplaceAll(itemName(record), "-", "_"))
 	for _, c := range columns {
-		name, ok := avroType(c.Type)
-		if !ok {
-			l.report.Unsupported(c.Name.Pos, "deriving an Avro schema for ROW",
-				fmt.Sprintf("name one with 'weir.%s.file' or 'weir.%[1]s.version'", derived.key.Value))
-		}
-		derived.sub("fields").at(c.Name.Pos).set(c.Name.Text, name)
+		derived.sub("fields").at(c.Name.Pos).set(c.Name.Text, fieldType(c.Type, "timestamp"))
 	}
-}
-
-// avroType returns a type of schema.fields.
-func avroType(t types.Type) (name string, ok bool) {
-	switch t.Kind {
-	case types.Decimal:
-		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale), true
-	case types.Timestamp:
-		return "timestamp", true
-	case types.Array:
-		name, ok = avroType(t.Element())
-		return "list(" + name + ")", ok
-	case types.Map:
-		name, ok = avroType(t.Element())
-		return "map(" + name + ")", ok
-	}
-	name, ok = columnTypes[t.Kind]
-	return name, ok
 }

@@ -195,12 +195,13 @@ func (p *part) withFields(r *schemas.Resolver, t *schema.Type) (_ *schema.Type, 
 
 // setField gives a field of record the type that a names. Only an open record gains fields.
 func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool) (ok bool) {
-	t, err := schemas.ParseType(a.Text)
+	t, err := schemas.ParseNested(a.Text, schemas.ParseType)
 	if err != nil {
 		r.Errorf(a, "%v", err)
 		return false
 	}
 	t.Nullable = true
+	makeMembersOptional(t)
 	name := a.Name
 	for record.Field(name) == nil { // a name with dots may be a path
 		outer, rest, _ := strings.Cut(name, ".")
@@ -223,6 +224,17 @@ func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool)
 		record.Fields = append(record.Fields, schema.Field{Name: name, Type: t})
 	}
 	return true
+}
+
+// makeMembersOptional lets each record within t, and each of its fields, be null.
+func makeMembersOptional(t *schema.Type) {
+	if t.Element != nil {
+		makeMembersOptional(t.Element)
+	}
+	for _, f := range t.Fields {
+		t.Nullable, f.Type.Nullable = true, true
+		makeMembersOptional(f.Type)
+	}
 }
 
 func fieldIndex(record *schema.Type, name string) int {

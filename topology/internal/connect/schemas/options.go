@@ -73,7 +73,7 @@ func SinkKeys() []verb.Property {
 		"Place of the schema ID: prefix (the default with a registry), header, or none (the default without one)."),
 		verb.Property{
 			Name: "fields", Form: verb.Map,
-			Doc: "Types of fields in a derived schema, such as decimal(12,2), timestamp or list(string).",
+			Doc: "Types of fields in a derived schema, such as decimal(12,2), timestamp, list(string) or record(id int).",
 		})
 }
 
