@@ -30,7 +30,7 @@ func validatePEM(check checker, key, path, what string, has func([]byte) bool) [
 		return nil
 	}
 	if !has(content) {
-		check(false, key, "%s has no %s, expected PEM", path, what)
+		check(false, key, "%s has no %s, expected PEM", secret.Name(path), what)
 		return nil
 	}
 	return content

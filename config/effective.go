@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // Setting is the value of one key as it holds, for show.
@@ -20,7 +22,7 @@ func (c *Config) Settings() []Setting {
 	var list []Setting
 	for _, k := range c.keys() {
 		value := c.show(&k)
-		if k.Secret && value != "" {
+		if k.Secret && value != "" || secret.IsInline(value) {
 			value = redacted
 		}
 		list = append(list, Setting{Key: k.Path, Value: value, Origin: c.origins[k.Path].String()})

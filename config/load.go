@@ -120,6 +120,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	if d.script != nil {
 		d.script.pipeline.NameTopics(c.Job)
 		d.refuseDatagen()
+		d.shortenScriptInterval(c)
 	}
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets

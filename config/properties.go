@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // propertiesPath is the section of settings under the names that Kafka's own clients give them.
@@ -40,6 +42,9 @@ func kafkaProperties() []kafkaProperty {
 		{name: "security.protocol", keys: []string{"kafka.tls.enable"}, convert: encrypted},
 		{name: "ssl.truststore.location", keys: []string{"kafka.tls.ca"}},
 		{name: "ssl.keystore.location", keys: []string{"kafka.tls.cert", "kafka.tls.key"}},
+		{name: "ssl.truststore.certificates", keys: []string{"kafka.tls.ca"}, convert: secret.Inline},
+		{name: "ssl.keystore.certificate.chain", keys: []string{"kafka.tls.cert"}, convert: secret.Inline},
+		{name: "ssl.keystore.key", keys: []string{"kafka.tls.key"}, convert: secret.Inline},
 		{name: "sasl.mechanism", keys: []string{"kafka.sasl.mechanism"}},
 		{name: "sasl.oauthbearer.token.endpoint.url", keys: []string{"kafka.sasl.token_url"}},
 		{name: "sasl.oauthbearer.extensions", keys: []string{"kafka.sasl.extensions"}}, // librdkafka's name

@@ -67,3 +67,17 @@ func TestADroppedCSVRowIsReportedWithItsCause(t *testing.T) {
 		t.Error(warnings)
 	}
 }
+
+func TestBatchModeSortsAndHasNoLateRows(t *testing.T) {
+	path := t.TempDir() + "/t.csv"
+	must(t, os.WriteFile(path, []byte("2026-01-09 00:00:00\n2026-01-01 00:00:00\n2026-01-01 00:00:00\n"), 0o600))
+
+	got := ask(t, `SET 'execution.runtime-mode' = 'batch';
+		CREATE TABLE t (ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+		  WITH ('connector' = 'filesystem', 'path' = '`+path+`', 'format' = 'csv');
+		SELECT COUNT(*) AS n FROM t GROUP BY TUMBLE(ts, INTERVAL '1' DAY) ORDER BY n`,
+		nil, query.Options{JSON: true, Warn: quiet})
+	if strings.ReplaceAll(got, "\n", "") != `{"n":1}{"n":2}` {
+		t.Error(got)
+	}
+}

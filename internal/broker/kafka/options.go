@@ -47,6 +47,18 @@ type TLS struct {
 	files *secret.ClientTLS
 }
 
+// MarshalText does not show a key that is given as PEM text.
+func (t TLS) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "{%t %s %s %s %s}",
+		t.Enable, secret.Name(t.CA), secret.Name(t.Cert), secret.Name(t.Key), t.ServerName), nil
+}
+
+// Format implements fmt.Formatter with the text of MarshalText.
+func (t TLS) Format(s fmt.State, _ rune) {
+	text, _ := t.MarshalText()
+	fmt.Fprintf(s, "%s", text)
+}
+
 // Watched returns t with a memory of its files, which its copies share. While a file is missing or
 // invalid, they use its last good content.
 func (t TLS) Watched() TLS { return t.WatchedAs("kafka.tls") }

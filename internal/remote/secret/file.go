@@ -75,7 +75,13 @@ func (f *File[T]) Check() error {
 func (f *File[T]) Setting() string { return f.source.Setting }
 
 // Format implements fmt.Formatter. It prints the paths and never the value.
-func (f *File[T]) Format(s fmt.State, _ rune) { fmt.Fprint(s, f.source.Paths) }
+func (f *File[T]) Format(s fmt.State, _ rune) {
+	var names []string
+	for _, path := range f.source.Paths {
+		names = append(names, Name(path))
+	}
+	fmt.Fprint(s, names)
+}
 
 func (f *File[T]) refresh() (value T, loaded bool, err error) {
 	f.mu.Lock()
@@ -136,8 +142,11 @@ func readAll(paths []string) ([][]byte, error) {
 }
 
 // Read returns the content of a regular file of at most MaxBytes. Opening a pipe could block
-// without a limit.
+// without a limit. path may be a result of Inline.
 func Read(path string) ([]byte, error) {
+	if text, ok := strings.CutPrefix(path, inlineMark); ok {
+		return []byte(text), nil
+	}
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}

@@ -72,7 +72,7 @@ func byExpiry(path string, content []byte) (first, last *x509.Certificate, err e
 		}
 	}
 	if first == nil {
-		return nil, nil, fmt.Errorf("%s has no PEM certificate", path)
+		return nil, nil, fmt.Errorf("%s has no PEM certificate", Name(path))
 	}
 	return first, last, nil
 }

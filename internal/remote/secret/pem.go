@@ -11,7 +11,7 @@ import (
 func ParsePair(paths []string, pem [][]byte) (*tls.Certificate, error) {
 	pair, err := tls.X509KeyPair(pem[0], pem[1])
 	if err != nil {
-		return nil, fmt.Errorf("%s and %s: %w", paths[0], paths[1], err)
+		return nil, fmt.Errorf("%s and %s: %w", Name(paths[0]), Name(paths[1]), err)
 	}
 	return &pair, nil
 }
@@ -20,7 +20,7 @@ func ParsePair(paths []string, pem [][]byte) (*tls.Certificate, error) {
 func ParseAuthorities(path string, pem []byte) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s has no PEM certificate", path)
+		return nil, fmt.Errorf("%s has no PEM certificate", Name(path))
 	}
 	return pool, nil
 }

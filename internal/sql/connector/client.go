@@ -65,12 +65,6 @@ func checkTLS(o *options, prefix string) {
 		if kind, ok := o.take(store + ".type"); ok && !strings.EqualFold(kind.Value, "PEM") {
 			o.report.Errorf(kind.Pos, "certificates are read as PEM; convert the store, and set '%s' = 'PEM'", kind.Key)
 		}
-		for _, part := range []string{".certificates", ".certificate.chain", ".key"} {
-			if inline, ok := o.take(store + part); ok {
-				o.report.Errorf(inline.Pos, "move the value of '%s' to a PEM file, and name that in '%s.location'",
-					inline.Key, store)
-			}
-		}
 	}
 
 	for _, key := range withPrefix(prefix, "ssl.keystore.password ssl.key.password") {

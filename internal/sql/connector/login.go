@@ -82,6 +82,12 @@ func (t *Table) login(o *options) {
 	}
 
 	// Kafka's client sends no password with another protocol, and Weir would send it without TLS.
+	if !o.has("properties.security.protocol") {
+		o.take("properties.sasl.mechanism")
+		o.report.WarnOnce(jaas.Pos, "the login is ignored, as in Kafka's client; "+
+			"to log in, set 'properties.security.protocol' = 'SASL_SSL' or 'SASL_PLAINTEXT'")
+		return
+	}
 	if !slices.ContainsFunc(o.rest, asksForSASL) || !o.has("properties.sasl.mechanism") {
 		o.report.Errorf(jaas.Pos, "a login needs 'properties.sasl.mechanism', "+
 			"and 'properties.security.protocol' = 'SASL_SSL' or 'SASL_PLAINTEXT'")

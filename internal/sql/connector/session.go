@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/zone"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -27,6 +28,8 @@ type Session struct {
 	BoundedJoins bool
 	// MiniBatch makes GROUP BY over a stream emit its rows at checkpoints.
 	MiniBatch bool
+	// Batch is true if all inputs end, and no row is late.
+	Batch bool
 	// Zone is the name of the time zone, or empty for UTC.
 	Zone string
 	// WindowWait is how long after its end a window over changing rows takes changes, or nil.
@@ -71,7 +74,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 		}
 	}
 	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
-	o.choose("execution.runtime-mode", "streaming", "automatic")
+	s.Batch = o.choose("execution.runtime-mode", "streaming", "automatic", "batch") == "batch"
 	o.choose("execution.type", "streaming")
 	o.choose("table.sql-dialect", "default")
 	if name, ok := o.take("pipeline.name"); displayName.MatchString(name.Value) {
@@ -103,8 +106,23 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 		}
 	}
 	o.ignore(sessionTuning)
+	o.ignoreForeign()
 	o.refuseRest()
 	return s
+}
+
+// decisive lists the keys of SET that may decide about results, restored state, storage or security.
+var decisive = []string{"table.", "execution.savepoint.", "execution.state-recovery.", "security.", "s3.", "fs."}
+
+// ignoreForeign takes the unknown keys, as Flink does. It leaves the decisive ones and likely typos.
+func (o *options) ignoreForeign() {
+	isForeign := func(key string) bool {
+		return looksLikeOption(key) && strings.Contains(key, ".") && !isListed(decisive, key) &&
+			nearest.Hint(key, o.known) == ""
+	}
+	for _, option := range o.takeFunc(isForeign) {
+		o.report.Warnf(option.Pos, "'%s' is unknown and ignored; a setting of Weir begins with 'weir.'", option.Key)
+	}
 }
 
 var (

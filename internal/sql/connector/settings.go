@@ -48,3 +48,10 @@ func runsQuery(statement syntax.Statement) bool {
 	}
 	return false
 }
+
+// IsBatch reports whether a script sets Session.Batch. It leaves all errors to package check.
+func IsBatch(text syntax.Source) bool {
+	var report syntax.Report
+	statements, _ := syntax.Parse(text)
+	return ParseSession(Settings(statements, &report), &report).Batch
+}

@@ -13,6 +13,8 @@ const (
 )
 
 var optionSpellings = []string{
+	reading("AS_JSON«, 'properties.sasl.mechanism' = 'PLAIN'" + withJAAS + "'PlainLoginModule required password=a'¦»"),
+	reading("AS_JSON") + "«SET 'execution.shutdown-on-application-finish' = 'false'; SET 'io.tmp.dirs' = '/x'¦»",
 	reading("AS_JSON«, 'properties.session.timeout.ms' = '1', 'properties.acks' = '0', " +
 		"'properties.ssl.truststore.type' = 'PEM', 'scan.bounded.mode' = 'unbounded'¦»"),
 	reading("'format' = 'avro-confluent', 'avro-confluent.«schema-registry.¦»url' = 'http://127.0.0.1:1'"),
@@ -35,9 +37,11 @@ func TestAdviceOnOptionsCanBeFollowed(t *testing.T) {
 		"use PlainLoginModule": reading(withSASL + withJAAS + "'«Krb5¦Plain»LoginModule required'"),
 		"keep only username":   reading(withSASL + withJAAS + "'ScramLoginModule required username=a «tokenauth=true¦»'"),
 		"= 'PEM'":              reading("AS_JSON, 'properties.ssl.keystore.type' = '«JKS¦PEM»'"),
-		"truststore.location'": reading("AS_JSON, 'properties.ssl.truststore.«certificates¦location»' = 'x'"),
-		"limit the versions":   reading("AS_JSON«, 'properties.ssl.enabled.protocols' = 'TLSv1.3'¦»"),
-		"remove the option":    reading("AS_JSON«, 'properties.interceptor.classes' = 'x.Encrypt'¦»"),
+		"give t 'scan.bounded.mode'": reading("AS_JSON«¦, 'scan.bounded.mode' = 'latest-offset'»") +
+			"SET 'execution.runtime-mode' = 'batch'",
+		"unknown option":     reading("AS_JSON") + "«SET 'execution.savepoint.path' = '/x'¦»",
+		"limit the versions": reading("AS_JSON«, 'properties.ssl.enabled.protocols' = 'TLSv1.3'¦»"),
+		"remove the option":  reading("AS_JSON«, 'properties.interceptor.classes' = 'x.Encrypt'¦»"),
 		"'weir.schema.file'": reading("'format' = 'avro'") +
 			"CREATE TABLE u (a ARRAY<FLOAT>) WITH ('topic' = 'u'«¦, 'weir.schema.file' = 'u.avsc'») LIKE t",
 		"'key.format' = 'json'": reading("AS_JSON, 'key.fields' = 'k;n', 'key.format' = '«raw¦json»'"),

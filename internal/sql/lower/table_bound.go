@@ -11,6 +11,8 @@ func (l *lowering) endWith(s Source) {
 	first := slices.IndexFunc(l.Sources, func(s Source) bool { return s.Table != nil && !s.Table.IsFilled() })
 	switch t := s.Table; {
 	case l.Local != nil, t.IsFilled():
+	case l.Script.Session.Batch && t.Until == "" && t.File == "":
+		l.report.Errorf(t.Pos, "in batch mode all inputs must end; give %s 'scan.bounded.mode' = 'latest-offset'", t.Name)
 	case len(l.Sources) > first+1 && t.Until != l.Until:
 		l.report.Errorf(t.Pos, "all inputs of a job end together; give %s and %s the same options 'scan.bounded.*'",
 			l.Sources[first].Name, t.Name)

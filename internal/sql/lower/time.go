@@ -95,9 +95,16 @@ func needsTime(r *check.Relation) bool {
 // localIdle is shorter than the default of a job, because a person waits for the windows.
 const localIdle = "2s"
 
+// batchDisorder holds the watermark back until the input ends.
+const batchDisorder = "36500d"
+
 func (l *lowering) eventTime(s section, t *check.Table) {
 	s.setExpr("from", t.Time)
-	s.set("disorder", duration(t.Disorder))
+	if l.Script.Session.Batch {
+		s.set("disorder", batchDisorder)
+	} else {
+		s.set("disorder", duration(t.Disorder))
+	}
 	if !l.Script.Session.InTimeOrder {
 		s.setDefault("order", "on_demand")
 	}

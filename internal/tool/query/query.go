@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/query/display"
@@ -157,6 +158,9 @@ func newSession(ctx context.Context, o Options, asText bool) *session {
 	}}
 	for _, part := range o.Parts[1:] {
 		s.text += separator + part.Text
+	}
+	if connector.IsBatch(s.text) {
+		o.Final, s.Final = true, true
 	}
 	s.script = check.Check(s.text, s.inputs.catalog(ctx), o.Final, &s.report)
 	return s

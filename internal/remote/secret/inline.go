@@ -1,0 +1,36 @@
+package secret
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+)
+
+// inlineMark begins a result of Inline. No path has that character.
+const inlineMark = "\x00"
+
+// IsInline reports whether a path is a result of Inline.
+func IsInline(path string) bool { return strings.HasPrefix(path, inlineMark) }
+
+// Name returns a path for a message. It hides PEM text, which may be a private key.
+func Name(path string) string {
+	if IsInline(path) {
+		return "the PEM text"
+	}
+	return path
+}
+
+// pemBlock matches a block whose line breaks may have become spaces, as Kafka's clients permit.
+var pemBlock = regexp.MustCompile(`(-----BEGIN [A-Z0-9 ]+-----)([A-Za-z0-9+/=\s]+)(-----END [A-Z0-9 ]+-----)`)
+
+// Inline returns a path for which Read gives the PEM blocks of a text. Its error does not quote the text.
+func Inline(text string) (string, error) {
+	var lines []string
+	for _, block := range pemBlock.FindAllStringSubmatch(text, -1) {
+		lines = append(lines, block[1], strings.Join(strings.Fields(block[2]), "\n"), block[3])
+	}
+	if lines == nil {
+		return "", errors.New("the value is not PEM, expected base64 between -----BEGIN ...----- and -----END ...-----")
+	}
+	return inlineMark + strings.Join(lines, "\n"), nil
+}
