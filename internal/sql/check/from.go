@@ -34,6 +34,8 @@ type fromContext struct {
 	name, previously string
 	where            *syntax.Expr
 	hints            []syntax.Hint
+	// on is set for the right side of a join that drops the rows of that side without a match.
+	on *syntax.Expr
 	// grouped is true with GROUP BY or DISTINCT, and joined for a side of a join.
 	grouped, joined bool
 }
@@ -68,6 +70,8 @@ func (c *checker) single(q fromContext, f *syntax.From) *input {
 	r, where := c.relation(q.name, f), q.where
 	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
 		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)
+	} else if r != nil && r.numbering != nil && f.Window == nil {
+		r = limitInJoin(c, q, f, r)
 	}
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
 	if r != nil && r.pending != nil && !q.joined && f.Window == nil {

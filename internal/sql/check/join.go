@@ -99,6 +99,9 @@ func rightInput(c *checker, q fromContext, def *syntax.Join) *input {
 	if def.Type != syntax.Inner {
 		q.where = nil
 	}
+	if f.Join == nil && def.Right.AsOf == nil && (def.Type == syntax.Inner || def.Type == syntax.Left) {
+		q.on = def.On
+	}
 	right := c.input(q, f)
 	if right != nil && f.Join != nil {
 		right.alias = firstAlias(f)

@@ -33,6 +33,7 @@ func (c *compilation) operators() {
 		c.streams[o.Name] = nil
 		if c.verb(path, o, node) && in != nil {
 			c.streams[o.Name] = &node.Out
+			c.checkRowExpressions(node)
 		}
 		c.graph.AddOperator(*node)
 		if c.streams[o.Name] != nil {

@@ -73,11 +73,16 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	if node.Key != nil && node.Compiled.Traits.LatestWins {
 		v.dateRows(o.From)
 	}
-	if node.Compiled.Traits.StoresResults {
+}
+
+// checkRowExpressions checks the expressions of an operator with one input. Their faults leave the
+// shape of its results known, so they cause no others downstream.
+func (c *compilation) checkRowExpressions(node *dag.OperatorNode) {
+	if !node.In.Table || node.Sides != nil || node.Compiled.Traits.StoresResults {
 		return
 	}
 	for _, e := range node.Expressions {
-		v.checkRowExpression(e.Arg.Path, e.Program)
+		c.checkRowExpression(e.Arg.Path, e.Program)
 	}
 }
 
