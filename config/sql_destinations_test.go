@@ -62,7 +62,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		{"rolling-policy.file-size", "partition-commit.policy.kind", "use 'success-file'"},
 		{"'parquet'", successOptions + "trigger' = 'partition-time'", "use 'process-time'"},
 		{"'parquet'", successOptions + "success-file.name' = '../x'", "one such as _SUCCESS"},
-		{"-n FROM t", "n FROM lake", "reading the connector filesystem"},
+		{"-n FROM t", "n FROM lake", "reading Parquet"},
 		{"pipeline.name", "weir.instance", "give --job"},
 	} {
 		_, err := Parse("job.sql", []byte(strings.Replace(destinationsScript, c[0], c[1], 1)), nil)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -75,4 +76,44 @@ func TestALiveJobReadsFilesAndValuesOnce(t *testing.T) {
 	awaitValues(b.e, b.copies, "1\n2\n40\n40\n70\n")
 	b.stop()
 	b.wantCopies("1", "2", "40", "40", "70")
+}
+
+func TestEditedValuesAreNotInsertedAgainUnasked(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+	b.useScript("INSERT INTO copies VALUES (1)")
+	b.start()
+	awaitValues(b.e, b.copies, "1\n")
+	b.stop()
+
+	b.useScript("INSERT INTO copies VALUES (1), (2)")
+	b.start()
+	if err := <-b.done; err == nil || !strings.Contains(err.Error(), "added to the earlier ones") {
+		t.Fatalf("other rows give %v", err)
+	}
+
+	b.useScript("INSERT INTO copies VALUES (2); INSERT INTO copies VALUES (1)")
+	b.start()
+	awaitValues(b.e, b.copies, "1\n2\n")
+	b.stop()
+}
+
+func TestAClusterFillsItsTopicOnce(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	writeRows(t, g.useScript(`CREATE TABLE f (n INT) $FILE; CREATE TABLE live (n INT) $IN;
+		INSERT INTO copies SELECT n FROM f UNION ALL SELECT n FROM live`), "1\n2\n")
+	for _, m := range g.members {
+		m.settings.Graph = g.settings.Graph
+	}
+
+	g.startAll()
+	awaitValues(g.e, g.copies, "1\n2\n")
+	g.role(admin.RoleCoordinator).crash()
+	g.e.Produce(g.in, keyedText(0, "k", "3"))
+	awaitValues(g.e, g.copies, "1\n2\n3\n")
+
+	if rows := g.e.ReadCommitted(g.settings.Graph.Sources[0].Topic); len(rows) != 2 {
+		t.Errorf("the topic has %d rows", len(rows))
+	}
 }

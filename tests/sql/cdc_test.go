@@ -287,7 +287,7 @@ func TestWithoutAPrimaryKeyTheKafkaKeyIdentifiesARow(t *testing.T) {
 
 	must(t, sendChanges(t, job, `0@1 {"id":1} c null {"n":5}`, `0@1 {"id":2} c null {"n":4}`,
 		`0@1 {"id":3} c null {"n":5}`, `0@1 {"id":2} u null {"n":5}`, `0@1 {"id":3} d null null`, `0@1 {"id":3}`))
-	wantCompacted(t, job, "pairs", map[string]string{`{"n":5}`: `{"n":5,"c":4}`})
+	wantCompacted(t, job, "pairs", map[string]string{`{"n":5}`: `{"c":4}`})
 
 	if sendChanges(t, job, `0@1 - c null {"n":5}`) == nil {
 		t.Error("an event without any key is accepted")
@@ -305,5 +305,5 @@ func TestChangeEventsOfGoldenGate(t *testing.T) {
 		{Value: []byte(`{"op_type":"U","before":{"id":2,"n":4},"after":{"id":1,"n":5}}`)},
 		{Value: []byte(`{"op_type":"D","before":{"id":3,"n":4},"after":null}`)},
 	})
-	wantCompacted(t, job, "copied", map[string]string{`{"id":1}`: `{"id":1,"n":5}`})
+	wantCompacted(t, job, "copied", map[string]string{`{"id":1}`: `{"n":5}`})
 }

@@ -29,8 +29,8 @@ func TestAJoinLimitsARowNumber(t *testing.T) {
 func TestARefusedFilterByTheClockIsTheOnlyError(t *testing.T) {
 	_, err := config.Parse("job.sql", []byte(cdcSettings+`
 		CREATE TABLE a (k INT PRIMARY KEY, n INT, ts TIMESTAMP(3)) WITH ('topic' = 'a', `+cdcResults+`);
-		CREATE TABLE b (n INT PRIMARY KEY) WITH ('topic' = 'b', `+cdcResults+`);
-		INSERT INTO b SELECT n FROM a WHERE ts > NOW()`), nil)
+		CREATE TABLE b (n INT PRIMARY KEY, k INT) WITH ('topic' = 'b', `+cdcResults+`);
+		INSERT INTO b SELECT n, k FROM a WHERE ts > NOW()`), nil)
 	if err == nil || strings.Count(err.Error(), "job.sql:") != 1 || !strings.Contains(err.Error(), "now()") {
 		t.Error(err)
 	}

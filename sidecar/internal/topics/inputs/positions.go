@@ -73,6 +73,10 @@ func StartOf(s topology.Start) int64 {
 // CheckNames fails if a source reads none of the topics in which it has positions, or if a topic
 // is read under another source's name than before. Both are probably mistakes.
 func CheckNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
+	return explainFill(s.Graph, checkNames(s, planned, positions))
+}
+
+func checkNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
 	resuming := Resuming(s.Graph, positions)
 	for _, p := range positions {
 		if node := Node(s.Graph, p.Source); node != nil && node.File == nil && !resuming[node.Name] &&
