@@ -24,6 +24,10 @@ func startProperty() property {
 				Name: "otherwise", Enum: fallbackStarts(), Doc: "Start of a partition in which the group has " +
 					"no offset: earliest or latest. Without this key, such a partition is an error.",
 			},
+			{
+				Name: "optional", Enum: []string{"true", "false"}, Doc: "With true, otherwise also applies if the " +
+					"group has no offset at all for the source. By default that is an error, because the name may be wrong.",
+			},
 		},
 	}
 }
@@ -46,6 +50,12 @@ func (d *document) start(path string, a verb.Arg) topology.Start {
 	if at := path + ".otherwise"; start.Otherwise != "" && !slices.Contains(fallbackStarts(), start.Otherwise) {
 		d.fault(d.nodes[at], at, "%q is not a start for partitions without an offset, expected earliest or latest",
 			start.Otherwise)
+	}
+
+	optional := a.Get("optional").Text
+	start.Optional = optional == "true" && start.Otherwise != ""
+	if at := path + ".optional"; optional != "" && optional != "false" && !start.Optional {
+		d.fault(d.nodes[at], at, "expected false, or true beside the key otherwise")
 	}
 	return start
 }

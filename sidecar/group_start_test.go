@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -262,5 +263,22 @@ func TestStopEndsTheWaitForAGroup(t *testing.T) {
 	h.job.Stop()
 	if err := <-h.done; !errors.As(err, new(*sidecar.StopError)) || h.job.Status().State != admin.Stopped {
 		t.Errorf("Run returned %v in state %s", err, h.job.Status().State)
+	}
+}
+
+func TestAScriptStartsWithANewGroup(t *testing.T) {
+	t.Parallel()
+	for reset, want := range map[string]string{"earliest": "1\n2\n", "latest": "2\n"} {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.useScript(`CREATE TABLE t (n INT) $IN;
+			ALTER TABLE t SET ('properties.group.id' = 'new', 'properties.auto.offset.reset' = '` + reset + `');
+			INSERT INTO copies SELECT n FROM t`)
+
+		b.e.Produce(b.in, keyedText(0, "k", "1"))
+		b.start()
+		b.awaitManifest("any position", func(*checkpoint.Manifest) bool { return true })
+		b.e.Produce(b.in, keyedText(0, "k", "2"))
+		awaitValues(b.e, b.copies, want)
+		b.stop()
 	}
 }

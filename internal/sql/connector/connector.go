@@ -231,6 +231,9 @@ func (t *Table) start(o *options) {
 		set(group.Value, "start", "group")
 		if reset := o.choose("properties.auto.offset.reset", "earliest", "latest", "none"); reset != "" && reset != "none" {
 			set(reset, "start", "otherwise")
+			if !o.has("weir.start.optional") {
+				set("true", "start", "optional")
+			}
 		}
 	}
 }

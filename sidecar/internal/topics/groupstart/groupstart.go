@@ -66,7 +66,7 @@ func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, e
 		return nil, fmt.Errorf("source %s: %w", s.Name, err)
 	}
 	if len(group.Offsets) == 0 {
-		return nil, noOffsetsError(s, group.Topics)
+		return r.withoutOffsets(ctx, s, group.Topics)
 	}
 	missing := slices.DeleteFunc(s.partitions(), func(p kafka.TopicPartition) bool {
 		_, committed := group.Offsets[p]
@@ -93,6 +93,20 @@ func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, e
 	r.Logger.Info("starting at the offsets of a consumer group", "source", s.Name, "group", s.Start.Group,
 		"partitions", len(s.partitions()), "without_offset", len(missing))
 	return r.positionsAt(ctx, s, group.Offsets)
+}
+
+// withoutOffsets is Positions for a group that has offsets only in the topics others.
+func (r *Reader) withoutOffsets(ctx context.Context, s *Source, others []string) ([]record.Position, error) {
+	if !s.Start.Optional {
+		return nil, noOffsetsError(s, others)
+	}
+
+	r.Logger.Warn("the consumer group has no offsets for the source; starting as a new group would",
+		"source", s.Name, "group", s.Start.Group, "start", s.Start.Otherwise)
+	if s.Start.Otherwise == "latest" {
+		return r.PositionsFrom(ctx, s, kafka.Latest)
+	}
+	return nil, nil
 }
 
 // PositionsSince returns the positions of the first records of s from a time on.

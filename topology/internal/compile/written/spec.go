@@ -125,6 +125,8 @@ type Start struct {
 	// Otherwise is "earliest" or "latest", for the partitions in which Group has no offset. If it is
 	// empty, such a partition is an error.
 	Otherwise string
+	// Optional makes Otherwise apply even if Group has no offset for the source.
+	Optional bool
 }
 
 // ParseStart reads earliest, latest, a time such as 2026-01-31T08:00:00Z or 2026-01-31, or a negative
