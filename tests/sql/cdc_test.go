@@ -307,3 +307,18 @@ func TestChangeEventsOfGoldenGate(t *testing.T) {
 	})
 	wantCompacted(t, job, "copied", map[string]string{`{"id":1}`: `{"n":5}`})
 }
+
+func TestARowWithTheClockGoesUnderAnotherKey(t *testing.T) {
+	job, err := offline.Start(load(t, "job.sql", cdcSettings+`
+		CREATE TABLE items (`+idAndNumber+`) WITH ('topic' = 'items', `+cdcOptions+`);
+		CREATE TABLE seen (n INT PRIMARY KEY, ts TIMESTAMP_LTZ(3)) WITH ('topic' = 'seen', `+cdcResults+`);
+		INSERT INTO seen SELECT n, NOW() FROM items`))
+	must(t, err)
+	defer job.Close()
+
+	must(t, sendChanges(t, job, `0@1 {"id":1} c null {"id":1,"n":5}`))
+	first := compactedTopic(job, "seen")[`{"n":5}`]
+
+	must(t, sendChanges(t, job, `0@2 {"id":2} c null {"id":2,"n":5}`, `0@3 {"id":2} d null null`))
+	wantCompacted(t, job, "seen", map[string]string{`{"n":5}`: first})
+}

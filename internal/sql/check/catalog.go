@@ -23,6 +23,8 @@ type Catalog struct {
 	Columns func(*Table) ([]syntax.ColumnDef, error)
 	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
 	InMemory bool
+	// SkipsSelects is true if the caller runs no SELECT statement, which may then have any ORDER BY.
+	SkipsSelects bool
 	// RenamesTopics is true if the records arrive without the name of their topic.
 	RenamesTopics bool
 }

@@ -43,7 +43,7 @@ func (c *checker) result(s *syntax.Select, runs bool) *Output {
 	r, out := c.block(Result, s), &Output{}
 	switch {
 	case r == nil || r.numbering == nil || s.Order == nil || !runs:
-	case c.final:
+	case c.final, c.inputs.SkipsSelects:
 		r, out.Order = c.sorted(r), s.Order
 	case s.Order.By == nil && !r.numbering.candidates.Updating:
 		r, out.First = r.numbering.candidates, s.Order

@@ -43,6 +43,7 @@ func simpleName(class string) string { return class[strings.LastIndexByte(class,
 // clientProperties takes the options properties.NAME. Package config checks those that it passes on.
 func (t *Table) clientProperties(o *options) {
 	t.login(o)
+	t.plainLogin(o)
 	checkTLS(o, "properties.")
 	o.ignore(clientTuning)
 

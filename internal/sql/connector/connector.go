@@ -119,9 +119,10 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 		return Table{Trial: name}
 	}
 	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem, Datagen, Pipeline)
-	if def.PartitionedBy != nil && name != Filesystem {
-		report.Errorf(def.PartitionedBy[0].Pos,
-			"PARTITIONED BY needs 'connector' = 'filesystem'; for a topic, set 'key.fields'")
+	if def.PartitionedBy != nil && (name == "kafka" || name == "upsert-kafka") {
+		report.Warnf(def.PartitionedBy[0].Pos, "PARTITIONED BY is ignored; the key of a record chooses its partition")
+	} else if def.PartitionedBy != nil && name != Filesystem {
+		report.Errorf(def.PartitionedBy[0].Pos, "PARTITIONED BY needs 'connector' = 'filesystem'; remove it")
 	}
 	if o.failed() {
 		return Table{}

@@ -92,7 +92,7 @@ func checkEncoding(o *options, prefix string) {
 	o.choose(prefix+"charset", "UTF-8")
 	o.choose(prefix+"endianness", "big-endian")
 	o.choose(prefix+"quote-character", `"`)
-	o.ignore([]string{prefix + "decode.json-parser.enabled"})
+	o.ignore([]string{prefix + "decode.json-parser.enabled", prefix + "map-null-key."})
 }
 
 func (t *Table) unframedAvro(o *options, prefix string) {

@@ -100,6 +100,21 @@ func (t *Table) login(o *options) {
 	t.Job = append(t.Job, settings...)
 }
 
+// plainLogin takes the user and the password under the names that librdkafka has for them.
+func (t *Table) plainLogin(o *options) {
+	for _, name := range []string{"username", "password"} {
+		option, ok := o.takeSecret("properties.sasl." + name)
+		if !ok {
+			continue
+		}
+
+		if !slices.ContainsFunc(o.rest, asksForSASL) {
+			o.report.Errorf(option.Pos, "a login needs 'properties.security.protocol' = 'SASL_SSL' or 'SASL_PLAINTEXT'")
+		}
+		t.Job = append(t.Job, setting(option, "kafka.sasl."+name))
+	}
+}
+
 func asksForSASL(option syntax.Option) bool {
 	protocol, unset := envref.Expand(option.Value) // loading the job reports an unset variable
 	return option.Key == "properties.security.protocol" && (unset != nil || strings.HasPrefix(protocol, "SASL_"))

@@ -6,6 +6,7 @@
 package lower
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"regexp"
@@ -130,7 +131,10 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 // Job checks a script and lowers its INSERT statements. It returns nil if it has reported an error.
 // catalog may be nil.
 func Job(text syntax.Source, catalog *check.Catalog, report *syntax.Report) *Pipeline {
-	script := check.Check(text, catalog, false, report)
+	ofJob := *cmp.Or(catalog, new(check.Catalog))
+	ofJob.SkipsSelects = true
+
+	script := check.Check(text, &ofJob, false, report)
 	switch {
 	case script == nil:
 		return nil

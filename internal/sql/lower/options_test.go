@@ -13,6 +13,9 @@ const (
 )
 
 var optionSpellings = []string{
+	reading(withSASL+"«, 'properties.sasl.password' = 'a'¦»") + "«¦SET weir.kafka.sasl.password=a»",
+	reading("AS_JSON") + "«SELECT * FROM t ORDER BY n¦»",
+	"CREATE TABLE t (k STRING, n BIGINT) «PARTITIONED BY (k)¦» WITH ('connector' = 'kafka', AS_JSON, 'topic' = 'a'); READ",
 	reading("AS_JSON«, 'properties.sasl.mechanism' = 'PLAIN'" + withJAAS + "'PlainLoginModule required password=a'¦»"),
 	reading("AS_JSON") + "«SET 'execution.shutdown-on-application-finish' = 'false'; SET 'io.tmp.dirs' = '/x'¦»",
 	reading("AS_JSON«, 'properties.session.timeout.ms' = '1', 'properties.acks' = '0', " +

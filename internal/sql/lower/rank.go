@@ -18,7 +18,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 	if !done {
 		s = l.steps(k.Input)
 		l.dropTombstones(&s, r)
-		l.operator(&s, r, "candidates", r.Pos, describe(k.Input.Facts)).setMap(slices.Concat(k.Fields, k.Input.Hidden))
+		l.candidates(&s, r)
 		l.built[k.Input] = s
 	}
 	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last", check.Rekey: "last"}[k.Kind]
@@ -46,6 +46,21 @@ func (l *lowering) rank(r *check.Relation) stream {
 		l.rankOrder(o, r)
 	}
 	return s
+}
+
+// candidates computes the rows that r ranks. A changing row is stored with its value of the wall clock.
+func (l *lowering) candidates(s *stream, r *check.Relation) {
+	in := r.Rank.Input
+	columns := slices.Concat(r.Rank.Fields, in.Hidden)
+	if !in.Updating || !slices.ContainsFunc(columns, check.Column.ReadsClock) {
+		l.operator(s, r, "candidates", r.Pos, describe(in.Facts)).setMap(columns)
+		return
+	}
+
+	o := l.stateful(s, r, "candidates", describe(in.Facts)+"; state is bounded by the rows of the input")
+	for _, c := range columns {
+		o.sub("map_once").setExpr(c.Field, c.Value)
+	}
 }
 
 // latestOption returns the value of last_row or top.latest.

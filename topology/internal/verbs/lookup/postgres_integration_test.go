@@ -56,6 +56,7 @@ func TestLookupsInPostgres(t *testing.T) {
 
 	checkKeyTypes(t, server.URL())
 	checkErrors(t, server.Database)
+	checkScan(t, server.URL())
 
 	job := startOn(t, server.URL(), oddTable,
 		"by: {small: k}, columns: {small: int, doc: any, list: any, absent: int, cash: 'decimal(4,1)', BIG: string}")
@@ -111,5 +112,24 @@ func checkErrors(t *testing.T, d postgrestest.Database) {
 		if got := lookUp(t, job, "7", "2"); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 			t.Errorf("got %.300s, want %s", got, want)
 		}
+	}
+}
+
+// checkScan reads the table as a source with fill does.
+func checkScan(t *testing.T, url string) {
+	c, err := config.Parse("job.yaml", fmt.Appendf(nil, `{version: 1, job: j, sinks: {out: {from: in, topic: out}},
+  sources: {in: {fill: {postgres: {url: %q, table: %q}, key: Big,
+    columns: {Big: any, instant: any, raw: any, doc: string, absent: any}}}}}`, url, oddTable), nil)
+	must(t, err)
+
+	got := ""
+	for r, err := range c.Graph.Sources[0].Fill.Read(t.Context()) {
+		must(t, err)
+		got += fmt.Sprintf("%s %s", r.Key, r.Value)
+	}
+	const want = `{"Big":9007199254740993} {"Big":9007199254740993,"instant":"2026-01-31T08:00:00+00:00",` +
+		`"raw":"AP8=","doc":"{\"a\": 1.10}","absent":null}`
+	if got != want {
+		t.Errorf("the scan gives %s", got)
 	}
 }
