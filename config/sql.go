@@ -67,7 +67,7 @@ func (c *Config) ScriptTable(source string) *check.Table {
 // ScriptBound returns the end that 'scan.bounded.mode' gives the input of a script, as weir run --until
 // takes it. A pipeline that fills all its topics ends with them. The result is empty for others.
 func (c *Config) ScriptBound() string {
-	isEndless := func(s topology.SourceNode) bool { return s.Fill == nil && s.File == nil }
+	isEndless := func(s topology.SourceNode) bool { return c.Graph.Fills()[s.Topic] == nil && s.File == nil }
 	if c.Graph != nil && !slices.ContainsFunc(c.Graph.Sources, isEndless) {
 		return connector.UntilEnd
 	}

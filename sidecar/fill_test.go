@@ -35,7 +35,7 @@ func writeRows(t *testing.T, path, rows string) {
 func TestAFillReplacesOneThatWasInterrupted(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	path := b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f")
+	path := b.useScript("CREATE TABLE f (n INT PRIMARY KEY) $FILE; INSERT INTO copies SELECT n FROM f")
 	b.settings.Until = "2020-01-01T00:00:00Z" // a time does not cut the rows
 
 	writeRows(t, path, "7\n8,9\n")

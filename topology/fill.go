@@ -2,6 +2,7 @@ package topology
 
 import (
 	"github.com/weirstream/weir/internal/remote/fill"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/connect/fillkeys"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -13,7 +14,7 @@ func FillProperty() verb.Property { return fillkeys.Property() }
 func (g *Graph) Fills() map[string]*fill.Input {
 	fills := map[string]*fill.Input{}
 	for i := range g.Sources {
-		if s := &g.Sources[i]; s.Fill != nil {
+		if s := dag.SourceOf(&g.Sources[i]); s.Fill != nil {
 			fills[s.Topic] = s.Fill
 		}
 	}

@@ -81,7 +81,7 @@ var leaves = map[string][]string{
 	},
 	"internal/tool/query": {
 		"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema",
-		"internal/tool/offline", "internal/tool/scaffold", "internal/tool/tail",
+		"internal/tool/offline", "internal/tool/scaffold", "internal/tool/tail", "internal/remote/fill",
 	},
 	"internal/tool/trialschema":   {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
 	"internal/remote/destination": {"record", "internal/remote/files"},

@@ -108,7 +108,7 @@ func (in *Input) each(ctx context.Context, visit func(rowfile.Row) error) error 
 // complete checks a row, and gives it its key.
 func (in *Input) complete(r *rowfile.Row) error {
 	if r.Deletes && in.Key == nil {
-		return errors.New("the line deletes a row, so the table needs a key; declare its PRIMARY KEY")
+		return errors.New("the line deletes a row, and this input is a stream; remove it, or use weir sql --input")
 	}
 	if in.Strict && r.Damage != nil {
 		return r.Damage

@@ -38,6 +38,8 @@ type fromContext struct {
 	on *syntax.Expr
 	// grouped is true with GROUP BY or DISTINCT, and joined for a side of a join.
 	grouped, joined bool
+	// lookedUp is true for the table after FOR SYSTEM_TIME AS OF.
+	lookedUp bool
 }
 
 // input returns nil after an error.
@@ -68,6 +70,9 @@ func (c *checker) single(q fromContext, f *syntax.From) *input {
 		return recognized(c, q, f)
 	}
 	r, where := c.relation(q.name, f), q.where
+	if !q.lookedUp {
+		r = scanOf(c, r)
+	}
 	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
 		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)
 	} else if r != nil && r.numbering != nil && f.Window == nil {

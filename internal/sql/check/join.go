@@ -95,6 +95,7 @@ func rightInput(c *checker, q fromContext, def *syntax.Join) *input {
 	if f.AsOf != nil {
 		plain := *f
 		plain.AsOf, f = nil, &plain
+		q.lookedUp = true
 	}
 	if def.Type != syntax.Inner {
 		q.where = nil

@@ -51,7 +51,7 @@ type recognition struct {
 
 // recognized returns the matches in the input of f, or nil after an error.
 func recognized(c *checker, q fromContext, f *syntax.From) *input {
-	rows := c.complete(c.relation(q.name, f))
+	rows := c.complete(scanOf(c, c.relation(q.name, f)))
 	clause := f.Recognize
 	if rows == nil || !c.admit(clause.Pos, len(clause.Partition)+len(clause.By)+len(clause.Measures)) {
 		return nil

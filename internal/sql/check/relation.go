@@ -37,6 +37,8 @@ type Relation struct {
 	// sessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
 	// after an error.
 	sessionRows func() *Relation
+	// scan is the result of scanOf.
+	scan *Relation
 	// untimed is the second source of a table; see checker.current.
 	untimed *Relation
 	// retimed is the result of byKafkaTime.

@@ -40,6 +40,14 @@ func (l *lowering) fill(s section, t *check.Table) {
 	}
 }
 
+// sourceName keeps the source for the lookups in a filled table apart from that of its stream.
+func sourceName(r *check.Relation) string {
+	if r.Table.IsFilled() && r.Updating {
+		return itemName(r.Name + "-by-key")
+	}
+	return itemName(r.Name)
+}
+
 func (l *lowering) checkFill(t *check.Table) {
 	writesTable := func(out *check.Output) bool { return out.Target != nil && out.Target.Origin == t.Origin }
 	switch {

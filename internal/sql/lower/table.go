@@ -20,7 +20,7 @@ func (l *lowering) source(r *check.Relation) stream {
 		return l.readPipeline(r)
 	}
 
-	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
+	s := l.add(l.sources, l.operators, sourceName(r), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	l.endWith(l.Sources[len(l.Sources)-1])
 	if t.IsFilled() {

@@ -10,10 +10,9 @@ import (
 // withoutFills makes each source with fill read an ordinary topic, to which a test can send records.
 func (p *pipeline) withoutFills() {
 	for i := range p.graph.Sources {
-		if node := &p.graph.Sources[i]; node.Fill != nil {
-			s := &p.spec.Sources[i]
+		if s := &p.spec.Sources[i]; s.Fill.Given() {
 			s.Fill = verb.Arg{}
-			s.Topic = node.Topic
+			s.Topic = p.graph.Sources[i].Topic
 			s.Format = "json"
 		}
 	}

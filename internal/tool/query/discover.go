@@ -12,9 +12,9 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/internal/remote/fill"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/topology"
 )
 
 // inputs finds the files and the topics behind the tables of one run.
@@ -121,10 +121,10 @@ func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.Col
 }
 
 // open returns the reader of a source, and notes in f whether its records arrive over time. table is
-// nil for the single row of a query without FROM, which has a Fill.
-func (in *inputs) open(ctx context.Context, node *topology.SourceNode, table *check.Table, f *feed) (reader, error) {
-	if node.Fill != nil {
-		return newFileReader(&Input{name: node.Fill.String(), warn: in.Warn, filled: node.Fill.Read(ctx)}, nil)
+// nil for the single row of a query without FROM, and rows for a source without fill.
+func (in *inputs) open(ctx context.Context, rows *fill.Input, table *check.Table, f *feed) (reader, error) {
+	if rows != nil {
+		return newFileReader(&Input{name: rows.String(), warn: in.Warn, filled: rows.Read(ctx)}, nil)
 	}
 	if file := cmp.Or(in.Files[table.File], in.inserted[table.Pos]); file != nil {
 		f.live = f.live || file.pipe != nil && !in.Final

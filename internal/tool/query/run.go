@@ -102,11 +102,12 @@ func (e *execution) run(ctx context.Context, c *config.Config) error {
 
 func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error) {
 	partitions := topology.Partitions{}
-	for i, source := range e.pipeline.Sources {
+	fills := graph.Fills()
+	for _, source := range e.pipeline.Sources {
 		if err := e.runInserts(ctx, source.Table); err != nil {
 			return err
 		}
-		r, err := e.inputs.open(ctx, &graph.Sources[i], source.Table, &e.feed)
+		r, err := e.inputs.open(ctx, fills[source.Name], source.Table, &e.feed)
 		if errors.As(err, new(mistake)) {
 			e.report.Errorf(source.Table.Pos, "%v", err)
 			return e.flush()

@@ -48,13 +48,14 @@ func Find(
 	}
 	defer client.Close()
 	b := &checkpoint.Bound{Until: s.Until}
+	fills := s.Graph.Fills() // their timestamps are those of the copy
 	for _, source := range inputs.ForConsumer(s, planned, positions) {
 		if source.Topic == "" {
 			continue
 		}
 		t, err := unread(ctx, client.Cluster, source, positions)
 		// A table without event time means its latest rows. Compaction has removed earlier ones.
-		if node := inputs.Node(s.Graph, source.Name); err == nil && s.Until != End && node.Fill == nil &&
+		if node := inputs.Node(s.Graph, source.Name); err == nil && s.Until != End && fills[source.Topic] == nil &&
 			(!node.Shape.Table || node.Time.IsEventTime()) {
 			err = cut(ctx, client, t, s.Until)
 		}

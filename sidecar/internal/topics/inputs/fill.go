@@ -26,7 +26,7 @@ func (e changedFillError) Unwrap() error { return e.sourceError }
 
 // explainFill returns err, reworded if it concerns a source with fill.
 func explainFill(g *topology.Graph, err error) error {
-	if cause, ok := errors.AsType[sourceError](err); ok && Node(g, cause.Loss()).Fill != nil {
+	if cause, ok := errors.AsType[sourceError](err); ok && g.Fills()[Node(g, cause.Loss()).Topic] != nil {
 		return changedFillError{cause}
 	}
 	return err

@@ -75,8 +75,6 @@ type SourceView struct {
 	OnLate *ErrorPolicy
 	// File is nil for a source that reads topics.
 	File *filetable.Source
-	// Fill has the rows that the job writes to Topic once. It is nil if others write the topic.
-	Fill *fill.Input
 
 	pattern *subscription.Pattern
 	node    *SourceNode
@@ -89,6 +87,8 @@ type SourceNode struct {
 	// Decoding is nil if the records need no decoding.
 	Decoding   *decode.Source
 	Extraction TimeExtraction
+	// Fill has the rows that the job writes to Topic once. It is nil if others write the topic.
+	Fill *fill.Input
 	// Rows is nil unless the source is a table.
 	Rows *StageNode
 	// PreloadSetBy is the first operator that depends on Time.Preload.

@@ -123,7 +123,7 @@ func checkScan(t *testing.T, url string) {
 	must(t, err)
 
 	got := ""
-	for r, err := range c.Graph.Sources[0].Fill.Read(t.Context()) {
+	for r, err := range c.Graph.Fills()[c.Graph.Sources[0].Topic].Read(t.Context()) {
 		must(t, err)
 		got += fmt.Sprintf("%s %s", r.Key, r.Value)
 	}
