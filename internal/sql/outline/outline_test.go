@@ -35,6 +35,13 @@ END`
 	}
 }
 
+func TestSignedIntervalsStayVisible(t *testing.T) {
+	const start = "SELECT ts + INTERVAL -'5' SECOND, ts - INTERVAL + '1' DAY, date - "
+	if got := Of("job.sql", 1, start+"'1234' FROM t", nil).SQL; got != start+"'…' FROM t" {
+		t.Errorf("got %s", got)
+	}
+}
+
 // In these statements, ? stands for a string with a secret, and ~ for a space or a comment.
 var statementsWithSecrets = []string{
 	"SET~'weir.kafka.sasl.password'~=~?",

@@ -102,11 +102,20 @@ func shownStrings(tokens []token, options map[Pos]Option, isPlain func(Option) b
 		case isKey:
 			shown[i] = optionKey.MatchString(option.Key)
 			shown[i+2] = isPlain(option)
-		case i > 0 && timeKeywords[tokens[i-1].key]:
+		case startsTime(tokens[:i]):
 			shown[i] = timeLiteral.MatchString(t.text)
 		}
 	}
 	return shown
+}
+
+// startsTime reports whether a string after the given tokens belongs to a time or an interval.
+func startsTime(before []token) bool {
+	last := len(before) - 1
+	if last > 0 && (before[last].key == "-" || before[last].key == "+") {
+		return before[last-1].key == "INTERVAL"
+	}
+	return last >= 0 && timeKeywords[before[last].key]
 }
 
 // withoutComments reduces the text between two tokens to its line breaks and its last indentation.
