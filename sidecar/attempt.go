@@ -92,6 +92,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors,
 		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(), TableFiles: a.tables.Stored(),
+		ExactSums:          a.Plan.ExactSums(),
 		KafkaKeys:          a.Plan.KafkaKeys(),
 		Shortcuts:          a.Plan.Shortcuts(),
 		Backfill:           a.Plan.Backfill,

@@ -20,6 +20,7 @@ type stateFeature struct {
 var stateFeatures = []stateFeature{
 	{peer.LevelStateForms, topology.ContinuesSecondForm, (*topology.Plan).ChooseStateForms, (*topology.Plan).SecondForms},
 	{peer.LevelShortcuts, topology.ContinuesShortcut, (*topology.Plan).ChooseShortcuts, (*topology.Plan).Shortcuts},
+	{peer.LevelShortcuts, topology.ContinuesExactSums, (*topology.Plan).ChooseExactSums, (*topology.Plan).ExactSums},
 }
 
 // requiredLevel returns the peer level that a worker needs to continue from the restored state.

@@ -35,3 +35,24 @@ func (p *Plan) SetKafkaKeys(steps []string) { p.inner().Forms().KafkaKeys = slic
 func ContinuesSecondForm(transitions []Transition) bool {
 	return migrate.ContinuesSecondForm(transitions)
 }
+
+// ChooseExactSums makes the running aggregates without stored float sums round only their results, if
+// mayStart is true. The others continue as they began. It must be called before any step is built.
+func (p *Plan) ChooseExactSums(transitions []Transition, mayStart bool) {
+	migrate.ChooseExactSums(p.inner(), transitions, mayStart)
+}
+
+// ExactSums names the operators that ChooseExactSums has chosen. Release 23b9540 cannot read the
+// checkpoints of the plan unless the result is empty.
+func (p *Plan) ExactSums() []string { return slices.Clone(p.inner().Forms().ExactSums) }
+
+// SetExactSums makes p add floats like the plan whose ExactSums are given. It must be called before
+// any step is built.
+func (p *Plan) SetExactSums(operators []string) {
+	p.inner().Forms().ExactSums = slices.Clone(operators)
+}
+
+// ContinuesExactSums reports whether an operator continues with stored exact sums.
+func ContinuesExactSums(transitions []Transition) bool {
+	return migrate.ContinuesExactSums(transitions)
+}

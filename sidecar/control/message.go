@@ -64,6 +64,8 @@ type Deploy struct {
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// SecondForms names the operators with state form 2. It needs peer.LevelStateForms.
 	SecondForms []string `json:"second_forms,omitempty"`
+	// ExactSums is topology.Plan.ExactSums. It needs peer.LevelShortcuts.
+	ExactSums []string `json:"exact_sums,omitempty"`
 	// Shortcuts is topology.Plan.Shortcuts. It needs peer.LevelShortcuts.
 	Shortcuts []string `json:"shortcuts,omitempty"`
 	// KafkaKeys is topology.Plan.KafkaKeys. It needs no peer level, because a binary that lacks it

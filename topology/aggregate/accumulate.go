@@ -21,6 +21,9 @@ func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte)
 	if f.value.decimal[column] && (function == Sum || function == Avg) {
 		return f.value.addDecimal(column, v)
 	}
+	if f.opts.exactSums && f.value.totals[column] != nil || f.value.hasLongTotal(column) {
+		return f.value.addExactly(column, v)
+	}
 	if function.isDistinct() {
 		return f.distinct(column, acc, group, key)
 	}
@@ -44,6 +47,7 @@ func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte)
 
 func increment(acc []byte) { binary.BigEndian.PutUint64(acc, binary.BigEndian.Uint64(acc)+1) }
 
+// average rounds at each step. It serves state that began without exact sums.
 func average(acc []byte, v row.Value) error {
 	increment(acc)
 	total := math.Float64frombits(binary.BigEndian.Uint64(acc[countSize:])) + v.Float()
@@ -54,7 +58,7 @@ func average(acc []byte, v row.Value) error {
 	return nil
 }
 
-// sum stays an int until a float comes.
+// sum stays an int until a float comes. From then on it rounds at each step, as average does.
 func sum(acc []byte, v row.Value) error {
 	total := row.Fixed(acc, nil)
 	if v.Kind() != row.IsInt {

@@ -81,6 +81,8 @@ type Options struct {
 
 	// secondForm is verb.Context.SecondForm.
 	secondForm bool
+	// exactSums is verb.Context.ExactSums.
+	exactSums bool
 	// notices is verb.Context.Notices.
 	notices *notice.Counters
 	// formulas computes the fields of Schema from the Columns. It is nil if the Columns are those fields.

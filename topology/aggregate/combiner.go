@@ -13,9 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The accumulators of this package depend on the order of their values: a float sum rounds at each
-// step, and an int sum may overflow on the way. A partial result therefore lists the terms that can
-// still change each column, and the aggregate adds them one by one.
+// The accumulators of this package depend on the order of their values: a sum may overflow on the
+// way, and without exact sums a float rounds at each step. A partial result therefore lists the terms
+// that can still change each column, and the aggregate adds them one by one.
 //
 // For each column, a partial result has a count (uvarint), the length of the terms (uvarint), and
 // the terms. Only a count column has a count above 0. A term is what row.Value.PutFixed writes,

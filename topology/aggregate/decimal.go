@@ -3,7 +3,6 @@ package aggregate
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
 	"strconv"
 
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
@@ -63,16 +62,18 @@ func (f Field) fitsDecimal(function Function) Fit {
 // convertToDecimal sets a column to the decimal form of column source of from. A float converts to
 // its shortest digits, so a sum keeps the rounding error that it has gathered.
 func (v *value) convertToDecimal(column int, from *value, source int) error {
-	x := from.result(source)
-	if x.IsNull() {
-		return nil
+	x, err := from.output(source)
+	if err != nil || x.IsNull() {
+		return err
 	}
 	if v.functions[column] == Avg {
 		acc := from.accumulator(from.fixed, source)
 		copy(v.accumulator(v.fixed, column), acc[:countSize])
-		x = row.OfFloat(math.Float64frombits(binary.BigEndian.Uint64(acc[countSize:])))
+		if x, err = from.totals[source].Quotient(from.total(source), 1); err != nil {
+			return err
+		}
 	}
-	x, err := x.As(row.Decimal)
+	x, err = x.As(row.Decimal)
 	if err == nil {
 		v.setDecimal(column, x)
 	}

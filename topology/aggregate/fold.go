@@ -56,7 +56,7 @@ func (f *fold) open() (err error) {
 	}
 	f.opts.formulas.Follow(f.opts.Frame)
 	if fastpath.Of(f.opts.Frame) != nil {
-		f.inPlace = newInPlace(f.value.shape)
+		f.inPlace = newInPlace(f.value.shape, f.opts.exactSums)
 	}
 	var columns accumulate.Columns
 	f.seen = make([]Table, len(f.opts.Columns))
@@ -159,7 +159,7 @@ func (f *fold) update(group record.KeyGroup, r *record.Record, stored []byte) er
 func (f *fold) completeInPlace(group record.KeyGroup, r *record.Record, stored []byte) error {
 	if len(f.inPlace.distinct) > 0 {
 		if column, err := f.countDistinct(group, r.Key, stored); err != nil {
-			copy(stored, f.inPlace.before)
+			f.inPlace.undo(stored)
 			return fmt.Errorf("%s: %w", f.opts.Columns[column].Name, err)
 		}
 	}

@@ -5,32 +5,53 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // inPlace folds a record into a stored value without taking that value apart. It handles the
-// arguments that change no text, and leaves out count_distinct.
+// arguments that change no text but a running total, and leaves out count_distinct.
 type inPlace struct {
-	size int
+	size      int
+	exactSums bool
 	// The slots of the columns, by function. sized are those that may have a text.
 	counts, sums, averages, least, greatest, firsts, lasts, sized []slot
 	// distinct are the columns of count_distinct.
 	distinct []int
 	// before is a copy of the accumulators, from which a failed update is undone.
 	before []byte
+	// pairs has such a copy of each text that the update has changed.
+	pairs []changedPair
+}
+
+type changedPair struct {
+	text   []byte
+	before [accumulate.PairSize]byte
 }
 
 // slot is a column with the offset of its accumulator.
-type slot struct{ column, at int }
+type slot struct {
+	column, at int
+	function   Function
+}
+
+// textSize returns the length of the text of an element of inPlace.sized.
+func (s slot) textSize(stored []byte) uint64 {
+	acc := stored[s.at:]
+	if s.function.hasFloatTotal(acc) {
+		return longTotalSize(s.function.floatOf(acc))
+	}
+	return row.TextSize(acc)
+}
 
 // newInPlace returns nil if a column always needs its text.
-func newInPlace(s *shape) *inPlace {
-	p := &inPlace{size: s.size, before: make([]byte, s.size)}
+func newInPlace(s *shape, exactSums bool) *inPlace {
+	p := &inPlace{size: s.size, exactSums: exactSums, before: make([]byte, s.size)}
 	lists := map[Function]*[]slot{
 		Count: &p.counts, Sum: &p.sums, Avg: &p.averages, Min: &p.least, Max: &p.greatest, First: &p.firsts, Last: &p.lasts,
 	}
 	for column, function := range s.functions {
-		at := slot{column, s.places[column]}
+		at := slot{column, s.places[column], function}
 		switch list := lists[function]; {
 		case function == CountDistinct:
 			p.distinct = append(p.distinct, column)
@@ -39,7 +60,7 @@ func newInPlace(s *shape) *inPlace {
 		default:
 			*list = append(*list, at)
 		}
-		if function.keeps() || function == Sum {
+		if function.keeps() || function == Sum || function == Avg {
 			p.sized = append(p.sized, at)
 		}
 	}
@@ -52,10 +73,11 @@ func (p *inPlace) add(stored []byte, args []row.Value) bool {
 		return false
 	}
 	copy(p.before, stored)
+	p.pairs = p.pairs[:0]
 	ok := p.addEdges(stored, args) && p.addSums(stored, args) &&
 		p.addExtremes(p.least, stored, args, false) && p.addExtremes(p.greatest, stored, args, true)
 	if !ok {
-		copy(stored, p.before)
+		p.undo(stored)
 		return false
 	}
 	for _, s := range p.counts {
@@ -65,11 +87,19 @@ func (p *inPlace) add(stored []byte, args []row.Value) bool {
 	return true
 }
 
+// undo takes back the last call of add.
+func (p *inPlace) undo(stored []byte) {
+	copy(stored, p.before)
+	for _, pair := range p.pairs {
+		copy(pair.text, pair.before[:])
+	}
+}
+
 // isWhole reports whether value.load would accept stored.
 func (p *inPlace) isWhole(stored []byte) bool {
 	rest := len(stored) - p.size
 	for i := 0; i < len(p.sized) && rest >= 0; i++ {
-		rest -= int(min(row.TextSize(stored[p.sized[i].at:]), math.MaxInt32))
+		rest -= int(min(p.sized[i].textSize(stored), math.MaxInt32))
 	}
 	return rest == 0
 }
@@ -101,16 +131,43 @@ func replace(acc []byte, v row.Value) bool {
 
 func (p *inPlace) addSums(stored []byte, args []row.Value) bool {
 	for _, s := range p.sums {
-		if v := args[s.column]; !v.IsNull() && sum(stored[s.at:], v) != nil {
+		switch v, acc := args[s.column], stored[s.at:]; {
+		case v.IsNull():
+		case staysInt(acc, v), !p.exactSums:
+			if sum(acc, v) != nil {
+				return false
+			}
+		case !Sum.hasFloatTotal(acc) || !p.addToTotal(stored, s, v):
 			return false
 		}
 	}
 	for _, s := range p.averages {
-		if v := args[s.column]; !v.IsNull() && average(stored[s.at:], v) != nil {
+		switch v, acc := args[s.column], stored[s.at:]; {
+		case v.IsNull():
+		case !p.exactSums:
+			if average(acc, v) != nil {
+				return false
+			}
+		case p.addToTotal(stored, s, v):
+			increment(acc)
+		default:
 			return false
 		}
 	}
 	return true
+}
+
+// addToTotal adds v to a running total. It reports false if the total needs another length.
+func (p *inPlace) addToTotal(stored []byte, s slot, v row.Value) bool {
+	switch float := s.function.floatOf(stored[s.at:]); longTotalSize(float) {
+	case 0:
+		return accumulate.AddInPlace(float, v)
+	case accumulate.PairSize:
+		text := p.text(stored, s)
+		p.pairs = append(p.pairs, changedPair{text, [accumulate.PairSize]byte(text)})
+		return accumulate.AddInPlace(text, v)
+	}
+	return false
 }
 
 // addExtremes folds the arguments of min or max. It handles ints and floats without text, and
@@ -143,15 +200,17 @@ func (p *inPlace) addExtremes(slots []slot, stored []byte, args []row.Value, gre
 func (p *inPlace) text(stored []byte, of slot) []byte {
 	rest := stored[p.size:]
 	for i := 0; p.sized[i] != of; i++ {
-		rest = rest[row.TextSize(stored[p.sized[i].at:]):]
+		rest = rest[p.sized[i].textSize(stored):]
 	}
-	return rest[:row.TextSize(stored[of.at:])]
+	return rest[:of.textSize(stored)]
 }
 
 // textBytes returns the likely size of the texts of a key whose first record has the given arguments.
 func (p *inPlace) textBytes(args []row.Value) (n int) {
 	for _, s := range p.sized {
-		n += len(args[s.column].Text())
+		if s.function.keeps() {
+			n += len(args[s.column].Text())
+		}
 	}
 	return n
 }

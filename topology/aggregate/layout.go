@@ -25,7 +25,7 @@ import (
 // keys of table "distinct.FIELD": length of the record's key, that key, and the value as JSON.
 // Where keys have a lifetime, each value of these tables has the time of its last use in front of
 // it, in milliseconds (8 bytes); see Lifetime for table "clock". This form is part of checkpoints
-// and savepoints.
+// and savepoints. With exact sums, the float of a sum or an avg may refer to a text; see longTotal.
 type Layout struct {
 	// Form is the version of all this; see CurrentForm.
 	Form int  `json:"form"`

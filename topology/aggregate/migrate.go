@@ -153,7 +153,7 @@ func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error)
 			continue
 		}
 		if v.check {
-			if _, err := before.result(v.from).As(v.want); err != nil {
+			if err := before.checkType(v.from, v.want); err != nil {
 				return nil, false, fmt.Errorf("%s of key %q: %w", v.name, key, err)
 			}
 		}
@@ -161,6 +161,15 @@ func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error)
 		after.texts[v.to] = before.texts[v.from]
 	}
 	return after.pack(), true, nil
+}
+
+// checkType returns an error unless the result of a column converts to want.
+func (v *value) checkType(column int, want row.Type) error {
+	result, err := v.output(column)
+	if err == nil {
+		_, err = result.As(want)
+	}
+	return err
 }
 
 // OfKeyGroup says that the entries of a table belong to a key group as such, and to no record.

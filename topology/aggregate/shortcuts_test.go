@@ -52,7 +52,7 @@ func TestArgumentsThatChangeNoTextAreFoldedInPlace(t *testing.T) {
 	stored := append(make([]byte, v.size), "text"...)
 	row.OfString("text").PutFixed(stored[v.places[0]:])
 
-	folded := newInPlace(v.shape).add(stored, []row.Value{row.OfString("later"), row.OfInt(7)})
+	folded := newInPlace(v.shape, false).add(stored, []row.Value{row.OfString("later"), row.OfInt(7)})
 	if got := row.Fixed(stored[v.places[1]:], nil); !folded || got != row.OfInt(7) {
 		t.Errorf("folded is %t, and b is %v", folded, got.Go())
 	}

@@ -34,6 +34,9 @@ func (v *value) addToSummary(column int, x []row.Value) error {
 
 // output returns the result of any column.
 func (v *value) output(column int) (row.Value, error) {
+	if v.hasLongTotal(column) {
+		return v.exactResult(column)
+	}
 	if !v.functions[column].isSummary() {
 		return v.result(column), nil
 	}

@@ -18,6 +18,8 @@ type shape struct {
 	// summaries has the implementation of each summary column. invalid is the error of one without.
 	summaries []*accumulate.Accumulators
 	invalid   error
+	// totals is set for each sum and avg of ints and floats.
+	totals []*accumulate.Running
 	// size is that of a value without texts.
 	size int
 }
@@ -37,6 +39,12 @@ func (l *Layout) shape() *shape {
 			summary, s.invalid = accumulate.New(accumulate.Fields{accumulate.Field(f)})
 		}
 		s.summaries = append(s.summaries, summary)
+
+		var total *accumulate.Running
+		if (function == Sum || function == Avg) && !f.isDecimal() {
+			total = new(accumulate.Running)
+		}
+		s.totals = append(s.totals, total)
 	}
 	return s
 }
@@ -86,6 +94,8 @@ func (v *value) load(stored []byte) error {
 // textSize returns the length of a column's text according to its accumulator.
 func (v *value) textSize(column int) uint64 {
 	switch function := v.functions[column]; {
+	case v.totals[column] != nil && function.hasFloatTotal(v.fixed[v.places[column]:]):
+		return longTotalSize(function.floatOf(v.fixed[v.places[column]:]))
 	case function.keeps(), function == Sum:
 		return row.TextSize(v.accumulator(v.fixed, column))
 	case function.isSummary():
@@ -117,7 +127,7 @@ func (v *value) pack() []byte {
 	return v.whole
 }
 
-// result returns the result of a column that is not a summary.
+// result returns the result of a column that is not a summary and has no long total.
 func (v *value) result(column int) row.Value {
 	return v.functions[column].read(v.accumulator(v.fixed, column), v.texts[column])
 }

@@ -108,7 +108,7 @@ func build(ctx *verb.Context, columns []Column, results accumulate.Results, layo
 		Columns: columns, Schema: ctx.Output, Frame: ctx.Frame, Validator: ctx.Validator(), OnCheckpoint: layout.Time,
 		Reject: ctx.Reject, Lifetime: layout.Life, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Group: ctx.Group,
 		notices: ctx.Notices, Timed: ctx.Timed, Open: func(name string) (Table, error) { return ctx.Table(name) },
-		formulas: results.Evaluator(), secondForm: ctx.SecondForm,
+		formulas: results.Evaluator(), secondForm: ctx.SecondForm, exactSums: ctx.ExactSums,
 	})
 }
 

@@ -95,6 +95,8 @@ type Context struct {
 	LendsStamps bool
 	// SecondForm tells a built-in verb to keep its state in form 2.
 	SecondForm bool
+	// ExactSums tells the verb aggregate to round only the results of its float sums.
+	ExactSums bool
 	// RowKeys, if set, tells a built-in verb to keep the table of its results, with this kind of keys.
 	RowKeys string
 	// Cutoff tells a built-in verb with windows where its input is incomplete. It may be nil.

@@ -43,8 +43,8 @@ const (
 	// LevelPreload adds control.Preload, control.Preloaded and control.Idleness. A coordinator plans
 	// moves only while all connected instances have it.
 	LevelPreload = 8
-	// LevelShortcuts adds control.Deploy.Shortcuts. An attempt that restores such state leaves out the
-	// instances below it.
+	// LevelShortcuts adds control.Deploy.Shortcuts and ExactSums. An attempt that restores such state
+	// leaves out the instances below it.
 	LevelShortcuts = 8
 	// level is that of this binary.
 	level = LevelSecondBackfill

@@ -45,6 +45,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
+	plan.ChooseExactSums(from.transitions, !o.RoundedSums)
 	plan.ChooseStateForms(from.transitions, !o.FirstForms)
 	plan.ChooseShortcuts(from.transitions, !o.FirstForms)
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}

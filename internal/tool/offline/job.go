@@ -45,6 +45,8 @@ type Options struct {
 	// FirstForms makes operators without stored state start in state form 1 and without shortcuts, as
 	// beside an older release.
 	FirstForms bool
+	// RoundedSums makes new running aggregates round floats after each record, as beside an older release.
+	RoundedSums bool
 	// Random varies the schedule. It is nil for the fastest one.
 	Random *rand.Rand
 	// Retries makes the job wait for an unavailable service. By default the job fails.

@@ -110,6 +110,7 @@ func (dep *Deployment) makePlan() (err error) {
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
 	dep.plan.SetSecondForms(d.SecondForms)
+	dep.plan.SetExactSums(d.ExactSums)
 	dep.plan.SetKafkaKeys(d.KafkaKeys)
 	dep.plan.SetShortcuts(d.Shortcuts)
 	dep.plan.KeepSourceNames(d.Positions)

@@ -92,6 +92,9 @@ type OperatorBlueprint struct {
 	// StateForm is SecondStateForm or 0. Plan.Blueprint sets it, and it overrides the form in State
 	// and StateSpec. A release without form 2 refuses a blueprint with this member.
 	StateForm int `json:"state_form,omitempty"`
+	// ExactSums is true if the entries of State may have exact totals of floats. Plan.Blueprint sets it,
+	// and release 23b9540 refuses it.
+	ExactSums bool `json:"exact_sums,omitempty"`
 	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
 	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
 	StateKind string            `json:"state_kind,omitempty"`

@@ -28,9 +28,16 @@ type StateForms struct {
 	// KafkaKeys names the steps that store the rows of a source under their Kafka keys, although the
 	// source has a primary_key.
 	KafkaKeys []string
+	// ExactSums names the running aggregates that round only the results of their float sums.
+	ExactSums []string
 }
 
 // isSecond reports whether an operator has form 2. A nil receiver has no such operator.
 func (f *StateForms) isSecond(operator string) bool {
 	return f != nil && slices.Contains(f.Second, operator)
+}
+
+// hasExactSums is isSecond for ExactSums.
+func (f *StateForms) hasExactSums(operator string) bool {
+	return f != nil && slices.Contains(f.ExactSums, operator)
 }

@@ -25,6 +25,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	c, validates := ctx.verbContext(o.Verb, specs, NewFrame(o.Scope, ctx)), false
 	validator := c.Validator
 	c.Output, c.Timed, c.SecondForm = o.Out.Fields, o.In.Timed, second
+	c.ExactSums = ctx.setup.Forms.hasExactSums(o.Name)
 	c.Cutoff = ctx.Cutoffs[o.Name]
 	c.Validator = func() *step.Validator {
 		validates = true

@@ -38,6 +38,7 @@ func pipelineText(b *blueprint.Blueprint) string {
 	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
 		plain.Operators[i].KeyForm, plain.Operators[i].StateForm = 0, 0
+		plain.Operators[i].ExactSums = false
 		plain.Operators[i].PrimaryKey, plain.Operators[i].Pruned = nil, nil
 		plain.Operators[i].KeptBy, plain.Operators[i].RowKeys = "", ""
 		plain.Operators[i].SameAs, plain.Operators[i].Skips = "", nil

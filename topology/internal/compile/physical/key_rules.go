@@ -25,6 +25,9 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 	for _, name := range p.forms.Second {
 		b.Operator(name).StateForm = blueprint.SecondStateForm
 	}
+	for _, name := range p.forms.ExactSums {
+		b.Operator(name).ExactSums = true
+	}
 	for _, name := range p.forms.KafkaKeys {
 		b.Operator(name).PrimaryKey = nil
 	}

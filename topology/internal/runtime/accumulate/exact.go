@@ -61,10 +61,9 @@ func (x *exact) set(v row.Value) {
 	case row.IsDecimal:
 		x.setDecimal(v.Text())
 	default:
-		const mantissaBits = 53
 		fraction, exponent := math.Frexp(v.Float())
-		x.digits.SetInt64(int64(fraction * (1 << mantissaBits)))
-		x.exponent = exponent - mantissaBits
+		x.digits.SetInt64(int64(fraction * (1 << floatDigits)))
+		x.exponent = exponent - floatDigits
 	}
 }
 

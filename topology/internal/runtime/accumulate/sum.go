@@ -70,7 +70,6 @@ func (f *sum) merge(c *cell, other cell) error {
 func (f *sum) result(c cell) (row.Value, error) {
 	n, high, low := readInt(c.slot), readInt(c.slot[highAt:]), readInt(c.slot[lowAt:])
 	onlyInts, fits := readInt(c.slot[floatsAt:]) == 0, high == low>>63
-	const exactFloats = 1 << 53
 	switch {
 	case n == 0:
 		return row.Value{}, nil
@@ -78,7 +77,7 @@ func (f *sum) result(c cell) (row.Value, error) {
 		return row.OfInt(low), nil
 	case onlyInts && !f.average:
 		return row.Value{}, ErrOverflow
-	case onlyInts && fits && low > -exactFloats && low < exactFloats:
+	case onlyInts && fits && low > -maxExactInt && low < maxExactInt:
 		return row.OfFloat(float64(low) / float64(n)), nil
 	case !f.average:
 		n = 1
@@ -89,7 +88,7 @@ func (f *sum) result(c cell) (row.Value, error) {
 	f.term.set(row.OfInt(high))
 	f.term.digits.Lsh(&f.term.digits, wordBits).Add(&f.term.digits, f.term.scratch.SetUint64(uint64(low)))
 	f.total.add(&f.term, 1)
-	result, _ := f.total.quotient(big.NewInt(n), 53).Float64()
+	result := f.total.nearest(n)
 	if !finite(result) {
 		return row.Value{}, ErrOverflow
 	}
