@@ -23,6 +23,12 @@ func (b *binder) shorthand(names resolver, e *syntax.Expr) *Expr {
 		return b.caseIn(names, e)
 	case "OVERLAPS":
 		return b.overlaps(names, e)
+	case "POSITION":
+		if len(e.Args) == 3 {
+			locate := *e
+			locate.Text = "LOCATE"
+			return b.bind(names, &locate)
+		}
 	case "UNIX_TIMESTAMP":
 		if len(e.Args) == 0 {
 			return b.apply(e.Pos, "EXTRACT", stringLiteral("EPOCH"), b.apply(e.Pos, "NOW"))

@@ -23,6 +23,12 @@ func Lacks() []Lack {
 		{"OBJECT_OF OBJECT_UPDATE", "use a row", "NAMED_ROW('id', id)"},
 		{"TYPEOF", "DESCRIBE in the shell shows the types of a view", ""},
 		{"CURRENT_DATABASE", "write the name as a string", "'default_database'"},
+		{"APPROX_COUNT_DISTINCT", "count exactly", "COUNT(DISTINCT id)"},
+		{"SINGLE_VALUE", "use another aggregate", "MAX(id)"},
+		{"GROUP_ID", "list each grouping set once, and tell the sets apart with GROUPING", ""},
+		{"HASH_CODE", "use a hash with other values", "hashBucket(s, 100)"},
+		{"SOURCE_WATERMARK", "write the time column minus an INTERVAL", ""},
+		{"ML_PREDICT ML_EVALUATE VECTOR_SEARCH", "call your service through CREATE FUNCTION", ""},
 		{"LENGTH LEN", "use CHAR_LENGTH", ""},
 		{"DATE_TRUNC", "use FLOOR(time TO unit)", ""},
 	}

@@ -51,7 +51,7 @@ func texts() Group {
 		Doc: "Replaces each occurrence", Example: "REPLACE('a-b-c', '-', '+')", Gives: "a+b+c",
 	}, {
 		Name: "POSITION", Params: "string, string", result: gives(types.Int),
-		Doc: "The first occurrence, or 0", Example: "POSITION('e' IN 'green')", Gives: "3",
+		Doc: "The first occurrence, or 0. With `FROM start`, it is `LOCATE`", Example: "POSITION('e' IN 'green')", Gives: "3",
 	}, {
 		Name: "SPLIT_INDEX", Params: "string, string, int", result: gives(types.String),
 		Doc: "A part between separators, counted from 0, or null", Example: "SPLIT_INDEX('a/b', '/', 1)", Gives: "b",

@@ -72,7 +72,7 @@ func (p *parser) arguments(function string) (args []*Expr) {
 	case "EXTRACT", "TIMESTAMPADD", "TIMESTAMPDIFF":
 		args, keywords = []*Expr{p.unit()}, []string{"FROM"}
 	case "POSITION":
-		args, keywords = []*Expr{p.above(predicateLevel)}, []string{"IN"}
+		args, keywords = []*Expr{p.above(predicateLevel)}, []string{"IN", "FROM"}
 	case "SUBSTRING":
 		args, keywords = []*Expr{p.expr()}, []string{"FROM", "FOR"}
 	case "OVERLAY":

@@ -1,0 +1,1 @@
+CREATE TABLE calendar (id INT, t TIMESTAMP(3), d DATE)

@@ -1,0 +1,1 @@
+CREATE TABLE extremes (id INT, i INT, j BIGINT, d DECIMAL(38,10), f DOUBLE)

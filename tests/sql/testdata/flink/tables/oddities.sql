@@ -1,0 +1,1 @@
+CREATE TABLE oddities (id INT, s STRING, p STRING, n INT)
