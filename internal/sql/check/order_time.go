@@ -26,3 +26,23 @@ func inTimeOrder(c *checker, ordered *Relation) *Relation {
 		"add LIMIT, order a stream by its ascending event time alone, or sort the last query of weir sql --final")
 	return nil
 }
+
+// withoutOrder drops the ORDER BY of a view, unless it limits the rows or begins with the time of a
+// stream. SQL gives the rows of a view no order. r may be nil.
+func withoutOrder(c *checker, r *Relation) *Relation {
+	if r == nil || r.numbering == nil {
+		return r
+	}
+
+	n, rows := r.numbering, r.numbering.candidates
+	if n.number >= 0 || n.Limit != syntax.NoLimit || n.Offset > 0 || len(n.by) == 0 {
+		return r
+	}
+	if !rows.Updating && rows.Columns[n.by[0]].ordersStream() {
+		return r
+	}
+
+	c.Warnf(n.Pos, "ORDER BY without LIMIT has no effect in a view; sort in the query that reads it")
+	rows.Columns = rows.Columns[:len(r.Columns)]
+	return rows
+}

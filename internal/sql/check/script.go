@@ -177,7 +177,7 @@ func (c *checker) admit(at syntax.Pos, columns int) bool {
 }
 
 func (c *checker) view(name string, v *syntax.View) *Relation {
-	r := c.limited(c.block(name, v.Query))
+	r := c.limited(withoutOrder(c, c.block(name, v.Query)))
 	if r != nil {
 		c.rename(r.Columns, v.Columns)
 	}

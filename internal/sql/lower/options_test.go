@@ -13,6 +13,8 @@ const (
 )
 
 var optionSpellings = []string{
+	"CREATE VIEW t AS SELECT k, n FROM events «ORDER BY -n¦»; READ",
+	"CREATE VIEW v AS SELECT k, COUNT(*) AS n FROM events GROUP BY k «ORDER BY n¦»; INSERT INTO counts SELECT * FROM v",
 	reading(withSASL+"«, 'properties.sasl.password' = 'a'¦»") + "«¦SET weir.kafka.sasl.password=a»",
 	reading("AS_JSON") + "«SELECT * FROM t ORDER BY n¦»",
 	"CREATE TABLE t (k STRING, n BIGINT) «PARTITIONED BY (k)¦» WITH ('connector' = 'kafka', AS_JSON, 'topic' = 'a'); READ",
