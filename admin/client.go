@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// answerBytes bounds the answers that are taken.
+// answerBytes limits the size of a response.
 const answerBytes = 64 << 20
 
 const jobPath = "/api/v1/job"
@@ -35,8 +35,8 @@ func askStatus(ctx context.Context, client *http.Client, method, address, path s
 	return s, known(at, s.SchemaVersion, SchemaVersion)
 }
 
-// FetchCluster asks an instance as Fetch does for the cluster as it sees it. Where there is none to
-// show it fails with a *ChangeError.
+// FetchCluster is Fetch for an instance's view of its cluster. It fails with a *ChangeError if the
+// instance has no cluster.
 func FetchCluster(ctx context.Context, client *http.Client, address string) (Cluster, error) {
 	var c Cluster
 	at, err := ask(ctx, client, http.MethodGet, address, clusterPath, &c)
@@ -46,9 +46,9 @@ func FetchCluster(ctx context.Context, client *http.Client, address string) (Clu
 	return c, known(at, c.SchemaVersion, ClusterSchemaVersion)
 }
 
-// RemoveInstance asks the instance at address, which must coordinate the job, to take another out
-// of the cluster for good. It fails with a *ChangeError where nothing was changed; after another
-// error it may have been.
+// RemoveInstance asks the coordinator at address to remove an instance from the cluster
+// permanently. A *ChangeError means that nothing changed. After any other error the outcome is
+// unknown.
 func RemoveInstance(ctx context.Context, client *http.Client, address, instance string) (Removal, error) {
 	var r Removal
 	_, err := ask(ctx, client, http.MethodDelete, address, instancesPath+url.PathEscape(instance), &r)
@@ -92,8 +92,8 @@ func requestFailure(err error) error {
 	return fmt.Errorf("no response from the job: %w; is it running, and is this its http.listen?", err)
 }
 
-// reachable turns an address to listen at on all interfaces into one to ask at: changes are taken
-// over loopback alone, also by name.
+// reachable replaces a wildcard host with 127.0.0.1, so that the server treats the request as
+// local.
 func reachable(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
@@ -102,7 +102,7 @@ func reachable(address string) string {
 	return net.JoinHostPort("127.0.0.1", port)
 }
 
-// refusal is what an answer other than 200 says.
+// refusal returns the error for a response other than 200.
 func refusal(at, status string, text []byte) error {
 	if bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) { // written by net/http
 		return fmt.Errorf("%s: the instance has http.tls: use an https:// address, "+
@@ -112,7 +112,7 @@ func refusal(at, status string, text []byte) error {
 	if err := json.Unmarshal(text, &e); err != nil || e.Text == "" {
 		return fmt.Errorf("%s answered %s; is this the http.listen of a job?", at, status)
 	}
-	if e.Reason == "" { // which is no refusal: something went wrong
+	if e.Reason == "" { // a server error, not a rejection
 		return fmt.Errorf("%s: %s", at, e.Text)
 	}
 	return &e

@@ -9,20 +9,22 @@ import (
 // ClusterSchemaVersion is the version of the Cluster document. It goes up when a reader of the old one would be misled.
 const ClusterSchemaVersion = 1
 
-// Group is what the server asks of a job of several instances. Any goroutine may call its methods.
+// Group is the server's access to the cluster of a job with several instances. Any goroutine may
+// call its methods.
 type Group interface {
 	// Cluster is the cluster as this instance sees it; false before it has opened its log. It does not block.
 	Cluster() (Cluster, bool)
-	// Remove takes an instance out of the cluster for good. It fails with a *ChangeError where
-	// nothing was changed; after another error it may have been.
+	// Remove removes an instance from the cluster permanently. A *ChangeError means that nothing
+	// changed. After any other error the outcome is unknown.
 	Remove(ctx context.Context, instance string) (Removal, error)
 }
 
-// Cluster is the document of /api/v1/cluster: the instances of a job by Raft's book, as one of them sees it.
+// Cluster is the document of /api/v1/cluster: the Raft membership of a job, as one instance sees
+// it.
 type Cluster struct {
 	// SchemaVersion and Time are filled in by the server.
 	SchemaVersion int `json:"schema_version"`
-	// Time is when the picture was taken.
+	// Time is when the document was created.
 	Time time.Time `json:"time"`
 	Job  string    `json:"job"`
 	// Instance is the one that answers; Cluster names the cluster it belongs to, empty before it does.
@@ -57,18 +59,20 @@ type ClusterServer struct {
 	Address string `json:"address"`
 	// Voter says that it counts for the majority; others are spares.
 	Voter bool `json:"voter"`
-	// LostSeconds is for how long it has not answered, 0 where it does; absent where only the leader would know.
+	// LostSeconds is how long the server has been unresponsive, or 0. Only the leader reports it.
 	LostSeconds *float64 `json:"lost_seconds,omitempty"`
 }
 
-// Majority is how many of so many voters must answer, for the job to have a coordinator.
+// Majority returns the quorum of the given number of voters. The job needs a quorum to have a
+// coordinator.
 func Majority(voters int) int { return voters/2 + 1 }
 
-// Removal is what is left of a cluster after an instance was taken out.
+// Removal describes a cluster after the removal of an instance.
 type Removal struct {
 	// Instance was taken out.
 	Instance string `json:"instance"`
-	// Voters are left, Quorum of which must answer; Answering do.
+	// Voters is the number of remaining voters, Quorum their majority, and Answering the number
+	// that respond.
 	Voters    int `json:"voters"`
 	Quorum    int `json:"quorum"`
 	Answering int `json:"answering"`
@@ -102,7 +106,7 @@ type ChangeError struct {
 	Text string `json:"error"`
 }
 
-// NewChangeError makes the line of a format.
+// NewChangeError returns a ChangeError with a formatted text.
 func NewChangeError(reason Reason, format string, args ...any) *ChangeError {
 	return &ChangeError{reason, fmt.Sprintf(format, args...)}
 }
@@ -110,5 +114,6 @@ func NewChangeError(reason Reason, format string, args ...any) *ChangeError {
 // Error returns Text.
 func (e *ChangeError) Error() string { return e.Text }
 
-// OperatorDecides says that trying again does not help: too few instances would be left.
+// OperatorDecides reports whether the error needs an administrator, because the change would break
+// the quorum.
 func (e *ChangeError) OperatorDecides() bool { return e.Reason == NoQuorum }

@@ -17,7 +17,7 @@ const (
 	changeTimeout = 15 * time.Second
 )
 
-// statuses are the HTTP statuses of reasons.
+// status returns the HTTP status for r.
 func (r Reason) status() int {
 	switch r {
 	case NotCoordinator:

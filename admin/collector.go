@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// collector renders the table from the status of a job, one picture for each scrape.
+// collector renders the metrics in table from one job status per scrape.
 type collector struct {
 	job   Job
 	table []series
@@ -101,10 +101,11 @@ func (g group[T]) reduce(value func(T) int64, both func(a, b int64) int64) func(
 	}
 }
 
-// codesKept bounds the values of a label that comes from outside. Kafka has about 130 error codes.
+// codesKept limits the cardinality of a label with external values. Kafka has about 130 error
+// codes.
 const codesKept = 160
 
-// bounded emits counts by name; what is too much goes into "other".
+// bounded emits counts by name, and adds up those beyond codesKept as "other".
 func bounded(counts map[string]int64, emit emit) {
 	var other int64
 	for i, name := range slices.Sorted(maps.Keys(counts)) {

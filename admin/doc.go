@@ -1,18 +1,20 @@
-// Package admin is what a running job shows of itself: an HTTP server with health, readiness,
-// Prometheus metrics and the job's status as a JSON document, and the client of that document.
+// Package admin is the administration interface of a running job: an HTTP server with health,
+// readiness, Prometheus metrics and the job's status as a JSON document, and the client of that
+// document.
 //
-// The types of the status are defined in internal/report/jobstatus. Whoever runs a job implements
-// Job, whose one method returns a Status: a picture that is put together from the running parts
-// whenever somebody asks. Almost all metrics are rendered from that same picture, so that the two
-// cannot contradict each other and no hot path counts anything twice. Only what is an event with a
-// duration, such as a phase of a checkpoint, is told to Metrics as it happens.
+// The types of the status are defined in internal/report/jobstatus. The code that runs a job
+// implements Job, whose methods assemble a Status on demand. Almost all metrics are rendered from a
+// Status, so that the two agree and no hot path counts anything twice. Only timed events, such as
+// the phases of a checkpoint, are reported to Metrics as they happen.
 //
-// A job of several instances implements Group too: it shows the cluster that they form, and takes instances out of it.
+// A job of several instances implements Group too: it shows the cluster that they form, and takes
+// instances out of it.
 //
 // The web page, probes, metrics and the status documents are open to every client. Reading keyed
-// state or records, taking profiles, stopping the job and removing an instance need
-// Options.Token or, if the server has no token, a local client. access.go has the rules. Other
-// clients also get errors without the parts that may quote records; see redact.go.
+// state or records, taking profiles, stopping the job and removing an instance need Options.Token
+// or, if the server has no token, a local client. access.go has the rules. Other clients also get
+// errors without the parts that may quote records; see redact.go.
 //
-// The status has its version, SchemaVersion. Names in it are never changed or reused; new ones may be added.
+// The status has its version, SchemaVersion. Names in it are never changed or reused; new ones may
+// be added.
 package admin

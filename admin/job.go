@@ -1,9 +1,10 @@
 package admin
 
-// Job is what the server asks. Its methods may be called by any goroutine, often; they must not block.
+// Job provides the status that the server shows. Any goroutine may call its methods, and often.
+// They must not block.
 type Job interface {
-	// Status is the whole job as this instance knows it, Own only what this instance does: metrics
-	// of all instances add up.
+	// Status returns the status of the whole job as this instance knows it. Own covers only this
+	// instance, so that the metrics of all instances can be summed.
 	Status() Status
 	Own() Status
 }

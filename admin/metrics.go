@@ -9,14 +9,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Phase is a part of the way of a checkpoint from its trigger to its commit. There are few, for they are a label.
+// Phase is a stage of a checkpoint between its trigger and its commit. It is a metric label, so
+// there are few values.
 type Phase string
 
 // The phases. Those of a subtask are reported once per subtask and checkpoint, the others once per checkpoint.
 const (
 	// PhaseAlign: channels are held until the barrier has arrived on all.
 	PhaseAlign Phase = "align"
-	// PhaseFreeze: the stream stands still while the changes are marked.
+	// PhaseFreeze: processing pauses while the state's changes are frozen.
 	PhaseFreeze Phase = "freeze"
 	// PhasePersist: the state of a subtask is made durable.
 	PhasePersist Phase = "persist"
@@ -26,12 +27,13 @@ const (
 	PhaseBarrier Phase = "barrier"
 	// PhaseManifest: the manifest is written, and the group's offsets into the transaction.
 	PhaseManifest Phase = "manifest"
-	// PhaseOffsets is the part of it that the group's coordinator takes.
+	// PhaseOffsets is the part of PhaseManifest that commits the group's offsets.
 	PhaseOffsets Phase = "offsets"
 	// PhaseCommit: the witness is written into the transaction and Kafka is asked to commit it.
 	PhaseCommit Phase = "commit"
-	// PhaseWitness, PhaseEndTxn and PhaseMarkers are the steps of a commit: the witness is written, the transaction is
-	// committed, and, behind the stream, its markers reach all partitions so that its id may be used again.
+	// PhaseWitness, PhaseEndTxn and PhaseMarkers are the steps of a commit: the witness is written,
+	// the transaction is committed, and, in the background, its markers reach all partitions so
+	// that its id may be used again.
 	PhaseWitness Phase = "witness"
 	PhaseEndTxn  Phase = "end_txn"
 	PhaseMarkers Phase = "markers"
@@ -52,7 +54,7 @@ func phaseBuckets() []float64 {
 	return []float64{0.00001, 0.0001, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 30, 60, 300}
 }
 
-// Metrics takes what happens as an event with a duration. Its methods may be called by any goroutine.
+// Metrics records timed events. Any goroutine may call its methods.
 type Metrics struct {
 	registry *prometheus.Registry
 	phases   map[Phase]prometheus.Observer

@@ -21,7 +21,7 @@ import (
 // DefaultListen is the address of the server where none is given: loopback only.
 const DefaultListen = "127.0.0.1:8470"
 
-// DefaultReadyWithin is the age of the last commit up to which a job is ready, where none is given.
+// DefaultReadyWithin is the default of Options.ReadyWithin.
 const DefaultReadyWithin = 30 * time.Second
 
 // Bounds of the server. A status of a thousand partitions is well under a megabyte, so the time to write is generous.
@@ -32,7 +32,7 @@ const (
 	idleTimeout       = 2 * time.Minute
 	shutdownTimeout   = 3 * time.Second
 	maxHeaderBytes    = 16 << 10
-	// maxConnections bounds the files that callers from other machines can take from the job.
+	// maxConnections limits the file descriptors that clients can consume.
 	maxConnections = 256
 )
 
@@ -53,7 +53,8 @@ type Options struct {
 	Sinks SinkReader
 	// Script is nil for a job without SQL.
 	Script *Script
-	// Stop has the job end in order; nil where the instance can only speak for itself.
+	// Stop starts a graceful shutdown of the job. It is nil if this instance cannot stop the whole
+	// job.
 	Stop func()
 	// Handover is nil while there is no job to hand over.
 	Handover Handover
@@ -129,7 +130,8 @@ func (s *Server) URL() string {
 	return "http://" + s.Addr()
 }
 
-// Run serves until ctx ends; requests on their way are answered first, within a few seconds. It is called once.
+// Run serves until ctx ends, and then gives pending requests a few seconds to finish. It is called
+// once.
 func (s *Server) Run(ctx context.Context) error {
 	ended := make(chan error, 1)
 	go func() { ended <- s.http.Serve(s.listener) }()

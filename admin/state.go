@@ -21,7 +21,7 @@ const (
 	lookupTimeout = 10 * time.Second
 )
 
-// StateReader is what the server asks for keyed state. Any goroutine may call it.
+// StateReader is the server's access to keyed state. Any goroutine may call it.
 type StateReader interface {
 	// Lookup returns what an operator keeps for a key in the last committed checkpoint, as a JSON
 	// object. Where there is nothing to show it fails with a *StateError.
@@ -98,7 +98,7 @@ type NoEntryError struct {
 // Unwrap returns the StateError.
 func (e *NoEntryError) Unwrap() error { return e.StateError }
 
-// lookups bounds and counts what is asked of the state.
+// lookups limits and counts state reads.
 type lookups struct {
 	running chan struct{}
 	count   *prometheus.CounterVec

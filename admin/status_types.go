@@ -93,7 +93,7 @@ const (
 	CauseOther     = jobstatus.CauseOther
 )
 
-// Failure is the end of an attempt that was not asked for.
+// Failure describes a failed attempt.
 type Failure = jobstatus.Failure
 
 // Failures remembers how attempts ended: the latest ones, and how many of each cause were followed
@@ -136,7 +136,7 @@ type Load = jobstatus.Load
 // PastCheckpoint is a committed checkpoint with the durations of its phases.
 type PastCheckpoint = jobstatus.PastCheckpoint
 
-// InputLevel says how near input is to leaving Kafka before it is needed.
+// InputLevel is the risk that Kafka's retention deletes input that is still needed.
 type InputLevel = jobstatus.InputLevel
 
 // The levels.
@@ -173,8 +173,8 @@ type Histogram = jobstatus.Histogram
 // Retry is a request that had to be repeated.
 type Retry = jobstatus.Retry
 
-// Retries counts requests that are repeated until they succeed, and remembers the last: while a job
-// waits for something, that is what it waits for.
+// Retries counts retried requests. It keeps the last error, which shows what a stalled job is
+// waiting for.
 type Retries = jobstatus.Retries
 
 // SavepointSchedule is the state of scheduled savepoints.
@@ -202,7 +202,7 @@ type Outage = jobstatus.Outage
 // SchemaVersion is the version of the Status document.
 const SchemaVersion = jobstatus.SchemaVersion
 
-// State is where a job is in its life.
+// State is the lifecycle state of a job.
 type State = jobstatus.State
 
 // The states of a job.
@@ -215,16 +215,16 @@ const (
 	Failed     = jobstatus.Failed
 )
 
-// Status is the document of /api/v1/job: a picture of a job at one moment.
+// Status is the document of /api/v1/job: a snapshot of a job at one moment.
 type Status = jobstatus.Status
 
 // Identity says which job this is, and who runs it.
 type Identity = jobstatus.Identity
 
-// Incidents are what went wrong and was mended by trying again.
+// Incidents lists the retries, restarts and failures of a job.
 type Incidents = jobstatus.Incidents
 
-// Role is what an instance does in a job of several.
+// Role is the role of an instance in a cluster.
 type Role = jobstatus.Role
 
 // The roles.
@@ -234,13 +234,13 @@ const (
 	RoleSpare       = jobstatus.RoleSpare
 )
 
-// Member is an instance of a job of several.
+// Member is one instance of a cluster.
 type Member = jobstatus.Member
 
 // Preload is the progress of an instance that downloads the state of other instances' subtasks.
 type Preload = jobstatus.Preload
 
-// Peers is how an instance and the others get along.
+// Peers describes an instance's connections and readiness within its cluster.
 type Peers = jobstatus.Peers
 
 // RevisionCheck says whether the revision of an instance could take over the job.
@@ -260,16 +260,16 @@ const (
 // Checkpoints are the checkpoints of a job.
 type Checkpoints = jobstatus.Checkpoints
 
-// Store is the checkpoint store as the job finds it.
+// Store is the status of the checkpoint store.
 type Store = jobstatus.Store
 
-// Memory is what an instance takes.
+// Memory is the memory use of an instance.
 type Memory = jobstatus.Memory
 
 // Committed is a checkpoint whose results are visible.
 type Committed = jobstatus.Committed
 
-// InProgress is a checkpoint on its way.
+// InProgress is a checkpoint that is triggered and not yet committed.
 type InProgress = jobstatus.InProgress
 
 // Transaction is an open transaction of the job.

@@ -8,12 +8,13 @@ import (
 	"time"
 )
 
-// followed marks the requests of those who have asked for a stop and want to know how the job ended.
+// followed is the query parameter with which a client that requested a stop polls for its outcome.
 const followed = "stopping"
 
-// farewell is what a server knows of those who wait for the end of the job.
+// farewell tracks a client that waits for the final status of the job.
 type farewell struct {
-	// awaited says that a stop was asked for, told is closed when whoever did that has got the last status.
+	// awaited is true once a stop was requested. told is closed when the client has fetched the
+	// final status.
 	awaited atomic.Bool
 	once    sync.Once
 	told    chan struct{}
@@ -26,9 +27,9 @@ func (f *farewell) note(r *http.Request, st *Status) {
 	}
 }
 
-// TellEnd waits until whoever has asked this server to stop the job has seen how it ended, for some
-// seconds at most: without it the process would mostly be gone before the next question. It returns
-// at once where nobody has asked. Run must go on meanwhile.
+// TellEnd waits a few seconds at most until the client that requested a stop has fetched the final
+// status. Otherwise the process would usually exit before the next poll. It returns at once if no
+// stop was requested. Run must keep running meanwhile.
 func (s *Server) TellEnd(ctx context.Context) {
 	if !s.farewell.awaited.Load() {
 		return
@@ -40,8 +41,8 @@ func (s *Server) TellEnd(ctx context.Context) {
 	}
 }
 
-// stop answers a request to stop the job in order. It answers at once: who wants to know the end
-// goes on asking, see FollowStop.
+// stop handles a request for a graceful shutdown. It responds at once, and the client polls for the
+// outcome; see FollowStop.
 func (s *Server) stop(w http.ResponseWriter, r *http.Request) {
 	switch refusal := s.authorize(r, "stopping the job"); {
 	case refusal != nil:
@@ -58,14 +59,14 @@ func (s *Server) stop(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// StopJob asks the job at address, see Fetch, to stop in order, and returns its status of then. It
-// fails with a *ChangeError where the job does not do that.
+// StopJob asks the job at address (see Fetch) to shut down gracefully, and returns its current
+// status. It fails with a *ChangeError if the job refuses.
 func StopJob(ctx context.Context, client *http.Client, address string) (Status, error) {
 	return askStatus(ctx, client, http.MethodDelete, address, jobPath)
 }
 
-// FollowStop is Fetch for whoever has called StopJob. It is called every now and then, until nobody
-// answers: the job waits with its end until it has told the last status.
+// FollowStop is Fetch for a caller of StopJob. Poll it until the server is gone. The job delays its
+// exit briefly so that the final status can be fetched.
 func FollowStop(ctx context.Context, client *http.Client, address string) (Status, error) {
 	return askStatus(ctx, client, http.MethodGet, address, jobPath+"?"+followed)
 }
