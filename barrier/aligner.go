@@ -8,13 +8,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Mode says what becomes of a channel that has delivered a barrier which others have not delivered yet.
+// Mode determines what happens to a channel that delivers a barrier before the other channels do.
 type Mode uint8
 
 const (
-	// Aligned holds the channel, so that its records after the barrier stay out of the snapshot.
+	// Aligned blocks the channel, so that its records after the barrier stay out of the snapshot.
 	Aligned Mode = iota
-	// AtLeastOnce reads on: records after the barrier may be part of the snapshot, and come again after a restart.
+	// AtLeastOnce keeps reading the channel. Records after the barrier may be part of the snapshot,
+	// and are processed again after a restart.
 	AtLeastOnce
 )
 
@@ -22,9 +23,10 @@ const (
 // been written since the last committed checkpoint cannot be trusted.
 var ErrProtocol = errors.New("protocol violated")
 
-// Aligner tells when a barrier passes one chain of one subtask: when it has arrived on all input
-// channels, or earlier, when it is told to overtake what they hold. It belongs to the goroutine of
-// that subtask and never allocates, except for an error.
+// Aligner decides when a barrier passes one chain of one subtask. An aligned barrier passes once it
+// has arrived on all input channels. An unaligned barrier passes earlier; see Overtake.
+//
+// The subtask's goroutine owns the Aligner, which allocates only for errors.
 type Aligner struct {
 	mode Mode
 	// last is the newest barrier that each channel has delivered; passed the newest that has passed the chain.
@@ -35,8 +37,9 @@ type Aligner struct {
 	end    record.CheckpointID
 }
 
-// NewAligner returns an aligner for so many channels, numbered from 0. The first barrier to arrive sets attempt and
-// first checkpoint; from there on each channel must deliver every barrier, in order.
+// NewAligner returns an aligner for the given number of channels, which are numbered from 0. The
+// first barrier to arrive sets the attempt and the first checkpoint. After that, each channel must
+// deliver every barrier, in order.
 func NewAligner(channels int, mode Mode) *Aligner {
 	if planted.Is(planted.SkipAlignment) {
 		mode = AtLeastOnce
@@ -44,22 +47,24 @@ func NewAligner(channels int, mode Mode) *Aligner {
 	return &Aligner{mode: mode, last: make([]record.CheckpointID, channels)}
 }
 
-// Held says whether no records may be taken from channel: it has delivered a barrier that others
-// have not delivered yet, or owes one.
+// Held reports whether channel is blocked, so that no records may be taken from it. Either it has
+// delivered a barrier that other channels have not, or it has a barrier outstanding (see Owes).
 func (a *Aligner) Held(channel int) bool {
 	return a.mode == Aligned && a.last[channel] != a.passed
 }
 
-// Owes says whether channel has yet to deliver a barrier that has passed already, see Overtake.
-// That one is to be taken out ahead of the records before it, which are in flight at its
-// checkpoint: neither do they count in the state, nor will their source repeat them.
+// Owes reports whether channel has a barrier outstanding: one that has already passed the chain
+// unaligned (see Overtake). The caller must take that barrier out ahead of the records before it.
+// Those records are in flight at the checkpoint: the state does not include them, and their source
+// will not replay them.
 func (a *Aligner) Owes(channel int) bool { return a.last[channel] < a.passed }
 
 // Next is the barrier that channel delivers next.
 func (a *Aligner) Next(channel int) record.CheckpointID { return a.last[channel] + 1 }
 
-// Arrive takes note of barrier b on channel. It returns true when b has now arrived everywhere: the barrier is to be
-// passed on, and the channels that were held are released. An error wraps ErrProtocol and leaves the aligner as it was.
+// Arrive records that channel has delivered b. It returns true if that completes the alignment. The
+// blocked channels are then released, and the caller must forward the barrier. An error wraps
+// ErrProtocol and leaves the aligner unchanged.
 func (a *Aligner) Arrive(channel int, b record.Barrier) (done bool, err error) {
 	if channel < 0 || channel >= len(a.last) || b.Checkpoint < 1 {
 		return false, fmt.Errorf("%w: barrier %d on channel %d of %d", ErrProtocol, b.Checkpoint, channel, len(a.last))
@@ -89,10 +94,12 @@ func (a *Aligner) Arrive(channel int, b record.Barrier) (done bool, err error) {
 	return true, nil
 }
 
-// Overtake lets barrier b pass although channels have yet to deliver it, and answers whether it
-// does: it may have passed before. The channels that have delivered it are released; the others owe
-// it, and are held until they deliver it. That needs no room anywhere, so it is not long. A final
-// barrier overtakes nothing: all that was read has its results when a job ends in order.
+// Overtake lets b pass as an unaligned barrier, before all channels have delivered it. It returns
+// false if b has already passed.
+//
+// Channels that have delivered b are released. The others are blocked until they deliver it, which
+// is quick because an unaligned barrier ignores backpressure. A final barrier must be aligned, so
+// that a graceful stop emits the results of all records read.
 func (a *Aligner) Overtake(b record.Barrier) (passes bool, err error) {
 	if a.newest == (record.Barrier{}) {
 		a.begin(b)
@@ -122,7 +129,7 @@ func (a *Aligner) begin(b record.Barrier) {
 	a.newest = record.Barrier{Checkpoint: b.Checkpoint - 1, Attempt: b.Attempt}
 }
 
-// check refuses what cannot follow the barriers seen so far.
+// check returns an error if b cannot follow the barriers seen so far.
 func (a *Aligner) check(channel int, b record.Barrier) error {
 	refuse := func(why string) error {
 		return fmt.Errorf("%w: barrier %d of attempt %d on channel %d %s", ErrProtocol, b.Checkpoint, b.Attempt, channel, why)

@@ -8,11 +8,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// ErrExpiring ends an attempt whose oldest transaction comes near its timeout. Its results would be aborted by Kafka
-// anyway, and never without those of the checkpoints after it.
+// ErrExpiring ends an attempt whose oldest transaction is close to its timeout. Kafka would abort
+// that transaction anyway, and later checkpoints must not commit without it.
 var ErrExpiring = errors.New("transaction comes near its timeout")
 
-// ErrCommitUnknown ends an attempt in which no answer tells whether a transaction is committed. Recovery finds out.
+// ErrCommitUnknown ends an attempt that has an in-doubt transaction: no response shows whether it
+// is committed. Recovery resolves it.
 var ErrCommitUnknown = errors.New("outcome of the commit is unknown")
 
 // CoordinatorOptions describe one attempt.
@@ -51,15 +52,15 @@ type Coordinator struct {
 	// due is set while an interval has elapsed without a trigger. The barrier of a drain is due from Stop on.
 	due      bool
 	draining bool
-	// drained is set once the final barrier is out, or there is nothing that needs one.
+	// drained is set once the final barrier is triggered, or if none is needed.
 	drained bool
 	over    bool
 	// next is the checkpoint whose records are being read now; current is the slot of its transaction.
 	next    record.CheckpointID
 	current int
 	slots   []slot
-	// ready lists the open slots that no barrier has named yet, oldest first; flight the checkpoints that are triggered
-	// and not committed, by number.
+	// ready lists the open slots that no barrier has named yet, oldest first. flight lists the
+	// checkpoints that are triggered and not committed, in ascending order.
 	ready  []int
 	flight []flight
 	out    []Action
@@ -79,8 +80,8 @@ func NewCoordinator(o CoordinatorOptions) (*Coordinator, error) {
 // InFlight returns the number of checkpoints that are triggered and not committed.
 func (c *Coordinator) InFlight() int { return len(c.flight) }
 
-// Step takes one event and returns what is to be done about it. After EndAttempt or Finished it returns nothing,
-// whatever comes.
+// Step handles one event and returns the actions to carry out. After EndAttempt or Finished, it
+// ignores all events.
 func (c *Coordinator) Step(e Event) []Action {
 	if c.over {
 		return nil
@@ -97,7 +98,7 @@ func (c *Coordinator) Step(e Event) []Action {
 	return c.out
 }
 
-// take records what e says. An error ends the attempt.
+// take applies e to the coordinator's state. An error ends the attempt.
 func (c *Coordinator) take(e Event) error {
 	switch e := e.(type) {
 	case Begin:
@@ -147,7 +148,8 @@ func (c *Coordinator) start(i record.Identity) {
 	c.emit(Start{i})
 }
 
-// trigger sends the next barrier where one is due and everything that it needs is there.
+// trigger emits the next barrier if one is due, MaxInFlight allows it, and any transaction that
+// must follow it is open.
 func (c *Coordinator) trigger() {
 	if !c.started || c.drained || !c.due && !c.draining || len(c.flight) == c.opts.MaxInFlight {
 		return
@@ -168,7 +170,8 @@ func (c *Coordinator) trigger() {
 	c.emit(Trigger{b})
 }
 
-// finish closes what a drained attempt leaves behind.
+// finish aborts the unused transactions of a drained attempt, and emits Finished once all slots are
+// free.
 func (c *Coordinator) finish() {
 	if !c.draining || len(c.flight) > 0 {
 		return

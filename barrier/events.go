@@ -2,7 +2,7 @@ package barrier
 
 import "github.com/weirstream/weir/record"
 
-// Event is what a Coordinator is told by its driver.
+// Event is an input that the driver passes to a Coordinator.
 type Event interface{ event() }
 
 // Begin starts the attempt. Recovery is over: every transactional id is fenced and nothing of an older attempt is open.
@@ -11,9 +11,9 @@ type Begin struct{}
 // IntervalElapsed asks for the next checkpoint.
 type IntervalElapsed struct{}
 
-// TransactionOpened answers OpenTransaction: writers may use Identity, and no transaction before
-// had it. The identity must be obtained on the condition that the slot's last one is still current,
-// so that a deposed attempt learns that it is.
+// TransactionOpened is the response to OpenTransaction. Writers may use Identity, which no earlier
+// transaction had. The driver must obtain it on the condition that the slot's previous identity is
+// still current, so that a superseded attempt detects that it is fenced.
 type TransactionOpened struct {
 	Slot     int
 	Identity record.Identity
@@ -33,7 +33,7 @@ type Prepared struct{ Checkpoint record.CheckpointID }
 // Committed answers Commit: EndTxn(commit) returned success.
 type Committed struct{ Checkpoint record.CheckpointID }
 
-// CommitUnknown answers Commit where no answer of Kafka tells whether the transaction is committed.
+// CommitUnknown is the response to Commit if Kafka's responses leave the transaction in doubt.
 type CommitUnknown struct {
 	Checkpoint record.CheckpointID
 	Cause      error
@@ -43,10 +43,10 @@ type CommitUnknown struct {
 // every partition.
 type SlotReleased struct{ Slot int }
 
-// Expiring says that the transaction of a checkpoint comes near its timeout.
+// Expiring reports that the transaction of a checkpoint is close to its timeout.
 type Expiring struct{ Checkpoint record.CheckpointID }
 
-// Failed ends the attempt: a subtask, a writer or an action failed for good.
+// Failed ends the attempt because a subtask, a writer or an action has failed permanently.
 type Failed struct{ Cause error }
 
 // Stop asks for a last checkpoint, after which nothing stays open.
@@ -64,8 +64,8 @@ func (Expiring) event()          {}
 func (Failed) event()            {}
 func (Stop) event()              {}
 
-// Action is what a Coordinator asks its driver to do. Actions of one Step are started in their order; they may finish
-// in any.
+// Action is a request from a Coordinator to its driver. The actions of one Step must start in
+// order, and may finish in any order.
 type Action interface{ action() }
 
 // OpenTransaction asks for a fresh identity of the slot's transactional id, with all partitions added to it.
@@ -83,10 +83,11 @@ type Prepare struct {
 	Identity   record.Identity
 }
 
-// Commit asks for witness and offsets to be written into the transaction and for its EndTxn(commit).
+// Commit asks the driver to write the witness (the commit record) and the offsets into the
+// transaction, and then to send EndTxn(commit).
 type Commit struct{ Permit Permit }
 
-// NotifyCommitted tells the subtasks, and whoever collects old checkpoints, that a checkpoint is committed.
+// NotifyCommitted announces a committed checkpoint to the subtasks and to checkpoint retention.
 type NotifyCommitted struct{ Checkpoint record.CheckpointID }
 
 // ReleaseSlot asks for proof that the markers of the committed transaction Identity are in all its partitions.

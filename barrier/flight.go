@@ -42,7 +42,8 @@ func (c *Coordinator) find(n record.CheckpointID) *flight {
 	return &c.flight[n-c.oldest()]
 }
 
-// acknowledged ignores what is stale: another attempt, a checkpoint that is over, a repetition.
+// acknowledged counts an acknowledgement. It ignores duplicates, other attempts and committed
+// checkpoints.
 func (c *Coordinator) acknowledged(e Acknowledged) error {
 	if e.Attempt != c.opts.Attempt {
 		return nil
@@ -84,8 +85,9 @@ func (c *Coordinator) prepare() {
 	}
 }
 
-// commit gives out the permit of the oldest checkpoint once it is prepared. That it is the oldest means that the one
-// before is committed. Without transactions the manifest is all there is, so the checkpoint is committed at once.
+// commit issues the permit of the oldest checkpoint in flight once it is prepared. Its predecessor
+// is committed by then. A checkpoint without a transaction is committed as soon as its manifest is
+// durable.
 func (c *Coordinator) commit() {
 	for len(c.flight) > 0 && c.flight[0].phase == prepared {
 		f := &c.flight[0]

@@ -6,9 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Permit allows the transaction of one checkpoint to be committed. Only the cores of this package make one, when the
-// checkpoint may become visible: a function that commits asks for a Permit, so no other path can lead there. The zero
-// Permit allows nothing.
+// Permit authorizes the commit of one checkpoint's transaction. Only this package creates permits,
+// and only when the checkpoint may become visible. Functions that commit require a Permit, so no
+// code can bypass that decision. The zero Permit authorizes nothing.
 type Permit struct {
 	checkpoint record.CheckpointID
 	identity   record.Identity

@@ -12,13 +12,17 @@ type Candidate struct {
 	Identity   record.Identity
 }
 
-// Recovery decides, before an attempt begins, which checkpoint the job goes on from. Its driver
-// carries out one action at a time and answers with the event named there.
+// Recovery decides which checkpoint an attempt restores. Its driver carries out one action at a
+// time, and responds with the event that the action's comment names.
 //
-// The order is what makes the verdict right. Whatever is prepared is committed first, since a fence
-// aborts what is open. Then every transactional id is fenced, which returns when all markers are
-// written. Only then the ledger is read: a witness is visible there by now, or never will be.
-// Nothing else tells whether a checkpoint is committed.
+// Correctness depends on the order of the steps:
+//
+//  1. Commit the prepared transactions. This comes first because fencing aborts open transactions.
+//  2. Fence every transactional ID. Fencing returns once all transaction markers are written.
+//  3. Read the ledger (the commit-log topic). A witness (a commit record) that is not visible by
+//     now never will be.
+//
+// Only the ledger shows whether a checkpoint is committed.
 type Recovery struct {
 	candidates []Candidate
 	// committed is the newest checkpoint known to be committed.
@@ -29,9 +33,9 @@ type Recovery struct {
 // RecoveryAction is what a Recovery asks for next.
 type RecoveryAction interface{ recoveryAction() }
 
-// RollForward asks for the witness of a prepared checkpoint to be written, as it was, and for
-// EndTxn(commit) until there is an answer. Neither partitions nor offsets may be added: if the
-// transaction is over, that would open another under the same identity. The answer is
+// RollForward asks the driver to write the original witness of a prepared checkpoint, and to retry
+// EndTxn(commit) until Kafka responds. The driver must add neither partitions nor offsets: if the
+// transaction has ended, that would open another under the same identity. The response is
 // RolledForward.
 type RollForward struct{ Permit Permit }
 
@@ -39,14 +43,14 @@ type RollForward struct{ Permit Permit }
 // The answer is AllFenced.
 type FenceAll struct{}
 
-// ReadLedger asks for a read_committed read of the ledger up to its high watermark of after the fence. The answer is
-// LedgerRead.
+// ReadLedger asks for a read_committed read of the ledger, up to a high watermark obtained after
+// fencing. The response is LedgerRead.
 type ReadLedger struct{}
 
-// Restore ends a recovery: the job goes on from the checkpoint, 0 for the beginning.
+// Restore ends a recovery. The job resumes from Checkpoint, or starts from scratch if that is 0.
 type Restore struct{ Checkpoint record.CheckpointID }
 
-// Refuse ends a recovery that only an operator can resolve.
+// Refuse ends a recovery with an error that needs an administrator.
 type Refuse struct{ Cause error }
 
 func (RollForward) recoveryAction() {}
@@ -58,14 +62,16 @@ func (Refuse) recoveryAction()      {}
 // RecoveryEvent answers a RecoveryAction.
 type RecoveryEvent interface{ recoveryEvent() }
 
-// RolledForward says whether EndTxn answered success; any other definite answer tells nothing.
+// RolledForward reports whether EndTxn succeeded. Any other definite response leaves the outcome of
+// the transaction unknown.
 type RolledForward struct{ Committed bool }
 
-// AllFenced says that nothing of before can be committed any more.
+// AllFenced reports that no transaction of an earlier attempt can commit any more.
 type AllFenced struct{}
 
-// LedgerRead gives the last witness, 0 where there is none. HeldBack says that the read did not get to the end within a
-// bounded time: another recovery has fenced after this one, opened a transaction, and may be dead.
+// LedgerRead is the response to ReadLedger. Last is the checkpoint of the last witness, or 0.
+// HeldBack is true if the read timed out before the end. That happens if another recovery has
+// fenced after this one and opened a transaction. Its process may have died since.
 type LedgerRead struct {
 	Last     record.CheckpointID
 	HeldBack bool
@@ -75,10 +81,10 @@ func (RolledForward) recoveryEvent() {}
 func (AllFenced) recoveryEvent()     {}
 func (LedgerRead) recoveryEvent()    {}
 
-// NewRecovery returns a recovery and its first action. known is the last witness that is visible
-// now, which may be behind; candidates are the newest attempt's checkpoints with a durable
-// manifest, in order. Candidates that are known to be committed, or that follow one without a
-// manifest, are left alone.
+// NewRecovery returns a recovery and its first action. known is the checkpoint of the last visible
+// witness, which may be out of date. candidates are the newest attempt's checkpoints with a durable
+// manifest, in order. The recovery skips candidates that are known to be committed or that follow a
+// checkpoint without a manifest.
 func NewRecovery(known record.CheckpointID, candidates []Candidate) (*Recovery, RecoveryAction) {
 	r := &Recovery{committed: known}
 	for _, c := range candidates {
@@ -89,7 +95,7 @@ func NewRecovery(known record.CheckpointID, candidates []Candidate) (*Recovery, 
 	return r, r.forward()
 }
 
-// forward goes on with the next candidate, and after the last one with the fence.
+// forward returns RollForward for the next candidate, or FenceAll if none is left.
 func (r *Recovery) forward() RecoveryAction {
 	if len(r.candidates) == 0 {
 		return r.wait(FenceAll{})
@@ -123,7 +129,7 @@ func (r *Recovery) Step(e RecoveryEvent) RecoveryAction {
 
 func (r *Recovery) rolled(p Permit, committed bool) RecoveryAction {
 	if !committed {
-		r.candidates = nil // the next one builds on it
+		r.candidates = nil // the later candidates depend on this one
 		return r.forward()
 	}
 	r.committed = p.Checkpoint()

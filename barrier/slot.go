@@ -13,11 +13,12 @@ type slotState uint8
 const (
 	free    slotState = iota // nothing is open
 	opening                  // OpenTransaction is under way
-	open                     // an identity is there: ready, being written to, or part of a checkpoint in flight
+	open                     // the transaction is ready, being written to, or part of a checkpoint in flight
 	closing                  // ReleaseSlot or AbortSlot is under way
 )
 
-// slot is one transactional id. identity is that of its last transaction, kept to recognise one that comes again.
+// slot is one transactional ID. identity is that of its last transaction, kept to detect a reused
+// identity.
 type slot struct {
 	state    slotState
 	identity record.Identity
