@@ -4,9 +4,9 @@ import (
 	"context"
 )
 
-// Announce leaves word of a run for the other instances, which have to find it in their store: a
-// folder of the same name on another machine is another store. Withdraw takes it away again; one
-// that was forgotten goes with what the run has left behind.
+// Announce writes a marker for a run. The other instances must find it, which proves that they
+// share the store and do not just have a local directory of the same name. Withdraw removes the
+// marker. A leftover marker is collected with the run's other orphaned files.
 func (c *Catalog) Announce(ctx context.Context, run string) error {
 	_, err := c.store.Create(ctx, c.announcement(run), []byte(run))
 	return err
@@ -17,7 +17,7 @@ func (c *Catalog) Announced(ctx context.Context, run string) (bool, error) {
 	return exists(ctx, c.store, c.announcement(run))
 }
 
-// Withdraw ends what Announce began.
+// Withdraw removes the marker that Announce wrote.
 func (c *Catalog) Withdraw(ctx context.Context, run string) error {
 	return c.store.Remove(ctx, c.announcement(run))
 }

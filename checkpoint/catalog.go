@@ -30,12 +30,12 @@ type Catalog struct {
 		sync.Mutex
 		// swept is when Collect last had the store swept.
 		swept time.Time
-		// read is what Collect knows of the manifests that it left the last time.
+		// read caches the file lists of the manifests that the last Collect retained.
 		read filesByManifest
-		// written is the same of those that were written here since.
+		// written caches the file lists of the manifests that this catalog has written since.
 		written filesByManifest
-		// freed are the files of removed manifests that Collect has yet to remove. No other run of
-		// it could tell them from those to come.
+		// freed holds the files of removed manifests that Collect has yet to delete. Without it, a
+		// later Collect could not tell them from the files of a checkpoint in progress.
 		freed map[string]bool
 	}
 }
@@ -90,8 +90,9 @@ func (c *Catalog) location(id record.CheckpointID, run string) string {
 }
 
 // Write stores a manifest, whose Job may be left empty, and returns its location and digest for the
-// witness. All files that it refers to must be stored already. The same manifest may be written
-// again; another one under its name is refused (ErrExists), and so is one with faults (ErrInvalid).
+// witness. All files that it refers to must be stored already. Writing the same manifest again
+// succeeds. Different content under its name fails with ErrExists, and an invalid manifest with
+// ErrInvalid.
 func (c *Catalog) Write(ctx context.Context, m *Manifest) (record.Blob, error) {
 	filled := *m
 	filled.Job = c.job
@@ -117,8 +118,9 @@ func (c *Catalog) Write(ctx context.Context, m *Manifest) (record.Blob, error) {
 // that it has found, because the writer may have been killed just before its last fsync.
 func (c *Catalog) Sync(location string) error { return backendOf(c.store).syncManifest(location) }
 
-// Read returns the manifest at a location. committed is the digest of the file, or empty where nobody knows it: the
-// manifest has one of itself inside. It fails with CorruptError where the file is missing or not what was written.
+// Read returns the manifest at a location. committed is the expected digest of the file, or "" if
+// that is unknown. The manifest's embedded digest is always checked. A missing or damaged file is a
+// CorruptError.
 func (c *Catalog) Read(ctx context.Context, location, committed string) (*Manifest, error) {
 	content, err := readAll(ctx, c.store, location)
 	if errors.Is(err, ErrNotFound) {
@@ -148,7 +150,8 @@ func (c *Catalog) Read(ctx context.Context, location, committed string) (*Manife
 var manifestName = regexp.MustCompile(
 	`/` + checkpointPrefix + `([0-9]{10,18})-([^/]+)/` + regexp.QuoteMeta(manifestFile) + `$`)
 
-// List returns the manifests of the job, newest first. Of one checkpoint there may be several, by runs that tried it.
+// List returns the manifests of the job, newest first. A checkpoint has several if several runs
+// attempted it.
 func (c *Catalog) List(ctx context.Context) ([]Ref, error) {
 	names, err := backendOf(c.store).listManifests(ctx, c.job)
 	if err != nil {
@@ -157,8 +160,8 @@ func (c *Catalog) List(ctx context.Context) ([]Ref, error) {
 	return c.refs(names), nil
 }
 
-// LastAttempt returns the newest attempt that has left anything in the store, be it files of a
-// checkpoint that never came to be; 0 where none has.
+// LastAttempt returns the newest attempt that has any file in the store, even of an incomplete
+// checkpoint. It returns 0 if there is none.
 func (c *Catalog) LastAttempt(ctx context.Context) (last record.Attempt, err error) {
 	names, err := c.store.List(ctx, c.job)
 	if err != nil {
@@ -293,7 +296,7 @@ func (c *Catalog) ReadRange(ctx context.Context, blob record.Blob, p []byte, off
 	return errors.Join(missing(blob, err), f.Close())
 }
 
-// missing says of a file that a manifest refers to, and which is not there, that the checkpoint is damaged.
+// missing converts ErrNotFound for a file that a manifest refers to into a CorruptError.
 func missing(blob record.Blob, err error) error {
 	if errors.Is(err, ErrNotFound) {
 		return &CorruptError{File: blob.Name, Cause: err}

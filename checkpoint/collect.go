@@ -14,9 +14,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Retention says what Collect must leave.
+// Retention describes the checkpoints that Collect must keep.
 type Retention struct {
-	// Keep is how many committed checkpoints stay, the newest; at least 1.
+	// Keep is the number of most recent committed checkpoints to retain, at least 1.
 	Keep int
 	// Committed is the newest checkpoint that is known to be committed. Everything after it stays.
 	Committed record.CheckpointID
@@ -27,22 +27,21 @@ type Retention struct {
 // Collected counts what Collect removed.
 type Collected struct {
 	Manifests, Blobs int
-	// Newer is a run of a later attempt than that of the caller which has stored a checkpoint, ""
-	// where there is none. Of two that began at once with the same number it is the one whose name
-	// comes later.
+	// Newer is a run that has stored a checkpoint and is newer than the caller's, or "". Runs with
+	// the same attempt number are ordered by name; see CompareRuns.
 	Newer string
 }
 
-// abandoned is the age at which an unnamed file belongs to a writer that died. Where it does not, the writer fails and
-// tries again.
+// abandoned is the age at which a temporary file is assumed to belong to a dead writer. A writer
+// that is still alive then fails and retries.
 const abandoned = 24 * time.Hour
 
-// sweepAfter is the time between two looks for such files.
+// sweepAfter is the interval between sweeps for abandoned files.
 const sweepAfter = time.Hour
 
-// Collect removes checkpoints beyond the retention and files that nothing needs. It may stop anywhere: manifests go
-// before the files that they refer to, and what is left over goes the next time. A collector that was deposed without
-// knowing does no harm, see the package comment.
+// Collect removes checkpoints beyond the retention, and unreferenced files. It can be interrupted
+// safely: manifests are removed before their files, and the next call removes leftovers. A
+// collector that was superseded without knowing it does no harm; see the package comment.
 func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Collected, error) {
 	attempt, ok := RunAttempt(r.Run)
 	if r.Keep < 1 || r.Committed < 1 || !ok {
@@ -78,12 +77,14 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 	return k.done, err
 }
 
-// CollectOrphans removes the files that attempts before that of run have left, and that no manifest
-// refers to: as of one that failed again and again before its first checkpoint. Those attempts must
-// be over, and nothing of them may be committed any more that has no manifest. Where the manifest
-// at last is not listed, which is the newest that matters ("" for none), the list is not complete,
-// and all files stay. So they do where alone fails, which is asked once they are listed: whoever
-// takes the job over only then stores files that are not among them.
+// CollectOrphans removes the unreferenced files of attempts before that of run, such as attempts
+// that kept failing before their first checkpoint. Those attempts must have ended, and must be
+// unable to commit a checkpoint that has no manifest yet.
+//
+// last is the location of the newest relevant manifest, or "". If the listing lacks it, the listing
+// is incomplete and nothing is removed. Nothing is removed either if alone returns an error. alone
+// is called after the listing, so the files of an instance that takes over later are not in the
+// listing.
 func (c *Catalog) CollectOrphans(ctx context.Context, run, last string, alone func(context.Context) error) error {
 	attempt, ok := RunAttempt(run)
 	if !ok {
@@ -125,7 +126,8 @@ func (c *Catalog) noteRead(files filesByManifest) {
 	c.mu.read = files
 }
 
-// mostWritten bounds the manifests that are remembered where no collection comes. Others are read.
+// mostWritten limits the cache of written manifests between collections. Collect reads the others
+// from the store.
 const mostWritten = 32
 
 func (c *Catalog) noteWritten(location string, m *Manifest) {
@@ -159,7 +161,8 @@ func (c *Catalog) noteFreed(files map[string]bool) {
 	c.mu.freed = files
 }
 
-// sweeps says whether the store is to be swept again. What it removes is a day old, and looking for it may cost money.
+// sweeps reports whether a sweep is due, and if so records it. Sweeps are rare because they remove
+// only day-old files, and listing may cost money.
 func (c *Catalog) sweeps(now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -182,18 +185,18 @@ func (c *Catalog) LastSweep() time.Time {
 type collection struct {
 	catalog *Catalog
 	attempt record.Attempt
-	pins    pins            // those who read checkpoints now
+	pins    pins            // the pins of the current readers
 	remove  []Ref           // manifests to remove, oldest first
 	needed  map[string]bool // files that a manifest which stays refers to
 	freed   map[string]bool // files that a removed manifest refers to
-	before  filesByManifest // what the collection before has read, not to be changed
-	written filesByManifest // what was written here since
-	read    filesByManifest // the same of those that stay
+	before  filesByManifest // the cache of the previous collection; read-only
+	written filesByManifest // the manifests that this catalog has written since
+	read    filesByManifest // the cache of the retained manifests, for the next collection
 	done    Collected
 }
 
-// choose decides which manifests stay. One that could not be read does not count towards Keep, so that there are always
-// as many to fall back to.
+// choose decides which manifests are retained. An unreadable one does not count toward Keep, so
+// that Keep usable checkpoints remain.
 func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error {
 	if !slices.ContainsFunc(refs, func(ref Ref) bool { return ref.Checkpoint == r.Committed }) {
 		return fmt.Errorf("nothing is collected: the manifest of committed checkpoint %d is not listed", r.Committed)
@@ -209,12 +212,12 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 		if old {
 			k.remove = append(k.remove, ref)
 		}
-		if files, ours := k.written[ref.Location]; ours && old { // only those that stay have to prove that they can be read
+		if files, ours := k.written[ref.Location]; ours && old { // only retained manifests must be readable
 			mark(k.freed, files)
 			continue
 		}
 		files, err := k.filesOf(ctx, ref.Location)
-		// A later version of Weir may have been here for a while.
+		// A newer version of Weir may have run the job for a while.
 		if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) || old && errors.Is(err, ErrVersion) {
 			continue
 		}
@@ -273,7 +276,8 @@ func (k *collection) removeManifests(ctx context.Context) error {
 	return nil
 }
 
-// removePins removes those that are over. They may be of another user, whose command was killed, so they come last.
+// removePins removes expired pins. It runs after the other removals because it may fail: a pin can
+// belong to another user, whose command was killed.
 func (k *collection) removePins(ctx context.Context) (err error) {
 	for _, pin := range k.pins.over {
 		if e := k.catalog.store.Remove(ctx, pin); e != nil {
@@ -298,8 +302,8 @@ func (k *collection) removeBlobs(ctx context.Context, names []string) (err error
 	return err
 }
 
-// orphan says whether a file without a reference can no longer get one: it is of an attempt before
-// ours, which is fenced.
+// orphan reports whether an unreferenced file can never gain a reference, because it belongs to an
+// earlier attempt, which is fenced.
 func (k *collection) orphan(name string) bool {
 	run, _, _ := strings.Cut(name, "/")
 	attempt, ok := RunAttempt(run)

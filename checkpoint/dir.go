@@ -39,8 +39,8 @@ func NewDir(root string) (*Dir, error) {
 	return newDir(root, system{})
 }
 
-// OpenDir returns the store in a folder that is there, for reading: nothing is made, so the folder
-// may be one that this process cannot write to. Writing to it needs NewDir.
+// OpenDir opens the store in an existing directory for reading. It creates nothing, so the
+// directory may be read-only. Use NewDir for writing.
 func OpenDir(root string) (*Dir, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -69,7 +69,7 @@ func (d *Dir) Create(ctx context.Context, name string, content []byte) (record.B
 	return d.store(ctx, name, bytes.NewReader(content), d.publish)
 }
 
-// CreateFrom implements Store. On the file system of the store it links.
+// CreateFrom implements Store. It uses a hard link if the file is on the store's file system.
 func (d *Dir) CreateFrom(ctx context.Context, name, path string) (record.Blob, error) {
 	return d.storeFile(ctx, name, path, d.publish)
 }
@@ -90,8 +90,8 @@ func (d *Dir) storeFile(ctx context.Context, name, path string, publish publishe
 		return record.Blob{}, err
 	}
 	blob := record.Blob{Name: name, Size: size, Digest: digest.Hex(sum)}
-	// By way of a folder that is only there where the store is: while its file system is not
-	// mounted, folders for the name would be made beneath.
+	// Link through the temporary directory, which exists only in the real store. If the store's
+	// file system is not mounted, this fails instead of creating directories under the mount point.
 	from := filepath.Join(d.root, temporary, rand.Text())
 	err = d.disk.link(path, from)
 	if err == nil {
@@ -106,7 +106,7 @@ func (d *Dir) storeFile(ctx context.Context, name, path string, publish publishe
 	return d.store(ctx, name, f, publish)
 }
 
-// cannotLink tells the errors of link(2) after which a copy may still work.
+// cannotLink reports whether err is an error of link(2) after which a copy may still work.
 func cannotLink(err error) bool {
 	for _, no := range []error{syscall.EXDEV, syscall.EPERM, syscall.EMLINK} {
 		if errors.Is(err, no) {
@@ -158,11 +158,12 @@ func (d *Dir) name(ctx context.Context, from string, blob record.Blob) error {
 	} else if err != nil {
 		return err
 	}
-	// Also where the name was there: its writer may have died between link and fsync.
+	// Sync even if the name existed, because its writer may have died between link and fsync.
 	return d.disk.syncFolder(filepath.Dir(to))
 }
 
-// link makes the folder of to as well, again where a Remove took the empty folder away meanwhile.
+// link creates the parent directory of to, and then the link. It retries if a concurrent Remove
+// deletes the empty directory.
 func (d *Dir) link(from, to string) error {
 	const tries = 5
 	var err error
@@ -181,7 +182,8 @@ func (d *Dir) link(from, to string) error {
 	return err
 }
 
-// same says whether the file under a name has the content of blob.
+// same checks that the file called blob.Name has the content of blob, and returns ErrExists if it
+// differs.
 func (d *Dir) same(ctx context.Context, blob record.Blob) error {
 	err := d.verify(ctx, blob)
 	if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) {
@@ -216,7 +218,7 @@ func (d *Dir) open(name string) (*os.File, error) {
 	return f, err
 }
 
-// Fetch implements Store. On the file system of the store it links.
+// Fetch implements Store. It uses a hard link if path is on the store's file system.
 func (d *Dir) Fetch(ctx context.Context, blob record.Blob, path string) error {
 	f, err := d.Open(ctx, blob.Name)
 	if err != nil {
@@ -294,7 +296,7 @@ func (d *Dir) List(ctx context.Context, folder string) ([]string, error) {
 	return names, err
 }
 
-// Remove implements Store. Folders that become empty go too, without making that durable.
+// Remove implements Store. It also removes directories that become empty, but not durably.
 func (d *Dir) Remove(_ context.Context, name string) error {
 	if !ValidName(name) {
 		return fmt.Errorf("%q is no name for a checkpoint file", name)
@@ -308,7 +310,8 @@ func (d *Dir) Remove(_ context.Context, name string) error {
 	folder := filepath.Dir(at)
 	err := d.disk.syncFolder(folder)
 	for errors.Is(err, fs.ErrNotExist) && folder != d.root {
-		// The Remove of its last file took it away. Nobody has made that durable, nor, it may be, that our file went before.
+		// A concurrent Remove has deleted the empty directory. Neither that deletion nor ours is
+		// known to be durable, so sync the parent.
 		folder = filepath.Dir(folder)
 		err = d.disk.syncFolder(folder)
 	}
@@ -319,7 +322,7 @@ func (d *Dir) Remove(_ context.Context, name string) error {
 	return nil
 }
 
-// prune removes a folder and those above it as far as they are empty, which they are not as a rule.
+// prune removes a directory and its parents as long as they are empty. Usually none is.
 func (d *Dir) prune(folder string) {
 	for folder != "." && d.disk.remove(d.path(folder)) == nil {
 		folder = path.Dir(folder)
@@ -353,9 +356,9 @@ func (d *Dir) discard(path string) error {
 
 func (d *Dir) path(name string) string { return filepath.Join(d.root, filepath.FromSlash(name)) }
 
-// makeFolder makes a folder and those above it, each durable in the one above before there is
-// anything in it. So one that is empty may be of a writer that died before its fsync, or failed:
-// that is made good here.
+// makeFolder creates a directory and its parents. Each is synced in its parent before anything is
+// put into it. An existing empty directory may come from a writer that failed before that fsync, so
+// its parent is synced again.
 func (d *Dir) makeFolder(path string) error {
 	if holdsAnything(path) {
 		return nil
@@ -372,7 +375,7 @@ func (d *Dir) makeFolder(path string) error {
 	}
 	err = d.disk.syncFolder(filepath.Dir(path))
 	if there && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL)) {
-		return nil // nobody could have made it just now: the folder above is not open to us, or its file system is only read
+		return nil // it cannot be new: the parent is inaccessible, or the file system is read-only
 	}
 	return err
 }

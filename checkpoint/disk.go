@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// disk is the calls to the operating system on whose order durability rests. Tests put faults between them.
+// disk abstracts the system calls whose order determines durability. Tests inject faults between
+// them.
 type disk interface {
 	create(path string) (*os.File, error)
 	sync(f *os.File) error
@@ -27,8 +28,8 @@ func (system) create(path string) (*os.File, error) {
 
 func (system) sync(f *os.File) error { return syncError(f.Sync()) }
 
-// syncError marks a failed fsync, after which the process must not go on. A full disk is told apart: then the file is
-// thrown away and written anew.
+// syncError marks a failed fsync as ErrSync, after which the process must exit. A full disk is the
+// exception: the file is then discarded and written again.
 func syncError(err error) error {
 	if err == nil || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return err

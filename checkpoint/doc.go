@@ -1,5 +1,5 @@
-// Package checkpoint keeps checkpoints where they outlive the instances: files in a store, and a manifest for each
-// checkpoint that names them.
+// Package checkpoint keeps checkpoints where they outlive the instances: files in a store, and a
+// manifest for each checkpoint that names them.
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
@@ -12,44 +12,45 @@
 //	after commits ── Collect ──▶ Catalog: manifests beyond the retention first, then blobs that none refers to
 //	savepoints ───── Pin, WriteSavepoint ──▶ Store: <job>/savepoints/<name>/…     (self-contained, kept until deleted)
 //
-// A manifest says what a checkpoint would be; only the witness in Kafka says that it happened. So
-// everything here may be ahead of the truth, and nothing of what the truth may need is ever taken
-// away.
+// A manifest describes a prepared checkpoint. Only the witness, the commit record in Kafka, proves
+// that it was committed. The store may therefore be ahead of Kafka, and never drops a file that the
+// last committed checkpoint or a later one may need.
 //
 // # What is durable when
 //
 // Store.Create returns when content and name survive a power cut: content first (written under
 // another name, fsync), then the name (hard link, which fails if the name is taken), then the
-// folder (fsync). Readers therefore see a file whole or not at all, and two writers of one name
+// directory (fsync). Readers therefore see a file whole or not at all, and two writers of one name
 // cannot both win.
 //
 // A Catalog overlaps those fsyncs whose order does not matter (dir_overlap.go). A manifest still
 // appears whole or not at all. A file of state may be partial after a power cut, but only if its
 // upload had not returned, so no manifest names it.
 //
-// In a bucket (S3) an object is made by one request, or by the last one of an upload in parts,
-// under the condition that its name is free. A request whose answer was lost is made again; that
-// the name is taken then, by the same content, is its answer. Where a server has no such condition
-// the store looks before and after each write, which misses one thing: of two writers of other
-// content under one name at the same time, both may be told that they won, and the later has. No
-// two runs of a job share a name.
+// In a bucket (S3), an object is created by one request, or by the last request of a multipart
+// upload, on the condition that its name is free. A request whose response was lost is retried, and
+// succeeds if the name already has the same content. If a server lacks conditional writes, the
+// store checks before and after each write. That misses one race: two concurrent writers of
+// different content under one name may both succeed, and the last write wins. No two runs of a job
+// share a name.
 //
 // In a Kafka topic, a file exists once all in-sync replicas have its entry; see package kafkastore.
 // That package relies on the layout above to tell which names have only one author.
 //
 // # Traps
 //
-//   - A hard link shares bytes. Uploads link files that their owner promises never to change; Pebble keeps that promise
-//     for its tables and unlinks them when obsolete, which leaves the link intact. Files that Pebble appends to are
-//     copied by it for each of its checkpoints.
-//   - Names of Pebble's files repeat after a restore with other content, hence the run in every name. Create refuses
-//     other content under a taken name, so a slip shows at once.
-//   - Nobody can know that a run is dead, least of all a process that was stopped for an hour and goes on collecting. A
-//     run carries its attempt; a collector touches blobs without a reference only of attempts before its own.
-//   - An S3 server may list late what was written or removed just now. So a collection stops where
-//     the committed checkpoint is not listed, recovery reads the manifest that the witness names
-//     and asks no list, and what is listed and gone is no error.
-//   - A blob that is live in a checkpoint under way was live in every checkpoint of that run before
-//     it. So what no retained manifest refers to, but a removed one does, is dead for good; what no
-//     manifest ever referred to may belong to a checkpoint under way.
+//   - A hard link shares bytes. Uploads link files that their owner promises never to change;
+//     Pebble keeps that promise for its tables and unlinks them when obsolete, which leaves the
+//     link intact. Files that Pebble appends to are copied by it for each of its checkpoints.
+//   - Names of Pebble's files repeat after a restore with other content, hence the run in every
+//     name. Create refuses other content under a taken name, so a mistake shows at once.
+//   - A collector cannot know that another run is dead, especially if its own process was paused
+//     for an hour. A run's name therefore includes its attempt, and a collector removes orphaned
+//     blobs only of attempts before its own.
+//   - S3 listings may be stale. A collection therefore stops if the committed checkpoint is not
+//     listed. Recovery reads the manifest that the witness names directly. A listed file that no
+//     longer exists is not an error.
+//   - Once a run's checkpoints stop referring to a blob, no later one refers to it again. A blob
+//     that only removed manifests refer to is therefore garbage. A blob that no manifest has
+//     referred to yet may belong to a checkpoint in progress.
 package checkpoint

@@ -32,10 +32,9 @@ func (l Location) String() string {
 	return s3store.URL(l.S3)
 }
 
-// Open opens a store for a job that writes to it: it makes a folder that is not there, and finds
-// out whether an S3 server takes what is written. While that does not answer it tries again until
-// ctx ends. An *S3Error that is Refused says what to change. A topic is created if it is missing,
-// and checked.
+// Open opens a store for a job that writes to it. It creates a missing directory. For S3, it checks
+// that the server accepts writes, and retries an unresponsive server until ctx ends. An *S3Error
+// that is Refused says what to change. A topic is created if it is missing, and checked.
 func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 	if l.Kafka != nil {
 		return openKafka(ctx, *l.Kafka, logger)
@@ -50,8 +49,8 @@ func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 	return s, s3store.Prepare(ctx, s, logger)
 }
 
-// OpenToRead opens a store for looking at it. Nothing is made or written; a folder must be there, a
-// bucket shows at the first reading, and so does a topic.
+// OpenToRead opens a store for inspection, and creates and writes nothing. A missing directory is
+// an error at once, and a missing bucket or topic at the first read.
 func OpenToRead(l Location) (Store, error) { return openExisting(l, kafkastore.Inspecting) }
 
 // OpenToChange is OpenToRead for a caller that writes or removes files because of what it reads.

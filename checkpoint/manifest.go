@@ -31,7 +31,7 @@ const SourcesManifestVersion = 7
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
 const plainInFlight = 1
 
-// plainVersion is the oldest that is read. Those before had SHA-256 digests.
+// plainVersion is the oldest readable manifest version. Earlier ones had SHA-256 digests.
 const plainVersion = 3
 
 // ErrVersion means that a manifest was written by another version of Weir than this one knows.
@@ -57,15 +57,16 @@ type Manifest struct {
 	Transaction record.Identity `json:"transaction"`
 	// Groups is the number of key groups of the job.
 	Groups int `json:"key_groups"`
-	// Plan describes the pipeline, so that a changed one can say what it takes over; topology.Blueprint reads it.
+	// Plan is the stored job graph, against which a changed pipeline is checked for state
+	// compatibility. topology.Blueprint reads it.
 	Plan string `json:"plan"`
 	// Outputs are the topics that hold the results, and the one that holds the witness.
 	Outputs   []Topic              `json:"outputs,omitempty"`
 	Positions []record.Position    `json:"positions"`
 	States    []record.StateHandle `json:"states"`
-	// Savepoint is the one that the job has come from, nil where it began anew.
+	// Savepoint is the savepoint that the job was restored from, or nil if it started from scratch.
 	Savepoint *Origin `json:"savepoint,omitempty"`
-	// InFlight are the records that barriers have overtaken, since version 4.
+	// InFlight locates the in-flight records, since version 4.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// Cursors are the next offsets to deliver from the topics of sinks, since version 6. Source is the
 	// name of the sink.
@@ -76,7 +77,7 @@ type Manifest struct {
 	TableFiles []TableFile `json:"table_files,omitempty"`
 }
 
-// version is the oldest that knows what m has.
+// version returns the oldest manifest version that can represent m.
 func (m *Manifest) version() int {
 	if m.Bound != nil || hasRemotes(m.Positions) {
 		return SourcesManifestVersion
@@ -109,11 +110,12 @@ func hasRemotes(positions []record.Position) bool {
 
 // Origin names a savepoint that a job was restored from.
 type Origin struct {
-	// Name is what the job was given to find it by, Digest the digest of its description.
+	// Name is the reference by which the savepoint was given to the job. Digest is the digest of
+	// its savepoint.json.
 	Name   string `json:"name"`
 	Digest string `json:"blake3"`
-	// Replayed is the last checkpoint before it was restored, where the results between the two
-	// were to be written again; else 0.
+	// Replayed is the job's last checkpoint before the restore, if the results since the savepoint
+	// were to be written again. Otherwise it is 0.
 	Replayed record.CheckpointID `json:"replayed,omitempty"`
 }
 
@@ -191,7 +193,7 @@ func strict(content []byte, to any) error {
 	return nil
 }
 
-// faults collects what is wrong with a manifest.
+// faults collects validation errors.
 type faults []error
 
 func (f *faults) add(bad bool, format string, args ...any) {
@@ -200,7 +202,7 @@ func (f *faults) add(bad bool, format string, args ...any) {
 	}
 }
 
-// Validate reports every fault of m at once.
+// Validate reports all validation errors of m at once.
 func (m *Manifest) Validate() error {
 	var f faults
 	f.add(!contract.ValidElement(m.Job), "job %q: must be letters, digits, dots, dashes or underscores", m.Job)

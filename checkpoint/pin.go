@@ -17,16 +17,16 @@ import (
 
 // A pin is a file that keeps a checkpoint from being collected while somebody reads it:
 //
-//	<job>/pins/<folder of the manifest>/<until>-<token>
+//	<job>/pins/<directory of the manifest>/<until>-<token>
 //
-// It holds until the time in its name, in seconds since 1970, and is renewed before; so a reader
-// that was killed holds nothing for long.
+// A pin is a lease that expires at the time in its name, in Unix seconds. Its owner renews it
+// before then, so a killed reader does not block collection for long.
 const (
 	pinFolder = "pins"
 	pinFor    = 15 * time.Minute
-	// pinRenew leaves room for clocks that differ by minutes.
+	// pinRenew is the age at which a pin is renewed. It allows for minutes of clock skew.
 	pinRenew = 3 * time.Minute
-	// pinLook is the time between two looks whether a pin that is kept needs to be renewed.
+	// pinLook is the interval at which Keep checks whether to renew a pin.
 	pinLook = time.Minute
 )
 
@@ -36,15 +36,16 @@ var ErrPinLost = errors.New("the checkpoint that is read could not be kept from 
 // Pin keeps a checkpoint, see Catalog.Pin. One goroutine at a time uses it.
 type Pin struct {
 	store Store
-	// folder is where the pin's files are; token tells it from others, and names what its owner writes.
+	// folder is the directory of the pin's files. token identifies the pin and the files that its
+	// owner writes.
 	folder, token string
 	file          string
 	until         time.Time
 }
 
-// Pin keeps a checkpoint from being collected until Release, or for some minutes after the last
-// Renew. A collection that is under way may take it away all the same: whoever finds something
-// missing then starts again with a newer checkpoint.
+// Pin protects a checkpoint from collection until Release, or for some minutes after the last
+// Renew. A collection that is already running may still remove it. A reader that finds a file
+// missing must then start again with a newer checkpoint.
 func (c *Catalog) Pin(ctx context.Context, ref Ref, now time.Time) (*Pin, error) {
 	p := &Pin{
 		store: c.store, folder: path.Join(c.job, pinFolder, path.Base(path.Dir(ref.Location))),
@@ -53,7 +54,7 @@ func (c *Catalog) Pin(ctx context.Context, ref Ref, now time.Time) (*Pin, error)
 	return p, p.extend(ctx, now)
 }
 
-// Renew is called every now and then while the pin is needed. It does something only where it is time.
+// Renew extends the pin if a renewal is due. Call it periodically while the pin is needed.
 func (p *Pin) Renew(ctx context.Context, now time.Time) error {
 	switch left := p.until.Sub(now); {
 	case left <= 0:
@@ -68,14 +69,14 @@ func (p *Pin) Renew(ctx context.Context, now time.Time) error {
 	return p.store.Remove(ctx, old)
 }
 
-// Keep renews the pin until stop is called, which its owner does before using it again. The context
-// that it returns ends with ErrPinLost where the store has not taken a renewal in time.
+// Keep renews the pin in the background until stop is called. The owner must call stop before it
+// uses the pin again. The returned context ends with ErrPinLost if the pin expires.
 func (p *Pin) Keep(ctx context.Context) (kept context.Context, stop func()) {
 	kept, cancel := context.WithCancelCause(ctx)
 	var keeping sync.WaitGroup
 	keeping.Go(func() {
 		for sleep.For(kept, pinLook) == nil {
-			if err := p.Renew(kept, time.Now()); errors.Is(err, ErrPinLost) { // other errors may pass until then
+			if err := p.Renew(kept, time.Now()); errors.Is(err, ErrPinLost) { // other errors are retried until the pin expires
 				cancel(err)
 			}
 		}
@@ -96,15 +97,15 @@ func (p *Pin) extend(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// Release lets the checkpoint go.
+// Release removes the pin.
 func (p *Pin) Release(ctx context.Context) error { return p.store.Remove(ctx, p.file) }
 
 var pinForm = regexp.MustCompile(`^([0-9]{1,12})-([a-z0-9]+)$`)
 
 // pins are those of a job.
 type pins struct {
-	// manifests are the locations that are kept, tokens those of the pins that hold; over are the
-	// files of pins that do not any more.
+	// manifests holds the locations of the pinned manifests, and tokens the tokens of the live
+	// pins. over lists the files of expired pins.
 	manifests, tokens map[string]bool
 	over              []string
 }

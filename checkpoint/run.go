@@ -14,9 +14,10 @@ import (
 // InstanceIDLength is the number of letters and digits in the id of an instance.
 const InstanceIDLength = 12
 
-// NewRun names a run of the job: an attempt in one process. Two processes that believe to be the same attempt get
-// different names. The attempt must be higher than that of every checkpoint that the run restores from. instance, of
-// InstanceIDLength small letters and digits, is the id of whoever runs it.
+// NewRun returns a unique name for a run, which is one attempt in one process. Two processes with
+// the same attempt number get different names. attempt must exceed that of every checkpoint that
+// the run restores. instance is the ID of the instance, and has InstanceIDLength lowercase letters
+// and digits.
 func NewRun(attempt record.Attempt, instance string) string {
 	return fmt.Sprintf("%06d.%s%s", attempt, instance, strings.ToLower(rand.Text()[:12]))
 }
@@ -32,8 +33,8 @@ func RunInstance(run string) string {
 
 var runForm = regexp.MustCompile(`^([0-9]{6,18})\.([a-z0-9]+)$`)
 
-// CompareRuns orders runs by their attempts, and those of one attempt by their names: one follows
-// from both sides which of two instances goes on.
+// CompareRuns orders runs by attempt and then by name, so that two competing instances agree on
+// which of them continues.
 func CompareRuns(a, b string) int {
 	first, _ := RunAttempt(a)
 	second, _ := RunAttempt(b)

@@ -28,17 +28,17 @@ const RemoteSavepointVersion = 6
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
 // end, parallelism or other file of the job. It is kept until somebody deletes it. On disk it is a
-// folder with savepoint.json, which has the same envelope as a manifest,
+// directory with savepoint.json, which has the same envelope as a manifest,
 //
 //	{"version":2,"blake3":"<of the savepoint's bytes>","savepoint":{…}}
 //
-// and the files that this names, relative to the folder, so that the folder can be copied to
-// wherever it is wanted. savepoint.json is written last: a folder without it is no savepoint. Names
-// and meanings of a version are never changed.
+// and the files that it names. The names are relative, so the directory can be copied anywhere.
+// savepoint.json is written last, and a directory without it is not a savepoint. Names and meanings
+// of a version are never changed.
 //
-// A file holds entries of one operator: table, key group, key and value, in the order of these, as
-// blocks that package statestore describes (WEIRDUMP, version 2). What the bytes of a value mean is
-// told by the operator's fields in Plan.
+// A file holds entries of one operator: table, key group, key and value, sorted in that order, as
+// blocks that package statestore describes (WEIRDUMP, version 2). The operator's fields in Plan
+// define the encoding of the values.
 type Savepoint struct {
 	Name string `json:"name"`
 	Job  string `json:"job"`
@@ -104,7 +104,7 @@ func (s *Savepoint) version() int {
 	return SavepointVersion
 }
 
-// Encode returns the savepoint as it is stored, or every fault of it.
+// Encode returns the stored form of the savepoint, or all its validation errors.
 func (s *Savepoint) Encode() ([]byte, error) {
 	if err := s.Validate(); err != nil {
 		return nil, err
@@ -144,7 +144,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	return s, s.Validate()
 }
 
-// Validate reports every fault of s at once.
+// Validate reports all validation errors of s at once.
 func (s *Savepoint) Validate() error {
 	var f faults
 	f.add(!contract.ValidElement(s.Name), "savepoint %q: must be letters, digits, dots, dashes or underscores", s.Name)

@@ -27,7 +27,7 @@ const (
 // Saved is a savepoint in a store. Its methods may be called by any goroutine.
 type Saved struct {
 	*Savepoint
-	// Digest is the digest of savepoint.json, which names the digests of all else.
+	// Digest is the digest of savepoint.json, which contains the digests of all other files.
 	Digest string
 	// Folder is its name in the store.
 	Folder string
@@ -190,14 +190,15 @@ func (c *Catalog) savepointsAmong(files []string) (names []string) {
 	return names
 }
 
-// SavepointWriter makes one savepoint. Its files lie in a folder that the token of a pin names,
-// which shows that somebody is at work.
+// SavepointWriter writes one savepoint. Its files are in a directory named after the token of a
+// pin, which protects them from sweeps while the pin is live.
 type SavepointWriter struct {
 	catalog *Catalog
 	pin     *Pin
 	name    string
 	files   []string
-	// tried says that the savepoint may be published, whatever the store has answered.
+	// tried is true once Publish has attempted its write, which may have succeeded despite an
+	// error.
 	tried bool
 }
 
@@ -223,7 +224,7 @@ func (w *SavepointWriter) Add(ctx context.Context, name, from string) (record.Bl
 	return blob, err
 }
 
-// Publish makes the savepoint one. It fills in the name and the job.
+// Publish completes the savepoint by writing savepoint.json. It fills in the name and the job.
 func (w *SavepointWriter) Publish(ctx context.Context, s Savepoint) (*Saved, error) {
 	s.Name, s.Job = w.name, w.catalog.job
 	content, err := s.Encode()
@@ -244,8 +245,8 @@ func (w *SavepointWriter) Publish(ctx context.Context, s Savepoint) (*Saved, err
 	return &Saved{Savepoint: &s, Digest: digest.Of(content), Folder: folder, store: w.catalog.store}, nil
 }
 
-// Abandon removes what was added, unless the savepoint is published. Where the store does not tell,
-// the next sweep does it.
+// Abandon removes the added files unless the savepoint is published. If the store cannot tell
+// whether it is, the files are left to the next sweep.
 func (w *SavepointWriter) Abandon(ctx context.Context) error {
 	if w.tried && len(w.files) > 0 {
 		s, err := w.catalog.ownSavepoint(ctx, w.name)
@@ -260,8 +261,8 @@ func (w *SavepointWriter) Abandon(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// SweepSavepoints removes the files of savepoints that were never finished, or not deleted to the
-// end, by processes that are gone.
+// SweepSavepoints removes the files of savepoints that a dead process left partly written or partly
+// deleted.
 func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed int, err error) {
 	return c.sweepSavepoints(ctx, now, func(string) bool { return true })
 }
@@ -270,8 +271,8 @@ func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed i
 func (c *Catalog) sweepSavepoints(
 	ctx context.Context, now time.Time, match func(name string) bool,
 ) (removed int, err error) {
-	// In this order: whoever makes a savepoint has its pin before the first file, and lets go of it
-	// when the savepoint is published.
+	// List the files before the pins. A writer creates its pin before its first file, and releases
+	// it after publishing the savepoint.
 	files, err := c.store.List(ctx, c.savepointsFolder())
 	if err != nil {
 		return 0, fmt.Errorf("listing the files of savepoints of %s: %w", c.job, err)
@@ -307,9 +308,9 @@ func (c *Catalog) sweepSavepoints(
 	return removed, nil
 }
 
-// savedFiles returns the files that those of the savepoints need which there are, and the names of
-// savepoints that cannot be read: what those need is not known. Whether there is one the list does
-// not tell, which may lag behind.
+// savedFiles returns the files that the named savepoints need. unknown holds the savepoints that
+// cannot be read, whose files are therefore unknown. Each savepoint is read directly, because a
+// listing may be stale.
 func (c *Catalog) savedFiles(ctx context.Context, names []string) (needed, unknown map[string]bool, err error) {
 	needed, unknown = map[string]bool{}, map[string]bool{}
 	for _, name := range names {

@@ -18,9 +18,10 @@ var (
 	ErrExists = contract.ErrExists
 	// ErrNotFound means that a name is not there.
 	ErrNotFound = contract.ErrNotFound
-	// ErrName means that a job, savepoint or file cannot be called so.
+	// ErrName means that the name of a job, savepoint or file is invalid.
 	ErrName = errors.New("a name has letters, digits, dots, dashes and underscores, and does not begin with a dot")
-	// ErrInvalid means that a manifest has faults: of the program, not of the store.
+	// ErrInvalid means that a manifest fails validation. That is a bug in the program, not a
+	// failure of the store.
 	ErrInvalid = errors.New("the manifest is not valid")
 	// ErrSync means that the operating system could not make a file durable. The process must end: the next fsync may
 	// succeed although the content is lost.
@@ -33,7 +34,7 @@ type CorruptError = contract.CorruptError
 
 // Store keeps immutable files by name. Names are paths with forward slashes, see ValidName. All
 // methods may be called by any goroutine, and by several processes on one store. Errors other than
-// those above may pass: try again.
+// those above may be transient, and should be retried.
 type Store interface {
 	// Create makes content durable under a name. If the name is taken by the same content, it succeeds; by other
 	// content, it fails with ErrExists.
@@ -42,8 +43,7 @@ type Store interface {
 	CreateFrom(ctx context.Context, name, path string) (record.Blob, error)
 	// Open reads a file; ErrNotFound if it is not there.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
-	// OpenAt is Open for reading parts of a file. ctx holds for the reading as well, which several
-	// goroutines may do at once.
+	// OpenAt is Open for random access. ctx also applies to the reads, which may be concurrent.
 	OpenAt(ctx context.Context, name string) (File, error)
 	// Fetch puts a blob at path, where nothing is yet, after checking size and digest
 	// (CorruptError). The file may share its storage with the store and must not be written to.
@@ -54,11 +54,10 @@ type Store interface {
 	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
 	// List returns the names below a folder, sorted; none if there is no such folder.
 	List(ctx context.Context, folder string) ([]string, error)
-	// Remove takes a name away durably; it is no error if it is not there.
+	// Remove durably deletes a file. A missing file is not an error.
 	Remove(ctx context.Context, name string) error
-	// Sweep removes what writers of files of a folder have left behind outside of any name, if they
-	// died before the given time. Others that write to the same place are left alone, so far as a
-	// store can tell them.
+	// Sweep removes the temporary data of unfinished writes to folder that are older than before.
+	// Writes to other directories are left alone if the store can tell them apart.
 	Sweep(ctx context.Context, folder string, before time.Time) error
 }
 
