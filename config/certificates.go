@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// validateFiles reads the files of a section, each for itself, so that all at fault are told of with all the rest.
+// validateFiles checks each file of a TLS section separately, so that all errors are reported
+// together.
 func (t TLS) validateFiles(section string, check checker) {
 	validatePEM(check, section+".ca", t.CA, "certificate", hasCertificate)
 	cert := validatePEM(check, section+".cert", t.Cert, "certificate", hasCertificate)
@@ -19,7 +20,8 @@ func (t TLS) validateFiles(section string, check checker) {
 	}
 }
 
-// validatePEM returns the content of a file that is named, and nil where it is at fault.
+// validatePEM returns the content of the file at path, or nil if path is empty or the file is
+// invalid.
 func validatePEM(check checker, key, path, what string, has func([]byte) bool) []byte {
 	if path == "" {
 		return nil

@@ -13,12 +13,12 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// Cluster makes several instances one job. In a Config that was read without fault, with Enabled
-// set, ID, Advertise and Expect hold what their defaults come to. Advertise stays empty if an
-// ephemeral instance must find its IP address.
+// Cluster configures a job that runs on several instances. In a valid Config with Enabled set, the
+// defaults of ID, Advertise and Expect are resolved. Advertise stays empty if an ephemeral instance
+// must find its IP address.
 type Cluster struct {
-	// Enabled says that the section is there, or a variable or flag of it; the job is one of a
-	// single instance otherwise, and the rest means nothing.
+	// Enabled is true if the file has this section, or a variable or flag sets one of its keys.
+	// Otherwise the job has a single instance, and the other fields are ignored.
 	Enabled bool
 
 	ID        string   `key:"id" flag:"cluster-id" doc:"Permanent, unique name of this instance within the job. The default is the host name."`
@@ -67,7 +67,7 @@ type PeerTLS struct {
 	Role string `key:"role" default:"weir" doc:"DNS name that each instance's certificate must contain. A certificate from the same authority without this name is refused."`
 }
 
-// Secure says whether instances speak to each other by TLS.
+// Secure reports whether connections between instances use TLS.
 func (t PeerTLS) Secure() bool { return t.Cert != "" || t.Key != "" || t.CA != "" }
 
 // resolve finds out whether there is a cluster, and fills in what follows from other values.
@@ -97,7 +97,7 @@ func (l *layers) given(section string) bool {
 
 // ownPeer is the entry of Peers that is this instance, "" where that cannot be told.
 func (c *Cluster) ownPeer() string {
-	_, port, _ := net.SplitHostPort(c.Listen) // a wrong address is validate's to tell
+	_, port, _ := net.SplitHostPort(c.Listen) // validation reports an invalid address
 	var full, short []string
 	for _, p := range c.Peers {
 		host, at, _ := net.SplitHostPort(p)
@@ -143,7 +143,7 @@ func (c *Config) validateCluster(l *layers, check checker) {
 	}
 	c.Cluster.validateTimes(check)
 	c.Cluster.validateSecurity(l, check)
-	// The plan is that of whoever coordinates, which must not change with its machine.
+	// The coordinator builds the plan, which must not depend on the coordinator's machine.
 	check(c.Parallelism > 0, "parallelism",
 		"is missing, expected the number of subtasks of each instance: the default depends on the cores of the "+
 			"machine, and the instances of a cluster must agree")
@@ -177,7 +177,7 @@ func (c *Cluster) validateAddresses(check checker) {
 	// An empty host listens on every interface.
 	listens := IsAddress(c.Listen) || strings.HasPrefix(c.Listen, ":") && IsAddress("0.0.0.0"+c.Listen)
 	check(listens, "cluster.listen", "%q is not a valid address, expected host:port", c.Listen)
-	// It is empty only where it would be made of a wrong cluster.listen.
+	// Advertise can be empty if it would be derived from an invalid cluster.listen.
 	check(c.Advertise == "" || isDialable(c.Advertise), "cluster.advertise",
 		"%q is not an address that other instances can connect to, expected host:port", c.Advertise)
 }
@@ -243,7 +243,7 @@ func (c *Cluster) validateSecurity(l *layers, check checker) {
 	c.TLS.validateCertificate(check)
 }
 
-// isLocal says whether no address that is spoken to is beyond this machine.
+// isLocal reports whether Listen and all Peers are loopback addresses.
 func (c *Cluster) isLocal() bool {
 	return !slices.ContainsFunc(append([]string{c.Listen}, c.Peers...), func(address string) bool {
 		host, _, err := net.SplitHostPort(address)
@@ -251,7 +251,8 @@ func (c *Cluster) isLocal() bool {
 	})
 }
 
-// validateCertificate checks that the others will accept the certificate. Files that cannot be read have been told of.
+// validateCertificate checks that the other instances will accept the certificate. Unreadable files
+// are already reported.
 func (t PeerTLS) validateCertificate(check checker) {
 	files, err := secret.NewClientTLS("cluster.tls", t.CA, t.Cert, t.Key).Config(t.Role)
 	if err != nil || files.RootCAs == nil || len(files.Certificates) == 0 {
@@ -266,7 +267,7 @@ func (t PeerTLS) validateCertificate(check checker) {
 			between.AddCert(c)
 		}
 	}
-	// It serves both ends of a connection, and Verify is content with one of several usages.
+	// The certificate needs both usages. Check each, because Verify accepts any one of a list.
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		options := x509.VerifyOptions{Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{usage}}
 		if _, err := pair.Leaf.Verify(options); err != nil {

@@ -60,7 +60,7 @@ type Config struct {
 	catalog *serde.Catalog
 }
 
-// Checkpoint says how often, where to and with which guarantee.
+// Checkpoint configures the interval, the store and the processing guarantee of checkpoints.
 type Checkpoint struct {
 	Interval         time.Duration `key:"interval" default:"1s" min:"10ms" max:"1h" flag:"checkpoint-interval" doc:"Time between two checkpoints; results become visible to read_committed readers at each. The first one comes 100ms after the start, so that a short stop does not cost an interval."`
 	IdleInterval     time.Duration `key:"idle_interval" default:"1m" min:"0s" max:"1h" doc:"Time between two checkpoints while the job reads no records; 0 keeps interval. The first record ends the pause. Weir uses a shorter time if kafka.transaction_timeout is less than about 1.6 times this value for each of the transactional_ids."`
@@ -74,7 +74,7 @@ type Checkpoint struct {
 	S3               S3            `key:"s3"`
 }
 
-// Unaligned is the Checkpoint.Alignment under which barriers overtake records.
+// Unaligned is the value of Checkpoint.Alignment for unaligned checkpoints.
 const Unaligned = "unaligned"
 
 // Optimizer chooses the rules that make the plan cheaper.
@@ -94,7 +94,7 @@ type State struct {
 	ReadCache Size `key:"read_cache" default:"64MiB" min:"8MiB" doc:"Memory for reads of state over HTTP, beside state.cache. It is used only from the first read until five minutes after the last. With a memory limit, Weir uses at most an eighth of that limit."`
 }
 
-// Exchange bounds what is on its way between subtasks.
+// Exchange limits the in-flight data between subtasks.
 type Exchange struct {
 	Buffer Size `key:"buffer" default:"1MiB" min:"4KiB" doc:"Memory for the batches in one channel between two subtasks; beyond it the sender pauses."`
 }
@@ -119,8 +119,7 @@ func (c *Config) Subtasks() int {
 	return c.Parallelism
 }
 
-// JobSubtasks is the number of subtasks of the whole job, which is that of the plan: those of each
-// instance that it expects.
+// JobSubtasks returns the number of subtasks of the whole job: Subtasks for each expected instance.
 func (c *Config) JobSubtasks() int {
 	if !c.Cluster.Enabled {
 		return c.Subtasks()

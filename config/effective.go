@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// Setting is the value of one key as it holds, for show.
+// Setting is the effective value of one key, for display.
 type Setting struct {
 	Key string `json:"key"`
 	// Value is written as in a file. A secret that is set shows as stars.
@@ -17,7 +17,7 @@ type Setting struct {
 
 const redacted = "********"
 
-// Settings lists the values that hold, in the order of the reference.
+// Settings lists the effective values, in the order of the reference.
 func (c *Config) Settings() []Setting {
 	var list []Setting
 	for _, k := range c.keys() {

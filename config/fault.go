@@ -37,8 +37,8 @@ func (f Fault) String() string {
 	return place + ": " + f.Key + ": " + f.Message
 }
 
-// InvalidError is a wrong configuration, with everything that is wrong about it in the order of the
-// file. Its text is one line for each fault, and the fault's excerpt.
+// InvalidError lists all validation errors of a configuration, in file order. Its text has one line
+// for each error, followed by any excerpt.
 type InvalidError struct {
 	Faults []Fault
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// document is a pipeline file on its way into a Config: its nodes by key, and what is wrong so far.
+// document is a parsed pipeline file: its nodes by key, and the validation errors found so far.
 type document struct {
 	// clusters are the entries of kafka_clusters that have valid names.
 	clusters []entry
@@ -143,7 +143,7 @@ type entry struct {
 	value *yaml.Node
 }
 
-// section returns the entries of a mapping, in order. Keys that are there twice are faults.
+// section returns the entries of a mapping, in order. It reports duplicate keys as errors.
 func (d *document) section(n *yaml.Node, path string) []entry {
 	if n.Tag == "!!null" {
 		return nil

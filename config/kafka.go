@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// Kafka is the connection to the cluster, and what is read and written at once.
+// Kafka configures the connection to the brokers, and the sizes of fetches and batches.
 type Kafka struct {
 	Brokers            []string      `key:"brokers" default:"localhost:9092" flag:"brokers" doc:"Bootstrap brokers, host:port."`
 	ClientID           string        `key:"client_id" default:"weir" doc:"Client ID in the brokers' logs and quotas."`
@@ -43,7 +43,7 @@ type TLS struct {
 	ServerName string `key:"server_name" doc:"Name that the brokers' certificates must contain, if it differs from the host name."`
 }
 
-// Secure says whether brokers are spoken to by TLS.
+// Secure reports whether connections to the brokers use TLS.
 func (t TLS) Secure() bool {
 	return t.Enable || t.CA != "" || t.Cert != "" || t.Key != "" || t.ServerName != ""
 }

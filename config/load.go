@@ -63,9 +63,9 @@ func firstSentence(text string) string {
 	return strings.TrimSuffix(text, ".")
 }
 
-// Load reads the file, and settings from environment and flags over it. A configuration that is
-// wrong comes back with all that is wrong about it, as an InvalidError; the Config is then as
-// complete as can be, for show. Any other error is one of reading.
+// Load reads the file, and applies environment variables and flags on top. For an invalid
+// configuration it returns an InvalidError with all errors, and a Config that is as complete as
+// possible, for display. Any other error means that reading failed.
 func Load(o Options) (*Config, error) {
 	text, err := readFile(o.File)
 	if err != nil {
@@ -84,7 +84,7 @@ func readFile(name string) ([]byte, error) {
 	return text, nil
 }
 
-// Parse is Load of a file with the given content. name is how faults call it.
+// Parse is Load for a file with the given content. name is the file name in error messages.
 func Parse(name string, text []byte, flags *pflag.FlagSet) (*Config, error) {
 	return parseDocument(name, text).config(flags)
 }
@@ -114,7 +114,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	}
 	l.apply(c)
 	if c.Origin("kafka.tls.enable").Layer != "default" && !c.Kafka.TLS.Enable {
-		c.Kafka.TLS = TLS{} // what is given beside it counts for nothing, as with Kafka's own clients
+		c.Kafka.TLS = TLS{} // the other TLS keys are ignored, as in Kafka's own clients
 	}
 	c.Cluster.resolve(l, c.Job, c.State.Dir)
 	if d.script != nil {
@@ -163,9 +163,9 @@ type layers struct {
 	viper *viper.Viper
 	flags *pflag.FlagSet
 	keys  []Key
-	// foreign is the section of Kafka's own names, nil where there is none.
+	// foreign is the section kafka.properties, or nil.
 	foreign *yaml.Node
-	// faulty are the keys of which nothing more need be said.
+	// faulty marks the keys that already have an error, to suppress follow-up errors.
 	faulty map[string]bool
 }
 
@@ -366,7 +366,7 @@ func (k *Key) assign(c *Config, value []string) error {
 	return k.parse(text, field)
 }
 
-// secret reads a secret from the file that its twin names.
+// secret reads a secret from the file that KEY_file names.
 func (l *layers) secret(k *Key, c *Config) {
 	twin := l.viper.GetString(viperKey(k.FileTwin()))
 	if twin == "" {
@@ -389,8 +389,8 @@ func (l *layers) secret(k *Key, c *Config) {
 	c.origins[k.Path] = origin
 }
 
-// fault reports a value with the place that it comes from. What is no setting has no layer and
-// comes from the file alone.
+// fault reports an invalid value at its origin. A key that is not a setting has no layer, and is
+// located in the file.
 func (l *layers) fault(path string, origin Origin, message string) {
 	if origin.Layer != "environment" && origin.Layer != "flag" {
 		l.doc.faults = append(l.doc.faults, l.doc.locate(located(path, message)))

@@ -9,24 +9,25 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Memory bounds what the instance takes.
+// Memory limits the memory of the instance.
 type Memory struct {
 	Limit Size `key:"limit" default:"0" min:"0" flag:"memory-limit" doc:"Memory limit of the whole instance, such as 1.5GiB. Fetch buffers, produce buffers and the state cache are bounded to stay below it; a limit that is too small for the other settings is refused. 0 means 90% of the container's limit, and no limit outside a container."`
 }
 
 const (
-	// runtimeMemory is what an instance takes that does nothing.
+	// runtimeMemory is the memory of an idle instance.
 	runtimeMemory = 64 << 20
-	// fetchOver and sinkOver are how many times its bound a buffer may take: an answer is read and
-	// decompressed before it is counted.
+	// fetchOver and sinkOver are the factors by which a buffer's memory may exceed its limit. A
+	// response is read and decompressed before it is counted.
 	fetchOver, sinkOver = 3, 2
 	// deliverOver is the memory of a sink that delivers, in units of kafka.prefetch: the fetches, the
 	// copies that wait for a call, and the calls.
 	deliverOver = fetchOver + 4
-	// stateParts of eight are what state takes for each eight of its cache: the tables, half as
-	// much for what a snapshot still holds of them, and an eighth for blocks of files.
+	// stateParts is the memory of state in eighths of its cache: eight for the tables, four for the
+	// entries that a snapshot retains, and one for the block cache.
 	stateParts = 8 + 4 + 1
-	// usable is the part of four of a limit that may be taken up: the rest is for the garbage collector to work with.
+	// usable is the usable part of a memory limit, in quarters. The rest is headroom for the
+	// garbage collector.
 	usable = 3
 )
 
@@ -97,8 +98,8 @@ func (c *Config) pausesPartitions() bool {
 // MemoryNeeded is the least limit of memory that the settings fit into.
 func (c *Config) MemoryNeeded() Size { return (c.buffers() + c.State.Cache*stateParts/8) * 4 / usable }
 
-// CacheWithin is the memory for tables where the instance may take so much: what is configured, or
-// else what the limit leaves.
+// CacheWithin returns the size of the state cache under a memory limit: state.cache if it is set or
+// limit is 0, and otherwise what the limit leaves.
 func (c *Config) CacheWithin(limit Size) Size {
 	if limit == 0 || c.origins["state.cache"].Layer != "default" {
 		return c.State.Cache
@@ -118,7 +119,8 @@ func (c *Config) keyedOperators() (n int) {
 	return n
 }
 
-// leastCache is the cache of which each keyed operator has enough in each subtask.
+// leastCache returns the smallest cache that gives cacheEach to every keyed operator in every
+// subtask.
 func (c *Config) leastCache() Size {
 	if c.Graph == nil {
 		return cacheEach

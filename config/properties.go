@@ -16,7 +16,7 @@ const propertiesPath = "kafka.properties"
 // kafkaProperty is a setting of Kafka's own clients.
 type kafkaProperty struct {
 	name string
-	// keys are those of Weir that mean the same; a property that has none is refused, because of reason.
+	// keys are the equivalent Weir keys. A property without any is rejected with reason.
 	keys   []string
 	reason string
 	// convert writes the value as our keys want it; nil leaves it as it is.
@@ -142,7 +142,7 @@ func (l *layers) asList(key, text string) any {
 	return text
 }
 
-// propertiesReference is their table in the reference.
+// propertiesReference returns the section of the reference for kafka.properties.
 func propertiesReference() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n## `%s`\n\nKafka's own names are taken for these keys; give a setting by one name only. "+
@@ -162,7 +162,7 @@ func propertiesReference() string {
 	return b.String()
 }
 
-// propertiesSchema is their schema.
+// propertiesSchema returns the JSON Schema of kafka.properties.
 func propertiesSchema() object {
 	s := closed()
 	for _, p := range kafkaProperties() {

@@ -136,7 +136,7 @@ func (t Type) name() string {
 
 func words(list []string) string { return "`" + strings.Join(list, "`, `") + "`" }
 
-// describe is the meaning with what the key has besides.
+// describe returns the key's description, with notes on its secret file and flag.
 func (k *Key) describe() string {
 	text := escape(k.Meaning)
 	if k.Secret {

@@ -13,9 +13,8 @@ import (
 // object is a JSON object of a schema.
 type object = map[string]any
 
-// Schema writes docs/pipeline.schema.json: the form of a pipeline file for editors, as JSON Schema.
-// What needs more than one value to be seen, such as the types in an expression, weir validate
-// alone can tell.
+// Schema returns the JSON Schema of a pipeline file, for editors (docs/pipeline.schema.json). Only
+// weir validate checks rules that span several values, such as the types in an expression.
 func Schema() ([]byte, error) { return SchemaWith(nil) }
 
 // SchemaWith is Schema for a binary with the given verbs.

@@ -24,7 +24,7 @@ var resourceName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 
 func isResourceName(text string) bool { return len(text) <= 200 && resourceName.MatchString(text) }
 
-// validate checks what no single value can tell.
+// validate checks the constraints that parsing a single value does not cover.
 func (c *Config) validate(l *layers) {
 	check := func(ok bool, path, message string, args ...any) {
 		if !ok && !l.faulty[path] {
@@ -72,9 +72,9 @@ func (c *Config) validateOutage(check checker) {
 		c.Kafka.TransactionTimeout, slow.Interval, slow.leastTimeout())
 }
 
-// leastTimeout is that of transactions which are old enough for a commit when their turn comes, and
-// leave time for a recovery. Each is opened as soon as its id is free, so with n ids it is n
-// intervals old then; at four fifths of the timeout an attempt gives up.
+// leastTimeout returns the shortest transaction timeout that covers a commit and a recovery. A
+// transaction is opened as soon as its ID is free, so with n IDs it is n intervals old at its
+// commit. An attempt ends at four fifths of the timeout.
 func (c *Checkpoint) leastTimeout() time.Duration {
 	turns := time.Duration(c.TransactionalID)*c.Interval + 5*time.Second
 	return max(2*c.Interval+8*time.Second, turns*5/4).Round(time.Second)
@@ -110,7 +110,7 @@ func (c *Config) validateCache(check checker) {
 		"%d subtasks, expected at least %s", c.State.Cache, c.keyedOperators(), c.Subtasks(), c.leastCache())
 }
 
-// validateTopics checks the names of topics, and that the ledger is nobody else's.
+// validateTopics checks the names of topics, and that no source or sink uses the ledger topic.
 func (c *Config) validateTopics(check checker) {
 	topic := func(path, name string) {
 		if subscription.IsRemote(name) {
@@ -158,7 +158,7 @@ func (c *Config) validateTopics(check checker) {
 		"expected letters, digits, dot, dash and underscore", c.Kafka.Ledger)
 }
 
-// LedgerTopic is the topic of the witness records.
+// LedgerTopic returns the name of the ledger, the job's commit-log topic.
 func (c *Config) LedgerTopic() string {
 	if c.Kafka.Ledger != "" {
 		return c.Kafka.Ledger

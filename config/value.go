@@ -35,7 +35,7 @@ func (s Size) String() string {
 
 func parseSize(text string) (Size, error) {
 	n, err := humanize.ParseBytes(text)
-	if err != nil || n > math.MaxInt64 || strings.Contains(text, ",") { // which it takes for nothing: 1,5GiB would be 15
+	if err != nil || n > math.MaxInt64 || strings.Contains(text, ",") { // humanize ignores commas: 1,5GiB would be 15GiB
 		return 0, fmt.Errorf("%q is not a size, expected one such as 64MiB", text)
 	}
 	return Size(n), nil
