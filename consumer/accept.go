@@ -11,9 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// What a source has lost, an operator of the job may accept. Then its positions that mean nothing
-// any more are left behind, as far as it takes to go on, and each is logged. Nothing else is read
-// again or skipped.
+// An administrator may accept data loss in a source. Its invalid positions are then discarded as
+// far as needed to continue, and each is logged. No other record is skipped or read again.
 
 // restored returns the positions of a source's partitions in the checkpoint, and where partitions without one start.
 func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
@@ -30,7 +29,7 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 			p.TopicID = id // the position may be from before the brokers reported IDs
 			p.ClusterID = c.siteOf(s.Topic).id
 			found[p.Partition] = p
-			start = StartEarliest // others were added since the checkpoint
+			start = StartEarliest // partitions without a position were added since the checkpoint
 		case !s.AcceptLoss:
 			return nil, 0, fault
 		default:
@@ -38,14 +37,14 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 				"topic", p.Topic, "partition", p.Partition,
 				"offset", p.Offset, "because", fault)
 			if p.Topic == s.Topic {
-				start = StartEarliest // all in the new topic is new
+				start = StartEarliest // no record of the recreated topic has been read
 			}
 		}
 	}
 	return found, start, nil
 }
 
-// unusable says why reading cannot go on from a position of a source, nil where it can.
+// unusable returns the reason why source s cannot resume from p, or nil.
 func unusable(p record.Position, s Source, id record.TopicID, partitions int) error {
 	switch {
 	case p.Topic != s.Topic:
@@ -58,9 +57,9 @@ func unusable(p record.Position, s Source, id record.TopicID, partitions int) er
 	return nil
 }
 
-// Renamed says whether sources read other topics than in the checkpoint, or their topics under
-// other names, most likely by mistake: all of the topic would be read. It fails with a
-// *RenamedError or *RenamedSourceError.
+// Renamed returns a *RenamedError if a source reads another topic than in the checkpoint, and a
+// *RenamedSourceError if a topic's source has a new name. Either is probably a mistake, and could
+// make the job read the whole topic.
 func Renamed(sources []Source, positions []record.Position) error {
 	before := map[string]string{}
 	for _, p := range positions {
@@ -87,7 +86,8 @@ func Renamed(sources []Source, positions []record.Position) error {
 	return nil
 }
 
-// leaveBehind tells of positions whose source the pipeline does not have. Checkpoints keep them.
+// leaveBehind warns about positions of sources that the pipeline no longer has. Checkpoints keep
+// those positions.
 func (c *Consumer) leaveBehind() {
 	told := map[string]bool{}
 	for _, s := range c.opts.Sources {
@@ -103,7 +103,8 @@ func (c *Consumer) leaveBehind() {
 	}
 }
 
-// skip moves a partition over a gap and tells its subtask, where that is accepted. It fails otherwise, see lost.
+// skip moves a partition past a gap and notifies its subtask, if the loss is accepted. Otherwise it
+// returns the error of lost.
 func (c *Consumer) skip(p *partition, gap *GapError) error {
 	if !c.opts.Sources[p.at.Source].AcceptLoss {
 		return p.lost(gap)
@@ -116,19 +117,19 @@ func (c *Consumer) skip(p *partition, gap *GapError) error {
 	return nil
 }
 
-// MissingAfter is how long a topic must be gone before that is believed: brokers learn of new
-// topics one after the other.
+// MissingAfter is how long a topic must be missing before it counts as deleted. Metadata about a
+// new topic takes time to reach all brokers.
 const MissingAfter = time.Minute
 
-// findMissing looks which source's topic cannot be found, and fails once that lasts. Topics that
-// others need may be missing too.
+// findMissing checks the topic of each source, and fails if one has been missing for MissingAfter.
+// The metadata error alone is not enough, because it may concern a topic that no source reads.
 func (c *Consumer) findMissing(ctx context.Context, at *site) error {
 	for _, i := range at.sources {
 		s := c.opts.Sources[i]
 		exists, err := c.cluster.Exists(ctx, s.Topic)
 		if err != nil || exists {
 			delete(at.missingSince, s.Topic)
-			continue // whatever else is wrong with it is tried again
+			continue // other errors are retried
 		}
 		since, known := at.missingSince[s.Topic]
 		if !known {
@@ -154,10 +155,11 @@ func (e *RenamedError) Error() string {
 			"or give the source another name to read both", e.Source, e.Old, e.New, e.Old)
 }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RenamedError) OperatorDecides() bool { return true }
 
-// Loss is the source whose loss may be accepted: the new topic is read from where the source's start says.
+// Loss returns the source whose loss may be accepted. The new topic is then read from the source's
+// configured start.
 func (e *RenamedError) Loss() string { return e.Source }
 
 // RenamedSourceError says that a topic is read by a source of another name than in the checkpoint.
@@ -170,13 +172,13 @@ func (e *RenamedSourceError) Error() string {
 		"or the whole topic is read again", e.New, e.Topic, e.Old)
 }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RenamedSourceError) OperatorDecides() bool { return true }
 
-// Loss is the source whose loss may be accepted: the source starts where its start says.
+// Loss returns the source whose loss may be accepted. It then reads from its configured start.
 func (e *RenamedSourceError) Loss() string { return e.New }
 
-// MissingError says that the topic of a source has been gone for long.
+// MissingError means that the topic of a source has been missing for longer than MissingAfter.
 type MissingError struct {
 	Source, Topic string
 	Since         time.Time
@@ -189,5 +191,5 @@ func (e *MissingError) Error() string {
 			"or take the source out of the pipeline", e.Source, e.Topic, e.Since.Format(time.TimeOnly))
 }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *MissingError) OperatorDecides() bool { return true }

@@ -37,13 +37,13 @@ type Consumer struct {
 	sites map[*kafka.Cluster]*site
 	// failure is why Run ends.
 	failure chan error
-	// noLeader is what the manager may have to say again and again, outOfRange what fetchers may.
+	// noLeader and outOfRange rate-limit recurring warnings of the manager and the fetchers.
 	noLeader, outOfRange seldom.Log
 	// noFollower reports partitions that return from a follower to the leader.
 	noFollower seldom.Log
 	// noLeaderEnd reports failures of askLeaders.
 	noLeaderEnd seldom.Log
-	// barrier is when the next one is due, nil where nobody has told.
+	// barrier is when the next barrier is due, or nil before ExpectBarrier.
 	barrier atomic.Pointer[time.Time]
 }
 
@@ -66,17 +66,19 @@ type partition struct {
 	epoch    int32
 	maxBytes int32
 	filter   wire.CommittedFilter
-	// rest is what was fetched and is still compressed, for want of room in the lane.
+	// rest is fetched data that stays compressed until the lane has capacity.
 	rest []byte
-	// served is when something of it came last, asked when it was asked for.
+	// served is when a fetch last returned data for the partition, and asked is when it was last
+	// requested.
 	served, asked time.Time
 	// leaderEpoch is what the metadata said when the partition was given to its holder.
 	leaderEpoch int32
-	// first says that the partition is to be read from its first record, and none of it, nor its end, has come yet.
+	// first is true if the partition starts at its earliest offset, and no fetch has yet returned
+	// records or reached its end.
 	first bool
 	// deposed says that the metadata has another leader since, or that the follower is out of sync.
 	deposed atomic.Bool
-	// proved is that epoch once its log is known to have all that was read of the partition before.
+	// proved is the last leader epoch whose log has passed the truncation check; see prove.
 	proved int32
 	// replica says whether the partition is read from a follower.
 	replica readReplica
@@ -171,7 +173,7 @@ func (c *Consumer) addSource(ctx context.Context, source int32) error {
 			missing = append(missing, int32(p))
 		}
 	}
-	if at == StartEarliest { // those without a leader can begin there later as well
+	if at == StartEarliest { // partitions without a leader can start at their earliest offset later
 		missing = c.led(s, missing)
 	}
 	starts, err := c.starts(ctx, s, missing, at)
@@ -195,7 +197,7 @@ func (c *Consumer) addSource(ctx context.Context, source int32) error {
 	return nil
 }
 
-// led are those of some partitions that have a leader. The others are looked for again.
+// led returns the partitions that have a leader. The manager retries the others.
 func (c *Consumer) led(s Source, partitions []int32) (led []int32) {
 	var none []int32
 	for _, p := range partitions {
@@ -250,19 +252,20 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 	return p
 }
 
-// PartitionStatus is a picture of one partition.
+// PartitionStatus is a snapshot of the progress of one partition.
 type PartitionStatus struct {
 	Source, Topic string
 	Partition     int32
 	// Fetched is the offset up to which records were fetched; LastStable and HighWatermark are from the last answer.
 	// With Options.Ends, HighWatermark is that end.
 	Fetched, LastStable, HighWatermark int64
-	// Records counts what was handed on since the start, Bytes what was read for that.
+	// Records counts the records passed to the subtask since the start. Bytes counts the bytes
+	// decoded for them.
 	Records, Bytes int64
 	Stall          Stall
 }
 
-// Status returns a picture of all partitions. Any goroutine may call it.
+// Status returns the status of all partitions. Any goroutine may call it.
 func (c *Consumer) Status() []PartitionStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -304,16 +307,17 @@ func (c *Consumer) Errors() map[string]int64 {
 	return maps.Clone(c.errors.mu.byCause)
 }
 
-// askTimeout bounds questions to the brokers that keep a fetcher or the manager from their other partitions.
+// askTimeout limits broker requests that keep a fetcher or the manager from serving other
+// partitions.
 const askTimeout = 10 * time.Second
 
-// gap finds out why an offset is not in a log: the topic is another one, or records are gone. Where the log holds the
-// offset after all, as a new leader may a moment later, the fetch is to be made again.
+// gap handles OFFSET_OUT_OF_RANGE. Either the topic was recreated or records were deleted. If the
+// log does contain the offset, as may happen just after a leader change, the fetch is retried.
 func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	if err := c.sameTopic(ctx, p); errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-		return kafka.Refresh, err // the broker that was asked knows that it was deleted, and not yet that it is there again
+		return kafka.Refresh, err // the broker has seen the topic's deletion but not yet its recreation
 	} else if err != nil {
 		return kafka.Stop, err
 	}
@@ -323,7 +327,7 @@ func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 		return kafka.Stop, fmt.Errorf("offset %d of %v is out of range; asking for the range: %w", p.next, tp, err)
 	}
 	log := extents[tp]
-	if log.First <= p.next && p.next <= log.End { // or what it keeps elsewhere is gone (tiered storage)
+	if log.First <= p.next && p.next <= log.End { // also if segments in tiered storage are missing
 		c.outOfRange.Warn(c.opts.Logger, "a broker does not find an offset that its log has, trying again; "+
 			"its own log may say why", "partition", tp.String(),
 			"offset", p.next, "first", log.First, "end", log.End)
@@ -332,7 +336,7 @@ func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 	gap := &GapError{
 		Source: p.source, Topic: p.topic, Partition: p.at.Partition, Wanted: p.next, First: log.First, End: log.End,
 	}
-	if p.first && p.next < log.First { // retention was quicker: it begins with the first record that there is
+	if p.first && p.next < log.First { // retention ran before the first fetch: use the new log start offset
 		c.opts.Logger.Info("retention deleted the oldest records of a partition before they were read for the "+
 			"first time", "partition", tp.String(), "from", p.next, "first", log.First)
 		p.next = log.First

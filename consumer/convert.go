@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// fetchOverhead is what a fetch costs without any record: positions that move over aborted data
-	// take memory too. encodedOverhead is what each record batch in it adds.
+	// fetchOverhead is the memory of a fetch without records, such as one that only skips aborted
+	// data. encodedOverhead is the memory added by each record batch.
 	fetchOverhead   = int(unsafe.Sizeof(fetched{})) + 64
 	encodedOverhead = int(unsafe.Sizeof(encoded{}) + unsafe.Sizeof(wire.Batch{}))
 )
 
-// fetched is what one response had for a partition. Its record batches are checked and
-// decompressed, but their records are read only when the subtask asks for them: waiting, they would
-// take twice the memory, most of it pointers for the garbage collector to follow.
+// fetched is the data of one partition from one response. Its record batches are verified and
+// decompressed, but records are decoded only when the subtask polls. Decoded records would take
+// twice the memory, mostly in pointers that the garbage collector must scan.
 type fetched struct {
 	partition *partition
 	batches   []encoded
@@ -31,28 +31,29 @@ type fetched struct {
 	fromEpoch int32
 	// rewound is flow.rewound at the time of the fetch.
 	rewound int
-	// bytes is the memory that it keeps alive. views says that the whole response belongs to it,
-	// for the sake of however few records.
+	// bytes is the memory that the fetch retains. views is true if any record refers to the
+	// response's buffer, which is then retained whole.
 	bytes int64
 	views bool
-	// memory is what its records are in, and serves others after them. A response that has a rest
-	// is not among it, and is left to the garbage collector.
+	// memory lists the buffers of the records, which return to the pool afterward. A response that
+	// partition.rest refers to is not listed, and is left to the garbage collector.
 	memory [][]byte
 }
 
-// encoded is a record batch of which something is still to be read.
+// encoded is a record batch with records that are not decoded yet.
 type encoded struct {
 	batch   *wire.Batch
 	records wire.Records
 }
 
-// convert hands on what was fetched of the partition and moves its offset. It reports whether the
-// response got it anywhere. After an error all that comes before the damage is handed on.
+// convert queues the fetched data in the lane and advances the partition's offset. It reports
+// whether the response made progress. On error, the batches before the damaged one are still
+// queued.
 func (p *partition) convert(r *wire.Fetched, d *wire.Decompressor) (moved bool, err error) {
 	p.filter.Reset(r.Aborted)
 	f, err := p.split(r.Records, d)
 	switch {
-	case p.rest != nil: // which refers to the response
+	case p.rest != nil: // rest still refers to the response
 	case f.views:
 		f.memory = append(f.memory, r.Records)
 	default:
@@ -64,7 +65,7 @@ func (p *partition) convert(r *wire.Fetched, d *wire.Decompressor) (moved bool, 
 	return moved || p.rest != nil, err
 }
 
-// resume does the same with the rest of a response.
+// resume is convert for p.rest.
 func (p *partition) resume(d *wire.Decompressor) error {
 	f, err := p.split(p.rest, d)
 	if p.next != f.from {
@@ -73,8 +74,8 @@ func (p *partition) resume(d *wire.Decompressor) error {
 	return err
 }
 
-// split takes the record batches out of all. They can grow a hundredfold when they are
-// decompressed: what the lane has no room for is the rest, and waits as it came.
+// split parses the record batches in all. Decompression can expand them a hundredfold, so those
+// that exceed the lane's capacity stay compressed in p.rest.
 func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
 	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch}
 	for data := all; len(data) > 0 && !p.bound.excludes(p.next); {
@@ -82,7 +83,8 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 		if *b, data, err = wire.Next(data); err != nil {
 			break
 		}
-		// One that could not be decoded has its turn at once, or that would never be told.
+		// A batch that failed to decode before is not deferred, or its error would never be
+		// reported.
 		waits := f.bytes > 0 || p.undecodable == 0
 		if b.Compressed() && waits && p.lane.bytes.Load()+f.bytes > p.lane.limit {
 			p.rest = before
@@ -122,7 +124,7 @@ func (f *fetched) add(b *wire.Batch, d *wire.Decompressor) error {
 	return err
 }
 
-// push hands f on, as all that was fetched up to the partition's offset.
+// push queues f in the lane. f covers everything up to the partition's current offset.
 func (p *partition) push(f *fetched) {
 	f.next, f.epoch, f.rewound = p.next, p.epoch, p.flow.rewound
 	p.progress.unpolled.Add(1)
@@ -169,15 +171,15 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 	}
 	if rs.Left() == 0 {
 		f.from = max(f.from, f.partition.bound.limit(b.LastOffset+1))
-		f.batches[0] = encoded{} // its headers may go
+		f.batches[0] = encoded{} // releases its headers
 		f.batches = f.batches[1:]
 	}
 	out.Next = f.from
 	return nil
 }
 
-// dropRead takes out those records from index at on that were handed on before: a batch is fetched
-// whole, whatever offset in it was asked for.
+// dropRead removes already delivered records, starting at index at. A broker returns a whole batch
+// even if the fetch offset is inside it.
 func (f *fetched) dropRead(out *record.Batch, at int) {
 	first := at
 	for first < len(out.Records) && out.Records[first].Offset < f.from {

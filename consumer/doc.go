@@ -6,28 +6,29 @@
 // # Data flow
 //
 // New resolves where every partition starts. Run keeps a fetcher goroutine for each broker that
-// leads a partition. A fetcher asks for all its partitions whose lane has room, in one request; it
-// filters what comes by the rules of read_committed (wire.CommittedFilter), checks and decompresses
-// it, and appends it to the lane of the owning subtask. A Lane is polled by its subtask: only then
-// do records come about, as views into the response. The subtask gives each batch back, and the
-// last one of a response frees its room. Its memory then serves a later fetch.
+// leads a partition. A fetcher asks for all its partitions whose lane has capacity, in one request;
+// it filters the response by the rules of read_committed (wire.CommittedFilter), checks and
+// decompresses it, and appends it to the lane of the owning subtask. A Lane is polled by its
+// subtask: only then are records decoded, as views into the response. The subtask gives each batch
+// back, and the last one of a response frees its capacity. Its memory then serves a later fetch.
 //
 // # Ownership
 //
-// A partition is held by one fetcher at a time. Only the holder changes its offset, and only the holder gives it up,
-// when a broker says that it does not lead, or a connection fails. The manager goroutine (Run) then refreshes the
-// metadata and gives the partition to the fetcher of its leader. So there is no moment at which two fetchers read the
-// same partition, whatever the metadata says.
+// A partition is held by one fetcher at a time. Only the holder changes its offset, and only the
+// holder gives it up, when a broker says that it does not lead, or a connection fails. The manager
+// goroutine (Run) then refreshes the metadata and gives the partition to the fetcher of its leader.
+// So there is no moment at which two fetchers read the same partition, whatever the metadata says.
 //
 // # Event time
 //
-// A Lane implements task.ClockedSource. CaughtUp, Seen and End read atomics that the holder writes after
-// and before it pushes a response. Pause sets fetched records aside up to a limit. Beyond the limit
-// the subtask discards them and asks the holder to rewind the partition.
+// A Lane implements task.ClockedSource. CaughtUp, Seen and End read atomics that the holder writes
+// after and before it pushes a response. Pause sets fetched records aside up to a limit. Beyond the
+// limit the subtask discards them and asks the holder to rewind the partition.
 //
-// # What stops
+// # Fatal errors
 //
-// Offsets that are gone, a topic deleted and created again, and partitions that disappear end Run with an error that
-// says that only an operator can decide. Positions are never reset silently. A batch that lies wholly in aborted
-// transactions, or holds control records, still moves the position: it is handed on as a batch without records.
+// Offsets that are gone, a topic deleted and created again, and partitions that disappear end Run
+// with an error that needs an administrator. Positions are never reset silently. A batch that lies
+// wholly in aborted transactions, or holds control records, still moves the position: it is handed
+// on as a batch without records.
 package consumer

@@ -27,13 +27,13 @@ func (e *GapError) Error() string {
 		e.Source, e.Topic, e.Partition, e.End, e.Wanted)
 }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *GapError) OperatorDecides() bool { return true }
 
-// Loss is the source whose loss may be accepted: reading goes on over the gap, without the records that are gone.
+// Loss returns the source whose loss may be accepted. Reading then continues after the gap.
 func (e *GapError) Loss() string { return e.Source }
 
-// resume is where the log goes on.
+// resume returns the offset at which reading can continue.
 func (e *GapError) resume() int64 {
 	if e.Wanted < e.First {
 		return e.First
@@ -41,9 +41,9 @@ func (e *GapError) resume() int64 {
 	return e.End
 }
 
-// lost is the error for a gap. Where the job has read on since it was restored, what is missing may
-// all be after its last checkpoint. Then nothing is lost to it: the attempt that follows begins
-// there, and if the gap begins earlier, that is what it finds.
+// lost returns the error for a gap. If the partition has advanced since the restore, the gap may
+// lie entirely after the last checkpoint, so the error permits a restart. The next attempt resumes
+// from that checkpoint, and detects the gap again if it affects that position.
 func (p *partition) lost(gap *GapError) error {
 	if p.next > p.start.Offset {
 		return errors.New(gap.Error() + "; the job resumes from its last checkpoint")
@@ -70,7 +70,7 @@ func (e *RecreatedError) Error() string {
 		e.Source, e.Topic, e.Old, e.New)
 }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RecreatedError) OperatorDecides() bool { return true }
 
 // Loss is the source whose loss may be accepted: the new topic is read from its beginning.
@@ -93,7 +93,7 @@ func (e *UnreadableError) Error() string {
 // Unwrap returns the cause.
 func (e *UnreadableError) Unwrap() error { return e.Cause }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *UnreadableError) OperatorDecides() bool { return true }
 
 // errTooLarge is a cause of an UnreadableError beside those of the decoder.

@@ -113,8 +113,8 @@ func (f *fetcher) run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// resume hands on what was fetched before, where there is room for it now. Damage shows again when
-// it is fetched from there.
+// resume queues deferred data for lanes that have capacity again. A damaged batch is fetched again,
+// which reports its error.
 func (f *fetcher) resume() {
 	for _, p := range f.holding() {
 		p.applyRewind()
@@ -138,10 +138,9 @@ func (f *fetcher) leaveDeposed() {
 	f.leave(left)
 }
 
-// wanted returns the held partitions that are not paused and whose lane has room, and whether some
-// were left out. A broker fills its response from the front of the request, and where the subtask
-// is slow the first partition may fill its lane: so those come first that have waited longest for
-// records.
+// wanted returns the held partitions that are not paused and whose lane has capacity, and whether
+// some were left out. The least recently served partitions come first. A broker fills its response
+// in request order, so the first partition could otherwise fill a slow subtask's lane every time.
 func (f *fetcher) wanted() (parts []*partition, paused bool) {
 	held := f.holding()
 	slices.SortStableFunc(held, func(a, b *partition) int { return a.served.Compare(b.served) })
@@ -162,9 +161,9 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 	return parts, paused
 }
 
-// inTurns leaves one of those that are the same partition, read by several sources: those of shared
-// topics. A broker answers a request that names a partition twice only once, from the last offset
-// in it, and the other source would take that for what comes next.
+// inTurns keeps one entry for each partition that several sources read, so that the sources
+// alternate. If a request names a partition twice, a broker responds only for the last offset, and
+// the other source would take those records for its own next ones.
 func inTurns(parts []*partition, shared map[string]bool) []*partition {
 	turn := map[kafka.TopicPartition]*partition{}
 	for _, p := range parts {
@@ -182,7 +181,7 @@ func inTurns(parts []*partition, shared map[string]bool) []*partition {
 	})
 }
 
-// retryPause is the wait after an answer that asks for one.
+// retryPause is the backoff after a retriable error.
 const retryPause = 20 * time.Millisecond
 
 // fetch makes one request and hands on what comes. Only errors that end the consumer are returned.
@@ -228,15 +227,16 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	return sleep.For(ctx, f.consumer.linger(bytes))
 }
 
-// linger is how long the next fetch waits after one with so many bytes. Where nothing came the
-// broker has waited already, and what fills half of what was asked of one partition is not little.
+// linger returns the delay before the next fetch, after a response of the given size. Only small
+// responses cause a delay. For an empty one the broker has already waited, and half of FetchBytes
+// does not count as small.
 func (c *Consumer) linger(bytes int) time.Duration {
 	o := &c.opts
 	if bytes == 0 || bytes >= min(littleBytes, int(o.FetchBytes)/2) {
 		return 0
 	}
 	if due := c.barrier.Load(); due != nil {
-		if left := time.Until(*due); left > -o.Linger { // of one that is later than that nobody knows when it comes
+		if left := time.Until(*due); left > -o.Linger { // a barrier that is more overdue is unpredictable
 			return min(max(left-o.Linger, 0), o.Linger)
 		}
 	}
@@ -247,7 +247,8 @@ func (c *Consumer) linger(bytes int) time.Duration {
 // that misses a barrier waits a whole interval for its commit. Any goroutine may call it.
 func (c *Consumer) ExpectBarrier(due time.Time) { c.barrier.Store(&due) }
 
-// room is what one response may bring: as much as the lanes have room for, but all that is asked of any one partition.
+// room returns the byte limit of one response: the free capacity of the lanes, but at least the
+// largest limit of any one partition.
 func room(parts []*partition) int32 {
 	var sum, most int64
 	counted := map[*Lane]bool{}
@@ -282,7 +283,7 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 		return context.Cause(ctx)
 	}
 	f.consumer.errors.count(err)
-	// It would come again, and nothing else of this broker.
+	// A retry would get the same oversized response, and block the broker's other partitions.
 	if large := (*wire.TooLargeError)(nil); errors.As(err, &large) {
 		for _, p := range parts {
 			if f.bare(p) == large.Topic && p.at.Partition == large.Partition {
@@ -308,10 +309,11 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 	return nil
 }
 
-// undecodableTries is how often a record batch that cannot be decoded is fetched again: damage may be on the way only.
+// undecodableTries is how many times an undecodable record batch is fetched, in case it was
+// corrupted in transit.
 const undecodableTries = 3
 
-// take hands on the answer for one partition and classes it.
+// take handles the response for one partition, and returns its error class.
 func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (kafka.Class, error) {
 	if got == nil { // the response was full before its turn came
 		return kafka.OK, nil

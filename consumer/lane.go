@@ -14,15 +14,15 @@ type Lane struct {
 	consumer *Consumer
 	subtask  int
 	limit    int64
-	// bytes counts what waits, and what the subtask has not given back.
+	// bytes is the memory of the fetches that are queued or not yet released.
 	bytes atomic.Int64
 	// size is the length of the queue.
 	size atomic.Int64
 	// added counts the partitions of the lane.
 	added atomic.Int64
-	// The following belong to the subtask's goroutine. reading is what it takes its batches from,
-	// spare one that it has given back, and damaged says that nothing may be read any more: a later
-	// batch would leave records out.
+	// The subtask's goroutine owns the following fields. reading is the fetch that Poll is
+	// decoding. spare is a released batch, kept for reuse. damaged stops all reading after a
+	// decoding error, because a later batch would skip records.
 	reading *fetched
 	out     outstanding
 	spare   *record.Batch
@@ -39,11 +39,12 @@ type Lane struct {
 	}
 }
 
-// outstanding is a polled batch as it was: operators replace its records.
+// outstanding remembers a polled batch and its original length, because operators change its
+// records.
 type outstanding struct {
 	batch   *record.Batch
 	records int
-	// ends is the fetch whose last records it has, if it has: the memory of that goes with it.
+	// ends is the fetch whose last records are in the batch, or nil. Release frees its memory.
 	ends *fetched
 }
 
@@ -75,7 +76,7 @@ func (l *Lane) Poll() *record.Batch {
 	return b
 }
 
-// next begins with what was fetched next, if there is anything.
+// next sets reading to the next fetch, and reports whether there is one.
 func (l *Lane) next() bool {
 	l.reading, _ = l.resumed.Pop()
 	for l.reading == nil && l.size.Load() > 0 {
@@ -99,8 +100,8 @@ func (l *Lane) Release(b *record.Batch) {
 		return
 	}
 	l.out = outstanding{}
-	// Also those that an operator took out go, lest a spare batch keep a response alive. One that
-	// has put others in their place may use them again.
+	// Also clear the records that an operator has removed, so that the spare batch does not retain
+	// a response. An operator may have replaced the slice, hence the limit of its capacity.
 	b.Records = b.Records[:min(max(o.records, len(b.Records)), cap(b.Records))]
 	b.Reset()
 	l.spare = b
@@ -109,7 +110,7 @@ func (l *Lane) Release(b *record.Batch) {
 	}
 }
 
-// free lets go of a fetch of which no record is left anywhere.
+// free recycles the memory of a fetch whose records are no longer in use.
 func (l *Lane) free(f *fetched) {
 	for _, b := range f.memory {
 		reuse.GiveBack(b)
@@ -143,10 +144,11 @@ func (l *Lane) Unpolled() (offsets int64) {
 	return offsets
 }
 
-// Full says that nothing more is fetched for now. Any goroutine may call it.
+// Full reports whether fetching for the lane is paused by backpressure. Any goroutine may call it.
 func (l *Lane) Full() bool { return l.full(l.bytes.Load()) }
 
-// full is Full with so much held. A fetch asks for what there is room for, and is worth its price where that is half.
+// full is Full for the given number of held bytes. A fetch requests the free capacity, and is worth
+// its cost only if that is at least half of the limit.
 func (l *Lane) full(held int64) bool { return held > l.limit/2 }
 
 // push appends what was fetched and wakes the subtask.

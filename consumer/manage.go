@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Run reads until ctx ends or something happens that only an operator can mend. It is called once.
+// Run reads until ctx ends or an error ends the attempt. It is called once.
 func (c *Consumer) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
@@ -41,7 +41,7 @@ func (c *Consumer) fail(err error) {
 	}
 }
 
-// unheldPause is how long the manager leaves a partition that has no leader alone.
+// unheldPause is the retry interval for a partition without a leader.
 const unheldPause = 100 * time.Millisecond
 
 // manage gives the partitions of one cluster to fetchers and looks for new ones.
@@ -84,8 +84,8 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group, at *site) (rem
 		}
 		addr, epoch, err := c.cluster.Leader(p.topic, p.at.Partition)
 		if held[p] {
-			// A leader that is cut off from the others does not know that it is none any more, and
-			// answers as if no records came.
+			// A leader that is partitioned from the cluster does not know that it was replaced, and
+			// keeps returning empty responses.
 			p.deposed.Store(err == nil && epoch != p.leaderEpoch || c.followerOutOfSync(p))
 			continue
 		}
@@ -139,7 +139,7 @@ func (c *Consumer) refresh(ctx context.Context, at *site) error {
 	return nil
 }
 
-// unheard fails where no broker has answered for long.
+// unheard returns an error if no broker of the job's own cluster has responded for UnheardAfter.
 func (c *Consumer) unheard(at *site, err error) error {
 	switch limit := c.opts.UnheardAfter; {
 	case at.cluster != c.cluster: // a new attempt could not start, and the other sources can continue

@@ -14,7 +14,7 @@ type Source struct {
 	// Start says where to begin a partition without a position: kafka.Earliest, kafka.Latest or a
 	// time in milliseconds since the Unix epoch.
 	Start int64
-	// AcceptLoss says that positions which the topic does not have any more may be left behind.
+	// AcceptLoss allows positions that no longer exist in the topic to be discarded.
 	AcceptLoss bool
 	// Discovered is true if a pattern selected the topic. Its deletion then ends Run with an error
 	// that permits another attempt, which no longer has the topic.
@@ -27,8 +27,9 @@ type Options struct {
 	// Ends has the offset before which each partition ends, by the name of its source. A partition
 	// beyond its source's list is not read. A source without a list has no end.
 	Ends map[string][]int64
-	// Positions are those of the checkpoint to go on from; empty at the first start of a job. A partition that is missing
-	// although others are there was added since, and is read from its first record.
+	// Positions are those of the restored checkpoint, and empty at the first start of a job. If a
+	// source has positions for only some partitions, the others were added since, and are read from
+	// their earliest offset.
 	Positions []record.Position
 	// Subtasks is the number of lanes, Owner the lane of each partition, or Elsewhere; Wake wakes the subtask of a lane.
 	Subtasks int
@@ -48,14 +49,16 @@ type Options struct {
 	MaxWait time.Duration
 	// PausedWait limits MaxWait while a partition is left out of the fetch; 5ms if it is 0.
 	PausedWait time.Duration
-	// Linger is how long the next fetch waits where one has brought something, but little. A
-	// request costs a broker as much as hundreds of records.
+	// Linger is the delay before the next fetch after a small, non-empty response. One request
+	// costs a broker as much as hundreds of records.
 	Linger time.Duration
-	// Discovery is the time between two looks for new partitions.
+	// Discovery is the interval of partition discovery.
 	Discovery time.Duration
-	// UnheardAfter is how long no broker may answer questions for metadata before Run ends, for ever where it is 0.
+	// UnheardAfter is how long metadata requests may get no response before Run fails. 0 means no
+	// limit.
 	UnheardAfter time.Duration
-	// MissingAfter is how long a topic may be gone; MissingAfter where it is 0.
+	// MissingAfter is how long a topic may be missing before Run fails. The default is the constant
+	// MissingAfter.
 	MissingAfter time.Duration
 	Logger       *slog.Logger
 }
@@ -69,12 +72,12 @@ const (
 	// pausedWait is the MaxWait while some partition is left out because it is paused or its lane
 	// is full: afterwards it must not wait for the others' data.
 	pausedWait = 5 * time.Millisecond
-	// littleBytes is what a response has at least that the next fetch does not wait after.
+	// littleBytes is the response size from which the next fetch does not linger.
 	littleBytes = 64 << 10
 	// maxFetchBytes bounds one response over all partitions, and the growth for a record batch that does not fit.
 	maxFetchBytes = 64 << 20
-	// maxBatchBytes is what one compressed record batch may grow to. Brokers take batches of 1 MiB
-	// by default; larger ones are rare, and none is a gigabyte but by malice.
+	// maxBatchBytes limits the decompressed size of one record batch, as a guard against
+	// decompression bombs. Brokers accept batches of 1 MiB by default, and larger ones are rare.
 	maxBatchBytes = 128 << 20
 	// batchRecords is the most records that are handed on at once: enough to spread the cost of a hand-over, few enough to
 	// stay in a core's cache on their way through the operators.
@@ -119,7 +122,7 @@ const Elsewhere = -1
 // StartAt returns the Start of a source for a time.
 func StartAt(t time.Time) int64 { return t.UnixMilli() }
 
-// Starts of a source beside a time.
+// The values of Source.Start other than a timestamp.
 const (
 	StartEarliest = kafka.Earliest
 	StartLatest   = kafka.Latest

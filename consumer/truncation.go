@@ -11,14 +11,16 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
-// A leader that was elected although it lacked records has a shorter log, to which others are
-// appended. Once that is longer again than what was read, nothing seems to be missing: so each new
-// leader is asked first where the epoch ends that the last record batch read is from (KIP-320).
+// Truncation detection (KIP-320). After an unclean leader election, the new leader has a shorter
+// log and appends different records. Once that log grows past the fetch offset, a fetch cannot
+// detect the loss. Each new leader is therefore first asked for the end offset of the last leader
+// epoch that was read.
 
-// unproved is the epoch of no leader.
+// unproved is a value of partition.proved that matches no leader epoch.
 const unproved = -2
 
-// prove asks about the partitions whose leader is new, and returns those that may be fetched.
+// prove checks the partitions with a new leader for truncation, and returns those that may be
+// fetched.
 func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, error) {
 	var q wire.EpochsRequest
 	var proved, asked []*partition
@@ -74,7 +76,7 @@ func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, 
 	return proved, nil
 }
 
-// compare classes the answer about one partition.
+// compare checks the OffsetForLeaderEpoch response for one partition, and returns its error class.
 func (f *fetcher) compare(p *partition, e wire.EpochEnd) (kafka.Class, error) {
 	if code := sarama.KError(e.Code); code != sarama.ErrNoError {
 		err := &kafka.Error{Op: "ask where the records of earlier leaders end", Code: code}
