@@ -9,26 +9,26 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A batch goes over a link in frames of about frameSize, each of which is a batch again at the
-// other end. So a large batch does not keep the other channels of a link waiting, no buffer grows
-// with it, and what a frame can claim of a receiver's memory is bounded by a small multiple of its
-// size.
+// A link splits a batch into frames of about frameSize, and the receiver decodes each frame as a
+// batch. A large batch therefore neither delays the link's other channels nor enlarges a buffer. A
+// decoded frame takes at most a small multiple of its size in memory.
 const (
 	// frameSize bounds the body of a frame with more than one record. Larger frames are no faster on a loopback.
 	frameSize = 32 << 10
-	// maxBody bounds any body, and with it a record. Kafka's own bound is far lower unless somebody raises it.
+	// maxBody limits the body of any frame, and so the size of a record. Kafka's default limit is
+	// far lower.
 	maxBody = 128 << 20
 )
 
-// What a received batch takes in memory beside its bytes: about the sizes of record.Batch with its place in a queue, of
-// record.Record and of record.Header.
+// The memory overhead of a received batch: the approximate sizes of a record.Batch with its queue
+// entry, a record.Record and a record.Header.
 const (
 	batchWeight  = 192
 	recordWeight = 112
 	headerWeight = 48
 )
 
-// weightOf is what a frame counts for against the credit, at both ends.
+// weightOf returns the credit that a frame consumes. Sender and receiver compute the same value.
 func weightOf(body, records, headers int) int {
 	return batchWeight + body + recordWeight*records + headerWeight*headers
 }
@@ -46,7 +46,7 @@ const (
 	allFlags = hasKey | hasValue | hasHeaders | sameSource | hasSide | hasStamp
 )
 
-// The most that a record takes beside its bytes, and a header.
+// The maximum encoding overhead of a record, a header and a stamp.
 const (
 	recordExtra = 1 + 2*binary.MaxVarintLen64 + 6*binary.MaxVarintLen32
 	headerExtra = 2 * binary.MaxVarintLen32
@@ -55,7 +55,8 @@ const (
 	leastRecord, leastHeader = 4, 2
 )
 
-// cut says how many of the records go into the next frame, with how many headers, and the most bytes that they take.
+// cut returns the number of records that go into the next frame, their number of headers, and an
+// upper bound on their encoded size.
 func cut(records []record.Record) (n, headers, size int) {
 	size = 2 * binary.MaxVarintLen32
 	for i := range records {
@@ -77,7 +78,8 @@ func cut(records []record.Record) (n, headers, size int) {
 
 var errLargeRecord = errors.New("a record is too large for another instance")
 
-// checkSize refuses a frame that the other side would refuse, which can only be one of a single record.
+// checkSize returns an error for a frame that is too large for the receiver. Only a frame with a
+// single record can be that large.
 func checkSize(records []record.Record, size int) error {
 	if size <= maxBody {
 		return nil
@@ -87,7 +89,8 @@ func checkSize(records []record.Record, size int) error {
 		errLargeRecord, size, maxBody, r.Source, r.Partition, r.Offset)
 }
 
-// appendBatch appends records that have so many headers. Numbers are written as the difference to the record before.
+// appendBatch encodes records, whose total number of headers is headers. Numeric fields are encoded
+// as deltas from the previous record.
 func appendBatch(to []byte, records []record.Record, headers int) []byte {
 	to = binary.AppendUvarint(to, uint64(len(records)))
 	to = binary.AppendUvarint(to, uint64(headers)) //nolint:gosec // a number of things
@@ -157,7 +160,7 @@ func appendBytes(to, b []byte) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(b))), b...)
 }
 
-// appendOptional tells nil from empty.
+// appendOptional encodes b so that nil and empty remain distinct.
 func appendOptional(to, b []byte) []byte {
 	if b == nil {
 		return binary.AppendUvarint(to, 0)
@@ -167,8 +170,8 @@ func appendOptional(to, b []byte) []byte {
 
 var errBody = fmt.Errorf("%w: a body that does not hold what it says", ErrProtocol)
 
-// decodeBatch makes a batch of a body, whose memory the records go on using. take gives an empty
-// batch with room for about n records.
+// decodeBatch decodes a frame body. The records refer to the memory of body. take must return an
+// empty batch with capacity for at least n records.
 func decodeBatch(body []byte, take func(n int) *record.Batch) (*record.Batch, error) {
 	d := decoder{body: body}
 	count, headers := d.count(leastRecord), d.count(leastHeader)
@@ -193,10 +196,10 @@ func decodeBatch(body []byte, take func(n int) *record.Batch) (*record.Batch, er
 	return b, nil
 }
 
-// known are the numbers of sources and of key groups that there are, 0 where nothing is known of them.
+// known holds the plan's numbers of sources and key groups. 0 means unknown.
 type known struct{ sources, groups int }
 
-// check refuses records that name what there is not. Either may be -1, for none.
+// check rejects records whose source or key group is out of range. Either may be -1, for none.
 func (k known) check(records []record.Record) error {
 	for i := range records {
 		r := &records[i]
@@ -209,7 +212,8 @@ func (k known) check(records []record.Record) error {
 	return nil
 }
 
-// decoder reads a body. failed says that it did not hold what was asked for, whatever was returned then.
+// decoder reads a frame body. It sets failed if the body is truncated or malformed, and the
+// returned values are then meaningless.
 type decoder struct {
 	body    []byte
 	at      int
@@ -217,7 +221,7 @@ type decoder struct {
 	failed  bool
 }
 
-// record fills r, in which something may have been before.
+// record decodes the next record into r, overwriting all its fields.
 func (d *decoder) record(r, last *record.Record) {
 	flags := d.byte()
 	r.Key, r.Value, r.Headers, r.Side, r.Stamp = nil, nil, nil, 0, nil
@@ -293,7 +297,7 @@ func (d *decoder) varint() int64 {
 	return int64(v>>1) ^ -int64(v&1) //nolint:gosec // the zigzag of encoding/binary
 }
 
-// int32 reads a difference to a number.
+// int32 reads a delta and adds it to last.
 func (d *decoder) int32(last int32) int32 {
 	v := d.varint()
 	sum := int64(last) + v
@@ -303,7 +307,8 @@ func (d *decoder) int32(last int32) int32 {
 	return int32(sum) //nolint:gosec // checked above
 }
 
-// count reads a number of things that take least bytes each at least.
+// count reads the number of items in a list. It fails if the rest of the body is too short for that
+// many items of least bytes each.
 func (d *decoder) count(least int) int {
 	n := d.uvarint()
 	if n > uint64((len(d.body)-d.at)/least) { //nolint:gosec // a length is not negative

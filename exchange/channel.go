@@ -25,12 +25,13 @@ type Channel struct {
 	limit        int
 	wakeSender   func()
 	wakeReceiver func()
-	// freed, if not nil, is told of each message that is received: its sender is at another instance.
+	// freed is called for each received message if the sender is on another instance. Otherwise it
+	// is nil.
 	freed func(Message)
-	// leaves says that the receiver is at another instance: this is the sender's end.
+	// leaves is true at the sending end of a channel to another instance.
 	leaves bool
-	// size is the memory of the queued batches in bytes, length the number of messages, barriers of
-	// those that are barriers.
+	// size is the memory of the queued batches in bytes. length counts the queued messages, and
+	// barriers counts the barriers among them.
 	size, length, barriers atomic.Int64
 	// passed is the newest barrier that was taken out.
 	passed atomic.Int64
@@ -41,19 +42,19 @@ type Channel struct {
 	mu        struct {
 		sync.Mutex
 		queue fifo.Queue[Message]
-		// sent is how many records of the first batch are taken out.
+		// sent is the number of records of the first batch that the link has already taken.
 		sent int
 	}
 }
 
-// NewChannel returns a channel that is full once its batches keep limit bytes alive. One batch always fits, so the most
-// that a channel holds is limit and the results of one batch. The wake functions must be quick and must not call the
-// channel.
+// NewChannel returns a channel that is full once its batches retain limit bytes. One more batch
+// always fits, so a channel holds at most limit plus the results of one batch. The wake functions
+// must be quick and must not call the channel.
 func NewChannel(limit int, wakeSender, wakeReceiver func()) *Channel {
 	return &Channel{limit: max(limit, 1), wakeSender: wakeSender, wakeReceiver: wakeReceiver}
 }
 
-// Full says whether the sender should hold back. When it turns false wakeSender is called.
+// Full reports whether the channel applies backpressure. wakeSender is called when that ends.
 func (c *Channel) Full() bool { return c.size.Load() >= int64(c.limit) }
 
 // Empty says whether Receive would return nothing.
@@ -78,8 +79,9 @@ func (c *Channel) Records() (n int64) {
 	return n - int64(c.mu.sent)
 }
 
-// Send appends m and passes its batch on to the receiver. It never refuses: a sender that respects
-// Full stays in bounds, and a barrier must get through even where batches may not.
+// Send appends m, and passes ownership of its batch to the receiver. It succeeds even if the
+// channel is full, because barriers must get through under backpressure. The sender keeps the
+// channel bounded by checking Full.
 func (c *Channel) Send(m Message) {
 	c.Flush()
 	c.push(m)
@@ -109,7 +111,8 @@ func (c *Channel) Receive() (Message, bool) {
 	return m, true
 }
 
-// pop takes the first message, under the lock, and returns how much is left.
+// pop removes the first message, and returns it with the number of bytes still queued. The caller
+// holds c.mu.
 func (c *Channel) pop() (m Message, left int64) {
 	m, _ = c.mu.queue.Pop()
 	c.length.Add(-1)
@@ -120,7 +123,7 @@ func (c *Channel) pop() (m Message, left int64) {
 	return m, c.size.Add(-weight(m))
 }
 
-// popped tells those who wait for it that a message was taken, without the lock.
+// popped notifies the sender, if necessary, that m was removed. The caller must not hold c.mu.
 func (c *Channel) popped(m Message, left int64) {
 	if limit := int64(c.limit); left < limit && left+weight(m) >= limit || c.leaves && m.Batch == nil {
 		c.wakeSender()

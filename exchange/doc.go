@@ -1,16 +1,19 @@
-// Package exchange moves batches and barriers between subtasks, in order and within bounds.
+// Package exchange moves batches and barriers between subtasks, in order and with bounded memory.
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// A Channel leads from one subtask to another and has one sender and one receiver. Neither ever blocks: a sender asks
-// Full before it takes on work whose results go into the channel, a receiver takes what is there, and each side is
-// woken when that answer changes. Barriers travel in the same queue as batches, so their place between the records is
-// structural. What a full channel stops is the work of its sender, which is backpressure; it cannot deadlock, because
-// the last chains of a subtask never wait for the first ones (see package task).
+// A Channel leads from one subtask to another and has one sender and one receiver. Neither ever
+// blocks. The sender checks Full before it takes on work whose results go into the channel, and the
+// receiver polls. Each side is woken when it can continue. Barriers share the queue with batches,
+// which preserves their position among the records. A full channel applies backpressure to its
+// sender. That cannot deadlock, because downstream chains never wait for upstream ones (see package
+// task).
 //
-// A Mesh has the channels of one process. Those that lead to another instance have an end in either
-// process, and a Link carries all of them over one connection: batches in frames of about
-// frameSize, each channel in its turn and within the credit that its receiver has granted, so that
-// none waits for another. What a peer sends is checked before anything is done with it, and
-// bounded: its frames, its barriers, its grants, and the time for which it may stop within a frame.
+// A Mesh has the channels of one process. A channel to another instance has one end in each
+// process. A Link multiplexes all channels between two instances over one connection, in frames of
+// about frameSize. It serves the channels round-robin, with credit-based flow control for each, so
+// that no channel blocks another.
+//
+// Input from a peer is validated before use. There are limits on the frame size, on queued
+// barriers, on credit, and on the length of a stall within a frame.
 package exchange

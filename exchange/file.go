@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// FileFormat is the version of what AppendRecords writes. Files of checkpoints have it, so a change
-// of the frames of records needs another one here, and ReadRecords goes on reading the old.
+// FileFormat is the version of the format that AppendRecords writes. Checkpoints store it, so a
+// change to the encoding of records needs a new version, and ReadRecords must still read the old
+// ones.
 const FileFormat = 1
 
 // StampedFileFormat is FileFormat with the sides and stamps of records.
@@ -46,7 +47,8 @@ func AppendRecords(to []byte, number uint32, records []record.Record) ([]byte, e
 	return to, nil
 }
 
-// ReadRecords gives each what AppendRecords wrote, in its order. The batches have memory of their own.
+// ReadRecords decodes the output of AppendRecords, and calls each for every batch, in order. The
+// batches do not refer to the memory of file.
 func ReadRecords(file []byte, each func(number uint32, b *record.Batch) error) error {
 	for len(file) > 0 {
 		if len(file) < frameHeader {

@@ -11,9 +11,8 @@ import (
 )
 
 // A frame is a header and a body. The header has, big-endian, the length of the body (4 bytes), the
-// CRC-32C of everything after itself (4), the kind (1) and the number of the channel (4). What the
-// sides of a connection have in common, as the version of all this, is agreed upon before it
-// carries frames.
+// CRC-32C of everything after itself (4), the kind (1) and the number of the channel (4). The two
+// sides agree on shared parameters, such as the protocol version, before the first frame.
 const (
 	frameHeader = 13
 	// maxSmall bounds the body of a barrier or a grant; a transactional id is the longest part of one.
@@ -25,18 +24,18 @@ const (
 	frameBatch byte = iota + 1
 	frameBarrier
 	frameCredit
-	// frameAlive says that its sender lives, and nothing else; its channel is 0.
+	// frameAlive is a heartbeat. Its channel number is 0.
 	frameAlive
 	// frameWatermark is sent only in plans with watermarks, which binaries without it cannot build.
 	frameWatermark
 )
 
-// ErrProtocol is what a peer sends that it should not: the connection is of no use any more.
+// ErrProtocol marks a protocol violation by a peer. The connection is unusable afterward.
 var ErrProtocol = errors.New("exchange between instances")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli) //nolint:gochecknoglobals // a table that crc32 wants
 
-// appendFrame appends a frame whose body appends itself; it takes at most size bytes.
+// appendFrame appends a frame. The function body appends its body, which takes at most size bytes.
 func appendFrame(to []byte, kind byte, number uint32, size int, body func([]byte) []byte) []byte {
 	at := len(to)
 	to = slices.Grow(to, frameHeader+size)[:at+frameHeader]
@@ -48,7 +47,7 @@ func appendFrame(to []byte, kind byte, number uint32, size int, body func([]byte
 	return to
 }
 
-// header is a frame's header, read.
+// header is a parsed frame header.
 type header struct {
 	size   int
 	sum    uint32
@@ -91,7 +90,7 @@ func appendBarrier(to []byte, b record.Barrier) []byte {
 	return appendBytes(to, []byte(b.Next.TransactionalID))
 }
 
-// maxBarrier is the most bytes that a barrier takes.
+// maxBarrier returns an upper bound on the encoded size of b.
 func maxBarrier(b record.Barrier) int {
 	return 1 + 5*binary.MaxVarintLen64 + len(b.Next.TransactionalID)
 }

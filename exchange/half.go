@@ -7,9 +7,9 @@ import (
 
 // half is this process's end of a channel that has its other end at another instance.
 //
-// What may be on its way is bounded by credit: the receiver grants the channel's limit at the
-// beginning, and again what its subtask has taken out. A sender with credit left may send one frame
-// of records; barriers need none. So a channel that is full stops itself and no other, and neither
+// Credit limits the data in flight. The receiver first grants the channel's limit, and later grants
+// the bytes that its subtask has consumed. A sender with positive credit may send one frame of
+// records. Barriers need no credit. A full channel therefore blocks no other channel, and neither
 // end of a connection ever waits for a subtask.
 type half struct {
 	// number names the channel in frames.
@@ -18,13 +18,13 @@ type half struct {
 	outbox  *outbox
 	// sends says that this is the sender's end.
 	sends bool
-	// credit is what a sender may send, in the weight of frames.
+	// credit is the sender's remaining credit, in the units of weightOf.
 	credit atomic.Int64
-	// owed is what a receiver has not granted again; granted all that it has, and received all that
-	// has come. Only the reader of the link uses received.
+	// owed is the credit that the receiver has yet to grant. granted is the total credit granted,
+	// and received is the total weight received. Only the link's reader uses received.
 	owed, granted atomic.Int64
 	received      int64
-	// marked says that the outbox has the half.
+	// marked is true while the half is in the outbox.
 	marked atomic.Bool
 }
 
@@ -36,8 +36,8 @@ func (h *half) mark() {
 }
 
 const (
-	// grantShare is the part of the limit that must be free before it is granted again: few large
-	// grants instead of many small ones.
+	// grantShare batches small grants: credit is returned once 1/grantShare of the limit has been
+	// freed.
 	grantShare = 4
 	// maxBarriers bounds the barriers that wait in a channel. Each belongs to a checkpoint in
 	// progress, of which there are at most 16.
@@ -71,7 +71,7 @@ func (o *outbox) put(h *half) {
 	}
 }
 
-// take returns what is there, and leaves the memory of spare in its place.
+// take returns the ready halves and empties the outbox, which reuses the memory of spare.
 func (o *outbox) take(spare []*half) []*half {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -10,9 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// stalledAfter is how long a peer may take to accept one write, or to send the rest of a frame that
-// it has begun. It needs that long only if its process hangs, and then the channels wait for it in
-// vain.
+// stalledAfter is the timeout for a peer to accept one write, or to continue a frame that it has
+// begun. Only a hung process takes that long, so further waiting would be useless.
 const stalledAfter = 10 * time.Second
 
 // Link carries all channels between this process and one other instance over one connection.
@@ -21,7 +20,7 @@ type Link struct {
 	outbox *outbox
 	conn   net.Conn
 	stats  LinkStats
-	// heard says that something has come from the peer.
+	// heard is true once any data has arrived from the peer.
 	heard atomic.Bool
 	// leads is true if watermarks are sent with their leads.
 	leads bool
@@ -31,14 +30,13 @@ type Link struct {
 
 // LinkStats count what went over a link. Any goroutine may read them.
 type LinkStats struct {
-	// BatchesOut and BatchesIn count frames of records, of which a large batch has several;
-	// BytesOut and BytesIn the bytes of all frames.
+	// BatchesOut and BatchesIn count frames of records. A large batch takes several. BytesOut and
+	// BytesIn count the bytes of all frames.
 	BatchesOut, BytesOut, BatchesIn, BytesIn atomic.Int64
 }
 
-// Link connects the mesh with a peer. The connection's other end must be the link of that peer's
-// mesh, made of the same plan in the same attempt: the handshake before has made sure of that.
-// There is one link for each peer.
+// Link connects the mesh to a peer. The other end of conn must be a link of that peer's mesh, for
+// the same plan and attempt. The preceding handshake ensures that. There is one link for each peer.
 func (m *Mesh) Link(peer int, conn net.Conn) *Link {
 	return &Link{mesh: m, outbox: m.outboxes[peer], conn: conn}
 }
@@ -62,17 +60,17 @@ func (l *Link) Run(ctx context.Context) error {
 	g.Go(func() error { return l.write(running) })
 	g.Go(l.read)
 	g.Go(func() error {
-		<-running.Done() // both of the others end with an error, if only that of a closed connection
+		<-running.Done() // the reader and the writer always end with an error, which cancels running
 		return closeErr(l.conn.Close())
 	})
 	err := g.Wait()
-	if ctx.Err() != nil { // the reason, and not what it did to the connection
+	if ctx.Err() != nil { // report the cause of the cancellation, not the resulting I/O error
 		return context.Cause(ctx)
 	}
 	return err
 }
 
-// closeErr drops the error of closing what is closed already.
+// closeErr ignores net.ErrClosed.
 func closeErr(err error) error {
 	if errors.Is(err, net.ErrClosed) {
 		return nil

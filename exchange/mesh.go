@@ -9,21 +9,23 @@ import (
 // Here is the peer of subtasks that run in this process.
 const Here = -1
 
-// MeshOptions say which subtasks there are, and where.
+// MeshOptions describe the subtasks of a job and their placement.
 type MeshOptions struct {
-	// Edges and Subtasks are the plan's: the subtasks are those of the whole job.
+	// Edges and Subtasks are the plan's counts. Subtasks covers all instances.
 	Edges, Subtasks int
-	// Peer is the number of the instance that a subtask runs in, counted from 0 over Peers others,
-	// or Here. Where it is nil all are here.
+	// Peer returns the instance that runs a subtask: Here, or an index in [0, Peers). If Peer is
+	// nil, all subtasks are local.
 	Peer  func(subtask int) int
 	Peers int
-	// Sources and Groups are the plan's, too: a record of another instance with a source or a key
-	// group beyond them is refused, as those behind use both as indexes. 0 refuses none.
+	// Sources and Groups are the plan's numbers of sources and key groups. A record from another
+	// instance is rejected if either is out of range, because downstream code uses both as indexes.
+	// 0 disables the check.
 	Sources, Groups int
-	// Limit is the bound of one channel in bytes; one that leads to another instance has it at either end.
+	// Limit is the capacity of one channel in bytes. A channel to another instance has that
+	// capacity at each end.
 	Limit int
-	// Silence is how long another instance may be silent on its connection before it is given up; 0
-	// is for ever. Each side sends more often than that.
+	// Silence is the heartbeat timeout of a link, or 0 for none. Each side sends heartbeats at a
+	// shorter interval.
 	Silence time.Duration
 	// Forward says that an edge leads from each subtask to itself only.
 	Forward func(edge int) bool
@@ -35,7 +37,8 @@ type MeshOptions struct {
 type Mesh struct {
 	subtasks int
 	edges    [][]*Channel
-	// halves has, for each channel to or from another instance, what its link knows of it; by number, as frames name it.
+	// halves holds the link's state for each channel to or from another instance, by the channel
+	// number used in frames.
 	halves   map[uint32]*half
 	outboxes []*outbox
 	silence  time.Duration
@@ -43,7 +46,8 @@ type Mesh struct {
 	known    known
 }
 
-// NewMesh makes the channels: each to each, or, where Forward says so, only from a subtask to itself.
+// NewMesh creates the channels. An edge is all-to-all, except that a Forward edge connects each
+// subtask only to itself.
 func NewMesh(o MeshOptions) *Mesh {
 	if o.Peer == nil {
 		o.Peer = func(int) int { return Here }
@@ -89,7 +93,8 @@ func (m *Mesh) channel(o MeshOptions, number uint32, from, to int) *Channel {
 	return nil
 }
 
-// Channel returns the channel of an edge from one subtask to another, nil where there is none or neither is here.
+// Channel returns the channel of an edge from one subtask to another. It returns nil if there is
+// none, or if neither subtask is local.
 func (m *Mesh) Channel(edge, from, to int) *Channel { return m.edges[edge][from*m.subtasks+to] }
 
 // Bytes returns the memory that the queued batches of an edge keep alive.

@@ -6,11 +6,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Overtake moves barrier n ahead of the batches in the channel and returns the records that it
-// overtakes; found is false where the barrier is not in the channel. At the receiver's end Receive
-// takes the barrier then, at the end of a channel that leaves for another instance it goes next.
-// The records are copies, in memory that is never used again. Barriers before n must have
-// overtaken, too, or be gone.
+// Overtake moves the unaligned barrier n ahead of the queued batches, and returns the records that
+// it overtakes. found is false if the barrier is not in the channel. The barrier is then received,
+// or sent to the other instance, before any of those records.
+//
+// The records are copies, and their memory is never reused. Earlier barriers must already have
+// overtaken the batches or left the channel.
 func (c *Channel) Overtake(n record.CheckpointID) (records []record.Record, found bool) {
 	if c.barriers.Load() == 0 {
 		return nil, false
@@ -19,7 +20,7 @@ func (c *Channel) Overtake(n record.CheckpointID) (records []record.Record, foun
 	records, found = c.overtake(n)
 	c.mu.Unlock()
 	if found && c.leaves {
-		c.wakeReceiver() // the link's writer, which may have left the channel alone for want of credit
+		c.wakeReceiver() // wakes the link's writer, which may have skipped the channel for lack of credit
 	}
 	return records, found
 }
@@ -48,6 +49,6 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 // Leaves says whether the receiver is at another instance.
 func (c *Channel) Leaves() bool { return c.leaves }
 
-// Passed returns the newest barrier that was taken out, 0 before the first. The sender of a channel
-// that leaves is woken when it changes.
+// Passed returns the last barrier that was removed from the queue, or 0. If the channel leads to
+// another instance, a change wakes the sender.
 func (c *Channel) Passed() record.CheckpointID { return record.CheckpointID(c.passed.Load()) }

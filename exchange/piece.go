@@ -4,21 +4,23 @@ import "github.com/weirstream/weir/record"
 
 // piece is what goes into one frame: a barrier, or records of one batch.
 type piece struct {
-	// batch says that it is records, which have so many headers and take at most size bytes in a frame.
+	// batch is true if the piece holds records. headers then counts their headers, and size is an
+	// upper bound on their encoded size.
 	batch         bool
 	barrier       record.Barrier
 	records       []record.Record
 	headers, size int
-	// last is the batch that the records end, if they do: nobody else has it any more.
+	// last is the batch if this is its last piece, and nil otherwise. The link's writer then owns
+	// the batch.
 	last *record.Batch
 	// watermark follows the records if hasWatermark is set.
 	watermark    record.Watermark
 	hasWatermark bool
 }
 
-// piece takes the next piece out of a channel to another instance, for the writer of the link; a
-// barrier whether there is credit or not. What is taken and what is not is settled under the lock,
-// since the sender may let a barrier overtake the rest of a batch.
+// piece removes the next piece from a channel to another instance, for the link's writer. Only
+// records need credit. The batch is split under the lock, because the sender may concurrently let a
+// barrier overtake the rest of it.
 func (c *Channel) piece(credit bool) (p piece, ok bool) {
 	c.mu.Lock()
 	m, ok := c.mu.queue.First()

@@ -13,12 +13,12 @@ import (
 
 const (
 	readSize = 64 << 10
-	// readPiece bounds what must arrive within the time given.
+	// readPiece is the largest number of bytes that must arrive within one stalledAfter.
 	readPiece = 256 << 10
 )
 
-// read puts what arrives into the channels. It waits for nobody but the peer: channels take what
-// credit has let go, and beyond that is against the protocol.
+// read passes incoming frames to their channels. It blocks only on the peer: a channel accepts
+// everything within its credit, and exceeding the credit is a protocol violation.
 func (l *Link) read() error {
 	r := linkReader{
 		link: l, frames: frames{
@@ -32,7 +32,7 @@ func (l *Link) read() error {
 	}
 }
 
-// linkReader takes frames apart.
+// linkReader decodes the frames of a link.
 type linkReader struct {
 	link   *Link
 	frames frames
@@ -40,7 +40,7 @@ type linkReader struct {
 	small  [256]byte
 }
 
-// next puts one frame where it belongs.
+// next reads and dispatches one frame.
 func (r *linkReader) next() error {
 	if err := r.frames.wait(); err != nil {
 		return err
@@ -86,9 +86,9 @@ func (r *linkReader) next() error {
 	return fmt.Errorf("%w: a frame of unknown kind %d", ErrProtocol, h.kind)
 }
 
-// body reads a frame's body. That of a batch has memory of exactly its size, which the records keep
-// alive and nothing else does: a chunk shared by several would be kept by the least of them, beyond
-// what the channel counts.
+// body reads the body of a frame. A batch gets its own allocation of the exact size, which only its
+// records retain. If batches shared a chunk, a small one could retain more memory than its channel
+// accounts for.
 func (r *linkReader) body(h header) ([]byte, error) {
 	body := r.small[:min(h.size, len(r.small))]
 	if h.kind == frameBatch || h.size > len(body) {
@@ -105,11 +105,11 @@ func (r *linkReader) body(h header) ([]byte, error) {
 	}
 }
 
-// firstPiece is the memory that a header alone can claim: it is only a word. All frames of more
-// than one record are smaller.
+// firstPiece limits the allocation for a body before any of it has arrived, because the length in a
+// header is unverified. All frames with more than one record are smaller.
 const firstPiece = readPiece
 
-// enlarged returns what has come of a body with room for as much again, or for the rest.
+// enlarged copies a partly read body into a slice of twice its length, but of at most size bytes.
 func enlarged(body []byte, size int) []byte {
 	more := make([]byte, min(2*len(body), size))
 	copy(more, body)
@@ -154,19 +154,19 @@ func (r *linkReader) credit(to *half, body []byte) error {
 	return nil
 }
 
-// frames reads from a connection on which a peer may be silent for a while, and before its first
-// frame for as long as it likes: it may restore longer than this side.
+// frames reads from a connection and enforces the heartbeat timeout, silence. No timeout applies
+// before the first frame, because the peer's restore may take longer than the local one.
 type frames struct {
 	conn    net.Conn
 	silence time.Duration
-	// heard is that of the link.
+	// heard points to Link.heard.
 	heard *atomic.Bool
 	buf   *bufio.Reader
 	// limited says that the connection has a deadline.
 	limited bool
 }
 
-// ErrSilent ends a link whose other side is not heard of in time, though the connection stands.
+// ErrSilent ends a link whose peer's heartbeat has timed out although the connection is still open.
 var ErrSilent = errors.New("the other instance has not been heard of")
 
 var (
@@ -184,7 +184,7 @@ func (f *frames) wait() error {
 		limit = time.Now().Add(f.silence)
 	}
 	if f.limited || !limit.IsZero() {
-		_ = f.conn.SetReadDeadline(limit) // where that fails, reading says why
+		_ = f.conn.SetReadDeadline(limit) // if this fails, the read reports the cause
 		f.limited = !limit.IsZero()
 	}
 	_, err := f.buf.Peek(1)
@@ -200,7 +200,7 @@ func (f *frames) wait() error {
 	return broke(err)
 }
 
-// broke says where an error of the connection comes from.
+// broke adds context to an error of the connection.
 func broke(err error) error {
 	if err == nil {
 		return nil

@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// spares keeps used batches by the room that they have for records: class c holds those for less
-// than 1<<c. A batch that waits in a channel counts for the records in it, so those of a link must
-// have hardly more room than they need.
+// spares pools used batches by capacity. Class c holds batches with capacity for fewer than 1<<c
+// records. A channel accounts only for the records in a batch, so the batches of a link must have
+// little unused capacity.
 type spares [20]sync.Pool
 
 //nolint:gosec // a capacity is not negative
@@ -20,7 +20,7 @@ func (s *spares) put(b *record.Batch) {
 	s[classOf(cap(b.Records))].Put(b)
 }
 
-// large returns an empty batch, of the largest that there are.
+// large returns an empty batch from the largest class that has one, or a new batch.
 func (s *spares) large() *record.Batch {
 	for c := len(s) - 1; c >= 0; c-- {
 		if b, ok := s[c].Get().(*record.Batch); ok {
@@ -30,8 +30,8 @@ func (s *spares) large() *record.Batch {
 	return new(record.Batch)
 }
 
-// sized returns an empty batch with room for n records and for less than four times as many. A
-// frame has at most a few thousand, which is far from the last class.
+// sized returns an empty batch with capacity for between n and about 4n records. A frame has at
+// most a few thousand records, far below the last class.
 func (s *spares) sized(n int) *record.Batch {
 	c := classOf(n)
 	if b, ok := s[c+1].Get().(*record.Batch); ok {

@@ -12,18 +12,20 @@ import (
 )
 
 const (
-	// writeSize is how much is gathered for one write; much larger ones are slower on a loopback and no faster elsewhere.
+	// writeSize is the number of bytes buffered for one write. Much larger writes are slower on
+	// loopback and no faster elsewhere.
 	writeSize = 32 << 10
-	// writePiece bounds one write, for which the time is bounded: a large record may take several.
+	// writePiece limits the size of one write, because each has a deadline. A large record may take
+	// several writes.
 	writePiece = 256 << 10
 )
 
-// SignsOfLife is the time between two signs of life on a connection between instances, of which the
-// other side takes this one for lost after a silence: four in that time, and in a second at least,
-// for the other may have been given less time already.
+// SignsOfLife returns the heartbeat interval between instances for the heartbeat timeout silence.
+// There are four heartbeats per timeout. There are also at least four per second, because the peer
+// may already be configured with a shorter timeout.
 func SignsOfLife(silence time.Duration) time.Duration { return min(silence, time.Second) / 4 }
 
-// write sends what the halves of the link have, each in its turn.
+// write sends the pending frames of the link's halves, round-robin.
 func (l *Link) write(ctx context.Context) error {
 	l.grantAll()
 	w := linkWriter{link: l}
@@ -38,7 +40,7 @@ func (l *Link) write(ctx context.Context) error {
 	for {
 		ready = l.outbox.take(ready)
 		for _, h := range ready {
-			h.marked.Store(false) // before looking: what comes after that marks it again
+			h.marked.Store(false) // clear first, so that a concurrent send marks the half again
 			if err := w.serve(h); err != nil {
 				return err
 			}
@@ -52,7 +54,7 @@ func (l *Link) write(ctx context.Context) error {
 		select {
 		case <-l.outbox.filled:
 		case <-life:
-			if l.heard.Load() { // before that it may restore for hours, and reads nothing: the connection would fill up
+			if l.heard.Load() { // a peer may restore for hours without reading, and heartbeats would fill the connection
 				w.alive()
 			}
 		case <-ctx.Done():
@@ -77,7 +79,7 @@ type linkWriter struct {
 	buf  []byte
 }
 
-// alive writes that this side lives.
+// alive writes a heartbeat.
 func (w *linkWriter) alive() {
 	w.buf = appendFrame(w.buf, frameAlive, 0, 0, func(to []byte) []byte { return to })
 }
@@ -100,8 +102,8 @@ func (w *linkWriter) serve(h *half) error {
 	return nil
 }
 
-// send writes one frame of the first message of a channel, if it may go, and comes back for more
-// after the other channels.
+// send writes one frame of the channel's first message, if credit allows. If more remains, the
+// channel is served again after the others.
 func (w *linkWriter) send(h *half) error {
 	p, ok := h.channel.piece(h.credit.Load() > 0)
 	if !ok {
