@@ -3,8 +3,8 @@
 // queue.
 package fifo
 
-// Queue holds elements in the order of Push. The zero value is an empty queue. Its memory is that of
-// the most that it ever held, doubled once or twice.
+// Queue holds elements in the order of Push. The zero value is an empty queue. Its capacity never
+// shrinks, and is up to about four times its peak length.
 type Queue[T any] struct {
 	items []T
 	// head is the index of the first element; those before it are taken and zero.
@@ -16,8 +16,8 @@ func (q *Queue[T]) Len() int { return len(q.items) - q.head }
 
 // Push appends an element.
 func (q *Queue[T]) Push(v T) {
-	// A queue that is never empty must not creep upwards. Moving no more than were taken keeps the
-	// cost of a Push constant.
+	// Compact, so that a queue that is never empty does not grow forever. Moving no more elements
+	// than were popped keeps the amortized cost constant.
 	if len(q.items) == cap(q.items) && q.head >= q.Len() && q.head > 0 {
 		n := copy(q.items, q.items[q.head:])
 		clear(q.items[n:])
@@ -30,7 +30,7 @@ func (q *Queue[T]) Push(v T) {
 // there until the next call.
 func (q *Queue[T]) All() []T { return q.items[q.head:] }
 
-// First returns the first element, which stays, and answers false where there is none.
+// First returns the first element without removing it. ok is false if the queue is empty.
 func (q *Queue[T]) First() (v T, ok bool) {
 	if q.head == len(q.items) {
 		return v, false
@@ -38,7 +38,7 @@ func (q *Queue[T]) First() (v T, ok bool) {
 	return q.items[q.head], true
 }
 
-// Pop takes the first element, and answers false where there is none.
+// Pop removes and returns the first element. ok is false if the queue is empty.
 func (q *Queue[T]) Pop() (v T, ok bool) {
 	if q.head == len(q.items) {
 		return v, false
