@@ -1,9 +1,9 @@
-// Package reuse has the memory that the bytes of records are in on their way through a job. Were it
-// new for each fetch and each batch, it would be five sixths of all garbage. What is not given
-// back, and what nobody asks for any more, goes to the garbage collector.
+// Package reuse pools the byte buffers of records. Allocating them for each fetch and batch would
+// cause five sixths of all garbage. Buffers that are not returned or not reused are garbage
+// collected.
 //
-// Any goroutine may call it. In programs that are built with the race detector or the tag
-// failpoints, memory is overwritten as it is given back, so that tests see who still reads it.
+// Any goroutine may use the package. With the race detector or the build tag failpoints, returned
+// buffers are overwritten, so that tests detect later reads.
 package reuse
 
 import (
@@ -30,7 +30,7 @@ func sizeClass(n int) (size, class int) {
 	return steps << shift, (shift+stepBits-leastBits-1)<<stepBits + steps
 }
 
-// Take returns n bytes that nobody else uses, with anything in them.
+// Take returns an uninitialized buffer of n bytes, which the caller owns.
 func Take(n int) []byte {
 	if n < least || n > most {
 		return make([]byte, n)
@@ -45,7 +45,8 @@ func Take(n int) []byte {
 // Clone returns a copy of b in memory from Take.
 func Clone(b []byte) []byte { return append(Take(len(b))[:0], b...) }
 
-// GiveBack takes what Take has returned, of any length, once nobody refers to any of it.
+// GiveBack returns a buffer from Take to the pool. Its length may have changed. No reference to any
+// part of it may remain in use.
 func GiveBack(b []byte) {
 	b = b[:cap(b)]
 	if spoil {
