@@ -37,8 +37,8 @@ func onBroker[T any](ctx context.Context, c *Cluster, id int32, request func(*sa
 	return resp, err
 }
 
-// TopicSettings asks for the named settings of topics. The result holds what could be read, also
-// beside an error; the right needed is DescribeConfigs on each topic.
+// TopicSettings returns the named configs of topics. It may return partial results with an error.
+// It needs the DescribeConfigs ACL on each topic.
 func (c *Cluster) TopicSettings(ctx context.Context, topics []string, names ...string) (map[string]Settings, error) {
 	all := map[string]Settings{}
 	return all, c.each(topics, func(in *Cluster, bare []string) error {
@@ -63,8 +63,8 @@ func (c *Cluster) topicSettings(ctx context.Context, topics, names []string) (ma
 	return settingsOf(resp, "topic ")
 }
 
-// BrokerSettings asks a broker for the named settings that are in force there. The right needed is
-// DescribeConfigs on the cluster.
+// BrokerSettings returns the effective values of a broker's named configs. It needs the
+// DescribeConfigs ACL on the cluster.
 func (c *Cluster) BrokerSettings(ctx context.Context, id int32, names ...string) (Settings, error) {
 	name := fmt.Sprint(id)
 	req := &sarama.DescribeConfigsRequest{Version: 2, Resources: []*sarama.ConfigResource{
@@ -126,7 +126,7 @@ type NewTopic struct {
 // createTimeout is how long the brokers may take to create a topic.
 const createTimeout = 5 * time.Second
 
-// CreateTopic creates a topic. It does not wait for its leaders. The right needed is Create on the
+// CreateTopic creates a topic. It does not wait for its leaders. It needs the Create ACL on the
 // topic or the cluster.
 func (c *Cluster) CreateTopic(ctx context.Context, t NewTopic) error {
 	detail := &sarama.TopicDetail{
@@ -175,7 +175,7 @@ func RefusesSettings(err error) bool {
 	return errors.Is(err, sarama.ErrPolicyViolation) || errors.Is(err, sarama.ErrInvalidConfig)
 }
 
-// AwaitTopic waits until a new topic has a leader, whichever broker is asked next.
+// AwaitTopic waits until all brokers know a new topic and its first partition has a leader.
 func (c *Cluster) AwaitTopic(ctx context.Context, topic string) error {
 	return Repeat(ctx, "wait for its leader", func() error {
 		if err := c.KnownToAll(ctx, topic); err != nil {
@@ -189,11 +189,11 @@ func (c *Cluster) AwaitTopic(ctx context.Context, topic string) error {
 	}, func(err error) bool { return !Permanent(err) })
 }
 
-// Right is something that may be done to a topic, numbered as in Kafka's protocol
+// Right is an ACL operation on a topic, numbered as in Kafka's protocol
 // (org.apache.kafka.common.acl.AclOperation).
 type Right uint8
 
-// The rights that Weir needs.
+// The ACL operations that Weir needs.
 const (
 	Read  Right = 3
 	Write Right = 4
@@ -207,19 +207,22 @@ func (r Right) String() string {
 	return "Write"
 }
 
-// Rights are what this user may do to a topic; the zero value may do nothing.
+// Rights is the set of operations that this user is authorized for on a topic. The zero value is
+// empty.
 type Rights struct {
 	bits    int32
 	unknown bool
 }
 
-// Has says whether a right is granted, or not to be told.
+// Has reports whether an operation is authorized. It is also true if the broker did not say.
 func (r Rights) Has(right Right) bool { return r.unknown || r.bits&(1<<right) != 0 }
 
-// unknownRights is what a broker answers that does not tell (MetadataResponse, TopicAuthorizedOperations).
+// unknownRights is the value of TopicAuthorizedOperations in a MetadataResponse that does not
+// report them.
 const unknownRights = -1 << 31
 
-// Rights asks what this user may do to topics. Topics that it may not even see have no entry.
+// Rights returns this user's authorized operations for each topic. A topic that the user may not
+// describe has no entry.
 func (c *Cluster) Rights(ctx context.Context, topics ...string) (map[string]Rights, error) {
 	all := map[string]Rights{}
 	return all, c.each(topics, func(in *Cluster, bare []string) error {

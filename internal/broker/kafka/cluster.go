@@ -57,8 +57,8 @@ type Cluster struct {
 // refreshGap is the least time between two metadata requests, however many ask.
 const refreshGap = 50 * time.Millisecond
 
-// Open connects to the cluster and returns when one of the bootstrap brokers has told of the topics, or, as a
-// *ConnectError, why none did.
+// Open connects to the cluster and loads the metadata of topics from a bootstrap broker. If that
+// fails, the error wraps a *ConnectError.
 func Open(ctx context.Context, o Options, topics ...string) (*Cluster, error) {
 	c, err := New(o)
 	if err != nil {
@@ -130,8 +130,8 @@ func (c *Cluster) Exists(ctx context.Context, name string) (bool, error) {
 // answersWithin is how long a question to all brokers waits for each.
 const answersWithin = 3 * time.Second
 
-// KnownToAll fails while one of the brokers says that there is no such topic: they learn of a new
-// one each in its own time. One that does not answer in time is passed over.
+// KnownToAll fails if any broker does not know the topic yet. Metadata about a new topic takes time
+// to propagate. A broker that does not respond in time is ignored.
 func (c *Cluster) KnownToAll(ctx context.Context, topic string) error {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
@@ -202,14 +202,14 @@ func (c *Cluster) Brokers() []string {
 	return slices.Sorted(maps.Values(c.mu.brokers))
 }
 
-// Refresh asks a broker for the metadata of every topic known so far and of those named. Calls at
-// the same time share one request, and a call right after another waits a little, so any error may
-// call it. If topics are named, the errors of other topics are left out.
+// Refresh reloads the metadata of all known topics and of the named ones. Concurrent calls share
+// one request, and requests are rate-limited, so it is safe to call after any error. If topics are
+// named, the errors of other topics are left out.
 func (c *Cluster) Refresh(ctx context.Context, topics ...string) error {
 	return c.askEach(ctx, refreshGap, topics)
 }
 
-// Look is Refresh without the wait after another call, for those who ask once and not again and again.
+// Look is Refresh without the rate limit, for callers that do not poll.
 func (c *Cluster) Look(ctx context.Context, topics ...string) error { return c.askEach(ctx, 0, topics) }
 
 func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) error {
@@ -350,8 +350,8 @@ func (c *Cluster) store(r *sarama.MetadataResponse) error {
 	return errs
 }
 
-// topicOf takes over what the metadata says. Brokers learn of changes one after the other: where the answer knows a
-// partition at an older epoch than an earlier answer did, or not at all, the earlier one stands.
+// topicOf converts the metadata of a topic. A broker's metadata may be stale, so a partition keeps
+// its entry from known if the response lacks it or has an older leader epoch.
 func topicOf(t *sarama.TopicMetadata, known *Topic) *Topic {
 	topic := &Topic{Name: t.Name, ID: t.Uuid, Partitions: make([]Partition, len(t.Partitions))}
 	for i := range topic.Partitions {

@@ -6,7 +6,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Request is a kind of request whose answers are classed.
+// Request is a kind of request, for the classification of its errors.
 type Request uint8
 
 // The kinds of request.
@@ -43,10 +43,10 @@ func (r Request) api() API {
 	}
 }
 
-// classes has the class of every code that a request is known to answer. The codes and what they
-// mean were read in the broker's source (TransactionCoordinator, ReplicaManager, GroupCoordinator
-// of Apache Kafka 4.3.1) and provoked on it. A code that is not here stops: repeating what is not
-// understood would be guessing.
+// classes maps each error code that a request is known to return to its class. The codes were taken
+// from the broker's source (TransactionCoordinator, ReplicaManager and GroupCoordinator of Apache
+// Kafka 4.3.1) and reproduced on that broker. Any other code has class Stop, because retrying an
+// unknown error may be unsafe.
 func classes(r Request) map[sarama.KError]Class {
 	switch r {
 	case InitProducerID:
@@ -73,7 +73,7 @@ func classes(r Request) map[sarama.KError]Class {
 	case ListOffsets, FetchBatch:
 		return with(partitionMoved(), map[sarama.KError]Class{
 			sarama.ErrOffsetNotAvailable: Retry,
-			sarama.ErrUnknown:            Retry, // as where old records are in remote storage, and that fails
+			sarama.ErrUnknown:            Retry, // for example, a failed read from tiered storage
 		})
 	default:
 		return coordinator()
@@ -111,9 +111,10 @@ func partitionMoved() map[sarama.KError]Class {
 	}
 }
 
-// produceClasses: 19 on a first write is the price of an identity with several writers (a broker
-// verifies one at a time), otherwise replicas are missing; both pass. 45 and what it means behind a
-// failed batch is for the writer to judge.
+// produceClasses has the codes of Produce. NOT_ENOUGH_REPLICAS (19) is transient: either replicas
+// are missing, or several writers share an identity and the broker verifies their first writes one
+// at a time. The writer itself decides what OUT_OF_ORDER_SEQUENCE_NUMBER (45) means after a failed
+// batch.
 func produceClasses() map[sarama.KError]Class {
 	return with(partitionMoved(), map[sarama.KError]Class{
 		sarama.ErrNotEnoughReplicas:            Retry,
@@ -133,8 +134,8 @@ func with(m, more map[sarama.KError]Class) map[sarama.KError]Class {
 	return m
 }
 
-// Classify tells what can be done about the outcome of a request: a code in an *Error or alone, or an error of the
-// connection.
+// Classify returns the class of a request's outcome. err is nil, a Kafka error code (possibly in an
+// *Error), or a connection error.
 func Classify(r Request, err error) Class {
 	if err == nil {
 		return OK

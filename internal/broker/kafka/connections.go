@@ -11,8 +11,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Purpose is what a connection is for. A synchronous request of sarama holds its connection for the round trip, so what
-// must not wait for each other does not share one.
+// Purpose selects one of the connections to a broker. A synchronous sarama request occupies its
+// connection for the round trip, so requests that must not block each other use separate ones.
 type Purpose uint8
 
 // The purposes.
@@ -84,7 +84,8 @@ type Conn struct {
 	session *session
 }
 
-// Cut ends whatever waits on the connection, now. Any goroutine may call it, a callback of the connection too.
+// Cut closes the socket, which interrupts all pending requests. Any goroutine may call it,
+// including a callback of the connection.
 func (c *Conn) Cut() { c.sock.cut() }
 
 // Conn returns the connection to a broker for one purpose, opening it where there is none. It does not wait for the
@@ -126,12 +127,12 @@ func (c *Cluster) Drop(conn *Conn) {
 	}
 }
 
-// release frees what is held for a connection that is cut. It waits for those who read answers,
-// which may be in a callback that is about to take a lock of the caller: hence a goroutine. The
-// lock is held, so none starts once close waits.
+// release frees the resources of a cut connection. It must wait for the response reader, whose
+// callback may need a lock that the caller holds, so it uses a goroutine. The caller holds cs.mu,
+// so no such goroutine starts after close has begun to wait.
 func (cs *connections) release(conn *Conn) {
 	cs.closing.Go(func() {
-		_ = conn.Close() // it is cut: what Close has to say is known
+		_ = conn.Close() // already cut, so the error adds nothing
 		conn.stream.start.Do(func() { conn.stream.failed = net.ErrClosed })
 		if conn.stream.failed == nil {
 			<-conn.stream.ended

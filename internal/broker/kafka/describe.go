@@ -38,8 +38,8 @@ func Permanent(err error) bool {
 		errors.As(err, &token) && token.Response != nil && refuses(token.Response.StatusCode)
 }
 
-// refuses says whether a token endpoint would answer the same again, by its status: it asks some
-// clients to come back later.
+// refuses reports whether an HTTP status from a token endpoint is permanent. Server errors and
+// requests to retry later are not.
 func refuses(status int) bool {
 	return status < 500 &&
 		!slices.Contains([]int{http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests}, status)
@@ -56,8 +56,8 @@ func MayPass(err error) bool {
 	return !Permanent(err)
 }
 
-// refusals are the alerts of TLS by which a side refuses what the other one is or offers (RFC 8446,
-// 6.2). Others, such as those of a damaged record, are over with the connection.
+// refusals lists the TLS alerts that reject the peer's identity or parameters (RFC 8446, 6.2).
+// Other alerts, such as for a corrupt record, affect only one connection.
 //
 //nolint:gochecknoglobals // a constant that the language cannot write
 var refusals = []uint64{40, 42, 43, 44, 45, 46, 48, 49, 70, 71, 112, 116}
@@ -68,11 +68,11 @@ func isAlert(err error) bool {
 	if !errors.As(err, &op) || op.Op != "remote error" { // as crypto/tls names alerts
 		return false
 	}
-	alert := reflect.ValueOf(op.Err) // whose type it keeps to itself
+	alert := reflect.ValueOf(op.Err) // its type is unexported
 	return alert.Kind() == reflect.Uint8 && slices.Contains(refusals, alert.Uint())
 }
 
-// connectionClass classes an error that is no code: nearly everything is worth a new connection.
+// connectionClass classifies an error without a Kafka code. Most are worth a new connection.
 func connectionClass(err error) Class {
 	if Permanent(err) {
 		return Stop

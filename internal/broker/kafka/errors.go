@@ -34,8 +34,8 @@ const ErrTopicDenied = sarama.ErrTopicAuthorizationFailed
 // ErrTopicMissing is the brokers' answer for a topic that does not exist.
 const ErrTopicMissing = sarama.ErrUnknownTopicOrPartition
 
-// CodeOf is the error code that err carries, for counting: "no_leader" where nobody could be asked,
-// "connection" where nobody answered.
+// CodeOf returns the Kafka error code of err as a metric label. It is "no_leader" for ErrNoLeader,
+// and "connection" for other errors without a code.
 func CodeOf(err error) string {
 	var code sarama.KError
 	switch {
@@ -111,7 +111,7 @@ const (
 	Refresh
 	// Fenced: a newer owner has taken over; stop and learn what it did.
 	Fenced
-	// Witness: no answer at all about the transaction; only the ledger tells.
+	// Witness: the transaction is in doubt, and only the ledger shows its outcome.
 	Witness
 	// Stop: repeating cannot help.
 	Stop

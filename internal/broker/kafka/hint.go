@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
-// Learn takes the new leader that a broker names beside NOT_LEADER_OR_FOLLOWER (KIP-951), with the
-// addresses of the same response, and says whether it is news. What an older leader epoch tells is
-// ignored.
+// Learn applies the leader hint of a NOT_LEADER_OR_FOLLOWER response (KIP-951). brokers holds the
+// addresses from the same response. It reports whether the partition's leader was updated. A hint
+// without a newer leader epoch is ignored.
 func (c *Cluster) Learn(hint *wire.Produced, brokers map[int32]wire.Address) bool {
 	if hint.Leader < 0 {
 		return false

@@ -51,7 +51,7 @@ func (c *Cluster) ListOffsets(
 	err := Repeat(ctx, "list offsets", try, func(err error) bool {
 		class := Classify(ListOffsets, err)
 		if class == Refresh {
-			_ = c.Refresh(ctx, topicsOf(parts)...) // the next try tells
+			_ = c.Refresh(ctx, topicsOf(parts)...) // the retry reports any lasting error
 		}
 		return class < Fenced
 	})

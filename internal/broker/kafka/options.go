@@ -109,7 +109,7 @@ func (s SASL) LogValue() slog.Value { return slog.StringValue(s.String()) }
 // MarshalText does not show the password, in JSON either.
 func (s SASL) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Validate reports every fault of the options.
+// Validate reports all invalid options.
 func (o Options) Validate() error {
 	var errs []error
 	if len(o.Brokers) == 0 {

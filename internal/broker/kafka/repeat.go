@@ -14,9 +14,9 @@ const (
 	backoffMax = 250 * time.Millisecond
 )
 
-// Repeat calls try until it succeeds, again says of its error that another try cannot help, or ctx
-// ends. again is called with each error before the wait, to look for leaders again and the like. op
-// names the request in the error of an ended ctx.
+// Repeat calls try, with backoff, until it succeeds, again returns false, or ctx ends. again gets
+// each error before the backoff, and may refresh metadata. op names the request in the error for an
+// ended ctx.
 func Repeat(ctx context.Context, op string, try func() error, again func(error) bool) error {
 	delay := backoff.Delay{Min: backoffMin, Max: backoffMax}
 	for {

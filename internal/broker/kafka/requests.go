@@ -12,7 +12,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Coordinator is where the coordinator of one transactional id or consumer group was last found.
+// Coordinator finds and caches the coordinator of one transactional ID or consumer group.
 type Coordinator struct {
 	cluster *Cluster
 	kind    sarama.CoordinatorType
@@ -33,13 +33,13 @@ func (c *Cluster) GroupCoordinator(group string) *Coordinator {
 	return &Coordinator{cluster: c, kind: sarama.CoordinatorGroup, key: group}
 }
 
-// asksAgain is how long a coordinator may have its clients wait before they ask whether it still is
-// one. A broker that the others do not reach does not know that they have another by now.
+// asksAgain is how long requests may fail before the coordinator is looked up again. A partitioned
+// broker does not know that it was replaced.
 const asksAgain = 5 * time.Second
 
-// Do makes a request to the coordinator until it is answered by something that neither waiting nor
-// looking again can change: success, or an error of class Fenced, Witness or Stop, as an *Error
-// that names op. ctx bounds it. tried, if not nil, is told of each error on the way.
+// Do sends a request to the coordinator. It retries until the request succeeds, ctx ends, or the
+// error has class Fenced, Witness or Stop. An error code is returned as an *Error that names op.
+// tried, if not nil, is called with each retried error.
 func (co *Coordinator) Do(ctx context.Context, r Request, op string, tried func(error),
 	request func(*sarama.Broker) (sarama.KError, error),
 ) error {

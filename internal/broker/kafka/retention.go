@@ -29,7 +29,8 @@ func (c *Cluster) Extents(ctx context.Context, parts []TopicPartition) (map[Topi
 	return all, err
 }
 
-// ExtentsNow is Extents that waits for no leader. What nobody tells now has no entry, and the error says why.
+// ExtentsNow is Extents without retries. A partition whose request fails has no entry, and the
+// error says why.
 func (c *Cluster) ExtentsNow(ctx context.Context, parts []TopicPartition) (map[TopicPartition]Extent, error) {
 	first, err := c.listNow(ctx, parts, Earliest)
 	end, endErr := c.listNow(ctx, slices.Collect(maps.Keys(first)), Latest)
@@ -41,7 +42,7 @@ func (c *Cluster) ExtentsNow(ctx context.Context, parts []TopicPartition) (map[T
 }
 
 // Since returns, for each partition, the offset of the first record with that timestamp or a later
-// one, -1 where there is none. It leaves out what nobody tells now, as ExtentsNow does.
+// one, -1 where there is none. Like ExtentsNow, it omits partitions whose request fails.
 func (c *Cluster) Since(ctx context.Context, parts []TopicPartition, t time.Time) (map[TopicPartition]int64, error) {
 	return c.listNow(ctx, parts, t.UnixMilli())
 }
@@ -51,7 +52,7 @@ func (c *Cluster) listNow(ctx context.Context, parts []TopicPartition, at int64)
 	found := make(map[TopicPartition]int64, len(parts))
 	err := c.listEach(ctx, parts, at, sarama.ReadUncommitted, found)
 	if err != nil {
-		_ = c.Refresh(ctx, topicsOf(parts)...) // the next call tells
+		_ = c.Refresh(ctx, topicsOf(parts)...) // the next call reports any lasting error
 	}
 	return found, err
 }
@@ -63,15 +64,15 @@ type Retention struct {
 	Bytes int64
 }
 
-// Retention returns how much is kept of topics. What could not be read has no entry, and the right
-// needed is that of TopicSettings.
+// Retention returns the retention limits of topics. A topic whose configs cannot be read has no
+// entry. It needs the same ACL as TopicSettings.
 func (c *Cluster) Retention(ctx context.Context, topics []string) (map[string]Retention, error) {
 	const policy, age, bytes = "cleanup.policy", "retention.ms", "retention.bytes"
 	all, err := c.TopicSettings(ctx, topics, policy, age, bytes)
 	found := map[string]Retention{}
 	for topic, s := range all {
 		var r Retention
-		if s[policy] == "" || strings.Contains(s[policy], "delete") { // a topic that is only compacted keeps its end for ever
+		if s[policy] == "" || strings.Contains(s[policy], "delete") { // compact-only topics have no retention
 			r = Retention{Age: time.Duration(limit(s[age])) * time.Millisecond, Bytes: limit(s[bytes])}
 		}
 		found[topic] = r

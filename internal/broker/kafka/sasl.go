@@ -77,17 +77,17 @@ type tokens struct {
 	mu         struct {
 		sync.Mutex
 		token *oauth2.Token
-		// until is when the next one is due, zero where the endpoint does not say how long the
-		// token lasts: each login gets one of its own then.
+		// until is when the token must be replaced. It is zero if the endpoint gave no expiry, in
+		// which case each login fetches a new token.
 		until time.Time
 	}
 }
 
 const (
 	tokenTimeout = 5 * time.Second
-	// tokenLeft is the part of its life, one in so many, that a token has at least when it is given
-	// out: a login lasts as long as its token, and sarama renews it only when little is left of
-	// that.
+	// tokenLeft ensures that a token is used only while at least 1/tokenLeft of its lifetime
+	// remains. A SASL session lasts as long as its token, and sarama re-authenticates only near the
+	// end.
 	tokenLeft = 5
 )
 

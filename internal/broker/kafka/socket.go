@@ -11,11 +11,13 @@ import (
 	"time"
 )
 
-// socket dials for one Conn and can cut what it dialled: sarama's own Close waits for a request
-// under way. It does the handshake of TLS as well, which in sarama happens within the first
-// request: so a broker that accepts and never answers costs the time of a dial, and a certificate
-// that is not trusted comes back as such. Without TLS such a broker would cost the timeout of three
-// requests, two of them sarama's own; see silence.
+// socket dials for one Conn, and can close the connection at once. sarama's own Close waits for a
+// pending request.
+//
+// It also performs the TLS handshake, which sarama would defer to the first request. A broker that
+// accepts connections but never responds therefore costs only the dial timeout, and an untrusted
+// certificate is reported as such. Without TLS, such a broker would cost three request timeouts,
+// two of them for sarama's own requests; see silence.
 type socket struct {
 	timeout, answer time.Duration
 	tls             TLS
@@ -67,8 +69,8 @@ func (s *socket) Dial(network, addr string) (net.Conn, error) {
 	return &inspector{Conn: w, ctx: s.ctx, session: s.session, timeout: s.answer}, nil
 }
 
-// silence is a connection that is cut where the first answer does not come in time: by the time
-// given, or by that for which sarama waits.
+// silence is a connection that closes if its first response misses either socket.answer or sarama's
+// read deadline.
 type silence struct {
 	net.Conn
 	ends           *time.Timer
@@ -107,7 +109,8 @@ func (w *silence) Close() error {
 	return w.Conn.Close()
 }
 
-// because is why the connection was cut, where that was done here.
+// because replaces err with a timeout error if the connection was closed for a missing first
+// response.
 func (w *silence) because(err error) error {
 	if err != nil && w.late.Load() {
 		return os.ErrDeadlineExceeded

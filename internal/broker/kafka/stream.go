@@ -29,7 +29,7 @@ type stream struct {
 	in      steady
 	src     *bufio.Reader
 	timeout time.Duration
-	// slots bound the requests without an answer, and pending has them in the order in which they are answered.
+	// slots limits the in-flight requests. pending holds them in response order.
 	slots   chan struct{}
 	pending chan awaited
 	// ended is closed when nobody reads any more.
@@ -52,8 +52,8 @@ type stream struct {
 	}
 }
 
-// steady reads an answer as long as bytes keep coming: on a slow connection a large one may take
-// longer than a broker may be silent.
+// steady renews the read deadline while a response keeps arriving. On a slow connection, a large
+// response may take longer than the timeout.
 type steady struct {
 	conn    net.Conn
 	data    socketio.Conn
@@ -74,7 +74,8 @@ func (s *steady) Read(p []byte) (int, error) {
 	return s.data.Read(p)
 }
 
-// await sets the time for the first bytes of an answer. Answers come in order, so it counts from the one before.
+// await sets the deadline for the start of a response. Responses arrive in order, so the timeout
+// runs from the previous one at the earliest.
 func (s *steady) await(deadline time.Time, waits time.Duration) error {
 	if next := s.last.Add(s.timeout + waits); next.After(deadline) {
 		deadline = next
@@ -83,7 +84,7 @@ func (s *steady) await(deadline time.Time, waits time.Duration) error {
 	return s.conn.SetReadDeadline(deadline)
 }
 
-// awaited is a request without an answer.
+// awaited is an in-flight request.
 type awaited struct {
 	correlation int32
 	version     int16
@@ -102,12 +103,13 @@ type exchange struct {
 	done func(error)
 }
 
-// MaxRequests is the most requests without an answer on one connection. It is the number of a
-// producer's last batches that a broker remembers for each partition: what is sent again within
-// them is recognised, what is older is refused as out of order.
+// MaxRequests limits the in-flight requests of one connection. It equals the number of batches that
+// a broker remembers per producer and partition. A resent batch among those is detected as a
+// duplicate, and an older one is rejected as out of order.
 const MaxRequests = 5
 
-// readBuffer is for what surrounds the records, which are read past it.
+// readBuffer is the buffer size for a response's small fields. Large reads of records bypass the
+// buffer.
 const readBuffer = 4 << 10
 
 // Fetch makes a fetch request. Cut ends the wait.
@@ -129,7 +131,7 @@ func (c *Conn) Fetch(q *wire.FetchRequest) (resp *wire.FetchResponse, err error)
 	return resp, err
 }
 
-// Epochs asks where the records of earlier leaders end. Cut ends the wait.
+// Epochs sends an OffsetForLeaderEpoch request. Cut ends the wait.
 func (c *Conn) Epochs(q *wire.EpochsRequest) (ends []wire.EpochEnd, err error) {
 	err = wait(func(done func(error)) error {
 		return c.send(exchange{
@@ -155,8 +157,8 @@ func wait(send func(done func(error)) error) error {
 	return <-answered
 }
 
-// Produce sends a produce request, whose answer done gets on another goroutine; it must not call
-// the connection. After an error of Produce itself it is not called.
+// Produce sends a produce request. done receives the response on another goroutine, and must not
+// use the connection. If Produce returns an error, done is not called.
 func (c *Conn) Produce(q *wire.ProduceRequest, done func(*wire.ProduceResponse, error)) error {
 	var resp *wire.ProduceResponse
 	return c.send(exchange{
@@ -205,7 +207,7 @@ func (c *Conn) send(x exchange) error {
 		}))
 	}
 	if err != nil {
-		c.Cut() // what was written in part is of no use, nor is anything after it
+		c.Cut() // a partial write makes the connection unusable
 		<-s.slots
 		return err
 	}
@@ -240,8 +242,8 @@ func (c *Conn) admit() error {
 	return err
 }
 
-// writePiece is how many bytes the connection has to take within the timeout. A request may have
-// some MB, for which a slow one needs longer.
+// writePiece is the number of bytes that must be written within one timeout. A whole request may
+// have several megabytes, which take longer on a slow connection.
 const writePiece = 256 << 10
 
 // write sends a request and keeps the memory of its first part for the next. The lock is held.
@@ -254,7 +256,7 @@ func (s *stream) write(request net.Buffers) (err error) {
 			err = s.data.WriteAll(piece)
 		}
 	}
-	// A deadline that passes while nothing is written would break TLS, which may answer while it reads.
+	// Clear the deadline. An expired one would break TLS, which may need to write during a read.
 	return errors.Join(err, s.setWriting(false))
 }
 
@@ -281,11 +283,11 @@ func (s *stream) pause(until time.Time) error {
 	return s.conn.SetWriteDeadline(until.Add(s.timeout))
 }
 
-// cutAt divides buffers after so many bytes.
+// cutAt splits all after size bytes.
 func cutAt(all net.Buffers, size int) (piece, rest net.Buffers) {
 	for i, b := range all {
 		if len(b) > size {
-			piece = append(slices.Clone(all[:i]), b[:size]) // to write buffers clears them
+			piece = append(slices.Clone(all[:i]), b[:size]) // writing net.Buffers clears its elements
 			all[i] = b[size:]
 			return piece, all[i:]
 		}
@@ -335,7 +337,8 @@ func (c *Conn) receive() {
 	}
 }
 
-// end fails whatever waits. The connection is cut first: a request may be stuck in writing, and hold the lock.
+// end fails all pending requests. It cuts the connection first, because a blocked write may hold
+// the lock.
 func (c *Conn) end(err error) {
 	s := &c.stream
 	c.Cut()
