@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 )
 
-// Where the fields of a record batch lie.
+// The byte offsets of the fields of a record batch.
 const (
 	atLength         = 8
 	atLeaderEpoch    = 12
@@ -39,8 +39,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // What may be wrong with a record batch.
 var (
-	// ErrCut is the end of a response in the middle of a batch: a broker fills up to the size asked for. The batch is
-	// whole when it is fetched from its first offset on.
+	// ErrCut means that a response ends within a batch, because the broker stopped at the requested
+	// size. A fetch from the batch's first offset returns it whole.
 	ErrCut = errors.New("the record batch goes on beyond the response")
 	// ErrOld is a message of Kafka before 0.11.
 	ErrOld = errors.New("it has the format of Kafka before 0.11; rewrite the topic")

@@ -29,15 +29,15 @@ type Producer struct {
 	Transactional bool
 }
 
-// Anonymous is a producer whose batches are not recognised when they come again.
+// Anonymous returns the non-idempotent producer, whose duplicates a broker cannot detect.
 func Anonymous() Producer { return Producer{ID: -1, Epoch: -1, Sequence: -1} }
 
 // BatchOverhead is the size of a record batch without its records.
 const BatchOverhead = atRecords
 
-// Bound is the most that r takes in a record batch: its bytes, with lengths of at most five bytes
-// before each, the same for the record, its offset and the number of headers, ten for its
-// timestamp, and one for attributes.
+// Bound returns an upper bound on the encoded size of r. Besides the data, it allows five bytes for
+// each length, the offset delta and the header count, ten for the timestamp, and one for the
+// attributes.
 func Bound(r *record.Record) int {
 	n := len(r.Key) + len(r.Value) + 36
 	for i := range r.Headers {
@@ -46,17 +46,17 @@ func Bound(r *record.Record) int {
 	return n
 }
 
-// Reset empties b for another batch, with room to write into.
+// Reset starts a new batch that uses room as its buffer.
 func (b *Builder) Reset(room []byte) { *b = Builder{buf: append(room[:0], make([]byte, atRecords)...)} }
 
-// GoOn has b go on where other is, with a copy of its records.
+// GoOn copies the unfinished batch of other into the buffer of b.
 func (b *Builder) GoOn(other *Builder) {
 	room := b.buf
 	*b = *other
 	b.buf = append(room[:0], other.buf...)
 }
 
-// Room is the memory that the batch is written to, for reuse once it is not needed any more.
+// Room returns the builder's buffer, which can be reused once the batch is no longer needed.
 func (b *Builder) Room() []byte { return b.buf }
 
 // Len is the size of the batch so far, in bytes.
@@ -90,7 +90,7 @@ func (b *Builder) Add(r *record.Record) {
 	b.Count++
 }
 
-// Seal ends the batch and returns it as it is sent. It stays the builder's memory.
+// Seal finishes the batch and returns its encoding, which refers to the builder's buffer.
 func (b *Builder) Seal(p Producer, c *Compressor) ([]byte, error) {
 	attributes := uint16(c.Codec)
 	if c.Codec != None {
@@ -123,7 +123,7 @@ func (b *Builder) Seal(p Producer, c *Compressor) ([]byte, error) {
 // varintLen is the size of a signed number: seven bits a byte, after its sign has moved to the lowest bit.
 func varintLen(v int64) int { return (bits.Len64(uint64(v<<1)^uint64(v>>63)|1) + 6) / 7 }
 
-// fieldLen is the size of bytes behind their length.
+// fieldLen returns the size of b with its length prefix.
 func fieldLen(b []byte) int { return varintLen(int64(len(b))) + len(b) }
 
 func appendVarint(dst []byte, v int64) []byte {
@@ -133,8 +133,8 @@ func appendVarint(dst []byte, v int64) []byte {
 	return binary.AppendVarint(dst, v)
 }
 
-// appendField writes bytes behind their length, which is -1 for nil: a record without a key or a
-// value is another than one with an empty one.
+// appendField appends b with a length prefix. The length of nil is -1, because a null key or value
+// differs from an empty one.
 func appendField(dst, b []byte) []byte {
 	if b == nil {
 		return append(dst, 1)

@@ -48,8 +48,8 @@ func (c *Codec) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Decompressor decompresses record batches. It keeps what the algorithms need between two batches,
-// and belongs to one goroutine. A nil one takes only what is not compressed.
+// Decompressor decompresses record batches, and reuses codec state between them. One goroutine owns
+// it. A nil Decompressor accepts only uncompressed batches.
 type Decompressor struct {
 	// Limit is the most that one batch may grow to, in bytes: without it one of a megabyte can become a gigabyte.
 	Limit int
@@ -58,7 +58,7 @@ type Decompressor struct {
 	lz4  *lz4.Reader
 	zstd *zstd.Decoder
 	out  bytes.Buffer
-	all  []byte // of snappy, which needs its room from the start
+	all  []byte // for snappy, which needs a preallocated buffer
 }
 
 func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
@@ -89,9 +89,9 @@ func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
 	return all, nil
 }
 
-// zstdWindow is the window that a frame may declare at least, however little there is in it: a
-// broker that compresses by itself does not say how much comes, and names the whole window of its
-// level, up to 128 MiB. What is read of it is bounded all the same.
+// zstdWindow is a window size that is always accepted, even for a small frame. A broker that
+// compresses omits the content size, and declares the full window of its level, up to 128 MiB.
+// Decompressor.Limit still bounds the output.
 const zstdWindow = 128 << 20
 
 // spareBytes is the most that a Decompressor keeps for the next batch.
@@ -126,8 +126,8 @@ func (d *Decompressor) stream(c Codec, data []byte) (io.Reader, error) {
 	return nil, errors.New("no such codec is known")
 }
 
-// snappy decompresses the framing of Kafka's Java client. How much room that needs is not known, so
-// it is tried with more and more.
+// snappy decompresses the framing of Kafka's Java client. The output size is unknown, so it retries
+// with a doubling buffer.
 func (d *Decompressor) snappy(data []byte) ([]byte, error) {
 	for size := min(4*len(data)+1024, d.Limit); ; size = min(2*size, d.Limit) {
 		if cap(d.all) < size {
@@ -153,8 +153,8 @@ type Compressor struct {
 	gzip *gzip.Writer
 	lz4  *lz4.Writer
 	zstd *zstd.Encoder
-	out  bytes.Buffer // of the first two
-	all  []byte       // of those that take all at once
+	out  bytes.Buffer // for gzip and lz4
+	all  []byte       // for snappy and zstd
 }
 
 // compress returns data compressed, which is valid until the next call.

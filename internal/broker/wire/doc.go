@@ -1,7 +1,7 @@
 // Package wire is the part of Kafka's protocol that records travel in: record batches of format 2,
 // and the requests Fetch and Produce. All else goes through a client library. Records are the
-// exception because what they cost is what Weir costs: here one is written once, into the batch
-// that is sent, and read without an object of its own.
+// exception because they dominate Weir's cost. A record is copied once, into the outgoing batch,
+// and is read without an allocation of its own.
 //
 // # Data flow
 //

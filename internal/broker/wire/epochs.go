@@ -12,9 +12,9 @@ const (
 	EpochsVersion = 3
 )
 
-// EpochsRequest asks where the records that a leader has written end (OffsetForLeaderEpoch): a log
-// that ends earlier than it was read to has been truncated, how long it may be by now. KIP-320 has
-// the rule.
+// EpochsRequest is an OffsetForLeaderEpoch request, which asks for the end offset of a leader
+// epoch. If that is below the consumer's position, the log was truncated, even if it has grown
+// since (KIP-320).
 type EpochsRequest struct{ Partitions []EpochPartition }
 
 // EpochPartition is one partition, with the epoch of the leader that wrote the last record batch read of it.
@@ -53,11 +53,13 @@ type EpochEnd struct {
 	Partition int32
 	// Code is Kafka's error code.
 	Code int16
-	// End is the offset behind the last record of that epoch or an earlier one, -1 where the leader knows of none.
+	// End is the offset after the last record of that epoch or an earlier one, or -1 if the leader
+	// knows none.
 	End int64
 }
 
-// ReadEpochs reads the response of size bytes to an EpochsRequest, behind its size and correlation id.
+// ReadEpochs reads the response of size bytes to an EpochsRequest, after its size and correlation
+// id.
 func ReadEpochs(src *bufio.Reader, size int) (ends []EpochEnd, throttle time.Duration, err error) {
 	r := newReader(src, size)
 	throttle = r.throttle()

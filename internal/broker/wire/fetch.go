@@ -15,7 +15,7 @@ type Header struct {
 	ClientID    string
 }
 
-// append writes the header behind room for the size of the request.
+// append appends a placeholder for the request size, followed by the header.
 func (h Header) append(dst []byte, key, version int16) []byte {
 	dst = append(dst, 0, 0, 0, 0)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(key))
@@ -85,7 +85,7 @@ func (q *FetchRequest) Append(dst []byte, version int16, h Header) []byte {
 	i32 := func(v int32) { dst = binary.BigEndian.AppendUint32(dst, uint32(v)) }
 	i32(-1) // no replica
 	i32(q.MaxWait)
-	i32(1) // least bytes
+	i32(1) // min_bytes
 	i32(q.MaxBytes)
 	if q.Uncommitted {
 		dst = append(dst, readUncommitted)
@@ -127,8 +127,8 @@ func (p *FetchPartition) append(dst []byte, version int16) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(p.MaxBytes))
 }
 
-// neighbours puts together what comes one after the other of one topic. Others stay where they are:
-// a batch that is larger than what is asked for comes only where nothing is before it.
+// neighbours groups consecutive partitions of the same topic. It preserves their order, because a
+// broker returns an oversized batch only if it is the first in the response.
 func neighbours(parts []FetchPartition) (groups [][]FetchPartition) {
 	for len(parts) > 0 {
 		n := 1
@@ -140,7 +140,7 @@ func neighbours(parts []FetchPartition) (groups [][]FetchPartition) {
 	return groups
 }
 
-// byTopic puts together what belongs to one topic, in the order in which topics and partitions first come.
+// byTopic groups items by topic, in order of first appearance.
 func byTopic[T any](all []T, topic func(*T) string) (groups [][]T) {
 	for i := range all {
 		at := slices.IndexFunc(groups, func(g []T) bool { return topic(&g[0]) == topic(&all[i]) })
@@ -182,12 +182,12 @@ type Fetched struct {
 // marker, do not count.
 type Aborted struct{ ProducerID, FirstOffset int64 }
 
-// TooLargeError says that a record batch makes a response larger than any that is taken. A broker
-// sends the first one whole, however little was asked for.
+// TooLargeError means that one record batch makes a response exceed the size limit. A broker always
+// sends the first batch whole, regardless of the requested size.
 type TooLargeError struct {
 	Topic     string
 	Partition int32
-	// Size is that of the batch in bytes, Next the offset behind it.
+	// Size is the size of the batch in bytes, and Next is the offset after it.
 	Size int
 	Next int64
 }
@@ -200,7 +200,8 @@ func (e *TooLargeError) Error() string {
 		e.Size, maxResponse>>20, e.Topic, e.Partition, e.Next)
 }
 
-// tooLarge finds the batch that is most of a response, without keeping any of it; nil where there is none.
+// tooLarge scans an oversized response without buffering it. It returns a *TooLargeError if one
+// batch takes more than half of it.
 func tooLarge(src *bufio.Reader, size int, version int16) error {
 	r := reader{src: src, left: size}
 	r.fetchHead(version)
@@ -227,7 +228,7 @@ func tooLarge(src *bufio.Reader, size int, version int16) error {
 // fetchedBytes is the least size of a partition in a fetch response of any version.
 const fetchedBytes = 30
 
-// ReadFetch reads the response of size bytes to a fetch, behind its size and correlation id.
+// ReadFetch reads the response of size bytes to a fetch, after its size and correlation id.
 func ReadFetch(src *bufio.Reader, size int, version int16) (*FetchResponse, error) {
 	r := newReader(src, size)
 	if r.err != nil {
@@ -275,8 +276,8 @@ func (r *reader) fetchedHead(topic string, version int16) Fetched {
 	return f
 }
 
-// Partition returns what was read of a partition, nil where the response was full before its turn
-// came. Asked in the order of the request, which is that of brokers, it finds each at once.
+// Partition returns the data of a partition, or nil if the response has none, as when it was
+// already full. Brokers respond in request order, so lookups in that order take constant time.
 func (r *FetchResponse) Partition(topic string, partition int32) *Fetched {
 	for i := range r.Partitions {
 		at := (r.next + i) % len(r.Partitions)

@@ -10,8 +10,9 @@ import (
 // what of these is skipped is the client's work (as in
 // org.apache.kafka.clients.consumer.internals.CompletedFetch).
 type CommittedFilter struct {
-	// pending are aborted transactions that begin later in the response, by first offset; aborting the producers whose
-	// aborted transaction is open at this point. One producer may have several, committed ones between them.
+	// pending lists the aborted transactions that begin later in the response, by first offset.
+	// aborting lists the producers whose aborted transaction is open at the current batch. A
+	// producer may have several aborted transactions, with committed ones in between.
 	pending  []Aborted
 	aborting []int64
 }

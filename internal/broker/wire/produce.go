@@ -39,11 +39,11 @@ type PartitionBatch struct {
 	Data      []byte
 }
 
-// smallBatch is the size below which a batch is copied next to what goes before it: one more piece
-// costs more than that.
+// smallBatch is the size below which a batch is copied into the request, which is cheaper than a
+// separate buffer.
 const smallBatch = 4 << 10
 
-// frame is a request in pieces: what was encoded, and batches as they lie.
+// frame is a request as a list of buffers: encoded fields, and references to record batches.
 type frame struct {
 	pieces net.Buffers
 	text   []byte
@@ -100,13 +100,13 @@ func (f *frame) cut() {
 	f.text = f.text[len(f.text):]
 }
 
-// Buffers returns the request as it is sent. It begins in scratch, where there is room; batches are
-// not copied but for small ones.
+// Buffers returns the encoded request. It starts in scratch if that has capacity. Only small
+// batches are copied.
 func (q *ProduceRequest) Buffers(scratch []byte, version int16, h Header) net.Buffers {
 	f := frame{text: h.append(scratch[:0], produceKey, version), flexible: version >= produceFlexible}
 	f.noTags()
 	f.string(q.TransactionalID)
-	f.text = append(f.text, 0xff, 0xff) // acknowledged by all
+	f.text = append(f.text, 0xff, 0xff) // acks=all
 	f.text = binary.BigEndian.AppendUint32(f.text, uint32(q.Timeout))
 	topics := byTopic(q.Batches, func(b *PartitionBatch) string { return b.Topic })
 	f.length(len(topics))
@@ -144,7 +144,7 @@ type Produced struct {
 	Code      int16
 	// Offset is that of the batch's first record.
 	Offset int64
-	// Leader and LeaderEpoch name the new leader beside the answer that this one is not; -1 where nothing is said.
+	// Leader and LeaderEpoch are the leader hint of a NOT_LEADER_OR_FOLLOWER response, or -1.
 	Leader, LeaderEpoch int32
 	// RecordErrors are the broker's messages about the records that it refused, by index in the batch.
 	RecordErrors map[int]string
@@ -156,7 +156,8 @@ type Address struct {
 	Port int32
 }
 
-// ReadProduce reads the response of size bytes to a produce request, behind its size and correlation id.
+// ReadProduce reads the response of size bytes to a produce request, after its size and correlation
+// id.
 func ReadProduce(src *bufio.Reader, size int, version int16) (*ProduceResponse, error) {
 	r := newReader(src, size)
 	r.flexible = version >= produceFlexible
@@ -195,7 +196,7 @@ func (r *reader) produced(topic string, version int16) Produced {
 		p.RecordErrors[index] = r.string()
 		r.tags(nil)
 	}
-	_ = r.string() // the same in words
+	_ = r.string() // error_message
 	r.tags(func(tag int) {
 		if tag == 0 {
 			p.Leader, p.LeaderEpoch = r.int32(), r.int32()

@@ -15,7 +15,8 @@ import (
 // errShort says that a value goes beyond the response that it is in.
 var errShort = errors.New("a response ends in the middle of a value")
 
-// reader takes values from one response. After a fault all that it gives is zero, and err tells.
+// reader decodes the values of one response. After the first error, which it keeps in err, it
+// returns zero values.
 type reader struct {
 	src *bufio.Reader
 	// left is what the response still has.
@@ -29,7 +30,7 @@ type reader struct {
 // maxResponse bounds what a broker may answer with, as in sarama.
 const maxResponse = 100 << 20
 
-// newReader begins with a fault where the response is too large.
+// newReader returns a reader whose err is already set if the response is too large.
 func newReader(src *bufio.Reader, size int) reader {
 	r := reader{src: src, left: size}
 	if size > maxResponse {
@@ -131,7 +132,8 @@ func (r *reader) length() int {
 // throttle takes throttle_time_ms.
 func (r *reader) throttle() time.Duration { return time.Duration(max(r.int32(), 0)) * time.Millisecond }
 
-// tags takes the tagged fields at the end of a structure. known, which may be nil, takes what it wants of one.
+// tags reads the tagged fields at the end of a structure. known, if not nil, may read from each
+// field, and the rest is skipped.
 func (r *reader) tags(known func(tag int)) {
 	if !r.flexible {
 		return

@@ -24,10 +24,12 @@ type Records struct {
 // errDamaged says that the records of a batch contradict themselves, which its checksum does not rule out.
 var errDamaged = errors.New("it is damaged: its records do not end where they should")
 
-// Compressed says that the records are, so that they do not lie in the response once they are read.
+// Compressed reports whether the batch is compressed, in which case its decoded records do not
+// refer to the response.
 func (b *Batch) Compressed() bool { return b.attributes&codecBits != 0 }
 
-// Records begins to read the batch, which lets go of the response by that. d may be nil where nothing is compressed.
+// Records returns a reader of the batch's records, and drops the batch's own reference to the
+// response. d may be nil for an uncompressed batch.
 func (b *Batch) Records(d *Decompressor) (Records, error) {
 	data, err := d.decompress(Codec(b.attributes&codecBits), b.records)
 	b.records = nil
@@ -41,8 +43,8 @@ func (b *Batch) Records(d *Decompressor) (Records, error) {
 // Left is the number of records not read yet.
 func (r *Records) Left() int { return r.left }
 
-// Unread is the encoding of the records not read yet. All of them, where they were compressed, are
-// memory that may go to reuse.GiveBack.
+// Unread returns the encoding of the unread records. For a compressed batch before the first read,
+// that is a buffer that can later go to reuse.GiveBack.
 func (r *Records) Unread() []byte { return r.data }
 
 // Bytes is the size of what is not read yet.
@@ -161,7 +163,8 @@ func (r *Records) key() ([]byte, error) {
 	return marker.Key, err
 }
 
-// varint is binary.Varint, with the numbers of one and two bytes in front: lengths and offsets hardly ever need more.
+// varint is binary.Varint with fast paths for one and two bytes, which cover most lengths and
+// offsets.
 func varint(data []byte) (int64, int) {
 	var v uint64
 	var n int
@@ -176,7 +179,7 @@ func varint(data []byte) (int64, int) {
 	return int64(v>>1) ^ -int64(v&1), n
 }
 
-// field reads bytes behind their length, nil where that is negative.
+// field reads length-prefixed bytes. A negative length yields nil.
 func field(data []byte) (value, rest []byte, ok bool) {
 	size, n := varint(data)
 	if n <= 0 || size > int64(len(data)-n) {
