@@ -74,7 +74,7 @@ type madeCerts struct {
 	Role      string       `json:"role"`
 }
 
-// text tells what was made, and how an instance comes by it.
+// text lists the certificate files, and shows the configuration that uses them.
 func (m madeCerts) text() string {
 	var b strings.Builder
 	for _, p := range append([]certs.Pair{m.Authority}, m.Instances...) {

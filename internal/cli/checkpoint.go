@@ -51,7 +51,7 @@ func openCatalogFor(c *config.Config, changes bool) (*checkpoint.Catalog, error)
 	return catalog, err
 }
 
-// noCheckpoint says where there is none.
+// noCheckpoint returns the error for a store without checkpoints of the job.
 func noCheckpoint(c *config.Config) error {
 	return &sidecar.NothingCommittedError{Job: c.Job, Store: sidecar.StoreLocation(&c.Checkpoint).String()}
 }
@@ -109,7 +109,7 @@ something is missing or damaged, and 3 if the job has no checkpoint yet. weir ch
 	config.AddFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		named := min(len(args), 1) // unless the flag names the file, and the number is all there is
+		named := min(len(args), 1) // the first argument is the file, unless --file names it
 		if cmd.Flags().Changed("file") && len(args) < 2 {
 			named = 0
 		}

@@ -207,7 +207,7 @@ func clockCells(p record.Position) []string {
 	return cells
 }
 
-// inFlightRows has what was on its way between subtasks.
+// inFlightRows returns the table of a checkpoint's in-flight records.
 func inFlightRows(m *checkpoint.Manifest) [][]string {
 	rows := [][]string{{"IN FLIGHT TO", "FROM SUBTASK", "TO SUBTASK", "RECORDS"}}
 	for _, s := range m.InFlight {
@@ -220,7 +220,7 @@ func inFlightRows(m *checkpoint.Manifest) [][]string {
 	return rows
 }
 
-// handleRows has the state.
+// handleRows returns the table of a checkpoint's state handles.
 func handleRows(m *checkpoint.Manifest) [][]string {
 	rows := [][]string{{"STATE OF", "SUBTASK", "BACK END", "KEY GROUPS", "FILES", "BYTES"}}
 	for _, s := range m.States {

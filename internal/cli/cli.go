@@ -50,8 +50,8 @@ func Run(ctx context.Context, p Program, args []string, out, errOut io.Writer) i
 	return status(err)
 }
 
-// report writes an error for a person. The faults of a file have a line each and begin with where
-// they are. Where there is an option that moves on, the whole command follows.
+// report prints an error. Each validation error gets its own line, which starts with its position.
+// If an option overrides the error, the full command with that option follows.
 func report(w io.Writer, err error, args []string) {
 	var invalid *config.InvalidError
 	text := "weir: " + err.Error()
@@ -85,7 +85,7 @@ func continueHint(args []string, option string) string {
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)
 
-// commandLine is words as a shell reads them.
+// commandLine joins words into a command line, with shell quoting.
 func commandLine(words []string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {
@@ -97,8 +97,8 @@ func commandLine(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// given are the flags of settings that a command was given. Another command that it names for the
-// same job needs them as well.
+// given returns the setting flags that were passed to cmd. A suggested command for the same job
+// needs them too.
 func given(cmd *cobra.Command) (flags []string) {
 	for _, k := range config.Keys() {
 		if f := cmd.Flags().Lookup(k.Flag); f != nil && f.Changed {
@@ -108,7 +108,7 @@ func given(cmd *cobra.Command) (flags []string) {
 	return flags
 }
 
-// sameJob are the arguments with which another command is about the same job as one that was given this file.
+// sameJob returns the arguments that make another command refer to the same job as cmd.
 func sameJob(cmd *cobra.Command, file string) []string { return append([]string{file}, given(cmd)...) }
 
 // The exit statuses.
@@ -118,7 +118,7 @@ const (
 	exitFailed
 	// exitUsage: the command line or the configuration is wrong.
 	exitUsage
-	// exitDecide: only an operator may decide how to go on.
+	// exitDecide: an administrator must decide how to continue.
 	exitDecide
 	// exitUndrained: it ended as asked, without a last checkpoint.
 	exitUndrained

@@ -103,10 +103,11 @@ If a voter is only stopped or unreachable, bring it back instead.
 		"there. Otherwise stop them first.\n", strings.Join(others, ", "))
 }
 
-// lookTimeout bounds the look for other instances. One that is gone often does not refuse, but says nothing.
+// lookTimeout limits the probe for other instances. A dead host often drops connections instead of
+// refusing them.
 const lookTimeout = time.Second
 
-// others looks which of cluster.peers take connections.
+// others returns the other entries of cluster.peers that accept connections.
 func (r recovery) others(ctx context.Context) (there []string) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
@@ -151,7 +152,7 @@ func knownText(f sidecar.Reformed) string {
 		"committed is %d, of attempt %d or before; Kafka decides, the start finds later ones.", f.Committed, f.Attempt)
 }
 
-// unconfirmed means that nobody has said yes.
+// unconfirmed means that the user has not confirmed the action.
 type unconfirmed struct{ error }
 
 // OperatorDecides makes it exit status 3.

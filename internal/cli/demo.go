@@ -50,7 +50,7 @@ func runDemo(cmd *cobra.Command, o demo.Options) error {
 			return usageError{fmt.Errorf("--brokers %s: expected host:port", b)}
 		}
 	}
-	for _, variable := range os.Environ() { // of a job of the user's, which would lead this one there
+	for _, variable := range os.Environ() { // the user's WEIR__ variables must not configure the demo
 		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "WEIR__") {
 			if err := os.Unsetenv(name); err != nil {
 				return err

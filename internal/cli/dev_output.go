@@ -123,7 +123,7 @@ func readable(b []byte) string {
 	return printable.Text(string(b))
 }
 
-// text returns bytes as text, in hexadecimal where they are none, and nil for nil.
+// text returns b as text, in hexadecimal if it is not printable, or nil if b is nil.
 func text(b []byte) *string {
 	if b == nil {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// override is the option with which a command goes on in spite of an error, "" where there is none.
-// What it gives up is the operator's to decide.
+// override returns the option that lets a command continue despite err, or "". An administrator
+// must decide whether its loss is acceptable.
 func override(command string, err error) string {
 	var (
 		lost       interface{ Loss() string }

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// refusalAheadError says that a start would refuse to go on.
+// refusalAheadError means that weir run would refuse to start the pipeline.
 type refusalAheadError struct {
 	refusals []error
 	// from names what the pipeline was compared with. savepoint is the option of the start, "" for the last checkpoint.
@@ -56,7 +56,7 @@ func (e *refusalAheadError) Error() string {
 // OperatorDecides makes it status 3, as that of the start would be.
 func (e *refusalAheadError) OperatorDecides() bool { return true }
 
-// planAgainst shows what becomes of the operators and their state when the job goes on from a checkpoint or savepoint.
+// planAgainst shows the state compatibility of each operator with a checkpoint or savepoint.
 func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output string) error {
 	settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
 	if err != nil {

@@ -43,7 +43,7 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 	return root
 }
 
-// arguments makes the faults that check finds faults of usage.
+// arguments turns the errors of check into usage errors.
 func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {

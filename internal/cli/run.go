@@ -108,7 +108,7 @@ func newLogger(c config.Log, w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, o))
 }
 
-// runJob runs until a signal has drained the job or it fails for good.
+// runJob runs the job until it is drained or fails permanently.
 func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) error {
 	sidecar.LimitMemory(settings.Memory)
 	logger := settings.Logger
@@ -207,5 +207,5 @@ func listen(
 // readyIntervals is the number of checkpoint intervals without a commit from which on a job is not ready.
 const readyIntervals = 3
 
-// errStopped ends the parts around a job that was drained.
+// errStopped stops the job's auxiliary goroutines after the job is drained.
 var errStopped = errors.New("stopped")

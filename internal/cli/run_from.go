@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// stateFlags adds the options of what a job goes on from, and returns what puts them into settings.
+// stateFlags adds the flags that control a restore, and returns a function that copies them into
+// the settings.
 func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 	f := cmd.Flags()
 	from := f.String("from-savepoint", "",

@@ -60,7 +60,8 @@ type savepointCommand struct {
 	changes bool
 }
 
-// bind gives a command its flags, and do as its work. Only a command that writes may find no store.
+// bind adds the common flags to cmd, and makes it run do with the configuration loaded and the
+// store open.
 func (s *savepointCommand) bind(cmd *cobra.Command, do func(context.Context) error) *cobra.Command {
 	s.cmd = cmd
 	fileFlag(cmd)

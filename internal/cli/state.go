@@ -38,7 +38,8 @@ another checkpoint or a savepoint. A running job is not disturbed. The brokers t
 	return cmd
 }
 
-// stateCommand is what the commands share: the pipeline, and whose state is looked into.
+// stateCommand holds what the state commands share: the pipeline, and the checkpoint or savepoint
+// to inspect.
 type stateCommand struct {
 	cmd      *cobra.Command
 	of       sidecar.StateOf
@@ -79,7 +80,7 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 		defer catalog.Close()
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
-		signal.Ignore(syscall.SIGPIPE) // a reader that has seen enough, such as head, ends the command in order too
+		signal.Ignore(syscall.SIGPIPE) // exit cleanly if a reader such as head closes the pipe
 		defer signal.Reset(syscall.SIGPIPE)
 		return s.verdict(sidecar.LookInto(ctx, s.settings, catalog, s.of, look))
 	}
@@ -98,8 +99,8 @@ func (s *stateCommand) whose() error {
 	return nil
 }
 
-// errReaderGone says that nobody reads the output any more. A connection that breaks has the same
-// code, and is a failure.
+// errReaderGone means that the reader of standard output has closed it. It is distinct from EPIPE,
+// which a broken network connection also returns and which is a failure then.
 var errReaderGone = errors.New("the output is closed")
 
 // stdout is standard output.
@@ -114,7 +115,8 @@ func (o stdout) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// verdict makes wrong names and keys faults of the command line.
+// verdict turns an unknown operator or an invalid key into a usage error, and ignores
+// errReaderGone.
 func (s *stateCommand) verdict(err error) error {
 	var operator *view.OperatorError
 	var key *view.KeyError

@@ -86,7 +86,8 @@ func (o *statusOptions) run(ctx context.Context, w io.Writer) error {
 
 const minWatch = 100 * time.Millisecond
 
-// follow shows one picture after another until ctx ends. A job that does not answer may be on its way back.
+// follow refreshes the status until ctx ends. It keeps polling an unresponsive job, which may be
+// restarting.
 func (o *statusOptions) follow(ctx context.Context, client *http.Client, v *statusView) error {
 	tick := time.NewTicker(o.interval)
 	defer tick.Stop()
@@ -111,14 +112,14 @@ func (o *statusOptions) follow(ctx context.Context, client *http.Client, v *stat
 	}
 }
 
-// statusView shows pictures of a job, one after another.
+// statusView displays successive statuses of a job.
 type statusView struct {
 	w       io.Writer
 	screen  render.Screen
 	json    bool
 	watch   bool
 	verbose bool
-	// before is the picture before, for rates.
+	// before is the previous status, for computing rates.
 	before *admin.Status
 }
 
@@ -141,7 +142,7 @@ func (v *statusView) show(s admin.Status) error {
 	return render.Summary(v.w, v.screen, s, v.before)
 }
 
-// lost tells that there is no picture. In JSON there is nothing to show then.
+// lost shows that the job did not respond. It prints nothing in JSON mode.
 func (v *statusView) lost(cause error) error {
 	v.before = nil
 	if v.json {

@@ -59,7 +59,7 @@ stop a job with several instances, or one that a supervisor restarts, stop each 
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		var settings sidecar.Settings
-		if *name != "" { // what is wrong with them is better known before the end of the job
+		if *name != "" { // find problems with the savepoint before the job is stopped
 			if settings, err = sidecar.FromConfig(c, programOf(cmd.Context()).Version,
 				newLogger(c.Log, cmd.ErrOrStderr())); err != nil {
 				return err
@@ -83,7 +83,7 @@ stop a job with several instances, or one that a supervisor restarts, stop each 
 	return cmd
 }
 
-// free fails where a savepoint cannot get a name.
+// free checks that name is available for a new savepoint.
 func free(ctx context.Context, c *config.Config, name string) error {
 	catalog, err := openCatalog(c)
 	if err != nil {
@@ -116,7 +116,7 @@ func writeStopped(w io.Writer, job string, command []string, saved *checkpoint.S
 	return writeCreated(w, command, saved)
 }
 
-// Bounds of a stop beyond the time that the job itself has for it.
+// The polling interval of a stop, and the time that it waits beyond the job's shutdown timeout.
 const (
 	stopPoll  = 100 * time.Millisecond
 	stopGrace = 10 * time.Second
@@ -188,7 +188,7 @@ func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error
 // that the job itself has then.
 type undrainedError struct{ error }
 
-// inOrder fails where a job has ended without its last checkpoint, as far as its last status tells.
+// inOrder returns an error unless the last status shows a completed graceful shutdown.
 func inOrder(last *admin.Status) error {
 	switch {
 	case last.State == admin.Stopped && last.Reason == "":

@@ -68,7 +68,7 @@ func (t *txnCommand) connected(ctx context.Context, do func(context.Context) err
 	if err != nil {
 		return err
 	}
-	// A pipeline of today may do without transactions and its job have open ones of before.
+	// A pipeline that no longer uses transactions may still have open ones from an earlier run.
 	settings.Checkpoint.Transactions = t.conf.Checkpoint.TransactionalID
 	if t.txns, err = sidecar.OpenTransactions(ctx, settings); err != nil {
 		return err
@@ -137,7 +137,7 @@ complete checkpoint. Where none is open there is nothing to do. --yes commits al
 	return t.bind(cmd, t.commit)
 }
 
-// refusal is a command not carried out, since only the operator may decide.
+// refusal is the error of a command that needs an administrator's decision.
 type refusal struct{ error }
 
 // OperatorDecides makes it exit status 3.
@@ -162,7 +162,7 @@ func (t *txnCommand) abort(ctx context.Context) error {
 	if !before.Known() {
 		// What cannot be written here is no reason to fail.
 		_, _ = fmt.Fprintf(t.errOut, "these brokers know no transactional id of job %s: nothing to abort\n", t.conf.Job)
-		return t.show(before, before) // fencing ids that nobody has used would only make them
+		return t.show(before, before) // fencing unused IDs would only create them
 	}
 	after, err := t.txns.Abort(ctx)
 	if err != nil {
@@ -191,7 +191,8 @@ func (t *txnCommand) commit(ctx context.Context) error {
 	return t.settled(before, after)
 }
 
-// settled tells what was done. Something open again is the work of somebody else.
+// settled prints the result of a command. A transaction that is open again means that an instance
+// is running.
 func (t *txnCommand) settled(before, after *sidecar.TransactionList) error {
 	err := t.show(before, after)
 	if open := after.Open(); len(open) > 0 {
@@ -201,7 +202,8 @@ func (t *txnCommand) settled(before, after *sidecar.TransactionList) error {
 	return err
 }
 
-// unattended looks at the transactions, and refuses where an instance of the job seems to be at work.
+// unattended lists the transactions. Without --yes, it fails if an instance of the job seems to be
+// active.
 func (t *txnCommand) unattended(ctx context.Context) (*sidecar.TransactionList, error) {
 	before, err := t.txns.List(ctx)
 	if err != nil || t.yes {
@@ -225,7 +227,8 @@ func (t *txnCommand) watch(ctx context.Context, open bool) (string, error) {
 	return t.txns.Moves(ctx)
 }
 
-// answers says that a job of this name answers at the configured address. Elsewhere it may run all the same.
+// answers describes the instance of this job that responds at the configured address, or returns
+// "". The job may still run at another address.
 func (t *txnCommand) answers(ctx context.Context) string {
 	if t.conf.HTTP.Listen == "off" {
 		return ""

@@ -22,7 +22,8 @@ type txnReport struct {
 	// Committed is the last committed checkpoint, 0 where there is none.
 	Committed record.CheckpointID `json:"committed_checkpoint"`
 	Open      int                 `json:"open"`
-	// StoreError says why nothing is known of prepared checkpoints, LedgerError why nothing is of committed ones either.
+	// StoreError is why the prepared checkpoints are unknown. LedgerError is why the committed ones
+	// are unknown too.
 	StoreError   string    `json:"store_error,omitempty"`
 	LedgerError  string    `json:"ledger_error,omitempty"`
 	Transactions []txnLine `json:"transactions"`
@@ -128,7 +129,7 @@ func (r *txnReport) write(b *strings.Builder, file string) error {
 	return nil
 }
 
-// orNo is count, with a word for nothing.
+// orNo is render.Count, with "no" for zero.
 func orNo(n int, what string) string {
 	if n == 0 {
 		return "no " + what
