@@ -8,9 +8,8 @@ import (
 // callers knows every incoming connection: those in the handshake, oldest first, and those after it.
 type callers struct {
 	maxHandshakes, maxConnections int
-	// greeting has an element for each goroutine in a handshake: those that begin let in, and a few
-	// of which the connection was closed and that do not know yet. Each knows soon, so whoever
-	// waits for room does not wait long.
+	// greeting is a semaphore with one element for each goroutine in a handshake. That includes a
+	// few whose connection was just closed. They exit soon, so a wait for a slot is short.
 	greeting chan struct{}
 	mu       struct {
 		sync.Mutex
@@ -37,8 +36,8 @@ func newCallers(maxHandshakes, maxConnections int) *callers {
 	return c
 }
 
-// begin notes a new connection, at the cost of the oldest handshake where there are too many: that
-// one is closed when begin returns, and its goroutine tells. It returns nil after stop.
+// begin registers a new connection, or returns nil after stop. At the limit it closes the oldest
+// handshake, whose goroutine reports that.
 func (c *callers) begin(conn io.Closer) *handshake {
 	h, tooMuch := c.enter(conn)
 	if tooMuch != nil {
@@ -113,7 +112,7 @@ func (c *callers) stop() {
 	}
 	c.mu.Unlock()
 	var closing sync.WaitGroup
-	for _, conn := range all { // outside the lock: closing a Conn calls closed. At once: each may take farewell
+	for _, conn := range all { // unlocked, as Close calls closed; in parallel, as each may take farewell
 		closing.Go(func() { _ = conn.Close() })
 	}
 	closing.Wait()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// farewell bounds the end of a connection.
+// farewell is the timeout for closing a connection.
 const farewell = 200 * time.Millisecond
 
 // Conn is a connection after its handshake.
@@ -25,18 +25,18 @@ type Conn struct {
 	blamed sync.Once
 }
 
-// Peer returns what the other side said of itself.
+// Peer returns the hello of the other side.
 func (c *Conn) Peer() Hello { return c.peer }
 
-// Unwrap returns the connection below, a *net.TCPConn or a *tls.Conn: net.Buffers writes many
-// slices by one call only to the first. Whoever takes it still closes the Conn.
+// Unwrap returns the underlying *net.TCPConn or *tls.Conn. net.Buffers can use a vectored write
+// only on a bare TCP connection. The caller must still close the Conn.
 func (c *Conn) Unwrap() net.Conn { return c.Conn }
 
 // Close closes the connection, once; later calls return what the first did. It takes at most
 // farewell: a peer that does not read cannot hold it.
 func (c *Conn) Close() error {
 	c.once.Do(func() {
-		// TLS says goodbye first, and gives that five seconds.
+		// TLS first sends close_notify, which can block for five seconds.
 		cut := time.AfterFunc(farewell, func() { _ = c.raw.Close() })
 		c.err = c.Conn.Close()
 		cut.Stop()
@@ -45,9 +45,8 @@ func (c *Conn) Close() error {
 	return c.err
 }
 
-// Refuse counts and logs, as the refusals before, that a connection has shown after its handshake
-// that it is not one to have, and closes it where it is open. It may be called by any goroutine,
-// and has an effect once.
+// Refuse closes a connection that proves unacceptable after its handshake, and counts and logs that
+// like a rejected handshake. Any goroutine may call it. Only the first call is counted.
 func (c *Conn) Refuse(reason Reason, err error) {
 	c.blamed.Do(func() {
 		c.refused(fmt.Errorf("instance %q: %w", c.peer.Instance, &RefusedError{Reason: reason, Detail: err.Error()}))
@@ -55,7 +54,8 @@ func (c *Conn) Refuse(reason Reason, err error) {
 	_ = c.Close()
 }
 
-// keepAlive notices within about ten seconds that the machine at the other end is gone, for those who send nothing.
+// keepAlive returns TCP keep-alive settings that detect a dead peer on an idle connection in about
+// ten seconds.
 func keepAlive() net.KeepAliveConfig {
 	return net.KeepAliveConfig{Enable: true, Idle: 4 * time.Second, Interval: 2 * time.Second, Count: 3}
 }

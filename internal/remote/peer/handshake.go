@@ -19,7 +19,7 @@ func (n *Node) hello(kind string, attempt int64) Hello {
 	}
 }
 
-// greet is the called's side of a handshake. A refusal that the caller can understand is sent to it.
+// greet is the accepting side of a handshake. It sends any *RefusedError to the dialer.
 func (n *Node) greet(ctx context.Context, pending *handshake, raw net.Conn) (*Conn, func(*Conn), error) {
 	if err := raw.SetDeadline(time.Now().Add(n.opts.HandshakeTimeout)); err != nil {
 		return nil, nil, err
@@ -68,8 +68,8 @@ func (n *Node) reply(conn net.Conn, hello Hello, err error) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// judge says whether the other side, at the far end of raw, is one to talk to. Its version was
-// judged before, by decode.
+// judge returns an error if the peer's hello is unacceptable. decode has already checked its
+// version.
 func (n *Node) judge(hello Hello, raw net.Conn) error {
 	switch {
 	case hello.Job != n.opts.Job:
@@ -89,7 +89,7 @@ func (n *Node) judge(hello Hello, raw net.Conn) error {
 		n.opts.Instance, n.opts.Advertise, other)
 }
 
-// secure makes the TLS handshake, as the side that end makes of conn.
+// secure performs the TLS handshake, if TLS is configured. end is tls.Client or tls.Server.
 func (n *Node) secure(ctx context.Context, conn net.Conn, end func(net.Conn, *tls.Config) *tls.Conn) (net.Conn, error) {
 	if n.certs == nil {
 		return conn, nil
@@ -101,9 +101,9 @@ func (n *Node) secure(ctx context.Context, conn net.Conn, end func(net.Conn, *tl
 	return secured, nil
 }
 
-// Dial calls the instance at addr and returns the connection after its handshake. A side that does
-// not want the connection makes the error a *RefusedError. The connection is the caller's, who
-// closes it. attempt is 0 where it means nothing.
+// Dial connects to the instance at addr and performs the handshake. If either side rejects the
+// connection, the error is a *RefusedError. The caller must close the connection. attempt is 0 if
+// it does not apply.
 func (n *Node) Dial(ctx context.Context, addr, kind string, attempt int64) (*Conn, error) {
 	if err := n.opts.mayUse(addr); err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func (n *Node) introduce(ctx context.Context, raw net.Conn, own Hello) (*Conn, e
 	return n.conn(secured, raw, hello), secured.SetDeadline(time.Time{})
 }
 
-// conn makes the Conn of a handshake that both sides are content with.
+// conn wraps a connection and its peer's hello in a Conn.
 func (n *Node) conn(secured, raw net.Conn, peer Hello) *Conn {
 	return &Conn{Conn: secured, raw: raw, peer: peer, closed: func() {}, refused: func(err error) { n.tell(raw, "", err) }}
 }

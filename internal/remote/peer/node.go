@@ -97,7 +97,8 @@ func (n *Node) accept(ctx context.Context, running *sync.WaitGroup) error {
 		conn, err := n.listener.Accept()
 		switch {
 		case err == nil:
-			// Before the next is accepted: what is open stays in bounds, however late the goroutines run.
+			// Register before the next Accept, so that the limit holds however late the goroutines
+			// run.
 			if h := n.callers.begin(conn); h != nil {
 				n.callers.greeting <- struct{}{}
 				running.Go(func() { n.serve(ctx, h, conn) })
@@ -144,7 +145,7 @@ func (n *Node) tell(raw net.Conn, ended Reason, err error) {
 		reason = ReasonHello
 	}
 	n.opts.Refused(reason)
-	if reason != ReasonSelf { // a list of peers may name its reader
+	if reason != ReasonSelf { // a list of peers may include this instance
 		n.refused.Warn(n.opts.Logger, "a connection to the port for peers was refused", "from", raw.RemoteAddr(),
 			"reason", reason, "error", err)
 	}

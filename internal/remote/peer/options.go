@@ -8,14 +8,15 @@ import (
 	"time"
 )
 
-// Options say who this instance is and whom it lets in.
+// Options configure this instance's identity and the peers that it accepts.
 type Options struct {
 	// Listen is the address of the port, host:port. Advertise is how the others reach it; the
 	// listening address where empty.
 	Listen, Advertise string
-	// Job, Instance and Build are told to, and Job asked of, every peer.
+	// Job, Instance and Build are sent to every peer. A peer must have the same Job.
 	Job, Instance, Build string
-	// Pipeline is told to every peer, and judged by those who call or are called.
+	// Pipeline is sent to every peer. This package leaves its comparison to the users of the
+	// connection.
 	Pipeline string
 	// TLS secures every connection; nil is plaintext, which is refused beyond loopback unless Plaintext says so.
 	TLS       *TLS
@@ -24,9 +25,9 @@ type Options struct {
 	DialTimeout time.Duration
 	// HandshakeTimeout bounds a handshake on either side; 3 s where zero.
 	HandshakeTimeout time.Duration
-	// MaxHandshakes is how many incoming handshakes are under way at most; 256 where zero. One more
-	// ends the oldest: an honest one takes milliseconds, one that is only there to take up room
-	// takes as long as it may.
+	// MaxHandshakes limits concurrent incoming handshakes. The default is 256. At the limit the
+	// oldest is closed, because a legitimate handshake takes milliseconds, while an attacker's
+	// lasts until its timeout.
 	MaxHandshakes int
 	// MaxConnections is how many incoming connections are open at most, handshakes not counted; 1,024 where zero.
 	MaxConnections int
@@ -59,7 +60,8 @@ func orDefault[T comparable](value, otherwise T) T {
 	return value
 }
 
-// mayUse says whether addr may be listened on or dialled: without TLS only loopback, unless more is wanted.
+// mayUse checks that addr may be listened on or dialed. Without TLS or Plaintext, only loopback is
+// allowed.
 func (o Options) mayUse(addr string) error {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {

@@ -6,16 +6,16 @@ import "fmt"
 // caller: they never change.
 type Reason string
 
-// The reasons, by what is looked at first.
+// The reasons, in the order in which they are checked.
 const (
-	// ReasonHandshakes and ReasonConnections are the limits of the called. ReasonTimeout is a
-	// handshake that took too long.
+	// ReasonHandshakes and ReasonConnections mean that the accepting side has reached a limit.
+	// ReasonTimeout means that the handshake timed out.
 	ReasonHandshakes  Reason = "handshakes"
 	ReasonConnections Reason = "connections"
 	ReasonTimeout     Reason = "timeout"
 	// ReasonTLS is everything about certificates, the role included.
 	ReasonTLS Reason = "tls"
-	// ReasonHello is a beginning that is no hello of Weir.
+	// ReasonHello means that the first message is not a Weir hello.
 	ReasonHello Reason = "hello"
 	// ReasonVersion is another version of the protocol, ReasonJob another job.
 	ReasonVersion Reason = "version"
@@ -26,7 +26,8 @@ const (
 	ReasonDuplicate Reason = "duplicate"
 	ReasonInUse     Reason = "in_use"
 	ReasonSelf      Reason = "self"
-	// ReasonKind is a kind of connection that the called does not serve, or not yet.
+	// ReasonKind means that the accepting side currently has no handler for this kind of
+	// connection.
 	ReasonKind Reason = "kind"
 	// ReasonFrame is a connection that broke the protocol of its kind after the handshake, as by a
 	// frame that is too large.
@@ -37,8 +38,8 @@ const (
 	ReasonAttempt Reason = "attempt"
 )
 
-// RefusedError is why a side of a connection did not want it. As an error of Dial it is what the
-// called answered, or what this side found wrong with the called.
+// RefusedError is the reason why one side rejected a connection. From Dial, it may be the rejection
+// of either side.
 type RefusedError struct {
 	Reason Reason `json:"reason"`
 	// Detail is a line for people.

@@ -63,9 +63,9 @@ func (t TLS) config(pair tls.Certificate, pool *x509.CertPool) *tls.Config {
 		RootCAs:      pool,
 		ClientCAs:    pool,
 		ClientAuth:   tls.RequireAndVerifyClientCert,
-		// The caller verifies the name of the called by this, in place of the host's.
+		// The dialer verifies the role in place of the host name.
 		ServerName: t.Role,
-		// A resumed session would skip the look at the authorities of now.
+		// A resumed session would skip verification against the current CAs.
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 {
