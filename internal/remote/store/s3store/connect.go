@@ -15,18 +15,18 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// S3Credentials say who this process is. The first that is given counts: a key, a file; else the
-// environment, the user's own credential file, and what the machine, container or pod has been
-// given.
+// S3Credentials select the identity of this process. An access key takes precedence over a file.
+// Without either, the order is the environment, the user's credentials file, and the role of the
+// machine, container or pod.
 type S3Credentials struct {
 	AccessKey, SecretKey string
 	// AccessKeyFile and SecretKeyFile, where not nil, override the two keys at each request.
 	AccessKeyFile, SecretKeyFile *secret.Text
-	// File is one as the tools of Amazon write it, Profile the section of it.
+	// File is an AWS credentials file, and Profile is its section.
 	File, Profile string
 }
 
-// amazon is the server where none is named.
+// amazon is the default endpoint.
 const amazon = "https://s3.amazonaws.com"
 
 func connect(o S3Options, w *wire) (*minio.Core, error) {
@@ -43,18 +43,18 @@ func connect(o S3Options, w *wire) (*minio.Core, error) {
 	return minio.NewCore(at.Host, &minio.Options{
 		Creds: credentials.New(&signer{provider: o.Credentials.provider()}), Secure: at.Scheme == "https",
 		Transport: w, Region: o.Region,
-		BucketLookup: lookup, MaxRetries: 1, // repeat does
+		BucketLookup: lookup, MaxRetries: 1, // S3.repeat does the retries
 	})
 }
 
-// markerName is the object with which a start finds out whether it can write, and whether the
-// server knows conditions. No file of a store can have this name.
+// markerName is the object that startup writes to test write access and conditional writes. No file
+// of a store can have this name.
 const markerName = ".weir"
 
 const markerText = "This folder is a checkpoint store of Weir.\n"
 
-// Prepare finds out whether the store can be written to, and whether the server knows conditions.
-// It waits for one that does not answer.
+// Prepare checks that the store is writable, and detects whether the server supports conditional
+// writes. It retries transient errors until ctx ends.
 func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 	var last error
 	for {
@@ -81,7 +81,8 @@ func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 	return nil
 }
 
-// probe makes the marker. Where there was none, it must be refused the second time.
+// probe writes the marker conditionally, twice at most. A server with conditional writes rejects
+// one of the two.
 func (s *S3) probe(ctx context.Context) error {
 	u, err := newUpload(ctx, s.marker, strings.NewReader(s.markerText), int64(len(s.markerText)))
 	if err != nil {
@@ -103,7 +104,7 @@ func (s *S3) probe(ctx context.Context) error {
 	return nil
 }
 
-// unknownCondition says that the server refuses the header of a condition as such.
+// unknownCondition reports whether the server does not implement If-None-Match.
 func unknownCondition(err error) bool {
 	var answer minio.ErrorResponse
 	return errors.As(err, &answer) && answer.StatusCode == http.StatusNotImplemented

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// partSize is the size in bytes from which on a file is uploaded in parts, and that of each of
-	// them. S3 takes from 5 MiB on.
+	// partSize is the size in bytes above which a file uses a multipart upload, and the usual size
+	// of a part. The minimum of S3 is 5 MiB.
 	partSize = 16 << 20
 	// maxParts is what S3 takes for one object.
 	maxParts = 10000
@@ -30,7 +30,7 @@ const (
 	uploadTries = 3
 	// digestKey is the name under which an object's metadata has the digest of its content.
 	digestKey = "Blake3"
-	// abortTime bounds the sweeping up after an upload that failed.
+	// abortTime limits the abort of a failed multipart upload.
 	abortTime = 5 * time.Second
 )
 
@@ -39,7 +39,7 @@ var (
 	errTaken = errors.New("the name is taken")
 	// errConflict means that a multipart upload can no longer be completed and must be restarted.
 	errConflict = errors.New("the multipart upload conflicted with a concurrent request")
-	// errAbsent means that an object is not there which is, was or will be. It may pass.
+	// errAbsent means that an object is currently not visible, which may be transient.
 	errAbsent = errors.New("the object is not there at the moment")
 )
 
@@ -54,7 +54,7 @@ type upload struct {
 
 type part struct {
 	at, size int64
-	// sha256 is what S3 wants to know of the content of a request.
+	// sha256 is the payload hash of the part's request.
 	sha256 string
 }
 
@@ -83,8 +83,8 @@ func newUpload(ctx context.Context, name string, from io.ReaderAt, size int64) (
 
 func (u *upload) content(p part) io.Reader { return io.NewSectionReader(u.from, p.at, p.size) }
 
-// create makes an object under a name that is free. Whatever became of an earlier try whose answer
-// was lost: the name is taken then, by the same content.
+// create writes an object if its name is free. It is idempotent: if an earlier try succeeded and
+// its response was lost, the name has the same content, which counts as success.
 func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int64) (record.Blob, error) {
 	if !s.validName(name) {
 		return record.Blob{}, fmt.Errorf("%q is no name for a checkpoint file", name)
@@ -96,7 +96,7 @@ func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int
 	if s.unconditional.Load() {
 		return u.blob, s.createUnguarded(ctx, u)
 	}
-	if len(u.parts) > 1 { // else the answer would come after all parts
+	if len(u.parts) > 1 { // check first: the condition is only evaluated after all parts
 		if err := s.same(ctx, u.blob); !errors.Is(err, errAbsent) {
 			return u.blob, err
 		}
@@ -104,8 +104,8 @@ func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int
 	return u.blob, s.createGuarded(ctx, u)
 }
 
-// createGuarded relies on the condition. A name can be taken and nothing there: the object was
-// removed just now, or the server shows late what it has.
+// createGuarded uses a conditional write. It retries if the name is taken but the object is absent,
+// which means a concurrent deletion or a stale read.
 func (s *S3) createGuarded(ctx context.Context, u *upload) error {
 	delay := backoff.Delay{Min: requestPauseMin, Max: requestPauseMax}
 	for {
@@ -122,9 +122,8 @@ func (s *S3) createGuarded(ctx context.Context, u *upload) error {
 	}
 }
 
-// createUnguarded does what can be done where the server has no conditions: it looks before and
-// after. Of two writers of other content at one time the later wins, and the earlier may have been
-// told that it did.
+// createUnguarded is for servers without conditional writes. It checks the name before and after
+// the write. Two concurrent writers of different content may both succeed, and the last write wins.
 func (s *S3) createUnguarded(ctx context.Context, u *upload) error {
 	if err := s.same(ctx, u.blob); !errors.Is(err, errAbsent) {
 		return err
@@ -173,7 +172,7 @@ func (s *S3) sameContent(ctx context.Context, blob record.Blob) error {
 func (s *S3) put(ctx context.Context, u *upload, guard bool) error {
 	o := minio.PutObjectOptions{
 		UserMetadata: map[string]string{digestKey: u.blob.Digest}, ServerSideEncryption: s.encryption,
-		DisableContentSha256: true, // in pieces: we give that of the whole
+		DisableContentSha256: true, // no streaming signature: each request gets a precomputed hash
 	}
 	if len(u.parts) > 1 {
 		return s.putParts(ctx, u, o, guard)
@@ -262,7 +261,7 @@ func (s *S3) complete(ctx context.Context, u *upload, id string, parts []minio.C
 		}
 		return err
 	})
-	if errors.Is(err, contract.ErrNotFound) { // the upload: an earlier try completed it, and its answer was lost
+	if errors.Is(err, contract.ErrNotFound) { // an earlier try completed the upload, and its response was lost
 		return errTaken
 	}
 	return err

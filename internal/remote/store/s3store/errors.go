@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/store/contract"
 )
 
-// S3Error is what an S3 server, or the way to it, came to in place of an answer.
+// S3Error is a failed request to an S3 server.
 type S3Error struct {
 	// Op and Name say what was tried with which file; Name may be empty.
 	Op, Name string
@@ -23,12 +23,13 @@ type S3Error struct {
 	Store string
 	// Hint says what is wrong and which key of the configuration decides it, where that is known.
 	Hint string
-	// Refused says that the same request will be refused again, until someone changes the configuration or the rights.
+	// Refused is true if the request will keep failing until the configuration or the permissions
+	// change.
 	Refused bool
 	Cause   error
 }
 
-// Error says what failed, the cure where there is one, and the server's own words.
+// Error names the operation, the fix if one is known, and the server's message.
 func (e *S3Error) Error() string {
 	what := strings.TrimSuffix(e.Op+" "+e.Store+"/"+e.Name, "/")
 	if e.Hint != "" {
@@ -49,17 +50,15 @@ func plain(err error) string {
 	return err.Error()
 }
 
-// A request that may succeed when it is made again is made up to requestTries times, with pauses
-// between these, doubled each time.
+// A request with a transient error is tried up to requestTries times, with exponential backoff.
 const (
 	requestTries    = 5
 	requestPauseMin = 50 * time.Millisecond
 	requestPauseMax = time.Second
 )
 
-// repeat makes a request until it is answered, as long as that goes quickly: who wants more tries
-// again, and is to know that the store fails. Its errors are ErrNotFound, errTaken, that of ctx, or
-// an *S3Error.
+// repeat retries a request briefly. Longer retries are left to the caller, which should learn that
+// the store is failing. The error is ErrNotFound, errTaken, that of ctx, or an *S3Error.
 func (s *S3) repeat(ctx context.Context, op, name string, request func() error) error {
 	var last error
 	patience := time.Now().Add(2 * s.options.Silence)
@@ -117,7 +116,7 @@ func isConflict(err error) bool {
 		(response.StatusCode == http.StatusConflict || response.Code == "ConditionalRequestConflict")
 }
 
-// passing says that the same request may be answered at once or soon.
+// passing reports whether err is transient, so that a prompt retry may succeed.
 func passing(err error) bool {
 	var e *S3Error
 	if !errors.As(err, &e) || e.Refused || errors.Is(err, errNoCredentials) || errors.Is(err, errConflict) {
@@ -142,7 +141,7 @@ func passing(err error) bool {
 	return answer.StatusCode >= http.StatusInternalServerError && answer.StatusCode != http.StatusNotImplemented
 }
 
-// refusal is what is to be changed where the server's answer will stay the same, "" for others.
+// refusal returns the fix for a permanent error response, or "" for any other response.
 func (s *S3) refusal(answer minio.ErrorResponse) string {
 	switch answer.Code {
 	case minio.NoSuchBucket:
@@ -178,7 +177,7 @@ func regionOf(answer minio.ErrorResponse) string {
 	return " to " + answer.Region
 }
 
-// refusedConnection says the same of errors before there was an answer.
+// refusedConnection is refusal for errors that occur before a response.
 func refusedConnection(err error) string {
 	var verify *tls.CertificateVerificationError
 	var header tls.RecordHeaderError

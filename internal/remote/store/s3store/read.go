@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// download reads an object, and goes on where it was when a connection breaks. One goroutine uses it.
+// download reads an object, and resumes at the same offset after a broken connection. One goroutine
+// uses it.
 type download struct {
 	store *S3
 	ctx   context.Context //nolint:containedctx // an io.Reader has no other way to get it
@@ -29,7 +30,8 @@ func (d *download) open() error {
 	return d.store.repeat(d.ctx, "read", d.name, func() error {
 		var o minio.GetObjectOptions
 		if d.at > 0 {
-			// Neither fails with these arguments, and an object that was replaced must not be read on.
+			// Neither call fails with these arguments. The ETag keeps the read from continuing in a
+			// replaced object.
 			_ = o.SetRange(d.at, 0)
 			_ = o.SetMatchETag(d.etag)
 		}
@@ -40,7 +42,7 @@ func (d *download) open() error {
 		d.body = body
 		if d.at == 0 {
 			d.etag, d.size = info.ETag, info.Size
-		} else if header.Get("Content-Range") == "" { // it sends all from the beginning
+		} else if header.Get("Content-Range") == "" { // the server ignored the range
 			if _, err = io.CopyN(io.Discard, body, d.at); err != nil {
 				_ = body.Close() // it is broken
 			}
@@ -57,7 +59,7 @@ func (d *download) Read(p []byte) (int, error) {
 		switch {
 		case n > 0:
 			d.idle = 0
-			return n, nil // an error comes again
+			return n, nil // the next Read returns any error again
 		case err == nil:
 			return 0, nil
 		case d.at >= d.size:
@@ -131,7 +133,7 @@ func (p *parts) read(to []byte, at int64) error {
 		return err
 	}
 	defer body.Close()
-	if header.Get("Content-Range") == "" { // it sends all from the beginning
+	if header.Get("Content-Range") == "" { // the server ignored the range
 		if _, err := io.CopyN(io.Discard, body, at); err != nil {
 			return err
 		}
@@ -143,5 +145,5 @@ func (p *parts) read(to []byte, at int64) error {
 // Close implements io.Closer.
 func (p *parts) Close() error { return nil }
 
-// Link implements checkpoint.Store. Nothing in a bucket is on a disk of ours.
+// Link implements checkpoint.Store. An object cannot be hard-linked, so it returns false.
 func (*S3) Link(context.Context, record.Blob, string) (bool, error) { return false, nil }

@@ -36,7 +36,8 @@ type S3Options struct {
 	KMSKey string
 	// CA is a file with the authorities that sign the server's certificate, PEM; the system's where it is empty.
 	CA string
-	// Silence is how long a request may go without a byte in either direction.
+	// Silence is the idle timeout of a request: how long it may transfer no byte in either
+	// direction.
 	Silence time.Duration
 	// UploadRate is the most bytes a second that all uploads take together; 0 is no limit.
 	UploadRate int64
@@ -152,7 +153,8 @@ func (s *S3) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	return d, nil
 }
 
-// Fetch implements checkpoint.Store. What arrives damaged is read once more before the store gets the blame.
+// Fetch implements checkpoint.Store. It downloads a corrupt file once more, in case it was damaged
+// in transit.
 func (s *S3) Fetch(ctx context.Context, blob record.Blob, path string) error {
 	err := s.fetch(ctx, blob, path)
 	if corrupt := (*contract.CorruptError)(nil); errors.As(err, &corrupt) {
@@ -200,7 +202,7 @@ func (s *S3) list(ctx context.Context, prefix string) ([]string, error) {
 			names = append(names, name)
 		}
 	}
-	return names, ctx.Err() // which ends the listing without a word
+	return names, ctx.Err() // cancellation ends the iteration without an error
 }
 
 // Remove implements checkpoint.Store.
@@ -217,8 +219,8 @@ func (s *S3) Remove(ctx context.Context, name string) error {
 	return err
 }
 
-// Sweep implements checkpoint.Store: it aborts the uploads in parts that nobody has completed,
-// whose parts cost space and are not listed.
+// Sweep implements checkpoint.Store. It aborts incomplete multipart uploads, whose parts take space
+// and do not appear in listings.
 func (s *S3) Sweep(ctx context.Context, folder string, before time.Time) error {
 	var key, id string
 	for {
@@ -245,7 +247,7 @@ func (s *S3) Sweep(ctx context.Context, folder string, before time.Time) error {
 	}
 }
 
-// abort gives up an upload in parts. It is no error if that is gone, or was completed.
+// abort aborts a multipart upload. An upload that is already aborted or complete is not an error.
 func (s *S3) abort(ctx context.Context, name, id string) error {
 	err := s.repeat(ctx, "abort an upload of", name, func() error {
 		return s.core.AbortMultipartUpload(ctx, s.options.Bucket, s.key(name), id)

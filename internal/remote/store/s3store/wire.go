@@ -13,15 +13,15 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// wire carries requests to a server. It ends one that has gone silent, however much it has to
-// carry, and holds uploads to their rate.
+// wire is the HTTP transport of the store. It applies an idle timeout to each request, whatever its
+// size, and limits the upload rate.
 type wire struct {
 	next    *secret.Transport
 	silence time.Duration
 	rate    *pace
 }
 
-// errSilent ends a request. The server, or something on the way, has stopped to take or to send.
+// errSilent ends a request whose idle timeout has expired.
 var errSilent = errors.New("nothing was heard of the server for checkpoint.s3.request_timeout")
 
 // connections is how many idle connections are kept: enough for the small files that four subtasks
@@ -66,7 +66,7 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// watch is the patience with one request: it starts anew with each byte.
+// watch is the idle timer of one request. Any transferred data resets it.
 type watch struct {
 	timer   *time.Timer
 	silence time.Duration
@@ -82,7 +82,7 @@ type sending struct {
 	*watch
 }
 
-// Read waits for its turn. That others are sending is not the server's fault.
+// Read applies the rate limit. Waiting for it does not count toward the idle timeout.
 func (s *sending) Read(p []byte) (int, error) {
 	n, err := s.ReadCloser.Read(p)
 	s.timer.Stop()
@@ -101,7 +101,7 @@ type receiving struct {
 	end func()
 }
 
-// Read takes what has come. Only the time in here counts: whoever reads may be slow.
+// Read runs the idle timer only during the call, so that a slow caller does not trigger it.
 func (r *receiving) Read(p []byte) (int, error) {
 	r.heard()
 	defer r.timer.Stop()
@@ -118,12 +118,12 @@ func (r *receiving) Close() error {
 	return r.ReadCloser.Close()
 }
 
-// pace lets so many bytes a second pass, of all who share it; 0 lets all pass.
+// pace is a shared rate limiter for perSecond bytes per second. 0 means no limit.
 type pace struct {
 	perSecond int64
 	mu        struct {
 		sync.Mutex
-		// free is when everything that was let pass is through.
+		// free is the time at which all admitted bytes will have passed.
 		free time.Time
 	}
 }
