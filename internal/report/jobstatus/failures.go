@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Cause is a class of reasons for the end of an attempt. There are few, for they are a label of a metric.
+// Cause is the category of an attempt's failure. It is a metric label, so there are few values.
 type Cause string
 
 // The causes.
 const (
-	// CauseKafka: a broker could not be reached, or refused what it should not.
+	// CauseKafka: a broker was unreachable or returned an unexpected error.
 	CauseKafka Cause = "kafka"
 	// CauseFenced: another process has taken over the job's transactions.
 	CauseFenced Cause = "fenced"
@@ -24,7 +24,7 @@ const (
 	CauseState Cause = "state"
 	// CauseOperator: an operator returned an error or panicked.
 	CauseOperator Cause = "operator"
-	// CauseData: the input is not what the checkpoint says it was; only an operator of the job may decide.
+	// CauseData: the error needs an administrator, as when the input does not match the checkpoint.
 	CauseData Cause = "data"
 	// CauseUndecided: Kafka did not tell whether a transaction was committed, which recovery finds out.
 	CauseUndecided Cause = "undecided"
@@ -39,7 +39,7 @@ func Causes() []Cause {
 	}
 }
 
-// Failure is the end of an attempt that was not asked for.
+// Failure describes a failed attempt.
 type Failure struct {
 	Time    time.Time `json:"time"`
 	Attempt int64     `json:"attempt"`

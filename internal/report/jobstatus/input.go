@@ -2,13 +2,13 @@ package jobstatus
 
 import "fmt"
 
-// InputLevel says how near input is to leaving Kafka before it is needed.
+// InputLevel is the risk that Kafka's retention deletes input that is still needed.
 type InputLevel string
 
 // The levels.
 const (
 	InputSafe InputLevel = "safe"
-	// InputNear: less than a quarter of its time is left, and nobody catches up.
+	// InputNear: less than a quarter of the retention is left, and the job is not catching up.
 	InputNear InputLevel = "near"
 	// InputUrgent: the same with less than a tenth.
 	InputUrgent InputLevel = "urgent"
@@ -24,16 +24,16 @@ type InputRisk struct {
 	Source    string `json:"source"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	// Position is where reading would go on, LogStart the first offset that there still is.
+	// Position is where reading would resume. LogStart is the log start offset.
 	Position int64 `json:"position"`
 	LogStart int64 `json:"log_start"`
-	// LeftSeconds is how long the records from there on stay at least; absent where the topic keeps
-	// them for ever, or nobody tells.
+	// LeftSeconds is the minimum time until the record at Position is deleted. It is absent if
+	// retention is unlimited or unknown.
 	LeftSeconds *float64   `json:"left_seconds,omitempty"`
 	Level       InputLevel `json:"level"`
 }
 
-// input is that after the last committed checkpoint where it is at a level, nil where none is.
+// input returns the first risk of the last committed checkpoint that has the given level, or nil.
 func (s *Status) input(level InputLevel) *InputRisk {
 	for i, r := range s.Inputs {
 		if r.Savepoint == "" && r.Level == level {

@@ -13,9 +13,9 @@ func Alive(s *Status) error {
 	return nil
 }
 
-// Ready says why no fresh results come from the job, or why this instance is not part of it yet,
-// nil otherwise: the job runs, the present attempt has committed a checkpoint, less than within
-// ago, and an instance among several had its place before that.
+// Ready returns nil if the instance is ready, and otherwise the reason. The job must be running,
+// and the current attempt must have a commit that is no older than within. An instance of a cluster
+// must have fully joined before that commit.
 func (s *Status) Ready(within time.Duration) error {
 	switch {
 	case s.State != Running:

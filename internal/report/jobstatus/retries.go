@@ -14,9 +14,8 @@ type Retry struct {
 	Error string `json:"error"`
 }
 
-// Retries counts requests that are repeated until they succeed, and remembers the last: while a job
-// waits for something, that is what it waits for. The zero value is ready; any goroutine may use
-// it.
+// Retries counts retried requests. It keeps the last error, which shows what a stalled job is
+// waiting for. The zero value is ready to use, and any goroutine may use it.
 type Retries struct {
 	mu struct {
 		sync.Mutex
@@ -38,7 +37,7 @@ func (r *Retries) Record(code string, err error) {
 	r.mu.last = last
 }
 
-// Add takes over what somebody else has counted.
+// Add adds counts from another component.
 func (r *Retries) Add(counts map[string]int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

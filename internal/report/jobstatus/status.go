@@ -8,22 +8,22 @@ import (
 // SchemaVersion is the version of the Status document. It goes up when a reader of the old one would be misled.
 const SchemaVersion = 1
 
-// State is where a job is in its life.
+// State is the lifecycle state of a job.
 type State string
 
 // The states of a job.
 const (
 	// Starting: connecting and checking, nothing is restored yet.
 	Starting State = "starting"
-	// Recovering: settling the transactions of before and restoring state.
+	// Recovering: resolving in-doubt transactions and restoring state.
 	Recovering State = "recovering"
 	// Running: records flow and checkpoints are taken.
 	Running State = "running"
-	// Draining: asked to stop, the last checkpoint is on its way.
+	// Draining: a stop was requested, and the final checkpoint is in progress.
 	Draining State = "draining"
 	// Stopped: ended as asked; the last checkpoint is committed, unless a reason says why not.
 	Stopped State = "stopped"
-	// Failed: ended for good; no restart can mend the cause.
+	// Failed: ended permanently, with an error that a restart cannot fix.
 	Failed State = "failed"
 )
 
@@ -32,12 +32,12 @@ func States() []State {
 	return []State{Starting, Recovering, Running, Draining, Stopped, Failed}
 }
 
-// Status is the document of /api/v1/job: a picture of a job at one moment. Counters count since the
-// start of the process or, where a part was made anew, since the last restart of the job.
+// Status is the document of /api/v1/job: a snapshot of a job. Counters start with the process,
+// except that those of recreated components start with the attempt.
 type Status struct {
 	// SchemaVersion, Time and what is derived from them are filled in by the server.
 	SchemaVersion int `json:"schema_version"`
-	// Time is when the picture was taken.
+	// Time is when the document was created.
 	Time time.Time `json:"time"`
 	Identity
 	// Revision is a short digest of the pipeline that the job runs. It is absent while an instance of
@@ -65,9 +65,9 @@ type Status struct {
 	// TransactionTimeoutSeconds is the time after which the broker aborts an open transaction; 0 where there are none.
 	TransactionTimeoutSeconds float64 `json:"transaction_timeout_seconds,omitempty"`
 
-	// Members are the instances of the job; none in a job of one.
+	// Members lists the instances of the job. It is empty without a cluster.
 	Members []Member `json:"members,omitempty"`
-	// Peers is how this instance and the others get along; absent in a job of one.
+	// Peers describes this instance within its cluster. It is absent without a cluster.
 	Peers    *Peers            `json:"peers,omitempty"`
 	Sources  []SourcePartition `json:"sources"`
 	Outputs  []Output          `json:"outputs"`
@@ -95,8 +95,8 @@ type Status struct {
 	// Deliveries are the partitions of the sinks that deliver.
 	Deliveries []Delivery `json:"deliveries,omitempty"`
 
-	// Inputs say how long the input stays in Kafka that a restore would read again. Only the
-	// coordinator looks, once a minute or so.
+	// Inputs shows how long Kafka retains the input that a restore would read again. Only the
+	// coordinator checks that, about once a minute.
 	Inputs []InputRisk `json:"inputs,omitempty"`
 
 	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job.
@@ -133,14 +133,15 @@ type Identity struct {
 	Guarantee string `json:"guarantee,omitempty"`
 }
 
-// Incidents are what went wrong and was mended by trying again. They are part of the document's top level.
+// Incidents lists the retries, restarts and failures of a job. Its fields are at the top level of
+// the document.
 type Incidents struct {
 	// Throttles are the waits that the brokers' quotas have imposed on this instance.
 	Throttles []Throttle `json:"throttles,omitempty"`
-	// Retries counts requests that had to be repeated, by Kafka's error code, "connection" where there was no
-	// answer, "no_leader" where there was nobody to ask.
+	// Retries counts retried requests by Kafka error code. The key is "connection" if there was no
+	// response, and "no_leader" if the partition had no leader.
 	Retries map[string]int64 `json:"retries"`
-	// LastRetry is the latest of those that settle checkpoints; nil where there was none.
+	// LastRetry is the latest retried request of a commit or a recovery, or nil.
 	LastRetry *Retry `json:"last_retry,omitempty"`
 	// Restarts counts attempts that ended and were followed by another, by cause.
 	Restarts map[Cause]int64 `json:"restarts"`
@@ -148,7 +149,7 @@ type Incidents struct {
 	Failures []Failure `json:"failures"`
 }
 
-// Role is what an instance does in a job of several.
+// Role is the role of an instance in a cluster.
 type Role string
 
 // The roles.
@@ -161,7 +162,7 @@ const (
 	RoleSpare Role = "spare"
 )
 
-// Member is an instance of a job of several.
+// Member is one instance of a cluster.
 type Member struct {
 	Instance string `json:"instance"`
 	Address  string `json:"address"`
@@ -176,7 +177,7 @@ type Member struct {
 	Subtasks   []int              `json:"subtasks"`
 	Partitions map[string][]int32 `json:"partitions,omitempty"`
 	KeyGroups  int                `json:"key_groups"`
-	// LeftOut says why a spare cannot be taken in, and what to do; empty where it can.
+	// LeftOut is why a spare is excluded, with the remedy, or "".
 	LeftOut string `json:"left_out,omitempty"`
 	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
 	Unable bool `json:"unable,omitempty"`
@@ -186,14 +187,14 @@ type Member struct {
 	Stopping bool `json:"stopping,omitempty"`
 }
 
-// Peers is how an instance and the others get along.
+// Peers describes an instance's connections and readiness within its cluster.
 type Peers struct {
 	// Coordinates says that the instance triggers and commits checkpoints, Connected how many others work for it then.
 	Coordinates bool `json:"coordinates"`
 	Connected   int  `json:"connected"`
 	// Refused counts connections to the port for peers that were refused, by reason.
 	Refused map[string]int64 `json:"refused"`
-	// Lacks says what is missing until this instance has taken its place among the others; empty once it has.
+	// Lacks is why this instance has not fully joined the job yet, or "".
 	Lacks string `json:"lacks,omitempty"`
 	// Check is absent while the job runs the revision of this instance.
 	Check RevisionCheck `json:"revision_check,omitzero"`
@@ -220,7 +221,7 @@ const (
 	CheckSuperseded CheckResult = "superseded"
 )
 
-// AddShare adds what another instance does.
+// AddShare merges the status of another instance into s.
 func (s *Status) AddShare(of *Status) {
 	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
@@ -265,7 +266,8 @@ func (s *Status) addWarnings(more []string) {
 	}
 }
 
-// ByClockHere moves the times of a status that has just come from another machine, whose clock may show another time.
+// ByClockHere shifts the times of a status just received from another machine to the local clock,
+// to cancel clock skew.
 func (s *Status) ByClockHere(now time.Time) {
 	if s.Time.IsZero() {
 		return
@@ -294,7 +296,8 @@ func (s *Status) ByClockHere(now time.Time) {
 	s.Time = now
 }
 
-// Within is the coordinator's picture of the job as this instance shows it: with what is said of the process itself.
+// Within combines job, the coordinator's status of the whole job, with the fields of s that
+// describe this process.
 func (s *Status) Within(job *Status) Status {
 	all := *job
 	all.Sources = slices.Clone(job.Sources) // which derive completes
@@ -326,20 +329,19 @@ type Checkpoints struct {
 	MaxInFlight int `json:"max_in_flight,omitempty"`
 	// IntervalSeconds is the time between two triggers.
 	IntervalSeconds float64 `json:"interval_seconds,omitempty"`
-	// Unaligned counts the checkpoints whose barriers have overtaken records, or were to, since the
-	// process began to coordinate; InFlightBytes is the size of the records on their way that the
-	// last complete checkpoint stores.
+	// Unaligned counts the unaligned checkpoints since this process began to coordinate.
+	// InFlightBytes is the size of the in-flight records in the last complete checkpoint.
 	Unaligned     int64 `json:"unaligned"`
 	InFlightBytes int64 `json:"in_flight_bytes"`
 }
 
-// Store is the checkpoint store as the job finds it.
+// Store is the status of the checkpoint store.
 type Store struct {
 	Path string `json:"path"`
 	// Retries counts writes that failed and were tried again.
 	Retries int64 `json:"retries"`
-	// FailingSince is when the oldest write that does not succeed was tried first, Error what its
-	// last try failed with; both are absent while the store takes everything.
+	// FailingSince is when the oldest failing write was first tried, and Error is its last error.
+	// Both are absent while writes succeed.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Error        string    `json:"error,omitempty"`
 	// InStateDir is true if that write fails in state.dir, before it reaches the store.
@@ -354,7 +356,7 @@ type Store struct {
 	WrittenBytes int64 `json:"written_bytes,omitempty"`
 }
 
-// Memory is what an instance takes.
+// Memory is the memory use of an instance.
 type Memory struct {
 	// Bytes is what the runtime holds; LimitBytes the bound of the process, 0 where there is none.
 	Bytes      int64 `json:"bytes"`
@@ -365,7 +367,8 @@ type Memory struct {
 type Committed struct {
 	ID   int64     `json:"id"`
 	Time time.Time `json:"time"`
-	// Restored says that the present attempt went on from it and has committed none of its own yet.
+	// Restored is true if the current attempt restored this checkpoint and has not committed one
+	// yet.
 	Restored bool `json:"restored,omitempty"`
 	// IdleAt is the last moment at which the job was known to be alive with nothing newer to commit.
 	// It is absent unless the job skips checkpoints for lack of input.
@@ -384,7 +387,7 @@ func (c *Committed) CurrentAt() time.Time {
 	return c.Time
 }
 
-// InProgress is a checkpoint on its way.
+// InProgress is a checkpoint that is triggered and not yet committed.
 type InProgress struct {
 	ID int64 `json:"id"`
 	// Phase is what it waits for: barrier (subtasks to report), manifest, prepared (earlier
@@ -393,7 +396,8 @@ type InProgress struct {
 	Since time.Time `json:"since"`
 	// Acknowledged are the subtasks that have made their share durable.
 	Acknowledged []int `json:"acknowledged"`
-	// Unaligned says that its barrier has overtaken records; InFlightBytes is what those take that are stored so far.
+	// Unaligned is true if the barrier was unaligned. InFlightBytes is the size of the in-flight
+	// records stored so far.
 	Unaligned     bool  `json:"unaligned,omitempty"`
 	InFlightBytes int64 `json:"in_flight_bytes,omitempty"`
 }
@@ -473,7 +477,7 @@ func (s *Status) Waiting() (records int64) {
 type Buffer struct {
 	Bytes      int64 `json:"bytes"`
 	LimitBytes int64 `json:"limit_bytes"`
-	// Full says that whoever fills it is held back.
+	// Full is true if the buffer applies backpressure.
 	Full bool `json:"full"`
 }
 
@@ -515,7 +519,7 @@ type OperatorState struct {
 	GrowthSeconds float64 `json:"growth_seconds"`
 }
 
-// derive fills in what follows from the rest at a moment.
+// derive computes the derived fields as of now.
 func (s *Status) derive(now time.Time) {
 	s.SchemaVersion, s.Time = SchemaVersion, now
 	if c := s.Checkpoints.Committed; c != nil {
