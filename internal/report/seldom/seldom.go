@@ -1,4 +1,4 @@
-// Package seldom keeps a log readable while the same thing fails many times a second.
+// Package seldom provides a rate-limited log for failures that repeat many times a second.
 package seldom
 
 import (
@@ -20,12 +20,12 @@ type Log struct {
 	mu      sync.Mutex
 	last    time.Time
 	skipped int
-	// began is when the trouble that is told of began, tries how often it came.
+	// began is when the failures began, and tries counts them.
 	began time.Time
 	tries int
 }
 
-// Warn is what a slog.Logger's is.
+// Warn is slog.Logger.Warn with the rate limit.
 func (l *Log) Warn(logger *slog.Logger, msg string, args ...any) {
 	skipped, due := l.due(time.Now())
 	if !due {
@@ -37,9 +37,8 @@ func (l *Log) Warn(logger *slog.Logger, msg string, args ...any) {
 	logger.Log(context.Background(), slog.LevelWarn, msg, args...)
 }
 
-// Over tells, once, that what Warn has told of is over: for how long it lasted, and how often it
-// was tried. It costs next to nothing where nothing was told, so whoever succeeds may call it each
-// time.
+// Over logs once that the failures have ended, with their duration and count. It is nearly free if
+// Warn has logged nothing, so it may be called after every success.
 func (l *Log) Over(logger *slog.Logger, msg string, args ...any) {
 	if !l.told.Load() || !l.told.CompareAndSwap(true, false) {
 		return
