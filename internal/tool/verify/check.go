@@ -73,8 +73,8 @@ func NewChecker(brokers []string, conf *sarama.Config, t Topics) (*Checker, erro
 	return c, nil
 }
 
-// Unaligned has the check allow what barriers that overtake bring about, see Verifier. It is called
-// before anything is read.
+// Unaligned makes the check tolerate unaligned checkpoints; see Verifier.Unaligned. Call it before
+// the first Poll.
 func (c *Checker) Unaligned() { c.verifier.Unaligned = true }
 
 // Close ends the connections.
@@ -85,9 +85,9 @@ func (c *Checker) Reconnect() error {
 	return errors.Join(c.input.Reconnect(c.brokers, c.conf), c.output.Reconnect(c.brokers, c.conf))
 }
 
-// Poll reads what is there now. The input is asked last, so that it mostly has whatever the outputs
-// come from. It need not: its broker may be away, or new as a leader and behind with what readers
-// may see. Then the outputs wait.
+// Poll reads the available records. It reads the input last, so that the inputs of the outputs are
+// usually known. If the input's broker is down, or is a new leader that lags, the outputs wait for
+// a later poll.
 func (c *Checker) Poll(ctx context.Context) error {
 	outputs, err := c.output.Poll(ctx)
 	if err != nil {
@@ -113,8 +113,8 @@ func (c *Checker) Poll(ctx context.Context) error {
 	return nil
 }
 
-// judge gives the waiting outputs to the verifier, up to the first whose input is not known. With
-// the input complete there is none.
+// judge passes the waiting outputs to the verifier, and stops at the first whose input is unknown.
+// If complete is true, it counts such outputs as invented instead.
 func (c *Checker) judge(complete bool) {
 	for len(c.waiting) > 0 {
 		b := &c.waiting[0]

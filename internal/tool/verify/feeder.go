@@ -75,9 +75,8 @@ func (f *Feeder) acknowledge() {
 
 const feedTick = 10 * time.Millisecond
 
-// Feed writes views from g, rate a second (0: as fast as the cluster takes them), until ctx ends or
-// so many are sent (0: no bound). When it returns, every view that it sent is acknowledged; an
-// error says why not.
+// Feed writes rate views per second from g, until ctx ends or count views are sent. 0 means no
+// limit for either. It returns nil once all sent views are acknowledged.
 func (f *Feeder) Feed(ctx context.Context, g *Generator, rate, count int) error {
 	start, tick := time.Now(), time.NewTicker(feedTick)
 	defer tick.Stop()

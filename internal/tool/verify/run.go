@@ -113,9 +113,9 @@ func (p Plan) follow(ctx context.Context, c *Checker) error {
 	return nil
 }
 
-// CreateTopics creates topics with so many partitions each; those that exist already are left as
-// they are, and a topic of no partitions gets one and is compacted, as a ledger. replication is
-// bounded by the number of brokers.
+// CreateTopics creates topics with the given partition counts, and leaves existing ones unchanged.
+// A count of 0 creates a compacted topic with one partition, for a ledger. replication is capped at
+// the number of brokers.
 func CreateTopics(brokers []string, conf *sarama.Config, replication int16, partitions map[string]int32) error {
 	admin, err := sarama.NewClusterAdmin(brokers, conf)
 	if err != nil {

@@ -26,7 +26,8 @@ type Batch struct {
 type Tail struct {
 	client     sarama.Client
 	partitions []*tailed
-	// LongestOpen is the longest time for which a last stable offset stood still below its partition's end.
+	// LongestOpen is the longest time for which a last stable offset was stuck below the high
+	// watermark.
 	LongestOpen time.Duration
 }
 
@@ -38,7 +39,7 @@ type tailed struct {
 	// stable and end are the last stable offset and the high watermark of the last answer; end is
 	// negative where the last poll brought none.
 	stable, end int64
-	// held is when stable began to stand still below end, zero where it is not so.
+	// held is when stable became stuck below end, or zero.
 	held time.Time
 }
 
@@ -93,7 +94,8 @@ func (t *Tail) Drained() bool {
 	return !slices.ContainsFunc(t.partitions, func(p *tailed) bool { return p.end < 0 || p.next < p.end })
 }
 
-// OpenFor returns the longest time for which a last stable offset stands still below the end now.
+// OpenFor returns the longest current time for which a last stable offset has been stuck below the
+// high watermark.
 func (t *Tail) OpenFor() (longest time.Duration) {
 	for _, p := range t.partitions {
 		if !p.held.IsZero() {
@@ -175,7 +177,7 @@ func (t *Tail) take(answer *sarama.FetchResponse) (out []Batch, moved bool) {
 	return out, moved
 }
 
-// watch measures how long the last stable offset stands still below the end.
+// watch measures how long the last stable offset is stuck below the high watermark.
 func (p *tailed) watch(block *sarama.FetchResponseBlock, longest *time.Duration) {
 	now := time.Now()
 	if !p.held.IsZero() {

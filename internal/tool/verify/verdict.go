@@ -16,7 +16,8 @@ type Verdict struct {
 	Effects, Expected int64
 	// Lost effects never came. Duplicated ones came again, Disordered ones out of their key's order.
 	Lost, Duplicated, Disordered int64
-	// Skipped are those of the lost ones whose view the job has behind it, as the ledger says. The others may come yet.
+	// Skipped counts the lost effects whose view is before the ledger's committed position. The
+	// other lost effects may still arrive.
 	Skipped int64
 	// Invented effects belong to no input. Wrong ones have another content than the fold over the input.
 	Invented, Wrong int64
@@ -28,7 +29,8 @@ type Verdict struct {
 	Contradicted int64
 	// Transactions is the number of transactions seen.
 	Transactions int64
-	// LongestOpen is the longest time for which a partition's last stable offset stood still below its end.
+	// LongestOpen is the longest time for which a last stable offset was stuck below the high
+	// watermark.
 	LongestOpen time.Duration
 	// Examples describe the first few findings.
 	Examples []string
@@ -40,7 +42,7 @@ func (v Verdict) OK() bool {
 		v.Contradicted == 0 && v.Effects == v.Expected
 }
 
-// Unfinished says that nothing is wrong but that effects are missing which may come yet.
+// Unfinished reports whether the only problem is missing effects that may still arrive.
 func (v Verdict) Unfinished() bool {
 	late := v.Lost - v.Skipped
 	v.Lost, v.Effects = v.Skipped, v.Effects+late

@@ -37,12 +37,12 @@ type Txn struct {
 // Verifier compares outputs with inputs, both fed to it as they are read. An output waits for the
 // input that it comes from (see Output). Views whose effects are all there are forgotten.
 type Verifier struct {
-	// Topic is the input; where the job reads others too, what its ledger says of them is left
-	// aside. Where it is empty there are none.
+	// Topic is the input topic. The ledger's positions in other topics are ignored. If Topic is
+	// empty, all positions count.
 	Topic string
-	// Unaligned says that barriers overtake records on their way. One branch may then have the
-	// effect of a view a transaction later than another, and a checkpoint's positions may be ahead
-	// of its results; never the other way round.
+	// Unaligned is true if checkpoints may be unaligned. A view's effect may then commit later in
+	// one branch than in another. A checkpoint's positions may be ahead of its results, but never
+	// behind them.
 	Unaligned bool
 
 	// rewind names the checkpoints that are left out, if any.

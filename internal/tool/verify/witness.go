@@ -73,7 +73,7 @@ func (v *Verifier) witnessed(txn Txn, value []byte) {
 	v.witnesses = append(v.witnesses, w)
 }
 
-// behind says whether the last witness has an input record behind it.
+// behind reports whether an input record is before the position of the last witness.
 func (v *Verifier) behind(at place) bool {
 	n := len(v.witnesses)
 	return n > 0 && at.offset < v.witnesses[n-1].until[at.partition]
