@@ -10,27 +10,27 @@ import (
 )
 
 const (
-	// maxEntries is how many commands one call of Raft carries at most.
+	// maxEntries limits the entries in one AppendEntries RPC.
 	maxEntries = 16
-	// maxCall bounds a call of Raft in bytes: that many of the largest commands, which is more than
-	// a snapshot, and what is around them.
+	// maxCall limits the size of a Raft RPC in bytes. It allows maxEntries of the largest commands
+	// plus framing, which is more than a snapshot takes.
 	maxCall = maxEntries*maxCommand + 1<<20
-	// stalledAfter is how long the next bytes of a call that has begun may take.
+	// stalledAfter is the read timeout within an RPC.
 	stalledAfter = 10 * time.Second
 )
 
-// acceptedConn is a connection by which another server calls. It bounds what a call may be: Raft's
-// transport believes its peer, and reads what that claims to send, however much and for however
-// long. Calls come one at a time, so that each ends with its answer. Read and Write are used by one
-// goroutine at a time.
+// acceptedConn is an incoming Raft connection. It limits the size of an RPC and stalls within it,
+// because Raft's transport trusts its peer and would read any amount for any time. RPCs arrive one
+// at a time, so each ends with its response. One goroutine at a time uses Read and Write.
 type acceptedConn struct {
 	net.Conn
-	// refuse ends the connection for what came by it.
+	// refuse closes the connection because of invalid input.
 	refuse func(error)
-	// called is how many bytes of a call have come, limited whether the connection has a deadline.
+	// called counts the bytes read of the current RPC. limited is true if the connection has a
+	// deadline.
 	called  int
 	limited bool
-	// done is closed when the connection was.
+	// done is closed by Close.
 	done chan struct{}
 	once sync.Once
 }
@@ -39,7 +39,7 @@ func newAcceptedConn(c net.Conn, refuse func(error)) *acceptedConn {
 	return &acceptedConn{Conn: c, refuse: refuse, done: make(chan struct{})}
 }
 
-// Read implements net.Conn. It refuses a call that is too large or stands still.
+// Read implements net.Conn. It rejects an RPC that is too large or stalls.
 func (c *acceptedConn) Read(p []byte) (int, error) {
 	if err := c.limit(); err != nil {
 		return 0, err
@@ -55,7 +55,7 @@ func (c *acceptedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// limit sets the deadline of the next read: none for the first of a call.
+// limit sets the deadline of the next read. The first read of an RPC has none.
 func (c *acceptedConn) limit() error {
 	var until time.Time
 	if c.called > 0 {
@@ -67,7 +67,7 @@ func (c *acceptedConn) limit() error {
 	return c.SetReadDeadline(until)
 }
 
-// Write implements net.Conn: an answer, after which the next call may begin.
+// Write implements net.Conn. Writing a response ends the current RPC.
 func (c *acceptedConn) Write(p []byte) (int, error) {
 	c.called = 0
 	return c.Conn.Write(p)

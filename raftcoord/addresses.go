@@ -6,10 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// addressBook holds where the servers were last heard from, host:port. The configuration of Raft
-// holds addresses too, which only a leader can change: after a restart of all instances at other
-// addresses there would be no leader ever, if what the servers say of themselves did not come
-// first.
+// addressBook holds the host:port that each server last advertised. It takes precedence over Raft's
+// configuration, which only a leader can change. Otherwise no leader could be elected after all
+// instances restart at new addresses.
 type addressBook struct {
 	mu struct {
 		sync.Mutex
@@ -23,17 +22,17 @@ func newAddressBook() *addressBook {
 	return b
 }
 
-// hear notes what a server says of itself.
+// hear records the address that a server advertises.
 func (b *addressBook) hear(id raft.ServerID, hostPort string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.mu.heard) >= maxMembers && b.mu.heard[id] == "" {
-		clear(b.mu.heard) // disks of long ago; those that live are heard again
+		clear(b.mu.heard) // drops obsolete servers; live ones will advertise again
 	}
 	b.mu.heard[id] = hostPort
 }
 
-// find returns where to call a server: where it was heard from, otherwise where the configuration has it.
+// find returns the advertised address of a server, or else the configured one.
 func (b *addressBook) find(id raft.ServerID, configured string) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,8 +42,8 @@ func (b *addressBook) find(id raft.ServerID, configured string) string {
 	return configured
 }
 
-// missed notes that a server does not answer where it was heard from: the next call goes where the
-// configuration has it.
+// missed forgets an advertised address that did not respond, so that the next call uses the
+// configured one.
 func (b *addressBook) missed(id raft.ServerID, hostPort string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,10 +8,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// identify reads the identity of the disk, or gives it one. A disk keeps its identity until Raft
-// has made use of it: the instance that forms the cluster may count on this server already, and if
-// most of them came back as others, there would never be a leader. Where the log is gone after
-// that, so are the votes in it, and the disk gets a new identity.
+// identify reads the identity of the disk, or creates one.
+//
+// A disk that Raft has not used yet keeps its identity. The bootstrapping instance may already have
+// listed this server, and if a majority came back with new identities, no leader could be elected.
+// A disk that has lost its log has also lost its votes, and gets a new identity.
 func (n *Node) identify(snapshots raft.SnapshotStore) error {
 	used, err := n.used(snapshots)
 	if err != nil {
@@ -39,9 +40,9 @@ func (n *Node) identify(snapshots raft.SnapshotStore) error {
 // The names under which Raft keeps its present term, and that of its last vote.
 const currentTerm, lastVoteTerm = "CurrentTerm", "LastVoteTerm"
 
-// used says whether Raft has made use of the disk: there is an entry, a vote or a snapshot. A term
-// alone is left by a crash between the first two writes of the server that forms a cluster. Nobody
-// has been told of that, and it is taken back, or the others would wait for this cluster for ever.
+// used reports whether the disk has a log entry, a vote or a snapshot. If not, it resets the term.
+// A crash between the first two writes of a bootstrap leaves only a term, which no other server has
+// seen. Keeping it would make the others wait for that cluster forever.
 func (n *Node) used(snapshots raft.SnapshotStore) (bool, error) {
 	last, err := n.store.LastIndex()
 	if err != nil {
@@ -58,7 +59,7 @@ func (n *Node) used(snapshots raft.SnapshotStore) (bool, error) {
 	return false, n.store.SetUint64([]byte(currentTerm), 0)
 }
 
-// become changes the identity of the disk, and then of this server.
+// become changes the identity, first on disk and then in memory.
 func (n *Node) become(change func(*identity)) error {
 	n.belonging.Lock()
 	defer n.belonging.Unlock()
@@ -73,8 +74,8 @@ func (n *Node) become(change func(*identity)) error {
 	return nil
 }
 
-// noteMembership notes on the disk that a cluster has this server. If it is ever without it, the
-// server was removed, and must not come back by itself.
+// noteMembership records on disk that this server has been a member of a cluster. If a later
+// configuration lacks the server, it was removed and must not rejoin by itself.
 func (n *Node) noteMembership(c raft.Configuration) {
 	self := n.self()
 	if !self.New || !slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return s.ID == self.server() }) {
@@ -91,13 +92,13 @@ func (n *Node) self() identity {
 	return n.mu.identity
 }
 
-// bound says whether this server takes part in its cluster: it has a log, or may have voted.
-// Before, it has only heard of a cluster, which may be gone by now.
+// bound reports whether this server participates in its cluster: it has a log, or may have voted.
+// Until then it has only learned the ID of a cluster, which may no longer exist.
 func (n *Node) bound() bool { return n.raft.CurrentTerm() > 0 || n.raft.LastIndex() > 0 }
 
-// cluster returns the cluster that this server takes part in, empty where none. What it has only
-// heard of it does not pass on: instances that heard it from each other would stay with a cluster
-// that nobody has formed.
+// cluster returns the ID of the cluster in which this server participates, or "". An ID that it has
+// only learned is not passed on. Otherwise instances could keep telling each other of a cluster
+// that was never bootstrapped.
 func (n *Node) cluster() string {
 	if !n.bound() {
 		return ""
@@ -105,7 +106,8 @@ func (n *Node) cluster() string {
 	return n.self().Cluster
 }
 
-// adopt lets the servers of a cluster reach this one, unless it takes part in another. Only form calls it.
+// adopt makes this server accept Raft connections from cluster, unless it participates in another.
+// Only the goroutine of form calls it.
 func (n *Node) adopt(cluster string) error {
 	if n.self().Cluster == cluster || !n.release() {
 		return nil
@@ -117,9 +119,9 @@ func (n *Node) adopt(cluster string) error {
 	return nil
 }
 
-// release gives up a cluster that this server has only heard of. It says whether it has none now:
-// in the last moment it may have begun to take part. Logs of two clusters on one disk would be the
-// end of both, so what has come from the one is done first.
+// release abandons a cluster whose ID this server has only learned. It returns false if the server
+// participates in that cluster, which may begin during the call. Pending RPCs are drained first,
+// because mixing the logs of two clusters on one disk would corrupt both.
 func (n *Node) release() bool {
 	if n.bound() {
 		return false
@@ -135,7 +137,7 @@ func (n *Node) release() bool {
 	return true
 }
 
-// letsIn is the cluster whose servers may reach this one.
+// letsIn returns the cluster from which this server accepts Raft connections, or "".
 func (n *Node) letsIn() string {
 	if n.belonging.refusing.Load() {
 		return ""

@@ -24,7 +24,8 @@ var (
 	stableBucket  = []byte("stable")  //nolint:gochecknoglobals // likewise
 )
 
-// openWithin bounds the wait for whoever has the file open; the directory's lock comes before it, so that is nobody.
+// openWithin limits the wait for bbolt's file lock. The directory is locked first, so the file
+// should always be free.
 const openWithin = time.Second
 
 const logFile = "log.db"
@@ -53,7 +54,7 @@ func openBoltLog(dir string) (*boltLog, error) {
 // Close implements io.Closer.
 func (l *boltLog) Close() error { return l.db.Close() }
 
-// position is the key of an entry: in the order of the indices.
+// position returns the key of a log entry. Keys sort by index.
 func position(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
 
 // FirstIndex implements raft.LogStore.

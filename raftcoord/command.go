@@ -7,11 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Command changes the State. The types of this file are all there are.
+// Command changes the State. This file defines all commands.
 type Command interface {
 	// kind names the command in the log.
 	kind() string
-	// check says what is wrong with the command whatever the state is.
+	// check validates the command independently of the state.
 	check() error
 }
 
@@ -25,14 +25,14 @@ type SetMember struct {
 	Member Member `json:"member"`
 }
 
-// RemoveMember takes a member away; one that is not there is no error.
+// RemoveMember removes a member. An unknown member is not an error.
 type RemoveMember struct {
 	ID string `json:"id"`
 }
 
-// NewAttempt begins an attempt. Its number must be above that of every attempt before, and is the
-// coordinator's choice: the ledger may know of a later one than the State. What is prepared stays
-// until Restored settles it.
+// NewAttempt begins an attempt. Its number must exceed all earlier ones. The coordinator chooses
+// it, because the ledger may record a later attempt than the State. Prepared checkpoints remain
+// until Restored.
 type NewAttempt struct {
 	Attempt record.Attempt `json:"attempt"`
 	// Leader is the instance that coordinates it, Members are those that run it.
@@ -40,8 +40,9 @@ type NewAttempt struct {
 	Members []string `json:"members"`
 }
 
-// Restored says that the newest attempt has settled all transactions before it and goes on from Checkpoint, which Kafka
-// decided; 0 is the beginning. It comes once in an attempt, before its first Prepared.
+// Restored records that the newest attempt has resolved all in-doubt transactions. It resumes from
+// Checkpoint, the last one committed in Kafka, or from scratch if that is 0. An attempt applies it
+// once, before its first Prepared.
 type Restored struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
@@ -51,7 +52,8 @@ type Restored struct {
 type Prepared struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
-	// Identity is the transaction that holds its output, Manifest what it consists of.
+	// Identity is the transaction that holds the checkpoint's output. Manifest locates its
+	// manifest.
 	Identity record.Identity `json:"identity"`
 	Manifest record.Blob     `json:"manifest"`
 }

@@ -34,7 +34,7 @@ type contact struct {
 	}
 }
 
-// note takes an observation of Raft's.
+// note handles a Raft observation.
 func (c *contact) note(data any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -50,7 +50,7 @@ func (c *contact) note(data any) {
 		if o.Removed {
 			delete(c.mu.since, o.Peer.ID)
 		}
-	case raft.LeaderObservation: // what an earlier leadership heard is old
+	case raft.LeaderObservation: // observations from an earlier term are stale
 		c.mu.since = make(map[raft.ServerID]time.Time)
 	}
 }
@@ -123,7 +123,7 @@ func newContact() *contact {
 // promiseTime is how long a promise holds. Whoever has gathered promises must use them within half of it.
 const promiseTime = 5 * time.Second
 
-// promises are the word of an instance without a cluster to take part in one forming at a time.
+// promises ensures that an instance without a cluster takes part in only one bootstrap at a time.
 type promises struct {
 	mu struct {
 		sync.Mutex
@@ -132,7 +132,8 @@ type promises struct {
 	}
 }
 
-// give promises a server, unless another has the promise or this instance has a cluster already.
+// give promises server to take part in its bootstrap. It returns false if another server holds the
+// promise, or if this instance already has a cluster.
 func (p *promises) give(server, cluster string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 )
 
 var (
-	// ErrDisk means that the log could not be written, or that a write did not return in time. A
-	// server that goes on after that could forget what it has promised, so it is fatal.
+	// ErrDisk means that a write to the Raft log failed or timed out. It is fatal, because a server
+	// that continued could forget its votes and acknowledged entries.
 	ErrDisk  = errors.New("the disk of the Raft directory has failed")
 	errInUse = errors.New("the Raft directory is in use by another process")
 )
@@ -51,8 +51,8 @@ func lockDir(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// watchedLog reports failed writes and knows how long the oldest one is under way. Raft itself
-// would go on leading while its disk hangs, for heartbeats need no disk.
+// watchedLog reports failed writes and tracks the age of pending ones. Raft alone would keep a
+// leader whose disk hangs, because heartbeats need no disk.
 type watchedLog struct {
 	logStore
 	failed func(error)
@@ -97,7 +97,8 @@ func (w *watchedLog) SetUint64(key []byte, value uint64) error {
 	return w.timed("term", func() error { return w.logStore.SetUint64(key, value) })
 }
 
-// begin takes note of a write. Where that fails the server ends, but the write was done all the same.
+// begin calls begun after the first successful write. A failure of begun stops the server, but the
+// write still counts as successful.
 func (w *watchedLog) begin(err error) error {
 	if err == nil {
 		w.first.Do(func() {
@@ -125,7 +126,7 @@ func (w *watchedLog) timed(what string, write func() error) error {
 	return err
 }
 
-// oldest returns for how long the longest of the writes under way has lasted.
+// oldest returns the age of the oldest pending write.
 func (w *watchedLog) oldest(now time.Time) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -19,9 +19,8 @@ const (
 	maxSnapshot = 16 << 20
 )
 
-// ErrFormat means that the log or a snapshot was written by a version of Weir that this one does
-// not know. To go on without the command would make this server's state another than everybody's,
-// so it is fatal.
+// ErrFormat means that the log or a snapshot was written by an unknown version of Weir. It is
+// fatal, because skipping a command would make this server's state diverge.
 var ErrFormat = errors.New("unknown format of the coordination log: use the version of Weir that wrote it")
 
 type commandEnvelope struct {
@@ -121,8 +120,8 @@ func decodeState(r io.Reader) (State, error) {
 	return s, nil
 }
 
-// strict reads one JSON value with no unknown field and nothing after it: what is not understood
-// must not be passed over.
+// strict decodes exactly one JSON value. It rejects unknown fields and trailing data, so that
+// nothing is silently ignored.
 func strict(data []byte, limit int, into any) error {
 	if len(data) > limit {
 		return fmt.Errorf("%d bytes, at most %d: %w", len(data), limit, ErrFormat)

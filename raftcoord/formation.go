@@ -16,24 +16,25 @@ import (
 )
 
 const (
-	// askTimeout bounds a question and its answer, and each change of the cluster for one.
+	// askTimeout limits one discovery request, and each membership change that it causes.
 	askTimeout = 3 * time.Second
-	// askEvery is the time between two rounds of questions of an instance that is not in a cluster, spareEvery of a spare.
+	// askEvery is the interval between discovery rounds of an instance outside a cluster.
+	// spareEvery is the interval for a member, such as a non-voter that awaits promotion.
 	askEvery   = 100 * time.Millisecond
 	spareEvery = time.Second
 	// lonelyAfter is how long a member knows no leader before it asks its peers for one.
 	lonelyAfter = 3 * time.Second
-	// maxPeers bounds what a DNS name may stand for.
+	// maxPeers limits the addresses taken from a DNS name.
 	maxPeers = 1000
-	// maxAsking bounds the questions under way.
+	// maxAsking limits concurrent discovery requests.
 	maxAsking = 16
 )
 
-// form runs until ctx ends: it finds the cluster or forms it, has this instance let in, asks for a
-// vote while it has none, and sees to it that the cluster has its address. It returns an error only
-// where an operator must act.
+// form keeps this instance in a cluster until ctx ends. It finds or bootstraps the cluster, joins
+// it, requests promotion while it is a non-voter, and keeps its address current. It returns only
+// errors that need an administrator.
 func (n *Node) form(ctx context.Context) error {
-	var led time.Time // never yet: a member that starts may have moved with all the others
+	var led time.Time // zero, so discovery starts at once: all members may have restarted at new addresses
 	for ctx.Err() == nil {
 		wait := spareEvery
 		server, member := n.membership()
@@ -81,7 +82,7 @@ func (n *Node) find(ctx context.Context) error {
 	found := n.bound()
 	for _, r := range replies {
 		if r.Cluster == "" {
-			continue // it looks for one itself
+			continue // that peer has no cluster either
 		}
 		if err := n.adopt(r.Cluster); err != nil {
 			return err
@@ -91,7 +92,7 @@ func (n *Node) find(ctx context.Context) error {
 		}
 		found = true
 	}
-	if found { // who was in it comes back
+	if found { // wait for the cluster's members to return
 		n.waiting.Warn(n.log, "waiting for the cluster to have a leader", "cluster", n.self().Cluster)
 		return nil
 	}
@@ -105,7 +106,8 @@ func (n *Node) question() question {
 	}
 }
 
-// joinAt asks the leader, which may be this server, to let this server in, to give it a vote, or to note its address.
+// joinAt asks the leader to add this server, promote it to voter, or update its address. The leader
+// may be this server.
 func (n *Node) joinAt(ctx context.Context, leader string) error {
 	if leader == "" {
 		return nil
@@ -128,8 +130,8 @@ func (n *Node) joinAt(ctx context.Context, leader string) error {
 	return nil
 }
 
-// askAll puts a question to every peer but this one, and returns the answers by server. Only what
-// an operator must see to is an error.
+// askAll sends q to every other peer, and returns the replies sorted by server ID. It returns only
+// errors that need an administrator.
 func (n *Node) askAll(ctx context.Context, q question) ([]reply, error) {
 	addresses, err := n.peers(ctx)
 	if err != nil {
@@ -169,8 +171,9 @@ func (n *Node) askEach(ctx context.Context, addresses []string, q question) ([]r
 	return replies, errors.Join(refusals...)
 }
 
-// unanswered says whether a call that failed is for the operator to see to: two instances have one
-// id, and this one is in no cluster yet that could tell who was first.
+// unanswered handles a failed request, and returns an error only if it needs an administrator. That
+// is the case if two instances share an ID and this one has no cluster yet that could decide
+// between them.
 func (n *Node) unanswered(address string, err error) error {
 	var refusal *peer.RefusedError
 	switch {
@@ -206,8 +209,9 @@ func (n *Node) peers(ctx context.Context) ([]string, error) {
 	return addresses, nil
 }
 
-// bootstrap forms a cluster, where enough instances without one are there and this one is the first
-// of them by id: one forms it so that there is one. The others learn of it by their next question.
+// bootstrap creates a cluster if Expect instances without one are present and this server has the
+// lowest ID among them. Only that server bootstraps, so that only one cluster results. The others
+// find it in their next discovery round.
 func (n *Node) bootstrap(ctx context.Context, replies []reply) error {
 	own := reply{Server: string(n.self().server()), Address: n.opts.Peer.Addr()}
 	all := append(slices.Clone(replies), own)
@@ -233,7 +237,8 @@ func (n *Node) bootstrap(ctx context.Context, replies []reply) error {
 	if !n.gather(ctx, all[1:]) || time.Since(asked) > promiseTime/2 {
 		return nil
 	}
-	// A crash between the two leaves a disk that is like an empty one, for nobody is told of the cluster in between.
+	// A crash between adopt and BootstrapCluster leaves the equivalent of an empty disk, because no
+	// peer learns of the cluster in between.
 	if err := n.adopt(newID()); err != nil {
 		return err
 	}
@@ -241,7 +246,7 @@ func (n *Node) bootstrap(ctx context.Context, replies []reply) error {
 	return n.request(ctx, func() raft.Future { return n.raft.BootstrapCluster(n.firstConfiguration(all)) })
 }
 
-// sameInstance returns two of some servers, ordered by id, that are one instance by its id.
+// sameInstance finds two servers with the same instance ID. servers must be sorted by ID.
 func sameInstance(servers []reply) (one, other reply, found bool) {
 	for i := 1; i < len(servers); i++ {
 		one, other = servers[i-1], servers[i]
@@ -265,7 +270,7 @@ func (n *Node) firstConfiguration(all []reply) (c raft.Configuration) {
 	return c
 }
 
-// gather asks each for its promise, and says whether all have given it.
+// gather asks each server for its bootstrap promise, and reports whether all have given it.
 func (n *Node) gather(ctx context.Context, from []reply) bool {
 	q := n.question()
 	q.Form = true

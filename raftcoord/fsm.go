@@ -11,7 +11,8 @@ import (
 
 // machine is the state machine as hashicorp/raft drives it, from one goroutine; any goroutine may read the state.
 type machine struct {
-	// changed is called after each change. failed is called with what makes this server's state unlike the others'.
+	// changed is called after each change. failed is called with an error that makes this server's
+	// state diverge from the others'.
 	changed func()
 	failed  func(error)
 	// configured, if not nil, is told of each configuration of the cluster, once it is committed.
@@ -19,7 +20,7 @@ type machine struct {
 	mu         struct {
 		sync.Mutex
 		state State
-		// broken is why the state lacks what the log holds, nil while it lacks nothing.
+		// broken is the error that keeps the state from following the log, or nil.
 		broken error
 	}
 }
@@ -35,8 +36,8 @@ func (m *machine) current() State {
 	return m.mu.state.clone()
 }
 
-// Apply implements raft.FSM. It returns nil or the error of the command. After a command that it
-// does not know it applies no further one: the state stays one that the log has had.
+// Apply implements raft.FSM. It returns nil or the error of the command. After an unknown command
+// it applies no more, so that the state still matches a prefix of the log.
 func (m *machine) Apply(log *raft.Log) any {
 	if log.Type != raft.LogCommand {
 		return nil
@@ -71,7 +72,7 @@ func (m *machine) fault() error {
 	return m.mu.broken
 }
 
-// spoil notes, and returns, why the state is behind the log from now on.
+// spoil marks the machine as broken by err, and returns err.
 func (m *machine) spoil(err error) error {
 	m.mu.Lock()
 	m.mu.broken = err
@@ -80,8 +81,8 @@ func (m *machine) spoil(err error) error {
 	return err
 }
 
-// Snapshot implements raft.FSM. It fails after a command that was not understood: the log that
-// still holds the command would be cut, and a later version of Weir could not make up for it.
+// Snapshot implements raft.FSM. It fails after an unknown command. Otherwise log compaction would
+// discard that command, and a newer version of Weir could not apply it.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.fault(); err != nil {
 		return nil, err

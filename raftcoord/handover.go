@@ -28,10 +28,10 @@ func (e *HandOverError) Error() string { return fmt.Sprintf("%v to %s", e.Cause,
 // Unwrap returns the cause.
 func (e *HandOverError) Unwrap() error { return e.Cause }
 
-// TransferLeadership makes another instance the leader: one that answers, tried in turn. It returns
-// nil when this one does not lead any more; the ctx of lead ends at about the same time, and lead
-// may still be running. It fails with ErrNotLeader where this instance did not lead, with
-// ErrHandOver, or with the end of ctx.
+// TransferLeadership tries the other voters in turn until one becomes the leader. It returns nil
+// once this instance is no longer the leader. The context of Run's lead function ends at about the
+// same time, but lead may still be running. The errors are ErrNotLeader, ErrHandOver and that of
+// ctx.
 func (n *Node) TransferLeadership(ctx context.Context) error { return n.transfer(ctx, n.successors()) }
 
 // transfer hands the leadership to the first of successors that takes it.
@@ -53,9 +53,9 @@ func (n *Node) transfer(ctx context.Context, successors []raft.Server) error {
 	return errors.Join(failed...)
 }
 
-// successors are the other voters: those that answer first, and of them those that run the present
-// attempt, for they can go on with it. Raft's own choice is whoever has the most of the log, which
-// may be one that is gone.
+// successors returns the other voters in order of preference. Responsive voters come first, and
+// among them the participants of the current attempt, which can continue its work. Raft itself
+// would pick the voter with the longest log, even a dead one.
 func (n *Node) successors() []raft.Server {
 	own := n.self().server()
 	servers := slices.DeleteFunc(n.servers(), func(s raft.Server) bool { return s.ID == own || s.Suffrage != raft.Voter })

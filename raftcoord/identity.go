@@ -22,14 +22,15 @@ type identity struct {
 	Version  int    `json:"version"`
 	Job      string `json:"job"`
 	Instance string `json:"instance"`
-	// Incarnation was drawn when the disk was empty.
+	// Incarnation is a random ID, generated when the disk was empty.
 	Incarnation string `json:"incarnation"`
 	// Cluster is the one that the instance belongs to; empty before it has formed or found one.
 	Cluster string `json:"cluster,omitempty"`
-	// Begun says that Raft has written into its log: where that is empty all the same, it is gone, with the votes in it.
+	// Begun is true once Raft has written to its log. An empty log then means that the log and the
+	// votes were lost.
 	Begun bool `json:"begun,omitempty"`
-	// New says that no cluster has had this server yet, as far as it knows: it may have asked to be
-	// let in, and have a log of a leader that was deposed before that was committed.
+	// New is true until this server sees itself in a committed configuration. It may have a log
+	// before that, from a leader that was deposed before the join was committed.
 	New bool `json:"new,omitempty"`
 }
 
@@ -42,7 +43,7 @@ func newIdentity(job, instance string) identity {
 	return identity{Version: format, Job: job, Instance: instance, Incarnation: newID(), New: true}
 }
 
-// newID draws an id that nothing else has.
+// newID returns a random unique ID.
 func newID() string {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -54,7 +55,7 @@ func (i identity) server() raft.ServerID {
 	return raft.ServerID(i.Instance + "/" + i.Incarnation)
 }
 
-// validInstance refuses ids that could be mistaken for more than an id in serverAddress.
+// validInstance rejects IDs that would be ambiguous in a serverAddress.
 func validInstance(id string) error {
 	if !isName(id) {
 		return fmt.Errorf("%q: %w", id, errInstanceID)
@@ -73,7 +74,8 @@ func instanceOf(id raft.ServerID) string {
 	return instance
 }
 
-// serverAddress is an address as Raft keeps it: with the server that is meant, for another may answer there some day.
+// serverAddress returns the address that Raft stores. It includes the server ID, because another
+// server may later listen on the same host and port.
 func serverAddress(id raft.ServerID, hostPort string) raft.ServerAddress {
 	return raft.ServerAddress(string(id) + "@" + hostPort)
 }

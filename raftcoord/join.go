@@ -12,17 +12,19 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 )
 
-// question is what an instance asks its peers until it is in a cluster, and its leader while it has no vote.
+// question is a discovery or join request. An instance sends it to its peers until it is in a
+// cluster, and to the leader while it is a non-voter.
 type question struct {
 	Server  string `json:"server"`
 	Address string `json:"address"`
-	// Cluster is the one that the asker takes part in, empty where none yet. Fresh says that it was in none yet.
+	// Cluster is the cluster in which the sender participates, or "". Fresh is true if the sender
+	// has never been a member of one.
 	Cluster string `json:"cluster"`
 	Fresh   bool   `json:"fresh"`
 	// Applied is the index of the last command that the asker has applied.
 	Applied uint64 `json:"applied"`
-	// Join asks the leader to let the asker in. Form asks for a promise to take no part in
-	// another's forming for promiseTime.
+	// Join asks the leader to add the sender. Form asks for a promise not to take part in another
+	// bootstrap for promiseTime.
 	Join bool `json:"join"`
 	Form bool `json:"form"`
 	// Leave asks the leader to remove the asker. Only ephemeral instances send it.
@@ -44,13 +46,13 @@ type reply struct {
 	Joined   bool `json:"joined"`
 	// Left is the answer to Leave: the asker is not in the cluster.
 	Left bool `json:"left,omitempty"`
-	// Refused says why the asker is not wanted, for good.
+	// Refused is the reason why the sender is permanently rejected, or "".
 	Refused string `json:"refused"`
 	// Silent is set if the answerer leads an ephemeral cluster. It needs peer.LevelSilence.
 	Silent silence `json:"silent,omitzero"`
 }
 
-// caughtUp is how many commands a spare may lack when it gets a vote.
+// caughtUp is the largest lag, in log entries, at which a non-voter may be promoted.
 const caughtUp = 64
 
 // ask puts a question to the instance at an address.
@@ -112,8 +114,8 @@ func (n *Node) replyTo(q question) reply {
 	self := n.self()
 	_, leader := n.Leader()
 	r := reply{Server: string(self.server()), Address: n.opts.Peer.Addr(), Cluster: n.cluster(), Leader: leader}
-	// Without a leader this side may be the one that is left over of an earlier cluster: it says
-	// nothing about others then.
+	// A server without a leader rejects nobody, because it may itself be left over from an earlier
+	// cluster.
 	if leader != "" && r.Cluster != "" && q.Cluster != "" && q.Cluster != r.Cluster {
 		r.Refused = fmt.Sprintf("instance %q belongs to another cluster of this job than instance %q, "+
 			"perhaps one that was re-formed: clear the directory "+
@@ -208,10 +210,11 @@ func (n *Node) change(c change) raft.Future {
 	}
 }
 
-// servers returns the newest configuration, committed or not; a copy, for Raft's own is shared.
+// servers returns the latest configuration, committed or not. It returns a copy, because Raft
+// shares its slice.
 func (n *Node) servers() []raft.Server {
 	f := n.raft.GetConfiguration()
-	if f.Error() != nil { // never, by hashicorp's word
+	if f.Error() != nil { // hashicorp/raft never returns an error here
 		return nil
 	}
 	return slices.Clone(f.Configuration().Servers)

@@ -14,9 +14,9 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
-// raftLogger passes hashicorp's log on, lower: what it calls an error is a peer that does not
-// answer, which it tries again several times a second, so each such line is seldom; the rest is of
-// use only to whoever looks for a fault in it.
+// raftLogger forwards the log of hashicorp/raft at lower levels. Its errors are typically
+// unreachable peers, which it retries several times a second, so they become rate-limited warnings.
+// Everything else is logged at debug level.
 func raftLogger(to *slog.Logger) hclog.Logger {
 	from := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Debug, Output: io.Discard})
 	from.RegisterSink(&slogSink{to: to, told: map[string]*seldom.Log{}})
@@ -26,7 +26,7 @@ func raftLogger(to *slog.Logger) hclog.Logger {
 type slogSink struct {
 	to *slog.Logger
 	mu sync.Mutex
-	// told has a log for each text, of which Raft has some dozens.
+	// told has one rate-limited log for each message text. Raft has a few dozen texts.
 	told map[string]*seldom.Log
 }
 

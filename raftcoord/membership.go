@@ -12,7 +12,8 @@ import (
 type applicant struct {
 	ID      raft.ServerID
 	Address raft.ServerAddress
-	// Fresh says that it was never in the cluster; CaughtUp that it has what is committed.
+	// Fresh is true if the server has never been a member. CaughtUp is true if its log is recent
+	// enough for a promotion.
 	Fresh, CaughtUp bool
 }
 
@@ -20,7 +21,7 @@ type applicant struct {
 type change struct {
 	do operation
 	id raft.ServerID
-	// address is of use where a server is added.
+	// address is set only when a server is added or updated.
 	address raft.ServerAddress
 }
 
@@ -45,8 +46,8 @@ type electorate struct {
 // errAnswers means that a server cannot be replaced now.
 var errAnswers = errors.New("another server of the same instance answers still")
 
-// admit decides what an application changes: nothing for a server that is where it should be. A refusal is a
-// *RefusedError; after another error the server may ask again.
+// admit returns the membership changes for a join request, or none if the server's entry is up to
+// date. A permanent rejection is a *RefusedError. After any other error the server may retry.
 func (e electorate) admit(a applicant) ([]change, error) {
 	for _, s := range e.servers {
 		if s.ID == a.ID {
@@ -72,8 +73,8 @@ func (e electorate) admit(a applicant) ([]change, error) {
 				"or stop that one and wait %v",
 				instanceOf(a.ID), hostPortOf(s.Address), e.lostAfter)
 		case lost == 0:
-			// An address may follow from the id, so both can say the same one. If the old disk is
-			// gone its silence is noticed soon.
+			// The address may be derived from the instance ID, so both servers can advertise the
+			// same one. If the old server is gone, its heartbeats will soon fail.
 			return nil, fmt.Errorf("%s: %w", s.ID, errAnswers)
 		}
 		changes = append([]change{{remove, s.ID, ""}}, changes...)
@@ -81,7 +82,8 @@ func (e electorate) admit(a applicant) ([]change, error) {
 	return changes, nil
 }
 
-// keep updates the address of a server, or gives it a vote that is free.
+// keep updates the address of an existing member. Or it promotes a non-voter, if there are fewer
+// than maxVoters or a voter is lost.
 func (e electorate) keep(s raft.Server, a applicant) []change {
 	voter := s.Suffrage == raft.Voter
 	switch {
@@ -118,7 +120,7 @@ func hostPortOf(a raft.ServerAddress) string {
 	return hostPort
 }
 
-// RefusedError means that a cluster does not want this instance, and that trying again will not change that.
+// RefusedError means that a cluster has permanently rejected this instance.
 type RefusedError struct {
 	// Why is a line for people that says what to do.
 	Why string
@@ -127,7 +129,7 @@ type RefusedError struct {
 // Error returns Why.
 func (e *RefusedError) Error() string { return e.Why }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RefusedError) OperatorDecides() bool { return true }
 
 func refused(format string, args ...any) *RefusedError {

@@ -10,7 +10,7 @@ import (
 // maxMessage bounds a message between servers that is not Raft's own, in bytes.
 const maxMessage = 64 << 10
 
-// writeMessage sends a value as JSON behind its length.
+// writeMessage writes value as length-prefixed JSON.
 func writeMessage(w io.Writer, value any) error {
 	body, err := json.Marshal(value)
 	if err != nil {

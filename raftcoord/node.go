@@ -22,11 +22,12 @@ var (
 	ErrNotLeader = errors.New("this instance does not coordinate the job")
 	// ErrUncertain means that leadership was lost under way: the command may be applied, or not.
 	ErrUncertain = errors.New("leadership was lost before the command was known to be applied")
-	// ErrBusy means that nothing happened for now.
+	// ErrBusy means that another membership change is in progress. Nothing was changed, and the
+	// caller may retry.
 	ErrBusy = errors.New("the leader is busy with another change of the cluster: try again")
 )
 
-// Node is this instance's server of Raft.
+// Node is this instance's Raft server.
 type Node struct {
 	opts      Options
 	log       *slog.Logger
@@ -42,18 +43,18 @@ type Node struct {
 	promises  promises
 	// appliedAt is the leader that discovery last asked for a place. Only discovery writes it.
 	appliedAt string
-	// answering is held for reading while Raft owes an answer, and for writing from the stop on.
+	// answering is read-locked by each pending Raft request, and write-locked from shutdown on.
 	answering sync.RWMutex
 	admitting chan struct{}
-	// succeeding is held while it is found out whether the leader is gone.
+	// succeeding is held during fast failover; see succeed.
 	succeeding sync.Mutex
-	// leading gets Raft's word on leadership, each time it changes.
+	// leading receives Raft's notifications of leadership changes.
 	leading chan bool
-	// fatal gets the first reason to stop for good.
+	// fatal receives the first fatal error.
 	fatal                  chan error
 	asking, waiting, twins seldom.Log
-	// belonging is held while the identity of the disk changes; refusing says that nobody may reach
-	// this server, whatever cluster that names.
+	// belonging is locked while the identity of the disk changes. refusing is true if the server
+	// rejects Raft connections from every cluster.
 	belonging struct {
 		sync.Mutex
 		refusing atomic.Bool
@@ -102,7 +103,7 @@ func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) 
 	return n, nil
 }
 
-// start makes a raft.Raft of the disk.
+// start starts Raft on the opened disk.
 func (n *Node) start() error {
 	logger := raftLogger(n.log)
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(n.opts.Dir, 2, logger)
@@ -145,7 +146,8 @@ func (n *Node) config(server raft.ServerID, logger hclog.Logger) *raft.Config {
 	return c
 }
 
-// observe is the filter of an observer without a channel: it sees everything at once, and must be quick.
+// observe is the filter function of a Raft observer without a channel. Raft calls it synchronously
+// for every observation, so it must be quick.
 func (n *Node) observe(o *raft.Observation) bool {
 	n.contact.note(o.Data)
 	if _, ok := o.Data.(raft.LeaderObservation); ok {
@@ -161,7 +163,7 @@ func (n *Node) announce() {
 	n.mu.changed = make(chan struct{})
 }
 
-// fail notes a reason to stop for good; the first counts.
+// fail reports a fatal error. Only the first is kept.
 func (n *Node) fail(err error) {
 	select {
 	case n.fatal <- err:
@@ -169,14 +171,15 @@ func (n *Node) fail(err error) {
 	}
 }
 
-// Changed returns a channel that is closed when Leader or State return something else than now.
+// Changed returns a channel that is closed when the result of Leader or State changes.
 func (n *Node) Changed() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.mu.changed
 }
 
-// State returns a copy of what this server has applied. Only on the leader, within Run's lead, it is all there is.
+// State returns a copy of the state that this server has applied. It is known to be current only on
+// the leader, inside Run's lead function.
 func (n *Node) State() State { return n.machine.current() }
 
 // Leader returns the instance that leads and its address, host:port; both are empty where this one knows none.
@@ -185,9 +188,9 @@ func (n *Node) Leader() (instance, address string) {
 	return instanceOf(id), hostPortOf(raftAddress)
 }
 
-// Apply has a command applied by all servers and waits until this one has. It fails with
-// ErrNotLeader, ErrUncertain, the end of ctx, which is as uncertain, or the command's own error:
-// ErrStale, ErrOrder.
+// Apply replicates a command and waits until this server has applied it. It fails with
+// ErrNotLeader, ErrUncertain, the error of ctx, or the command's own error (ErrStale or ErrOrder).
+// As with ErrUncertain, the command may still be applied after ctx ends.
 func (n *Node) Apply(ctx context.Context, c Command) error {
 	data, err := encodeCommand(c)
 	if err != nil {
@@ -201,7 +204,8 @@ func (n *Node) Apply(ctx context.Context, c Command) error {
 	return err
 }
 
-// request has Raft do something, and waits for its answer or for the end of ctx. Raft goes on after the end of ctx.
+// request starts a Raft operation, and waits for its result or the end of ctx. The end of ctx does
+// not cancel the operation.
 func (n *Node) request(ctx context.Context, do func() raft.Future) error {
 	if !n.answering.TryRLock() {
 		return classed(raft.ErrRaftShutdown)
@@ -212,14 +216,14 @@ func (n *Node) request(ctx context.Context, do func() raft.Future) error {
 	})
 }
 
-// settleAnswers waits until Raft owes no answer, for askTimeout at most, and has request refuse
-// what comes after. A Raft that stops forgets what its state machine has not got to yet, and
-// whoever waits for that waits for ever.
+// settleAnswers waits up to askTimeout for pending Raft requests, and makes request reject new
+// ones. At shutdown Raft drops the entries that its state machine has not applied yet, and their
+// futures would never complete.
 func (n *Node) settleAnswers() {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	_ = await(ctx, func() error {
-		n.answering.Lock() // for good
+		n.answering.Lock() // never unlocked
 		return nil
 	})
 }

@@ -13,14 +13,15 @@ import (
 
 // Options say where a Node keeps its log and whom it forms a cluster with.
 type Options struct {
-	// Job is the job's name. Peer is the port for peers: it says who this instance is and where the others reach it.
+	// Job is the job's name. Peer is the endpoint for peer connections, which provides this
+	// instance's ID and address.
 	Job  string
 	Peer *peer.Node
 	// Dir holds the log; one process at a time uses it.
 	Dir string
-	// Peers are addresses of instances, host:port; this instance's own may be among them. DNS is a
-	// name whose addresses are instances, host:port, looked up again and again. One of the two is
-	// set, or Group.
+	// Peers lists the host:port of the instances, and may include this one. DNS is a host:port
+	// whose name resolves to the instances, and is looked up repeatedly. Exactly one of Peers, DNS
+	// and Group is set.
 	Peers []string
 	DNS   string
 	// Group makes the instance ephemeral: it finds the others in the group, leaves the cluster when it
@@ -32,15 +33,17 @@ type Options struct {
 	// LeaveBy returns the time by which an ephemeral instance that stops should have left the cluster,
 	// or the zero time. The instance tries for at least 3 s and at most 10 s. LeaveBy may be nil.
 	LeaveBy func() time.Time
-	// Expect is how many instances the first cluster consists of; the number of Peers where zero.
-	// It must be more than half of those that may start at the same time, or they could form two.
+	// Expect is the number of instances that bootstrap the cluster, by default the number of Peers.
+	// It must be a majority of the instances that may start together, or they could bootstrap two
+	// clusters.
 	Expect int
 	// Heartbeat, Election and Lease are Raft's timeouts; 500 ms each where zero.
 	Heartbeat, Election, Lease time.Duration
-	// MaxVoters is how many instances vote at most, 5 where zero: each further one makes a commit
-	// slower. The rest are spares.
+	// MaxVoters limits the number of voters, because each one slows commits. The default is 5. The
+	// other instances are non-voters, called spares.
 	MaxVoters int
-	// LostAfter is how long a voter does not answer before a spare takes its vote; 10 s where zero.
+	// LostAfter is how long a voter may be unresponsive before a non-voter replaces it. The default
+	// is 10 s.
 	LostAfter time.Duration
 	// DiskTimeout is how long a write to the log may take before the disk counts as hung; 10 s where zero.
 	DiskTimeout time.Duration
@@ -62,7 +65,7 @@ func (o Options) withDefaults() Options {
 
 func (o Options) ephemeral() bool { return o.Group != nil }
 
-// validate reports every fault.
+// validate reports all invalid options.
 func (o Options) validate() error {
 	var errs []error
 	fault := func(bad bool, format string, args ...any) {

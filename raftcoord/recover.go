@@ -20,16 +20,19 @@ type RecoverOptions struct {
 var errNothing = errors.New("it has no log of an instance: run this on the machine of an instance that has survived, " +
 	"with its pipeline file")
 
-// Recover re-forms the cluster from the disk of this instance alone, for when most voters are lost
-// for good. The instance must not run. Afterwards it leads alone, in a cluster of a new id: the
-// others are refused until their directories are cleared, then join. What only the others knew of
-// attempts is gone, which the ledger makes up for. It returns the state that is left. When it fails
-// half way it can be called again.
+// Recover forces a new cluster from this instance's disk, after a majority of the voters is
+// permanently lost. It returns the recovered state. The instance must be stopped. If Recover fails
+// partway, it can be called again.
+//
+// The instance then leads a cluster with a new ID, as its only member. Other instances are rejected
+// until their directories are cleared. Log entries that only they had are lost, and the ledger
+// compensates for that.
 func Recover(opts RecoverOptions) (State, error) {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	// Before anything is made: a folder that is no instance's must not become one by this.
+	// Check before creating any file, so that an unrelated directory does not become a Raft
+	// directory.
 	if _, err := opts.identity(); err != nil {
 		return State{}, err
 	}
@@ -71,7 +74,8 @@ func (o RecoverOptions) recover(log logStore) (State, error) {
 	if !used {
 		return State{}, fmt.Errorf("%s: %w", o.Dir, errNothing)
 	}
-	// The new id comes first: were this to stop after it, the others would be refused already, and a second call finishes.
+	// Write the new cluster ID first. After a crash, the old members are then already rejected, and
+	// a second call completes the recovery.
 	id.Cluster = newID()
 	if err := id.write(o.Dir); err != nil {
 		return State{}, err
@@ -82,7 +86,7 @@ func (o RecoverOptions) recover(log logStore) (State, error) {
 	alone := raft.Configuration{Servers: []raft.Server{{ID: id.server(), Address: address, Suffrage: raft.Voter}}}
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.NoLegacyTelemetry = id.server(), logger, true
-	_, transport := raft.NewInmemTransport(address) // only asked how it writes an address
+	_, transport := raft.NewInmemTransport(address) // used only to encode addresses
 	err = raft.RecoverCluster(c, m, log, log, snapshots, transport, alone)
 	if err = errors.Join(fault, err); err != nil {
 		return State{}, fmt.Errorf("recovering Raft: %w", err)

@@ -20,20 +20,21 @@ var (
 	errDiskAtEnd = fmt.Errorf("%w: Raft does not stop, a write hangs", ErrDisk)
 )
 
-// leadAgain is how long a leader that nobody relieves waits before it tries again.
+// leadAgain is how long a leader waits after a failed leadership transfer before it calls lead
+// again.
 const leadAgain = time.Second
 
-// Run takes part in the cluster until ctx ends, then hands leadership over and closes everything;
-// the port for peers is left to its owner. It is called once.
+// Run participates in the cluster until ctx ends. It then transfers leadership and closes
+// everything except Options.Peer. It is called once.
 //
-// Each time this instance has become the leader and has applied all that was committed before, lead
-// is called in a goroutine of its own. Its ctx ends with the leadership, and the next call waits
-// until it has returned. When it returns by itself, with an error or without, another instance is
-// made the leader; where there is none, it is called again after a moment.
+// Run calls lead in a new goroutine each time this instance has become the leader and has applied
+// all committed entries. The context of lead ends with the leadership, and calls never overlap. If
+// lead returns earlier, with or without an error, leadership is transferred. If no instance takes
+// it, lead is called again after a short delay.
 //
-// Run returns nil after ctx has ended, else why this instance cannot take part any more: ErrDisk, ErrFormat, or a
-// *RefusedError. The process should end then; after ErrDisk Raft may still hang in a write.
-// An ephemeral instance leaves the cluster when ctx ends, and may also return ErrRejoin.
+// Run returns nil after ctx has ended. ErrDisk, ErrFormat and *RefusedError mean that this instance
+// can no longer participate, and the process should exit. After ErrDisk, Raft may still hang in a
+// write. An ephemeral instance leaves the cluster when ctx ends, and may also return ErrRejoin.
 func (n *Node) Run(ctx context.Context, lead func(context.Context) error) error {
 	if n.opts.ephemeral() {
 		return n.runEphemeral(ctx, lead)
@@ -74,7 +75,7 @@ func (n *Node) finish(err error) error {
 	return errors.Join(err, n.Close())
 }
 
-// leave hands leadership over before a stop, where there is any.
+// leave transfers leadership before a stop, if this instance is the leader.
 func (n *Node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
@@ -83,9 +84,10 @@ func (n *Node) leave() {
 	}
 }
 
-// Close ends a Node that is not run. Leadership is not handed over. It fails with ErrDisk where a write hangs.
+// Close shuts down a Node that is not running, without transferring leadership. It fails with
+// ErrDisk if a write hangs.
 func (n *Node) Close() error {
-	n.settleAnswers() // before the clock for the disk runs
+	n.settleAnswers() // does not count against the disk timeout
 	ctx, cancel := context.WithTimeoutCause(context.Background(), n.opts.DiskTimeout, errDiskAtEnd)
 	defer cancel()
 	return n.shutDown(ctx)
@@ -95,15 +97,15 @@ func (n *Node) shutDown(ctx context.Context) error {
 	n.opts.Peer.Handle(peer.KindRaft, nil)
 	n.opts.Peer.Handle(peer.KindJoin, nil)
 	stopped := n.raft.Shutdown()
-	_ = n.stream.Close() // Raft waits for its calls under way, and each of them for a peer
+	_ = n.stream.Close() // Raft waits for its pending RPCs, which may be blocked on a peer
 	if err := await(ctx, stopped.Error); err != nil {
-		return err // what still writes keeps the log and its lock
+		return err // a write may be pending, so the log stays open and locked
 	}
 	n.transport.CloseStreams()
 	return errors.Join(n.transport.Close(), n.store.Close(), n.lock.Close())
 }
 
-// term is one leadership of this instance.
+// term is one period in which this instance is the leader.
 type term struct {
 	cancel context.CancelCauseFunc
 	ended  chan struct{}
@@ -136,7 +138,7 @@ func (n *Node) follow(ctx context.Context, lead func(context.Context) error) err
 			if !errors.Is(err, ErrRejoin) {
 				n.log.Error("this instance cannot take part in the cluster any more", "error", err)
 			}
-			_ = n.stream.Close() // whatever Raft hangs in: without connections it leads nobody
+			_ = n.stream.Close() // ends the leadership even if Raft hangs
 			return err
 		case <-ctx.Done():
 			return nil
@@ -159,7 +161,7 @@ func (n *Node) begin(ctx context.Context, before *term, lead func(context.Contex
 	return t
 }
 
-// serve has lead called until the term's ctx ends.
+// serve calls lead repeatedly until the term's ctx ends.
 func (n *Node) serve(ctx context.Context, lead func(context.Context) error) {
 	for ctx.Err() == nil {
 		err := n.settle(ctx)

@@ -10,9 +10,9 @@ import (
 // maxPrepared bounds the checkpoints that are prepared and not committed.
 const maxPrepared = 64
 
-// State is what the coordinators of a job tell each other. Its zero value is the beginning.
+// State is the replicated coordination state of a job. The zero value is the initial state.
 type State struct {
-	// Cluster names the cluster that keeps this state; another after Recover.
+	// Cluster is the ID of the cluster that holds this state. Recover gives the cluster a new ID.
 	Cluster string `json:"cluster,omitempty"`
 	// Members are the instances, by id.
 	Members []Member `json:"members,omitempty"`
@@ -20,12 +20,13 @@ type State struct {
 	Attempt      record.Attempt `json:"attempt,omitempty"`
 	Leader       string         `json:"leader,omitempty"`
 	Participants []string       `json:"participants,omitempty"`
-	// Restored says that the attempt has settled what was before it and goes on from Committed.
+	// Restored is true once the attempt has resolved earlier in-doubt transactions and resumed from
+	// Committed.
 	Restored bool `json:"restored,omitempty"`
 	// Committed is the last checkpoint that is known to be committed. The ledger may know of later ones.
 	Committed record.CheckpointID `json:"committed,omitempty"`
-	// Prepared are the checkpoints after Committed that wait for their commit, ascending without
-	// gaps. Until Restored they are those of an earlier attempt, whose fate its successor settles.
+	// Prepared lists the checkpoints after Committed that await their commit, in ascending order
+	// without gaps. Until Restored is true, they belong to an earlier attempt and are in doubt.
 	Prepared []Prepared `json:"prepared,omitempty"`
 }
 

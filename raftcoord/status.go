@@ -33,7 +33,8 @@ type Server struct {
 	Incarnation string `json:"incarnation"`
 	Address     string `json:"address"`
 	Voter       bool   `json:"voter"`
-	// Lost is for how long it has not answered; only the leader knows, others say 0.
+	// Lost is how long the server has been unresponsive. Only the leader knows, and other instances
+	// report 0.
 	Lost time.Duration `json:"lost"`
 }
 
@@ -59,9 +60,9 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// Remove takes an instance out of the cluster for good; it is refused when it comes back with its
-// disk. Only the leader can. One that is to remove itself hands leadership over first and returns
-// ErrNotLeader: ask the next one.
+// Remove permanently removes an instance from the cluster, which rejects it if it returns with the
+// same disk. Only the leader can remove an instance. Asked to remove itself, it transfers
+// leadership and returns ErrNotLeader, and the caller must ask the new leader.
 func (n *Node) Remove(ctx context.Context, instance string) error {
 	select {
 	case n.admitting <- struct{}{}:

@@ -9,13 +9,13 @@ import (
 var (
 	// ErrStale means that a command belongs to an attempt that is not the newest: whoever sent it no longer coordinates.
 	ErrStale = errors.New("the attempt is over")
-	// ErrOrder means that a command does not follow from what was before it: a fault of the coordinator.
+	// ErrOrder means that a command is invalid in the current state, which indicates a bug in the
+	// coordinator.
 	ErrOrder = errors.New("the command is out of order")
 )
 
-// step applies a command. It depends on nothing but its arguments, for every server must come to
-// the same state; where it returns an error the state is unchanged. s is not modified and the
-// result shares nothing with it that step would modify.
+// step applies a command. It is deterministic, because every server must reach the same state. On
+// error it returns the state unchanged. It never modifies s or its slices in place.
 func step(s State, c Command) (State, error) {
 	if err := c.check(); err != nil {
 		return s, err
@@ -75,7 +75,7 @@ func (s State) restored(c Restored) (State, error) {
 	case c.Attempt != s.Attempt:
 		return s, fmt.Errorf("attempt %d, the newest is %d: %w", c.Attempt, s.Attempt, ErrStale)
 	case s.Restored && c.Checkpoint == s.Committed && len(s.Prepared) == 0:
-		return s, nil // told again, because the first answer was lost
+		return s, nil // a retry after a lost response
 	case s.Restored:
 		return s, fmt.Errorf("attempt %d is restored already: %w", s.Attempt, ErrOrder)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 )
 
-// preamble begins a connection of Raft: the cluster, and the servers at its ends.
+// preamble is the first message of a Raft connection. It names the cluster and both servers.
 type preamble struct {
 	Cluster string `json:"cluster"`
 	From    string `json:"from"`
@@ -25,20 +25,20 @@ type preamble struct {
 // errCut is the answer of a stream that was closed.
 var errCut = errors.New("the connections of Raft are closed")
 
-// stream is the connections of Raft: the raft.StreamLayer of its transport. Each begins with a
-// preamble, so that a server never gets what was meant for another one that was at its address, or
-// in another cluster.
+// stream is the raft.StreamLayer of the transport. Each connection begins with a preamble, so that
+// a server never receives RPCs for a former server at its address, or from another cluster.
 type stream struct {
 	peer   *peer.Node
 	server raft.ServerID
 	// cluster returns the one that this server belongs to, empty where none.
 	cluster func() string
 	timeout time.Duration
-	// addresses is where servers are called, and learns of those that call.
+	// addresses supplies the addresses to dial, and records those of incoming connections.
 	addresses *addressBook
 	// refused is told why a connection was not taken.
 	refused func(from string, err error)
-	// lost is told that a connection ended which a server at an address had made.
+	// lost is called when an incoming connection ends, with the server that opened it and its
+	// address.
 	lost     func(server raft.ServerID, hostPort string)
 	incoming chan net.Conn
 	closed   chan struct{}
@@ -97,8 +97,8 @@ func (s *stream) accepted(c *acceptedConn, open bool) {
 	}
 }
 
-// drain ends the connections that were accepted so far, and waits until Raft has done all that came
-// by them: its transport closes a connection after the last command.
+// drain closes the incoming connections, and waits until Raft has handled all their RPCs. The
+// transport signals that by closing a connection after its last RPC.
 func (s *stream) drain() {
 	s.mu.Lock()
 	accepted := slices.Collect(maps.Keys(s.mu.accepted))
@@ -162,7 +162,7 @@ func (s *stream) Close() error {
 	s.mu.dialled = nil
 	s.mu.Unlock()
 	var closing sync.WaitGroup
-	for c := range dialled { // at once: each may wait for a peer that does not read
+	for c := range dialled { // in parallel: each Close may block on a peer that does not read
 		closing.Go(func() { _ = c.Conn.Close() })
 	}
 	closing.Wait()
@@ -188,8 +188,8 @@ func (s *stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Co
 	return c, nil
 }
 
-// reach calls a server where it was last heard from, whatever the address says; this one itself it
-// reaches without the network.
+// reach dials a server, preferring its advertised address to the configured one. It connects to
+// this server itself in memory.
 func (s *stream) reach(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	server, configured := splitAddress(address)
 	if server == s.server {
@@ -209,7 +209,7 @@ func (s *stream) call(server raft.ServerID, hostPort string, timeout time.Durati
 	defer cancel()
 	go func() {
 		select {
-		case <-s.closed: // nobody waits for a peer that does not answer at the end
+		case <-s.closed: // shutdown must not wait for an unresponsive peer
 			cancel()
 		case <-ctx.Done():
 		}

@@ -11,19 +11,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft misses a leader after one to two heartbeat timeouts. One whose process has ended is known to
-// be gone at once, though: its connections end, and its port refuses others. Then the next voter
-// stands for election without waiting. Should the leader live all the same, one election more was
-// held: votes and terms decide as ever. Of one that stands still, or is cut off, nothing is known
-// before the timeout.
+// Fast failover. Raft detects a lost leader after one to two heartbeat timeouts. A leader whose
+// process has exited can be detected at once, because its connections close and its port refuses
+// new ones. The next voter then starts an election immediately. If the leader is alive after all,
+// that costs only an extra election, which follows Raft's usual rules. A leader that hangs or is
+// partitioned is detected only by the timeout.
 
-// lookAgainAfter is the time between two calls to a leader whose connection broke, while the
-// answers leave it open whether it lives.
+// lookAgainAfter is the interval between inconclusive probes of a leader whose connection broke.
 const lookAgainAfter = 10 * time.Millisecond
 
-// succeed has this server stand for election where the leader is gone whose connection has just
-// ended. It returns when that is decided, or after a heartbeat timeout, when Raft misses the leader
-// by itself.
+// succeed starts an election if the leader, whose connection has just ended, is dead. It probes for
+// about one heartbeat timeout at most, after which Raft detects the loss by itself.
 func (n *Node) succeed(leader raft.ServerID, hostPort string) {
 	if !n.follows(leader) || !n.succeeding.TryLock() {
 		return
@@ -43,13 +41,14 @@ func (n *Node) succeed(leader raft.ServerID, hostPort string) {
 	}
 }
 
-// follows says whether this server has a leader by its own account.
+// follows reports whether this server considers itself a follower of leader.
 func (n *Node) follows(leader raft.ServerID) bool {
 	_, current := n.raft.LeaderWithID()
 	return current == leader && n.raft.State() == raft.Follower
 }
 
-// gone says whether nobody listens where the leader was. A connection that breaks in the handshake leaves it open.
+// gone reports whether the leader's address refuses connections. A connection that breaks during
+// the handshake is inconclusive.
 func (n *Node) gone(leader raft.ServerID, hostPort string) bool {
 	for end := time.Now().Add(n.opts.Heartbeat); time.Now().Before(end) && n.follows(leader); {
 		conn, err := n.stream.call(leader, hostPort, n.opts.Heartbeat)
@@ -67,8 +66,9 @@ func (n *Node) gone(leader raft.ServerID, hostPort string) bool {
 	return false
 }
 
-// rankAfter is this server's place among the other voters in the order in which they stand when the
-// leader is gone, -1 without a vote. Two that stand at once split the votes.
+// rankAfter returns this server's position among the voters other than leader, or -1 for a
+// non-voter. Voters start elections in that order, because simultaneous candidates would split the
+// vote.
 func (n *Node) rankAfter(leader raft.ServerID) int {
 	voters := slices.DeleteFunc(n.servers(), func(s raft.Server) bool {
 		return s.ID == leader || s.Suffrage != raft.Voter
@@ -78,8 +78,8 @@ func (n *Node) rankAfter(leader raft.ServerID) int {
 	return slices.IndexFunc(voters, func(s raft.Server) bool { return s.ID == own })
 }
 
-// stand begins an election as a leader's hand-over does: by the message that it sends, from this
-// server to itself. The others vote although they may not have missed the leader yet.
+// stand starts an election by sending TimeoutNow to this server itself, as in a leadership
+// transfer. The others then vote even if they have not yet detected the loss of the leader.
 func (n *Node) stand() error {
 	own, address := n.self().server(), n.transport.LocalAddr()
 	header := raft.RPCHeader{
