@@ -2,7 +2,8 @@ package record
 
 import "fmt"
 
-// CheckpointID numbers the checkpoints of a job from 1, upwards for ever; 0 is the empty beginning.
+// CheckpointID numbers the checkpoints of a job. It starts at 1 and only increases. 0 is the empty
+// initial state.
 type CheckpointID int64
 
 // Attempt numbers the runs of a job between restores. Messages of another attempt are refused.
@@ -18,8 +19,9 @@ type Barrier struct {
 	Final bool
 }
 
-// Identity is what all writers of one transaction share. (ProducerID, Epoch) is an opaque pair: the producer id
-// changes when the epochs run out, so two identities are ordered by their checkpoints and never by their epochs.
+// Identity identifies a transaction, and all its writers share it. (ProducerID, Epoch) is an opaque
+// pair, because the producer ID changes when the epochs run out. Order identities by their
+// checkpoints, never by their epochs.
 type Identity struct {
 	TransactionalID string `json:"transactional_id"`
 	ProducerID      int64  `json:"producer_id"`

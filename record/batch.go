@@ -12,9 +12,9 @@ type Header struct {
 	Key, Value []byte
 }
 
-// Record is one Kafka record on its way through a subtask. Key, Value and Headers are views into
-// memory that is used again once its batch is processed, so whoever makes a record wait copies it
-// (Batch.Keep). An operator replaces a view, it never writes through one.
+// Record is one Kafka record in a subtask. Key, Value and Headers are views into memory that is
+// reused after the batch is processed, so code that retains a record must copy it with Batch.Keep.
+// An operator may replace a view but must never write through one.
 type Record struct {
 	// Key is nil where the record has no key.
 	Key []byte
@@ -29,7 +29,8 @@ type Record struct {
 	Partition int32
 	// Source is the index of the source in the plan.
 	Source int32
-	// Group is the key group of Key, or NoGroup while nobody has computed it. Whoever replaces Key resets it.
+	// Group is the key group of Key, or NoGroup if it has not been computed. Code that replaces Key
+	// must reset Group.
 	Group KeyGroup
 	// Side tells an operator with two inputs which of them the record belongs to.
 	Side uint8
@@ -49,11 +50,12 @@ type Batch struct {
 	Next        int64
 	LeaderEpoch int32
 	At          SourcePartition
-	// Bytes is the memory that the batch keeps alive, for the bounds of the buffers it waits in.
-	// What is left of chunks comes on top, as much again at worst.
+	// Bytes is the memory that the batch retains, which counts against buffer limits. It excludes
+	// the unused space in chunks, which can double the total.
 	Bytes int
 
-	// chunks are the memory of Alloc, of which the last may have room; headers are those of Keep.
+	// chunks is the memory of Alloc, which allocates from the last chunk. headers holds the headers
+	// that Keep has copied.
 	chunks  [][]byte
 	headers []Header
 	// stamps is the newest block of LendStamp.
@@ -68,12 +70,12 @@ type SourcePartition struct {
 	Partition int32
 }
 
-// Each chunk of a batch is twice the one before, within these bounds: a few records may wait in a
-// channel, which counts them for no more than they are.
+// Each chunk of a batch is twice as large as the previous one, within these bounds. Chunks start
+// small because a channel counts only the used bytes of a queued batch.
 const leastChunk, mostChunk = 256, 64 << 10
 
-// Alloc returns n bytes, with anything in them, that are valid until Reset. Operators build new
-// keys and values in them.
+// Alloc returns n uninitialized bytes that are valid until Reset. Operators build new keys and
+// values in them.
 func (b *Batch) Alloc(n int) []byte {
 	last := len(b.chunks) - 1
 	if last < 0 || n > cap(b.chunks[last])-len(b.chunks[last]) {
@@ -88,7 +90,8 @@ func (b *Batch) Alloc(n int) []byte {
 // Adopt makes b the owner of memory to which its records may refer. Reset gives that memory to others.
 func (b *Batch) Adopt(memory []byte) { b.chunks = append(b.chunks, memory[:cap(memory)]) }
 
-// Overhead is the memory that so many records and headers take beside their keys and values, in bytes.
+// Overhead returns the size in bytes of the given numbers of records and headers, excluding their
+// keys and values.
 func Overhead(records, headers int) int {
 	return records*int(unsafe.Sizeof(Record{})) + headers*int(unsafe.Sizeof(Header{}))
 }
@@ -121,7 +124,7 @@ func (b *Batch) KeepAll(records []Record) {
 	}
 }
 
-// copyOf leaves nil and empty what they are.
+// copyOf copies view into the memory of b. It preserves the difference between nil and empty.
 func (b *Batch) copyOf(view []byte) []byte {
 	if view == nil {
 		return nil
@@ -131,8 +134,8 @@ func (b *Batch) copyOf(view []byte) []byte {
 	return own
 }
 
-// Clone returns a batch with its own record headers that shares keys and values with b, for a
-// second consumer. It is valid until b is reset.
+// Clone returns a shallow copy of b for a second consumer. The copy has its own Records slice, but
+// shares keys, values and headers with b. It is valid until b is reset.
 func (b *Batch) Clone() *Batch {
 	c := *b
 	c.chunks, c.headers, c.stamps, c.kept = nil, nil, nil, Stamps{}
@@ -140,7 +143,7 @@ func (b *Batch) Clone() *Batch {
 	return &c
 }
 
-// Reset empties b for reuse. The memory of Alloc and Keep goes to others.
+// Reset empties b for reuse, and returns the memory of Alloc and Keep to the shared pool.
 func (b *Batch) Reset() {
 	for _, c := range b.chunks {
 		reuse.GiveBack(c)

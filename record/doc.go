@@ -1,3 +1,3 @@
-// Package record holds the value types that every other package speaks: records and the batches they travel in,
-// barriers, key groups, partitions and positions. It imports nothing of the project and does no I/O.
+// Package record defines the value types that the other packages share: records, batches, barriers,
+// key groups, partitions and positions. It does no I/O.
 package record

@@ -25,7 +25,7 @@ func (t *TopicID) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Position says where to go on reading one partition of one source.
+// Position is the point at which a source resumes reading one partition.
 type Position struct {
 	Source    string  `json:"source"`
 	Topic     string  `json:"topic"`

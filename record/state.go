@@ -10,7 +10,8 @@ type Blob struct {
 	Digest string `json:"blake3"`
 }
 
-// StateHandle says where the keyed state of one subtask at one checkpoint lies and how to read it back.
+// StateHandle locates the keyed state of one operator in one subtask at one checkpoint, and
+// describes how to restore it.
 type StateHandle struct {
 	// Subtask is the subtask that wrote it.
 	Subtask int `json:"subtask"`
@@ -24,39 +25,41 @@ type StateHandle struct {
 	// Inline is the state itself where the back end keeps it in the manifest.
 	Inline []byte `json:"inline,omitempty"`
 	Blobs  []Blob `json:"blobs,omitempty"`
-	// Paths gives for each blob the file name that the back end wants it under at restore.
+	// Paths has, for each blob, the file name that the backend expects at restore.
 	Paths []string `json:"paths,omitempty"`
-	// Databases are the key groups of each database where the state lies in several, as after a
-	// change of the number of subtasks.
+	// Databases lists the key groups of each database if the state spans several, as it does after
+	// rescaling.
 	Databases [][]KeyGroup `json:"databases,omitempty"`
 	// Backfilling is true for a table whose new readers still lack rows. Only the report of a subtask
 	// has it. A manifest records the backfill in its blueprint.
 	Backfilling bool `json:"backfilling,omitempty"`
 }
 
-// InFlight says where the records lie that the barrier of one checkpoint has overtaken, as one subtask has them.
+// InFlight locates the in-flight records that one subtask has stored for one checkpoint.
 type InFlight struct {
 	// Subtask is the subtask that wrote them.
 	Subtask int `json:"subtask"`
 	// Format is the version of the layout of the file.
 	Format int `json:"format"`
-	// Subtasks is the number of subtasks of the job, Sources are its sources, to whose places records refer.
+	// Subtasks is the number of subtasks of the job. Sources lists the job's sources, and
+	// Record.Source in the file is an index into that list.
 	Subtasks int      `json:"subtasks"`
 	Sources  []string `json:"sources"`
-	// Channels say where the records were, as the file numbers them: in those to the subtask,
-	// behind what it did not process since its last restore, and in those that lead from it to
-	// another instance.
+	// Channels describes where the records were, indexed by the channel numbers in the file. It
+	// covers the subtask's replay queues, its input channels and its channels to other instances.
+	// The records of a replay queue precede those of the inputs.
 	Channels []Channel `json:"channels"`
 	Blob     Blob      `json:"blob"`
 }
 
-// Channel is the way from one subtask to another.
+// Channel describes the in-flight records from one subtask to another.
 type Channel struct {
-	// Edge is the edge of the plan, "" for what was restored already.
+	// Edge is the edge of the plan. It is "" for records that were in no channel, such as restored
+	// ones.
 	Edge string `json:"edge,omitempty"`
 	From int    `json:"from"`
 	To   int    `json:"to"`
-	// Into names the operators and topics that the records were on their way to.
+	// Into names the operators and topics that are to receive the records.
 	Into    []string `json:"into"`
 	Records int      `json:"records"`
 }
