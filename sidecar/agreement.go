@@ -7,16 +7,16 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 )
 
-// agreement tells the other instances of checkpoints: before a commit that it may come, so that a
-// coordinator whom most have left commits nothing, and after it that it has. The second is on its
-// way while the next checkpoint goes on. The coordinator's commits come one after the other.
+// agreement replicates checkpoint progress through Raft. Prepared is replicated before a commit, so
+// that a coordinator without a majority commits nothing. Committed is replicated afterward, in the
+// background, while the next checkpoint proceeds. The coordinator's commits never overlap.
 type agreement struct {
 	agree func(context.Context, ...raftcoord.Command) error
-	// last is the last word on a commit, nil before the first.
+	// last is the latest replication of Committed, or nil before the first.
 	last atomic.Pointer[word]
 }
 
-// word is what the others are told, and their answer once told is closed.
+// word is one background replication. err is valid once told is closed.
 type word struct {
 	told chan struct{}
 	err  error
@@ -38,7 +38,7 @@ func (a *agreement) committed(ctx context.Context, step raftcoord.Committed) {
 	}()
 }
 
-// heard waits until the others have answered the last word on a commit. Any goroutine may call it.
+// heard waits for the result of the latest replication of Committed. Any goroutine may call it.
 func (a *agreement) heard(ctx context.Context) error {
 	w := a.last.Load()
 	if w == nil {

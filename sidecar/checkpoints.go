@@ -17,21 +17,22 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// checkpoints stores the manifests of an attempt and collects what is not needed any more.
-// Collecting runs in a goroutine of its own: it is never in the way of a commit, and when it falls
-// behind it skips to the latest.
+// checkpoints stores the manifests of an attempt and collects obsolete checkpoints. Collection runs
+// in its own goroutine, so it never delays a commit. If it falls behind, it skips to the latest
+// checkpoint.
 type checkpoints struct {
 	attempt *attempt
 	latest  chan record.CheckpointID
-	// unread are positions that go on as they are.
+	// unread holds stored positions that this attempt does not read. Each manifest carries them
+	// over unchanged.
 	unread  []record.Position
 	done    sync.WaitGroup
 	cancel  context.CancelFunc
 	staying seldom.Log
 	// size is that of the state files in the last manifest.
 	size atomic.Int64
-	// replaced is why the job cannot go on, nil where it can: without transactions nobody else
-	// tells that another instance has begun.
+	// replaced is set if another instance has started the job, which stops this one. A job without
+	// transactions has no fencing to detect that.
 	replaced atomic.Pointer[AnotherInstanceError]
 }
 
@@ -48,7 +49,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	if other := c.replaced.Load(); other != nil {
 		return record.Blob{}, other
 	}
-	if !a.settings.ExactlyOnce() { // else the commit looks
+	if !a.settings.ExactlyOnce() { // with transactions, the commit makes this check
 		recreated := (*txsink.RecreatedError)(nil)
 		if err := a.txns.SameTopics(ctx); errors.As(err, &recreated) {
 			return record.Blob{}, err
@@ -87,7 +88,7 @@ func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.latest <- n
 }
 
-// Looking through the store costs milliseconds, so where checkpoints come fast it is done for several of them at once.
+// Listing the store takes milliseconds, so frequent checkpoints are collected in batches.
 const (
 	collectCount = 8
 	collectAfter = time.Second
@@ -150,7 +151,7 @@ func (c *checkpoints) close() {
 	c.done.Wait()
 }
 
-// deleteClaimed deletes a savepoint that was claimed, once a checkpoint without it is committed.
+// deleteClaimed deletes a claimed savepoint once a checkpoint that no longer needs it is committed.
 func (a *attempt) deleteClaimed(ctx context.Context) {
 	if a.Claimed == nil {
 		return

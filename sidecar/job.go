@@ -146,7 +146,7 @@ func (j *Job) Stop() {
 	j.beginStop()
 }
 
-// Metrics are what the job reports of itself.
+// Metrics returns the metrics of the job.
 func (j *Job) Metrics() *admin.Metrics { return j.metrics }
 
 // Run connects and runs attempts until a graceful shutdown has drained the job (nil), ctx ends, or

@@ -40,7 +40,7 @@ func (j *Job) peers() peerView { return *j.view.Load() }
 
 func (j *Job) setPeers(v peerView) { j.view.Store(&v) }
 
-// Own implements admin.Job: what this instance does.
+// Own implements admin.Job. It returns the status of this instance alone.
 func (j *Job) Own() admin.Status {
 	s := admin.Status{
 		Identity: admin.Identity{
@@ -193,8 +193,8 @@ func (j *Job) LookupKeys(ctx context.Context, operator string, keys []string) (t
 	return j.reads.LookupKeys(ctx, operator, keys)
 }
 
-// lastCommit is the last checkpoint that this instance knows to be committed. The coordinator knows
-// at once, the others by what it tells them before it collects older ones.
+// lastCommit returns the last checkpoint that this instance knows to be committed. The coordinator
+// knows at once, and notifies the other instances before it collects older checkpoints.
 func (j *Job) lastCommit() (checkpoint.Ref, error) {
 	last := j.status.LastCommit()
 	if c := j.Status().Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {

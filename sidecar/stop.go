@@ -15,18 +15,19 @@ var errStopTimeout = errors.New("the graceful shutdown timed out")
 // errStoppedEarly ends a start that was asked to stop.
 var errStoppedEarly = errors.New("shutdown was requested before the job had connected")
 
-// Ending says what became of the work, once Run has returned nil.
+// Ending describes the outcome of the graceful shutdown, once Run has returned nil.
 func (j *Job) Ending() string { return j.ending }
 
 // leftovers describe an attempt that could not be drained.
 type leftovers struct {
 	checkpoint record.CheckpointID
-	// waiting is what the last checkpoint waited for, open what became of the transactions.
+	// waiting describes the checkpoint that did not commit, and open the outcome of its
+	// transactions.
 	waiting, open string
 }
 
-// abortShare is the part of the time for a stop that is kept for aborting what is open, and for letting go of files and
-// connections.
+// abortShare reserves 1/abortShare of the shutdown timeout for aborting transactions and closing
+// files and connections.
 const abortShare = 5
 
 // drainTime is the part of the time for a stop in which the instance drains and leaves its cluster.
@@ -80,7 +81,7 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 		case <-ctx.Done():
 			return
 		}
-		if !j.status.Connected() { // nothing is begun that could be completed
+		if !j.status.Connected() { // there is no work to drain yet
 			cancel(errStoppedEarly)
 			return
 		}
@@ -114,7 +115,7 @@ func (j *Job) unfinished(err error) error {
 	return stop
 }
 
-// abandonWithin bounds the abort of what is open when a job ends for good.
+// abandonWithin limits the abort of open transactions when a job ends permanently.
 const abandonWithin = 5 * time.Second
 
 // abandon aborts the open transactions of a job that ends permanently, so that readers do not wait
@@ -133,9 +134,9 @@ func (a *attempt) abandon(ctx context.Context) {
 	}
 }
 
-// leave gives up an attempt that cannot be drained: its transactions are aborted if Kafka answers,
-// so that they do not hold readers back until the next start. A commit that Kafka has decided
-// already stays one.
+// leave abandons an attempt that cannot be drained. It aborts the open transactions if Kafka
+// responds, so that they do not block consumers until the next start. A commit that Kafka has
+// already decided is unaffected.
 func (a *attempt) leave(ctx context.Context) *leftovers {
 	s := a.coordinator.Status()
 	l := &leftovers{checkpoint: max(s.Last.Checkpoint, a.Base.Checkpoint), waiting: "it"}

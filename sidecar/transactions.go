@@ -29,7 +29,7 @@ func (a *attempt) buildTransactions() {
 	})
 }
 
-// written gathers how far the subtasks of all instances wrote in each transaction.
+// written collects the last output offsets of each transaction from the subtasks of all instances.
 type written struct {
 	mu sync.Mutex
 	by map[record.Identity][]txsink.LastOffset
@@ -79,9 +79,9 @@ func (t *transactions) Commit(
 	return err
 }
 
-// Release implements coordinator.Transactions. A coordinator that was deposed while it committed
-// learns of that first: to ask for another identity would abort what its successor has opened under
-// the same id, for a broker compares epochs only after that.
+// Release implements coordinator.Transactions. It first waits for Raft, so that a coordinator that
+// lost leadership during the commit stops here. Its InitProducerId would abort the successor's
+// transaction under the same ID, because a broker aborts before it compares epochs.
 func (t *transactions) Release(ctx context.Context, slot int, id record.Identity) error {
 	if err := t.heard(ctx); err != nil {
 		return err
