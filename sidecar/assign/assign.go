@@ -52,10 +52,11 @@ func Assign(in Input) map[string][]int {
 // nobody is the member of a subtask that has none.
 const nobody = -1
 
-// assignment is one on its way. Members go by their index.
+// assignment is an assignment under construction. It refers to members by index.
 type assignment struct {
 	members []string
-	// before and of are the members of each subtask, last and now; load is the number of subtasks that each member has.
+	// before and of are the previous and the current member of each subtask. load is the number of
+	// subtasks of each member.
 	before, of, load []int
 	// costs is the result of restoreCosts.
 	costs   [][]int
@@ -124,11 +125,9 @@ func (a *assignment) give() {
 	}
 }
 
-// gather moves subtasks as long as that lets fewer members write to the same broker, and is as
-// balanced and as sticky: by exchanging two of them, or by letting a member with a smaller share
-// have one of another's larger share. A single step may come to an end before the best assignment
-// of all is found; to look for that one would take time that grows beyond measure with the
-// subtasks.
+// gather reduces the number of members that write to each broker, without harming balance or
+// stickiness. It repeatedly swaps two subtasks, or moves one to a member with fewer. This local
+// search may miss the optimum, but an exhaustive search would take exponential time.
 func (a *assignment) gather() {
 	for better := true; better; {
 		better = false
@@ -145,7 +144,8 @@ func (a *assignment) gather() {
 	}
 }
 
-// try puts x and y where it is said, and takes that back unless it is better.
+// try moves subtask x to member toX and y to toY. It undoes the moves unless they lower the cost,
+// and reports whether it kept them.
 func (a *assignment) try(x, toX, y, toY int) bool {
 	fromX, fromY := a.of[x], a.of[y]
 	if fromX == toX || a.costs[x][toX]+a.costs[y][toY] > a.costs[x][fromX]+a.costs[y][fromY] {

@@ -4,14 +4,16 @@ import "slices"
 
 // writers counts who writes to which broker.
 type writers struct {
-	// brokers are those of each subtask, by index, each once; all is their number.
+	// brokers lists the distinct broker indexes of each subtask. all is the total number of
+	// brokers.
 	brokers [][]int
 	all     int
 	// subtasks is, at member*all + broker, the number of a member's subtasks that write to a broker.
 	subtasks []int
-	// pairs are the members and brokers of which that is not 0; together is the sum of the squares.
+	// pairs counts the non-zero entries of subtasks. together is the sum of the squares of all
+	// entries.
 	pairs, together int
-	// most is more than together can be.
+	// most exceeds any possible value of together.
 	most int
 }
 
@@ -50,6 +52,6 @@ func (w *writers) count(subtask, member, change int) {
 	}
 }
 
-// cost is lower with fewer pairs; of as many, where the subtasks that write to a broker are more in
-// the same members: those are on the way to fewer.
+// cost ranks assignments by their number of member-broker pairs. Ties favor the one that
+// concentrates a broker's subtasks on fewer members, which leads toward fewer pairs.
 func (w *writers) cost() int { return w.pairs*w.most - w.together }
