@@ -31,17 +31,17 @@ type Conn struct {
 	queue   chan Message
 }
 
-// ErrSilent ends a connection whose other side is not heard of in time.
+// ErrSilent ends a connection whose peer's heartbeat has timed out.
 var ErrSilent = errors.New("no heartbeat from the peer")
 
-// ErrBehind ends a connection whose other side does not take what is sent.
+// ErrBehind ends a connection whose peer does not read fast enough.
 var ErrBehind = errors.New("the peer does not read its messages")
 
-// ErrMessage is what a side sends that it should not: too much, or what this version does not understand.
+// ErrMessage marks a message that is too large, or that this version does not understand.
 var ErrMessage = errors.New("invalid control message")
 
-// NewConn makes a Conn of a connection, which it owns from then on. A side that sends nothing for
-// silence is taken for lost; each side sends more often than that.
+// NewConn returns a Conn that owns c. silence is the heartbeat timeout, and each side sends
+// heartbeats at a shorter interval.
 func NewConn(c net.Conn, silence time.Duration) *Conn {
 	return &Conn{conn: c, silence: silence, queue: make(chan Message, maxQueue)}
 }
@@ -67,21 +67,21 @@ func (c *Conn) Run(ctx context.Context, handle func(Message) error) error {
 	g.Go(func() error { return c.write(both) })
 	g.Go(func() error { return c.read(both, handle) })
 	err := g.Wait()
-	// A context ends its children one after the other, and one of them may have closed the other side.
+	// A context cancels its children one by one, so a sibling may have closed the other end first.
 	if errors.Is(err, errClosed) && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return err
 }
 
-// pieces are the ends of a connection in one Run. Each piece of a message has the time of a silence
-// for itself: a large one may take longer.
+// pieces reads and writes the connection during one Run. It renews the deadline for each piece of a
+// message, so that a large message may take longer than the heartbeat timeout.
 type pieces struct {
 	*Conn
 	ctx context.Context
 }
 
-// pieceBytes is the size of those that are written.
+// pieceBytes is the size of one write.
 const pieceBytes = 64 << 10
 
 func (p pieces) Read(b []byte) (int, error) {
@@ -102,7 +102,8 @@ func (p pieces) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// renew sets a deadline anew, unless the Run is over, whose end that must not undo.
+// renew extends a deadline. It returns an error if Run has ended, so that the new deadline cannot
+// undo the cancellation.
 func (p pieces) renew(set func(time.Time) error) error {
 	if err := set(time.Now().Add(p.silence)); err != nil {
 		return err
@@ -157,7 +158,7 @@ func readMessage(r io.Reader) (Message, error) {
 	if size > maxFrame {
 		return Message{}, fmt.Errorf("%w of %d bytes: the limit is %d", ErrMessage, size, maxFrame)
 	}
-	text, err := io.ReadAll(io.LimitReader(r, size)) // which takes memory as it reads: the length is only a claim
+	text, err := io.ReadAll(io.LimitReader(r, size)) // allocates as it reads, because size is unverified
 	if err != nil {
 		return Message{}, err
 	}
@@ -167,7 +168,7 @@ func readMessage(r io.Reader) (Message, error) {
 	return decode(text)
 }
 
-// explain words the end of a connection for a person.
+// explain converts a connection error into a readable cause.
 func (c *Conn) explain(ctx context.Context, err error) error {
 	switch {
 	case err == nil:
