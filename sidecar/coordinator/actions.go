@@ -88,20 +88,20 @@ func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	})
 }
 
-// offsetsEvery is how often the group gets offsets where the interval is shorter: the commit of a
-// transaction waits for them, for longer than the writing of a manifest takes. See
+// offsetsEvery is the minimum interval between offset commits to the consumer group. A
+// transaction's commit waits for its offsets, which take longer than the manifest. See
 // docs/internals/decisions/006.
 const offsetsEvery = time.Second
 
-// showing is the turn of a checkpoint to write offsets: the group keeps those that were written
-// last, whatever is committed when.
+// showing orders the offset commits of checkpoints. The group keeps the offsets that were written
+// last, regardless of the order in which transactions commit.
 type showing struct {
-	before <-chan struct{} // closed when those of the checkpoint before are written
+	before <-chan struct{} // closed once the previous checkpoint's offsets are written
 	done   chan<- struct{} // to be closed afterwards
 }
 
-// offsetsDue says whether a checkpoint has the offsets written for others to see, nil where it has
-// not. Each has where the next one may take long to come, and the last one always has.
+// offsetsDue returns nil if checkpoint p skips the offset commit to the consumer group. A final
+// checkpoint never skips it, and neither does any checkpoint if Interval is at least offsetsEvery.
 func (c *Coordinator) offsetsDue(p *progress) *showing {
 	soon := c.opts.Interval < offsetsEvery && time.Since(c.shownAt) < offsetsEvery
 	if soon && !p.final {
@@ -113,8 +113,8 @@ func (c *Coordinator) offsetsDue(p *progress) *showing {
 	return s
 }
 
-// store writes the manifest, and at the same time the offsets, if it is their turn: neither waits
-// for the other, and the commit for both.
+// store writes the manifest and, unless show is nil, the group's offsets. The two run concurrently,
+// and the commit waits for both.
 func (c *Coordinator) store(ctx context.Context, p Complete, show *showing) (manifest record.Blob, err error) {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
@@ -162,7 +162,7 @@ func (c *Coordinator) committed(n record.CheckpointID) {
 	c.opts.Checkpoints.Committed(n, p.manifest)
 }
 
-// outcome is the event of a commit that ended: without success nothing is known.
+// outcome returns the event for a finished commit. After any error, the transaction is in doubt.
 func outcome(p barrier.Permit, err error) barrier.Event {
 	if err != nil {
 		return barrier.CommitUnknown{Checkpoint: p.Checkpoint(), Cause: err}

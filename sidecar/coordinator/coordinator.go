@@ -24,8 +24,8 @@ type Coordinator struct {
 	events chan barrier.Event
 	stop   chan struct{}
 	work   *errgroup.Group
-	// interval ticks when the next checkpoint is due; soon says that the next tick comes before its
-	// time. The loop owns them.
+	// interval ticks when the next checkpoint is due. soon is true while it is set to the shorter
+	// firstInterval. The loop owns both.
 	interval *time.Ticker
 	soon     bool
 	open     map[record.CheckpointID]*progress
@@ -34,9 +34,10 @@ type Coordinator struct {
 	next   record.CheckpointID
 	// triggered is the newest checkpoint whose barrier is out.
 	triggered record.CheckpointID
-	// replayed are the subtasks that are done with what was in flight at the restore.
+	// replayed lists the subtasks that have processed their restored in-flight records.
 	replayed []int
-	// shown is closed when the newest offsets for others to see are written, which was begun at shownAt.
+	// shown is closed when the latest offset commit to the consumer group has finished. shownAt is
+	// when it began.
 	shown   <-chan struct{}
 	shownAt time.Time
 	status  atomic.Pointer[Status]
@@ -85,19 +86,19 @@ type urgent struct {
 	seen    record.CheckpointID
 }
 
-// replayed is a subtask's word that it has processed what was restored to it.
+// replayed is a subtask's notice that it has processed its restored in-flight records.
 type replayed struct {
 	barrier.Event
 	attempt record.Attempt
 	subtask int
 }
 
-// expiringShare is the part of a transaction's timeout after which its attempt ends: the rest is for aborting in order.
+// expiringShare is the fraction of the transaction timeout after which the attempt ends. The rest
+// is left for a clean abort.
 const expiringShare = 0.8
 
-// firstInterval is the time from the start of the sources to the first trigger, where Interval is
-// longer. What has piled up while nothing ran is worth a checkpoint of its own: its results become
-// visible at once, whatever the interval.
+// firstInterval is the delay before an attempt's first trigger, if Interval is longer. The early
+// checkpoint makes the results of the backlog visible promptly.
 const firstInterval = 100 * time.Millisecond
 
 // New returns the coordinator of one attempt.
@@ -118,8 +119,8 @@ func New(o Options) (*Coordinator, error) {
 	return c, nil
 }
 
-// Report takes a subtask's acknowledgement, its request for a checkpoint ahead of its time, or word
-// that it has replayed. It may be called by any goroutine while Run runs.
+// Report handles a subtask's acknowledgement, its request for an early checkpoint, or a notice. Any
+// goroutine may call it while Run runs.
 func (c *Coordinator) Report(ctx context.Context, r task.Report) error {
 	if r.Awoke {
 		return c.post(ctx, awoke{attempt: r.Attempt, seen: r.Checkpoint})
@@ -177,7 +178,7 @@ func (c *Coordinator) loop(ctx context.Context) error {
 		select {
 		case e = <-c.events:
 		case <-c.interval.C:
-			if c.soon { // only then: each Reset would put off all that follow by the time until it is called
+			if c.soon { // reset only once, because each Reset would delay all later ticks
 				c.interval.Reset(c.opts.Interval)
 				c.soon = false
 			}
@@ -217,7 +218,7 @@ func (c *Coordinator) step(ctx context.Context, e barrier.Event) (done bool, err
 	return false, nil
 }
 
-// explain adds to the end of an attempt whose transaction expires what its checkpoint has waited for.
+// explain extends barrier.ErrExpiring with what the oldest checkpoint was waiting for.
 func (c *Coordinator) explain(cause error) error {
 	if !errors.Is(cause, barrier.ErrExpiring) {
 		return cause
@@ -255,7 +256,8 @@ func (e *WaitingError) Error() string {
 // Unwrap returns the cause.
 func (e *WaitingError) Unwrap() error { return e.Cause }
 
-// note keeps what an event carries beyond what the core needs to know.
+// note records the data of an event that the core does not need. It returns the event for the core,
+// or nil.
 func (c *Coordinator) note(e barrier.Event) barrier.Event {
 	switch e := e.(type) {
 	case reported:
@@ -289,7 +291,8 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 	return e
 }
 
-// resume has the sources read when the last subtask has replayed. Word that is stale or comes twice adds nothing.
+// resume lets the sources read once all subtasks have replayed their in-flight records. It ignores
+// stale and duplicate notices.
 func (c *Coordinator) resume(e replayed) {
 	if e.attempt != c.opts.Core.Attempt || slices.Contains(c.replayed, e.subtask) {
 		return

@@ -16,11 +16,11 @@ type Complete struct {
 	Positions  []record.Position
 	States     []record.StateHandle
 	InFlight   []record.InFlight
-	// Unaligned says that the barrier has overtaken records somewhere, or was to.
+	// Unaligned is true if the barrier was unaligned in any subtask, even if it overtook no record.
 	Unaligned bool
 }
 
-// InFlightBytes is the size of the records that the barrier has overtaken, as they are stored.
+// InFlightBytes returns the stored size of the checkpoint's in-flight records.
 func (c *Complete) InFlightBytes() (n int64) {
 	for _, h := range c.InFlight {
 		n += h.Blob.Size
@@ -32,14 +32,15 @@ func (c *Complete) InFlightBytes() (n int64) {
 type Transactions interface {
 	// Open begins the next transaction of a slot: when it returns, every output partition belongs to it.
 	Open(ctx context.Context, slot int) (record.Identity, error)
-	// CommitOffsets puts the positions of a checkpoint into its open transaction, for others to
-	// see. Without transactions the identity is zero.
+	// CommitOffsets adds the positions of a checkpoint to its open transaction as consumer group
+	// offsets, for monitoring. Without transactions, id is zero.
 	CommitOffsets(ctx context.Context, id record.Identity, positions []record.Position) error
 	// Commit writes the witness and commits, answering nil only when the commit is certain.
 	Commit(ctx context.Context, p barrier.Permit, manifest record.Blob, c Complete) error
-	// Release makes sure that nothing of the slot's last transaction is stuck, so that the slot may be used again.
+	// Release ensures that the slot's last transaction has all its markers, so that the slot can be
+	// reused.
 	Release(ctx context.Context, slot int, last record.Identity) error
-	// Abort ends an open transaction without effect, and gives Kafka some seconds to write its markers.
+	// Abort aborts an open transaction, and waits a few seconds at most for its markers.
 	Abort(ctx context.Context, slot int, open record.Identity) error
 }
 

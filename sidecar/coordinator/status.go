@@ -8,13 +8,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Status is a picture of the coordinator at one moment.
+// Status is a snapshot of the coordinator's state.
 type Status struct {
 	// Last is the last checkpoint committed in this attempt; its Checkpoint is 0 before the first.
 	Last Committed
 	// Open are the checkpoints between trigger and commit, oldest first.
 	Open []Open
-	// Transactions are those whose timeout runs, oldest first.
+	// Transactions lists the open transactions, oldest first.
 	Transactions []Transaction
 	// IdleAt is the last moment after the last commit at which the job was known to be alive with
 	// nothing to commit. It is zero if there was none.
@@ -31,12 +31,13 @@ type Committed struct {
 // Open is a checkpoint in progress.
 type Open struct {
 	Checkpoint record.CheckpointID
-	// Phase is barrier, manifest, prepared or commit; Since when it is in it.
+	// Phase is barrier, manifest, prepared or commit. Since is when that phase began.
 	Phase string
 	Since time.Time
 	// Acknowledged are the subtasks that have reported.
 	Acknowledged []int
-	// Unaligned says that its barrier has overtaken records, InFlight how many bytes of those are stored so far.
+	// Unaligned is true if the barrier was unaligned in any subtask. InFlight is the size in bytes
+	// of the in-flight records stored so far.
 	Unaligned bool
 	InFlight  int64
 }
@@ -49,7 +50,7 @@ type Transaction struct {
 	Idle time.Duration
 }
 
-// Status returns the latest picture. Any goroutine may call it.
+// Status returns the latest status. Any goroutine may call it.
 func (c *Coordinator) Status() Status { return *c.status.Load() }
 
 func (c *Coordinator) publish() {
