@@ -12,14 +12,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// LostCheckpointError says that a checkpoint is committed, its results visible, and its manifest or
-// state not to be read.
+// LostCheckpointError means that a checkpoint is committed and its results are visible, but its
+// manifest or state cannot be read.
 type LostCheckpointError struct {
 	Job        string
 	Checkpoint record.CheckpointID
 	Location   string
 	Cause      error
-	// Savepoint is an older one that the job was told to go on from, "" for none.
+	// Savepoint is an older savepoint that the job was asked to restore, or "".
 	Savepoint string
 }
 
@@ -48,15 +48,17 @@ func (e *LostCheckpointError) backup() string {
 		e.Savepoint, e.Option())
 }
 
-// OtherVersion says that nothing is lost: the version of Weir that wrote the checkpoint can go on from it.
+// OtherVersion reports whether the checkpoint only has an unknown format. Nothing is lost then: the
+// version of Weir that wrote it can restore it.
 func (e *LostCheckpointError) OtherVersion() bool {
 	return errors.Is(e.Cause, checkpoint.ErrVersion) || errors.Is(e.Cause, statestore.ErrFormat) ||
 		errors.Is(e.Cause, topology.ErrVersion)
 }
 
-// Option is the option of weir run that goes on from the savepoint, and writes the results since a second time.
+// Option returns the option of weir run that restores the savepoint and writes the later results
+// again, or "".
 func (e *LostCheckpointError) Option() string {
-	if e.Savepoint == "" || e.OtherVersion() { // which can still go on without writing anything twice
+	if e.Savepoint == "" || e.OtherVersion() { // the other version can resume without duplicates
 		return ""
 	}
 	return fmt.Sprintf("--replay=%d", e.Checkpoint)
@@ -79,9 +81,9 @@ func WrapCheckpoint(err error, job string, n record.CheckpointID, location strin
 	return err
 }
 
-// EmptyStoreError says that the checkpoint store has nothing of a job that has worked on this
-// machine. With transactions Kafka would tell that there are checkpoints; without, the job would
-// begin anew as if it were the first time.
+// EmptyStoreError means that the checkpoint store has no files of a job that has run on this
+// machine. With transactions, the ledger would reveal the loss. Without them, the job would
+// otherwise start from scratch unnoticed.
 type EmptyStoreError struct{ Job, Store string }
 
 // Error says what to look at.
@@ -94,7 +96,7 @@ func (e *EmptyStoreError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *EmptyStoreError) OperatorDecides() bool { return true }
 
-// Loss is what may be given up.
+// Loss returns the value of --accept-loss with which the job starts.
 func (e *EmptyStoreError) Loss() string { return Checkpoints }
 
 // DamagedStoreError means that a job without transactions has checkpoints, and can read none of them.
@@ -116,14 +118,14 @@ func (e *DamagedStoreError) OperatorDecides() bool { return true }
 // Loss returns the value of --accept-loss with which the job starts.
 func (e *DamagedStoreError) Loss() string { return Checkpoints }
 
-// Checkpoints stands for all that there were where their loss is accepted.
+// Checkpoints is the value of --accept-loss that accepts the loss of all checkpoints.
 const Checkpoints = "checkpoints"
 
-// InFlightError says that a checkpoint or savepoint holds records that the pipeline has no place
-// for: they were on their way to an operator that is gone, is reached in another way, or would
-// misread them.
+// InFlightError means that a checkpoint or savepoint has in-flight records that the pipeline cannot
+// process. Their operator was removed, is connected differently, or would misread them.
 type InFlightError struct {
-	// Records is how many there are, Gone the destinations and sources that the pipeline does not have, or not like that.
+	// Records is the number of affected records. Gone lists the destinations and sources that were
+	// removed or changed.
 	Records int
 	Gone    []string
 	// Savepoint names the savepoint that holds the records. It is empty for a checkpoint.
@@ -143,13 +145,13 @@ func (e *InFlightError) Error() string {
 		holder, e.Records, strings.Join(e.Gone, ", "), start, then)
 }
 
-// Loss is what may be given up.
+// Loss returns the value of --accept-loss with which the job starts.
 func (e *InFlightError) Loss() string { return InFlight }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *InFlightError) OperatorDecides() bool { return true }
 
-// InFlight stands for records on their way where their loss is accepted.
+// InFlight is the value of --accept-loss that accepts the loss of in-flight records.
 const InFlight = "in_flight"
 
 // NoSuchCheckpointError says that the store does not have a checkpoint.
@@ -167,7 +169,7 @@ func (e *NoSuchCheckpointError) Error() string {
 // OperatorDecides reports that a retry cannot fix the error.
 func (e *NoSuchCheckpointError) OperatorDecides() bool { return true }
 
-// NothingCommittedError says that a job has no committed checkpoint in the store that was looked into.
+// NothingCommittedError means that the store has no committed checkpoint of the job.
 type NothingCommittedError struct{ Job, Store string }
 
 // Error names the store, for the job may run with another one.

@@ -6,12 +6,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// AnotherInstanceError says that another instance of the job is at work.
+// AnotherInstanceError means that another instance of the job is active.
 type AnotherInstanceError struct {
 	Job string
 	// Name is what the other instance is called, "" where that is not known.
 	Name string
-	// Evidence is what was seen of it.
+	// Evidence describes how the other instance was detected.
 	Evidence string
 	// Fenced is true if the other instance has taken over from this one. Stays is true if this one
 	// cannot take over: both use the same directory, or nothing would fence the other.

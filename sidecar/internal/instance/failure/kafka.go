@@ -28,15 +28,15 @@ type LostLedgerError struct {
 	Topic string
 	// Newest is the newest checkpoint in the store.
 	Newest record.CheckpointID
-	// Renamed says that the checkpoint knows no topic of that name.
+	// Renamed is true if the checkpoint lists no topic with the ledger's name.
 	Renamed bool
-	// Strange says that none of the job's topics is the one that the checkpoint knows. Others are
-	// the outputs and sources that are lost with it.
+	// Strange is true if no topic of the job has the ID that the checkpoint recorded. Others lists
+	// the outputs and sources that were lost along with the ledger.
 	Strange bool
 	Others  []string
 }
 
-// Error names the checkpoint that would be gone on from, and what that can lose.
+// Error names the checkpoint that the job would resume from, and the possible loss.
 func (e *LostLedgerError) Error() string {
 	if e.Strange {
 		return fmt.Sprintf("this looks like another Kafka cluster than that of checkpoint %d, "+
@@ -60,8 +60,8 @@ func (e *LostLedgerError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *LostLedgerError) OperatorDecides() bool { return true }
 
-// Loss is the topic whose loss may be accepted, and all that are lost with it, separated by commas:
-// the newest checkpoint is taken for committed.
+// Loss returns the value of --accept-loss: the ledger and Others, separated by commas. With it, the
+// newest checkpoint is assumed to be committed.
 func (e *LostLedgerError) Loss() string {
 	return strings.Join(append([]string{e.Topic}, e.Others...), ",")
 }

@@ -34,10 +34,10 @@ func (e *RemoteError) Redacted() string {
 // OperatorDecides reports whether an administrator must act.
 func (e *RemoteError) OperatorDecides() bool { return e.Fault.Decides }
 
-// Loss is what may be given up, "" where nothing may.
+// Loss returns the value of --accept-loss that overrides the error, or "".
 func (e *RemoteError) Loss() string { return e.Fault.Loss }
 
-// Option is the option of weir run that goes on all the same, "" where there is none.
+// Option returns the option of weir run that overrides the error, or "".
 func (e *RemoteError) Option() string { return e.Fault.Option }
 
 // ToFault converts an error of the given instance into the form that is sent to other instances.
@@ -64,7 +64,7 @@ func ToFault(instance string, err error) control.Fault {
 	return f
 }
 
-// SlowMemberError says that a checkpoint was not done in time for the sake of one instance alone.
+// SlowMemberError means that a single instance delayed a checkpoint until it timed out.
 type SlowMemberError struct {
 	Instance string
 	Cause    error
@@ -145,8 +145,8 @@ func (e *OtherStoreError) Error() string {
 		e.Store)
 }
 
-// OtherSavepointError says that the coordinator and another instance were not told to go on from
-// the same savepoint. Which of them is obeyed would be up to chance.
+// OtherSavepointError means that the coordinator and another instance were started with different
+// savepoints. The one restored would depend on the leader election.
 type OtherSavepointError struct {
 	Instance string
 	// Told is the savepoint of the instance, Savepoint that of the coordinator; "" for none.

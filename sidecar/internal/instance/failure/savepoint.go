@@ -56,9 +56,9 @@ type NewerResultsError struct {
 	Job, Savepoint string
 	// Committed is the last checkpoint of the job.
 	Committed record.CheckpointID
-	// Replay is the checkpoint that was named as the last one, and is not; 0 where none was named.
+	// Replay is the value of --replay if it is not the last checkpoint, and 0 if it was not given.
 	Replay record.CheckpointID
-	// fork is the savepoint for a job of another name.
+	// fork is the name by which another job can refer to the savepoint.
 	fork string
 }
 
@@ -88,19 +88,20 @@ func NewerResults(job, savepoint, fork string, committed, replay record.Checkpoi
 	return &NewerResultsError{job, savepoint, committed, replay, fork}
 }
 
-// RestoredError says that a savepoint was restored before, and that the pipeline cannot go on with
-// all the state of the last checkpoint since. Whoever names the savepoint then mostly wants to go
-// back to it.
+// RestoredError means that a savepoint was already restored, and that the pipeline cannot keep all
+// state of the last checkpoint since. A user who names the savepoint in that case usually wants to
+// roll back to it.
 type RestoredError struct {
 	Savepoint string
-	// Committed is the last checkpoint of the job, Loss what the pipeline would give up of it.
+	// Committed is the last checkpoint of the job. Loss describes the part of its state that the
+	// pipeline would drop.
 	Committed record.CheckpointID
 	Loss      *StateLossError
-	// fits says that the pipeline can go on with all the state of the savepoint.
+	// fits is true if the pipeline can keep all state of the savepoint.
 	fits bool
 }
 
-// Error names both ways on, and what each of them loses.
+// Error describes both remedies and what each loses.
 func (e *RestoredError) Error() string {
 	instead := cmp.Or(e.Loss.Rebuild(),
 		"add "+e.Loss.Option()+": that drops the state named here, and the savepoint is not used")
@@ -117,9 +118,9 @@ func (e *RestoredError) Unwrap() error { return e.Loss }
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *RestoredError) OperatorDecides() bool { return true }
 
-// Option is the option of weir run that goes back to the savepoint. Where the pipeline does not fit
-// that either, it was changed once more rather than back, and the option goes on from the last
-// checkpoint.
+// Option returns the option of weir run that rolls back to the savepoint. If the pipeline is
+// incompatible with the savepoint too, it was changed again and not reverted, and the option
+// continues from the last checkpoint instead.
 func (e *RestoredError) Option() string {
 	if !e.fits {
 		return e.Loss.Option()

@@ -9,12 +9,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// StateLossError says that the pipeline cannot go on with all the state that there is.
+// StateLossError means that the pipeline cannot keep all stored state.
 type StateLossError struct {
 	// From is the checkpoint or savepoint that has the state.
 	From string
-	// Operators are those whose state would be given up, in whole or in part, by their names in the
-	// pipeline or, where it does not have them, in From; Changes say what and why.
+	// Operators lists the operators that would lose some or all of their state. A removed operator
+	// has its name in From. Changes describes each loss and its reason.
 	Operators []string
 	Changes   []topology.Change
 	// keys are those of Operators that only have another key expression.
@@ -63,7 +63,7 @@ func (e *StateLossError) what() string {
 	return fmt.Sprintf("%s has state that the pipeline would drop: %s", e.From, strings.Join(changes, "; "))
 }
 
-// keep says how state under other keys may be kept, "" where there is none.
+// keep returns the advice on --same-keys, or "" if it does not apply.
 func (e *StateLossError) keep() string {
 	if len(e.keys) == 0 {
 		return ""

@@ -16,7 +16,7 @@ import (
 type StoreError struct {
 	// Path is the directory or URL of the store. What names the data that was not written.
 	Path, What string
-	// State is state.dir where it failed there already, "" where it was the store.
+	// State is the path of state.dir if the write failed there, and "" if it failed in the store.
 	State string
 	// Tries is how often it was tried since Since.
 	Tries int
