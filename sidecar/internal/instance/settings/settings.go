@@ -25,11 +25,11 @@ type Settings struct {
 	Version  string
 	Kafka    kafka.Options
 	Timeouts Timeouts
-	// Discovery is the time between two looks for new partitions.
+	// Discovery is the interval of partition discovery.
 	Discovery time.Duration
 	// AcceptLoss names the sources and topics whose loss an administrator has accepted.
 	AcceptLoss []string
-	// Restore says what the job goes on from, and what of its state may be left behind.
+	// Restore selects the checkpoint or savepoint to start from, and the state that may be dropped.
 	Restore Restore
 	// TakeOver skips the check for another active instance at startup.
 	TakeOver bool
@@ -44,14 +44,14 @@ type Settings struct {
 	// result of sidecar.ParseUntil.
 	Until string
 
-	// Cluster makes this process one of several instances; nil is a job of one.
+	// Cluster is nil for a job with a single instance.
 	Cluster    *Clustering
 	Checkpoint Checkpointing
 	Savepoints SavepointSchedule
 	State      State
 	// S3 tells how sinks with files reach their buckets. Its Bucket and Prefix are not used.
 	S3 checkpoint.S3Options
-	// Memory is what the instance may take, in bytes, 0 where nothing bounds it.
+	// Memory is the memory limit of the instance in bytes, or 0 for none.
 	Memory  int64
 	Buffers Buffers
 	// Subtasks is the number of goroutines that process, in all instances together; normally one for each core.
@@ -83,7 +83,7 @@ type Timeouts struct {
 	Missing time.Duration
 }
 
-// Checkpointing says how often and where to.
+// Checkpointing configures how often checkpoints are taken and where they are stored.
 type Checkpointing struct {
 	Interval time.Duration
 	Store    checkpoint.Location
@@ -93,7 +93,7 @@ type Checkpointing struct {
 	Keep int
 	// InFlight is the most checkpoints between trigger and commit.
 	InFlight int
-	// Alignment says when barriers overtake what is in their way.
+	// Alignment determines when barriers become unaligned.
 	Alignment task.Alignment
 	// Transactions is the number of transactional ids; 0 means at least once.
 	Transactions int
@@ -118,7 +118,7 @@ type State struct {
 	Cache int64
 	// ReadCache is the memory for lookups of committed state. 0 means 64 MiB.
 	ReadCache int64
-	// Synchronous has processing stand still while a snapshot is written.
+	// Synchronous pauses processing while a snapshot is written.
 	Synchronous bool
 }
 
@@ -172,13 +172,13 @@ type Clustering struct {
 	RemoveAfter, ReformAfter time.Duration
 	// Dir is the directory of Raft's log.
 	Dir string
-	// TLS secures the traffic; nil is plaintext, which beyond loopback must be wanted (Plaintext).
+	// TLS is nil for plaintext. Plaintext must then be true for any address other than loopback.
 	TLS       *peer.TLS
 	Plaintext bool
 	// Heartbeat, Election and Lease are Raft's timeouts.
 	Heartbeat, Election, Lease time.Duration
-	// JoinAtOnce says that a new member is taken in by a quick checkpoint and a new attempt, and
-	// not only when one begins anyway.
+	// JoinAtOnce admits a new member with an early checkpoint and a new attempt. Otherwise the
+	// member waits for the next attempt.
 	JoinAtOnce bool
 	// JoinDelay is how long such a member waits for further ones, so that one restart admits them all.
 	JoinDelay time.Duration
@@ -186,8 +186,8 @@ type Clustering struct {
 	PreloadTimeout time.Duration
 	// Standbys is the number of other instances that keep the files of a subtask: 0 or 1.
 	Standbys int
-	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after
-	// how long a silent one is taken for lost.
+	// Wait is how long a new coordinator waits for the members that it expects. MemberTimeout is
+	// the heartbeat timeout of a member.
 	Wait, MemberTimeout time.Duration
 	// TakeoverAfter is how long a new revision waits while it lacks a majority of Expect and no
 	// instance has the job's revision. With 0 it needs no such majority.
@@ -197,12 +197,12 @@ type Clustering struct {
 	ServiceTimeout time.Duration
 }
 
-// Restore says what a job goes on from: its last checkpoint, or a savepoint. It does the latter
-// once: checkpoints remember the savepoint that they come from, so a restart with the same settings
-// goes on from those.
+// Restore selects whether a job starts from its last checkpoint or from a savepoint. A savepoint is
+// restored only once: later checkpoints record it, so a restart with the same settings resumes from
+// them.
 type Restore struct {
-	// DropState names the operators of which state may be given up where the pipeline cannot go on
-	// with it, SameKeys those whose new key expression yields the same keys as the one before.
+	// DropState names the operators whose incompatible state may be dropped. SameKeys names those
+	// whose new key expression yields the same keys as the old one.
 	DropState, SameKeys []string
 	// AcceptNulls names the operators whose stored rows may have null in a new field that is read.
 	AcceptNulls []string
@@ -210,7 +210,7 @@ type Restore struct {
 	Savepoint string
 	// Claim gives the savepoint to the job: it is deleted when the first checkpoint after it is committed.
 	Claim bool
-	// Replay is the last committed checkpoint of the job where its results since the savepoint may
-	// be written again, 0 where they may not.
+	// Replay allows the results since the savepoint to be written again. It must be the job's last
+	// committed checkpoint. 0 forbids the replay.
 	Replay record.CheckpointID
 }
