@@ -39,12 +39,11 @@ func (c *Node) Describe() (admin.Cluster, bool) {
 	return doc, true
 }
 
-// status is the cluster as this instance sees it. One that wants to be elected knows no leader:
-// Raft may still name the last one, where a heartbeat of it came between its hand-over to this
-// instance and the election.
+// status returns this instance's view of the cluster. A candidate reports no leader. Raft may still
+// name the previous one if its heartbeat arrived between a leadership transfer and the election.
 func (c *Node) status() raftcoord.Status {
 	s := c.raft.Status()
-	if s.Role == "Candidate" { // the word of raftcoord.Status
+	if s.Role == "Candidate" { // see raftcoord.Status.Role
 		s.Leader = ""
 	}
 	return s
@@ -54,7 +53,7 @@ func (c *Node) status() raftcoord.Status {
 // removed instance is running, it exits with a message.
 func (c *Node) Remove(ctx context.Context, instance string) (admin.Removal, error) {
 	select {
-	case c.removing <- struct{}{}: // what another one is about to remove does not count as left
+	case c.removing <- struct{}{}: // one removal at a time, so that the quorum check holds
 		defer func() { <-c.removing }()
 	case <-ctx.Done():
 		return admin.Removal{}, admin.NewChangeError(admin.NotReady, "another instance is being removed: try again")
@@ -74,7 +73,7 @@ func (c *Node) Remove(ctx context.Context, instance string) (admin.Removal, erro
 	return removal(instance, left), nil
 }
 
-// notRemoved says what is known after a removal that failed.
+// notRemoved returns the error for a failed removal.
 func (c *Node) notRemoved(instance string, err error) error {
 	switch {
 	case errors.Is(err, raftcoord.ErrBusy):
@@ -88,7 +87,7 @@ func (c *Node) notRemoved(instance string, err error) error {
 	return fmt.Errorf("removing instance %s: %w; weir cluster status shows whether it is still a member", instance, err)
 }
 
-// notCoordinator names the one to ask instead.
+// notCoordinator returns an error that names the coordinator, if there is one.
 func (c *Node) notCoordinator(instance string) error {
 	_, address := c.raft.Leader()
 	switch leader := c.status().Leader; leader {
@@ -103,8 +102,8 @@ func (c *Node) notCoordinator(instance string) error {
 	}
 }
 
-// without returns the servers that are left without an instance. It fails where they could not
-// decide anything any more: a cluster that has come to that can only be recovered by hand.
+// without returns the servers that remain after removing instance. It fails if they would lack a
+// quorum, which only a manual recovery could fix.
 func without(servers []raftcoord.Server, instance string) ([]raftcoord.Server, error) {
 	left := slices.DeleteFunc(slices.Clone(servers), func(s raftcoord.Server) bool { return s.Instance == instance })
 	after := removal(instance, left)

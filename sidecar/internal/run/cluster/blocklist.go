@@ -26,7 +26,7 @@ const minExclusion, maxExclusion = time.Minute, 10 * time.Minute
 type blocklist struct {
 	mu sync.Mutex
 	of map[string]*exclusion
-	// processes are those that were connected last, by instance.
+	// processes holds the ID of the last connected process of each instance.
 	processes map[string]string
 }
 
@@ -36,7 +36,7 @@ type exclusion struct {
 	until   time.Time
 	lasts   time.Duration
 	because error
-	// missed says that the others have got somewhere without it.
+	// missed is true if the others have committed a checkpoint without the instance.
 	missed bool
 }
 
@@ -79,7 +79,7 @@ func (u *blocklist) worked(members []control.Member) {
 	}
 }
 
-// connected forgets what an earlier process of an instance could not do.
+// connected clears the failures of an instance if it connects with a new process.
 func (u *blocklist) connected(instance, process string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -92,7 +92,7 @@ func (u *blocklist) connected(instance, process string) {
 	u.processes[instance] = process
 }
 
-// reason says why an instance is left out now, "" where it is not.
+// reason returns why an instance is currently excluded, or "".
 func (u *blocklist) reason(instance string) string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -162,7 +162,7 @@ func suspect(coordinator string, err error) (instance, namedBy string) {
 	case remote.Fault.Unlinked != "", slices.Contains(machineCauses, jobstatus.Cause(remote.Fault.Cause)):
 		return remote.Fault.Instance, ""
 	}
-	return "", "" // it may have been told something else than the others, which is for people to settle
+	return "", "" // the instance may be misconfigured, which needs an administrator
 }
 
 // machineCauses are the causes of failures that another machine may not have.

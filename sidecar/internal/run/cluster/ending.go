@@ -12,5 +12,5 @@ const (
 // gracefulStop ends the goroutines of a Node after a graceful shutdown. Its value is the outcome.
 type gracefulStop string //nolint:errname // it ends a group as an error does, and is none
 
-// Error says what became of the work.
+// Error returns the outcome.
 func (e gracefulStop) Error() string { return string(e) }

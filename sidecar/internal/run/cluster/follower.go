@@ -34,17 +34,17 @@ type follower struct {
 		conn *control.Conn
 		// current is the latest run of an attempt, which may have ended.
 		current *attemptRun
-		// job is what the coordinator last showed of the job, nil while there is no coordinator.
+		// job is the last job status from the coordinator, or nil while there is no coordinator.
 		job *jobstatus.Status
-		// otherPipelineReason is why the last coordinator did not use this instance, "" where it did.
+		// leftOut is why the last coordinator excluded this instance, or "".
 		leftOut string
 	}
 }
 
 func newFollower(c *Node) *follower { return &follower{node: c, viewed: make(chan struct{}, 1)} }
 
-// lookAgainForLeader is the time between two tries to reach a coordinator: one that has just been
-// elected lets nobody in at first.
+// lookAgainForLeader is the retry interval for connecting to a coordinator. A newly elected one
+// rejects connections at first.
 const lookAgainForLeader = 50 * time.Millisecond
 
 var (
@@ -60,7 +60,7 @@ func (f *follower) run(ctx context.Context) error {
 		changed := f.node.raft.Changed()
 		leader, address := f.node.raft.Leader()
 		f.leaderless.look(f.node, leader)
-		// to call again would look like a new member
+		// During a shutdown, reconnecting would look like a new member.
 		if leader != f.node.port.Instance() && f.node.opts.Shutdown.Requested() {
 			if !f.node.stopUnconnected(ctx, leader, lost) {
 				lost = ""
@@ -137,8 +137,8 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	return f.afterDisconnect(ctx, leader, err)
 }
 
-// afterDisconnect says what the end of a connection means: nil where another coordinator, or the
-// same one again, is to be looked for.
+// afterDisconnect handles the end of the control connection. It returns an error only if the
+// follower must stop.
 func (f *follower) afterDisconnect(ctx context.Context, leader string, err error) error {
 	var remote *failure.RemoteError
 	var left gracefulStop
@@ -168,8 +168,8 @@ func (f *follower) connected(c *control.Conn) {
 	}
 }
 
-// watch ends the connection when another instance coordinates, tells the coordinator of a stop, and
-// shows it what is done here.
+// watch closes the connection when the leader changes. It also notifies the coordinator of a
+// shutdown, and sends it this instance's status.
 func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, leader string) {
 	stop := f.node.opts.Shutdown
 	show := time.NewTicker(statusInterval)
@@ -236,7 +236,7 @@ func (f *follower) send(cancel context.CancelCauseFunc, m control.Message) {
 	}
 }
 
-// statusInterval is the time between two pictures that instances show each other.
+// statusInterval is the interval at which instances exchange their status.
 const statusInterval = time.Second
 
 func (f *follower) sendStatus(cancel context.CancelCauseFunc) {
@@ -244,7 +244,7 @@ func (f *follower) sendStatus(cancel context.CancelCauseFunc) {
 	own.CondenseChannels()
 	view, err := json.Marshal(own)
 	if err != nil {
-		return // a picture is not worth an error
+		return // the status is best effort
 	}
 	f.send(cancel, control.Message{View: view})
 }

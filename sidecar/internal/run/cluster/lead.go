@@ -9,9 +9,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 )
 
-// lead coordinates the job while this instance leads. When a stop has drained it, or has met with a
-// failure, it returns for another instance to take over, which the follower waits for; where it is
-// called again nobody has.
+// lead coordinates the job while this instance is the Raft leader. After a shutdown has drained the
+// job or failed, lead returns so that another instance can take over, which the follower awaits.
+// Another call of lead then means that none did.
 func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
 	if result := c.resigned.Load(); result != nil {
 		c.end(*result)
@@ -52,13 +52,14 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 		return err
 	}
 	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
-		return err // the end of ctx is on its way: at a stop the others may be gone already
+		return err // ctx is about to end; during a shutdown the others may be gone already
 	}
 	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
 		c.resign(ctx, err)
 		return err
 	}
-	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
+	// An instance whose version cannot read the last checkpoint stops alone, because newer ones can
+	// continue.
 	lost := (*failure.LostCheckpointError)(nil)
 	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); cannotRun(err) && !alone {
 		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))

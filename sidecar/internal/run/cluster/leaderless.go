@@ -15,13 +15,13 @@ type leaderless struct {
 	told  seldom.Log
 }
 
-// elections is how many of them may pass without a coordinator before a person should know:
-// instances that start together need a few.
+// elections is the number of election periods without a coordinator before a warning. Instances
+// that start together need a few.
 const elections = 10
 
-// look is called again and again with the name of the coordinator, "" where there is none. Without
-// most of the voters there never will be one, so it says in log and status what they are, and the
-// way out where they are lost.
+// look is called periodically with the coordinator's name, or "". No coordinator can be elected
+// without a majority, so after a while look names the voters in the log and the status, and
+// explains how to recover if they are lost.
 func (h *leaderless) look(c *Node, leader string) {
 	if leader != "" {
 		h.since = time.Time{}
@@ -45,7 +45,7 @@ func (h *leaderless) look(c *Node, leader string) {
 			c.opts.Status.SetState(jobstatus.Starting, "looking for the cluster in the consumer group "+c.settings.Group)
 			h.since = time.Time{} // the first election of a new cluster is no loss of its majority
 		}
-		return // it waits for the others to begin with
+		return // the cluster is not bootstrapped yet
 	}
 	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. Start them; "+
 		"if they and their disks are lost permanently, "+

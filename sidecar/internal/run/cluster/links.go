@@ -19,14 +19,14 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// links opens the connections between the workers of an attempt. There is one for each two of them;
-// the one with the lower id calls the other.
+// links opens the connections between the workers of an attempt. Each pair has one, and the worker
+// with the lower ID dials.
 type links struct {
 	port *peer.Node
 	mu   struct {
 		sync.Mutex
-		// attempt is the last one that calls were wanted for, 0 before; calls gets them, and is nil
-		// once it has what it needs. changed is closed when that changes.
+		// attempt is the last attempt that expected incoming connections, or 0. calls receives
+		// them, and is nil once Open has returned. changed is closed when these fields change.
 		attempt record.Attempt
 		calls   chan *call
 		closed  bool
@@ -34,7 +34,7 @@ type links struct {
 	}
 }
 
-// call is an incoming connection. Whoever takes it closes over when it is done with.
+// call is an incoming connection. Its receiver must call over when it is done with it.
 type call struct {
 	*peer.Conn
 	over func()
@@ -93,14 +93,14 @@ func (l *links) offer(c *peer.Conn) {
 	}
 }
 
-// expect says that calls are wanted for an attempt.
+// expect starts accepting incoming connections for attempt n.
 func (l *links) expect(n record.Attempt) chan *call {
 	calls := make(chan *call)
 	l.set(func() { l.mu.attempt, l.mu.calls = n, calls })
 	return calls
 }
 
-// set changes what calls are wanted for, and tells those that wait.
+// set runs change under the lock, and wakes the waiters.
 func (l *links) set(change func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -158,7 +158,8 @@ func (o *opening) add(id string, c worker.Conn) {
 	o.conns[id] = c
 }
 
-// dial calls another member again and again: it may not have come as far.
+// dial connects to another member. It retries, because that member may not have reached this
+// attempt yet.
 func (o *opening) dial(ctx context.Context, port *peer.Node, m control.Member, n record.Attempt) error {
 	return kafka.Repeat(ctx, "connect to instance "+m.ID+" at "+m.Address, func() error {
 		c, err := port.Dial(ctx, m.Address, peer.KindExchange, int64(n))
@@ -169,7 +170,7 @@ func (o *opening) dial(ctx context.Context, port *peer.Node, m control.Member, n
 	}, func(error) bool { return true })
 }
 
-// answer takes the calls of the members given. One that calls twice has lost its first call.
+// answer accepts one connection from each member in waiting, and rejects all other connections.
 func (o *opening) answer(ctx context.Context, calls <-chan *call, waiting map[string]bool) error {
 	for len(waiting) > 0 {
 		select {

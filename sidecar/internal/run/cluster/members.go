@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Here is what a coordinator decides about who takes part. It depends on nothing but its arguments.
+// This file holds the coordinator's decisions about participants, as pure functions.
 
 // memberStatus describes an instance that is connected to the coordinator. taken is true if it is a
 // worker of the current attempt, leaves if it wants to leave the job, and other if it cannot take
@@ -18,11 +18,13 @@ type memberStatus struct {
 	taken, leaves, other bool
 }
 
-// expectedMembers are the other instances that a coordinator waits for before an attempt: all
-// servers at the beginning of a job, later those that took part in the last attempt, but for its
-// coordinator, which is gone. One that took no part itself expects all servers again, for it may
-// not be the only one. Who is not expected is welcome all the same. coordinated is the last attempt
-// that this process has coordinated: in further ones those that are connected are all there are.
+// expectedMembers returns the other instances that a coordinator waits for before an attempt.
+// Instances that are not expected may still join.
+//
+// A new coordinator that took part in the last attempt expects its participants. Any other expects
+// all servers, because more of them may have been left out; this includes the start of a job. The
+// previous coordinator is presumed gone. coordinated is the last attempt that this process
+// coordinated. If that is the latest attempt, all live instances are already connected.
 func expectedMembers(own string, coordinated record.Attempt, state raftcoord.State, servers []string) []string {
 	var ids []string
 	switch {

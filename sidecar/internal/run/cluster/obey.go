@@ -78,7 +78,7 @@ func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) er
 	return nil
 }
 
-// seen returns what the coordinator last showed of the job, nil where this instance follows none.
+// seen returns the last job status from the coordinator, or nil if this instance follows none.
 func (f *follower) seen() *jobstatus.Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -19,7 +19,7 @@ type readiness struct {
 	raft raftcoord.Status
 	// attempt is the last one in which this instance was a worker.
 	attempt record.Attempt
-	// joinAtOnce says that a spare is about to be taken in.
+	// joinAtOnce is true if a spare that joins gets subtasks immediately.
 	joinAtOnce bool
 	// enough is the number of workers from which on a spare is ready without subtasks. A Deployment
 	// then stops an old pod while the new one waits, and one restart serves both.
@@ -38,8 +38,8 @@ func (c *Node) readiness(attempt record.Attempt) readiness {
 	}
 }
 
-// lacks says what is missing until the instance has its place in the job, as that shows itself, and
-// a checkpoint was committed since; "" where nothing is.
+// lacks returns why the instance is not ready, or "". The job's status must show the instance in
+// its final role, and a checkpoint committed since it joined.
 func (s readiness) lacks(job *jobstatus.Status) string {
 	if lacks := s.lacksVote(); lacks != "" {
 		return lacks
@@ -106,8 +106,8 @@ func subtasks(job *jobstatus.Status) (n int) {
 	return n
 }
 
-// lacksVote says whether the instance has to become a voter, or a member at all. Where as many vote
-// as may, one without a vote is complete.
+// lacksVote returns why the instance's Raft membership is incomplete, or "". A non-voter is
+// complete if the cluster already has MaxVoters voters.
 func (s readiness) lacksVote() string {
 	voters, is, votes := 0, false, true
 	for _, of := range s.raft.Servers {
@@ -127,7 +127,7 @@ func (s readiness) lacksVote() string {
 	return ""
 }
 
-// memberOf is an instance in a picture of the job, the zero value where that does not have it.
+// memberOf returns the entry of instance in a job status, or the zero value.
 func memberOf(instance string, job *jobstatus.Status) jobstatus.Member {
 	for _, m := range job.Members {
 		if m.Instance == instance {

@@ -22,7 +22,7 @@ type registry struct {
 	// member says whether an instance is in the cluster.
 	member func(instance string) bool
 	logger *slog.Logger
-	// pipeline is the digest of this instance's.
+	// pipeline is the digest of this instance's pipeline.
 	pipeline  string
 	blocklist blocklist
 	mu        struct {
@@ -30,7 +30,7 @@ type registry struct {
 		// term is the time for which this instance coordinates, nil while it does not.
 		term    context.Context
 		remotes map[string]*remote
-		// changed is closed, and replaced, when somebody comes, leaves or goes.
+		// changed is closed and replaced when an instance connects, asks to leave or disconnects.
 		changed chan struct{}
 		// seen are the members that have connected during the term.
 		seen map[string]bool
@@ -60,7 +60,7 @@ func (r *registry) close() {
 	r.mu.term = nil
 }
 
-// errNoMember is why an instance is not let in, which the others have not agreed to have.
+// errNoMember rejects an instance that is not in the Raft configuration.
 var errNoMember = errors.New("the instance is not a member of the cluster")
 
 // serve is the coordinator's end of the connection to an instance. While this one does not
@@ -167,8 +167,8 @@ func (r *registry) present() ([]*remote, <-chan struct{}) {
 // Raft reports failed heartbeats only when asked.
 const recheckInterval = 20 * time.Millisecond
 
-// gather returns the instances that take part in the next attempt. It waits until enough says so of
-// those that are connected, at most for the time given. Those that want to leave are let go.
+// gather returns the instances that take part in the next attempt. It waits until enough accepts
+// the connected instances, or until wait has elapsed. Instances that want to leave are released.
 func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()

@@ -21,7 +21,8 @@ type remote struct {
 	// since is when it was connected.
 	since time.Time
 	conn  *control.Conn
-	// other says that the instance has another pipeline than this one; told is for saying so once.
+	// other is true if the instance runs a different pipeline. told ensures that this is logged
+	// once.
 	other bool
 	told  sync.Once
 	// level, revision and version are from its hello.
@@ -46,7 +47,7 @@ type remote struct {
 		// services is the last report of the instance, or nil.
 		services  *control.Services
 		preloaded control.Preloaded
-		// view is what it last showed of itself.
+		// view is the last status that the instance has sent.
 		view jobstatus.Status
 	}
 }
@@ -54,7 +55,7 @@ type remote struct {
 // remoteDeployment is the part of an attempt that another instance runs.
 type remoteDeployment struct {
 	attempt record.Attempt
-	// ctx ends with the attempt, by over.
+	// ctx ends with the attempt, and over cancels it.
 	ctx    context.Context
 	over   context.CancelFunc
 	report func(context.Context, control.Report) error
@@ -96,7 +97,7 @@ func (m *remote) end(cause error) {
 func (m *remote) receive(msg control.Message) error {
 	s := m.present()
 	if !msg.Concerns(s.number()) {
-		return nil // it is of before
+		return nil // the message belongs to another attempt
 	}
 	switch {
 	case msg.Ready != nil:
@@ -168,7 +169,7 @@ func (m *remote) Deploy(
 	}
 }
 
-// send puts a message on its way. Where there is no room the instance is lost.
+// send queues a message. If the queue is full, it ends the connection.
 func (m *remote) send(msg control.Message) {
 	if err := m.conn.Send(msg); err != nil {
 		m.end(err)
@@ -318,7 +319,7 @@ func (m *remote) endJob(f control.Fault) {
 	}
 }
 
-// look keeps what the instance shows of itself.
+// look stores a status that the instance has sent.
 func (m *remote) look(text []byte) error {
 	var view jobstatus.Status
 	if err := json.Unmarshal(text, &view); err != nil {
@@ -334,7 +335,7 @@ func (m *remote) look(text []byte) error {
 	return nil
 }
 
-// fill adds what the instance does.
+// fill merges the instance's last status into s.
 func (m *remote) fill(s *jobstatus.Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

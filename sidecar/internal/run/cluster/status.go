@@ -84,7 +84,7 @@ func (r *refusals) add(reason peer.Reason) {
 func (r *refusals) counts() map[string]int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	counts := map[string]int64{} // also where nobody was refused: for programs that is no null
+	counts := map[string]int64{} // never nil, so that JSON has an object instead of null
 	maps.Copy(counts, r.of)
 	return counts
 }
