@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// keepInFlight stores what the barrier of checkpoint n has overtaken in a subtask.
+// keepInFlight stores the in-flight records of a subtask for checkpoint n.
 func (dep *Deployment) keepInFlight(
 	ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken,
 ) (record.InFlight, error) {

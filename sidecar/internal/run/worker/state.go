@@ -54,8 +54,8 @@ func (s *states) findLocalFiles() (err error) {
 	return nil
 }
 
-// dirs are those of the stores that there are or were, of all subtasks. No other process has any
-// there: see lease. Those in a scratch are not among them.
+// dirs returns the directories of the current and former stores of all subtasks, except those in
+// scratch directories. The lease on state.dir keeps other processes out.
 func (s *states) dirs() []string {
 	return slices.Concat(slices.Collect(maps.Values(statedir.Stores(s.settings)))...)
 }
@@ -65,9 +65,9 @@ func (s *states) dir(operator string, subtask int) string {
 	return statedir.Store(s.settings, operator, subtask)
 }
 
-// removeUnused removes what was only needed to open the stores, and the directories of subtasks
-// that are elsewhere now, or no more. Of some GB that takes seconds, in which the coordinator must
-// be heard and the status shown.
+// removeUnused removes the scratch files of the restore, and the directories of subtasks that no
+// longer run here. It runs in the background, because deleting gigabytes takes seconds and must not
+// block control messages or the status.
 func (s *states) removeUnused(work *statedir.Scratch, open []*operatorState) {
 	err := work.Close()
 	used := map[string]bool{}
