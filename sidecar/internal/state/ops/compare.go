@@ -15,18 +15,18 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Comparison is what a start of the job from a checkpoint or savepoint would make of the operators and their state.
+// Comparison is the state compatibility of a pipeline with a checkpoint or savepoint.
 type Comparison struct {
 	// Against names the checkpoint or savepoint.
 	Against string            `json:"against"`
 	Changes []topology.Change `json:"changes"`
 	// Assumptions lists what a comparison with a pipeline file takes for granted.
 	Assumptions []string `json:"assumptions,omitempty"`
-	// Refusals are the errors that a start would end with, none where it would go on.
+	// Refusals are the errors that would prevent a start.
 	Refusals []error `json:"-"`
 }
 
-// ErrAgainst means that what to compare with is named wrong.
+// ErrAgainst means that the target of a comparison is invalid.
 var ErrAgainst = errors.New("expected checkpoint (the last committed one) or savepoint:NAME")
 
 // Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the

@@ -143,7 +143,7 @@ func (e *export) addFiles(ctx context.Context, c stored.Checkpoint, s *checkpoin
 	for _, operator := range operatorsOf(c.Manifest) {
 		state, err := e.operator(ctx, c, operator)
 		if lost := context.Cause(ctx); err != nil && errors.Is(lost, checkpoint.ErrPinLost) {
-			err = lost // and not what it led to
+			err = lost // report the root cause
 		}
 		if err != nil {
 			return fmt.Errorf("state of operator %s: %w", operator, err)
@@ -173,7 +173,7 @@ func operatorsOf(m *checkpoint.Manifest) []string {
 	return slices.Compact(names)
 }
 
-// savepointFile is the size in bytes from which on a savepoint goes on in another file.
+// savepointFile is the size in bytes at which a savepoint starts a new file.
 const savepointFile = 256 << 20
 
 // progressEvery is the number of entries after which Progress is told.

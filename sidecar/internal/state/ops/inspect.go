@@ -15,16 +15,16 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 )
 
-// StateOf says whose state is looked into: that of a savepoint, by its name as stored.FindSavepoint
-// takes it, of a checkpoint by its number, or with neither that of the last committed checkpoint.
+// StateOf selects the state to inspect: a savepoint by name (see stored.FindSavepoint), or a
+// checkpoint by number. The zero value selects the last committed checkpoint.
 type StateOf struct {
 	Savepoint  string
 	Checkpoint record.CheckpointID
 }
 
-// LookInto calls use with the state of a checkpoint, which is kept from being collected meanwhile,
-// or of a savepoint. The brokers are asked only for the last committed checkpoint. Where that is
-// collected all the same, use is called again with a newer one.
+// LookInto calls use with the state of a savepoint, or of a checkpoint, which it pins meanwhile. It
+// contacts the brokers only to find the last committed checkpoint. If that checkpoint is collected
+// anyway, use is called again with a newer one.
 func LookInto(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, of StateOf,
 	use func(context.Context, *view.View) error,
@@ -62,10 +62,11 @@ type inspector struct {
 	catalog  *checkpoint.Catalog
 }
 
-// inspectTries bounds how often a look begins again with a newer checkpoint.
+// inspectTries limits how often an inspection restarts with a newer checkpoint.
 const inspectTries = 10
 
-// inspectLast looks into the checkpoint that committed names, and begins again where that was collected just now.
+// inspectLast inspects the checkpoint that committed returns, and restarts if it was just
+// collected.
 func (i *inspector) inspectLast(
 	ctx context.Context, committed func() (checkpoint.Ref, error), use func(context.Context, *view.View) error,
 ) error {
@@ -81,7 +82,8 @@ func (i *inspector) inspectLast(
 	}
 }
 
-// inspect keeps a checkpoint while use works on it. Where this process may not write to the store, it goes on without.
+// inspect pins a checkpoint while use reads it. If the pin cannot be written, as in a read-only
+// store, it continues without one.
 func (i *inspector) inspect(
 	ctx context.Context, ref checkpoint.Ref, use func(context.Context, *view.View) error,
 ) error {
@@ -104,7 +106,7 @@ func (i *inspector) inspect(
 	}
 	err = use(ctx, v)
 	if lost := context.Cause(ctx); err != nil && errors.Is(lost, checkpoint.ErrPinLost) {
-		return lost // and not what it led to
+		return lost // report the root cause
 	}
 	return err
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// Reformed is what an instance knows of a job whose cluster it is alone now.
+// Reformed is the coordination state that an instance has after it forced a new cluster.
 type Reformed struct {
-	// Attempt is the newest attempt of before, Committed the last checkpoint known to be committed;
-	// 0 for none. Kafka may know of later ones, which the next start finds.
+	// Attempt is the latest attempt, Committed the last checkpoint known to be committed; 0 for
+	// none. Kafka may know of later ones, which the next start finds.
 	Attempt   record.Attempt
 	Committed record.CheckpointID
 }
 
-// Reform makes this instance, which must not run, the whole cluster of the job, after most voters
-// were lost for good: what it has on its disk counts, and the others are refused until their
-// cluster.dir is empty. Nothing of Kafka is needed. It can be repeated when it fails half way.
+// Reform forces a new cluster with this instance as its only member, after a majority of the voters
+// is permanently lost. The instance must be stopped. Its Raft log is kept, and other instances are
+// rejected until their cluster.dir is empty. Reform does not need Kafka, and can be repeated if it
+// fails partway.
 func Reform(s *settings.Settings) (Reformed, error) {
 	c := s.Cluster
 	state, err := raftcoord.Recover(raftcoord.RecoverOptions{

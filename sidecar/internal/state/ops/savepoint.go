@@ -30,10 +30,9 @@ var ErrReservedName = errors.New("names of this form are reserved for scheduled 
 // savepointTries bounds how often a savepoint begins again with a newer checkpoint.
 const savepointTries = 10
 
-// CreateSavepoint makes a savepoint of the last committed checkpoint, whether the job runs or not:
-// it disturbs the job by nothing. The ledger says which checkpoint that is; without transactions it
-// is the newest in the store. Where the checkpoint is collected before it could be kept, the next
-// one takes its place.
+// CreateSavepoint creates a savepoint from the last committed checkpoint. The job may be running,
+// and is not interrupted. The ledger identifies the checkpoint. Without transactions it is the
+// newest in the store. If it is collected before it is pinned, a newer one is used.
 func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
 	return createSavepoint(ctx, s, name, Export{Progress: p})
 }
@@ -141,7 +140,7 @@ func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoin
 	return refs[i], nil
 }
 
-// SavepointName is the name of a savepoint that nobody has named.
+// SavepointName returns the default name of a savepoint.
 func SavepointName(now time.Time) string {
 	return now.UTC().Format("20060102-150405")
 }

@@ -37,18 +37,18 @@ type JobTransaction struct {
 	Prepared record.CheckpointID
 }
 
-// TransactionList is what there is to know of a job's transactions without changing anything.
+// TransactionList describes the transactions of a job.
 type TransactionList struct {
 	// Committed is the last checkpoint with a visible witness, 0 where there is none.
 	Committed    record.CheckpointID
 	Transactions []JobTransaction
-	// StoreErr says why the checkpoint store was not read: then nothing is known of prepared
-	// checkpoints. LedgerErr says that the ledger was emptied: then nothing is known of committed
-	// ones either.
+	// StoreErr is why the checkpoint store could not be read, which leaves the prepared checkpoints
+	// unknown. LedgerErr is set if the ledger was emptied, which leaves the committed ones unknown
+	// too.
 	StoreErr, LedgerErr error
 }
 
-// Doubt says why it is not known which checkpoints a commit would complete, nil where it is.
+// Doubt returns why the prepared checkpoints are unknown, or nil if they are known.
 func (l *TransactionList) Doubt() error {
 	if l.StoreErr != nil {
 		return fmt.Errorf("the checkpoint store cannot be read: %w", l.StoreErr)
@@ -56,7 +56,7 @@ func (l *TransactionList) Doubt() error {
 	return l.LedgerErr
 }
 
-// Open returns those of the transactions that hold readers back.
+// Open returns the transactions that block read_committed consumers.
 func (l *TransactionList) Open() []JobTransaction {
 	return slices.DeleteFunc(slices.Clone(l.Transactions),
 		func(t JobTransaction) bool { return !t.TransactionState.Open() })
@@ -79,8 +79,8 @@ func (l *TransactionList) Prepared() []record.CheckpointID {
 	return found
 }
 
-// OpenTransactions connects to Kafka. Topics of the job that are gone are no error: what is open
-// may be all that is left of it.
+// OpenTransactions connects to Kafka. Missing topics are not an error, because open transactions
+// may be all that remains of a job.
 func OpenTransactions(ctx context.Context, s settings.Settings) (*JobTransactions, error) {
 	t := &JobTransactions{settings: &s}
 	t.openCatalog()
@@ -111,7 +111,7 @@ func (t *JobTransactions) Close() {
 	}
 }
 
-// openCatalog opens the checkpoint store if it is there. It is not made: looking leaves no traces.
+// openCatalog opens the checkpoint store for reading. It does not create a missing store.
 func (t *JobTransactions) openCatalog() {
 	store, err := checkpoint.OpenToRead(t.settings.Checkpoint.Store)
 	if err == nil {
@@ -193,17 +193,17 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 	return hint, found, err
 }
 
-// Watch is how long Moves looks where a transaction is open.
+// Watch returns how long Moves observes an open transaction.
 func (t *JobTransactions) Watch() time.Duration { return duplicate.WatchPeriod(t.settings) }
 
-// Moves looks at the transactions for a while and returns what it sees of an instance of the job at
-// work, as a start of the job does; see duplicate.Activity.
+// Moves observes the transactions for a while, as a starting job does, and returns any evidence of
+// an active instance; see duplicate.Activity.
 func (t *JobTransactions) Moves(ctx context.Context) (string, error) {
 	return duplicate.Activity(ctx, t.txns, t.Watch(), nil)
 }
 
-// Abort ends every open transaction of the job without effect and returns what there is then. An
-// instance that runs is fenced: it starts another attempt, with new transactions.
+// Abort aborts every open transaction of the job, and returns the resulting list. A running
+// instance is fenced, and starts another attempt with new transactions.
 func (t *JobTransactions) Abort(ctx context.Context) (*TransactionList, error) {
 	if _, err := t.txns.AbortAll(ctx); err != nil {
 		return nil, err
@@ -214,8 +214,8 @@ func (t *JobTransactions) Abort(ctx context.Context) (*TransactionList, error) {
 // errNothingPrepared says that there is nothing to commit.
 var errNothingPrepared = errors.New("no checkpoint of the job is prepared and uncommitted: there is nothing to commit")
 
-// Commit commits the prepared checkpoints that can be committed still, as the next start of the job
-// would, ends everything else of the job without effect, and returns what there is then.
+// Commit commits the prepared checkpoints that can still be committed, as the next start would. It
+// aborts the job's other transactions, and returns the resulting list.
 func (t *JobTransactions) Commit(ctx context.Context) (*TransactionList, error) {
 	if t.storeErr != nil {
 		return nil, fmt.Errorf("the checkpoint store cannot be read, so it is unknown what may be committed: %w", t.storeErr)
