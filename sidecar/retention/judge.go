@@ -9,12 +9,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// judge makes the risks, and remembers what the next look compares with.
+// judge computes the risks, and saves the observations for the next Look.
 func (g *Guard) judge(l *look, needs []Need) []Risk {
 	var risks []Risk
 	paces, all := map[place]pace{}, map[place]Risk{}
 	for _, n := range needs {
-		worst := map[string]int{} // of each source, its place in risks
+		worst := map[string]int{} // index in risks, by source
 		for _, p := range n.Positions {
 			at := place{n.Name, p.Source, partition(p)}
 			r, seenBefore := g.risks[at]
@@ -22,7 +22,7 @@ func (g *Guard) judge(l *look, needs []Need) []Risk {
 			case l.sees(at.TopicPartition):
 				paces[at] = g.pace(l, at, p.Offset)
 				r = g.risk(l, at, p, paces[at].slow)
-			case seenBefore: // silence is no all-clear
+			case seenBefore: // without a response, the last known risk stands
 				paces[at], r.Left = g.paces[at], max(0, r.Left-l.now.Sub(g.looked))
 			default:
 				continue
@@ -55,10 +55,11 @@ func (r *Risk) worse(than *Risk) bool {
 	return cmp.Or(cmp.Compare(than.Level, r.Level), cmp.Compare(left(r), left(than))) < 0
 }
 
-// maxSeconds is more than anybody waits, and fits into a time.Duration.
+// maxSeconds caps an estimate so that it fits in a time.Duration.
 const maxSeconds = 1e9
 
-// risk judges one partition, for a need that is slow or not.
+// risk assesses one partition. Unless records are already gone, only a slow need gets a level above
+// Safe.
 func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 	e := l.extents[at.TopicPartition]
 	r := Risk{Need: at.need, Position: p, First: e.First}
@@ -77,12 +78,12 @@ func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 	if keep.Age > 0 {
 		limit(l.left(at.TopicPartition, p.Offset, keep.Age))
 	}
-	if keep.Bytes > 0 && e.First > 0 { // it has reached its size before
+	if keep.Bytes > 0 && e.First > 0 { // deletion has begun, so the log may be at its size limit
 		near := levelOf(p.Offset-e.First, e.End-e.First)
-		if keep.Age > 0 { // it may have been the age that deleted, and the size be far from what the topic may take
+		if keep.Age > 0 { // time-based retention may have deleted, far below the size limit
 			near = min(near, Near)
 		}
-		level = max(level, near) // also while nothing is written: the next records push as much out, only nobody knows when
+		level = max(level, near) // also for an idle topic: new records could cause deletion at any time
 		if grown, ok := g.growth(l, at.TopicPartition); ok {
 			seconds := min(float64(p.Offset-e.First)/grown, maxSeconds)
 			limit(time.Duration(seconds*float64(time.Second)), near)
@@ -94,7 +95,8 @@ func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 	return r
 }
 
-// levelOf is the level of a record with so many before it, in a log that is as long as it may be.
+// levelOf returns the level of a record in a log that is at its size limit. before is the record's
+// distance from the log start offset.
 func levelOf(before, length int64) Level {
 	switch {
 	case before*10 < length:
@@ -105,10 +107,10 @@ func levelOf(before, length int64) Level {
 	return Safe
 }
 
-// pace finds out how a need gets on. It does not get away from what the brokers delete where not
-// even what was there before is read, and either no less is left to read than then, or at this pace
-// some of it grows too old: where fewer records come than before, who is too slow for the old ones
-// may still catch up with the new.
+// pace measures the progress of a need. The need is slow if it has not reached the previous log end
+// offset, and either its lag has not shrunk or unread records would expire at its current rate. The
+// second test matters when the input rate has dropped: the lag can then shrink while old records
+// still expire.
 func (g *Guard) pace(l *look, at place, offset int64) pace {
 	now, before := pace{at: l.now, offset: offset, end: l.extents[at.TopicPartition].End}, g.paces[at]
 	if before.at.IsZero() {
@@ -129,7 +131,8 @@ func (g *Guard) pace(l *look, at place, offset int64) pace {
 	return now
 }
 
-// left is how long the record at an offset stays at least in a topic that is limited by age, and what level that is.
+// left returns the minimum time until time-based retention deletes the record at offset, and the
+// resulting level.
 func (l *look) left(p kafka.TopicPartition, offset int64, keep time.Duration) (left time.Duration, level Level) {
 	if offset >= l.extents[p].End {
 		return keep, Safe // it is still to be written
@@ -153,8 +156,8 @@ func (l *look) left(p kafka.TopicPartition, offset int64, keep time.Duration) (l
 	return share(keep, 100-next), level
 }
 
-// growth is how many offsets a second a log has grown by since the last look. It is not ok where it
-// has not: then nothing leaves it.
+// growth returns the growth of a log since the last Look, in offsets per second. ok is false
+// without growth, when size-based retention deletes nothing.
 func (g *Guard) growth(l *look, p kafka.TopicPartition) (perSecond float64, ok bool) {
 	before, known := g.ends[p]
 	took := l.now.Sub(g.looked).Seconds()

@@ -1,11 +1,12 @@
-// Package retention tells in time when input that a restore would read again is about to leave Kafka's logs.
+// Package retention warns before Kafka's retention deletes input that a restore would have to read
+// again.
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// A checkpoint is worth what can be read after it. While a job stands still or lags, the brokers go
-// on deleting, and when they pass its last committed position the next restart can only stop at the
-// gap. So a Guard compares positions with the logs now and then. It goes by the timestamps of
-// records, as the brokers do, and for topics that are limited in size by how fast they grow.
+// A checkpoint is usable only while the input after it exists. Brokers keep deleting records while
+// a job is stalled or lags. Once they pass its last committed position, the next restart stops at
+// the gap. A Guard therefore compares positions with the logs periodically. It uses record
+// timestamps for time-based retention, as brokers do, and the growth rate for size-based retention.
 package retention
 
 import (
@@ -18,25 +19,27 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Cluster is what is asked of Kafka. Each method returns what it has found out, also beside an error for the rest.
+// Cluster is the part of Kafka that a Guard queries. Each method may return partial results
+// together with an error.
 type Cluster interface {
 	ExtentsNow(ctx context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error)
 	Since(ctx context.Context, parts []kafka.TopicPartition, t time.Time) (map[kafka.TopicPartition]int64, error)
 	Retention(ctx context.Context, topics []string) (map[string]kafka.Retention, error)
 }
 
-// Need is input that is read again when something is restored.
+// Need is the input that one restore would read again.
 type Need struct {
-	// Name tells needs apart from one look to the next.
+	// Name identifies the need across calls of Look.
 	Name      string
 	Positions []record.Position
 }
 
-// Level says how bad it is.
+// Level is the severity of a risk.
 type Level uint8
 
-// The levels. Near is less than a quarter of the time, or of the log, and nobody gets away from
-// there; Urgent is less than a tenth. Gone means that records are missing already.
+// The levels. Near means that less than a quarter of the retention time or log size remains, and
+// the need is not catching up. Urgent is the same with less than a tenth. Gone means that records
+// are already deleted.
 const (
 	Safe Level = iota
 	Near
@@ -47,25 +50,27 @@ const (
 // Risk is the partition of a source in which a need is nearest to losing input.
 type Risk struct {
 	Need string
-	// Position is where reading would go on, in a log that begins at First.
+	// Position is where reading would resume. First is the log start offset.
 	record.Position
 	First int64
-	// Left is how long the records from there on stay at least; Known says whether that can be told.
+	// Left is the minimum time until the record at Position is deleted. It is valid only if Known
+	// is true.
 	Left  time.Duration
 	Known bool
 	Level Level
 }
 
-// Guard looks at the logs now and then. One goroutine uses it.
+// Guard checks the logs periodically. One goroutine uses it.
 type Guard struct {
 	cluster Cluster
-	// patience is how long a need may stay where it is before that says anything.
+	// patience is how long a position may stay unchanged before that counts as a stall.
 	patience time.Duration
 	// retention is what the brokers have last told of each topic.
 	retention map[string]kafka.Retention
 	// suspect says that needs are slow at the first look.
 	suspect bool
-	// ends are the ends of logs at the last look, paces how each need got on until then, risks what was made of it.
+	// looked is the time of the last Look. ends, paces and risks are its log end offsets, progress
+	// measurements and results.
 	looked time.Time
 	ends   map[kafka.TopicPartition]int64
 	paces  map[place]pace
@@ -77,36 +82,36 @@ type place struct {
 	kafka.TopicPartition
 }
 
-// pace is where a need was when it had last moved, or had not for too long.
+// pace is the position of a need when it last advanced or exceeded the guard's patience.
 type pace struct {
 	at time.Time
-	// offset is its position, in a log that went to end.
+	// offset is the position, and end the log end offset at that time.
 	offset, end int64
-	// slow says that it did not get away from what the brokers delete, were that near.
+	// slow is true if the need advances too slowly to stay ahead of retention.
 	slow bool
 }
 
-// New returns a guard that has not looked yet. Positions move with each commit, for which a job has patience.
+// New returns a guard. Positions advance only at commits, so patience is the time that a job may
+// take between commits.
 func New(c Cluster, patience time.Duration) *Guard {
 	return &Guard{cluster: c, patience: patience, retention: map[string]kafka.Retention{}}
 }
 
-// Suspect has the first look take for slow whoever has something left to read: it is known
-// otherwise that the job does not get on.
+// Suspect makes the first Look treat every need with unread records as slow. Call it if the job is
+// already known to make no progress.
 func (g *Guard) Suspect() { g.suspect = true }
 
-// ages are percentages of the time that a topic keeps records, in ascending order. From the second
-// on it is Near, from the third on Urgent; the others tell how long is left then.
+// ages are percentages of a topic's retention time, in ascending order. The second is the threshold
+// of Near, and the third that of Urgent. The others refine the estimate of the time left.
 var ages = [...]int64{50, 75, 90, 95, 99}
 
 const nearAge, urgentAge = 1, 2
 
 func share(of time.Duration, percent int64) time.Duration { return of / 100 * time.Duration(percent) }
 
-// Look returns a risk for each source of each need, in their order. It takes two looks to tell who
-// stands still, so the first one finds nothing Near, but after Suspect. Where the brokers have
-// never told how long they keep a topic, only what is Gone is found. A partition of which they tell
-// nothing stays as it was last seen.
+// Look returns one risk for each source of each need, in order. Detecting a stall takes two calls,
+// so the first reports neither Near nor Urgent unless Suspect was called. If a topic's retention is
+// unknown, only Gone is detected. A partition without a response keeps its last level.
 func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, error) {
 	l := look{now: now, older: map[kafka.TopicPartition][len(ages)]int64{}}
 	var topics []string
@@ -124,7 +129,7 @@ func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, 
 	}
 	told, err := g.cluster.Retention(ctx, topics)
 	if err != nil && ctx.Err() != nil {
-		return nil, err // others leave out what this user may not see
+		return nil, err // other errors only omit topics, such as those without an ACL
 	}
 	maps.Copy(g.retention, told)
 	l.retention = g.retention
@@ -155,17 +160,18 @@ type look struct {
 	parts     []kafka.TopicPartition
 	extents   map[kafka.TopicPartition]kafka.Extent
 	retention map[string]kafka.Retention
-	// older are, for each of ages, the offset before which all records are as old as that.
+	// older holds, for each entry of ages, the offset before which all records are at least that
+	// old.
 	older map[kafka.TopicPartition][len(ages)]int64
 }
 
-// sees says that all that was asked of a partition was answered.
+// sees reports whether all requests for partition p succeeded.
 func (l *look) sees(p kafka.TopicPartition) bool {
 	_, ok := l.extents[p]
 	return ok
 }
 
-// date finds out how old the records are that needs begin with, as far as any of them is old.
+// date fills l.older for one topic. It stops at the first age that no needed record has reached.
 func (l *look) date(ctx context.Context, c Cluster, topic string, needs []Need) error {
 	keep := l.retention[topic].Age
 	if keep == 0 {
@@ -181,7 +187,7 @@ func (l *look) date(ctx context.Context, c Cluster, topic string, needs []Need) 
 		for _, p := range parts {
 			offset, told := since[p]
 			if !told {
-				delete(l.extents, p) // or its records would pass for young
+				delete(l.extents, p) // otherwise its records would count as recent
 				continue
 			}
 			if offset < 0 { // nothing is that new
