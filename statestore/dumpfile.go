@@ -26,9 +26,8 @@ type DumpFile struct {
 	groups []bool
 }
 
-// CreateDump begins a file for state of a job with so many key groups. block is the size in bytes
-// from which on entries that lie next to each other are written; it bounds the memory that the file
-// takes.
+// CreateDump creates a snapshot file for a job with the given number of key groups. block is the
+// size in bytes at which buffered entries are written, which bounds the writer's memory.
 func CreateDump(path string, groups, block int) (*DumpFile, error) {
 	f, err := os.Create(path)
 	if err != nil {
@@ -38,7 +37,8 @@ func CreateDump(path string, groups, block int) (*DumpFile, error) {
 	return d, d.dump.Start(d.buffer, groups)
 }
 
-// Add appends an entry. Entries of one table and key group that follow each other take the least room.
+// Add appends an entry. The file is smallest if the entries of one table and key group are
+// consecutive.
 func (d *DumpFile) Add(e Entry) error {
 	if err := d.dump.Append(snapfile.Entry{Table: e.Table, Group: e.Group, Key: e.Key, Value: e.Value},
 		d.block); err != nil {
@@ -62,7 +62,7 @@ func (d *DumpFile) Groups() []record.KeyGroup {
 	return groups
 }
 
-// Close ends the file. Its content is not durable by that: an upload makes it so.
+// Close finishes the file without syncing it. The upload makes it durable.
 func (d *DumpFile) Close() error {
 	err := d.dump.Finish()
 	if err == nil {
@@ -71,7 +71,8 @@ func (d *DumpFile) Close() error {
 	return errors.Join(err, d.file.Close())
 }
 
-// ReadDump calls visit for each entry of a file that DumpFile has written for a job with so many key groups.
+// ReadDump calls visit for each entry of a file that DumpFile wrote. groups is the job's number of
+// key groups.
 func ReadDump(ctx context.Context, path string, groups int, visit func(Entry) error) error {
 	return snapfile.ReadFile(path, groups, func(e snapfile.Entry) error {
 		if e.Deleted {
@@ -84,7 +85,8 @@ func ReadDump(ctx context.Context, path string, groups int, visit func(Entry) er
 	})
 }
 
-// Handle describes a dump of an operator, once it is in the checkpoint store, as state that a subtask can restore.
+// Handle returns the state handle from which a subtask can restore the file, once it is uploaded as
+// blob.
 func (d *DumpFile) Handle(operator string, subtask int, file string, blob record.Blob) record.StateHandle {
 	return record.StateHandle{
 		Subtask: subtask, Operator: operator, Backend: string(FS), Format: snapfile.Version, KeyGroups: d.Groups(),

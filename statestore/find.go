@@ -8,11 +8,12 @@ import (
 	"github.com/weirstream/weir/statestore/lookup"
 )
 
-// Files reads the files of a checkpoint where they lie. What is read is checked by the files' own checksums.
+// Files reads the files of a checkpoint in place, without downloading them. Only the checksums
+// inside the files verify the data.
 type Files interface {
 	// Open reads a file from its beginning.
 	Open(ctx context.Context, blob record.Blob) (io.ReadCloser, error)
-	// OpenAt reads parts of a file; ctx holds for the reading as well.
+	// OpenAt opens a file for random access. ctx also applies to the reads.
 	OpenAt(ctx context.Context, blob record.Blob) (File, error)
 }
 

@@ -9,20 +9,21 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Metrics are the figures of one store. Those of the owner goroutine are as of the last Freeze.
+// Metrics are the metrics of one store. Values that the owner goroutine maintains are as of the
+// last Freeze.
 type Metrics struct {
-	// Entries and Bytes are what memory holds; Bytes includes free room.
+	// Entries and Bytes are the size of the in-memory tables. Bytes includes unused space.
 	Entries, Bytes int64
-	// DirtyBytes is the size of the changes since the last Freeze, at the last Freeze; FrozenBytes that of the changes
-	// that wait to be persisted now.
+	// DirtyBytes is the size of the changes that the last Freeze froze. FrozenBytes is the current
+	// size of the frozen changes that are not yet persisted.
 	DirtyBytes, FrozenBytes int64
 	// Hits and Misses count accesses that found their key in memory and those that asked the cold tier.
 	Hits, Misses int64
 	// ReloadShare is the share of recent accesses that read an evicted key back from the cold tier.
 	// A larger cache would lower it. Misses of new keys do not count.
 	ReloadShare float64
-	// Changed and Uploaded count what was frozen since the store was opened, and what went into the
-	// checkpoint store for it.
+	// Changed counts the bytes frozen since the store was opened, and Uploaded the bytes written to
+	// the checkpoint store.
 	Changed, Uploaded int64
 	// Freeze and Persist are how long the last of each took.
 	Freeze, Persist time.Duration

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/lsm"
 )
 
-// Backend says where keyed state lies and how it is snapshot.
+// Backend determines where keyed state is kept and how its snapshots are stored.
 type Backend string
 
 // The backends.
@@ -46,10 +46,10 @@ type Options struct {
 	CacheBytes int64
 	// DirtyBytes is the size of changes not yet persisted at which Full reports true; half of CacheBytes by default.
 	DirtyBytes int64
-	// DeltaBytes is the size of changes, with Pebble, that are stored as deltas before they are
-	// folded into one or the database takes them up; half of that when the tables fill half of
-	// CacheBytes. It is half of CacheBytes by default. It bounds what a restore has to read one
-	// entry after the other, and what eviction has to leave in memory.
+	// DeltaBytes is, with Pebble, the size of the changes that are stored as deltas before they are
+	// compacted into one delta or flushed to the database. The limit is halved once the tables fill
+	// half of CacheBytes. The default is half of CacheBytes. It bounds the data that a restore
+	// replays entry by entry, and that eviction must leave in memory.
 	DeltaBytes int64
 	// Groups is the number of key groups of the job.
 	Groups int
@@ -59,10 +59,12 @@ type Options struct {
 	// Run names this run of the job. Uploads are named Run/Operator/Subtask/…, so it is different for each Open of a
 	// store: the names of Pebble's files repeat after a restore with other content.
 	Run string
-	// Ahead, if not nil, takes the files of what is restored entry by entry, as from a savepoint,
-	// while the store is opened. The first checkpoint needs them, and its transaction is open then.
+	// Ahead, if not nil, uploads during Open the state that is restored entry by entry, as from a
+	// savepoint. Otherwise the first checkpoint would have to upload it while its transaction is
+	// open.
 	Ahead Uploader
-	// Shared is what the store has in common with the others of the process; nil means that it has it for itself.
+	// Shared holds the resources shared with the other stores of the process. If it is nil, the
+	// store creates its own.
 	Shared *Shared
 	// Log is slog.Default() by default.
 	Log *slog.Logger
@@ -113,7 +115,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Validate reports every fault of o at once; nil means that Open accepts it.
+// Validate reports all invalid options at once. If it returns nil, Open accepts o.
 func (o Options) Validate() error {
 	o = o.withDefaults()
 	var faults []error

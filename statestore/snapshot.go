@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
-// ErrOrder means that a snapshot was persisted out of turn or twice: a fault of the caller.
+// ErrOrder means that a snapshot was persisted out of order or twice, which is a bug in the caller.
 var ErrOrder = errors.New("snapshots must be persisted one at a time, in the order in which they were frozen")
 
 // Snapshot is the state of one operator in one subtask as it was at a barrier. Its methods may be
@@ -35,9 +35,11 @@ func (s *Snapshot) Small() bool {
 	return s.frozen.Scope() == memtable.Changes && s.frozen.Bytes() <= smallChanges
 }
 
-// Persist stores the snapshot durably and returns where it lies. It runs in the background of the stream, strictly in
-// the order of freezing, one at a time. After an error other than ErrOrder it may be called again; what has been
-// uploaded is not uploaded twice. Store.Err then tells whether trying again is allowed.
+// Persist stores the snapshot durably and returns its handle. It runs in the background while
+// processing continues. Snapshots must be persisted one at a time, in the order of Freeze.
+//
+// After an error other than ErrOrder, Persist may be retried if Store.Err is nil. A retry does not
+// repeat completed uploads.
 func (s *Snapshot) Persist(ctx context.Context, up Uploader) (record.StateHandle, error) {
 	begin := time.Now()
 	if err := s.store.begin(s); err != nil {
@@ -65,7 +67,8 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	return handle, err
 }
 
-// begin takes the turn of snap.
+// begin marks snap as being persisted. It fails with ErrOrder unless snap is next and no other
+// Persist is running.
 func (s *Store) begin(snap *Snapshot) error {
 	s.queue.Lock()
 	defer s.queue.Unlock()
@@ -76,8 +79,8 @@ func (s *Store) begin(snap *Snapshot) error {
 	return nil
 }
 
-// end gives the turn back. The store of persisted is what allows the owner to change the snapshot's
-// entries in place: all reads of them have happened before.
+// end finishes a Persist. On success it releases the snapshot, which allows the owner to change its
+// entries in place. All reads of those entries happen before that release.
 func (s *Store) end(snap *Snapshot, done bool) {
 	s.queue.Lock()
 	defer s.queue.Unlock()

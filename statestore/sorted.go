@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
-// Sorted is the state of one operator in files that together have it in the order of table, key
-// group and key, as a savepoint does. It is read where it lies. Any goroutine may use it.
+// Sorted reads the state of one operator in place, from files that together are sorted by table,
+// key group and key, as in a savepoint. Any goroutine may use it.
 type Sorted struct {
 	groups int
 	open   func(context.Context, record.Blob) (io.ReadCloser, error)
@@ -28,7 +28,8 @@ type sortedFile struct {
 	first Entry
 }
 
-// OpenSorted reads the beginning of each file, of a job with so many key groups.
+// OpenSorted indexes files by reading the first entry of each. groups is the job's number of key
+// groups.
 func OpenSorted(
 	ctx context.Context, groups int, files []record.Blob, open func(context.Context, record.Blob) (io.ReadCloser, error),
 ) (
@@ -86,7 +87,7 @@ func (s *Sorted) Get(
 	return value, found, err
 }
 
-// from visits the entries from a place on.
+// from visits the entries at or after start.
 func (s *Sorted) from(ctx context.Context, start Entry, visit func(Entry) error) error {
 	at, exact := slices.BinarySearchFunc(s.files, start, func(f sortedFile, e Entry) int { return f.first.compare(&e) })
 	if !exact {
@@ -100,7 +101,7 @@ func (s *Sorted) from(ctx context.Context, start Entry, visit func(Entry) error)
 	return nil
 }
 
-// read visits the entries of a file from a place on.
+// read visits the entries of one file at or after start.
 func (s *Sorted) read(ctx context.Context, blob record.Blob, start Entry, visit func(Entry) error) (err error) {
 	file, err := s.open(ctx, blob)
 	if err != nil {

@@ -18,11 +18,11 @@ import (
 
 // Classes of what Err returns and Persist wraps.
 var (
-	// ErrSync means that the operating system could not make a file durable, and may say the contrary next time.
+	// ErrSync means that fsync failed. A later fsync may succeed although the data is lost.
 	ErrSync = diskio.ErrSync
-	// ErrBroken means that the database under the state cannot go on.
+	// ErrBroken means that the underlying database has failed.
 	ErrBroken = lsm.ErrBroken
-	// ErrNoSpace means that the disk under the state is nearly full: free some, and the next try will do.
+	// ErrNoSpace means that the state's disk is nearly full. A retry succeeds once space is freed.
 	ErrNoSpace = lsm.ErrNoSpace
 	// ErrFormat means that the state was written in a format that this version does not know.
 	ErrFormat = layout.ErrFormat
@@ -65,10 +65,12 @@ type Store struct {
 	}
 }
 
-// Open starts a store that is empty or holds the key groups in owned of what restore refers to: the
-// states of all subtasks and operators of one checkpoint, written by any number of subtasks and any
-// backend; those of other operators are left out. Whatever lies in the directory from before is
-// deleted, never read: only a checkpoint is known to be whole. A nil owned owns all key groups.
+// Open opens a store and restores the key groups for which owned is true, or all if owned is nil.
+// restore holds the state handles of one checkpoint, written with any parallelism and any backend.
+// Handles of other operators are ignored, and without handles the store is empty.
+//
+// Existing files in the directory are deleted and never read, because only a checkpoint is known to
+// be consistent.
 func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fetcher,
 	owned func(record.KeyGroup) bool) (*Store, error) {
 	if err := o.Validate(); err != nil {
@@ -150,7 +152,7 @@ func (s *Store) Stalls() bool { return s.cache.FrozenBytes() > 0 && s.Full() }
 // to half of Options.DirtyBytes. A checkpoint should begin before the subtask has to wait for one.
 func (s *Store) Filling() bool { return s.cache.Filling() }
 
-// Discarded returns files that were uploaded, and that no checkpoint refers to nor ever will, each
+// Discarded returns uploaded files that no checkpoint will ever refer to. Each file is returned
 // once. Any goroutine may call it.
 func (s *Store) Discarded() []record.Blob { return s.backend.Discarded() }
 
@@ -166,9 +168,9 @@ func (s *Store) Close() error {
 	return s.backend.Close()
 }
 
-// Err returns what made the store unusable, or nil. Any goroutine may call it. After ErrSync the
-// process must end: nobody knows what the operating system kept of the files. After ErrBroken a
-// store opened again from a checkpoint will do.
+// Err returns the error that made the store unusable, or nil. Any goroutine may call it. After
+// ErrSync the process must exit, because the content of its files is unknown. After ErrBroken it is
+// enough to reopen the store from a checkpoint.
 func (s *Store) Err() error {
 	if err := s.failure.Load(); err != nil {
 		return *err

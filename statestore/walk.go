@@ -18,11 +18,12 @@ type Entry struct {
 	Key, Value []byte
 }
 
-// Walk calls visit for every key in the stored state of one operator, once and with its last value,
-// in the order of table, key group and key: the same state comes in the same order whichever
-// backends and however many subtasks have written it. The handles of other operators are left out.
-// It puts the state together in o.Dir, which it empties and which takes as much room as the state;
-// o.Backend is not looked at.
+// Walk calls visit once for every key in the stored state of one operator, with its latest value.
+// The order is by table, key group and key, regardless of the backends and the parallelism that
+// wrote the state. Handles of other operators are ignored.
+//
+// Walk empties o.Dir and restores the state there, which needs as much disk space as the state. It
+// ignores o.Backend.
 func Walk(
 	ctx context.Context, o Options, handles []record.StateHandle, fetch Fetcher, visit func(Entry) error,
 ) (err error) {
@@ -44,14 +45,14 @@ func Walk(
 	return a.store.Err()
 }
 
-// Assembly is the stored state of one operator, put together in a directory. One goroutine at a
-// time uses it.
+// Assembly is the stored state of one operator, restored into a directory for reading. One
+// goroutine at a time uses it.
 type Assembly struct {
 	store   *Store
 	backend *chain.Backend
 }
 
-// Assemble puts state together as Walk does.
+// Assemble restores state for reading, as Walk does.
 func Assemble(ctx context.Context, o Options, handles []record.StateHandle, fetch Fetcher) (*Assembly, error) {
 	o.Backend = Pebble
 	s, err := Open(ctx, o, handles, fetch, nil)
@@ -71,8 +72,8 @@ func Assemble(ctx context.Context, o Options, handles []record.StateHandle, fetc
 // Close ends the use of the directory, which may be removed then.
 func (a *Assembly) Close() error { return a.store.Close() }
 
-// Scan goes through a table in the order of key group and key. One that is not there has no
-// entries. An error comes last, with no entry.
+// Scan iterates over a table, ordered by key group and key. A missing table is empty. An error is
+// yielded last, without an entry.
 func (a *Assembly) Scan(ctx context.Context, table string) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		i := slices.Index(a.store.cache.TableNames(), table)
@@ -86,7 +87,7 @@ func (a *Assembly) Scan(ctx context.Context, table string) iter.Seq2[Entry, erro
 	}
 }
 
-// untilEnough is yield for a visit that ends with errEnough.
+// untilEnough adapts yield to a visit function, which returns errEnough when yield returns false.
 func untilEnough(yield func(Entry, error) bool) func(Entry) error {
 	return func(e Entry) error {
 		if !yield(e, nil) {
