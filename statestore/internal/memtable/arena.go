@@ -47,7 +47,7 @@ func (a *arena) grow(n int) error {
 	if len(a.chunks) == maxChunks {
 		return errArenaFull
 	}
-	// An eighth more at most, as a power of two, to which Go's allocator adds nothing.
+	// Grow by at most an eighth, and by a power of two, which Go's allocator does not round up.
 	size, next := min(max(1<<bits.Len(uint(a.size/16)), minChunk), maxChunk), 0
 	if len(a.chunks) == 0 {
 		next = unit // keeps ref 0 free
@@ -67,7 +67,7 @@ func (a *arena) grow(n int) error {
 	return nil
 }
 
-// end is where the next entry comes at the earliest.
+// end returns a lower bound on the ref of the next allocation.
 func (a *arena) end() int {
 	if len(a.chunks) == 0 {
 		return 0

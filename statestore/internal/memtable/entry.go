@@ -29,7 +29,7 @@ const (
 	smallUnits                   = 1<<unitBits - 1
 )
 
-// isSmall reports whether a small header will do for a key and a value of so many bytes.
+// isSmall reports whether an entry with the given key and value lengths fits the small header.
 func isSmall(key, value int) bool { return key <= smallKey && smallHeader+key+value <= smallUnits*unit }
 
 func entrySize(key, value int) int {
@@ -93,13 +93,13 @@ func (e entry) value() []byte {
 	return e[from : from+length : from+length]
 }
 
-// room is the length that the value may have at most.
+// room returns the capacity of the value.
 func (e entry) room() int {
 	from, _ := e.valueAt()
 	return e.size() - int(from)
 }
 
-// resize gives the entry a value of a length that it has room for. It is no tombstone any more.
+// resize sets the length of the value, which must not exceed room, and clears the tombstone flag.
 func (e entry) resize(length int) {
 	w := e.word() &^ flagTombstone
 	if w&flagWide != 0 {

@@ -58,15 +58,15 @@ func (c *Cache) Maintain() error {
 	return nil
 }
 
-// futile says that the last turn of the clock hand has left memory over its limit, and that there
-// is little more to be given up by now.
+// futile reports whether eviction is pointless: the last pass ended above the limit, nothing was
+// flushed since, and memory has grown little.
 func (c *Cache) futile(flushed uint32) bool {
 	return c.stuck.bytes > 0 && c.stuck.flushed == flushed && int64(c.bytes-c.stuck.bytes) < c.config.CacheBytes/16
 }
 
-// evict lets the clock hand go over the shards until memory is under its limit again, one turn at
-// most. An entry that was used since the hand last passed stays, unless memory is an eighth over
-// the limit: then only what the cold tier does not have stays.
+// evict runs the CLOCK algorithm over the shards until memory is under its limit, for one
+// revolution at most. An entry that was used since the hand last passed is kept. If memory exceeds
+// the limit by an eighth of the cache, only unflushed entries are kept.
 func (c *Cache) evict() error {
 	flushed, limit := c.flushed.Load(), c.Limit()
 	c.stuck.spared = false
@@ -111,7 +111,8 @@ func (c *Cache) rebuild(t *Table, sh *shard, keep keeper) error {
 	return nil
 }
 
-// keepAll drops tombstones that the cold tier has, or that nothing needs because there is nothing beneath.
+// keepAll keeps all live entries. It drops a tombstone if it is flushed, or if the shard has no
+// keys in the cold tier.
 func keepAll(sh *shard, flushed uint32) keeper {
 	return func(_ uint64, e entry, exists bool) bool {
 		return exists || sh.hasCold && e.generation() > flushed

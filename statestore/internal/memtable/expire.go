@@ -2,17 +2,18 @@ package memtable
 
 import "github.com/weirstream/weir/statestore/internal/layout"
 
-// State that is kept for a time only has a number in front of each value, eight bytes, big endian:
-// when the entry was last used, by whatever clock the operator has. Expire tells the table up to
-// which number entries are as good as deleted. Nothing is looked for at that moment:
+// With a state TTL, each value starts with an eight-byte big-endian stamp: its last use, by the
+// operator's clock. Expire sets the threshold below which entries count as deleted. The cleanup is
+// lazy:
 //
-//   - Maintain goes through the shards, one between two batches, and rebuilds them without it.
-//   - A full snapshot leaves out what has expired as of its barrier, and a base deletes some of it
-//     from the database (package lsm). So a checkpoint never lacks what its own clock keeps.
+//   - Maintain rebuilds the shards without their expired entries, one shard between two batches.
+//   - A full snapshot omits the entries that had expired at its barrier, and a base deletes some of
+//     them from the database (package lsm). A checkpoint therefore never lacks an entry that is
+//     live by its own clock.
 //
-// Until then an expired entry may be read again, as it was last, also after a restart: the operator
-// knows that it is none. What the key had before that never comes up: where the database may have
-// it, a tombstone takes the place of the entry.
+// Until then a read may return an expired entry, even after a restart, and the operator must ignore
+// it. An older value of the key never reappears: if the database may hold one, a tombstone replaces
+// the entry.
 
 // Expire declares the entries whose TTL stamp is below before as deleted. The stamp is the first
 // eight bytes of a value, big endian. Call Expire before a freeze, with values that never decrease,
@@ -22,7 +23,7 @@ func (t *Table) Expire(before int64) {
 		return
 	}
 	t.expired = before
-	if t.toExpire == 0 { // else it is under way, and goes by the new number from here on
+	if t.toExpire == 0 { // a pass in progress continues with the new threshold
 		t.toExpire = len(t.shards)
 	}
 }

@@ -10,15 +10,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Keys that are not in memory are fetched together: those of many records, in the order in which
-// the database has them, by several readers at a time. So one walk through the tables serves
-// neighbours, and the waits for a disk overlap. What the database does not have comes as a
-// tombstone, and the call that follows need not ask again.
+// Cache misses are fetched in batches: the keys of many records, in database order, by several
+// concurrent readers. One pass over the SSTables then serves neighbouring keys, and disk reads
+// overlap. An absent key is cached as a tombstone, so that its next access needs no lookup.
 
 const (
 	// fetchAhead is the number of records whose misses are fetched together.
 	fetchAhead = 1024
-	// fetchWorth is the number of records of which one miss is worth it.
+	// fetchWorth enables batched fetches if at least one in fetchWorth records misses.
 	fetchWorth = 32
 	// fetchReaders bounds the readers of one fetch, each of which has at least fetchShare keys.
 	fetchReaders = 8
@@ -42,7 +41,8 @@ type Lookup struct {
 
 // fetcher is the scratch memory of a table's fetches.
 type fetcher struct {
-	// missing are the keys in the order of the records, order is that of the database, and keys has them in it, each once.
+	// missing lists the keys in record order. order sorts them into database order, and keys is the
+	// sorted list without duplicates.
 	missing []Lookup
 	order   []fetchOrder
 	keys    []Lookup
@@ -100,8 +100,8 @@ func (t *Table) want(group record.KeyGroup, key []byte) {
 	}
 }
 
-// fetchOrder is a key while it is sorted. It has no pointers: to move those costs much more while
-// memory is being collected.
+// fetchOrder is the sort entry of a key. It has no pointers, because moving pointers is much slower
+// during garbage collection.
 type fetchOrder struct {
 	first uint64 // the first eight bytes of the key, which decide most comparisons
 	at    uint32 // its index in missing
@@ -150,10 +150,10 @@ func (f *fetcher) read(t *Table) error {
 	return cmp.Or(errs[:]...)
 }
 
-// yield lets a snapshot or an index rebuild go on that waits for a processor. Readers and their
-// subtask hand theirs to each other, and Go looks for one who comes back from a system call only at
-// every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the
-// one, and are slow without the other.
+// yield gives the processor to a waiting snapshot or index rebuild. The readers and their subtask
+// pass processors directly to each other, and Go checks for a goroutine that returns from a system
+// call only on every 61st scheduling round (runtime.findRunnable). Starving that work gains
+// nothing: records eventually wait for the snapshot, and are slow without the index.
 func (c *Cache) yield() {
 	if c.frozenBytes.Load() > 0 || c.hold.bytes.Load() > 0 || c.cold.Rebuilding() {
 		runtime.Gosched()

@@ -68,7 +68,7 @@ func (p frozenShard) walk(f func(ref uint32, e entry)) {
 				continue
 			}
 			ref, e := refTo(i, at), entry(chunk[at:])
-			if e.size() == 0 { // what the chunk had left
+			if e.size() == 0 { // the unused end of the chunk
 				break
 			}
 			at += e.size()

@@ -96,7 +96,7 @@ func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozen
 		needed = needed || s.live > 0
 	}
 	s.spare = s.dirty
-	if len(s.dirty) < cap(s.dirty)/4 { // it has been busier than it is
+	if len(s.dirty) < cap(s.dirty)/4 { // do not keep a mostly unused list
 		s.spare = nil
 	}
 	s.buried, s.outgrown = 0, s.outgrown[:0]

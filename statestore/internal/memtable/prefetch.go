@@ -8,19 +8,17 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A table larger than the processor's caches costs two waits for memory per record, one for the
-// slot of the index and one for the entry. Waits for addresses that do not depend on each other
-// overlap: so before a run of keys is worked on, all of their slots are asked for, and then all of
-// the entries that those lead to. That changes nothing; the calls that follow find them in the
-// caches.
+// A table larger than the CPU caches costs two cache misses per record: one for the index slot and
+// one for the entry. Independent loads can overlap. Before a run of keys is processed, all their
+// slots are therefore prefetched, and then all their entries. Prefetching changes no data.
 
 const (
 	// prefetchAhead is the number of addresses whose loads overlap.
 	prefetchAhead = 32
 	// prefetchBytes is the most that is prefetched of one entry.
 	prefetchBytes = 192
-	// prefetchFrom is the memory of a store from where on warming pays: below that, the caches hold
-	// it.
+	// prefetchFrom is the store size from which prefetching pays. A smaller store fits in the CPU
+	// caches.
 	prefetchFrom = 1 << 20
 )
 
@@ -28,7 +26,8 @@ const (
 type prefetcher struct {
 	shards [prefetchAhead]*shard
 	hashes [prefetchAhead]uint32
-	// places are where in their indexes the keys seem to be: so many are placed, and next is the one whose turn it is.
+	// places holds the probable index position of each key. placed counts the valid elements, and
+	// next is the one to use next.
 	places       [prefetchAhead]int
 	placed, next int
 	// lastShard and lastPlace are the result of the last lookup.
@@ -36,7 +35,8 @@ type prefetcher struct {
 	lastPlace int
 	// entryBytes is the size of the newest entry, as a guess at that of the others.
 	entryBytes int
-	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
+	// ahead is the number of records that the last Warm covered. misses is the cache's miss count
+	// at the start of that call.
 	ahead    int
 	misses   int64
 	failures seldom.Log
@@ -56,7 +56,7 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	switch {
 	case w.fetching:
 		records = records[:min(len(records), fetchAhead)]
-		if err := t.fetch(records, group); err != nil { // what cannot be read shows again in the call that needs it
+		if err := t.fetch(records, group); err != nil { // a lasting error recurs in the single-key lookup
 			w.failures.Warn(t.cache.config.Log,
 				"batched state lookup failed; falling back to slower single-key lookups", "error", err)
 		}

@@ -24,7 +24,8 @@ type shard struct {
 	rebuildAt int
 	// dirty lists the entries of the current generation in the order in which they were first changed.
 	dirty []uint32
-	// spare is the list of generation changed, whose memory serves again once that is persisted.
+	// spare is the dirty list of the generation in the field changed. Its memory is reused once
+	// that generation is persisted.
 	spare []uint32
 	freed freeList
 	// outgrown lists dead entries of the current generation that Splice may reuse, oldest first.
@@ -54,7 +55,8 @@ const (
 
 func slotHash(slot uint64) uint32 { return uint32(slot>>32) & hashMask }
 
-// home is where the search for a hash begins. Any length will do, so the index has no more room than it needs.
+// home returns the first slot to probe for hash. It works for any index length, so the index need
+// not be rounded up to a power of two.
 //
 //nolint:gosec // below the length
 func (s *shard) home(hash uint32) int { return int(uint64(hash) * uint64(len(s.index)) >> hashBits) }
@@ -77,8 +79,8 @@ func (s *shard) find(hash uint32, key []byte) (place int, ref uint32) {
 	}
 }
 
-// likely returns the first place with a hash, or a free one, and looks at no entry. A third of the
-// keys do not lie where the search for them begins.
+// likely returns the first slot with a matching hash, or a free slot, without reading any entry. A
+// third of the keys are not in their home slot.
 func (s *shard) likely(hash uint32) int {
 	for i := s.home(hash); ; i++ {
 		if i == len(s.index) {
@@ -90,9 +92,8 @@ func (s *shard) likely(hash uint32) int {
 	}
 }
 
-// set fills a place, which stays marked as used lately where it is. persisted is the newest
-// generation on which no snapshot depends: while an older index is being walked, the change goes to
-// a copy of it.
+// set writes a slot and preserves its clock bit. persisted is the newest generation that no
+// snapshot reads. If a snapshot is still walking the index, set copies the index first.
 func (s *shard) set(place int, hash, ref, persisted uint32) {
 	if s.walker > persisted {
 		s.index = append([]uint64(nil), s.index...)
@@ -119,7 +120,8 @@ func (s *shard) reserve() bool {
 	return true
 }
 
-// newIndex has at least so many slots, and all those that Go's allocator adds: up to an eighth more.
+// newIndex returns an index with at least the given number of slots. It also uses the capacity that
+// Go's allocator adds, up to an eighth.
 func newIndex(slots int) []uint64 {
 	index := slices.Grow([]uint64(nil), max(minIndex, slots))
 	return index[:cap(index)]
@@ -138,8 +140,8 @@ func (s *shard) free(hash uint32) int {
 
 func (s *shard) bytes() int { return s.arena.size + 8*len(s.index) }
 
-// A keeper decides in a rebuild about an entry that is not of the current generation, and whose key
-// may not exist any more.
+// A keeper decides whether a rebuild keeps an entry of an earlier generation. exists is false for a
+// tombstone or an expired entry.
 type keeper func(slot uint64, e entry, exists bool) bool
 
 // rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old
@@ -238,5 +240,6 @@ func (s *shard) adopt(hash uint32, e entry, room int, exists bool) (ref uint32, 
 	return ref, nil
 }
 
-// indexFor is the length of an index that is two thirds full of so many keys.
+// indexFor returns the index length at which the given number of keys has a load factor of two
+// thirds.
 func indexFor(keys int) int { return keys + keys/2 + 1 }

@@ -40,11 +40,11 @@ type sorter struct {
 	key          []byte
 }
 
-// sortable is an entry while it is sorted. It has no pointers: to move those costs much more while
-// memory is being collected.
+// sortable is the sort entry of a table entry. It has no pointers, because moving pointers is much
+// slower during garbage collection.
 type sortable struct {
-	// word is eight bytes of the key, behind those that all keys of the shard begin with. They
-	// decide the place of most.
+	// word is the first eight bytes of the key after the common prefix of all keys being sorted. It
+	// determines the order of most keys.
 	word uint64
 	ref  uint32
 }
@@ -72,8 +72,8 @@ func (o *sorter) write(w Sink, p frozenShard) error {
 	return nil
 }
 
-// gather lists the entries. What a single generation has changed is listed already. Where there are
-// several, going through memory as it lies reads it once and in order.
+// gather lists the unflushed entries. For a single generation it uses the dirty list. For several
+// it scans the arena, which reads memory once and sequentially.
 func (o *sorter) gather(p frozenShard) {
 	o.order = o.order[:0]
 	add := func(ref uint32, e entry) {
@@ -110,7 +110,7 @@ func (o *sorter) sort(chunks [][]byte) {
 	o.sortTies(chunks)
 }
 
-// sharedBytes is the length of what all keys begin with.
+// sharedBytes returns the length of the common prefix of all keys.
 func (o *sorter) sharedBytes(chunks [][]byte) int {
 	shared := o.order[0].key(chunks)
 	for _, s := range o.order {
@@ -135,7 +135,7 @@ func (o *sorter) sortTies(chunks [][]byte) {
 	}
 }
 
-// sortByByte sorts the list by one byte of the words, and keeps the order of those that have the same.
+// sortByByte is a stable counting sort on one byte of the words.
 func (o *sorter) sortByByte(shift int) {
 	var next [256]int
 	for _, s := range o.order {

@@ -246,8 +246,8 @@ func (t *Table) relocate(s *shard, place int, hash uint32, size int, free bool) 
 	return fresh, nil
 }
 
-// replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of
-// snapshots, and goes on the free list otherwise.
+// replace allocates a new entry for the key at ref. free means that no snapshot reads the old
+// entry, which is then marked dead. Otherwise it goes on the free list.
 func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, fresh entry, err error) {
 	e := s.arena.entry(ref)
 	if !free && t.cache.mayReuse() {
@@ -294,8 +294,8 @@ func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 		return
 	}
 	e.setGeneration(t.cache.generation)
-	// The list grows by itself as long as a snapshot reads the one before, and moves there
-	// afterwards. So there are seldom two long ones.
+	// The dirty list grows normally while a snapshot reads the previous one, and then reuses that
+	// one's memory. Two long lists therefore rarely coexist.
 	if len(s.dirty) == cap(s.dirty) && len(s.dirty) < cap(s.spare) && s.changed <= t.cache.persisted.Load() {
 		s.dirty, s.spare = append(s.spare[:0], s.dirty...), nil
 	}

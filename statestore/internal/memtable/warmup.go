@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Of a restored database nothing is read at the start, so that a start takes as long for 10 GB as
-// for nothing. Keys come into memory when they are asked for, and the rest little by little, while
-// the subtask has nothing better to do (WarmUp).
+// A restore loads no keys from the database, so that its duration does not depend on the database's
+// size. Keys are loaded on demand, and WarmUp loads the rest in small steps while the subtask is
+// idle.
 
 // warmUpStep is about how many bytes of keys and values a call of WarmUp loads: a fraction of a
 // millisecond.
@@ -109,8 +109,8 @@ func (c *Cache) noteFrom(at tableGroup, from []byte) (next []byte, err error) {
 	return next, nil
 }
 
-// loadFrom loads a step's worth of a key group, and returns the key after that, nil at the end.
-// What memory has is newer.
+// loadFrom loads about warmUpStep bytes of a key group, and returns the next key, or nil at the
+// end. It skips keys that are in memory, whose values are at least as new.
 func (c *Cache) loadFrom(at tableGroup, from []byte) (next []byte, err error) {
 	t, loaded := at.table, 0
 	sh := t.shards[at.group]
