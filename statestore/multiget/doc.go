@@ -3,18 +3,17 @@
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// Its iterator goes through all levels for each key: it takes the filter of each table out of the
-// cache anew, reads the versions that a newer table has replaced, and puts each block into the
-// cache, where those that are read once drive out the filters. Here the tables are gone through
-// once, the newest first, each with all keys that are still missing. Filters and indexes are
-// cached; blocks of entries are not, for what is asked for often the caller has in memory. Pebble
-// says which tables there are, and its own packages read and check the blocks
+// Pebble's iterator visits all levels for each key. It fetches each SSTable's filter from the cache
+// again, reads overwritten versions, and caches every block, so that blocks read once evict the
+// filters. This package visits each SSTable once, newest first, with all keys that are still
+// missing. It caches filters and indexes but not data blocks, because the caller keeps hot keys in
+// memory. Pebble says which tables there are, and its own packages read and check the blocks
 // (docs/internals/decisions/007-many-keys-table-by-table.md).
 //
 // # Traps
 //
-//   - All changes must reach the database by Ingest and Excise: a memtable is not looked at. A
-//     table with deletions of ranges, operands to merge or values outside of its blocks is refused.
-//   - Nothing keeps a compaction from deleting a table that a look-up is about to read. It begins
-//     anew then, and never goes on with older tables.
+//   - All changes must reach the database by Ingest and Excise: memtables are not read. An SSTable
+//     with range deletions, merge operands or values outside its data blocks is rejected.
+//   - Nothing keeps a compaction from deleting a table that a look-up is about to read. The look-up
+//     then lists the tables again. It never skips ahead to older ones.
 package multiget

@@ -16,18 +16,19 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
 )
 
-// File is the file of a sorted table. When that is deleted it is closed, also while it is read:
-// reads fail with fs.ErrNotExist from then on.
+// File is the file of an SSTable. It is closed when the SSTable is deleted, even during a read.
+// Later reads fail with fs.ErrNotExist.
 type File interface {
 	io.ReaderAt
 	io.Closer
 }
 
-// Files are those of one database, by their names in its folder. Any goroutine calls them.
+// Files opens the files of one database by their names in its directory. Any goroutine may call its
+// methods.
 type Files interface {
 	// Open returns a file and its size in bytes.
 	Open(name string) (File, int64, error)
-	// Damaged is told of a file that is not as it was written.
+	// Damaged reports a corrupt file.
 	Damaged(name string, details error)
 }
 
@@ -46,9 +47,9 @@ type Reader struct {
 	}
 }
 
-// New returns a reader for the database that is about to be opened with o, which has its defaults
-// and a cache, and orders keys by their bytes. It adds a listener to o, to let go of tables that
-// are deleted, and has all that is ingested go straight into a level.
+// New returns a reader for the database that is about to be opened with o. o must have its defaults
+// set, a cache, and bytewise key order. New changes o: it adds a listener that closes deleted
+// SSTables, and makes ingested files go directly into a level.
 func New(o *pebble.Options, files Files) *Reader { return NewWithPins(o, files, NewPins(o.Cache)) }
 
 // NewWithPins is New for databases that share their cache, and therefore its pins.
@@ -76,7 +77,7 @@ type Key struct {
 	Bytes []byte
 	// ID is what the caller knows it by.
 	ID int
-	// answered says that a table has a value for it, or its deletion.
+	// answered is true once an SSTable has yielded a value or a tombstone for the key.
 	answered bool
 	// hash is the result of filterHash.
 	hash uint32
@@ -102,11 +103,11 @@ func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) er
 	return err
 }
 
-// tries bounds how often the tables are listed for one look-up. It is done again where a compaction
-// has deleted one of them meanwhile; a file that was lost stays in the list.
+// tries limits the retries after a compaction has deleted an SSTable during a look-up. Without it,
+// a file that is lost but still listed would be retried forever.
 const tries = 5
 
-// try goes through the tables that there are now, and returns the keys that another try goes on with.
+// try searches the current SSTables, and returns the keys for a retry.
 func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]Key, error) {
 	after := append(slices.Clip(keys[len(keys)-1].Bytes), 0)
 	levels, err := db.SSTables(pebble.WithKeyRangeFilter(keys[0].Bytes, after))
@@ -116,8 +117,8 @@ func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]
 	s := newSearch(r, found)
 	defer s.close()
 	for _, tables := range levels {
-		// Those of level 0 are listed from the oldest on, and of two that overlap the later counts.
-		// Those of other levels do not overlap.
+		// Level 0 is listed oldest first, and the newer of two overlapping SSTables wins. The
+		// SSTables of other levels do not overlap.
 		for i := len(tables) - 1; i >= 0; i-- {
 			if err := r.getFrom(&tables[i], within(keys, &tables[i]), s); err != nil {
 				return keys, err
@@ -128,7 +129,8 @@ func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]
 	return keys, nil
 }
 
-// within are the keys that a table answers for. Its file has others too where some were excised.
+// within returns the keys inside the bounds of t. After an excise, its file also holds keys outside
+// those bounds.
 func within(keys []Key, t *pebble.SSTableInfo) []Key {
 	keys = keys[sort.Search(len(keys), func(i int) bool { return bytes.Compare(keys[i].Bytes, t.Smallest.UserKey) >= 0 }):]
 	return keys[:sort.Search(len(keys), func(i int) bool {
@@ -157,8 +159,8 @@ func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error 
 	return fmt.Errorf("SSTable %s: %w", t.name(), err)
 }
 
-// table returns the table of a file. It is listed before it is opened: so either the listener finds
-// it, or the file is gone and cannot be opened.
+// table returns the entry for an SSTable's file. The entry is registered before the file is opened,
+// so either the deletion listener finds it or the open fails.
 func (r *Reader) table(info *pebble.SSTableInfo) *table {
 	r.mu.Lock()
 	defer r.mu.Unlock()

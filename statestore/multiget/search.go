@@ -10,7 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
 )
 
-// search is one way through the tables. It keeps the blocks that the last key has led to: the next one is often near.
+// search is one pass over the SSTables. It keeps the blocks of the previous key, because the next
+// key is often nearby.
 type search struct {
 	reader *Reader
 	found  func(Key, []byte) error
@@ -24,7 +25,8 @@ type search struct {
 	largest uint64
 }
 
-// refusedError carries an error of the caller back to Get. It hides what kind that is, which says nothing of a table.
+// refusedError carries an error of the callback back to Get. It has no Unwrap, so that the error is
+// not mistaken for one of an SSTable.
 type refusedError struct{ error }
 
 // place is where a block lies.
@@ -47,7 +49,7 @@ func newSearch(r *Reader, found func(Key, []byte) error) *search {
 // prefetchAhead is the number of keys whose lines of a filter are loaded together.
 const prefetchAhead = 32
 
-// through looks in a table for those of some keys that no newer one has answered.
+// through searches t for the keys that no newer SSTable has answered.
 func (s *search) through(t *table, keys []Key) (err error) {
 	f := t.cachedFilter()
 	defer func() { f.block.Release() }()
@@ -70,7 +72,7 @@ func (s *search) through(t *table, keys []Key) (err error) {
 	return nil
 }
 
-// answer says whether a table has a value for a key, which it passes on, or its deletion.
+// answer reports whether t has a value or a tombstone for k. It passes a value to s.found.
 func (s *search) answer(t *table, k Key) (bool, error) {
 	at, ok, err := s.indexes[0].seek(place{t, t.index}, k.Bytes)
 	if ok && t.twoLevels {

@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/block/blockkind"
 )
 
-// ErrUnsupported means that a table has what only Pebble's own iterator makes sense of.
+// ErrUnsupported means that an SSTable has records that only Pebble's own iterator can interpret.
 var ErrUnsupported = errors.New("the SSTable contains records other than point sets and point deletes")
 
 // table is a sorted table, and where its parts lie.
@@ -74,7 +74,7 @@ func (t *table) readLayout(from *readable) error {
 	return nil
 }
 
-// blockWorth is how many bytes of a filter are read in the time that a search in a block of entries takes.
+// blockWorth is the cost of searching one data block, expressed in bytes of filter read.
 const blockWorth = 32 << 10
 
 // heldFilter is a filter that is valid until its block is released.
@@ -103,10 +103,9 @@ func (t *table) cachedFilter() heldFilter {
 	return hold(block.CacheBufferHandle(t.blocks.GetFromCache(t.filter)))
 }
 
-// missed notes that a block was read in vain for want of the filter, and returns the filter once
-// such blocks have cost as much as reading it does. So that of a table which has all keys asked of
-// it is never read, and filters for which the cache has no room cost at most as much again as
-// having none.
+// missed counts a block read that the filter could have avoided. It loads the filter once such
+// reads have cost as much as loading it. An SSTable that has all requested keys thus never loads
+// its filter, and filters that do not fit in the cache at most double the cost.
 func (t *table) missed() (heldFilter, error) {
 	if !t.hasFilter || t.wasted.Add(1)*blockWorth < t.filter.Length {
 		return heldFilter{}, nil
