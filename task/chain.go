@@ -24,7 +24,8 @@ type chain struct {
 	out    []*exchange.Channel
 	// sink is nil unless the chain writes to an output.
 	sink Sink
-	// first is when the barrier that is being aligned arrived first, zero where none is.
+	// first is when the barrier being aligned arrived on its first input, or zero outside an
+	// alignment.
 	first time.Time
 	phase phase
 	// passing is the checkpoint of the phase passingBarrier, and step is the index in steps of the
@@ -116,7 +117,7 @@ func (c *chain) mayReplay(to topology.Target) bool {
 	return b == notBlocked || b == blockedByRetry
 }
 
-// hasCapacity reports whether the results of c have somewhere to go.
+// hasCapacity reports whether c is free of backpressure from its sink and its outgoing channels.
 func (c *chain) hasCapacity() bool {
 	return (c.sink == nil || !c.sink.Full()) && !slices.ContainsFunc(c.out, (*exchange.Channel).Full)
 }

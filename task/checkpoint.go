@@ -9,14 +9,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// checkpoint is what one barrier has gathered in this subtask so far.
+// checkpoint holds this subtask's part of a checkpoint in progress.
 type checkpoint struct {
 	id        record.CheckpointID
 	barrier   record.Barrier
 	positions []record.Position
 	idleness  []Idleness
 	snapshots []frozen
-	// durable is closed when the state is, nil where nobody waits for that.
+	// durable is closed once the state is persisted. It is nil unless Options.Synchronous is set.
 	durable chan struct{}
 	// idle is true if the subtask has read no record between the previous barrier and this one.
 	idle bool
@@ -25,18 +25,20 @@ type checkpoint struct {
 	results int64
 	// left is the number of chains that the barrier has yet to pass.
 	left int
-	// froze is how long the stream stood still for freezing.
+	// froze is how long processing paused to freeze state.
 	froze time.Duration
-	// aligned is the longest that a chain has held channels for the barrier.
+	// aligned is the longest alignment time of any chain.
 	aligned time.Duration
-	// hurried has the barrier pass whether there is room for what operators owe or not.
+	// hurried forces the barrier through, even if there is no capacity for the operators' pending
+	// output.
 	hurried bool
-	// overtaking is set once the barrier has overtaken what kept it from passing, overtaken is that.
+	// overtaking is set once the barrier has passed unaligned. overtaken holds the in-flight
+	// records.
 	overtaking bool
 	overtaken  []Overtaken
 	// leavesResults is true if the barrier has passed a step whose results were due or being computed.
 	leavesResults bool
-	// patience ends when the barrier is to overtake, nil where it does not.
+	// patience is the timer of the alignment timeout, or nil if there is none.
 	patience *time.Timer
 	// catchUpEnd is zero unless the barrier is final and waits for due work.
 	catchUpEnd time.Time
@@ -49,9 +51,9 @@ type frozen struct {
 	backfilling bool
 }
 
-// pass lets barrier b through chain c: results owed, state frozen, barrier sent on. Where there is
-// no room for all that is owed, the chain goes on with it in other turns, and takes no records
-// until it is done. Chain 0 never owes anything: what keeps state stands behind an edge.
+// pass takes barrier b through chain c: it emits pending output, freezes state and forwards the
+// barrier. Under backpressure the chain continues in later turns, and takes no records until it is
+// done. Chain 0 never has pending output, because stateful operators are downstream of an edge.
 func (s *Subtask) pass(c *chain, b record.Barrier) error {
 	cp := s.checkpointOf(b)
 	if !c.first.IsZero() {
@@ -62,7 +64,7 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 	return s.proceed(c)
 }
 
-// passOn goes on with the barrier that c is letting through, if there is room again.
+// passOn resumes the barrier that is passing c, once c has capacity and awaits no replies.
 func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 	if !c.hasCapacity() || c.awaitsReplies() {
 		return false, nil
@@ -70,7 +72,7 @@ func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 	return true, s.proceed(c)
 }
 
-// proceed does as much of pass as there is room for.
+// proceed does the work of pass until it is complete or has to wait.
 func (s *Subtask) proceed(c *chain) error {
 	if c.awaitsReplies() {
 		return nil
@@ -104,7 +106,7 @@ func (s *Subtask) proceed(c *chain) error {
 	return nil
 }
 
-// handOver gives the checkpoints to which nothing is missing to the snapshot goroutine, in their order.
+// handOver sends the complete checkpoints to the snapshot goroutine, in order.
 func (s *Subtask) handOver() {
 	for len(s.open) > 0 && s.open[0].left == 0 && s.gathered(s.open[0]) {
 		cp := s.open[0]
@@ -116,7 +118,7 @@ func (s *Subtask) handOver() {
 		if s.opts.Synchronous {
 			cp.durable = make(chan struct{})
 		}
-		select { // there is room, unless the coordinator has more checkpoints in flight than this instance is set to
+		select { // blocks only if the coordinator has more checkpoints in flight than Options.InFlight
 		case s.reporter.handoff <- cp:
 		case <-s.ended:
 			return
@@ -125,14 +127,15 @@ func (s *Subtask) handOver() {
 			continue
 		}
 		flushEdges(s.edges, true, s.opts.Now)
-		select { // everything here is past the barrier; what is on its way to others and to Kafka goes on
+		select { // all chains are past the barrier; sending to other subtasks and to Kafka continues
 		case <-cp.durable:
 		case <-s.ended:
 		}
 	}
 }
 
-// checkpointOf returns the entry of b's checkpoint; the first chain to pass makes it, and notes the positions.
+// checkpointOf returns the entry of b's checkpoint. The first call creates it and records the
+// source positions.
 func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 	for _, cp := range s.open {
 		if cp.id == b.Checkpoint {
@@ -157,8 +160,8 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 	return cp
 }
 
-// passStep has an operator emit what it owes at a barrier, or a part of that, and freezes its state
-// when there is no more.
+// passStep makes step i emit some or all of its pending output, and reports whether more remains.
+// If none does, it freezes the step's state.
 func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 	st := &s.steps[i]
 	err = s.steps[i].call(func(op topology.Operator) (err error) {
@@ -188,8 +191,9 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 	return more, nil
 }
 
-// passSink switches the sink to the next transaction once every chain with a sink is past the barrier. Those that were
-// first wait: what they write next belongs to the next transaction.
+// passSink switches the sink to the next transaction once every chain with a sink has passed the
+// barrier. Chains that pass earlier must wait, because their next results belong to the next
+// transaction.
 func (s *Subtask) passSink(c *chain, b record.Barrier) {
 	c.phase = awaitingSink
 	s.sunk++

@@ -30,9 +30,9 @@ type edge struct {
 	opened time.Time
 }
 
-// wouldQueue says that this is the only subtask, and that a chain behind its sources has no room.
-// Records wait better where they were fetched: in a channel they are copies, and in the way of the
-// next barrier.
+// wouldQueue reports whether this is the only subtask and a chain that the sources feed cannot take
+// records. The records should then stay in the fetch buffer. A channel would have to copy them, and
+// they would delay the next barrier.
 func (s *Subtask) wouldQueue() bool {
 	p := s.opts.Plan
 	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool {
@@ -46,7 +46,8 @@ func (d *edge) direct() bool {
 	return d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && d.to.ready()
 }
 
-// route sends the records of b to the subtasks that own their key groups; its own share runs on at once.
+// route sends the records of b to the subtasks that own their key groups. This subtask's records
+// enter the next chain in the same call if that chain is ready for them.
 func (s *Subtask) route(e int, b *record.Batch) error {
 	if len(b.Records) == 0 {
 		return nil
@@ -85,7 +86,7 @@ func (d *edge) split(b *record.Batch, now func() time.Time) {
 	if kept == len(b.Records) {
 		return
 	}
-	clear(b.Records[kept:]) // who uses the batch next clears no more than it holds
+	clear(b.Records[kept:]) // Batch.Reset clears only up to the length
 	b.Records = b.Records[:kept]
 	d.send(now)
 }

@@ -16,7 +16,7 @@ type leaving struct {
 	edge, to int
 }
 
-// await has barrier b, which has passed chain 0, overtake when its time is over.
+// await starts the alignment timeout of barrier b, which has passed chain 0.
 func (s *Subtask) await(b record.Barrier) {
 	if s.opts.Alignment.never() || b.Final {
 		return
@@ -37,8 +37,9 @@ func (c *checkpoint) stopPatience() {
 	}
 }
 
-// hurry lets barriers overtake, up to the one given, and takes out those that are owed. A final one
-// never overtakes: when a job ends in order, the results of all that it has read are out.
+// hurry makes the barriers up to overdue unaligned, and collects outstanding barriers from the
+// inputs. A final barrier stays aligned, so that a graceful stop emits the results of all records
+// read.
 func (s *Subtask) hurry(overdue record.CheckpointID) error {
 	for {
 		i := slices.IndexFunc(s.open, func(cp *checkpoint) bool {
@@ -65,9 +66,9 @@ func (s *Subtask) hurry(overdue record.CheckpointID) error {
 	return nil
 }
 
-// overtake lets a barrier pass the chains that it has not passed, in their order, and go ahead of
-// what waits for other instances. From there on each chain holds the channels that owe the barrier:
-// what is in them is in flight, see collect.
+// overtake forces the barrier of cp through the remaining chains, in order, and moves it ahead of
+// the records queued for other instances. Each chain then blocks the inputs that have yet to
+// deliver the barrier. Their records are in flight; see collect.
 func (s *Subtask) overtake(cp *checkpoint) error {
 	cp.hurried = true
 	for _, c := range s.chains[1:] {
@@ -100,7 +101,8 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 	return nil
 }
 
-// collect takes the barriers out of an input that owes them, ahead of the records before them.
+// collect takes the outstanding barriers out of input i, and adds the records that they overtake to
+// their checkpoints.
 func (s *Subtask) collect(c *chain, i int) error {
 	for in := &c.inputs[i]; c.aligner.Owes(i); {
 		n := c.aligner.Next(i)
@@ -128,14 +130,14 @@ func (c *checkpoint) overtake(o Overtaken) {
 	}
 }
 
-// gathered says whether all is known that was in flight when the barrier of a checkpoint passed: it
-// has come out of every input, and has left for the other instances, or has overtaken what waits
-// for them. Where barriers never overtake nothing is.
+// gathered reports whether all in-flight records of cp are known. Every input must have delivered
+// the barrier, and every channel to another instance must have sent it or moved it ahead of its
+// records. The result is always true if unaligned barriers are off.
 func (s *Subtask) gathered(cp *checkpoint) bool {
 	if s.opts.Alignment.never() {
 		return true
 	}
-	if cp.hurried && !cp.overtaking { // see overtake, which is at it
+	if cp.hurried && !cp.overtaking { // Subtask.overtake is still running
 		return false
 	}
 	for _, c := range s.chains {
@@ -156,7 +158,7 @@ func (s *Subtask) gathered(cp *checkpoint) bool {
 	return true
 }
 
-// replay processes the next of what comes before the inputs.
+// replay processes the first entry of the replay queue of c.
 func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	if !c.mayReplay(c.ahead[0].Target) {
 		return false, nil
@@ -171,10 +173,12 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	return true, s.deliverTo(c.index, r.Target, &record.Batch{Records: r.Records})
 }
 
-// pause keeps the sources from being read until all subtasks have processed what was restored.
+// pause stops reading from the sources until all subtasks have processed their restored in-flight
+// records.
 type pause struct {
 	lasts atomic.Bool
-	// untold says that this one has yet to tell that it has, which replayed takes to the snapshot goroutine.
+	// untold is true until this subtask has reported the end of its replay. replayed carries that
+	// report to the snapshot goroutine.
 	untold   bool
 	replayed chan struct{}
 }

@@ -7,13 +7,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// partBytes is about the size of results after which it is looked whether there is room for more. A
-// few records can bring long texts out of the state, many thousand times what they have themselves.
+// partBytes is the approximate size of the results between two checks for backpressure. A few
+// records can produce results from state that are thousands of times their own size.
 const partBytes = 1 << 20
 
-// processParts is process for an operator with large results. Records for whose results there is no
-// room wait ahead of the chain's inputs. While a barrier passes all are processed: their results
-// belong before it. Chain 0 also processes all, because nothing replays its queue.
+// processParts is process for an operator with chunked output. Under backpressure, the unprocessed
+// records go to the chain's replay queue. While a barrier passes, all records are processed,
+// because their results belong before it. Chain 0 also processes all, because nothing replays its
+// queue.
 func (s *Subtask) processParts(i int, b *record.Batch) error {
 	st := &s.opts.Plan.Steps[i]
 	c := s.chains[st.Chain]
@@ -27,11 +28,12 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			r.hold(rest)
 			return nil
 		}
-		clear(b.Records[:cap(b.Records)]) // the rest keeps their array, and all that it refers to
-		// What a later operator of the chain has left comes from earlier records.
+		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
+		// Entries that a later operator of the chain has queued come from earlier records, so they
+		// stay in front.
 		if later := len(c.ahead) - waiting; later > 0 ||
 			c.index > 0 && c.phase != passingBarrier && !c.scanning && !c.hasCapacity() {
-			var own record.Batch // which is never reset, see chain.ahead
+			var own record.Batch // never reset; see chain.ahead
 			own.KeepAll(rest)
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
 			c.aheadRecords.Add(int64(len(rest)))
@@ -44,8 +46,9 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 	}
 }
 
-// processPart passes on the results of the first records of b. They are made in memory that goes
-// back at once: b would hold that of all parts.
+// processPart processes the first records of b, emits their results, and returns the other records.
+// The results use a separate batch that is reset at once, because b would retain the memory of all
+// chunks.
 func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err error) {
 	part := &s.steps[i].part
 	part.Records = b.Records

@@ -35,9 +35,8 @@ func (r *Replay) Add(h *record.InFlight, c record.Channel, records []record.Reco
 	}
 }
 
-// place gives records to the subtasks in which they reach a destination. With other subtasks than
-// those of the checkpoint, or another number of partitions, that need not be the one that they were
-// on their way to.
+// place assigns each record to the subtask that handles it for destination d. After rescaling or a
+// change of the partition count, that may differ from the original receiver.
 func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destination, records []record.Record) {
 	to := r.own
 	if c.To != h.Subtask {
@@ -71,8 +70,8 @@ func (r *Replay) Restored(subtask int) []Restored {
 	return all
 }
 
-// furtherFirst orders records by how far they have got, for those are older. With other subtasks
-// than before, one chain may have what several had.
+// furtherFirst sorts records that are further downstream first, because they are older. After
+// rescaling, one chain may get the records of several former subtasks.
 func furtherFirst(a, b Restored) int {
 	step := func(t topology.Target) int {
 		if t.Kind == topology.ToOutput {

@@ -47,7 +47,8 @@ func (r *reporter) noteWritten(n record.CheckpointID) {
 	}
 }
 
-// run makes checkpoints durable in their order and reports them, and passes on what else the coordinator is to know.
+// run persists and reports checkpoints in order, and forwards the subtask's other notices to the
+// coordinator.
 func (r *reporter) run(ctx context.Context) error {
 	for {
 		if more, err := r.next(ctx); !more || err != nil {
@@ -102,7 +103,7 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 		close(cp.durable)
 	}
 	report.Persist, begin = time.Since(begin), time.Now()
-	r.opts.Waker.Wake() // the state may not be full any more
+	r.opts.Waker.Wake() // the state may be below its dirty limit again
 	if err := r.awaitWritten(ctx, cp.id); err != nil {
 		return err
 	}

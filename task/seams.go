@@ -17,14 +17,16 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Source hands out what was fetched for one subtask. Its methods are called by the subtask's goroutine.
+// Source supplies the fetched batches of one subtask. The subtask's goroutine calls its methods.
 type Source interface {
-	// Poll returns the next batch, of one partition, or nil when none is ready; then the subtask is woken when one is.
+	// Poll returns the next batch, whose records are from one partition. If none is ready, it
+	// returns nil, and the source wakes the subtask when one arrives.
 	Poll() *record.Batch
 	// Release gives a batch back once its records were processed, before the next Poll. Their bytes
 	// may be overwritten then.
 	Release(*record.Batch)
-	// Position describes a partition that was not there at the start. Its offset is where reading starts.
+	// Position returns the start position of a partition that was discovered after the subtask
+	// began.
 	Position(record.SourcePartition) record.Position
 }
 
@@ -35,13 +37,15 @@ type Sink interface {
 	// Write copies the records, with the bytes they refer to. The partition is the record's group mod the output's
 	// partition count. A *record.RefusedError names a record that the topic does not take.
 	Write(output int, records []record.Record) error
-	// Full says that the subtask should hold back. It is woken when that changes.
+	// Full reports whether the sink applies backpressure. The sink wakes the subtask when that
+	// ends.
 	Full() bool
-	// Flush sends what is accumulated, or has the subtask woken to call it again when that is worth
-	// while: the subtask has nothing else to do.
+	// Flush sends the buffered records, or arranges to wake the subtask for another call when
+	// sending is worthwhile. The subtask calls it when idle, and periodically when busy.
 	Flush()
-	// Barrier ends the transaction of checkpoint n for this subtask and goes on with next. When all writes of n are
-	// acknowledged and none is in flight, Subtask.Written(n) must be called.
+	// Barrier ends this subtask's writes to the transaction of checkpoint n, and switches to next.
+	// Subtask.Written(n) must be called once all writes of n are acknowledged and none is in
+	// flight.
 	Barrier(n record.CheckpointID, next record.Identity)
 }
 
@@ -49,28 +53,33 @@ type Sink interface {
 type State interface {
 	// Table opens a table, at start only.
 	Table(name string) (topology.Table, error)
-	// Freeze marks the state as of barrier n; called by the subtask's goroutine, it takes microseconds.
+	// Freeze takes a snapshot of the state as of barrier n. It runs on the subtask's goroutine and
+	// takes microseconds.
 	Freeze(n record.CheckpointID) Snapshot
-	// Tidy does maintenance; it is called between two batches, when no operator holds memory of a table.
+	// Tidy does maintenance, such as eviction. It is called between two batches, when no operator
+	// refers to the memory of a table.
 	Tidy() error
-	// Refill loads a little of what a restore has left on disk, and says whether more is to come.
-	// It is called like Tidy, when there is nothing else to do, and now and then besides.
+	// Refill does one small step of cache warm-up after a restore, and reports whether more
+	// remains. Like Tidy, it is called between batches: when the subtask is idle, and periodically
+	// when it is busy.
 	Refill() (more bool, err error)
-	// Full says that so much is changed and not yet durable that the subtask should stop reading until a barrier has
-	// passed. What is on its way to a barrier is still processed, unless it Stalls.
+	// Full reports whether the changes that are not yet durable have reached the dirty limit. The
+	// subtask should then stop reading its sources until a barrier has passed. It still processes
+	// in-flight records unless Stalls is true.
 	Full() bool
-	// Stalls says that it is Full while something that is frozen already is made durable. Until
-	// that is done the operator takes no records: others may go on sending them, and where the
-	// checkpoint store is slow they would be too many for the memory.
+	// Stalls reports a write stall: the state is Full while an earlier snapshot is still being
+	// persisted. The operator takes no records until that ends. Other subtasks may keep sending,
+	// and with a slow checkpoint store their changes would exhaust memory.
 	Stalls() bool
-	// Filling says that it comes near that: the next barrier should not wait until its interval has elapsed.
+	// Filling reports whether the state has reached its soft limit and is close to Full. The next
+	// checkpoint should then start early.
 	Filling() bool
 }
 
-// Snapshot is frozen state on its way to durable storage.
+// Snapshot is frozen state that has yet to be persisted.
 type Snapshot interface {
-	// Persist makes the state durable, trying again what may pass: an error ends the attempt. It is called once, from one
-	// goroutine in the order of the checkpoints.
+	// Persist makes the state durable. It must retry transient failures, because an error ends the
+	// attempt. It is called once, from one goroutine, in checkpoint order.
 	Persist(ctx context.Context) (record.StateHandle, error)
 }
 
@@ -82,13 +91,14 @@ type SizedSnapshot interface {
 	Small() bool
 }
 
-// ErrStateLost says that state cannot be made durable from here any more, as after a failed fsync.
+// ErrStateLost means that the local state can no longer be made durable, as after a failed fsync.
 var ErrStateLost = errors.New("the state on this disk must not be trusted any more")
 
-// RecordError is the end of a job at a record that an operator cannot process, where on_error is fail.
+// RecordError stops a job at a record that an operator cannot process, if on_error is fail.
 type RecordError struct {
 	Operator string
-	// Source, Topic, Partition and Offset say where the record came from; Source is empty where several made it.
+	// Source, Topic, Partition and Offset identify the input record. Source is empty for a result
+	// of several records.
 	Source, Topic string
 	Partition     int32
 	Offset        int64
@@ -151,31 +161,34 @@ func (e *RecordError) whichSources() string {
 // Unwrap returns what is wrong with the record.
 func (e *RecordError) Unwrap() error { return e.Cause }
 
-// OperatorDecides marks errors that no restart can mend: the record comes again.
+// OperatorDecides reports that the error needs an administrator, because a restart would read the
+// same record again.
 func (e *RecordError) OperatorDecides() bool { return true }
 
-// ErrOperator marks an error or panic of an operator: the same input brings it up again.
+// ErrOperator marks an error or a panic in an operator. The same input would cause it again.
 var ErrOperator = errors.New("operator")
 
 // Report is a subtask's acknowledgement of a checkpoint: its state is durable and its results are written.
 type Report struct {
-	// Urgent makes it no acknowledgement but a request for a checkpoint ahead of its time: state
-	// fills up. Checkpoint is then the newest one whose barrier the subtask has seen, 0 for none,
-	// and the rest is empty.
+	// Urgent marks a request for an early checkpoint, because state is near its dirty limit. Such a
+	// report is not an acknowledgement. Checkpoint is the last barrier that the subtask has seen,
+	// or 0, and only Attempt and Subtask are set besides.
 	Urgent bool `json:",omitempty"`
-	// Replayed makes it word that the subtask has processed all that was restored to it, see
-	// Options.Paused. Attempt and Subtask are set.
+	// Replayed marks a notice that the subtask has processed all its restored in-flight records;
+	// see Options.Paused. Attempt and Subtask are set.
 	Replayed   bool `json:",omitempty"`
 	Attempt    record.Attempt
 	Checkpoint record.CheckpointID
 	Subtask    int
 	Positions  []record.Position
 	States     []record.StateHandle
-	// InFlight says where the records are that the barrier has overtaken, if it has; Overtook that it was to.
+	// InFlight locates the stored in-flight records, if any. Overtook is true if the barrier was
+	// unaligned.
 	InFlight []record.InFlight
 	Overtook bool
-	// Align is how long channels were held for the barrier, Freeze how long the stream stood still, Persist how long it
-	// took to make the state durable, Write how long the acknowledgement of the writes took after that.
+	// Align is how long channels were blocked for alignment. Freeze is how long processing paused
+	// to freeze state. Persist is how long it took to make the state durable. Write is the further
+	// wait for the acknowledgement of the sink's writes.
 	Align, Freeze, Persist, Write time.Duration
 	// Idle is true if the subtask has read no record since the previous barrier. It then sends a
 	// report with Awoke before it processes its next record. See Options.ReportIdle.
@@ -192,21 +205,24 @@ type Report struct {
 	Idleness []Idleness `json:",omitempty"`
 }
 
-// Acknowledges says whether it is the acknowledgement of a checkpoint.
+// Acknowledges reports whether r acknowledges a checkpoint.
 func (r *Report) Acknowledges() bool { return !r.Urgent && !r.Replayed && !r.Awoke }
 
-// Alignment says when a barrier overtakes the batches that keep it from passing, which then belong
-// to its checkpoint. The zero value is never. It must be the same in all subtasks of an attempt:
-// one that overtakes waits for the barriers of the others.
+// Alignment determines when a barrier becomes unaligned. It then overtakes queued records, which
+// its checkpoint stores as in-flight data. The zero value keeps all barriers aligned.
+//
+// All subtasks of an attempt must use the same value, because a subtask that goes unaligned blocks
+// its inputs until the barriers of the others arrive.
 type Alignment struct {
-	// Unaligned is at once; otherwise it does when it has been on its way for Timeout, unless that is 0.
+	// Unaligned makes barriers unaligned from the start. Otherwise a barrier becomes unaligned
+	// after Timeout, or never if Timeout is 0.
 	Unaligned bool          `json:"unaligned,omitempty"`
 	Timeout   time.Duration `json:"timeout,omitempty"`
 }
 
-// Overtaken are records that a barrier has overtaken on their way from one subtask to another.
+// Overtaken holds in-flight records from one subtask to another that a barrier has overtaken.
 type Overtaken struct {
-	// Edge is that of the channel, NoEdge for what a restore has brought.
+	// Edge is the edge of the channel, or NoEdge for records in no channel, such as restored ones.
 	Edge, From, To int
 	// Targets are where the records go in subtask To.
 	Targets []topology.Target
@@ -226,7 +242,7 @@ type Restored struct {
 	Records []record.Record
 }
 
-// never says that barriers do not overtake.
+// never reports whether unaligned barriers are off.
 func (a Alignment) never() bool { return !a.Unaligned && a.Timeout <= 0 }
 
 // Options are what a subtask is built from.
@@ -245,21 +261,21 @@ type Options struct {
 	// InFlight is the most checkpoints that may be open at once.
 	InFlight  int
 	Alignment Alignment
-	// Synchronous has the subtask stand still while its state is made durable, instead of keeping
-	// copies of what changes meanwhile.
+	// Synchronous pauses the subtask while its state is persisted, which avoids the copies of
+	// copy-on-write.
 	Synchronous bool
-	// Keep makes the records durable that barrier n has overtaken; it may be nil where none ever does. It is called like
-	// Snapshot.Persist.
+	// Keep persists the in-flight records of checkpoint n. It may be nil if there never are any.
+	// The rules of Snapshot.Persist apply.
 	Keep func(ctx context.Context, n record.CheckpointID, overtaken []Overtaken) (record.InFlight, error)
 	// Restored are the records that were in flight to this subtask, in their order, at the
 	// checkpoint that it is restored from.
 	Restored []Restored
-	// Paused has the subtask read no source before Resume, and report once that it has Replayed. It
-	// is for all subtasks of an attempt of which any has Restored.
+	// Paused keeps the subtask from reading its sources until Resume, and makes it send one report
+	// with Replayed. If any subtask of an attempt has Restored records, all must be Paused.
 	Paused bool
 	// ReportIdle makes the subtask use Report.Idle and Report.Awoke.
 	ReportIdle bool
-	// Report takes what the coordinator is to know. It is called by the snapshot goroutine and may block.
+	// Report sends a report to the coordinator. The snapshot goroutine calls it, and it may block.
 	Report func(context.Context, Report) error
 	Logger *slog.Logger
 	// JobPositions are the positions of all subtasks in the restored checkpoint, with their clocks.

@@ -24,7 +24,7 @@ type step struct {
 	index int
 	// notices counts what the operator drops or cuts.
 	notices *notice.Counters
-	// parted is the operator, where its results may be large.
+	// parted is the operator if it has chunked output, and nil otherwise.
 	parted topology.Parted
 	// fused is nil unless the step starts a run.
 	fused *fusedRun

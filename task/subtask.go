@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Subtask is one share of a job in one goroutine.
+// Subtask is one parallel instance of a job's plan. It runs in one goroutine.
 type Subtask struct {
 	opts      Options
 	chains    []*chain
@@ -21,15 +21,17 @@ type Subtask struct {
 	keyed     keyedSteps
 	scans     topology.SharedScans
 	positions map[record.SourcePartition]record.Position
-	// sinks counts the chains that write to outputs; sunk those of them that have passed the barrier now on its way.
+	// sinks counts the chains that write to outputs. sunk counts those that have passed the current
+	// barrier.
 	sinks, sunk int
 	// keyless is the buffer of toSink.
 	keyless []record.Record
 	// leaving are the channels to other instances.
 	leaving []leaving
-	// owed says that an input may owe a barrier.
+	// owed is true if an input may have a barrier outstanding.
 	owed bool
-	// open are the checkpoints whose barrier has come and which are not with the snapshot goroutine, oldest first.
+	// open lists the checkpoints that are triggered and not yet handed to the snapshot goroutine,
+	// oldest first.
 	open     []*checkpoint
 	started  bool
 	final    bool
@@ -71,8 +73,8 @@ func (c *commands) expire(n record.CheckpointID) {
 	c.overdue = max(c.overdue, n)
 }
 
-// flushTurns is the number of busy turns after which a subtask that is never idle does what idle
-// ones do all the same: its sink sends partial batches, and state is loaded.
+// flushTurns is the number of turns after which even a busy subtask does its idle work: flushing
+// the sink and warming the state cache.
 const flushTurns = 64
 
 // Begin lets the subtask start working, writing to the transaction given. Any goroutine may call it, once.
@@ -97,8 +99,8 @@ func (s *Subtask) Trigger(b record.Barrier) {
 	s.opts.Waker.Wake()
 }
 
-// Written tells that all writes of checkpoint n are acknowledged. Any goroutine may call it, and
-// what two of them tell may come in any order.
+// Written reports that all writes of checkpoint n are acknowledged. Any goroutine may call it, and
+// calls may arrive out of order.
 func (s *Subtask) Written(n record.CheckpointID) { s.reporter.noteWritten(n) }
 
 // Run processes until the final barrier has passed and its checkpoint is reported, ctx ends, or an error ends the
@@ -117,7 +119,7 @@ func (s *Subtask) Run(ctx context.Context) error {
 		saved <- err
 	}()
 	err := s.loop(ctx)
-	over := ctx.Err() != nil // what a write that is cut short from here on says is not why the subtask ends
+	over := ctx.Err() != nil // an error that the cancel below provokes must not replace the real cause
 	for _, cp := range s.open {
 		cp.stopPatience()
 	}
@@ -165,14 +167,16 @@ func (s *Subtask) loop(ctx context.Context) error {
 	return nil
 }
 
-// turn does one round over commands and chains, the last chain first, and tells whether anything was done.
+// turn makes one pass over the commands and the chains, last chain first, and reports whether it
+// did any work.
 func (s *Subtask) turn() (worked bool, err error) {
 	if err := s.keyed.maintain(); err != nil {
 		return false, err
 	}
 	worked, err = s.obey()
 	if err != nil || !s.started {
-		// subtasks that have begun may have sent something already; there is no transaction for its results yet
+		// Other subtasks may have sent records already, but there is no transaction for their
+		// results yet.
 		return worked, err
 	}
 	if s.time != nil {
@@ -212,7 +216,7 @@ func (s *Subtask) turn() (worked bool, err error) {
 	return worked || did || advanced, err
 }
 
-// obey carries out what the coordinator asked for.
+// obey applies the coordinator's pending commands, and reports whether there were any.
 func (s *Subtask) obey() (bool, error) {
 	s.commands.Lock()
 	begin, triggers, overdue := s.commands.begin, s.commands.triggers, s.commands.overdue
@@ -285,9 +289,9 @@ func (s *Subtask) read() (bool, error) {
 	return true, err
 }
 
-// urge asks for a barrier where state fills up: once it is full, the subtask would stand still
-// until the interval has elapsed. One that has not passed all chains yet may be what the state
-// needs.
+// urge requests an early checkpoint if a state has reached its soft limit. At the dirty limit, the
+// subtask would pause until the next interval. No request is sent while a barrier is still passing
+// the chains, because that barrier may be enough.
 func (s *Subtask) urge() {
 	passing := slices.ContainsFunc(s.open, func(cp *checkpoint) bool { return cp.left > 0 })
 	if s.urged || passing || !s.keyed.filling() {
@@ -297,7 +301,7 @@ func (s *Subtask) urge() {
 	replace(s.reporter.urges, s.seen) // an older request is obsolete: the barrier that it asked for has come
 }
 
-// advance notes how far the partition of b is read.
+// advance updates the read position of the partition of b.
 func (s *Subtask) advance(b *record.Batch) {
 	p, ok := s.positions[b.At]
 	if !ok {
