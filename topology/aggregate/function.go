@@ -54,7 +54,7 @@ func (f Function) Accepts(t row.Type) (ok bool, want string) {
 
 const (
 	countSize = 8
-	avgSize   = 16 // how many, and their sum
+	avgSize   = 16 // the count and the sum
 )
 
 // size is the number of bytes of an accumulator.
@@ -68,7 +68,7 @@ func (f Function) size() int {
 	return row.FixedSize
 }
 
-// keeps says that the result is one of the arguments, so that it may be text.
+// keeps reports whether the result is one of the arguments, and so may have a variable length.
 func (f Function) keeps() bool { return f == Min || f == Max || f == First || f == Last }
 
 // isDistinct reports whether a column keeps its different values in a table, as count_distinct does.

@@ -10,30 +10,29 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Lifetime bounds how long a key is kept after its last record. A key whose time is over is as
-// absent: its next record begins anew.
+// Lifetime is a state TTL: it limits how long a key is kept after its last record. An expired key
+// counts as absent, and its next record starts from empty state.
 //
-// What time it is has to be the same when records are read again after a restart, so neither kind
-// looks at the clock on the wall for a record:
+// Expiry must be the same when records are replayed after a restart, so neither kind of time reads
+// the wall clock for a record:
 //
-//   - By event time a key is over for a record that is TTL or more younger than the last one of the
-//     key. That depends on these two records alone. An input with event time is measured in due
-//     times. A record without a Kafka timestamp leaves the time of its key as it is.
-//   - By processing time the clock stands still between two barriers. At a barrier it goes on, if
-//     by a hundredth of TTL or more, and by less than TTL: no key is over that was in use until
-//     then. After a restart it goes on from there, so it counts only while the job runs: after an
-//     outage no key is over that was not before.
+//   - With event time, a key is expired for a record that is at least TTL later than the key's last
+//     record. That depends only on those two records. An input with event time is measured in due
+//     times. A record without a Kafka timestamp leaves the time of its key unchanged.
+//   - With processing time, the clock advances only at barriers, once a hundredth of TTL has
+//     elapsed. A step is shorter than TTL, so a key used since the previous step survives it. A
+//     restart resumes the stored clock, so downtime expires no key.
 //
-// Either way each checkpoint has, under the empty key of each key group, how far time has got there
-// and since when entries were used that still exist. So a record finds the same after a restart, in
-// whichever subtask its key group is then.
+// In both cases, a checkpoint stores each key group's clock and expiry threshold under the group's
+// empty key. A replayed record therefore sees the same state, whichever subtask then owns its key
+// group.
 type Lifetime struct {
-	// TTL is in nanoseconds where it is stored.
+	// TTL is stored in nanoseconds.
 	TTL time.Duration `json:"ttl"`
 	By  TimeKind      `json:"by"`
 }
 
-// TimeKind says which time a lifetime is measured in.
+// TimeKind is the time domain of a TTL.
 type TimeKind string
 
 // The kinds.
@@ -42,16 +41,17 @@ const (
 	ProcessingTime TimeKind = "processing"
 )
 
-// String is the lifetime for people.
+// String describes the TTL for messages.
 func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", l.TTL, l.By) }
 
-// clockTable and eventTable have the time of each key group, by processing time and by event time.
+// clockTable and eventTable store the clock of each key group, for processing time and event time
+// respectively.
 const (
 	clockTable = "clock"
 	eventTable = "clock.event"
 )
 
-// table is that of the time of key groups.
+// table returns the name of the table that stores the clocks.
 func (l *Lifetime) table() string {
 	if l.By == ProcessingTime {
 		return clockTable
@@ -59,20 +59,21 @@ func (l *Lifetime) table() string {
 	return eventTable
 }
 
-// stampSize is what each value has in front of it: when the entry was last used, in milliseconds since the Unix epoch.
+// stampSize is the size of the prefix of each value: the time of its last use, in milliseconds
+// since the Unix epoch.
 const stampSize = 8
 
-// clock is the time by which the operator of one subtask lets keys go.
+// clock is the TTL clock of the operator in one subtask.
 type clock struct {
 	opts Options
 	ttl  int64 // milliseconds
-	// event says that it goes by event time.
+	// event is true for event time.
 	event bool
-	// groups are the key groups of the subtask, times what time it is in each, by key group: they
-	// may come from several subtasks.
+	// groups lists the key groups of the subtask. times has a clock for each key group, because the
+	// groups may have been restored from different subtasks.
 	groups []record.KeyGroup
 	times  []groupTime
-	// now is the time of the record at work; by event time only.
+	// now is the time of the current record. Only event time uses it.
 	now int64
 	// floor is the earliest time that a Kafka timestamp counts as.
 	floor int64
@@ -82,22 +83,23 @@ type clock struct {
 	watermark int64
 	// earliest is the first due time since the last barrier, for an input with event time.
 	earliest int64
-	// inputs is how far each partition of a source has got; by event time only. Time follows the
-	// one that is behind, see reached.
+	// inputs tracks the progress of each source partition, for event time only. The clock follows
+	// the slowest partition; see reached.
 	inputs []inputTime
-	// touched is when the key at work was last used.
+	// touched is the last-use time of the current key.
 	touched int64
-	// went is when time last went on, by the clock on the wall; by event time it is when the first
-	// barrier came. That is begun: before it others may have restored their state for long. stored
-	// says that the checkpoint has the time of each key group.
+	// went is the wall-clock time of the clock's last step. With event time, it stays at the time
+	// of the first barrier. begun is set at that barrier. Earlier time does not count, because
+	// other subtasks may take long to restore. stored is true if the state has a clock entry for
+	// every key group.
 	went          time.Time
 	begun, stored bool
 	table         Table
 	tables        []*mortal
 }
 
-// groupTime is the time of one key group: now as of the last barrier, and since when entries were
-// used that still exist.
+// groupTime is the clock of one key group. now is its time as of the last barrier. since is the
+// expiry threshold: entries last used before it count as deleted.
 type groupTime struct{ now, since int64 }
 
 func newClock(o Options) (*clock, error) {
@@ -130,21 +132,21 @@ func newClock(o Options) (*clock, error) {
 	return c, nil
 }
 
-// open opens a table in which entries have a lifetime.
+// open opens a table whose entries expire by the TTL.
 func (c *clock) open(name string) (Table, error) {
 	t, err := c.opts.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	m := &mortal{Table: t, clock: c, keys: name == valuesTable}
-	// as the checkpoint has it: from the first change on the store notes when an entry was used
-	// where it finds that at once
+	// Set the restored threshold before the first write, so that the store tracks last-use times
+	// from the start.
 	m.Expire(c.least().since)
 	c.tables = append(c.tables, m)
 	return m, nil
 }
 
-// at is what time it is for a record of a key group.
+// at returns the time that applies to the current record, which belongs to group.
 func (c *clock) at(group record.KeyGroup) int64 {
 	if c.event {
 		return c.now
@@ -152,7 +154,7 @@ func (c *clock) at(group record.KeyGroup) int64 {
 	return c.times[group].now
 }
 
-// advance lets time go on at a barrier, and lets go of what is over by then.
+// advance moves the clock forward at a barrier, and expires old entries.
 func (c *clock) advance() error {
 	if c.event && c.opts.Timed {
 		return c.followWatermark()
@@ -162,14 +164,14 @@ func (c *clock) advance() error {
 		c.begun, c.went = true, now
 	}
 	if !c.event {
-		passed := max(0, now.Sub(c.went).Milliseconds()) // which no change of the time of day touches
+		passed := max(0, now.Sub(c.went).Milliseconds()) // monotonic, so setting the system time has no effect
 		if c.stored && passed < c.step() {
 			return nil
 		}
 		c.went = now
-		return c.turn(min(passed, c.ttl-1), 0, c.ttl) // a key that was used since the last barrier has the time of that
+		return c.turn(min(passed, c.ttl-1), 0, c.ttl) // a step is shorter than the TTL; see Lifetime
 	}
-	if now.Sub(c.went) < idleAfter { // a partition that is behind may not have come yet
+	if now.Sub(c.went) < idleAfter { // a lagging partition may not have delivered a record yet
 		return nil
 	}
 	reached, moved := c.reached(now)
@@ -177,14 +179,14 @@ func (c *clock) advance() error {
 	if !moved || !c.isStep(reached) {
 		return nil
 	}
-	return c.turn(0, reached, 2*c.ttl) // for records that come late
+	return c.turn(0, reached, 2*c.ttl) // the second TTL keeps state for late records
 }
 
-// inputTime is how far a partition of a source has got.
+// inputTime is the event-time progress of one source partition.
 type inputTime struct {
 	source, partition int32
-	// earliest is the time of its earliest record since the last barrier, none where there was
-	// none; before is that of the last time when there was one, seen by the clock on the wall.
+	// earliest is the lowest timestamp since the last barrier, or none. before is that minimum for
+	// the last interval that had records, and seen is the wall-clock time at its end.
 	earliest, before int64
 	seen             time.Time
 }
@@ -196,7 +198,8 @@ const none = math.MaxInt64
 // to its end.
 const idleAfter = time.Minute
 
-// input is the entry of the partition that a record comes from. Those of one follow each other as a rule.
+// input returns the index in c.inputs of the partition of r. It tries last first, because
+// consecutive records usually share a partition.
 func (c *clock) input(r *record.Record, last int) int {
 	if last < len(c.inputs) && c.inputs[last].partition == r.Partition && c.inputs[last].source == r.Source {
 		return last
@@ -210,8 +213,9 @@ func (c *clock) input(r *record.Record, last int) int {
 	return len(c.inputs) - 1
 }
 
-// reached is how far all partitions have got by a barrier. A single record from the future does not
-// move that while others come, and late ones hold it back.
+// reached returns the time that all non-idle partitions have reached at a barrier, and whether any
+// had new records. It uses minimums, so one future timestamp among normal ones does not advance it,
+// and late records hold it back.
 func (c *clock) reached(now time.Time) (reached int64, moved bool) {
 	reached = none
 	for i := range c.inputs {
@@ -230,11 +234,11 @@ func (c *clock) reached(now time.Time) (reached int64, moved bool) {
 // ClockSteps is the number of steps in which the clock passes one TTL.
 const ClockSteps = 100
 
-// step is by how much time goes on at least.
+// step returns the smallest advance of the clock, in milliseconds.
 func (c *clock) step() int64 { return max(1, c.ttl/ClockSteps) }
 
-// turn has the time of all key groups go on, by so much and at least to some time, and lets go of
-// what was last used so long before.
+// turn sets the clock of each key group to max(now+by, to). It then expires the entries whose age
+// in milliseconds has reached the parameter before.
 func (c *clock) turn(by, to, before int64) error {
 	for _, g := range c.groups {
 		t := &c.times[g]
@@ -265,7 +269,7 @@ func (c *clock) expired(group record.KeyGroup, stamp, now int64) bool {
 	return now != undated && now-stamp >= c.ttl || stamp < c.times[group].since
 }
 
-// least is how far all key groups have got.
+// least returns the lowest clock and the lowest expiry threshold of the subtask's key groups.
 func (c *clock) least() groupTime {
 	least := groupTime{math.MaxInt64, math.MaxInt64}
 	for _, g := range c.groups {
@@ -278,7 +282,7 @@ func (c *clock) least() groupTime {
 type timed struct {
 	step.Func
 	clock *clock
-	// input is that of the last record among those of the clock.
+	// input is the index in clock.inputs of the last record's partition.
 	input int
 }
 
@@ -306,19 +310,20 @@ func (t *timed) Ahead(records []record.Record) int {
 	return len(records)
 }
 
-// mortal is a table whose entries are over some time after they were last used. They are reached by
-// Upsert; Get is not for them.
+// mortal is a table with a TTL: its entries expire after their last use. Read them with Upsert,
+// because Get ignores the TTL.
 type mortal struct {
 	Table
 	clock *clock
-	// keys says that it is the table that has an entry for each key, which is looked at before the others.
+	// keys is true for the main table, which has one entry per key. Each record accesses it before
+	// the other tables.
 	keys bool
 	buf  []byte
 }
 
-// Upsert implements Table. An entry that is over is a new one. So is one that the store may have
-// let go of, which matters to records that come very late: whether it has must not show. What they
-// write is kept for one more TTL.
+// Upsert implements Table. An expired entry counts as absent. So does an entry below the expiry
+// threshold, so that the result for a very late record does not depend on whether the store has
+// already deleted the entry. The state that such a record writes is kept for one more TTL.
 func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
 	value, found, err = m.Table.Upsert(group, key, stampSize+size)
 	if err == nil && len(value) < stampSize {
@@ -328,7 +333,7 @@ func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []by
 		return nil, false, err
 	}
 	stamp, now, since := stampOf(value), m.clock.touched, m.clock.times[group].since
-	if m.keys { // else a late record does not find what its key had before it began anew
+	if m.keys { // other tables use the key's time, so a late record sees nothing from before the key expired
 		now = m.clock.at(group)
 	}
 	if stamp == undated && now != undated {

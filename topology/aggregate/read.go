@@ -39,7 +39,7 @@ func (l *Layout) AppendJSON(dst, stored []byte) ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
-// appendResult writes a number that JSON does not know as a string.
+// appendResult appends v as JSON. NaN and the infinities become strings.
 func appendResult(dst []byte, v row.Value) []byte {
 	out, err := v.AppendJSON(dst)
 	if err != nil {
@@ -65,9 +65,9 @@ func (l *Layout) unstamped(value []byte) []byte {
 	return value[stampSize:]
 }
 
-// Clock is the table that says, under the empty key of each key group, what time it is for keys
-// with a lifetime; "" where there is none. By event time only the next record of a key tells
-// whether that is over.
+// Clock returns the table that stores the processing-time TTL clock under the empty key of each key
+// group, or "". With event time, only the next record of a key determines whether the key has
+// expired.
 func (l *Layout) Clock() string {
 	if l.Life == nil || l.Life.By == EventTime {
 		return ""
@@ -75,7 +75,8 @@ func (l *Layout) Clock() string {
 	return clockTable
 }
 
-// Over says whether the time of a key is over by the entry of Clock for its key group, which may be nil.
+// Over reports whether value has expired. clock is its key group's entry in the table that Clock
+// names, and may be nil.
 func (l *Layout) Over(value, clock []byte) bool {
 	return len(clock) >= stampSize && len(value) >= stampSize && stampOf(clock)-stampOf(value) >= l.Life.TTL.Milliseconds()
 }
