@@ -5,8 +5,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed
-// pipeline can take over. It depends on neither partitions nor parallelism.
+// Blueprint is the job graph that checkpoints and savepoints store. It determines which state a
+// changed pipeline can restore, and depends on neither partition counts nor parallelism.
 type Blueprint = blueprint.Blueprint
 
 // SourceBlueprint is a topic that is read.
@@ -18,12 +18,11 @@ type OperatorBlueprint = blueprint.OperatorBlueprint
 // SinkBlueprint is a topic that is written.
 type SinkBlueprint = blueprint.SinkBlueprint
 
-// ErrVersion means that another version of Weir wrote the description of a pipeline, with more in
-// it than this one knows.
+// ErrVersion means that a stored job graph has content that this version of Weir does not know.
 var ErrVersion = blueprint.ErrVersion
 
-// KeyForm says what the bytes of an operator's keys stand for. They are text as a rule: strings as
-// they are, all else as in JSON. The zero value knows nothing else.
+// KeyForm describes how the keys of an operator are encoded. They are usually text: strings as they
+// are, and other values as JSON. The zero value assumes that encoding.
 type KeyForm = blueprint.KeyForm
 
 // CanonicalKeyForm is OperatorBlueprint.KeyForm for state that is keyed in canonical form.
@@ -37,14 +36,14 @@ func (g *Graph) Blueprint() *Blueprint {
 	return blueprint.Of(g.inner())
 }
 
-// ParseBlueprint reads what Text returned, of this version or one before. It refuses what it does
-// not know, with ErrVersion: state of which half is understood would be lost without a word.
+// ParseBlueprint parses the result of Text from this or an earlier version. It rejects unknown
+// content with ErrVersion, because partly understood state could be lost silently.
 func ParseBlueprint(text []byte) (*Blueprint, error) {
 	return blueprint.ParseBlueprint(text)
 }
 
-// KeyForm returns what the pipeline knows of the keys of a stored operator: nothing where it is
-// keyed by something else now.
+// KeyForm returns the key encoding of a stored operator. The result is the zero value if the
+// pipeline now keys the operator by something else.
 func (g *Graph) KeyForm(stored *OperatorBlueprint) KeyForm {
 	return blueprint.KeyFormOf(g.inner(), stored)
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Fate is what becomes of an operator, or of a part of its state, when a changed pipeline goes on
-// from a checkpoint or savepoint.
+// Fate is the compatibility result for an operator, or for a part of its state, when a changed
+// pipeline restores a checkpoint or savepoint.
 type Fate = verb.Fate
 
-// The fates. Dropped and Incompatible lose state, which somebody has to agree to.
+// The values of Fate. Dropped and Incompatible lose state, which the user must accept.
 const (
 	Kept         = verb.Kept
 	Migrated     = verb.Migrated
@@ -20,10 +20,10 @@ const (
 	Incompatible = verb.Incompatible
 )
 
-// Change says what becomes of an operator, or of one field of its state.
+// Change describes the effect of a pipeline change on an operator, or on one field of its state.
 type Change = migrate.Change
 
-// Transition is what becomes of one operator.
+// Transition describes how the state of one operator carries over to a changed pipeline.
 type Transition = migrate.Transition
 
 // Converter turns the stored state of one operator into the state of the current pipeline. It
@@ -47,9 +47,9 @@ func StartingWatermarks(b *Blueprint, transitions []Transition, positions []reco
 	return migrate.StartingWatermarks(b, transitions, positions)
 }
 
-// Compare says for each operator what becomes of it, those of the pipeline first and then those
-// that are gone. sameKeys tells of which operators somebody has said that a new key expression
-// yields the same keys.
+// Compare returns a Transition for each operator of now, followed by those for removed operators.
+// sameKeys reports whether the user has declared that an operator's new key expression yields the
+// same keys.
 //
 // Expressions and durations are compared by meaning, unless now comes from ParseBlueprint.
 func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Transition {

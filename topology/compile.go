@@ -8,8 +8,8 @@ import (
 // LintOptions give Lint the facts that a Spec does not hold. All fields are optional.
 type LintOptions = check.LintOptions
 
-// Compile checks a spec as a whole and turns it into a graph. It returns all faults at once; with
-// any, the graph is nil.
+// Compile checks a whole spec and turns it into a graph. It returns all validation errors at once.
+// If there are any, the graph is nil.
 func Compile(spec Spec) (*Graph, []Fault) { return (*Registry)(nil).Compile(spec) }
 
 // Compile is the function Compile with the verbs of r.

@@ -151,7 +151,8 @@ func (g *Graph) Topics() (inputs, outputs []string) {
 	return g.inner().Topics()
 }
 
-// EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.
+// EnsureGroup returns the key group of r, and computes it if it is unset. A record without a key
+// gets its group from its input partition.
 func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
 	return dag.EnsureGroup(r, groups)
 }

@@ -10,8 +10,8 @@ type Operator = dag.Operator
 // Timed is an Operator that uses watermarks.
 type Timed = dag.Timed
 
-// Parted is an Operator whose results may be much larger than the records that they come from, as
-// those of an aggregate that keeps long texts are.
+// Parted is an Operator with chunked output. Its results may be much larger than its input, as with
+// an aggregate that keeps long strings.
 type Parted = dag.Parted
 
 // Gated is an Operator behind a source that may need something before it can process a batch.

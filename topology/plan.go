@@ -14,10 +14,10 @@ import (
 // MaxErrorBytes bounds the text of a record's error in the header weir.error and in messages.
 const MaxErrorBytes = physical.MaxErrorBytes
 
-// Description is a plan for people and programs: everything in it that can be written down.
+// Description is the serializable form of a plan, for people and programs.
 type Description = physical.Description
 
-// ChainDescription is what one goroutine runs in a row.
+// ChainDescription describes one operator chain.
 type ChainDescription = physical.ChainDescription
 
 // InputDescription is an edge that ends in a chain.
@@ -32,10 +32,9 @@ type StepDescription = physical.StepDescription
 // OutputDescription is a topic that is written.
 type OutputDescription = physical.OutputDescription
 
-// Destination is a step or an output that records are on their way to. Its name is the same in
-// every plan of a pipeline, while the edges before it are not: how many subtasks there are decides
-// which consumers of a stream share one. A changed pipeline has the name where it can go on with
-// the records.
+// Destination is a step or an output that receives in-flight records. Its name is the same in every
+// plan of a pipeline. Edges are not, because the parallelism determines which consumers of a stream
+// share one. A changed pipeline has the same name only if it can process those records.
 type Destination = physical.Destination
 
 // Plan is the physical plan of a job: what each subtask runs, and how records move between subtasks. Every subtask runs
@@ -56,7 +55,7 @@ type Chain = physical.Chain
 // Step is one operator in a chain.
 type Step = physical.Step
 
-// Rejection is what becomes of a record that a step cannot process.
+// Rejection is the error handling for a record that a step cannot process.
 type Rejection = physical.Rejection
 
 // Edge carries records from chain From to chain To.
@@ -115,14 +114,15 @@ func (p *Plan) Describe() Description {
 	return p.inner().Describe()
 }
 
-// Destinations names where records for the given targets come to, behind the edges in between.
+// Destinations returns the names of the steps and outputs that the targets lead to, following any
+// edges.
 func (p *Plan) Destinations(targets []Target) (names []string) {
 	return p.inner().Destinations(targets)
 }
 
-// Destination finds a destination by its name; ok is false where the pipeline does not have it, or
-// has it where nothing is ever on its way: chain 0 takes what the sources read, and otherwise only
-// records that wait for a retry.
+// Destination finds a destination by name. ok is false if the pipeline lacks it, or if it cannot
+// receive in-flight records. Chain 0 accepts only records from its sources and records that wait
+// for a retry.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	return p.inner().Destination(name)
 }
@@ -194,8 +194,9 @@ func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
 	return NewPlanWithGroups(graph, partitions, subtasks, 0)
 }
 
-// NewPlanWithGroups is NewPlan for a job that goes on from a checkpoint: its state is kept by the key groups that it
-// started with, whatever the partition counts have become since. With 0 groups the number is chosen.
+// NewPlanWithGroups is NewPlan for a job that restores a checkpoint. The job keeps its original
+// number of key groups, even if partition counts have changed. If groups is 0, the planner chooses
+// the number.
 func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
 	p, err := lower.NewPlan(graph.inner(), partitions, subtasks, groups, true)
 	return (*Plan)(p), err

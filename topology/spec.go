@@ -28,7 +28,7 @@ type NamedText = written.NamedText
 // Start says where to begin reading.
 type Start = written.Start
 
-// Fault is one thing that is wrong with a spec.
+// Fault is one validation error in a spec.
 type Fault = written.Fault
 
 // ParseStart reads earliest, latest, a time such as 2026-01-31T08:00:00Z or 2026-01-31, or a negative
