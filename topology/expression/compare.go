@@ -10,14 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// expr takes min(1, x) for an int because 1 is one, and compares it as such whatever it is. It
-// looks up what is not there as if it were an empty text, and refuses to look a number up among
-// texts.
+// These functions work around three problems in expr. It infers int for min(1, x), and compares the
+// result as an int whatever its value. In a list of strings, it looks up a missing value as "", and
+// rejects a number.
 
 const operateName, amongName, withinName = "$operate", "$among", "$within"
 
-// compareAll has the machine call operate for what may have another type than expr thinks, and
-// among for lists of constants.
+// compareAll rewrites comparisons for expr's VM. It calls operate where a value may differ from its
+// inferred type, among for list literals, and within for ranges.
 type compareAll struct{}
 
 // Visit implements ast.Visitor.
@@ -67,7 +67,7 @@ func isWithin(v, least, most row.Value) (row.Value, error) {
 	return row.OfBool(whole(v) && v.Order(least) >= 0 && v.Order(most) <= 0), nil
 }
 
-// constants is a list, as a set where it has nothing but texts.
+// constants converts a list of string literals to a set, and returns any other list unchanged.
 func constants(list *ast.ArrayNode) ast.Node {
 	texts := make(map[string]bool, len(list.Nodes))
 	for _, n := range list.Nodes {
@@ -95,7 +95,7 @@ func among(params ...any) (any, error) {
 	return false, nil
 }
 
-// plainly are the operators as expr has them, but for those that checked takes care of.
+// plainly holds expr's own implementations of the operators that checked does not handle.
 var plainly = map[string]func(l, r any) any{
 	"==": func(l, r any) any { return runtime.Equal(l, r) },
 	"!=": func(l, r any) any { return !runtime.Equal(l, r) },

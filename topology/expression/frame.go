@@ -79,8 +79,8 @@ func (f *Frame) Scan(r *record.Record) error {
 	return f.scan()
 }
 
-// Eval runs p. An error is a fault of the record. Text in the result is a view into the record or
-// into memory of its own.
+// Eval runs p. The on_error policy applies to its errors. Text in the result is either a view into
+// the record or a separate allocation.
 func (p *Program) Eval(f *Frame) (row.Value, error) {
 	if p.number > 0 && !f.fast.off {
 		if v, ok := f.fast.eval(p); ok {
@@ -104,9 +104,9 @@ func (p *Program) EvalAny(f *Frame) (row.Value, error) {
 	return p.Eval(f)
 }
 
-// run lets expr's machine do the work.
+// run evaluates p in expr's VM.
 func (p *Program) run(f *Frame) (row.Value, error) {
-	clear(f.env) // of what other programs and records have left there
+	clear(f.env) // drops the values of other programs and records
 	for _, b := range p.names {
 		x, err := b.load(f)
 		if err != nil {
@@ -239,8 +239,8 @@ func (f *Frame) columns(box func(row.Value) (any, error)) (any, error) {
 	return m, nil
 }
 
-// name returns how the value of a name is had from a record. The attributes hide fields of the same name, which are
-// reached as value.NAME.
+// name returns the evaluator for an identifier. Record attributes shadow fields of the same name,
+// which are available as value.NAME.
 func (s *Scope) name(name string) evaluator {
 	if m, isMember := s.qualified[name]; isMember {
 		return s.objectField(m)

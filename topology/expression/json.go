@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// expr reads every number of a JSON text as a float, which rounds ids, and writes no map that it
-// made itself with keys of any type.
+// expr parses every JSON number as a float, which rounds IDs. It also cannot encode its own maps
+// with keys of any type.
 
 const readName, namedName, listName = "$read", "$named", "$list"
 
@@ -52,7 +52,7 @@ func read(x any, box func(row.Value) (any, error)) (any, error) {
 	if !ok {
 		return nil, fmt.Errorf("fromJSON expects a string, not %T", x)
 	}
-	var checked any // as fields of records are read, a part that is damaged or too large would be null
+	var checked any // validate first: the lazy reader would turn a malformed or oversized part into null
 	if err := json.Unmarshal([]byte(text), &checked); err != nil {
 		return nil, fmt.Errorf("fromJSON: %w", err)
 	}
@@ -69,7 +69,7 @@ func read(x any, box func(row.Value) (any, error)) (any, error) {
 
 func named(params ...any) (any, error) { return row.Named(params[0]) }
 
-// list is a list that may have no elements, for which concat has nil. As a value that would be a tombstone.
+// list replaces the nil that concat returns for an empty list, which would become a tombstone.
 func list(params ...any) (any, error) {
 	if elements, ok := params[0].([]any); ok && elements == nil {
 		return []any{}, nil

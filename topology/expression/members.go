@@ -9,8 +9,8 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// Go changes the order of a map's members from one look to the next. A record that is read again
-// after a restart must give what it gave before, so functions that list members do so by name.
+// Go randomizes the iteration order of maps. A replayed record must produce the same result, so
+// functions that list members sort them by key.
 
 const orderedName = "$ordered"
 

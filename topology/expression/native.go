@@ -281,7 +281,8 @@ func both(left, right evaluator, apply func(l, r row.Value) (row.Value, error)) 
 	}
 }
 
-// logic is "or" where decided is true, "and" where it is false: a left side of that value decides alone.
+// logic returns a short-circuit "or" if decided is true, and "and" otherwise. A left operand equal
+// to decided determines the result.
 func logic(left, right evaluator, decided bool) evaluator {
 	return func(f *Frame) (row.Value, error) {
 		b, err := truth(left, f)
@@ -366,7 +367,7 @@ func equal(l, r row.Value) bool {
 	return l.Kind() == row.Null || l.Bool() == r.Bool()
 }
 
-// comparison orders numbers and strings. A NaN is on neither side of anything.
+// comparison orders numbers and strings. Any comparison with NaN is false.
 func comparison(holds func(order int) bool) func(l, r row.Value) (row.Value, error) {
 	return func(l, r row.Value) (row.Value, error) {
 		switch {

@@ -15,7 +15,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Ints in Go and in expr wrap around. A sum of money must not: what does not fit is a fault of the record.
+// Integers wrap around in Go and in expr. A sum of money must not, so an overflow is a record
+// error.
 
 // constantsOverflow reports whether arithmetic on int literals overflows anywhere in source. The
 // optimizer of expr would fold it to a wrapped value.
@@ -119,7 +120,8 @@ func sum(params ...any) (total any, err error) {
 	return total, err
 }
 
-// checked applies an operator: with care to ints, as expr does to everything else.
+// checked applies +, - or *. It detects integer overflow, handles decimals exactly, and otherwise
+// behaves like expr.
 func checked(params ...any) (any, error) {
 	operator, l, r := params[0].(string), params[1], params[2]
 	a, leftInt := asInt(l)

@@ -111,7 +111,7 @@ func (s *Scope) ReadsValue() bool { return s.readsValue || len(s.members) > 0 }
 // UsesDecimals reports whether a part of the expression is a decimal.
 func (p *Program) UsesDecimals() bool { return p.decimals }
 
-// Type is what is known of the result.
+// Type returns the static type of the result.
 func (p *Program) Type() row.Type { return p.result }
 
 // StaticType is Type with more detail, and nil for a nil program. It is for Weir's compiler.
@@ -128,7 +128,7 @@ func (p *Program) Composed() bool { return p.composed }
 // Source is the text that was compiled, without its guards.
 func (p *Program) Source() string { return p.source }
 
-// Names are those of the record that the expression uses.
+// Names returns the fields and attributes of the record that the expression reads.
 func (p *Program) Names() (names []string) {
 	for _, b := range p.names {
 		names = append(names, b.reads)
@@ -154,7 +154,8 @@ func (s *Scope) attributes() types.Map {
 	}
 }
 
-// Attribute says whether expressions know a name for every record, whatever its value has.
+// Attribute reports whether name is a record attribute, such as key or offset, which every record
+// has.
 func Attribute(name string) bool { return (&Scope{}).attributes()[name] != nil }
 
 // environment gives the type of every name. Where values are JSON and the source declares no fields, any name may be a
@@ -249,9 +250,9 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	return p, nil
 }
 
-// unhide adds the names of an expression that are functions of expr as well, such as type and
-// count, where any name may be a member. Those that are also called stay as they are: expr would
-// take the calls for others.
+// unhide lets fields shadow expr's built-in functions, such as type and count, in a scope without
+// declared fields. A name that the expression also calls is left alone, because expr would no
+// longer resolve the call to the built-in.
 func (s *Scope) unhide(root ast.Node, columns []scalar.Column, env types.Map) {
 	if env[types.Extra] == nil {
 		return
@@ -267,9 +268,11 @@ func (s *Scope) unhide(root ast.Node, columns []scalar.Column, env types.Map) {
 	}
 }
 
-// refuse finds what expr takes for valid and no record can give: the name for all names together,
-// of which only those that an expression names are read; calls of functions that are not there,
-// which pass for members where any name may be one; and a name that is the key's or a member's.
+// refuse rejects expressions that expr accepts but that cannot be evaluated correctly:
+//
+//   - $env, because only the names that an expression mentions are loaded.
+//   - Calls of unknown functions, which pass as fields in a scope without declared fields.
+//   - A name that could mean either the key or a JSON member.
 func (s *Scope) refuse(source string, n ast.Node) error {
 	return firstProblem(source, n, func(n ast.Node) string {
 		id, named := n.(*ast.IdentifierNode)
@@ -322,9 +325,9 @@ func resultType(n ast.Node) row.Type {
 	return row.Any
 }
 
-// misjudged says whether expr may give n another type than its values have: it takes the largest of
-// an int and a float for an int, and so it does with a condition that yields an int or anything.
-// What is made of such a part has the type of that, unless its own is certain.
+// misjudged reports whether expr may infer a wrong type for n. For example, it infers int for the
+// maximum of an int and a float, and for a conditional with an int branch and a dynamic one. The
+// mistake propagates to enclosing expressions unless their result type is fixed.
 func misjudged(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.ConditionalNode:
@@ -371,7 +374,8 @@ var certain = map[string]bool{
 	"replace": true, "repeat": true, "join": true, "toJSON": true, "toBase64": true, "fromBase64": true,
 }
 
-// unlike says whether parts have different types, or one that is not certain. Nothing is of any type.
+// unlike reports whether the parts have different types, or any has a misjudged one. nil is
+// compatible with every type.
 func unlike(parts ...ast.Node) bool {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(part ast.Node) bool {
 		_, none := part.(*ast.NilNode)
