@@ -83,7 +83,7 @@ func (e *Encoder) nameColumns() {
 	}
 }
 
-// Apply encodes the value of r. An error is a fault of the record.
+// Apply encodes the value of r. The on_error policy applies to its errors.
 func (e *Encoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	if r.Value == nil {
 		return true, nil

@@ -51,7 +51,7 @@ func Parse(name string) (Format, bool) {
 	return Raw, false
 }
 
-// Shape is what is known of the records of a stream before any is seen.
+// Shape is the static description of the records of a stream.
 type Shape struct {
 	Format Format
 	// Fields are the columns of a row, or the members of JSON values whose type the source declares.
@@ -63,15 +63,15 @@ type Shape struct {
 	// Types has the static types, which tell more than Fields and Key: the precision of a decimal, or
 	// that a string is a timestamp. It is for Weir's compiler, and checkpoints do not store it.
 	Types scalar.Record
-	// Key is the name by which expressions reach the record's key, after a step that set it from a
-	// field of that name. Its Name is empty where there is no such name. Where values are JSON it
-	// may be a member's as well, and says nothing by itself.
+	// Key is the field name by which expressions can read the record's key, after a step has keyed
+	// the stream by that field. Key.Name is empty if there is none. With JSON values, the name may
+	// also refer to a member, so the name alone is ambiguous.
 	Key row.Column
-	// By are the expressions that records were last keyed by, one for each way that they come; none
-	// where all have the key of their topic.
+	// By lists the expressions that the records were last keyed by, one for each upstream path. It
+	// is nil if all records have the key of their topic.
 	By []string
-	// Made says what operators have made of names that expressions may read, "key" and "value"
-	// among them, in the words of the sources. What is not in it has the meaning that it has in a
+	// Made is the lineage of the names that expressions can read, including "key" and "value". It
+	// defines each name in terms of the sources. A name that is absent means what it does in a
 	// source.
 	Made map[string]string
 	// Timed is true if the records have event times and watermarks.
