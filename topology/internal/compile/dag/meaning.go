@@ -20,7 +20,7 @@ import (
 // releases compare them. They search the source text, so they also find names in string literals.
 // To learn what an expression reads, use scalar.Expr.Columns instead.
 
-// Meaning is what a name stands for in a stream.
+// Meaning returns the lineage of a name in a stream.
 func Meaning(in *format.Shape, name string) string {
 	if made, ok := in.Made[name]; ok {
 		return made
@@ -31,14 +31,14 @@ func Meaning(in *format.Shape, name string) string {
 	return name
 }
 
-// AllOfValue finds a value of which not only one member is taken.
+// AllOfValue matches a use of value as a whole, as opposed to one of its members.
 var AllOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
 
 // AsDecimal marks a meaning that involves decimals. The string "1.50" and the decimal 1.50 are
 // different keys, so a key must not become a decimal unnoticed.
 const AsDecimal = " as decimal"
 
-// MeaningOf is what an expression over a stream stands for.
+// MeaningOf returns the lineage of an expression over a stream.
 func MeaningOf(in *format.Shape, p *expression.Program) string {
 	p = p.Unguarded()
 	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
@@ -84,10 +84,10 @@ func Where(source string, made []string) string {
 	return source + " where " + strings.Join(slices.Compact(made), ", ")
 }
 
-// OrElse is between the meanings of a name where records come on several ways.
+// OrElse separates the lineages of a name whose records come from several paths.
 const OrElse = " or "
 
-// Either is what names stand for where records come from two streams.
+// Either returns the lineage of the names in the union of two streams.
 func Either(a, b *format.Shape) map[string]string {
 	made := map[string]string{}
 	for _, one := range []*format.Shape{a, b} {

@@ -18,13 +18,13 @@ type Operator = verb.Operator
 // Timed is an Operator that uses watermarks.
 type Timed = verb.Timed
 
-// Parted is an Operator whose results may be much larger than the records that they come from, as
-// those of an aggregate that keeps long texts are.
+// Parted is an Operator with chunked output. Its results may be much larger than its input, as with
+// an aggregate that keeps long strings.
 type Parted interface {
 	Operator
-	// ProcessPart is Process until the results have about so many bytes. The rest are the records
-	// that it has not come to; they keep their array, whatever becomes of b.Records, and are to be
-	// processed before any others.
+	// ProcessPart is Process, but stops once the results reach about the given number of bytes.
+	// rest holds the unprocessed records, which must be processed before any others. Later changes
+	// to b.Records do not affect rest.
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
 }
 
@@ -47,7 +47,7 @@ type OperatorContext struct {
 	State func(name string) (Table, error)
 	// Owns says whether a key group belongs to the subtask.
 	Owns func(record.KeyGroup) bool
-	// Now is the time of day.
+	// Now is the wall clock.
 	Now func() time.Time
 	// Reject applies the on_error policy to a record that could not be processed: nil means that the record is dealt with
 	// (dropped, or on its way to the dead-letter topic within the same transaction), an error ends the attempt.
