@@ -10,7 +10,7 @@ import (
 type Column struct {
 	Name string
 	Type Type
-	// Unread says that nothing behind the operator that makes the rows reads the column. It is null there.
+	// Unread marks a pruned column: nothing downstream reads it, so the operator writes null.
 	Unread bool
 }
 

@@ -15,10 +15,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
-// Type is what is known of a value before any record is seen.
+// Type is the static type of a value.
 type Type uint8
 
-// The types. Any is a value whose type only the record tells, as in JSON.
+// The types. Any is dynamically typed, as in JSON.
 const (
 	Any Type = iota
 	Bool
@@ -46,12 +46,12 @@ func ParseType(name string) (Type, bool) {
 	return Any, false
 }
 
-// Kind is what a value is.
+// Kind is the runtime type of a value.
 type Kind uint8
 
-// The kinds. JSON is an object or an array, kept as its text, and a large int one that does not fit
-// into 64 bits, kept as its digits: an id has to stay what it is, and to calculate with it a float
-// near it will do.
+// The kinds. IsJSON is an object or an array, kept as text. IsLargeInt is an integer that does not
+// fit in 64 bits. It keeps its digits so that IDs stay exact, and has a float approximation for
+// arithmetic.
 const (
 	Null Kind = iota
 	IsBool
@@ -72,7 +72,7 @@ var kindNames = [...]string{
 // String names the kind for messages.
 func (k Kind) String() string { return kindNames[k] }
 
-// HasText says that a value of this kind is its text.
+// HasText reports whether values of this kind are stored as text.
 func (k Kind) HasText() bool {
 	return k == IsString || k == IsJSON || k == IsLargeInt || k == IsDecimal
 }
@@ -141,7 +141,7 @@ func (v Value) Bool() bool { return v.bits != 0 }
 // Int returns the value of an int.
 func (v Value) Int() int64 { return int64(v.bits) }
 
-// Float returns the value of a float or an int, or the float next to it.
+// Float returns the value of a number as the nearest float.
 func (v Value) Float() float64 {
 	switch v.kind {
 	case IsInt:
@@ -230,8 +230,8 @@ func FromGo(x any) (Value, error) {
 	return FromJSON(text)
 }
 
-// Named returns a result of expr with texts for the keys of all maps in it, as JSON has them: some
-// functions make maps with keys of any type.
+// Named converts the keys of all maps in a result of expr to strings, as JSON requires. Some
+// functions produce maps with keys of other types.
 func Named(x any) (any, error) {
 	switch x := x.(type) {
 	case []any:
@@ -254,7 +254,7 @@ func Named(x any) (any, error) {
 		return nameAll(x, keyText)
 	case float64:
 		if x == 0 {
-			return 0.0, nil // not below zero, see appendFloat
+			return 0.0, nil // normalizes negative zero; see appendFloat
 		}
 	}
 	return x, nil
@@ -355,7 +355,7 @@ func appendFloat(dst []byte, f float64) ([]byte, error) {
 		return nil, fmt.Errorf("the number %v cannot be written as JSON, which has no infinity and no NaN; "+
 			"check for a division by zero", f)
 	}
-	if f == 0 { // also below zero, which is equal and must not be another key
+	if f == 0 { // includes negative zero, which must yield the same key
 		return append(dst, '0'), nil
 	}
 	format := byte('f')
@@ -380,7 +380,8 @@ const FixedSize = 9
 // literal is stored as IsJSON, which every reader of form 1 copies to its output unchanged.
 const inexactTag = 0x80 | byte(IsFloat)
 
-// PutFixed writes v into the first FixedSize bytes of dst, of a text its length alone; zeroed bytes are null.
+// PutFixed writes v into the first FixedSize bytes of dst. For a value with text, it writes only
+// the kind and the length. Zeroed bytes represent null.
 func (v Value) PutFixed(dst []byte) {
 	tag, bits := byte(v.kind), v.bits
 	if v.HasLiteral() {
@@ -398,7 +399,7 @@ func (v Value) PutFixed(dst []byte) {
 
 func hasText(tag byte) bool { return Kind(tag).HasText() || tag == inexactTag }
 
-// TextSize is the length of the text of what PutFixed wrote, 0 where that is no text.
+// TextSize returns the text length that PutFixed wrote, or 0 for a value without text.
 func TextSize(fixed []byte) uint64 {
 	if !hasText(fixed[0]) {
 		return 0
