@@ -13,16 +13,15 @@ import (
 
 // Func is what an operator does with one record.
 type Func interface {
-	// Apply changes r in place; memory for a new key or value comes from b. Without keep the record
-	// goes no further. An error is a fault of this record, to which the on_error policy applies,
-	// unless it is wrapped by Fatal.
+	// Apply changes r in place, and allocates a new key or value from b. If keep is false, the
+	// record is dropped. The on_error policy applies to an error unless Fatal wraps it.
 	Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 }
 
-// Ahead is a Func that wants to see records before it is given them one by one.
+// Ahead is a Func that inspects upcoming records before Apply, for example to prefetch state.
 type Ahead interface {
-	// Ahead looks at the first of the records to come, and returns how many it has looked at, at
-	// least one. Apply is then called for those.
+	// Ahead inspects a prefix of records and returns its length, which is at least one. Apply is
+	// then called for those records.
 	Ahead(records []record.Record) int
 }
 
@@ -34,9 +33,10 @@ type Each struct {
 	apply  Func
 	ahead  Ahead // nil where apply does not look ahead
 	reject Reject
-	// read is the record under work, write the place of the next one that is kept, seen that of the next to look ahead at.
+	// read is the index of the current record, write the index for the next kept record, and seen
+	// the index of the first record that Ahead has not inspected.
 	read, write, seen int
-	// room is how many bytes the values of results may still have.
+	// room is the remaining byte budget for result values.
 	room int
 }
 
@@ -63,7 +63,8 @@ func (e *Each) Process(b *record.Batch) error {
 	return err
 }
 
-// Part is what topology.Parted asks for as ProcessPart. It has another name because few steps need it.
+// Part does the work of topology.Parted's ProcessPart. It has another name so that only the few
+// steps that need chunked output implement that interface.
 func (e *Each) Part(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	e.read, e.write, e.seen, e.room = 0, 0, 0, bytes
 	for e.read < len(b.Records) && e.room > 0 {
@@ -79,14 +80,15 @@ func (e *Each) Part(b *record.Batch, bytes int) (rest []record.Record, err error
 	clear(b.Records[e.write:e.read])
 	if e.read < len(b.Records) {
 		rest = b.Records[e.read:]
-		b.Records = b.Records[:e.write:e.read] // whoever appends to it leaves the rest alone
+		b.Records = b.Records[:e.write:e.read] // the capacity keeps an append from overwriting rest
 		return rest, nil
 	}
 	b.Records = b.Records[:e.write]
 	return nil, nil
 }
 
-// run goes on until the end of the batch, until there is no room, or to the first record at fault, a panic included.
+// run processes records until the batch ends, the byte budget is spent, or a record causes an error
+// or a panic.
 func (e *Each) run(b *record.Batch) (cause error) {
 	defer Recover(&cause)
 	for ; e.read < len(b.Records) && e.room > 0; e.read++ {
@@ -113,7 +115,7 @@ func (e *Each) run(b *record.Batch) (cause error) {
 // Barrier implements topology.Operator: nothing is held back.
 func (e *Each) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) { return false, nil }
 
-// PanicError is a panic in an operator, as the fault of the record under work.
+// PanicError is a panic in an operator, reported as an error of the current record.
 type PanicError struct {
 	Value any
 	// Stack is where it happened.
@@ -136,8 +138,8 @@ type fatal struct{ error }
 // Unwrap returns the error itself.
 func (f fatal) Unwrap() error { return f.error }
 
-// Fatal marks err as no fault of the record, such as a failure of the state: it ends the attempt
-// whatever the policy. It returns nil for nil.
+// Fatal marks err as not caused by the record, as with a failure of the state store. Such an error
+// ends the attempt regardless of on_error. Fatal returns nil for nil.
 func Fatal(err error) error {
 	if err == nil {
 		return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Filter keeps the records for which a condition is true. A tombstone has nothing that most
-// conditions ask for, and is dropped then.
+// Filter keeps the records for which a condition is true. A tombstone on which the condition cannot
+// be evaluated is dropped without an error.
 type Filter struct {
 	Frame     *expression.Frame
 	Condition *expression.Program
@@ -66,7 +66,7 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 				Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key),
 			})
 		}
-		return false, nil // a tombstone lacks what the key is made of, and nothing tells whose it is
+		return false, nil // the tombstone lacks the fields of the new key
 	}
 	if err != nil {
 		return false, err
@@ -77,7 +77,7 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	case row.IsString:
 		// A view into the record, or memory of its own: no copy is needed.
 		if r.Key = v.Text(); r.Key == nil {
-			r.Key = []byte{} // no text is not the same as no key
+			r.Key = []byte{} // an empty key differs from a null key
 		}
 	default:
 		appendKey := row.Value.AppendJSON
@@ -173,8 +173,8 @@ func (p *Project) evaluate(computed bool) (err error) {
 	return nil
 }
 
-// Replace sets the value of records to the result of one expression, in the given format. Null
-// makes a tombstone, and one that has no result stays one.
+// Replace sets the value of each record to the result of one expression, in the given format. Null
+// produces a tombstone. A tombstone on which the expression fails stays a tombstone.
 type Replace struct {
 	Frame  *expression.Frame
 	Value  *expression.Program
