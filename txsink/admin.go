@@ -14,17 +14,16 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// TransactionState is what Kafka tells of one transactional id of the job.
+// TransactionState is Kafka's description of one transactional ID of the job.
 type TransactionState struct {
 	TransactionalID string
-	// State is the coordinator's word for it: Empty, Ongoing, PrepareCommit, PrepareAbort,
-	// CompleteCommit, CompleteAbort; Absent for an id that was never used, or so long ago that it
-	// is forgotten.
+	// State is the transaction coordinator's state: Empty, Ongoing, PrepareCommit, PrepareAbort,
+	// CompleteCommit or CompleteAbort. It is Absent for an ID that was never used or has expired.
 	State string
 	// Identity is the current one, zero for an absent id.
 	Identity record.Identity
-	// Started is when the open transaction began, zero where none is open; Timeout is when the
-	// brokers abort it after that.
+	// Started is when the open transaction began, or zero if none is open. The brokers abort the
+	// transaction Timeout after that.
 	Started time.Time
 	Timeout time.Duration
 	// Partitions are those of the open transaction, or those still without a marker.
@@ -37,15 +36,14 @@ const Absent = "Absent"
 // errIDNotFound is TRANSACTIONAL_ID_NOT_FOUND (org.apache.kafka.common.protocol.Errors), which sarama does not name.
 const errIDNotFound sarama.KError = 105
 
-// Open says that the transaction holds readers back: it is neither committed nor aborted, or its
+// Open reports whether the transaction blocks read_committed consumers: it is ongoing, or its
 // markers are still being written.
 func (s TransactionState) Open() bool {
 	return s.State == "Ongoing" || strings.HasPrefix(s.State, "Prepare")
 }
 
-// States asks for the state of each transactional id of the job, in their order, and then of those
-// that a run with more of them has left. It changes nothing; the right needed is Describe on the
-// transactional ids.
+// States describes the job's transactional IDs in slot order, followed by the orphaned IDs of a run
+// that had more slots. It changes nothing, and needs the Describe ACL on the transactional IDs.
 func (t *Transactions) States(ctx context.Context) ([]TransactionState, error) {
 	if err := t.findStrays(ctx); err != nil {
 		return nil, err
@@ -108,11 +106,13 @@ func stateOf(x sarama.TransactionState) TransactionState {
 	return s
 }
 
-// AbortAll takes every transactional id of the job over, which aborts what is open: an instance
-// that still runs is fenced and starts another attempt. A prepared checkpoint that could have been
-// committed is lost with it, and processed again. It returns when the markers are written, with the
-// last committed checkpoint, nil where there is none. Where the ledger topic is gone or was
-// emptied, nothing can tell what was committed any more, and taking over is all that it does.
+// AbortAll fences every transactional ID of the job, which aborts all open transactions. An
+// instance that is still running starts another attempt. A prepared checkpoint is aborted too, and
+// its input is processed again.
+//
+// AbortAll returns once the markers are written, with the witness of the last committed checkpoint
+// or nil. If the ledger topic was deleted or emptied, that checkpoint is unknown, and AbortAll only
+// fences.
 func (t *Transactions) AbortAll(ctx context.Context) (*Witness, error) {
 	w, err := t.abortAll(ctx)
 	if err != nil {
@@ -137,10 +137,12 @@ func (t *Transactions) abortAll(ctx context.Context) (*Witness, error) {
 	return nil, t.fence(ctx)
 }
 
-// CommitPrepared commits those of the prepared checkpoints whose transaction can still be
-// committed, oldest first, and aborts everything else of the job. A prepared checkpoint is one
-// after Hint's with a durable manifest; nothing else may be committed, since its results would have
-// no state to resume from. It returns the last committed one, which may be none of them.
+// CommitPrepared commits the prepared checkpoints whose transactions can still be committed, oldest
+// first, and aborts the job's other transactions. It returns the witness of the last committed
+// checkpoint, which need not be one of prepared.
+//
+// A prepared checkpoint is newer than the result of Hint and has a durable manifest. No other may
+// be committed, because there would be no state to resume from.
 func (t *Transactions) CommitPrepared(ctx context.Context, prepared []Witness) (*Witness, error) {
 	if len(prepared) == 0 {
 		return nil, fmt.Errorf("commit the transactions of %s: no checkpoint is prepared: "+

@@ -11,13 +11,15 @@
 //
 // # Data flow of the writer
 //
-// Lane.Write gathers records by partition; full or flushed gatherings are sealed into batches and queued (queue, in
-// partition.go, is the state machine that decides what may be sent). A sender goroutine for each broker packs what is
-// ready in its partitions into one request. Answers arrive on sarama's reader goroutine and go through Writer.answered,
-// which never calls a connection. The manager goroutine finds leaders.
+// Lane.Write accumulates records by partition. A batch is sealed and queued when it is full or
+// flushed. The state machine queue (partition.go) decides which batches may be sent. A sender
+// goroutine for each broker packs what is ready in its partitions into one request. Responses
+// arrive on the connection's reader goroutine and go through Writer.answered, which never calls a
+// connection. The manager goroutine finds leaders.
 //
 // # The witness
 //
-// A transaction also holds one record in the job's ledger topic, the witness. After a crash it alone tells whether the
-// transaction was committed: Kafka's answers to a repeated EndTxn do not (see recovery.go).
+// Each transaction also contains one commit record, the witness, in the job's commit-log topic, the
+// ledger. After a crash, only the witness shows whether the transaction was committed. Kafka's
+// responses to a repeated EndTxn do not (see recovery.go).
 package txsink

@@ -13,12 +13,13 @@ import (
 // ErrFenced says that another instance has taken the transaction over: this attempt is stale.
 var ErrFenced = errors.New("the transaction was taken over by a newer attempt")
 
-// ErrUndecided says that no answer tells whether a transaction was committed; the ledger does, after a fence.
+// ErrUndecided means that a transaction is in doubt: no response shows whether it was committed.
+// The ledger shows that after fencing.
 var ErrUndecided = errors.New("Kafka's answer does not tell whether the transaction was committed")
 
-// MayBeFenced says that an error may come from another instance that has taken the transactions
-// over. Brokers do not always say so: to a transaction that a fence has aborted they answer that
-// its state is invalid, for instance.
+// MayBeFenced reports whether err may mean that another instance has fenced this one. Brokers do
+// not always say so directly. For example, they return INVALID_TXN_STATE for a transaction that
+// fencing has aborted.
 func MayBeFenced(err error) bool {
 	if errors.Is(err, ErrFenced) || errors.Is(err, ErrUndecided) {
 		return true
@@ -36,7 +37,8 @@ func MayBeFenced(err error) bool {
 	return false
 }
 
-// RecreatedError says that a topic that is written to is not the one that the job has written to before.
+// RecreatedError means that an output topic was deleted and recreated since the job last wrote to
+// it.
 type RecreatedError struct {
 	Topic    string
 	Old, New record.TopicID
@@ -49,13 +51,15 @@ func (e *RecreatedError) Error() string {
 		"and the job would write only new ones", e.Topic, e.Old, e.New)
 }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RecreatedError) OperatorDecides() bool { return true }
 
-// Loss is the topic whose loss may be accepted: what comes from now on is written.
+// Loss returns the topic whose loss an administrator may accept. The job then writes only new
+// results to it.
 func (e *RecreatedError) Loss() string { return e.Topic }
 
-// LedgerError says that the ledger does not tell what was committed. Going on would lose or repeat results.
+// LedgerError means that the ledger does not show which checkpoint is committed. Continuing would
+// lose or duplicate results.
 type LedgerError struct {
 	Topic string
 	Cause error
@@ -67,14 +71,15 @@ func (e *LedgerError) Error() string { return fmt.Sprintf("ledger %s: %v", e.Top
 // Unwrap returns the cause.
 func (e *LedgerError) Unwrap() error { return e.Cause }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *LedgerError) OperatorDecides() bool { return true }
 
 // ErrEmptied is the cause of a *LedgerError where records of the ledger are gone.
 var ErrEmptied = errors.New("its records were deleted, and with them what tells which checkpoint is committed; " +
 	"delete the topic, and the next start says how to resume from the newest checkpoint in the store")
 
-// TooLargeError is a batch that the topic does not take. Another attempt would come to the same record.
+// TooLargeError reports a batch that exceeds the size limit of its topic. Another attempt would
+// fail on the same record.
 type TooLargeError struct {
 	Topic          string
 	Partition      int32
@@ -100,10 +105,11 @@ func (e *TooLargeError) Error() string {
 // Unwrap returns the broker's answer.
 func (e *TooLargeError) Unwrap() error { return e.Cause }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *TooLargeError) OperatorDecides() bool { return true }
 
-// InvalidError is a batch with a record that its topic never takes. Another attempt would come to the same record.
+// InvalidError reports a batch with a record that its topic always rejects. Another attempt would
+// fail on the same record.
 type InvalidError struct {
 	Topic     string
 	Partition int32
@@ -112,7 +118,7 @@ type InvalidError struct {
 	Cause  error
 }
 
-// Error names where the results came from, and what brokers refuse in this way.
+// Error names the input record and the likely reason for the rejection.
 func (e *InvalidError) Error() string {
 	why := "a topic with cleanup.policy=compact takes no record without a key; give the results a key, " +
 		"or write to another topic"
@@ -129,10 +135,10 @@ func (e *InvalidError) Error() string {
 // Unwrap returns the broker's answer.
 func (e *InvalidError) Unwrap() error { return e.Cause }
 
-// OperatorDecides marks errors that no restart can mend.
+// OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *InvalidError) OperatorDecides() bool { return true }
 
-// explain puts the end of an attempt into words.
+// explain converts a fatal produce error into the error that ends the attempt.
 func explain(p *partition, b *batch, err error) error {
 	origin := b.slab.source
 	switch {

@@ -9,19 +9,19 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Lane is one subtask's way into the writer. It gathers records into batches; except for what says
-// otherwise it belongs to the goroutine of the subtask.
+// Lane is one subtask's handle on the Writer. It accumulates records into batches. The subtask's
+// goroutine owns it, except where a comment says otherwise.
 type Lane struct {
 	writer  *Writer
 	subtask int
 	// gather has a slot for each partition of each output; filled lists those that hold records.
 	gather [][]gathering
 	filled []*gathering
-	// since is when what is gathered began to wait for more, zero where it does not; overdue wakes
-	// the subtask when it has waited enough.
+	// since is when the open batches began to linger, or zero if they are not lingering. overdue
+	// wakes the subtask at the end of the linger time.
 	since   time.Time
 	overdue *time.Timer
-	// now is what the records written at present belong to.
+	// now is the period to which new records belong.
 	now        *period
 	compressor wire.Compressor
 	// held counts the bytes gathered and not yet acknowledged. Any goroutine changes it.
@@ -30,26 +30,26 @@ type Lane struct {
 	periods []*period
 }
 
-// gathering is what one partition has gathered since its last batch was sealed.
+// gathering is the open batch of one partition.
 type gathering struct {
 	partition *partition
 	slab      *slab
-	// identity is that of the last batch, sequence the one after it.
+	// identity is the identity of the last batch, and sequence is the next sequence number.
 	identity record.Identity
 	sequence int32
-	// expected is about the size of the last batches: the largest of them, which counts half with
-	// each that comes after it.
+	// expected estimates the size of the next batch. It is a maximum of recent sizes that decays by
+	// half with each batch.
 	expected int
-	// listed says that the lane's filled has it.
+	// listed is true while the gathering is in Lane.filled.
 	listed bool
 }
 
-// period is the time of one transaction in one lane.
+// period tracks the writes of one lane to one transaction.
 type period struct {
 	lane     *Lane
 	identity record.Identity
-	// turn counts the periods of a lane. Every barrier passes every lane, so periods of one turn
-	// belong to one transaction.
+	// turn numbers the periods of a lane. Every barrier passes every lane, so periods with the same
+	// turn belong to the same transaction.
 	turn int
 	// checkpoint is set when the period is over.
 	checkpoint record.CheckpointID
@@ -71,11 +71,11 @@ func (l *Lane) start(id record.Identity) {
 	l.writer.mu.Unlock()
 }
 
-// Full says that the subtask should hold back: what was written is more than the bound, and not
-// acknowledged. The subtask is woken when that changes.
+// Full reports whether the lane applies backpressure, because its unacknowledged bytes have reached
+// WriterOptions.Buffer. The subtask is woken when that ends.
 func (l *Lane) Full() bool { return l.held.Load() >= l.writer.opts.Buffer }
 
-// Bytes returns what the lane holds and its bound, in bytes. Any goroutine may call it.
+// Bytes returns the lane's unacknowledged bytes and their limit. Any goroutine may call it.
 func (l *Lane) Bytes() (held, limit int64) { return l.held.Load(), l.writer.opts.Buffer }
 
 // Write takes results for an output. Each record's group must be set; its partition is the group mod the output's
@@ -125,7 +125,7 @@ func (l *Lane) gatherAll(output int, records []record.Record) (held int, err err
 	return held, nil
 }
 
-// begin starts a batch, with room for as much as the ones before it had.
+// begin opens a batch with about the capacity that recent batches needed.
 func (l *Lane) begin(g *gathering) {
 	g.slab = l.writer.slabs.take(g.expected)
 	l.held.Add(int64(g.slab.Len()))
@@ -135,16 +135,17 @@ func (l *Lane) begin(g *gathering) {
 	}
 }
 
-// Flush sends what is gathered, after a while: the subtask has nothing else to do. Partitions whose
-// leader does not keep up go on gathering, so that they catch up in large batches instead of
-// falling behind in small ones; the subtask is woken when one has caught up.
+// Flush sends the open batches once the linger time has passed. The subtask calls it when idle. A
+// partition with unacknowledged batches keeps accumulating, so that a slow leader gets a few large
+// batches instead of many small ones. The subtask is woken when such a partition catches up.
 func (l *Lane) Flush() {
 	if !l.lingers() {
 		l.flush((*Writer).keepsUp)
 	}
 }
 
-// lingers says that what is gathered waits for more. The subtask is woken when it has waited for long enough.
+// lingers reports whether the open batches should wait for more records. A timer wakes the subtask
+// at the end of the linger time.
 func (l *Lane) lingers() bool {
 	linger := l.writer.opts.Linger
 	if linger == 0 || len(l.filled) == 0 || l.Full() {
@@ -162,7 +163,7 @@ func (l *Lane) lingers() bool {
 	return true
 }
 
-// flush seals what is gathered for the partitions that now says are due.
+// flush seals the open batches of the partitions for which now returns true.
 func (l *Lane) flush(now func(*Writer, *partition) bool) {
 	l.since = time.Time{}
 	late := l.filled[:0]
@@ -181,8 +182,8 @@ func (l *Lane) flush(now func(*Writer, *partition) bool) {
 	l.filled = late
 }
 
-// Barrier ends the transaction of checkpoint n for this lane and goes on with next. Acked is called when all that was
-// written before is acknowledged.
+// Barrier ends this lane's writes to the transaction of checkpoint n, and switches to next.
+// WriterOptions.Acked is called once all earlier writes are acknowledged.
 func (l *Lane) Barrier(n record.CheckpointID, next record.Identity) {
 	l.flush(func(*Writer, *partition) bool { return true })
 	w := l.writer
@@ -220,14 +221,14 @@ func (l *Lane) seal(g *gathering) error {
 	return l.writer.enqueue(g.partition, b)
 }
 
-// sequenceAfter counts on; after the highest 31-bit number comes 0 again, within a batch too
-// (org.apache.kafka.common.record.DefaultRecordBatch.incrementSequence).
+// sequenceAfter returns the sequence number after a batch. Sequence numbers wrap to 0 after 2^31-1,
+// even within a batch (org.apache.kafka.common.record.DefaultRecordBatch.incrementSequence).
 func sequenceAfter(sequence int32, records int) int32 {
 	return int32((int64(sequence) + int64(records)) & 0x7fffffff)
 }
 
-// settle removes the periods from the front that are over and acknowledged, and returns their checkpoints. The writer's
-// lock is held.
+// settle removes the leading periods that are closed and fully acknowledged, and returns their
+// checkpoints. The caller holds the writer's lock.
 func (l *Lane) settle() (acked []record.CheckpointID) {
 	for len(l.periods) > 0 && l.periods[0].closed && l.periods[0].open == 0 {
 		acked = append(acked, l.periods[0].checkpoint)

@@ -18,7 +18,8 @@ import (
 // ledgerVersion is the version of the witness's form. A reader refuses others.
 const ledgerVersion = 2
 
-// Witness is the record that is visible in the ledger topic exactly when a checkpoint is committed.
+// Witness is the commit record of a checkpoint. It is visible in the ledger, the job's commit-log
+// topic, if and only if the checkpoint is committed.
 type Witness struct {
 	Version    int                 `json:"version"`
 	Job        string              `json:"job"`
@@ -27,8 +28,8 @@ type Witness struct {
 	Identity   record.Identity     `json:"transaction"`
 	// Manifest says where the checkpoint's manifest lies, and its digest.
 	Manifest record.Blob `json:"manifest"`
-	// Positions are the offsets up to which the results are in the output, for people and tools;
-	// none where there are more than mostPositions.
+	// Positions are the input offsets that the committed output covers, as information for people
+	// and tools. They are omitted if there are more than mostPositions.
 	Positions []record.Position `json:"positions"`
 }
 
@@ -49,7 +50,8 @@ func encodeWitness(w Witness) ([]byte, error) {
 	return json.Marshal(w)
 }
 
-// decodeWitness refuses what it does not know: an older binary must not act on half of what a newer one wrote.
+// decodeWitness rejects unknown versions and fields, so that an older binary never acts on a record
+// that it only partly understands.
 func decodeWitness(value []byte) (Witness, error) {
 	var version struct {
 		Version int `json:"version"`
@@ -73,9 +75,9 @@ func decodeWitness(value []byte) (Witness, error) {
 	return w, nil
 }
 
-// noTimestamp is what a record has that tells no time (org.apache.kafka.common.record.RecordBatch).
-// Nothing reads that of a witness, and brokers refuse one that is an hour ahead of their own clock:
-// a commit must not depend on this machine's.
+// noTimestamp marks a record without a timestamp (org.apache.kafka.common.record.RecordBatch).
+// Nothing reads the timestamp of a witness. Brokers reject one that is an hour ahead of their
+// clock, and a commit must not depend on the local clock.
 const noTimestamp = -1
 
 // ledgerBatch is the record batch of a witness, the only one of transaction id in the ledger.
@@ -94,8 +96,8 @@ func ledgerBatch(id record.Identity, w Witness) ([]byte, error) {
 	return b.Seal(producer, &wire.Compressor{})
 }
 
-// writeWitness produces the witness within its transaction and returns its offset. Repeating it is
-// harmless: the sequence is the same, so a broker that has it already says so by success.
+// writeWitness produces the witness in its transaction and returns its offset. It is idempotent: a
+// retry has the same sequence number, so the broker acknowledges it as a duplicate.
 func (t *Transactions) writeWitness(ctx context.Context, w Witness) (int64, error) {
 	return t.writeWitnessAs(ctx, w.Identity, w)
 }
@@ -127,14 +129,14 @@ func (t *Transactions) writeWitnessAs(ctx context.Context, id record.Identity, w
 	return offset, err
 }
 
-// onLeader makes a request to the leader of p, again and again while waiting or looking for the leader
-// can help. The request returns Kafka's error code.
+// onLeader sends a request to the leader of p, and retries as long as a backoff or a metadata
+// refresh can help. The function request returns Kafka's error code.
 func (t *Transactions) onLeader(
 	ctx context.Context, p kafka.TopicPartition, r kafka.Request, op string, request func(*kafka.Conn) (int16, error),
 ) error {
 	began := time.Now()
 	return kafka.Repeat(ctx, op, func() error { return t.onceOnLeader(ctx, p, op, request) }, func(err error) bool {
-		// as for results: there may be another leader
+		// The leader may have changed; see Writer.answered.
 		if kafka.Classify(r, err) == kafka.Retry && time.Since(began) >= refusedLong {
 			_ = t.cluster.Refresh(ctx, p.Topic)
 		}
@@ -142,8 +144,8 @@ func (t *Transactions) onLeader(
 	})
 }
 
-// again says that an error of a request to the leader of a topic's partition is worth another try,
-// and looks for the leader where that may help.
+// again reports whether a failed request to a partition leader should be retried. It refreshes the
+// topic's metadata if that may help.
 func (t *Transactions) again(ctx context.Context, r kafka.Request, err error, topic string) bool {
 	class := kafka.Classify(r, err)
 	if class >= kafka.Fenced {
@@ -151,7 +153,7 @@ func (t *Transactions) again(ctx context.Context, r kafka.Request, err error, to
 	}
 	t.tried(err)
 	if class == kafka.Refresh {
-		_ = t.cluster.Refresh(ctx, topic) // the next try tells
+		_ = t.cluster.Refresh(ctx, topic) // the retry reports any lasting error
 	}
 	return true
 }
@@ -181,7 +183,8 @@ const ledgerStep = 256
 type ledgerView struct {
 	// last is the last witness of the job, nil where there is none.
 	last *Witness
-	// committed are the identities of all witnesses read: the last one's, and those of before that are not compacted yet.
+	// committed holds the identities of all committed witnesses read, including earlier ones that
+	// are not compacted yet.
 	committed map[record.Identity]bool
 	// doubtful are the aborted witnesses after last whose abort marker may be that of an interrupted
 	// repair. A fence or a timeout aborts the repair's transaction, and with it the witness that the
@@ -209,9 +212,12 @@ func (v *ledgerView) mark(b *wire.Batch) {
 	})
 }
 
-// lastWitness reads the ledger below offset end, back to the last witness at least. advanced is
-// called whenever it has got on. Compaction keeps the last witness and where the ledger begins: one
-// that begins later and has none was emptied, which must not look like a job that was never there.
+// lastWitness searches the ledger backward from offset end until it finds the last witness. It
+// calls advanced on each step of progress.
+//
+// Compaction keeps the last witness and does not move the log start offset. A ledger that starts
+// after offset 0 and has no witness was therefore emptied. That is an error, so that it is not
+// mistaken for a new job.
 func (t *Transactions) lastWitness(ctx context.Context, end int64, advanced func()) (ledgerView, error) {
 	tp := kafka.TopicPartition{Topic: t.opts.Ledger}
 	starts, err := t.cluster.ListOffsets(ctx, []kafka.TopicPartition{tp}, kafka.Earliest, sarama.ReadUncommitted)

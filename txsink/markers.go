@@ -59,12 +59,13 @@ func (t *Transactions) verifyMarkers(
 	return t.repair(ctx, []*slot{s}, behind, func(record.Identity) bool { return true })
 }
 
-// endsWithin bounds the wait for the markers of an abort.
+// endsWithin limits the wait for the markers of an abort.
 const endsWithin = 5 * time.Second
 
-// AwaitEnd returns when Kafka has completed the transaction that Abort has ended, or with a warning
-// where that takes long: it is decided, and Kafka goes on by itself. Unlike Release it takes no new
-// identity, so it cannot disturb whoever has taken the slot over meanwhile.
+// AwaitEnd waits until Kafka has completed the transaction that Abort ended. After endsWithin it
+// logs a warning and returns, because the outcome is decided and Kafka finishes by itself. Unlike
+// Release, it does not bump the epoch, so it cannot disturb an instance that has taken the slot
+// over.
 func (t *Transactions) AwaitEnd(ctx context.Context, i int) {
 	ctx, cancel := context.WithTimeout(ctx, endsWithin)
 	defer cancel()
@@ -84,8 +85,8 @@ func (t *Transactions) AwaitEnd(ctx context.Context, i int) {
 	}
 }
 
-// lastEpoch is the highest that Kafka hands out (Short.MAX_VALUE - 1); the next identity has
-// another producer id, and with it a marker that is missing could not be written any more.
+// lastEpoch is the highest producer epoch that Kafka assigns (Short.MAX_VALUE - 1). The next
+// identity has a new producer ID, which cannot write a missing marker of the old one.
 const lastEpoch = 32766
 
 // awaitMarkers waits until the last stable offset of each partition has passed the given one, or
@@ -147,7 +148,8 @@ func (t *Transactions) undecidedOf(
 	return held, nil
 }
 
-// undecided returns the partitions of the job that hold records whose transaction, anybody's, is not ended.
+// undecided returns the job's partitions that hold records of an unfinished transaction of any
+// producer.
 func (t *Transactions) undecided(ctx context.Context) ([]kafka.TopicPartition, error) {
 	high, err := t.cluster.ListOffsets(ctx, t.partitions, kafka.Latest, sarama.ReadUncommitted)
 	if err != nil {
@@ -159,11 +161,13 @@ func (t *Transactions) undecided(ctx context.Context) ([]kafka.TopicPartition, e
 	return t.behind(ctx, high)
 }
 
-// repair ends what is stuck of the given slots in partitions: an empty transaction of the same
-// transactional id that covers the partition puts the missing marker there. committed says for the
-// identity of a stuck record whether its transaction was committed. None of the slots may have an
-// open transaction of its own under the stuck producer id, which holds after InitProducerId, as
-// long as nobody else uses them. Partitions held back by other producers are left alone.
+// repair resolves the hanging transactions of the given slots in parts. It writes a missing marker
+// with an empty transaction that has the same transactional ID and includes the partition.
+// committed reports whether a hanging transaction was committed. Transactions of other producers
+// are left alone.
+//
+// No slot may have an open transaction under the hanging producer ID. That holds after
+// InitProducerId, as long as no other process uses the slot.
 func (t *Transactions) repair(
 	ctx context.Context, of []*slot, parts []kafka.TopicPartition, committed func(record.Identity) bool,
 ) error {
@@ -175,7 +179,7 @@ func (t *Transactions) repair(
 		for _, o := range open {
 			s := slotOfProducer(of, o.ProducerID)
 			if s == nil || !s.fresh {
-				continue // another producer's, or a transaction that is open in its own right
+				continue // another producer's transaction, or one that is legitimately open
 			}
 			o.TransactionalID = s.id
 			if err := t.repairOne(ctx, s, p, committed(o)); err != nil {
@@ -189,7 +193,8 @@ func (t *Transactions) repair(
 // repairsWithin bounds the repair of one partition once it has begun.
 const repairsWithin = 30 * time.Second
 
-// repairOne goes on when ctx ends: whatever aborts its transaction decides what is stuck the same way.
+// repairOne writes one missing marker. It ignores the cancellation of ctx, because an abort of the
+// unfinished repair would also abort the hanging records.
 func (t *Transactions) repairOne(ctx context.Context, s *slot, p kafka.TopicPartition, commit bool) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), repairsWithin)
 	defer cancel()
@@ -207,12 +212,12 @@ func (t *Transactions) repairOne(ctx context.Context, s *slot, p kafka.TopicPart
 	return t.initialise(ctx, s, s.last)
 }
 
-// finishRepairs ends the repairs that a process has left half done: a fence would abort their
-// transactions, and what is stuck with them although its commit is proved. Unlike all others they
-// do not have the ledger. restoreWitness covers a repair of the ledger.
+// finishRepairs commits the repairs that a process left unfinished. Fencing would abort them, along
+// with hanging records whose commit is proved. A repair is recognizable as the only transaction
+// that does not include the ledger. restoreWitness covers a repair of the ledger itself.
 func (r *recovery) finishRepairs(ctx context.Context) error {
 	if len(r.committed) == 0 {
-		return nil // as at the first start, which need not ask about each id
+		return nil // no commit is proved, as at the first start, so no ID needs a request
 	}
 	for _, s := range r.all() {
 		var open TransactionState
@@ -235,11 +240,11 @@ func (r *recovery) finishRepairs(ctx context.Context) error {
 				continue
 			}
 			r.opts.Logger.Warn("finishing the repair of a missing marker", "partition", p.String(), "transactional_id", s.id)
-			// somebody else has ended it
+			// ErrUndecided means that another process has ended the transaction.
 			if err := r.end(ctx, s, open.Identity, true); err != nil && !errors.Is(err, ErrUndecided) {
 				return fmt.Errorf("repair of %v: %w", p, err)
 			}
-			break // it was all of the transaction
+			break // EndTxn covered all partitions of the transaction
 		}
 	}
 	return nil
@@ -254,10 +259,12 @@ func slotOfProducer(of []*slot, pid int64) *slot {
 	return nil
 }
 
-// openProducers returns the identities, without their ids, that have undecided records in a
-// partition. To ask for them takes the right to read the topic. Who may only write to it is told of
-// none: they are another producer's, unless a marker is lost, and the job must not wait for that
-// one.
+// openProducers returns the producers that have an unfinished transaction in p. The identities lack
+// their transactional IDs.
+//
+// DescribeProducers needs the Read ACL on the topic. Without that ACL the result is empty. Unless a
+// marker was lost, the transactions then belong to other producers, and the job must not wait for
+// them.
 func (t *Transactions) openProducers(ctx context.Context, p kafka.TopicPartition) ([]record.Identity, error) {
 	var open []record.Identity
 	err := kafka.Repeat(ctx, "ask for the producers of "+p.String(), func() (err error) {

@@ -18,7 +18,8 @@ import (
 // A commit with an empty member ID would be accepted.
 const sentinelMember = "weir"
 
-// offsetsPatience bounds what a commit waits for the offsets. Nobody needs them as much as the results.
+// offsetsPatience limits how long a commit waits for the group's offsets, which matter less than
+// the results.
 const offsetsPatience = 2 * time.Second
 
 // addOffsets makes the group's offsets part of the slot's transaction.

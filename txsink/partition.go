@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// maxUnacknowledged is the most batches of a partition that are on their way: the broker must know
-// each of them when it comes again.
+// maxUnacknowledged limits the in-flight batches of a partition. The broker must remember all of
+// them to detect duplicates.
 const maxUnacknowledged = kafka.MaxRequests
 
 // batch is a sealed record batch on its way to one partition.
@@ -21,7 +21,8 @@ type batch struct {
 	sequence int32
 	slab     *slab
 	period   *period
-	// data is the batch as it is sent, in the slab's memory; held is what it counts for in the lane's buffer.
+	// data is the encoded batch, in the slab's memory. held is the number of bytes that it counts
+	// against the lane's buffer.
 	data          []byte
 	records, held int
 	done          bool
@@ -29,19 +30,19 @@ type batch struct {
 
 // queue orders the batches of one output partition. It is a state machine without I/O:
 //
-//   - the first batch of an identity goes alone: a partition that knows nothing of a producer
-//     accepts any first sequence, so a second batch might get ahead of a lost first one;
-//   - then the oldest unacknowledged batch and what was sent after it are at most window batches,
-//     also where some of these are acknowledged: the broker must still remember the oldest when it
-//     comes again;
-//   - a batch of the next transaction waits until all of this one's are acknowledged;
-//   - after a failure nothing is sent until everything in flight is answered, then all is sent
-//     again, in order, from the oldest that is not acknowledged. What the broker has already is
-//     recognised by its sequence.
+//   - The first batch of an identity is sent alone. A partition accepts any first sequence number
+//     from an unknown producer, so a second batch could overtake a lost first one.
+//   - At most window batches are sent from the oldest unacknowledged one on, including any that are
+//     acknowledged. The broker must still remember the oldest if it is resent.
+//   - A batch of the next transaction waits until all batches of the current one are acknowledged.
+//   - After a failure, nothing is sent until every in-flight batch has its response. The
+//     unacknowledged batches are then resent in order. The broker detects duplicates by their
+//     sequence numbers.
 type queue struct {
 	window  int
 	batches []*batch
-	// sent counts the batches from the front that are out, or acknowledged behind one that is not.
+	// sent counts the leading batches that have been sent, including those acknowledged out of
+	// order.
 	sent     int
 	inFlight int
 	failed   bool
@@ -88,12 +89,12 @@ func (q *queue) ready(now time.Time) *batch {
 	return b
 }
 
-// verdict is what an answer means for a partition.
+// verdict is the action that a produce response requires.
 type verdict uint8
 
 const (
 	again   verdict = iota // the batches are sent again after a pause
-	refresh                // the same, after a look for the leader
+	refresh                // the same, after finding the current leader
 	written                // the batch is acknowledged
 	fatal                  // the attempt must end
 )
@@ -122,8 +123,8 @@ func (q *queue) answer(b *batch, err error) (v verdict, acked []*batch) {
 	}
 }
 
-// resumes returns when a partition that has failed may go on: never (false) while something is in
-// flight, whose answer will ask again, or once it is stopped.
+// resumes returns when a failed partition may send again. ok is false if the queue has not failed,
+// is stopped, or has batches in flight, whose responses will wake the sender.
 func (q *queue) resumes() (at time.Time, ok bool) {
 	return q.notBefore, q.failed && !q.stopped && q.inFlight == 0
 }

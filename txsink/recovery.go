@@ -17,8 +17,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Hint returns the last witness that is visible now, nil where there is none. Something may still
-// be on its way: it only tells which checkpoints may be worth rolling forward.
+// Hint returns the last visible witness, or nil. A later commit may still be in progress, so the
+// result only shows which checkpoints may be worth rolling forward.
 func (t *Transactions) Hint(ctx context.Context) (*Witness, error) {
 	v, err := t.hint(ctx)
 	return v.last, err
@@ -46,11 +46,12 @@ type recovery struct {
 	committed map[record.Identity]bool
 }
 
-// Recover settles what an earlier attempt left and returns the witness of the last committed
-// checkpoint, nil where there is none. prepared are the checkpoints after Hint's whose manifest is
-// durable, in order: each is committed if its transaction still can be. When Recover returns, no
-// transaction of the job is open, nobody else can commit one with the identities of before, and
-// every slot has a fresh identity. barrier.Recovery decides on the order, and says why.
+// Recover resolves the in-doubt transactions of an earlier attempt, and returns the witness of the
+// last committed checkpoint, or nil. prepared lists, in order, the checkpoints after the result of
+// Hint that have a durable manifest. Each is committed if its transaction still can be.
+//
+// When Recover returns, the job has no open transaction, all earlier identities are fenced, and
+// every slot has a fresh identity. barrier.Recovery determines and explains the order of the steps.
 func (t *Transactions) Recover(ctx context.Context, prepared []Witness) (*Witness, error) {
 	if err := CheckAPIs(ctx, t.cluster); err != nil {
 		return nil, err
@@ -141,9 +142,9 @@ func (t *Transactions) rollForward(ctx context.Context, w Witness) error {
 	return t.end(ctx, s, w.Identity, true)
 }
 
-// fence takes every transactional id over, which aborts what is open under it. Another start with
-// more of them may have begun to use those since they were listed, so it goes on until there are no
-// new ones.
+// fence fences every transactional ID, which aborts its open transaction. Another process with more
+// slots may have begun to use further IDs since the listing, so fence repeats until it finds no new
+// ones.
 func (t *Transactions) fence(ctx context.Context) error {
 	for fenced := -1; fenced < len(t.strays); {
 		fenced = len(t.strays)
@@ -168,12 +169,13 @@ func (t *Transactions) fenceKnown(ctx context.Context) error {
 // errHeldBack says that the ledger's last stable offset did not get to its end although every id is fenced.
 var errHeldBack = errors.New("the ledger's end is held back by an open transaction")
 
-// heldBackAfter bounds the wait for more of the ledger before its end. Markers are written before a
-// fence returns, so all of it is there at once.
+// heldBackAfter limits how long a read of the ledger may make no progress. Markers are written
+// before fencing returns, so the whole ledger is normally readable at once.
 const heldBackAfter = 5 * time.Second
 
-// verdict reads the ledger to its end of now. Where that is held back, another recovery has fenced
-// after this one and opened a transaction, or the ledger itself lacks a marker.
+// verdict reads the ledger up to its current high watermark. If the last stable offset lags behind,
+// either another recovery has since fenced this one and opened a transaction, or the ledger itself
+// lacks a marker.
 func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 	tp := r.ledgerPartition()
 	high, err := r.cluster.ListOffsets(ctx, []kafka.TopicPartition{tp}, kafka.Latest, sarama.ReadUncommitted)
@@ -204,10 +206,10 @@ func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 	return barrier.LedgerRead{Last: r.last.Checkpoint}, nil
 }
 
-// settleMarkers repairs partitions in which a transaction of the job ended without its marker. What
-// is stuck was committed if its commit is proved, by a witness or by EndTxn; anything else was
-// aborted. The witness of a transaction before the last may be needed: it is committed before the
-// markers of the one before it are checked.
+// settleMarkers repairs partitions in which a transaction of the job ended without its marker. A
+// hanging transaction is committed if a witness or EndTxn proves its commit, and aborted otherwise.
+// Witnesses before the last may be needed, because a transaction can commit before the markers of
+// its predecessor are verified.
 func (r *recovery) settleMarkers(ctx context.Context) error {
 	parts, err := r.undecided(ctx)
 	if err != nil {

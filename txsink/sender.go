@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
-// sender sends to one broker: what is ready in all partitions that it leads goes into one request,
-// since a broker works on one request of a connection at a time.
+// sender produces to one broker. It combines the ready batches of the broker's partitions in one
+// request, because a broker processes one request per connection at a time.
 type sender struct {
 	writer *Writer
 	addr   string
@@ -68,10 +68,9 @@ func (s *sender) run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// collect takes what may be sent now, or says how long to wait for a partition that pauses. A
-// request has one transactional id, so it is for the oldest transaction that has something ready: a
-// partition that is behind would otherwise wait for ever for a request without anything of the
-// transactions after its own.
+// collect builds the next request, or returns how long to wait for a partition that is backing off.
+// A request has one transactional ID. collect chooses the oldest transaction with a ready batch, so
+// that newer transactions cannot starve a lagging partition.
 func (s *sender) collect(now time.Time) (*wire.ProduceRequest, []sending, time.Duration) {
 	if s.out.Load() >= kafka.MaxRequests {
 		return nil, nil, 0
@@ -109,9 +108,9 @@ func (s *sender) collect(now time.Time) (*wire.ProduceRequest, []sending, time.D
 	return req, sent, 0
 }
 
-// oldest returns the period of the oldest transaction that has a batch ready here; where there is
-// none, the time until a partition that pauses may go on, 0 where none does. The writer's lock is
-// held.
+// oldest returns the period of the oldest transaction that has a batch ready for this broker. If
+// there is none, wait is the time until the next backoff ends, or 0 if no partition is backing off.
+// The caller holds the writer's lock.
 func (s *sender) oldest(now time.Time) (oldest *period, wait time.Duration) {
 	for _, p := range s.writer.parts {
 		if p.sender != s {
@@ -130,8 +129,8 @@ func (s *sender) oldest(now time.Time) (oldest *period, wait time.Duration) {
 
 var errNoAnswer = errors.New("the response does not mention the partition")
 
-// send makes one request. Its outcome comes on another goroutine, also where sending itself fails.
-// When ctx ends the connection is cut: it may be waiting for a broker that does not answer.
+// send sends one request, whose response is handled on another goroutine. If ctx ends during the
+// call, the connection is closed, because it may be blocked on an unresponsive broker.
 func (s *sender) send(ctx context.Context, req *wire.ProduceRequest, sent []sending) {
 	conn, err := s.connection()
 	if err != nil {

@@ -8,14 +8,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// slab is a record batch in the making, in memory that is used again and again.
+// slab is a record batch under construction, in pooled memory.
 type slab struct {
 	wire.Builder
 	// source is the input record that the first result came from, for messages.
 	source record.Record
 }
 
-// add appends a record; nothing refers to it afterwards.
+// add copies r into the batch and keeps no reference to it.
 func (s *slab) add(r *record.Record) {
 	if s.Count == 0 {
 		s.source = record.Record{Source: r.Source, Partition: r.Partition, Offset: r.Offset}
@@ -23,8 +23,8 @@ func (s *slab) add(r *record.Record) {
 	s.Add(r)
 }
 
-// slabs keeps the memory of acknowledged batches by its size, in powers of two: a partition with
-// little to say must not hold the memory that another one needed.
+// slabs pools the memory of acknowledged batches in power-of-two size classes, so that a quiet
+// partition does not hold the large slab of a busy one.
 type slabs [maxSlab + 1]sync.Pool
 
 const (
@@ -32,7 +32,7 @@ const (
 	maxSlab = 24 // what is larger is left to the garbage collector
 )
 
-// take returns an empty slab with room for some bytes at least.
+// take returns an empty slab with a capacity of at least min(size, 1<<maxSlab) bytes.
 func (p *slabs) take(size int) *slab {
 	class := min(max(bits.Len(uint(max(size, 1)-1)), minSlab), maxSlab)
 	s, ok := p[class].Get().(*slab)
@@ -45,8 +45,8 @@ func (p *slabs) take(size int) *slab {
 	return s
 }
 
-// grow returns a slab with room for some bytes at least and all that s has. Left to append, a batch
-// would leave several times its size to the garbage collector.
+// grow moves the content of s to the slab that take returns for size, and recycles s. Growing by
+// append would create garbage of several times the batch's size.
 func (p *slabs) grow(s *slab, size int) *slab {
 	larger := p.take(size)
 	larger.source = s.source
@@ -55,7 +55,7 @@ func (p *slabs) grow(s *slab, size int) *slab {
 	return larger
 }
 
-// give takes a slab back whose bytes nobody needs any more.
+// give returns a slab to the pool. Its bytes must no longer be in use.
 func (p *slabs) give(s *slab) {
 	if class := bits.Len(uint(cap(s.Room()))) - 1; class >= minSlab && class <= maxSlab {
 		p[class].Put(s)

@@ -18,13 +18,14 @@ type WriterStats struct {
 
 type outputStats struct{ records, bytes atomic.Int64 }
 
-// Written returns what is acknowledged of an output; bytes are keys, values and an estimate of their encoding.
+// Written returns the acknowledged records and bytes of an output. bytes is the encoded size before
+// compression.
 func (w *Writer) Written(output int) (records, bytes int64) {
 	o := &w.stats.outputs[output]
 	return o.records.Load(), o.bytes.Load()
 }
 
-// retry counts an answer that is not success by its code, "connection" for those without one.
+// retry counts a failure under its Kafka error code, or under "connection" if it has none.
 func (s *WriterStats) retry(err error) {
 	name := "connection"
 	var code sarama.KError

@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
-// findStrays looks for transactional ids of the job beyond its slots: an earlier run may have used more of them, and be
-// alive. Left alone, it could commit a checkpoint behind the back of a recovery.
+// findStrays finds orphaned transactional IDs: those of the job beyond its slots. An earlier run
+// with more slots may still be alive. Unless it is fenced, it could commit a checkpoint that the
+// recovery does not see.
 func (t *Transactions) findStrays(ctx context.Context) error {
 	return kafka.Repeat(ctx, "list the job's transactional ids", func() error {
 		ids, err := t.listIDs(ctx)
@@ -24,7 +25,7 @@ func (t *Transactions) findStrays(ctx context.Context) error {
 	}, func(err error) bool { return t.again(ctx, kafka.FindCoordinator, err, t.opts.Ledger) })
 }
 
-// takeStrays adds those that are not known yet.
+// takeStrays adds the newly found orphaned IDs among ids to t.strays.
 func (t *Transactions) takeStrays(ids []string) {
 	for _, id := range ids {
 		n, ok := t.slotNumber(id)

@@ -27,8 +27,8 @@ type TransactionOptions struct {
 	Job     string
 	Slots   int
 	Outputs []Output
-	// TopicIDs are the ids of the outputs and the ledger as the attempt found them. A commit fails
-	// (*RecreatedError) where one has changed since; what is not named is not compared.
+	// TopicIDs holds the IDs of the outputs and the ledger at the start of the attempt. A commit
+	// fails with *RecreatedError if one has changed. Topics that are not listed are not checked.
 	TopicIDs map[string]record.TopicID
 	// Ledger is the topic of the witness. Group, if not empty, is where offsets are committed for ordinary tools to see.
 	Ledger, Group string
@@ -37,12 +37,12 @@ type TransactionOptions struct {
 	// Timeout is that of a transaction on the broker.
 	Timeout        time.Duration
 	RequestTimeout time.Duration
-	// LastOffsets returns what Writer.LastOffsets does, of all writers and lanes together; nil in a
-	// process that only recovers.
+	// LastOffsets combines the results of Writer.LastOffsets for all writers and lanes. It is nil
+	// in a process that only recovers.
 	LastOffsets func(record.Identity) []LastOffset
 	// Took, if not nil, is told how long each step of a commit took. Any goroutine calls it.
 	Took func(Step, time.Duration)
-	// Tried, if not nil, is told of each error that is tried again.
+	// Tried, if not nil, is called with each error that is retried.
 	Tried  func(error)
 	Logger *slog.Logger
 }
@@ -69,16 +69,17 @@ type Transactions struct {
 	cluster *kafka.Cluster
 	opts    TransactionOptions
 	slots   []slot
-	// strays are ids of the job beyond its slots, left by a run that had more of them. They are only fenced.
+	// strays are orphaned transactional IDs, left by a run with more slots. No new checkpoint uses
+	// them.
 	strays []*slot
 	group  *kafka.Coordinator
 	// ownership is what is known about whether the group belongs to the job.
 	ownership groupOwnership
 	// asNobody is set once the brokers have refused the sentinel member in a group without members.
 	asNobody atomic.Bool
-	// hidden is what has to be said again and again where the group takes no offsets.
+	// hidden rate-limits the warning that offsets could not be committed to the group.
 	hidden seldom.Log
-	// mayNotAsk is what has to be said again and again where the user has few rights.
+	// mayNotAsk rate-limits the warning about a missing Read ACL on an output.
 	mayNotAsk seldom.Log
 	// partitions are all that belong to a transaction: the outputs' and the ledger.
 	partitions []kafka.TopicPartition
@@ -88,7 +89,8 @@ type Transactions struct {
 type slot struct {
 	id          string
 	coordinator *kafka.Coordinator
-	// last is the identity that Kafka gave out last; fresh says that no transaction was opened with it.
+	// last is the newest identity that Kafka has assigned. fresh is true until a transaction is
+	// opened with it.
 	last  record.Identity
 	fresh bool
 	// contested is the identity that the last conditional InitProducerId named, unless the response
@@ -96,7 +98,8 @@ type slot struct {
 	contested record.Identity
 	// opened says that a transaction was opened under the id by this attempt; it may have ended since.
 	opened bool
-	// repairs says that the open transaction puts a missing marker somewhere (repairOne), and must not be aborted.
+	// repairs is true if the open transaction writes a missing marker (repairOne). It must not be
+	// aborted.
 	repairs bool
 	// witness is the ledger offset of the last transaction's witness, -1 where none was written.
 	witness int64
@@ -140,7 +143,7 @@ func (t *Transactions) all() []*slot {
 	return all
 }
 
-// took notes the time of a step that began at the given moment, and returns the present one.
+// took reports the duration of step s since began, and returns the current time.
 func (t *Transactions) took(s Step, began time.Time) time.Time {
 	now := time.Now()
 	if t.opts.Took != nil {
@@ -155,7 +158,8 @@ func (t *Transactions) tried(err error) {
 	}
 }
 
-// triedInTime leaves out what each commit brings with it: the last transaction is being completed.
+// triedInTime is tried without CONCURRENT_TRANSACTIONS, which is normal while the previous
+// transaction completes.
 func (t *Transactions) triedInTime(err error) {
 	if !errors.Is(err, sarama.ErrConcurrentTransactions) {
 		t.tried(err)
@@ -167,9 +171,10 @@ func (t *Transactions) triedInTime(err error) {
 //nolint:gochecknoglobals // a constant that the language cannot write
 var noIdentity = record.Identity{ProducerID: -1, Epoch: -1}
 
-// initialise gets a slot's next identity: conditionally, from its last one, or unconditionally,
-// which fences whoever has it. It returns when the markers of the last transaction are written (51
-// until then).
+// initialise obtains the next identity of a slot with InitProducerId. The request is conditional on
+// from being current, unless from is noIdentity, which fences any current producer. It returns once
+// the markers of the last transaction are written. Until then Kafka responds with
+// CONCURRENT_TRANSACTIONS (51).
 func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Identity) error {
 	req := &sarama.InitProducerIDRequest{
 		Version: 4, TransactionalID: &s.id, TransactionTimeout: t.opts.Timeout, ProducerID: from.ProducerID,
@@ -199,7 +204,7 @@ func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Iden
 	return fenced(kafka.InitProducerID, err)
 }
 
-// fenced adds ErrFenced where an answer means that.
+// fenced wraps err in ErrFenced if it means that the producer is fenced.
 func fenced(r kafka.Request, err error) error {
 	if err != nil && kafka.Classify(r, err) == kafka.Fenced {
 		return fmt.Errorf("%w: %w", ErrFenced, err)
@@ -223,8 +228,8 @@ func (t *Transactions) Open(ctx context.Context, i int) (record.Identity, error)
 	return s.last, nil
 }
 
-// addPartitions makes partitions part of the slot's transaction, opening it. All go into one
-// request: several at once are answered 51 by the thousand.
+// addPartitions adds partitions to the slot's transaction, which opens it. It uses a single
+// request, because concurrent requests cause thousands of CONCURRENT_TRANSACTIONS (51) responses.
 func (t *Transactions) addPartitions(ctx context.Context, s *slot, parts []kafka.TopicPartition) error {
 	req := &sarama.AddPartitionsToTxnRequest{
 		Version: 3, TransactionalID: s.id, ProducerID: s.last.ProducerID, ProducerEpoch: s.last.Epoch,
@@ -246,13 +251,15 @@ func (t *Transactions) addPartitions(ctx context.Context, s *slot, parts []kafka
 	return fenced(kafka.AddPartitionsToTxn, answer.named(err))
 }
 
-// refusal is the error that tells, among the answers to all partitions of one request, and a topic that got it.
+// refusal is the most informative error code among the partitions of one response, with a topic
+// that had it.
 type refusal struct {
 	code  sarama.KError
 	topic string
 }
 
-// refusalIn passes over 55, which only says that another partition of the request failed.
+// refusalIn prefers any other error to OPERATION_NOT_ATTEMPTED (55), which only means that another
+// partition of the request failed.
 func refusalIn(errs map[string][]*sarama.PartitionError) (r refusal) {
 	for topic, parts := range errs {
 		for _, p := range parts {
@@ -264,7 +271,8 @@ func refusalIn(errs map[string][]*sarama.PartitionError) (r refusal) {
 	return r
 }
 
-// named adds the topic to an error that is about a right on it; the others are about the transaction or the brokers.
+// named adds the topic's name to TOPIC_AUTHORIZATION_FAILED. Other errors concern the transaction
+// or the brokers.
 func (r refusal) named(err error) error {
 	if errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 		return fmt.Errorf("topic %s: %w", r.topic, err)
@@ -272,9 +280,8 @@ func (r refusal) named(err error) error {
 	return err
 }
 
-// Commit writes the witness into the transaction that p permits to commit, and commits it. Nil
-// means that it is committed, ErrUndecided that only the ledger tells. All its writes must be
-// acknowledged.
+// Commit writes the witness into the transaction of p and commits it. All writes of the transaction
+// must already be acknowledged. ErrUndecided means that only the ledger can show the outcome.
 func (t *Transactions) Commit(ctx context.Context, p barrier.Permit, w Witness) error {
 	s := t.slotOf(p.Identity())
 	if s == nil || s.last != p.Identity() {
@@ -308,7 +315,8 @@ func (t *Transactions) slotOf(id record.Identity) *slot {
 	return nil
 }
 
-// end repeats EndTxn until it is answered. Only success is an answer about this transaction.
+// end retries EndTxn until it gets a definite response. Only success proves the outcome of the
+// transaction.
 func (t *Transactions) end(ctx context.Context, s *slot, id record.Identity, commit bool) error {
 	req := &sarama.EndTxnRequest{
 		Version: 3, TransactionalID: id.TransactionalID, ProducerID: id.ProducerID, ProducerEpoch: id.Epoch,
@@ -334,16 +342,16 @@ func (t *Transactions) end(ctx context.Context, s *slot, id record.Identity, com
 	return err
 }
 
-// Abort ends the open transaction of a slot without effect. Kafka answers before it has written the
-// markers; AwaitEnd waits for those.
+// Abort aborts the open transaction of a slot. Kafka responds before it has written the markers,
+// and AwaitEnd waits for those.
 func (t *Transactions) Abort(ctx context.Context, i int) error {
 	s := &t.slots[i]
 	return t.end(ctx, s, s.last, false)
 }
 
-// AbortOpen ends the open transactions of all slots without effect, as far as Kafka answers before
-// ctx ends. No other call may be under way. A transaction that is over already, in either way,
-// stays as it is.
+// AbortOpen aborts the open transactions of all slots, as far as Kafka responds before ctx ends. It
+// must not run concurrently with other methods. A transaction that is already committed or aborted
+// is unaffected.
 func (t *Transactions) AbortOpen(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for i := range t.slots {
@@ -382,8 +390,8 @@ func (t *Transactions) awaitLeaders(ctx context.Context) error {
 	return t.sameTopics(ctx)
 }
 
-// SameTopics asks Kafka whether the topics are still those that the attempt began with, for a job
-// that commits no transaction. It fails with *RecreatedError, or where Kafka does not tell.
+// SameTopics checks that no topic was recreated since the attempt began, for a job without
+// transactions. It returns a *RecreatedError, or the error of the metadata request.
 func (t *Transactions) SameTopics(ctx context.Context) error {
 	if err := t.cluster.Look(ctx, slices.Collect(maps.Keys(t.opts.TopicIDs))...); err != nil {
 		return err
@@ -391,8 +399,8 @@ func (t *Transactions) SameTopics(ctx context.Context) error {
 	return t.sameTopics(ctx)
 }
 
-// sameTopics compares the ids of the topics with those that the attempt began with: what was
-// acknowledged by a topic that is gone must not be taken for written.
+// sameTopics compares the topic IDs with those at the start of the attempt. Records that a deleted
+// topic acknowledged must not count as written.
 func (t *Transactions) sameTopics(ctx context.Context) error {
 	for name, old := range t.opts.TopicIDs {
 		topic, err := t.cluster.Topic(ctx, name)

@@ -34,20 +34,21 @@ type WriterOptions struct {
 	// Subtasks is the number of lanes; Wake wakes the subtask of one.
 	Subtasks int
 	Wake     func(subtask int)
-	// Acked is called, by a goroutine of the writer or the lane's own, when everything of checkpoint n in a lane is
-	// acknowledged and nothing of it in flight.
+	// Acked is called once all writes of a lane for checkpoint n are acknowledged and none is in
+	// flight. It runs on a goroutine of the writer or on that of the lane.
 	Acked func(subtask int, n record.CheckpointID)
-	// Transactional says that the identities are real. Without, an attempt that fails leaves what
-	// it wrote, and the next writes it again.
+	// Transactional is true if the lanes write in transactions. Otherwise the output of a failed
+	// attempt stays visible, and the next attempt writes it again.
 	Transactional bool
-	// RefusedFor is how long a partition may take no results before Run ends, for ever where it is
-	// 0: transactions have a timeout of their own.
+	// RefusedFor is how long a partition may reject writes before Run fails. 0 means no limit,
+	// which suits transactions because they have their own timeout.
 	RefusedFor time.Duration
-	// Buffer bounds the bytes of one lane that are gathered and not acknowledged; the results of one batch may go beyond.
+	// Buffer limits the unacknowledged bytes of one lane. The results of one input batch may exceed
+	// it.
 	Buffer int64
-	// Linger is how long a batch waits for more records where the subtask has nothing else to do.
-	// Nobody sees the results of a transaction before it is committed, and a barrier sends all at
-	// once.
+	// Linger is how long an open batch of an idle subtask waits for more records. It does not delay
+	// transactional results: they are invisible until the commit, and a barrier flushes all
+	// batches.
 	Linger time.Duration
 	// BatchRecords and BatchBytes bound a record batch. Limits may lower BatchBytes for a topic.
 	BatchRecords, BatchBytes int
@@ -98,7 +99,7 @@ type Writer struct {
 	lanes   []*Lane
 	// limits has an entry for each output.
 	limits []outputLimits
-	// producer is who writes outside transactions.
+	// producer is the producer ID and epoch for writes outside transactions.
 	producer wire.Producer
 	parts    []*partition
 	failure  chan error
@@ -109,11 +110,12 @@ type Writer struct {
 	mu    sync.Mutex // guards the queues of the partitions, the periods, the senders, stale and retryAt
 	// senders, by address of the broker.
 	senders map[string]*sender
-	// stale says that the manager should ask for metadata: no broker has named the new leader by itself.
+	// stale is true if the manager should refresh the metadata, because no response has named the
+	// new leader.
 	stale bool
 	// retryAt is the last result of retryTime.
 	retryAt time.Time
-	// noMetadata and refused are what may have to be said again and again.
+	// noMetadata and refused rate-limit recurring warnings.
 	noMetadata, refused seldom.Log
 }
 
@@ -132,16 +134,17 @@ type partition struct {
 	queue  queue
 	// lane is the only one that writes here, known from the first batch on.
 	lane *Lane
-	// sender is where the leader is, nil while it is looked for.
+	// sender is the sender for the partition's leader, or nil while the leader is unknown.
 	sender *sender
-	// late says that its lane goes on gathering until the queue is empty.
+	// late is true if the lane keeps its batch open until the queue is empty.
 	late bool
-	// last is the offset of the last acknowledged record of each identity whose fate is open.
+	// last holds the offset of the last acknowledged record of each transaction, until LastOffsets
+	// collects it.
 	last map[record.Identity]int64
-	// refusedSince is when the oldest batch was first not taken, lookedFor when another leader was
-	// looked for because of that.
+	// refusedSince is when writes began to fail. lookedFor is the last metadata refresh that those
+	// failures caused.
 	refusedSince, lookedFor time.Time
-	// refusal is what the broker said last.
+	// refusal is the last produce error.
 	refusal error
 }
 
@@ -160,7 +163,7 @@ func NewWriter(cluster *kafka.Cluster, o WriterOptions) *Writer {
 		for p := range out.Partitions {
 			window := maxUnacknowledged
 			if !o.Transactional {
-				window = 1 // see Identify: where it may not, a second batch could get ahead of a failed first one
+				window = 1 // without a producer ID (see Identify), a second batch could overtake a failed first one
 			}
 			w.parts = append(w.parts, &partition{
 				tp: kafka.TopicPartition{Topic: out.Topic, Partition: p}, output: i, queue: queue{window: window},
@@ -188,9 +191,9 @@ func (w *Writer) newLane(subtask int) *Lane {
 	return l
 }
 
-// Identify gets a producer id for results without transactions. By that and their sequence a broker
-// knows batches that come again: one that was given up may still be on its way, and would stand
-// behind newer results. It is called before the first Write.
+// Identify obtains a producer ID for idempotent writes without transactions. It must be called
+// before the first Write. Without idempotence, a batch that timed out could still arrive, and be
+// appended after newer results.
 func (w *Writer) Identify(ctx context.Context) error {
 	req := &sarama.InitProducerIDRequest{Version: 4, TransactionTimeout: time.Minute, ProducerID: -1, ProducerEpoch: -1}
 	var resp *sarama.InitProducerIDResponse
@@ -202,7 +205,7 @@ func (w *Writer) Identify(ctx context.Context) error {
 		}
 		return err
 	}, func(err error) bool { return kafka.Classify(kafka.InitProducerID, err) < kafka.Fenced })
-	if errors.Is(err, sarama.ErrClusterAuthorizationFailed) { // brokers before 3.0 want a right of its own for it
+	if errors.Is(err, sarama.ErrClusterAuthorizationFailed) { // brokers before 3.0 require a separate ACL
 		w.opts.Logger.Warn("this user may not write idempotently: grant it IdempotentWrite on the cluster, " +
 			"or results may come again behind newer ones")
 		return nil
@@ -239,7 +242,7 @@ func (w *Writer) fail(err error) {
 	}
 }
 
-// leaderPause is the wait between two looks for the leader of a partition that has none.
+// leaderPause is the interval between metadata refreshes while a partition has no leader.
 const leaderPause = 50 * time.Millisecond
 
 // manage finds the leaders of partitions and keeps a sender for each broker.
@@ -288,7 +291,8 @@ func (w *Writer) topics() []string {
 	return all
 }
 
-// assign gives partitions without a sender to that of their leader, and reports whether some remain.
+// assign gives each unassigned partition to the sender for its leader, and reports whether any
+// remain unassigned.
 func (w *Writer) assign(ctx context.Context, g *errgroup.Group) (remain bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -316,7 +320,7 @@ func (w *Writer) assign(ctx context.Context, g *errgroup.Group) (remain bool) {
 	return remain
 }
 
-// refusing fails where a partition has taken nothing for too long.
+// refusing returns an error if a partition has rejected writes for RefusedFor.
 func (w *Writer) refusing() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -349,9 +353,9 @@ func (w *Writer) enqueue(p *partition, b *batch) error {
 	return nil
 }
 
-// keepsUp says that nothing of p is waiting for an answer, and otherwise has its subtask woken when
-// that is so. As with Nagle's algorithm (RFC 896) a quick broker gets small batches soon, and one
-// that is busy gets few requests, which is what it needs: each costs it as much as hundreds of
+// keepsUp reports whether p has no unacknowledged batch. Otherwise it arranges to wake the subtask
+// when the queue is empty. As with Nagle's algorithm (RFC 896), a fast broker gets small batches
+// promptly and a busy one gets fewer requests. One request costs a broker as much as hundreds of
 // records.
 func (w *Writer) keepsUp(p *partition) bool {
 	w.mu.Lock()
@@ -360,7 +364,8 @@ func (w *Writer) keepsUp(p *partition) bool {
 	return !p.late
 }
 
-// pause after a failure: the first writes of an identity are verified one at a time, so many are answered 19 at once.
+// The backoff after a failure. A broker verifies the first writes of an identity one at a time, so
+// many get NOT_ENOUGH_REPLICAS (19) at once.
 const (
 	pauseMin    = 5 * time.Millisecond
 	pauseSpread = 15 * time.Millisecond
@@ -392,7 +397,8 @@ func (w *Writer) answered(p *partition, b *batch, o outcome) {
 	v, acked := p.queue.answer(b, o.err)
 	if v == again && !p.refusedSince.IsZero() && time.Since(p.refusedSince) >= refusedLong &&
 		time.Since(p.lookedFor) >= refusedLong {
-		// A leader that is cut off from its replicas refuses for ever: it does not know that there is another.
+		// A leader that is cut off from its replicas rejects writes forever, unaware that it was
+		// replaced.
 		v, p.lookedFor = refresh, time.Now()
 	}
 	var settled []record.CheckpointID
@@ -416,7 +422,7 @@ func (w *Writer) answered(p *partition, b *batch, o outcome) {
 		w.warn(p, b, o.err)
 	}
 	if p.sender != nil {
-		p.sender.kick() // not only the one that asked: the partition may have moved to another broker in the meantime
+		p.sender.kick() // may differ from the sender of b if the leader has moved
 	}
 	caughtUp := p.late && len(p.queue.batches) == 0
 	p.late = p.late && !caughtUp
@@ -431,10 +437,11 @@ func (w *Writer) answered(p *partition, b *batch, o outcome) {
 	b.period.lane.report(settled)
 }
 
-// refusedLong is how long a partition may refuse before that is worth a line in the log.
+// refusedLong is how long a partition may reject writes before a warning and a metadata refresh.
 const refusedLong = 5 * time.Second
 
-// warn tells of a partition that has refused for long. The writer's lock is held.
+// warn records a failed write, and logs a warning once the failures have lasted for refusedLong.
+// The caller holds the writer's lock.
 func (w *Writer) warn(p *partition, b *batch, err error) {
 	if p.refusedSince.IsZero() {
 		p.refusedSince = time.Now()
@@ -449,7 +456,8 @@ func (w *Writer) warn(p *partition, b *batch, err error) {
 		"since", since, "transaction", b.identity.String(), "sequence", b.sequence, "error", err)
 }
 
-// taken ends what warn has told of. The writer's lock is held.
+// taken clears the failure that warn recorded, and logs the end of a long one. The caller holds the
+// writer's lock.
 func (w *Writer) taken(p *partition) {
 	if p.refusedSince.IsZero() {
 		return
@@ -491,8 +499,9 @@ type LastOffset struct {
 	Offset int64 `json:"offset"`
 }
 
-// LastOffsets returns how far the partitions of a lane were written to under an identity, and
-// forgets it. It is asked when all writes of the identity in the lane are acknowledged.
+// LastOffsets returns the last offset that transaction id has written in each partition of a lane,
+// and forgets those offsets. Call it after all of the lane's writes to that transaction are
+// acknowledged.
 func (w *Writer) LastOffsets(subtask int, id record.Identity) []LastOffset {
 	w.mu.Lock()
 	defer w.mu.Unlock()
