@@ -243,7 +243,7 @@ func fieldNameProblem(name string) string {
 	return ""
 }
 
-// pipeline reads the sections of the user's own names.
+// pipeline reads the sections sources, operators and sinks.
 func (d *document) pipeline(entries []entry) topology.Spec {
 	var spec topology.Spec
 	for _, e := range entries {
@@ -317,7 +317,7 @@ func texts(list verb.Arg) (texts []string) {
 	return texts
 }
 
-// compile checks the pipeline and says where in the file its faults lie.
+// compile compiles the pipeline, and reports its errors with their positions in the file.
 func (d *document) compile(spec topology.Spec) *topology.Graph {
 	graph, faults := d.verbs.Compile(spec)
 	d.report(faults)
@@ -359,7 +359,8 @@ func (d *document) expressionAdvice(path string) string {
 	return sqlAdvice(n.Value)
 }
 
-// locate finds the place of a fault: that of its key or, where the key is missing, of what it is missing in.
+// locate adds a position to an error: that of its key, or of the enclosing section if the key is
+// missing.
 func (d *document) locate(f topology.Fault) Fault {
 	fault := Fault{Place: d.name, Line: 1, Key: f.Path, Message: f.Message}
 	if moved := d.inScript(fault); moved != fault {
