@@ -291,8 +291,8 @@ func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.
 
 var errInterrupted = errors.New("interrupted")
 
-// interruptible returns a context that ends when the process is to end: at ^C, when a supervisor
-// says so, and when its terminal is gone, unless it was started by nohup.
+// interruptible returns a context that ends at SIGINT, SIGTERM or SIGHUP. SIGHUP is left alone if
+// it is ignored, as under nohup.
 func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 	signals := []os.Signal{syscall.SIGTERM, syscall.SIGINT}
 	if !signal.Ignored(syscall.SIGHUP) {
