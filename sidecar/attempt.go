@@ -58,7 +58,7 @@ type steps struct {
 	resolve, assign, restore time.Duration
 }
 
-// build makes what runs beside the workers.
+// build creates the coordinator's components of the attempt.
 func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
@@ -124,7 +124,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 	return nil
 }
 
-// report takes a subtask's word.
+// report handles a report from a subtask.
 func (a *attempt) report(ctx context.Context, r control.Report) error {
 	if a.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
@@ -201,13 +201,13 @@ func (a *attempt) work(ctx context.Context) error {
 		return nil
 	}
 	if failing := a.writes.Failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
-		err = fmt.Errorf("%w: %w", err, failing) // which is what the transaction has waited for
+		err = fmt.Errorf("%w: %w", err, failing) // the failing write is what delayed the transaction
 	}
 	return a.blame(err)
 }
 
-// blame names the instance that a checkpoint has waited for until its transaction came near its
-// timeout, where that is a single one.
+// blame returns a SlowMemberError if a checkpoint timed out waiting for the subtasks of a single
+// instance. Otherwise it returns err.
 func (a *attempt) blame(err error) error {
 	var waiting *coordinator.WaitingError
 	if !errors.As(err, &waiting) || len(a.team.Members) < 2 {
@@ -221,7 +221,7 @@ func (a *attempt) blame(err error) error {
 	return err
 }
 
-// committed says that the attempt got somewhere.
+// committed reports whether the attempt has committed a checkpoint.
 func (a *attempt) committed() bool {
 	return a.coordinator != nil && a.coordinator.Status().Last.Checkpoint > 0
 }

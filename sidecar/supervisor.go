@@ -113,10 +113,10 @@ func (s *supervisor) run(ctx context.Context) error {
 		}
 		if a.committed() {
 			delay.Reset()
-			s.duplicates.SetAlone(false) // whether somebody else has committed since, the ledger tells
+			s.duplicates.SetAlone(false) // the ledger shows whether another instance has committed since
 		}
 		if lost := (*LostMemberError)(nil); errors.As(err, &lost) && a.committed() {
-			continue // which says nothing of those that are left
+			continue // no backoff: the remaining instances are not to blame
 		}
 		if err := s.pause(ctx, delay.Next(), err); err != nil {
 			a.abandon(ctx)
@@ -139,7 +139,8 @@ func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced 
 	return err
 }
 
-// timesFenced counts how often in a row attempts may have been fenced before they got anywhere.
+// timesFenced counts the consecutive attempts that may have been fenced. An attempt that committed
+// restarts the count.
 func timesFenced(before int, a *attempt, err error) int {
 	switch {
 	case !failure.MayBeFenced(err):
@@ -242,7 +243,7 @@ func (s *supervisor) relinquish(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonWithin)
 	defer cancel()
-	if err := s.worked.txns.AbortOpen(ctx); err != nil && !txsink.MayBeFenced(err) { // its successor has aborted them then
+	if err := s.worked.txns.AbortOpen(ctx); err != nil && !txsink.MayBeFenced(err) { // fencing has already aborted them
 		s.settings.Logger.Warn("open transactions could not be aborted; the next coordinator or the brokers abort them",
 			"within",
 			s.settings.Timeouts.Transaction, "error", err)

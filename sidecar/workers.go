@@ -70,15 +70,15 @@ func (a *attempt) useBasicPlan() error {
 	return nil
 }
 
-// writtenTo returns the brokers that lead output partitions of each subtask, as the metadata has
-// it. The ledger is in none of them: the coordinator alone writes to it, wherever subtasks run, and
-// when they have written.
+// writtenTo returns, for each subtask, the brokers that lead its output partitions according to the
+// metadata. The ledger is excluded: only the coordinator writes to it, after the subtasks have
+// finished their writes.
 func (a *attempt) writtenTo() [][]string {
 	brokers := make([][]string, a.Plan.Subtasks)
 	for _, o := range a.Plan.Outputs {
 		for partition, subtask := range o.Owner {
 			addr, _, err := a.kafka.Leader(o.Topic, int32(partition)) //nolint:gosec // the number of partitions fits
-			// Without a leader nobody knows, and nobody waits for one here.
+			// Skip a partition without a leader instead of waiting for one.
 			if err == nil {
 				brokers[subtask] = append(brokers[subtask], addr)
 			}
