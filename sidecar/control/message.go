@@ -12,8 +12,7 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// Message is what one side sends to the other: one of its fields is set, or none in one that only
-// says that the sender lives.
+// Message is one control message. Exactly one field is set, or none in a heartbeat.
 type Message struct {
 	// The coordinator sends Deploy, Begin, Resume, Trigger, Committed, End and View.
 	Deploy    *Deploy    `json:"deploy,omitempty"`
@@ -37,13 +36,15 @@ type Message struct {
 	Preloaded *Preloaded `json:"preloaded,omitempty"`
 	// The coordinator sends Idleness after a final checkpoint, at the same level.
 	Idleness *Idleness `json:"idleness,omitempty"`
-	// View is what the sender shows of itself, or the coordinator of the job, as JSON that only their views read.
+	// View is a status as JSON, which is opaque to this package. A worker sends its own status, and
+	// the coordinator that of the job.
 	View json.RawMessage `json:"view,omitempty"`
 	// State is a part of a large Deploy. Only a Conn sends and receives it.
 	State *record.StateHandle `json:"state,omitempty"`
 }
 
-// Deploy is what a worker needs to run its share of an attempt. It ends whatever the worker did before.
+// Deploy holds what a worker needs to run its subtasks of an attempt. It ends the worker's previous
+// attempt.
 type Deploy struct {
 	Attempt record.Attempt `json:"attempt"`
 	// Run names the attempt in the checkpoint store.
@@ -79,23 +80,23 @@ type Deploy struct {
 	Cutoffs cutoff.ByOperator `json:"cutoffs,omitempty"`
 	// Backfill is topology.Plan.Backfill. Plan covers it, so a worker that ignores it refuses to run.
 	Backfill *topology.Backfill `json:"backfill,omitempty"`
-	// Checkpoint is the one to go on from, 0 at the beginning, and Manifest where it is; Positions
-	// and States are what it holds.
+	// Checkpoint is the checkpoint to restore, or 0. Manifest is the location of its manifest.
+	// Positions and States are its content.
 	Checkpoint record.CheckpointID  `json:"checkpoint"`
 	Manifest   string               `json:"manifest"`
 	Positions  []record.Position    `json:"positions"`
 	States     []record.StateHandle `json:"states"`
-	// Savepoint is the one that the job has come from, as the coordinator was given it, "" for
-	// none; Restoring says that no checkpoint of it is committed since.
+	// Savepoint is the savepoint that the job was restored from, as named to the coordinator, or
+	// "". Restoring is true if no checkpoint has been committed since that restore.
 	Savepoint string `json:"savepoint,omitempty"`
 	Restoring bool   `json:"restoring,omitempty"`
-	// InFlight is what was on its way between subtasks at that checkpoint.
+	// InFlight locates the in-flight records of the checkpoint.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// Cursors has an entry for each partition of each sink that delivers.
 	Cursors []record.Position `json:"cursors,omitempty"`
 	// TableFiles has an entry for each source with a file.
 	TableFiles []checkpoint.TableFile `json:"table_files,omitempty"`
-	// Alignment is the coordinator's: subtasks that differ in it would wait for each other.
+	// Alignment is the coordinator's setting. Subtasks with different settings could deadlock.
 	Alignment task.Alignment `json:"alignment"`
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
 	// field never does, and the job then takes every checkpoint.
@@ -121,7 +122,8 @@ type Begin struct {
 	Identity record.Identity `json:"identity"`
 }
 
-// Resume lets them read where the checkpoint had records in flight: all subtasks have processed theirs.
+// Resume lets the subtasks read their sources, after all have processed their restored in-flight
+// records.
 type Resume struct {
 	Attempt record.Attempt `json:"attempt"`
 }
@@ -131,7 +133,7 @@ type Trigger struct {
 	Barrier record.Barrier `json:"barrier"`
 }
 
-// Committed says that a checkpoint is committed and those before it are not needed for long.
+// Committed announces a committed checkpoint. Earlier ones may soon be collected.
 type Committed struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
@@ -148,9 +150,9 @@ type Flush struct {
 // End ends an attempt.
 type End struct {
 	Attempt record.Attempt `json:"attempt"`
-	// Job, where it is set, is why the whole job ends: the worker's process too.
+	// Job, if set, is the error that ends the whole job, including the worker's process.
 	Job *Fault `json:"job,omitempty"`
-	// Leave answers a Leave: the worker has no share any more.
+	// Leave marks the response to a Leave message: the worker has no subtasks any more.
 	Leave bool `json:"leave,omitempty"`
 	// Drained is true if the final checkpoint of the attempt is committed. A worker that stays
 	// replies with Ended.
@@ -183,15 +185,17 @@ type Outage struct {
 	Lasting bool `json:"lasting,omitempty"`
 }
 
-// Ready says that the share of an attempt is restored and connected to the others.
+// Ready reports that a worker has restored its subtasks and connected to the other workers.
 type Ready struct {
 	Attempt record.Attempt `json:"attempt"`
 }
 
-// Report is a subtask's word to the coordinator, as a rule the acknowledgement of a checkpoint; it carries its attempt.
+// Report is a subtask's message to the coordinator, usually the acknowledgement of a checkpoint. It
+// includes the attempt.
 type Report struct {
 	task.Report
-	// Identity is the transaction of the checkpoint, Written how far the subtask wrote to each output partition in it.
+	// Identity is the transaction of the checkpoint. Written has the subtask's last offset in each
+	// output partition of that transaction.
 	Identity record.Identity
 	Written  []txsink.LastOffset
 	// Cursors are those of the sink partitions that belong to the subtask.
@@ -200,38 +204,40 @@ type Report struct {
 	Flushed record.CheckpointID `json:",omitempty"`
 }
 
-// Failed says that the share of an attempt has ended.
+// Failed reports that a worker's part of an attempt has failed.
 type Failed struct {
 	Attempt record.Attempt `json:"attempt"`
 	Fault   Fault          `json:"fault"`
 }
 
-// Leave asks for an end of the worker's part: the coordinator takes a last checkpoint and goes on without it.
+// Leave asks to remove the worker from the job. The coordinator takes a final checkpoint and
+// continues without that worker.
 type Leave struct{}
 
 // Fault is an error of another instance.
 type Fault struct {
-	// Instance is where it came up, Text what it says.
+	// Instance is where the error occurred, and Text is its message.
 	Instance string `json:"instance"`
 	Text     string `json:"text"`
 	// Redacted is Text without the contents of records. An earlier release does not send it.
 	Redacted string `json:"redacted,omitempty"`
-	// Cause classes it.
+	// Cause is the category of the error.
 	Cause string `json:"cause"`
-	// Decides says that only an operator may decide how to go on, Loss what may be given up then.
+	// Decides is true if the error needs an administrator. Loss is the value of --accept-loss that
+	// overrides it, if any.
 	Decides bool   `json:"decides,omitempty"`
 	Loss    string `json:"loss,omitempty"`
-	// Option is the option of weir run that goes on all the same, where that is not to accept a loss.
+	// Option is an option of weir run, other than --accept-loss, that overrides the error.
 	Option string `json:"option,omitempty"`
 	// Fenced says that another process may have taken the transactions over.
 	Fenced bool `json:"fenced,omitempty"`
-	// Unlinked is the instance to which there was no connection, if that was it.
+	// Unlinked is the unreachable instance if the error is a failed link.
 	Unlinked string `json:"unlinked,omitempty"`
 }
 
-// Concerns says whether the message is for one who takes part in attempt n, 0 for none: it is about
-// that attempt, begins one, or is about none. What is about another attempt is not obeyed,
-// whichever side it comes from.
+// Concerns reports whether a participant of attempt n should handle m. n is 0 outside any attempt.
+// The message must belong to attempt n, begin an attempt, or belong to none. Both sides ignore
+// messages of other attempts.
 func (m Message) Concerns(n record.Attempt) bool {
 	of, about := m.about()
 	return !about || n > 0 && of == n
