@@ -204,7 +204,7 @@ func (c *Node) sendStatus(done <-chan struct{}) {
 		job.CondenseChannels()
 		view, err := json.Marshal(job)
 		if err != nil {
-			continue // a picture is not worth an error
+			continue // the status is best effort
 		}
 		all, _ := c.registry.present()
 		for _, m := range all {

@@ -74,8 +74,8 @@ type Node struct {
 	// marked is true once the checkpoint store has the marker of revision in this term.
 	marked atomic.Bool
 	store  storeCheck
-	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The
-	// coordinating goroutine owns it.
+	// failed counts the consecutive attempts that failed under this coordinator with no other
+	// instance to blame. The coordinating goroutine owns it.
 	failed int
 	// resigned is the result of a shutdown that began while this instance led, or nil.
 	resigned atomic.Pointer[error]
@@ -132,7 +132,7 @@ func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) 
 	return EndingDrained, err
 }
 
-// end says that this instance's part is over. The first word counts.
+// end stops this instance with err. Only the first call counts.
 func (c *Node) end(err error) {
 	select {
 	case c.ended <- err:
@@ -144,7 +144,7 @@ func (c *Node) end(err error) {
 var errNobodyCoordinates = errors.New("no instance coordinates the job, " +
 	"because a majority of the voters is unreachable")
 
-// undrained ends a stop of this instance while nobody could take its work over.
+// undrained returns the error of a shutdown during which no instance could take over.
 func (c *Node) undrained() error {
 	return &failure.StopError{Cause: errNobodyCoordinates, Checkpoint: c.raft.State().Committed}
 }
@@ -161,7 +161,8 @@ func (c *Node) led(ctx context.Context) bool { return c.await(ctx.Done()) }
 // elections. It does not wait during a shutdown.
 func (c *Node) awaitSuccessor() bool { return c.await(c.opts.Shutdown) }
 
-// await waits for a coordinator, for the time of two elections unless given is closed first.
+// await reports whether a leader is known within two election periods. It gives up early if given
+// is closed.
 func (c *Node) await(given <-chan struct{}) bool {
 	return c.leads(given, func(leader string) bool { return leader != "" })
 }
@@ -172,7 +173,8 @@ func (c *Node) awaitLeaderChange(ctx context.Context, lost string) {
 	c.leads(ctx.Done(), func(leader string) bool { return leader != lost })
 }
 
-// leads waits until who leads, or nobody, is as wanted, for the time of two elections unless given is closed first.
+// leads waits up to two election periods until wanted accepts the leader, which is "" if there is
+// none. It gives up early if given is closed.
 func (c *Node) leads(given <-chan struct{}, wanted func(leader string) bool) bool {
 	timeout := time.NewTimer(2 * (c.settings.Heartbeat + c.settings.Election))
 	defer timeout.Stop()
