@@ -98,7 +98,7 @@ func (dep *Deployment) buildMesh() {
 	})
 }
 
-// makePlan makes the coordinator's plan again.
+// makePlan rebuilds the coordinator's plan locally and checks that it matches.
 func (dep *Deployment) makePlan() (err error) {
 	d := dep.deploy
 	newPlan := topology.NewBasicPlan
@@ -139,8 +139,8 @@ func (dep *Deployment) makePlan() (err error) {
 
 func (dep *Deployment) wake(subtask int) { dep.wakers[subtask].Wake() }
 
-// identify gets the writer a producer id where no transaction has one. An instance that does not
-// reach Kafka must say so, for others may.
+// identify obtains a producer ID in a job without transactions. It has a timeout so that an
+// instance that cannot reach Kafka reports that, because other instances may reach it.
 func (dep *Deployment) identify(ctx context.Context) error {
 	if dep.env.Settings.ExactlyOnce() {
 		return nil
@@ -168,9 +168,9 @@ func (dep *Deployment) outputConfigs() outputConfigs {
 	return outputConfigs{cluster: dep.env.Kafka, topics: topics, limits: dep.limits, logger: dep.env.Settings.Logger}
 }
 
-// lingers are how long records may wait for others before they are fetched, and results before they
-// are sent. Results of a transaction are not seen before its barrier, which sends all at once;
-// without transactions readers would wait for them.
+// lingers returns the linger times of fetches and of results. Transactional results are invisible
+// before their barrier, which flushes them. Without transactions, lingering would delay consumers,
+// so both are 0.
 func lingers(s *settings.Settings) (fetch, results time.Duration) {
 	if !s.ExactlyOnce() {
 		return 0, 0
@@ -178,8 +178,8 @@ func lingers(s *settings.Settings) (fetch, results time.Duration) {
 	return min(s.Checkpoint.Interval/20, 5*time.Millisecond), min(s.Checkpoint.Interval/10, 100*time.Millisecond)
 }
 
-// unreachableTimeout is how long an instance that reaches no broker keeps its work: others may
-// reach them. One that is alone waits.
+// unreachableTimeout returns how long an instance keeps its subtasks while it reaches no broker.
+// Other instances may still reach them. A single instance waits indefinitely.
 func unreachableTimeout(s *settings.Settings) time.Duration {
 	if s.Cluster == nil {
 		return 0
@@ -265,7 +265,8 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 	return err
 }
 
-// acknowledge passes a subtask's report on, an acknowledgement with what it wrote.
+// acknowledge forwards a subtask's report. It adds the written offsets and the delivery cursors to
+// an acknowledgement.
 func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	if !r.Acknowledges() {
 		return dep.report(ctx, control.Report{Report: r})
@@ -311,7 +312,7 @@ func (dep *Deployment) Trigger(b record.Barrier) {
 		dep.deliveries.Stop(b.Checkpoint)
 	}
 	dep.identities.set(b.Checkpoint+1, b.Next)
-	// wrong after one out of turn, which costs a linger
+	// The estimate is wrong after an early checkpoint, which costs at most one linger.
 	dep.consumer.ExpectBarrier(time.Now().Add(dep.env.Settings.Checkpoint.Interval))
 	for _, i := range dep.local {
 		dep.subtasks[i].Trigger(b)
@@ -372,9 +373,9 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// linkLost says what the end of a connection to another member means. It is most often a
-// consequence: the other one has failed, and says so to the coordinator, or is lost, which the
-// coordinator notices. The attempt is to end for that reason, so it gets some time.
+// linkLost handles a broken link to another member. That is usually a symptom: the member has
+// failed or is lost, and the coordinator is about to learn why. linkLost therefore waits for
+// MemberTimeout before it reports a LinkError, so that the attempt can end with the root cause.
 func (dep *Deployment) linkLost(ctx context.Context, member string, err error) error {
 	wait := time.NewTimer(dep.env.Settings.Cluster.MemberTimeout)
 	defer wait.Stop()
@@ -429,8 +430,8 @@ func (i *identities) forget(n record.CheckpointID) {
 	}
 }
 
-// sameSavepoint checks that this instance would have begun with the same savepoint as the
-// coordinator. Once a checkpoint is committed since, it need not be told of it any more.
+// sameSavepoint checks that this instance was started with the same savepoint as the coordinator.
+// Once a later checkpoint is committed, the instance may also name none.
 func (dep *Deployment) sameSavepoint() error {
 	told := dep.env.Settings.Restore.Savepoint
 	if told == dep.deploy.Savepoint || told == "" && !dep.deploy.Restoring {
