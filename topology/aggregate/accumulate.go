@@ -102,7 +102,7 @@ func (f *fold) distinct(column int, acc []byte, group record.KeyGroup, key []byt
 	return step.Fatal(err)
 }
 
-// choose keeps an argument where it is the first, the last, the least or the greatest.
+// choose updates a first, last, min or max column with the argument by.
 func (v *value) choose(column int, by row.Value) {
 	old, function := v.result(column), v.functions[column]
 	if !old.IsNull() && (function == First || function == Min && !less(by, old) || function == Max && !less(old, by)) {
@@ -114,7 +114,7 @@ func (v *value) choose(column int, by row.Value) {
 	v.set(column, by)
 }
 
-// read returns what an accumulator holds; text is that of a value that has one.
+// read returns the result of an accumulator. text is its variable-length part, if it has one.
 func (f Function) read(acc, text []byte) row.Value {
 	switch f {
 	case Count, CountDistinct:

@@ -1,12 +1,13 @@
-// Package aggregate holds the keyed operator that folds records into one row per key: count, sum, min, max, avg, first,
-// last, count_distinct, approx_distinct, percentile, stddev, collect, several at once.
+// Package aggregate holds the keyed operator that folds records into one row per key: count, sum,
+// min, max, avg, first, last, count_distinct, approx_distinct, percentile, stddev, collect, several
+// at once.
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// All that a key has lies in one value, which the state hands out for change in place: accumulators
-// of a fixed size, and behind them the text that is first, last, least or greatest. Only the values
-// that count_distinct has seen are in a table of their own. Null arguments are left out, as in SQL;
-// tombstones are passed over.
+// The state of a key is one value, which is updated in place. It has fixed-size accumulators,
+// followed by their variable-length parts ("texts"), such as the string that is first, last, min or
+// max. The values that count_distinct has seen are in a separate table. Null arguments are ignored,
+// as in SQL, and so are tombstones.
 package aggregate
 
 import (
@@ -54,7 +55,7 @@ func Schema(columns []Column) row.Schema {
 // Options are what an operator is built from.
 type Options struct {
 	Columns []Column
-	// Schema is that of the rows, as Schema returns it; columns may be marked as unread.
+	// Schema describes the result rows; see the function Schema. Columns marked Unread are pruned.
 	Schema row.Schema
 	// Frame runs the arguments.
 	Frame *expression.Frame
@@ -66,8 +67,8 @@ type Options struct {
 	Open func(name string) (Table, error)
 	// Groups is the number of key groups.
 	Groups int
-	// Lifetime is how long a key is kept, nil for ever. It needs Owns, which says whether a key
-	// group belongs to this subtask, and Now.
+	// Lifetime is the state TTL, or nil for none. It requires Now and Owns. Owns reports whether a
+	// key group belongs to this subtask.
 	Lifetime *Lifetime
 	Owns     func(record.KeyGroup) bool
 	Now      func() time.Time
@@ -95,11 +96,11 @@ type Operator struct {
 	// apply is the function of Each without validation.
 	apply step.Func
 	fold  *fold
-	// clock is nil where keys are kept for ever.
+	// clock is nil if the state has no TTL.
 	clock *clock
 }
 
-// New returns the operator. Counting alone has a way of its own, with the same state.
+// New returns the operator. A single count() takes a fast path with the same state layout.
 func New(o Options) (*Operator, error) {
 	var c *clock
 	if o.Lifetime != nil {
@@ -124,12 +125,14 @@ func New(o Options) (*Operator, error) {
 	return &Operator{Each: step.NewEach(o.Validator.Around(apply), o.Reject), apply: apply, fold: f, clock: c}, nil
 }
 
-// ProcessPart implements topology.Parted: a small record may bring a long text out of the state.
+// ProcessPart implements topology.Parted. Output is chunked because a small record can produce a
+// large result from state.
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	return o.Part(b, bytes)
 }
 
-// Barrier emits the rows of the keys that changed since the last barrier, where they are emitted at checkpoints.
+// Barrier advances the TTL clock. With OnCheckpoint, it also emits the rows of the keys that
+// changed since the last barrier.
 func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if o.clock != nil && o.fold.emitting == 0 {
 		if err := o.clock.advance(); err != nil {
@@ -144,7 +147,7 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 
 var errNoKey = errors.New("the record has no key, and an aggregate needs one")
 
-// counter is count() alone, the operator that must cost next to nothing.
+// counter is the fast path for a single count().
 type counter struct {
 	table Table
 	group func(*record.Record) record.KeyGroup

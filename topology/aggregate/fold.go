@@ -22,8 +22,8 @@ type fold struct {
 	opts      Options
 	table     Table
 	arguments *accumulate.Arguments
-	// order is the order in which columns take a record: those that can refuse it come first, so that a refused record
-	// has changed nothing.
+	// order is the order in which columns are updated. Those that can reject a record come first,
+	// so that a rejected record changes nothing.
 	order []int
 	// seen has, for count_distinct, the table of the values that a column has had.
 	seen []Table
@@ -31,7 +31,7 @@ type fold struct {
 	allSeen Table
 	// upcoming has the keys to prefetch in each table of seen.
 	upcoming []tables.Keys
-	// value is that of the key at work.
+	// value is the state of the current key.
 	value value
 	// inPlace is nil if every record takes the general path.
 	inPlace *inPlace
@@ -43,7 +43,8 @@ type fold struct {
 	emitting record.KeyGroup
 }
 
-// timestampSize is what rows emitted at checkpoints keep ahead of the accumulators: the time of the last record.
+// timestampSize is the size of the last record's timestamp, which precedes the accumulators if rows
+// are emitted at checkpoints.
 const timestampSize = 8
 
 func (f *fold) open() (err error) {
@@ -170,7 +171,7 @@ func (f *fold) completeInPlace(group record.KeyGroup, r *record.Record, stored [
 	return step.Fatal(f.value.load(stored))
 }
 
-// store writes the value at work back to where it was loaded from, or stores it anew where its length has changed.
+// store writes f.value back: in place if its length is unchanged, and with Put otherwise.
 func (f *fold) store(group record.KeyGroup, key, stored []byte) error {
 	if !f.value.grown {
 		copy(stored, f.value.fixed)
@@ -184,10 +185,11 @@ func (f *fold) store(group record.KeyGroup, key, stored []byte) error {
 	return f.table.Put(group, key, whole)
 }
 
-// finite says that a float is a number, for which every format has a form.
+// finite reports whether f is neither NaN nor infinite, so that every format can encode it.
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
-// add folds the arguments into the value at work. What is stored stays as it was, for a record that is refused.
+// add folds the arguments into f.value. It does not change the stored value, because the record may
+// still be rejected.
 func (f *fold) add(group record.KeyGroup, r *record.Record) error {
 	if f.opts.OnCheckpoint {
 		binary.BigEndian.PutUint64(f.value.fixed, uint64(r.Timestamp))
@@ -203,7 +205,7 @@ func (f *fold) add(group record.KeyGroup, r *record.Record) error {
 	return nil
 }
 
-// row builds the row of the value at work in the memory of b.
+// row builds the result row of f.value in the memory of b.
 func (f *fold) row(b *record.Batch) ([]byte, error) {
 	var err error
 	for i := range f.results {
@@ -229,8 +231,8 @@ func (f *fold) row(b *record.Batch) ([]byte, error) {
 	return format.Copy(b, f.buf), nil
 }
 
-// emitted is the number of rows after which a barrier emits the others in another part,
-// emittedBytes about their size. A key group is not divided.
+// emitted and emittedBytes are the number of rows and the approximate size at which a chunk of a
+// barrier's output ends. A key group is never split.
 const emitted, emittedBytes = 2048, 1 << 20
 
 // emit appends rows for keys that changed since the last barrier, and says whether there may be more of them.

@@ -30,7 +30,7 @@ type Layout struct {
 	// Form is the version of all this; see CurrentForm.
 	Form int  `json:"form"`
 	Time bool `json:"time,omitempty"`
-	// Life is nil where keys are kept for ever.
+	// Life is the state TTL, or nil for none.
 	Life   *Lifetime `json:"life,omitempty"`
 	Fields []Field   `json:"fields"`
 	// Final is true if each key has a timer that makes its row final.
@@ -84,7 +84,8 @@ func (l *Layout) shared() (fields accumulate.Fields) {
 	return fields
 }
 
-// Bytes describes the bytes alone: layouts in which it is equal read each other's state.
+// Bytes returns a signature of the binary layout. Layouts with the same signature can read each
+// other's state.
 func (l *Layout) Bytes() string {
 	var b strings.Builder
 	for _, f := range l.Fields {
@@ -105,17 +106,17 @@ func (l *Layout) Bytes() string {
 	return b.String()
 }
 
-// Fit says whether the accumulator of a field can go on as another.
+// Fit is the compatibility of a stored accumulator with a new field.
 type Fit int
 
-// The fits. Checked means that it depends on the values.
+// The values of Fit. Checked means that compatibility depends on the stored values.
 const (
 	Never Fit = iota
 	Checked
 	Always
 )
 
-// Fits compares a field of before with one of now.
+// Fits returns the compatibility of the stored field f with the new field now.
 func (f Field) Fits(now Field) Fit {
 	function, known := Parse(f.Function)
 	if !known || f.Function != now.Function {
@@ -136,7 +137,7 @@ func (f Field) Fits(now Field) Fit {
 	switch {
 	case was == is, is == row.Any && function != CountDistinct, was == row.Int && is == row.Float:
 		return Always
-	case function == CountDistinct: // what it has seen is written as JSON, in which types differ
+	case function == CountDistinct: // the seen values are stored as JSON, whose encoding depends on the type
 		if was == row.Any || is == row.Any {
 			return Always
 		}

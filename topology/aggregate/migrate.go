@@ -19,31 +19,32 @@ const (
 // Migration turns state of one layout into that of another. One goroutine uses it.
 type Migration struct {
 	from, to *Layout
-	// since is when entries that had no lifetime count as last used.
+	// since is the last-use time given to entries that have none in the new time domain.
 	since int64
 	moves []move
-	// before and after are the value at work.
+	// before and after are the current value in the old and the new layout.
 	before, after value
 	stamped       []byte
 	// keep maps each table of count_distinct that continues to its new names.
 	keep map[string][]string
 	// seen replaces keep for stored state in form 2.
 	seen seenMigration
-	// exist is since when entries of a key group were used that still exist, where there was a lifetime.
+	// exist is the expiry threshold of each key group, if the stored state had a TTL.
 	exist map[record.KeyGroup]int64
 }
 
-// move is a field that goes on.
+// move is a field whose state is carried over.
 type move struct {
 	name string
-	// from and to are its columns.
+	// from and to are its column indexes in the old and the new layout.
 	from, to int
 	// check says that each value has to be of type want.
 	check bool
 	want  row.Type
 }
 
-// NewMigration lets the fields go on that fit. The others begin anew, and what is not in the new layout is left behind.
+// NewMigration returns a migration that carries over the compatible fields. The other fields of the
+// new layout start empty, and fields that it lacks are dropped.
 func NewMigration(from, to *Layout) *Migration {
 	m := &Migration{from: from, to: to, keep: map[string][]string{}, exist: map[record.KeyGroup]int64{}}
 	m.before.shape, m.after.shape = from.shape(), to.shape()
@@ -64,9 +65,9 @@ func NewMigration(from, to *Layout) *Migration {
 	return m
 }
 
-// Since says when entries count as last used that have a lifetime from now on, or one by another
-// kind of time: by event time when the state was stored, and by processing time now, for that stood
-// still since.
+// Since sets the last-use time of entries that gain a TTL or change its time domain. Event time
+// uses stored, the time at which the state was stored. Processing time uses now, because it does
+// not advance while the job is stopped.
 func (m *Migration) Since(stored, now time.Time) {
 	m.since = stored.UnixMilli()
 	if m.to.Life != nil && m.to.Life.By == ProcessingTime {
@@ -74,9 +75,9 @@ func (m *Migration) Since(stored, now time.Time) {
 	}
 }
 
-// Clock is an entry for each key group where entries have a lifetime by processing time from now
-// on: that goes on from Since. If it began only when the operator does, it would be over for all
-// that took longer to be taken over. value is nil where there is none.
+// Clock returns the initial clock entry for each key group if the migration introduces a
+// processing-time TTL. Otherwise value is nil. The clock starts at the time that Since set. If it
+// started with the operator, a migration that took longer than the TTL would expire its entries.
 func (m *Migration) Clock() (table string, value []byte) {
 	if m.to.Life == nil || m.to.Life.By != ProcessingTime || m.from.Life != nil && m.from.Life.By == ProcessingTime {
 		return "", nil
@@ -85,10 +86,9 @@ func (m *Migration) Clock() (table string, value []byte) {
 	return clockTable, append(value, make([]byte, stampSize)...)
 }
 
-// Value returns what becomes of an entry, and whether it goes on at all. The result is valid until
-// the next call. A value that the new type of its field cannot hold is an error. The entries come
-// in the order of their tables, as statestore.Walk has them, so the time of the key groups comes
-// first.
+// Value returns the migrated value of an entry, and whether the entry is kept. The result is valid
+// until the next call. A value that does not fit the new type of its field is an error. Entries
+// must arrive in table order, as from statestore.Walk, so that the clocks come first.
 func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte) ([]byte, bool, error) {
 	if table == timers.Name {
 		return value, m.to.Final, nil
@@ -96,7 +96,7 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 	if OfKeyGroup(table) {
 		if m.from.Life != nil && m.from.Life.table() == table && len(value) == 2*stampSize {
 			m.exist[group] = stampOf(value[stampSize:])
-			if m.to.Life == nil || m.to.Life.By != m.from.Life.By { // else records that come late may still ask for more
+			if m.to.Life == nil || m.to.Life.By != m.from.Life.By { // otherwise late records may still need older entries
 				m.exist[group] = max(m.exist[group], stampOf(value)-m.from.Life.TTL.Milliseconds()+1)
 			}
 		}
@@ -111,10 +111,10 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 		if len(value) < stampSize {
 			return nil, false, fmt.Errorf("the state of key %q has %d bytes, too few for a timestamp", key, len(value))
 		}
-		if stampOf(value) < m.exist[group] { // the store lets go of it when it comes by
+		if stampOf(value) < m.exist[group] { // expired, but not yet deleted by the store
 			return nil, false, nil
 		}
-		if m.to.Life != nil && m.to.Life.By == m.from.Life.By { // else it is by another clock
+		if m.to.Life != nil && m.to.Life.By == m.from.Life.By { // otherwise the stamp is in another time domain
 			used = stampOf(value)
 		}
 		value = value[stampSize:]
@@ -172,12 +172,14 @@ func (v *value) checkType(column int, want row.Type) error {
 	return err
 }
 
-// OfKeyGroup says that the entries of a table belong to a key group as such, and to no record.
+// OfKeyGroup reports whether the entries of a table belong to whole key groups and not to record
+// keys.
 func OfKeyGroup(table string) bool {
 	return table == clockTable || table == eventTable
 }
 
-// Earlier merges the times of two key groups whose keys come together: none of them is over by the time of the others.
+// Earlier merges the clock entries of two key groups whose keys are combined. It takes the
+// minimums, so that no key expires by the other group's clock.
 func Earlier(a, b []byte) []byte {
 	if len(a) != 2*stampSize || len(b) != 2*stampSize {
 		return b

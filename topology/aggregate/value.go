@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// shape says where the parts of a value lie: the accumulators of all columns, and then the text of those that have one.
+// shape describes the layout of a value: the accumulators of all columns, followed by their
+// variable-length texts.
 type shape struct {
 	functions []Function
 	places    []int
@@ -49,16 +50,16 @@ func (l *Layout) shape() *shape {
 	return s
 }
 
-// accumulator is that of a column.
+// accumulator returns the bytes of a column's accumulator within value.
 func (s *shape) accumulator(value []byte, column int) []byte {
 	return value[s.places[column] : s.places[column]+s.functions[column].size()]
 }
 
-// value is what a key has, taken apart. The time of its last use is not in it.
+// value is the decoded state of one key, without its last-use time.
 type value struct {
 	*shape
-	// fixed are the accumulators, with what they have in front of them; texts are by column, and
-	// empty where there is none.
+	// fixed holds the optional timestamp and the accumulators. texts holds the variable-length part
+	// of each column, which may be empty.
 	fixed []byte
 	texts [][]byte
 	// grown says that a text has changed.
