@@ -109,7 +109,7 @@ type SourceNode struct {
 type OperatorView struct {
 	Name string
 	From []string
-	// Verb is what the operator does; Does says it for people.
+	// Verb is the operator's verb, and Does is a description for people.
 	Verb, Does string
 	// Key is set where the key changes before the operator sees the record.
 	Key *KeyView
@@ -118,17 +118,17 @@ type OperatorView struct {
 	// KeyedBy names what the records of a keyed operator are keyed by: an expression, or the field
 	// that the key comes from.
 	KeyedBy string
-	// KeyMeans is that in the words of the sources, whatever operators have made of them.
+	// KeyMeans is the lineage of the key: KeyedBy, expressed in terms of the sources.
 	KeyMeans string
 	// State describes the state of an aggregate. It is nil for other verbs.
 	State *aggregate.Layout
-	// Previously is a name that the operator had before: it takes over the state of that.
+	// Previously is a former name of the operator, whose state it restores.
 	Previously string
 	// New builds the operator for one subtask.
 	New func(OperatorContext) (Operator, error)
 	// In and Out are the shapes of what it takes and yields.
 	In, Out format.Shape
-	// OnError is nil where the operator goes by what is set upstream.
+	// OnError is nil if the operator inherits the upstream policy.
 	OnError *ErrorPolicy
 
 	node *OperatorNode

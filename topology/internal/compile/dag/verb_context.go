@@ -185,7 +185,8 @@ func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 	return f
 }
 
-// EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.
+// EnsureGroup returns the key group of r, and computes it if it is unset. A record without a key
+// gets its group from its input partition.
 func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
 	if r.Group == record.NoGroup {
 		if r.Key == nil {
