@@ -13,8 +13,6 @@ import (
 
 	"github.com/IBM/sarama"
 	"golang.org/x/sync/errgroup"
-
-	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 // Partition is what the metadata says of one partition.
@@ -49,8 +47,7 @@ type Cluster struct {
 		brokers    map[int32]string
 		topics     map[string]*Topic
 		refreshed  time.Time
-		refreshing chan struct{}
-		lastErr    error
+		refreshing *refresh
 	}
 }
 
@@ -212,60 +209,9 @@ func (c *Cluster) Refresh(ctx context.Context, topics ...string) error {
 // Look is Refresh without the rate limit, for callers that do not poll.
 func (c *Cluster) Look(ctx context.Context, topics ...string) error { return c.askEach(ctx, 0, topics) }
 
-func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) error {
-	for {
-		c.mu.Lock()
-		missing := false
-		for _, t := range topics {
-			if _, known := c.mu.topics[t]; !known {
-				c.mu.topics[t], missing = nil, true
-			}
-		}
-		running := c.mu.refreshing
-		if running == nil {
-			c.mu.refreshing = make(chan struct{})
-			c.mu.Unlock()
-			return concerning(topics, c.refresh(ctx, gap))
-		}
-		c.mu.Unlock()
-		select {
-		case <-running:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-		if !missing { // the request that has just ended may have begun before the topic was named
-			c.mu.Lock()
-			err := c.mu.lastErr
-			c.mu.Unlock()
-			return concerning(topics, err)
-		}
-	}
-}
-
-func (c *Cluster) refresh(ctx context.Context, gap time.Duration) error {
-	c.mu.Lock()
-	wait := gap - time.Since(c.mu.refreshed)
-	c.mu.Unlock()
-	err := sleep.For(ctx, wait)
-	if err == nil {
-		err = c.load(ctx)
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.mu.refreshed, c.mu.lastErr = time.Now(), err
-	close(c.mu.refreshing)
-	c.mu.refreshing = nil
-	return err
-}
-
-// load asks for all topics that are wanted.
-func (c *Cluster) load(ctx context.Context) error {
-	req := &sarama.MetadataRequest{Version: 11}
-	c.mu.Lock()
-	for t := range c.mu.topics {
-		req.Topics = append(req.Topics, t)
-	}
-	c.mu.Unlock()
+// load asks for the metadata of topics.
+func (c *Cluster) load(ctx context.Context, topics []string) error {
+	req := &sarama.MetadataRequest{Version: 11, Topics: topics}
 	if len(req.Topics) == 0 { // the request would ask for all topics of the cluster
 		return c.loadBrokers(ctx)
 	}
