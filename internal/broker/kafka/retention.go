@@ -73,7 +73,8 @@ func (c *Cluster) Retention(ctx context.Context, topics []string) (map[string]Re
 	for topic, s := range all {
 		var r Retention
 		if s[policy] == "" || strings.Contains(s[policy], "delete") { // compact-only topics have no retention
-			r = Retention{Age: time.Duration(limit(s[age])) * time.Millisecond, Bytes: limit(s[bytes])}
+			r.Age = time.Duration(limit(s[age], maxAge)) * time.Millisecond
+			r.Bytes = limit(s[bytes], maxBytes)
 		}
 		found[topic] = r
 	}
@@ -83,11 +84,15 @@ func (c *Cluster) Retention(ctx context.Context, topics []string) (map[string]Re
 // maxAge is the longest time in milliseconds that fits into a time.Duration.
 const maxAge = int64(1<<63-1) / int64(time.Millisecond)
 
-// limit reads a bound of retention; -1 is none.
-func limit(text string) int64 {
+// maxBytes is beyond any disk. Users write larger values to mean no limit.
+const maxBytes = 1 << 56
+
+// limit reads a bound of retention. It returns 0 for none, which is a negative value or one above most.
+// A bound of 0 therefore becomes 1.
+func limit(text string, most int64) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || n < 0 || n > maxAge {
+	if err != nil || n < 0 || n > most {
 		return 0
 	}
-	return n
+	return max(n, 1)
 }
