@@ -25,7 +25,7 @@ func (exactJSON) Visit(node *ast.Node) {
 	switch {
 	case ok && n.Name == "fromJSON":
 		ast.Patch(node, call(readName, n.Arguments...))
-	case ok && n.Name == "toJSON":
+	case ok && n.Name == "toJSON" && len(n.Arguments) > 0: // expr does not check the arguments of an unknown method
 		n.Arguments[0] = call(namedName, n.Arguments[0])
 	case ok && n.Name == "concat":
 		ast.Patch(node, call(listName, n))
