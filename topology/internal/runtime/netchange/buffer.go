@@ -1,11 +1,7 @@
 package netchange
 
 import (
-	"encoding/binary"
-	"errors"
-
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -20,6 +16,10 @@ type buffer struct {
 	ring         *entry
 	bytes, limit int
 	spill        spill
+	// spare is the entry that left memory last. The next new key reuses it.
+	spare *entry
+	// key is scratch memory.
+	key []byte
 }
 
 type entry struct {
@@ -56,7 +56,8 @@ func (b *buffer) put(key, value []byte) error {
 		if err := b.spill.remove(key); err != nil {
 			return err
 		}
-		e = &entry{key: string(key)}
+		e = b.newEntry(len(value))
+		e.key = string(key)
 		b.entries[e.key] = e
 	}
 
@@ -86,97 +87,22 @@ func (b *buffer) takeFromMemory() (key, value []byte) {
 	e := b.ring.next
 	b.unlink(e)
 	delete(b.entries, e.key)
-	return []byte(e.key), e.value
+	b.spare = e
+	b.key = append(b.key[:0], e.key...)
+	return b.key, e.value
+}
+
+// newEntry returns an entry for a value of the given size. It reuses none that is far too large.
+func (b *buffer) newEntry(size int) *entry {
+	e := b.spare
+	b.spare = nil
+	if e == nil || cap(e.value) > 2*size {
+		return new(entry)
+	}
+	return e
 }
 
 func (b *buffer) unlink(e *entry) {
 	e.previous.next, e.next.previous = e.next, e.previous
 	b.bytes -= e.size()
-}
-
-// spill is a queue in a state table, from which any key can be removed:
-//
-//	key                    value
-//	'n', number (8 bytes)  the key
-//	'k', key               the number (8 bytes) and the value
-type spill struct {
-	table verb.Table
-	group record.KeyGroup
-	// The numbers in use are among those from first up to next. values counts them.
-	first, next, values uint64
-	// name, key and value are scratch memory.
-	name, key, value []byte
-}
-
-const numberBytes = 8
-
-var errLost = step.Fatal(errors.New("a held change is missing from the state"))
-
-func (s *spill) byNumber(n uint64) []byte {
-	s.name = binary.BigEndian.AppendUint64(append(s.name[:0], 'n'), n)
-	return s.name
-}
-
-func (s *spill) byKey(key []byte) []byte {
-	s.name = append(append(s.name[:0], 'k'), key...)
-	return s.name
-}
-
-func (s *spill) get(key []byte) (number uint64, value []byte, err error) {
-	if s.values == 0 {
-		return 0, nil, nil
-	}
-
-	stored, found, err := s.table.Get(s.group, s.byKey(key))
-	if err != nil || !found {
-		return 0, nil, err
-	}
-	s.value = append(s.value[:0], stored[numberBytes:]...)
-	return binary.BigEndian.Uint64(stored), s.value, nil
-}
-
-// push adds a key that the queue does not have.
-func (s *spill) push(key, value []byte) error {
-	if s.values == 0 {
-		s.first, s.next = 0, 0
-	}
-	number := s.next
-	s.next++
-	s.values++
-
-	if err := s.table.Put(s.group, s.byNumber(number), key); err != nil {
-		return err
-	}
-	s.value = append(binary.BigEndian.AppendUint64(s.value[:0], number), value...)
-	return s.table.Put(s.group, s.byKey(key), s.value)
-}
-
-// remove deletes key if the queue has it, and leaves its value in s.value.
-func (s *spill) remove(key []byte) error {
-	number, value, err := s.get(key)
-	if err != nil || value == nil {
-		return err
-	}
-
-	s.values--
-	if err := s.table.Delete(s.group, s.byNumber(number)); err != nil {
-		return err
-	}
-	return s.table.Delete(s.group, s.byKey(key))
-}
-
-func (s *spill) take() (key, value []byte, err error) {
-	for ; s.first < s.next; s.first++ {
-		stored, found, err := s.table.Get(s.group, s.byNumber(s.first))
-		if err != nil {
-			return nil, nil, err
-		}
-		if found {
-			s.first++
-			s.key = append(s.key[:0], stored...)
-			err = s.remove(s.key)
-			return s.key, s.value, err
-		}
-	}
-	return nil, nil, errLost
 }

@@ -36,11 +36,12 @@ func TestBufferSpillsAndKeepsTheOrderOfLastChanges(t *testing.T) {
 	random, table := rand.New(rand.NewPCG(1, 0)), mapTable{entries: map[string][]byte{}}
 	b := newBuffer(limit, table, 0)
 
-	for range 100 {
+	for round := range 400 {
+		keyUnit := []int{1, 10, 100, pageBytes / 8}[round%4]
 		var order []string
 		want := map[string]string{}
 		for n := range random.IntN(80) {
-			key := strings.Repeat("k", random.IntN(20))
+			key := strings.Repeat("k", keyUnit*random.IntN(20))
 			if got, err := b.get([]byte(key)); err != nil || string(got) != want[key] {
 				t.Fatalf("%q: got %q and %v, want %q", key, got, err, want[key])
 			}

@@ -1,0 +1,42 @@
+package netchange
+
+import "hash/maphash"
+
+// filterWords is the size of a keyFilter, 512 KiB. That is eight bits each for half a million keys.
+const filterWords = 1 << 16
+
+var filterSeed = maphash.MakeSeed()
+
+// keyFilter is a Bloom filter in which a key has three bits of one word. It takes no memory before
+// the first key.
+type keyFilter struct {
+	words *[filterWords]uint64
+	added int
+}
+
+func bitsOf(key []byte) (word, bits uint64) {
+	hash := maphash.Bytes(filterSeed, key)
+	return (hash >> 32) % filterWords, 1<<(hash&63) | 1<<(hash>>6&63) | 1<<(hash>>12&63)
+}
+
+func (f *keyFilter) add(key []byte) {
+	if f.words == nil {
+		f.words = new([filterWords]uint64)
+	}
+	word, bits := bitsOf(key)
+	f.words[word] |= bits
+	f.added++
+}
+
+func (f *keyFilter) mayHave(key []byte) bool {
+	word, bits := bitsOf(key)
+	return f.words != nil && f.words[word]&bits == bits
+}
+
+// forget says that no key is needed any more. A few stay, because clearing would cost more than they do.
+func (f *keyFilter) forget() {
+	if f.added >= filterWords/16 {
+		clear(f.words[:])
+		f.added = 0
+	}
+}

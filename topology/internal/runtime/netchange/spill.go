@@ -1,0 +1,180 @@
+package netchange
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	numberBytes = 8
+	// pageBytes is the size at which a page of keys is stored.
+	pageBytes = 4 << 10
+)
+
+var errLost = step.Fatal(errors.New("a held change is missing from the state"))
+
+// spill is a queue in a state table, from which any key can be removed:
+//
+//	key                  value
+//	'p', page (8 bytes)  the keys of consecutive pushes, each after its length
+//	'k', key             the number of its last push (8 bytes) and the value
+//
+// A removed key stays in its page, and take skips it. An empty queue has no entry in the table.
+type spill struct {
+	table verb.Table
+	group record.KeyGroup
+	// values counts the keys that the queue has.
+	values uint64
+	// pushed spares most new keys a lookup in the table.
+	pushed keyFilter
+
+	// The pushes with the numbers from first up to next are in head, in the stored pages from
+	// firstPage up to nextPage, and in tail.
+	first, next         uint64
+	firstPage, nextPage uint64
+	head, tail          []byte
+
+	// name, page and value are scratch memory. head is the unread part of page.
+	name, page, value []byte
+}
+
+func (s *spill) byPage(n uint64) []byte {
+	s.name = binary.BigEndian.AppendUint64(append(s.name[:0], 'p'), n)
+	return s.name
+}
+
+func (s *spill) byKey(key []byte) []byte {
+	s.name = append(append(s.name[:0], 'k'), key...)
+	return s.name
+}
+
+// get returns the value of key, or nil. The value is valid until the next get or push.
+func (s *spill) get(key []byte) (number uint64, value []byte, err error) {
+	if s.values == 0 || !s.pushed.mayHave(key) {
+		return 0, nil, nil
+	}
+
+	stored, found, err := s.table.Get(s.group, s.byKey(key))
+	if err != nil || !found {
+		return 0, nil, err
+	}
+	s.value = append(s.value[:0], stored[numberBytes:]...)
+	return binary.BigEndian.Uint64(stored), s.value, nil
+}
+
+// push adds a key that the queue does not have.
+func (s *spill) push(key, value []byte) error {
+	s.value = append(binary.BigEndian.AppendUint64(s.value[:0], s.next), value...)
+	if err := s.table.Put(s.group, s.byKey(key), s.value); err != nil {
+		return err
+	}
+	s.next++
+	s.values++
+	s.pushed.add(key)
+
+	s.tail = append(binary.AppendUvarint(s.tail, uint64(len(key))), key...)
+	if len(s.tail) < pageBytes {
+		return nil
+	}
+	err := s.table.Put(s.group, s.byPage(s.nextPage), s.tail)
+	s.nextPage++
+	s.tail = s.tail[:0]
+	return err
+}
+
+// remove deletes key if the queue has it.
+func (s *spill) remove(key []byte) error {
+	_, value, err := s.get(key)
+	if err != nil || value == nil {
+		return err
+	}
+	return s.drop(key)
+}
+
+// drop deletes a key that the queue has.
+func (s *spill) drop(key []byte) error {
+	if err := s.table.Delete(s.group, s.byKey(key)); err != nil {
+		return err
+	}
+	s.values--
+	if s.values > 0 {
+		return nil
+	}
+	return s.reset()
+}
+
+// reset forgets the pushes of a queue that has become empty.
+func (s *spill) reset() error {
+	for n := s.firstPage; n < s.nextPage; n++ {
+		if err := s.table.Delete(s.group, s.byPage(n)); err != nil {
+			return err
+		}
+	}
+
+	s.first, s.next = 0, 0
+	s.firstPage, s.nextPage = 0, 0
+	s.head = nil
+	s.tail = s.tail[:0]
+	s.pushed.forget()
+	return nil
+}
+
+// take removes the oldest key of a queue that is not empty.
+func (s *spill) take() ([]byte, []byte, error) {
+	for s.first < s.next {
+		push := s.first
+		key, err := s.takePush()
+		if err != nil {
+			return nil, nil, err
+		}
+
+		lastPush, value, err := s.get(key)
+		if err != nil {
+			return nil, nil, err
+		}
+		if value != nil && lastPush == push {
+			return key, value, s.drop(key)
+		}
+	}
+	return nil, nil, errLost
+}
+
+// takePush removes the oldest push, and returns its key.
+func (s *spill) takePush() ([]byte, error) {
+	if len(s.head) == 0 {
+		if err := s.takePage(); err != nil {
+			return nil, err
+		}
+		s.head = s.page
+	}
+
+	length, n := binary.Uvarint(s.head)
+	rest := s.head[n:]
+	s.head = rest[length:]
+	s.first++
+	return rest[:length], nil
+}
+
+// takePage moves the oldest page into s.page.
+func (s *spill) takePage() error {
+	if s.firstPage == s.nextPage {
+		s.page, s.tail = s.tail, s.page[:0]
+		return nil
+	}
+
+	name := s.byPage(s.firstPage)
+	stored, found, err := s.table.Get(s.group, name)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return errLost
+	}
+	s.page = append(s.page[:0], stored...)
+	s.firstPage++
+	return s.table.Delete(s.group, name)
+}
