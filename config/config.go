@@ -87,7 +87,7 @@ type Optimizer struct {
 // State says where keyed state lives.
 type State struct {
 	Backend  string `key:"backend" default:"pebble" enum:"pebble|memory|fs" flag:"state-backend" doc:"pebble holds more than fits into memory; fs keeps tables in memory and checkpoints them as files; memory puts them into the checkpoint's manifest and is for a few MiB."`
-	Dir      string `key:"dir" default:"/var/lib/weir/state" flag:"state-dir" doc:"Directory of the working state. It may be lost, because checkpoints hold all state; keeping it makes a restart faster. With checkpoints in Kafka, a user who cannot write to the default gets ~/.local/state/weir/state."`
+	Dir      string `key:"dir" default:"/var/lib/weir/state" flag:"state-dir" doc:"Directory of the working state. It may be lost, because checkpoints hold all state; keeping it makes a restart faster. A user who cannot write to the default gets ~/.local/state/weir/state."`
 	Snapshot string `key:"snapshot" default:"async" enum:"async|sync" doc:"async continues processing while a checkpoint's state is written, and copies entries that change meanwhile; sync pauses until the state is written. The results are the same."`
 	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. Without a value here, the cache gets what a memory limit leaves; without a limit, it gets up to an eighth of the machine's memory and at most 2GiB. The default shown applies in Kubernetes without a limit, and where the memory is unknown. Each operator with state needs 1MiB per subtask."`
 

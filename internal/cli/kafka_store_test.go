@@ -83,7 +83,7 @@ func TestStoreTopicsAreValidated(t *testing.T) {
 	}
 }
 
-func TestStateMovesHomeOnlyWithKafka(t *testing.T) {
+func TestTheDefaultStateDirMovesHome(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	system, home := defaultOf("state.dir"), os.Getenv("HOME")+"/.local/state/weir/state"
 	for _, test := range []struct {
@@ -92,7 +92,7 @@ func TestStateMovesHomeOnlyWithKafka(t *testing.T) {
 	}{
 		{want: home},
 		{root: true, want: system},
-		{from: "store: kafka://", to: "store: file:///", want: system},
+		{from: "store: kafka://", to: "store: file:///", want: home},
 		{from: "# dir:", to: "dir:", want: system},
 	} {
 		c, err := config.Parse("p.yaml", []byte(strings.Replace(string(starter), test.from, test.to, 1)), nil)

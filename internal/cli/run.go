@@ -36,7 +36,7 @@ then: the next start resumes from the last committed checkpoint.
 With --until, the job processes its input up to a fixed end, closes its windows, waits for its destinations and exits with
 status 0. If it is stopped earlier, the status is 4 and the same command continues it.
 
-State and checkpoints are below /var/lib/weir by default. If you cannot write there, set state.dir and checkpoint.store.
+State and checkpoints are below /var/lib/weir by default. If you cannot write there, set checkpoint.store.
 With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 		Example: `  weir init pipeline.yaml
   weir run pipeline.yaml --brokers localhost:9092`,

@@ -24,11 +24,10 @@ func defaultOf(path string) string {
 	return keys[slices.IndexFunc(keys, func(k config.Key) bool { return k.Path == path })].Default
 }
 
-// useHomeForState moves the default state.dir to the user's home if the user cannot create it. It
-// does so only for checkpoints in Kafka, with which a job needs no lasting directory.
+// useHomeForState moves the default state.dir to the user's home if the user cannot create it. That
+// is safe with any checkpoint store, because the directory holds only a working copy.
 func useHomeForState(c *config.Config, canCreate func(dir string) bool) {
-	_, inKafka := c.Checkpoint.Topic()
-	if !inKafka || c.Origin("state.dir").Layer != "default" || canCreate(c.State.Dir) {
+	if c.Origin("state.dir").Layer != "default" || canCreate(c.State.Dir) {
 		return
 	}
 	dir := os.ExpandEnv(userDir + "/state")

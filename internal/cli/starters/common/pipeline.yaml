@@ -13,9 +13,6 @@ kafka:
 checkpoint:
   store: file://${WEIR_DATA:/var/lib/weir}/checkpoints    # or kafka://totals-weir-checkpoints
 
-state:
-  dir: ${WEIR_DATA:/var/lib/weir}/state
-
 sources:
   orders:
     topic: orders
