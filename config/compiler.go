@@ -10,7 +10,6 @@ type Compiler struct {
 	AllowNoSinks  bool `key:"allow_no_sinks" default:"false" doc:"Accept a pipeline without sinks, for example to measure its operators."`
 
 	ShareOperators bool `key:"share_operators" default:"false" doc:"Run two equal operators with state once, if both start empty and their results meet again. With false, each gets its own copy of shared state."`
-	DropRemoved    bool `key:"drop_removed" default:"false" doc:"Drop the state that has served only removed sinks, with a warning. If the same change adds a sink or state, it still needs --drop-state."`
 }
 
 // resolveCompiler gives the unset keys of c.Compiler the defaults of optimizer.sql_rules, and passes
@@ -27,7 +26,6 @@ func (c *Config) resolveCompiler() {
 	resolve("trace_elements", &c.Compiler.TraceElements, defaults.TraceElements)
 	resolve("allow_no_sinks", &c.Compiler.AllowNoSinks, defaults.AllowNoSinks)
 	resolve("share_operators", &c.Compiler.ShareOperators, defaults.ShareOperators)
-	resolve("drop_removed", &c.Compiler.DropRemoved, defaults.DropRemoved)
 
 	if settings := topology.CompilerSettings(c.Compiler); settings != defaults {
 		c.Spec.Compiler = &settings

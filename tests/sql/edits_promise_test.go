@@ -194,9 +194,6 @@ func TestAnEditNeedsAFlagOnlyIfTheJobLacksTheData(t *testing.T) {
 			} else {
 				expectObjection(t, before.script(), now.script())
 			}
-
-			before.undeclared = false // or the other queries could lose their event time
-			expectRemoval(t, seed, before.script())
 		})
 	}
 }

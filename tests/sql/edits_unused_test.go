@@ -6,16 +6,15 @@ import (
 	"testing"
 )
 
-func TestARemovedQueryNeedsNoFlagUnlessItMayBeRenamed(t *testing.T) {
+func TestARemovedQueryNeedsAFlag(t *testing.T) {
 	for _, input := range []string{"stream", "table"} {
 		before := jobOf(input, "tumble").script()
 		removed, _, _ := strings.Cut(before, "INSERT INTO res")
-		expectRemoval(t, 1, before)
 
 		for name, now := range map[string]string{
 			"a mistyped target": strings.NewReplacer(" res ", " rse ", "'res'", "'rse'").Replace(before),
 			"another query":     removed + "INSERT INTO res SELECT k, v FROM sales",
-			"the setting":       "SET 'weir.compiler.drop_removed' = 'false';" + removed,
+			"an older script":   removed,
 		} {
 			losses := 0
 			for _, transition := range compareScripts(t, before, now) {
@@ -24,24 +23,6 @@ func TestARemovedQueryNeedsNoFlagUnlessItMayBeRenamed(t *testing.T) {
 			if losses == 0 {
 				t.Errorf("%s: %s needs no flag", input, name)
 			}
-		}
-	}
-}
-
-// expectRemoval removes the query of res without a flag, and checks the results of the other queries.
-func expectRemoval(t *testing.T, seed uint64, before string) {
-	now, _, _ := strings.Cut(before, "INSERT INTO res")
-	job := newBank(t, seed)
-	job.start(before)
-	job.trade(0, 20)
-	job.interrupt(before, now)
-	job.crashSoon(now)
-	job.trade(20, 25)
-
-	fresh := job.replayed(now)
-	for _, topic := range []string{"other_stock", "other_sales"} {
-		if got, want := job.finishedRows(topic), fresh.finishedRows(topic); !maps.Equal(got, want) {
-			t.Errorf("%s has %v, want %v", topic, got, want)
 		}
 	}
 }

@@ -231,10 +231,6 @@ func removal(
 		t.add("", verb.Dropped, false, "no reader needs the stored order of the rows of %s", stepname.Owner(o.Name))
 	case redundant(before, now, list, o):
 		t.add("", verb.Dropped, false, "it was removed from the pipeline, and its state follows from state that is kept")
-	case servedRemovedSinks(before, now, list, o):
-		t.add("", verb.Dropped, false, "it was removed together with %s, which would start without this state if you "+
-			"add it again", strings.Join(sinksBehind(before, []string{stepname.Owner(o.Name)}), " and "))
-		t.Changes[0].Warning = true
 	case stepname.Owner(o.Name) != o.Name:
 		t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
 	case replacement != "":

@@ -15,28 +15,6 @@ func redundant(before, now *blueprint.Blueprint, list []Transition, step *bluepr
 	return blueprint.GraphOf(now) != nil && (p.derived(step.Name) || p.yieldsToTTL(step))
 }
 
-// servedRemovedSinks reports whether no result needs a removed step any more, and the edit cannot be a
-// failed attempt to rename it.
-func servedRemovedSinks(before, now *blueprint.Blueprint, list []Transition, step *blueprint.OperatorBlueprint) bool {
-	if !blueprint.SettingsOf(now).DropRemoved || len(now.Sinks) == 0 || addsSinkOrState(before, now, list) {
-		return false
-	}
-
-	return !slices.ContainsFunc(now.Sinks, func(k blueprint.SinkBlueprint) bool {
-		return blueprint.Reaches(before, stepname.Owner(step.Name), writtenTo(before, k.Topic))
-	})
-}
-
-// addsSinkOrState reports whether now writes a further topic, or has state without a predecessor.
-func addsSinkOrState(before, now *blueprint.Blueprint, list []Transition) bool {
-	newTopic := func(k blueprint.SinkBlueprint) bool { return len(writtenTo(before, k.Topic)) == 0 }
-	newState := func(t Transition) bool {
-		was, is := before.Operator(t.From), now.Operator(t.To)
-		return is != nil && is.HasState() && (was == nil || !was.HasState())
-	}
-	return slices.ContainsFunc(now.Sinks, newTopic) || slices.ContainsFunc(list, newState)
-}
-
 // yieldsToTTL reports whether a step has only the results of an aggregate that continues with a TTL,
 // and the sinks have them all.
 func (p *backfillPlanner) yieldsToTTL(step *blueprint.OperatorBlueprint) bool {

@@ -12,8 +12,6 @@ type Settings struct {
 	AllowNoSinks bool `json:"allow_no_sinks,omitempty"`
 	// ShareOperators lets equal operators of one query run once.
 	ShareOperators bool `json:"share_operators,omitempty"`
-	// DropRemoved drops the state that has served only removed sinks, without --drop-state.
-	DropRemoved bool `json:"drop_removed,omitempty"`
 }
 
 // SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil. Released
@@ -27,6 +25,5 @@ func SettingsOr(given *Settings, sqlRules int) Settings {
 	}
 	return Settings{
 		FollowRenames: true, KeepKafkaKeys: true, TraceElements: true, AllowNoSinks: true, ShareOperators: true,
-		DropRemoved: true,
 	}
 }
