@@ -15,6 +15,9 @@ func TestAJoinLimitsARowNumber(t *testing.T) {
 	for from, want := range map[string]string{
 		"k LEFT JOIN r ON k.id = r.id AND r.rn = 1": `{"n":null}{"n":7}`,
 		"r JOIN k ON k.id = r.id WHERE rn = 2":      `{"n":6}`,
+		"r JOIN k ON k.id = r.id AND rn = 2":        `{"n":6}`,
+		"r RIGHT JOIN k ON k.id = r.id AND rn = 1":  `{"n":null}{"n":7}`,
+		"r FULL JOIN k ON k.id = r.id AND rn = 1":   "",
 		"k RIGHT JOIN r ON k.id = r.id AND rn = 1":  "",
 		"r LEFT JOIN k ON k.id = r.id AND rn = 1":   "",
 	} {

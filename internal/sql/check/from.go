@@ -34,7 +34,7 @@ type fromContext struct {
 	name, previously string
 	where            *syntax.Expr
 	hints            []syntax.Hint
-	// on is set for the right side of a join that drops the rows of that side without a match.
+	// on is set for a side of a join that drops the rows of that side without a match.
 	on *syntax.Expr
 	// grouped is true with GROUP BY or DISTINCT, and joined for a side of a join.
 	grouped, joined bool

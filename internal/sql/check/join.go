@@ -65,7 +65,7 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 	if def.Type == syntax.Right || def.Type == syntax.Full {
 		inner.where = nil // the rows that this join fills with nulls depend on all rows of its left side
 	}
-	left := c.input(inner, def.Left)
+	left := leftInput(c, inner, def)
 	if left == nil {
 		return nil
 	}
@@ -87,6 +87,14 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 		return joinLookup(c, q, def, left, right)
 	}
 	return joinInputs(c, q, def, left, right)
+}
+
+// leftInput checks the left side. It returns nil after an error.
+func leftInput(c *checker, q fromContext, def *syntax.Join) *input {
+	if def.Left.Join == nil && (def.Type == syntax.Inner || def.Type == syntax.Right) {
+		q.on = def.On
+	}
+	return c.input(q, def.Left)
 }
 
 // rightInput checks the right side without its FOR SYSTEM_TIME. It returns nil after an error.
