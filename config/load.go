@@ -125,6 +125,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets
 	c.Spec.NoRules, c.Spec.PruneState = !c.Optimizer.Rules, c.Optimizer.PruneState
+	c.Spec.PruneTables = c.Optimizer.PruneTables
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)

@@ -49,7 +49,7 @@ func TestRulesInPlans(t *testing.T) {
 var unreadText = strings.Repeat("unread ", 10)
 
 func optimizer(rules, pruneState bool) string {
-	return fmt.Sprintf("optimizer: {rules: %t, prune_state: %t}\n", rules, pruneState)
+	return fmt.Sprintf("optimizer: {rules: %t, prune_state: %t, prune_tables: %[2]t}\n", rules, pruneState)
 }
 
 // optimizablePipeline returns a random pipeline in which a rule, chosen at random, fires.

@@ -29,9 +29,10 @@ const (
 	dropsRecords  = `'weir.on_error' = 'drop', 'weir.on_late' = 'drop'`
 	writesLetters = `'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'letters', 'weir.on_late' = 'dead_letter'`
 
-	prunesState = "SET 'weir.optimizer.prune_state' = 'true';\n"
-	rulesOff    = "SET 'weir.optimizer.rules' = 'false';\n"
-	sharingOff  = "SET 'weir.compiler.share_operators' = 'false';\n"
+	prunesState  = "SET 'weir.optimizer.prune_state' = 'true'; " + prunesTables
+	prunesTables = "SET 'weir.optimizer.prune_tables' = 'true';\n"
+	rulesOff     = "SET 'weir.optimizer.rules' = 'false';\n"
+	sharingOff   = "SET 'weir.compiler.share_operators' = 'false';\n"
 )
 
 // ruleWords are the abbreviations of the queries. Without a number, each use makes its own choices.

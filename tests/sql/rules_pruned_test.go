@@ -1,11 +1,13 @@
 package sql
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/record"
 )
 
 const prunedQueries = `$TEXTS $TABLE SET 'table.exec.state.ttl' = '0';
@@ -26,6 +28,7 @@ func TestEditsOfAJobWithPrunedFields(t *testing.T) {
 		"a backfill":                 {from: "id, 0, n + m FROM latest", to: "m, 1, SUM(n) FROM latest GROUP BY m"},
 		"another key of the sink":    {from: "id, 0, n + m", to: "id + 20, 0, n + m"},
 		"no rules":                   {from: prunesState, to: prunesState + rulesOff},
+		"no prune_tables":            {from: prunesTables, to: ""},
 		"another field of the join":  {"CHAR_LENGTH(u)", "CHAR_LENGTH(s)", "if it uses all their fields"},
 		"another field of the table": {"n + m", "n + k", "it now needs k"},
 		"dead letters":               {dropsRecords, writesLetters, "it now needs whole records"},
@@ -70,5 +73,31 @@ SELECT x.n, x.s FROM texts x JOIN texts y ON x.d = y.d JOIN texts z ON x.k = z.k
 	must(t, job.edit(load(t, "job.sql", strings.Replace(script, "= y.d", "= y.d + 1", 1)).Graph))
 	if job.Plan().Blueprint().Operator("v-join-z").Pruned == nil {
 		t.Errorf("the job has only the shortcuts %q", job.Plan().Shortcuts())
+	}
+}
+
+// A service may read a field of a table that the pipeline itself does not use.
+func TestOnlyPruneTablesDropsTheFieldsOfATable(t *testing.T) {
+	const pipeline = `{version: 1, job: j, optimizer: {%s: true}, sinks: {out: {from: m, topic: out}},
+sources: {t: {topic: a, format: json, table: true}},
+operators: {u: {from: t, map: {n: n, s: s}},
+  j: {from: u, key: key, join: {with: u, select: {n: left.n, s: right.s}}},
+  m: {from: j, map: {n: n}}}}`
+	selected, unread := strings.Repeat("s", 80), strings.Repeat("u", 80)
+	row := record.Record{Key: []byte("k"), Value: fmt.Appendf(nil, `{"n":1,"s":%q,"u":%q}`, selected, unread)}
+
+	for setting, want := range map[string]bool{"prune_state": true, "prune_tables": false} {
+		job := startRuleGraph(t, offline.Options{Graph: load(t, "job.yaml", fmt.Sprintf(pipeline, setting)).Graph})
+		job.commit([]record.Record{row})
+
+		for table, text := range map[string]string{"t.rows": unread, "j.rows": selected} {
+			found := false
+			for _, e := range job.State()[table] {
+				found = found || strings.Contains(string(e.Value), text)
+			}
+			if found != want {
+				t.Errorf("with %s, %s has its unused field: %t, want %t", setting, table, found, want)
+			}
+		}
 	}
 }

@@ -57,7 +57,9 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	followChangeEvents(c.graph)
 	connectCopies(c.graph)
 
-	options := rewrite.Options{NoRules: spec.NoRules, PruneState: spec.PruneState}
+	options := rewrite.Options{
+		NoRules: spec.NoRules, PruneState: spec.PruneState || spec.PruneTables, PruneTables: spec.PruneTables,
+	}
 	c.graph.Explanation = rewrite.Apply(c.graph.Logical, options)
 	shortcut.Offer(c.graph, options)
 	return c.graph, nil

@@ -10,6 +10,8 @@ type Options struct {
 	NoRules bool
 	// PruneState lets buffers and joins store only the columns that are read.
 	PruneState bool
+	// PruneTables extends that to the rows of tables. It needs PruneState.
+	PruneTables bool
 }
 
 // Note tells what a rule did to one node.

@@ -41,7 +41,7 @@ type offer struct {
 func Offer(g *dag.Graph, options rewrite.Options) {
 	indexed := newGraph(g)
 	if options.PruneState {
-		indexed.used = indexed.usedColumns()
+		indexed.used = indexed.usedColumns(options)
 	}
 
 	for _, r := range rules {

@@ -16,14 +16,16 @@ import (
 // usage has the columns that can affect a result or an error. Unlike logical.Plan.Require, it follows a
 // column through the steps that copy it.
 type usage struct {
-	// read has the columns whose values matter. watched also has those whose changes do.
+	// read has the columns whose values matter. watched also has those whose changes do, and those
+	// that a state read must find in a table.
 	read, watched map[*logical.Node]needed.Need
 }
 
-func (g *graph) usedColumns() *usage {
+func (g *graph) usedColumns(options rewrite.Options) *usage {
 	inputs := func(n *logical.Node) []*logical.Node { return n.Inputs }
 	watches := func(n *logical.Node, input int, results needed.Columns) needed.Columns {
-		if g.seesRewrites(n, input) {
+		servesReads := n.Op == logical.Materialize && !options.PruneTables
+		if servesReads || g.seesRewrites(n, input) {
 			return needed.All()
 		}
 		return g.uses(n, input, results)
@@ -31,7 +33,8 @@ func (g *graph) usedColumns() *usage {
 	return &usage{needed.Walk(g.Logical.Nodes, inputs, g.uses), needed.Walk(g.Logical.Nodes, inputs, watches)}
 }
 
-// hidesChanges reports whether a step would miss a change if n kept only the columns that are read.
+// hidesChanges reports whether a step or a state read would miss a change if n kept only the
+// columns that are read.
 func (u *usage) hidesChanges(n *logical.Node) bool {
 	return !slices.EqualFunc(u.read[n].Inputs, u.watched[n].Inputs, func(a, b needed.Columns) bool {
 		return a.IsEmpty() == b.IsEmpty() && slices.Equal(a.Names(), b.Names())

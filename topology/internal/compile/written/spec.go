@@ -22,6 +22,8 @@ type Spec struct {
 	SkipSecrets bool
 	// NoRules turns the optimizer's rules off, and PruneState is optimizer.prune_state.
 	NoRules, PruneState bool
+	// PruneTables is optimizer.prune_tables, which implies PruneState.
+	PruneTables bool
 	// Places has, by name, where a SQL script defines each source, operator and sink, as in job.sql:12.
 	// It is used only in messages.
 	Places map[string]string
