@@ -78,7 +78,8 @@ func longestWait(s *Status) *Diagnosis {
 	case l.wait() == l.KafkaWait:
 		return slowWrites(s, l.KafkaWait)
 	case l.wait() == l.ServiceWait:
-		return bottleneck(s, l.Node, "Make the service faster, or raise call.lanes or call.batch.",
+		return bottleneck(s, l.Node,
+			"Make the service faster, or raise lanes or batch in the options of call or of CREATE FUNCTION.",
 			"it waits for its service %s of the time.", percent(l.ServiceWait))
 	default:
 		return bottleneck(s, l.Node, "Check the speed of the checkpoint store and of state.dir, or raise state.cache.",
