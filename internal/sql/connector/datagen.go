@@ -25,6 +25,8 @@ const (
 	doubleScale = 9
 	// defaultSpan is the width of a range that lacks a bound. Sums of such numbers do not overflow.
 	defaultSpan = 1_000_000
+	// defaultLength is the length of a string whose type states none.
+	defaultLength = 100
 )
 
 // Generator describes the rows of a table with the connector Datagen.
@@ -58,7 +60,8 @@ func parseDatagen(def *syntax.CreateTable, o *options) Table {
 	g.Row.Type = types.Of(types.Struct)
 	for _, c := range def.Columns {
 		if c.Computed == nil && c.Metadata == "" {
-			g.Row.Parts = append(g.Row.Parts, g.field(o, "fields.", types.Member{Name: c.Name.Text, Type: c.Type}))
+			column, lengths := types.Member{Name: c.Name.Text, Type: c.Type}, declaredLengths(c.Lengths)
+			g.Row.Parts = append(g.Row.Parts, g.field(o, "fields.", column, &lengths))
 		}
 	}
 	if g.Row.size() > maxGeneratedBytes {
@@ -72,10 +75,30 @@ func parseDatagen(def *syntax.CreateTable, o *options) Table {
 	return t
 }
 
+// declaredLengths has the entries of syntax.ColumnDef.Lengths that no field has taken yet.
+type declaredLengths []int
+
+// next takes the default length of the next string or binary field.
+func (d *declaredLengths) next() int64 {
+	length := syntax.NoLength
+	if len(*d) > 0 {
+		length, *d = (*d)[0], (*d)[1:]
+	}
+
+	if length == syntax.NoLength {
+		return defaultLength
+	}
+	return int64(length)
+}
+
 // field takes the options of m, whose keys begin with prefix and its name.
-func (g *Generator) field(o *options, prefix string, m types.Member) Generated {
+func (g *Generator) field(o *options, prefix string, m types.Member, lengths *declaredLengths) Generated {
 	prefix += m.Name + "."
 	f := Generated{Member: m, Sequence: o.choose(prefix+"kind", "random", "sequence") == "sequence"}
+	var length int64
+	if m.Type.Kind == types.String || m.Type.Kind == types.Bytes {
+		length = lengths.next()
+	}
 	if f.Sequence {
 		g.Rows = min(g.Rows, f.sequence(o, prefix))
 		return f
@@ -89,7 +112,7 @@ func (g *Generator) field(o *options, prefix string, m types.Member) Generated {
 	case t.IsTimestamp():
 		f.MaxPast = o.span(prefix + "max-past")
 	case t.Kind == types.String, t.Kind == types.Bytes:
-		f.Length = o.integer(prefix+"length", 100, 1, maxGeneratedBytes)
+		f.Length = o.integer(prefix+"length", length, 1, maxGeneratedBytes)
 		f.Varies = o.choose(prefix+"var-len", "true", "false") == "true"
 	case t.Kind == types.Array:
 		f.Length = o.integer(prefix+"length", 3, 0, maxGeneratedBytes)
@@ -100,7 +123,7 @@ func (g *Generator) field(o *options, prefix string, m types.Member) Generated {
 	}
 
 	for _, part := range parts {
-		f.Parts = append(f.Parts, g.field(o, prefix, part))
+		f.Parts = append(f.Parts, g.field(o, prefix, part, lengths))
 	}
 	return f
 }

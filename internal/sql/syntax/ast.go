@@ -57,6 +57,9 @@ type ColumnDef struct {
 
 	// Spelling has the words of the type in upper case, each after a space.
 	Spelling string
+	// Lengths has an entry for each string or binary type within the type, from left to right. It is
+	// the n of VARCHAR(n) and the like, or NoLength.
+	Lengths []int
 }
 
 // Option is 'key' = 'value'. The value may be a secret.

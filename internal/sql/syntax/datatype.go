@@ -30,10 +30,7 @@ func (p *parser) scalarType() types.Type {
 	case types.Double:
 		p.accept("PRECISION")
 	case types.String, types.Bytes:
-		if p.accept("(") {
-			p.integer("length", 1, math.MaxInt32)
-			p.expect(")")
-		}
+		p.lengths = append(p.lengths, p.typeLength())
 	case types.Decimal:
 		t.Precision = 10
 		if p.accept("(") {
@@ -54,6 +51,19 @@ func (p *parser) scalarType() types.Type {
 	}
 	p.refuse(unsupportedTypes) // as in INT MULTISET
 	return t
+}
+
+// NoLength is the length of a type that states none. In Flink, STRING is VARCHAR with this length.
+const NoLength = math.MaxInt32
+
+func (p *parser) typeLength() int {
+	if !p.accept("(") {
+		return NoLength
+	}
+
+	length := p.integer("length", 1, NoLength)
+	p.expect(")")
+	return length
 }
 
 // precisionOr reads the digits of a second's fraction, if the type states them.

@@ -39,6 +39,8 @@ type parser struct {
 	// functions has the functions that the script has declared so far, by their names in upper case.
 	functions map[string]*Function
 	sites     callSites
+	// lengths collects ColumnDef.Lengths.
+	lengths []int
 }
 
 func newParser(text Source, limit int) *parser {

@@ -235,7 +235,9 @@ func (p *parser) columnDef(t *CreateTable) ColumnDef {
 		return c
 	}
 	first := p.at
+	p.lengths = nil
 	c.Type = p.dataType()
+	c.Lengths = p.lengths
 	c.Spelling = p.wordsSince(first)
 	c.NotNull = !p.accept("NULL") && p.accept("NOT NULL")
 	if p.accept("METADATA") {
