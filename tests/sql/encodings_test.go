@@ -14,11 +14,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The expected bytes follow from the specification of Avro.
+// The expected bytes follow from the specifications of Avro and IEEE 754.
 func TestRowsAreWrittenAndReadInTheirEncoding(t *testing.T) {
 	const (
-		avro   = "'format' = 'avro'"
-		rawKey = avro + ", 'key.format' = 'raw', 'key.fields' = 'k', 'value.fields-include' = 'EXCEPT_KEY'"
+		avro    = "'format' = 'avro'"
+		rawKey  = avro + ", 'key.format' = 'raw', 'key.fields' = 'k', 'value.fields-include' = 'EXCEPT_KEY'"
+		raw     = "'format' = 'raw'"
+		avroKey = raw + ", 'key.format' = 'avro', 'key.fields' = 'k_b;k_a', 'key.fields-prefix' = 'k_', " +
+			"'value.fields-include' = 'EXCEPT_KEY'"
 		inline = `'format' = 'avro-confluent', 'avro-confluent.url' = '${TEST_REGISTRY}', 'avro-confluent.schema' = '{
 			"type":"record","name":"r","fields":[{"name":"t","type":{"type":"long","logicalType":"timestamp-millis"}}]}'`
 	)
@@ -37,6 +40,20 @@ func TestRowsAreWrittenAndReadInTheirEncoding(t *testing.T) {
 		{"t TIMESTAMP(9)", avro, `{"t":"1970-01-01 00:00:00.001"}`, "", "02" + "80897a"},
 		{"k SMALLINT, n INT", rawKey, `{"k":-32768,"n":1}`, "8000", "0202"},
 		{"k TINYINT, n INT", rawKey, `{"k":-2,"n":1}`, "fe", "0202"},
+		{"k FLOAT, n INT", rawKey, `{"k":0.1,"n":1}`, "3dcccccd", "0202"},
+		{"k DOUBLE, n INT", rawKey, `{"k":-0.1,"n":1}`, "bfb999999999999a", "0202"},
+		{"k DOUBLE, n INT", rawKey, `{"k":1e+300,"n":1}`, "7e37e43c8800759c", "0202"},
+		{"k BOOLEAN, n INT", rawKey, `{"k":false,"n":1}`, "00", "0202"},
+		{"v TINYINT", raw, `{"v":-128}`, "", "80"},
+		{"v SMALLINT", raw, `{"v":258}`, "", "0102"},
+		{"v INT", raw, `{"v":-2}`, "", "fffffffe"},
+		{"v BIGINT", raw, `{"v":9223372036854775807}`, "", "7fffffffffffffff"},
+		{"v FLOAT", raw, `{"v":0.1}`, "", "3dcccccd"},
+		{"v DOUBLE", raw, `{"v":2}`, "", "4000000000000000"},
+		{"k_a INT NOT NULL, k_b STRING, v BOOLEAN", avroKey, `{"k_a":7,"k_b":"x","v":true}`, "020278" + "0e", "01"},
+		{"k_a FLOAT, k_b TIMESTAMP(3), v BOOLEAN", avroKey, `{"k_a":0.1,"k_b":"1970-01-01 00:00:01","v":false}`,
+			"02d00f" + "02cdcccc3d", "00"},
+		{"k_a BYTES, k_b DATE, v BOOLEAN", avroKey, `{"k_a":"/w==","k_b":null,"v":true}`, "00" + "0202ff", "01"},
 		{"t TIMESTAMP(3)", inline, `{"t":"1970-01-01 00:00:01"}`, "", "0000000001" + "d00f"},
 	} {
 		tables := fmt.Sprintf(`SET pipeline.name=shop; SET table.local-time-zone=Asia/Tokyo;

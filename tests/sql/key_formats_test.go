@@ -70,6 +70,8 @@ func TestEncodedKeysBehaveLikeJSONKeys(t *testing.T) {
 		{"k_s", "'csv'", `"a b"`},
 		{"k_t, k_s, k_d, k_i", "'csv'", `"2026-01-31 08:00:00","a b",0.25,7`},
 		{"k_s, k_i", "'json', 'key.fields-prefix' = 'k_'", `{"s":"a b","i":7}`},
+		{"k_s", "'avro'", "\x06a b"},
+		{"k_t, k_s, k_d, k_b", "'avro', 'key.fields-prefix' = 'k_'", ""},
 		{"k_s", avro, "\x00\x00\x00\x00\x01\x02\x06a b"},
 		{"k_t, k_s, k_d, k_b", avro, ""},
 	} {
@@ -106,4 +108,22 @@ func lookUpAll(t *testing.T, tables, table, key string, changes []record.Record)
 		rows[string(r.Value)]++
 	}
 	return rows
+}
+
+func TestADeleteKeepsAnotherRowWithTheSameFloatKey(t *testing.T) {
+	for _, format := range []string{"raw", "avro"} {
+		job := startWithSchemas(t, `SET pipeline.name=keys;
+			CREATE TABLE a (k FLOAT PRIMARY KEY, n TINYINT) WITH ('connector' = 'upsert-kafka', 'topic' = 'a',
+			  'key.format' = 'json', 'value.format' = 'raw', 'value.fields-include' = 'EXCEPT_KEY');
+			CREATE TABLE b WITH ('topic' = 'b', 'key.format' = '`+format+`') LIKE a;
+			INSERT INTO b SELECT * FROM a`)
+		first, second := []byte(`{"k":16777216}`), []byte(`{"k":16777217}`)
+		appendAndCommit(t, job, "a", []record.Record{{Key: first, Value: []byte{1}}, {Key: second, Value: []byte{2}}})
+		appendAndCommit(t, job, "a", []record.Record{{Key: second}})
+
+		written := job.Output("b")
+		if last := written[len(written)-1]; string(last.Key) != string(written[0].Key) || string(last.Value) != "\x01" {
+			t.Errorf("%s: the last record has the key %x and the value %x", format, last.Key, last.Value)
+		}
+	}
 }

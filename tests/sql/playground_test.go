@@ -35,6 +35,7 @@ func TestGeneratedRecordsFitTheirTables(t *testing.T) {
 		{nested, "id, s, d", stream + "'debezium-json'"},
 		{nested, "id, s", table + "'json'" + except},
 		{nested, "s", table + "'raw'"},
+		{flat, "id", table + "'avro'" + except},
 		{flat, "id", table + "'raw'" + except},
 		{flat, "s, id, d", table + "'csv'" + except},
 	} {

@@ -24,16 +24,31 @@ var avroScalars = map[types.Kind]string{
 // changesEncoding matches the words of a type that Avro needs, and that types.Type does not keep.
 var changesEncoding = regexp.MustCompile(`\b(FLOAT|REAL|NOT NULL)\b`)
 
-// avroSchema returns the schema of the values of t.
-func (t *Table) avroSchema(report *syntax.Report) string {
-	const nameOne = "give the schema in 'avro.schema' or 'weir.schema.file'"
-	if t.definition.Query != nil {
-		report.Unsupported(t.Pos, "deriving the format avro from a query", "use CREATE TABLE and INSERT, or "+nameOne)
+// isUndeclared reports whether the type of a column comes from a query, a schema or a sample.
+func isUndeclared(c syntax.ColumnDef) bool { return c.Spelling == "" }
+
+// deriveAvroSchemas gives t the schemas that the format avro takes from the columns.
+func (t *Table) deriveAvroSchemas(report *syntax.Report) {
+	if t.NeedsSchema() {
+		t.SetSchema(t.Pos, "schema", t.avroSchema(report, t.Fields, "", "'avro.schema' or 'weir.schema.file'"))
+	}
+	if t.PlainAvroKey && !t.NamesKeySchema() {
+		text := t.avroSchema(report, t.keyDefinitions(), t.KeyPrefix, "'key.avro.schema' or 'weir.key_schema.file'")
+		t.SetSchema(t.Pos, "key_schema", text)
+	}
+}
+
+// avroSchema returns the schema of a record with columns, whose names lose prefix. Its errors point to
+// options.
+func (t *Table) avroSchema(report *syntax.Report, columns []syntax.ColumnDef, prefix, options string) string {
+	nameOne := "give the schema in " + options
+	if slices.ContainsFunc(columns, isUndeclared) {
+		report.Unsupported(t.Pos, "deriving the format avro without declared columns", "declare them, or "+nameOne)
 	}
 
 	var w avroWriter
 	var fields []string
-	for _, c := range t.Fields {
+	for _, c := range columns {
 		text := w.typeOf(c.Type)
 		switch {
 		case !changesEncoding.MatchString(c.Spelling):
@@ -47,7 +62,7 @@ func (t *Table) avroSchema(report *syntax.Report) string {
 		if !c.NotNull && !inPrimaryKey {
 			text = avroNullable(text)
 		}
-		fields = append(fields, avroField(c.Name.Text, text))
+		fields = append(fields, avroField(strings.TrimPrefix(c.Name.Text, prefix), text))
 	}
 	return w.record(fields)
 }
@@ -87,8 +102,9 @@ func avroField(name, text string) string { return fmt.Sprintf(`{"name":%q,"type"
 
 // forSchemaText returns a TIMESTAMP as an instant in UTC if the script has the schema. Flink's schemas
 // have timestamp-millis for such a column, and local-timestamp-millis takes that instant too.
-func (t *Table) forSchemaText(value *Expr) *Expr {
-	if value.Type.Kind != types.Timestamp || t.SourceKey("schema.text") == "" {
+// section is schema or key_schema.
+func (t *Table) forSchemaText(section string, value *Expr) *Expr {
+	if value.Type.Kind != types.Timestamp || t.SourceKey(section+".text") == "" {
 		return value
 	}
 	return cast(value, types.Of(types.TimestampLTZ))

@@ -4,16 +4,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// rawKeys has the key_format of each type besides STRING that a raw key may have.
-var rawKeys = map[types.Kind]string{
-	types.TinyInt: intkey.Int8, types.SmallInt: intkey.Int16, types.Int: intkey.Int32, types.BigInt: intkey.Int64,
-	types.Bytes: "bytes",
+// keyDefinitions returns the columns in the key of a record.
+func (t *Table) keyDefinitions() (columns []syntax.ColumnDef) {
+	for _, i := range t.key {
+		columns = append(columns, t.columns[i])
+	}
+	return columns
 }
 
 // KeyColumns returns the columns in the key of a record, with the names that they have there.
@@ -38,10 +40,19 @@ func (t *Table) KeyEncoding() string {
 		return "avro"
 	case t.KeyFormat == connector.CSV:
 		return "csv"
-	case t.KeyFormat == connector.Raw && t.Destination == nil && len(t.key) == 1:
-		return rawKeys[t.columns[t.key[0]].Type.Kind]
+	case t.KeyFormat != connector.Raw || t.Destination != nil || len(t.key) != 1:
+		return ""
+	case t.columns[t.key[0]].Type.Kind == types.Bytes:
+		return "bytes"
 	}
-	return ""
+	return fixedFormat(t.columns[t.key[0]])
+}
+
+// roundsInKey reports whether the key has only 32 bits for the column i. Queries compute a FLOAT with
+// 64 bits, so different values may get one key.
+func (t *Table) roundsInKey(i int) bool {
+	isBinary := t.PlainAvroKey || t.KeyEncoding() == fixedwidth.Float32
+	return isBinary && fixedFormat(t.columns[i]) == fixedwidth.Float32
 }
 
 // hasTextKey reports whether the key of a record that is read is the text of one column.
@@ -65,10 +76,6 @@ func (t *Table) keyType() string {
 
 // checkKeyFormat reports the columns that the key of a topic cannot hold.
 func (t *Table) checkKeyFormat(report *syntax.Report) {
-	if t.hasTextKey() && (len(t.key) != 1 || t.columns[t.key[0]].Type.Kind != types.String) {
-		report.Errorf(t.Pos, "a raw key is one column of type STRING or BYTES, or one integer; "+
-			"use 'key.format' = 'json' for others")
-	}
 	if t.Format == connector.Debezium && t.KeyEncoding()+t.KeyPrefix != "" {
 		report.Errorf(t.Pos, "debezium-json has its own keys; use 'connector' = 'kafka' without the options for keys")
 	}

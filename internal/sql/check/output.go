@@ -126,10 +126,10 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column,
 			case def.Metadata != "":
 				value = c.zone.cast(value, metadataType(metadata[def.Metadata], def.Type))
 				attributes = append(attributes, def)
-			case t.Format == connector.Raw && def.Type.Kind == types.Bytes && !t.InMemory:
-				value = c.apply(value.Pos, "RAW_BYTES", value)
+			case t.Format == connector.Raw && RawType(def).Kind == types.Bytes && !t.InMemory:
+				value = writeRaw(&c.binder, def, value)
 			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
-				value = c.written(t.forSchemaText(value), t.ISOValue)
+				value = c.written(t.forSchemaText("schema", value), t.ISOValue)
 			}
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}

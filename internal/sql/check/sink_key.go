@@ -31,7 +31,7 @@ func keysAgree(t *Table, r *Relation, assigned []Column, equal equalities) bool 
 	var reads []unique.Read
 	for _, i := range t.key {
 		parts := equal.keyPartsIn(r.Key, assigned[i])
-		if parts == nil {
+		if parts == nil || t.roundsInKey(i) {
 			return false
 		}
 		for _, part := range parts {
@@ -49,7 +49,7 @@ func (c *checker) lastRowByKey(t *Table, in *Relation, assigned []Column) *Relat
 
 	r := &Relation{Name: in.Name + role, Pos: in.Pos, Columns: slices.Clone(in.Columns)}
 	r.Rank = &Rank{Kind: Rekey, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: key, LatestWins: true}
-	r.Rank.UniqueKey = keysDiffer(t, in, assigned)
+	r.Rank.UniqueKey = keysDiffer(t, in, assigned) && !slices.ContainsFunc(t.key, t.roundsInKey)
 	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches, keyForm: foreignKey}
 	for _, name := range t.KeyNames() {
 		r.Key = append(r.Key, hiddenPart(name))
@@ -73,8 +73,11 @@ func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr
 		}
 
 		value = c.zone.cast(value, t.columns[i].Type)
+		if t.roundsInKey(i) {
+			value = roundToFloat32(&c.binder, t.Pos, value)
+		}
 		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
-			value = c.written(value, t.ISOKey)
+			value = c.written(t.forSchemaText("key_schema", value), t.ISOKey)
 		}
 		members = append(members, stringLiteral(t.nameInKey(i)), value)
 	}

@@ -112,13 +112,13 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	c.keyColumns(r, def.PrimaryKey)
 	c.readColumns(r)
 	if t.Destination == nil {
-		c.checkRaw(t)
+		t.checkRaw(c.Report)
 		t.checkKeyFormat(c.Report)
 	} else if len(c.Errors) == earlier {
 		c.destinationColumns(t)
 	}
-	if t.NeedsSchema() && !t.onLines() {
-		t.SetSchema(t.Pos, t.avroSchema(c.Report))
+	if !t.onLines() {
+		t.deriveAvroSchemas(c.Report)
 	}
 	if t.KeyEncoding() != "" && !t.onLines() {
 		t.KeyType = t.keyType()
@@ -181,7 +181,7 @@ func (c *checker) readColumns(r *Relation) {
 		case t.onlyInKey(i) && !t.onLines():
 			column.read = t.keyPart(i)
 		case t.Format == connector.Raw && !t.onLines():
-			column.read, t.Fields = newExpr(Part, "VALUE", def.Type), append(t.Fields, def)
+			column.read, t.Fields = readRaw(&c.binder, def), append(t.Fields, def)
 		default:
 			column.read, t.Fields = newExpr(Field, def.Name.Text, def.Type), append(t.Fields, def)
 		}
@@ -248,13 +248,6 @@ func (t *Table) store(attribute string, as types.Type) *Expr {
 		t.StoredMetadata = append(t.StoredMetadata, attribute)
 	}
 	return newExpr(Field, MetadataField(attribute), as)
-}
-
-func (c *checker) checkRaw(t *Table) {
-	fits := len(t.Fields) == 1 && (t.Fields[0].Type.Kind == types.String || t.Fields[0].Type.Kind == types.Bytes)
-	if t.Format == connector.Raw && !t.onLines() && !fits {
-		c.Errorf(t.Pos, "the format raw takes exactly one column, of type STRING or BYTES; use json for others")
-	}
 }
 
 func (c *checker) uniqueKey(r *Relation) {

@@ -55,6 +55,8 @@ type Table struct {
 	AvroEvents bool
 	// plainAvro is true for the format avro, whose Format is Avro too.
 	plainAvro bool
+	// PlainAvroKey is the same for the keys and KeyFormat.
+	PlainAvroKey bool
 	// RequiresFields is true if a missing field is a record error.
 	RequiresFields bool
 	// ISOKey and ISOValue are true if timestamps are written with a T.

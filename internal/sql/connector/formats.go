@@ -15,13 +15,36 @@ const debeziumAvro = "debezium-avro-confluent"
 // goldenGate has the change events of Oracle GoldenGate, which the envelope of Debezium also reads.
 const goldenGate = "ogg-json"
 
+// pipelineFormats maps the formats that only a pipeline file has to their names there.
+var pipelineFormats = map[string]string{
+	"protobuf": "protobuf", "protobuf-confluent": "protobuf", "proto-registry": "protobuf",
+	"json_schema": "json_schema", "json-registry": "json_schema",
+}
+
+// format takes the required option that names one of the supported formats.
+func (o *options) format(key string, supported ...string) string {
+	for _, option := range o.rest {
+		name := pipelineFormats[strings.ToLower(option.Value)]
+		if option.Key != key || name == "" {
+			continue
+		}
+
+		o.report.Unsupported(option.Pos, "the format "+name+" in CREATE TABLE", "declare the source or the sink in a "+
+			"pipeline file, put the script below its key sql, and give the table only 'connector' = 'pipeline'")
+		o.take(key)
+		o.takePrefix(strings.TrimSuffix(key, "format") + option.Value + ".")
+		return ""
+	}
+	return o.require(key, supported...)
+}
+
 // keyFormat takes the options that describe the key of a record.
 func (t *Table) keyFormat(o *options) {
 	if fields, ok := o.take("key.fields"); ok {
 		t.KeyFields = strings.FieldsFunc(fields.Value, func(r rune) bool { return r == ';' })
 	}
 	if t.Upsert || len(t.KeyFields) > 0 {
-		t.KeyFormat = o.require("key.format", JSON, Raw, CSV, Avro)
+		t.KeyFormat = o.format("key.format", JSON, Raw, CSV, Avro, plainAvro)
 	} else if format, ok := o.take("key.format"); ok {
 		o.report.Errorf(format.Pos, "'key.format' needs 'key.fields'")
 	}
@@ -32,6 +55,10 @@ func (t *Table) keyFormat(o *options) {
 	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
 
 	own := "key." + t.KeyFormat + "."
+	if t.KeyFormat == plainAvro {
+		t.KeyFormat, t.PlainAvroKey = Avro, true
+		t.unframedAvro(o, own, "key_schema")
+	}
 	if t.KeyFormat == Avro {
 		t.registry(o, own, "key_schema")
 	}
@@ -50,7 +77,7 @@ func (t *Table) valueFormat(o *options) {
 	if o.has("value.format") {
 		prefix = "value."
 	}
-	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro, goldenGate)
+	t.Format = o.format(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro, goldenGate)
 	if o.has("format") && t.Format != "" {
 		o.choose("format", t.Format)
 		if o.hasPrefix(t.Format + ".") { // the options may belong to either name
@@ -69,7 +96,8 @@ func (t *Table) valueFormat(o *options) {
 	case goldenGate:
 		t.Format = Debezium
 	case plainAvro:
-		t.unframedAvro(o, prefix)
+		t.Format, t.plainAvro = Avro, true
+		t.unframedAvro(o, prefix, "schema")
 	}
 	t.registry(o, prefix, "schema")
 
@@ -95,19 +123,19 @@ func checkEncoding(o *options, prefix string) {
 	o.ignore([]string{prefix + "decode.json-parser.enabled", prefix + "map-null-key."})
 }
 
-func (t *Table) unframedAvro(o *options, prefix string) {
+// unframedAvro takes the options of the format avro. section is schema or key_schema.
+func (t *Table) unframedAvro(o *options, prefix, section string) {
 	o.choose(prefix+"encoding", "binary")
 	o.choose(prefix+"timestamp_mapping.legacy", "true", "false") // both give the same bytes
 	o.ignore([]string{prefix + "codec"})
 
-	t.Format, t.plainAvro = Avro, true
-	t.setOnBoth(Setting{o.at, []string{"schema", "framing"}, "none"})
+	t.setOnBoth(Setting{o.at, []string{section, "framing"}, "none"})
 }
 
 // NeedsSchema reports whether the columns must give the schema with which the values are read.
 func (t *Table) NeedsSchema() bool { return t.plainAvro && !t.NamesSchema() }
 
-// SetSchema gives the table the schema of its values.
-func (t *Table) SetSchema(at syntax.Pos, text string) {
-	t.setOnBoth(Setting{at, []string{"schema", "text"}, text})
+// SetSchema gives the table the text of a schema. section is schema or key_schema.
+func (t *Table) SetSchema(at syntax.Pos, section, text string) {
+	t.setOnBoth(Setting{at, []string{section, "text"}, text})
 }

@@ -18,6 +18,13 @@ func generated() Group {
 		Name: "RAW_BYTES", Params: "bytes", result: gives(types.String),
 		Doc: "Bytes as the format `raw` writes them", Example: "RAW_BYTES(X'6162')", Gives: "ab",
 	}, {
+		Name: "TO_RAW", Params: "any, 'literal'", result: toRaw,
+		Doc:     "The bytes of a number or a boolean in a format such as `int32`, `float64` or `bool`",
+		Example: "HEX(TO_RAW(258, 'int16'))", Gives: "0102",
+	}, {
+		Name: "FROM_RAW", Params: "bytes, 'literal'", result: fromRaw,
+		Doc: "The reverse", Example: "FROM_RAW(X'3FC00000', 'float32')", Gives: "1.5",
+	}, {
 		Name: "JSON_PATH", Params: "string, 'literal', 'literal', any, any, 'literal'", result: jsonPath,
 		Doc:     "Reads a path, with the values for `ON EMPTY` and `ON ERROR`, and the cases that fail",
 		Example: "JSON_PATH('{}', 'lax $.a', 'VALUE', 'none', NULL, 'ERROR')", Gives: "none",

@@ -50,7 +50,10 @@ func TestAdviceOnOptionsCanBeFollowed(t *testing.T) {
 		"'weir.schema.file'": reading("'format' = 'avro'") +
 			"CREATE TABLE u (a ARRAY<FLOAT>) WITH ('topic' = 'u'«¦, 'weir.schema.file' = 'u.avsc'») LIKE t",
 		"'key.format' = 'json'": reading("AS_JSON, 'key.fields' = 'k;n', 'key.format' = '«raw¦json»'"),
-		"the same options":      reading("AS_JSON«, 'scan.bounded.mode' = 'latest-offset'¦»") + "COPY",
+		"as FLOAT or DOUBLE":    "CREATE TABLE t «¦(d FLOAT)» WITH (KAFKA, 'format' = 'raw') AS SELECT 1e0 * n d FROM events",
+		"'key.avro.schema'": "CREATE TABLE t «¦(k STRING)» WITH (KAFKA, AS_JSON, 'key.format' = 'avro', " +
+			"'key.fields' = 'k') AS SELECT * FROM events",
+		"the same options": reading("AS_JSON«, 'scan.bounded.mode' = 'latest-offset'¦»") + "COPY",
 		"'topic-pattern' = 'a|b'": "CREATE TABLE t (k STRING, n BIGINT) " +
 			"WITH ('connector' = 'kafka', AS_JSON, «'topic' = 'a;b'¦'topic-pattern' = 'a|b'»); READ",
 		"= 'latest-offset'": "CREATE TABLE t WITH ('topic' = 't', 'scan.bounded.mode' = " +

@@ -54,7 +54,7 @@ func hoistCalls(l *lowering) {
 	h := hoisting{lowering: l, written: l.operators, streams: map[string]contents{}}
 	for _, s := range l.Sources {
 		if l.sources.find(s.Name, "format").value.Value == "string" {
-			h.streams[s.Name] = contents{raw: s.Table.Fields[0].Type.String()}
+			h.streams[s.Name] = contents{raw: check.RawType(s.Table.Fields[0]).String()}
 		}
 	}
 	for _, source := range l.sources.children() {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/sql/check"
@@ -27,6 +27,8 @@ type columns struct {
 	csvKey []types.Member
 	// prefix turns the name of a member of the key into that of its column.
 	prefix string
+	// rawValue is check.Table.RawEncoding.
+	rawValue string
 }
 
 // columnsOf takes the columns from the table of a script. If table is nil, as for the file of an
@@ -41,6 +43,7 @@ func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *check.Ta
 
 	if table != nil {
 		c.prefix = table.KeyPrefix
+		c.rawValue = table.RawEncoding()
 		for _, def := range table.Fields {
 			c.fields[def.Name.Text] = def.Type
 		}
@@ -51,7 +54,7 @@ func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *check.Ta
 		return c
 	}
 
-	c.rawKey = intkey.IsFormat(options.Get("key_format").Text)
+	c.rawKey = fixedwidth.IsFormat(options.Get("key_format").Text)
 	if t := parseType(options.Get("key_type").Text); t.Kind == types.Struct {
 		for _, m := range t.Members() {
 			c.key[m.Name] = m.Type

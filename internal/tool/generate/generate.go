@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/tool/dev"
@@ -104,6 +105,13 @@ func (s *Source) fill(r *embedded.Record) (err error) {
 	switch {
 	case s.typ != nil:
 		if r.Value, err = s.marshal(value); err != nil {
+			return err
+		}
+	case s.columns.rawValue == fixedwidth.Bool:
+		r.Value = []byte{byte(s.values.random.IntN(2))}
+	case s.columns.rawValue != "":
+		number := strconv.Itoa(s.values.random.IntN(100))
+		if r.Value, err = fixedwidth.Encode(nil, s.columns.rawValue, []byte(number)); err != nil {
 			return err
 		}
 	case s.format == "int64":

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/tool/tail"
@@ -65,6 +66,9 @@ func (r *topicReader) openDecoders(ctx context.Context) error {
 	switch {
 	case r.table.AvroEvents: // a connector has its own converter for keys, so each key tells its format
 		r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, serde.Options{Topic: r.Name, Key: true})
+		return err
+	case r.table.PlainAvroKey:
+		r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, sqlcolumns.KeyOptions(r.Name, &r.table.Table, r.dir))
 		return err
 	case r.table.KeyFormat != connector.Avro:
 		return nil

@@ -279,6 +279,12 @@ func TestAQueryReadsAvroKeysAndUnframedValues(t *testing.T) {
 		"'weir.schema.file' = " + syntax.QuoteString(file)
 	wantFinal(t, o, table+"); SELECT id FROM t", `{"id":3}`)
 
+	k.CreateExactTopic("bare", 1)
+	k.Produce("bare", kafkatest.Record{Key: []byte{2, 14}, Value: []byte{1, 2}})
+	wantFinal(t, connect(t, k), `CREATE TABLE t (k INT, v SMALLINT) WITH ('connector' = 'kafka', 'topic' = 'bare',
+		'format' = 'raw', 'key.format' = 'avro', 'key.fields' = 'k', 'value.fields-include' = 'EXCEPT_KEY');
+		SELECT * FROM t`, `{"k":7,"v":258}`)
+
 	client, err := registry.New(registry.Options{URLs: []string{server.URL()}, Timeout: kafkatest.Patience})
 	must(t, err)
 	o.Cluster.Schemas = serde.NewCatalog(client, nil)

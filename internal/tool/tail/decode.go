@@ -8,12 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strconv"
 	"time"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 )
@@ -23,7 +22,7 @@ const Auto = "auto"
 
 // Formats lists the formats of keys and values.
 func Formats() []string {
-	return append([]string{Auto, "raw", "string", "int8", "int16", "int32", "int64", "json"}, serde.Formats()...)
+	return slices.Concat([]string{Auto, "raw", "string"}, fixedwidth.Formats(), []string{"json"}, serde.Formats())
 }
 
 // Form tells what the bytes of a Datum are.
@@ -72,7 +71,7 @@ func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d
 	d.always = slices.Contains(serde.Formats(), o.Format)
 	var reader *serde.Reader
 	switch {
-	case o.Format == "raw", intkey.IsFormat(o.Format), catalog == nil && !d.always:
+	case o.Format == "raw", fixedwidth.IsFormat(o.Format), catalog == nil && !d.always:
 		return d, nil
 	case d.always && (catalog == nil || o.IsLocal() || o.Framing == serde.NoFraming):
 		if catalog == nil {
@@ -176,12 +175,12 @@ func (d *Decoder) Decode(r *scan.Record) Datum {
 			return Datum{Form: Binary, Bytes: data, Err: err}
 		}
 		return Datum{Form: JSON, Bytes: text, HasSchema: true}
-	case intkey.IsFormat(d.format):
-		n, err := intkey.Decode(d.format, data)
+	case fixedwidth.IsFormat(d.format):
+		text, err := fixedwidth.Decode(nil, d.format, data)
 		if err != nil {
 			return Datum{Form: Binary, Bytes: data, Err: err}
 		}
-		return Datum{Form: JSON, Bytes: strconv.AppendInt(nil, n, 10)}
+		return Datum{Form: JSON, Bytes: text}
 	case d.format != "raw" && Framed(r, d.key):
 		return Datum{Form: Binary, Bytes: data, Err: errNoRegistry}
 	}

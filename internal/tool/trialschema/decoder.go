@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
@@ -16,7 +15,7 @@ import (
 // decoder decodes keys or values.
 type decoder struct {
 	key bool
-	// format is jsonFormat or one of package intkey if schemas is nil.
+	// format is jsonFormat or one of package fixedwidth if schemas is nil.
 	format  string
 	schemas *serde.Decoder
 	// woken gets a value when the lookup of a schema has ended.
@@ -107,12 +106,8 @@ func rejectedBy(r *record.Record) string {
 
 func (d *decoder) decode(ctx context.Context, r *record.Record) ([]byte, error) {
 	switch {
-	case intkey.IsFormat(d.format):
-		n, err := intkey.Decode(d.format, r.Key)
-		if err != nil {
-			return nil, err
-		}
-		return strconv.AppendInt(nil, n, 10), nil
+	case fixedwidth.IsFormat(d.format):
+		return fixedwidth.Decode(nil, d.format, r.Key)
 	case d.format == jsonFormat:
 		return topology.KeyText(r.Key)
 	}

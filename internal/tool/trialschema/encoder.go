@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/clip"
@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// jsonFormat is the only key format without schemas besides those of package intkey.
+// jsonFormat is the only key format without schemas besides those of package fixedwidth.
 const jsonFormat = "json"
 
 // maxShown is the number of bytes of an input that an error shows.
@@ -79,8 +79,8 @@ func (e *Encoder) key(r *record.Record) (err error) {
 		err = errors.New("it is not UTF-8 text; key_base64 takes any bytes")
 	case e.keyFormat == jsonFormat:
 		r.Key, err = topology.KeyJSON(r.Key, &schema.Type{})
-	case intkey.IsFormat(e.keyFormat):
-		r.Key, err = encodeInt(e.keyFormat, r.Key)
+	case fixedwidth.IsFormat(e.keyFormat):
+		r.Key, err = encodeFixed(e.keyFormat, r.Key)
 	default:
 		var t *eventType
 		if r.Key, t, err = e.keys.key(r.Key); err == nil {
@@ -95,8 +95,8 @@ func (e *Encoder) plainValue(r *record.Record) (err error) {
 	switch {
 	case e.valueFormat == jsonFormat:
 		_, err = lazyjson.Value(r.Value)
-	case intkey.IsFormat(e.valueFormat):
-		r.Value, err = encodeInt(e.valueFormat, r.Value)
+	case fixedwidth.IsFormat(e.valueFormat):
+		r.Value, err = encodeFixed(e.valueFormat, r.Value)
 	}
 	if err != nil {
 		return fmt.Errorf("the value does not fit format %s: %w; --format raw writes it unchanged", e.valueFormat, err)
@@ -104,12 +104,16 @@ func (e *Encoder) plainValue(r *record.Record) (err error) {
 	return nil
 }
 
-func encodeInt(format string, text []byte) ([]byte, error) {
+func encodeFixed(format string, text []byte) ([]byte, error) {
+	if !fixedwidth.IsInteger(format) {
+		return fixedwidth.Encode(nil, format, text)
+	}
+
 	n, err := strconv.ParseInt(string(text), 10, 64)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a 64-bit integer", shown(text))
 	}
-	return intkey.Append(nil, format, n)
+	return fixedwidth.EncodeInt(nil, format, n)
 }
 
 func addID(r *record.Record, t *eventType) {

@@ -18,8 +18,19 @@ import (
 // Options returns where the schema of a table with the format avro-confluent is. A relative path
 // starts at dir.
 func Options(topic string, t *connector.Table, dir string) serde.Options {
+	return optionsIn("schema", topic, t, dir)
+}
+
+// KeyOptions is Options for the keys.
+func KeyOptions(topic string, t *connector.Table, dir string) serde.Options {
+	o := optionsIn("key_schema", topic, t, dir)
+	o.Key = true
+	return o
+}
+
+func optionsIn(section, topic string, t *connector.Table, dir string) serde.Options {
 	key := func(name string) string {
-		value, _ := envref.Expand(t.SourceKey("schema." + name)) // loading the job reports an unset variable
+		value, _ := envref.Expand(t.SourceKey(section + "." + name)) // loading the job reports an unset variable
 		return value
 	}
 	o := serde.Options{

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 )
@@ -29,12 +29,12 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	if key == nil {
 		return errNoKey
 	}
-	if intkey.IsFormat(format) {
-		n, err := intkey.Decode(format, key)
+	if fixedwidth.IsFormat(format) {
+		text, err := fixedwidth.Decode(nil, format, key)
 		if err != nil {
 			return fmt.Errorf("the record's key is invalid: %w", err)
 		}
-		key = strconv.AppendInt(nil, n, 10)
+		key = text
 	}
 
 	c := &t.columns[t.key[0]]

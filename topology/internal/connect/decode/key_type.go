@@ -1,9 +1,7 @@
 package decode
 
 import (
-	"strconv"
-
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
@@ -65,10 +63,8 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 	case keyFormat == schemas.BytesKey:
 		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
 		text = o.decoded
-	case intkey.IsFormat(keyFormat):
-		var n int64
-		n, err = intkey.Decode(keyFormat, r.Key)
-		o.decoded = strconv.AppendInt(o.decoded[:0], n, 10)
+	case fixedwidth.IsFormat(keyFormat):
+		o.decoded, err = fixedwidth.Decode(o.decoded[:0], keyFormat, r.Key)
 		text = o.decoded
 	}
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
@@ -280,9 +280,8 @@ func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	case o.source.key.format == schemas.BytesKey:
 		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
 		return row.FromJSON(o.decoded)
-	case intkey.IsFormat(o.source.key.format):
-		n, err := intkey.Decode(o.source.key.format, r.Key)
-		return row.OfInt(n), err
+	case fixedwidth.IsFormat(o.source.key.format):
+		return o.fixedWidthKey(r.Key)
 	case o.keys != nil:
 		return o.schemaKey(r)
 	case o.envelope != nil:
@@ -293,6 +292,14 @@ func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 		return row.Value{}, fmt.Errorf("%w; for keys that are plain text, set key_format: string", err)
 	}
 	return row.FromJSON(onlyMember(text))
+}
+
+func (o *Operator) fixedWidthKey(key []byte) (_ row.Value, err error) {
+	o.decoded, err = fixedwidth.Decode(o.decoded[:0], o.source.key.format, key)
+	if err != nil {
+		return row.Value{}, err
+	}
+	return row.FromJSON(o.decoded)
 }
 
 // envelopeKey also accepts a key that is not JSON, which a connector with a StringConverter writes.

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
@@ -143,10 +142,8 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 		return nil, nil
 	case keyFormat == schemas.BytesKey:
 		text = logical.AppendBytes(o.canonical[:0], r.Key)
-	case intkey.IsFormat(keyFormat):
-		var n int64
-		n, err = intkey.Decode(keyFormat, r.Key)
-		text = strconv.AppendInt(o.canonical[:0], n, 10)
+	case fixedwidth.IsFormat(keyFormat):
+		text, err = fixedwidth.Decode(o.canonical[:0], keyFormat, r.Key)
 	case o.keys != nil:
 		text, err = o.keys.Decode(o.canonical[:0], r)
 	default:

@@ -1,7 +1,7 @@
 package decode
 
 import (
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
@@ -15,7 +15,7 @@ func (s *Source) Options() (key, value serde.Options) {
 	}
 	// An envelope accepts keys that are not JSON.
 	key = s.key.options
-	if intkey.IsFormat(s.key.format) || s.key.format == "json" && s.Envelope == "" {
+	if fixedwidth.IsFormat(s.key.format) || s.key.format == "json" && s.Envelope == "" {
 		key = serde.Options{Format: s.key.format, Key: true}
 	}
 	return key, s.value.options

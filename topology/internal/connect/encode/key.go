@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/clip"
@@ -50,7 +50,7 @@ func hasMember(text []byte, name string) bool {
 	return len(text) > 0 && text[0] == '{' && lazyjson.Fields(text, []string{name}, found[:]) == nil && found[0] != nil
 }
 
-// appendPlainKey appends a key in the format int32, int64, json, csv or bytes.
+// appendPlainKey appends a key in a format without schemas.
 func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
 	if s.KeyFormat == "json" {
 		return appendKeyJSON(dst, key, s.key.known)
@@ -61,11 +61,15 @@ func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
 	if s.KeyFormat == schemas.BytesKey {
 		return base64.StdEncoding.AppendDecode(dst, key)
 	}
+	if !fixedwidth.IsInteger(s.KeyFormat) {
+		return fixedwidth.Encode(dst, s.KeyFormat, key)
+	}
+
 	v, err := row.ParseText(key, row.Int)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not an %s", clip.Middle(string(key), maxShownKey), s.KeyFormat)
 	}
-	return intkey.Append(dst, s.KeyFormat, v.Int())
+	return fixedwidth.EncodeInt(dst, s.KeyFormat, v.Int())
 }
 
 // appendCSVKey uses the end of dst for the key as JSON, and then replaces that by the row.

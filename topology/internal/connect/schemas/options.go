@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/verb"
@@ -20,8 +21,8 @@ const BytesKey = "bytes"
 
 // KeyFormats lists the values of key_format.
 func KeyFormats() []string {
-	plain := []string{"raw", "string", "int8", "int16", "int32", "int64", "json", "csv", BytesKey}
-	return append(plain, serde.Formats()...)
+	return slices.Concat(
+		[]string{"raw", "string"}, fixedwidth.Formats(), []string{"json", "csv", BytesKey}, serde.Formats())
 }
 
 func commonKeys(version, framing string) []verb.Property {

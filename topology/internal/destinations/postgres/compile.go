@@ -3,7 +3,7 @@ package postgres
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
@@ -105,7 +105,7 @@ func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *kind.Sink) {
 		c.Errorf(key, "needs the records of one key in one partition; set the sink's partitioner to murmur2 or crc32")
 	case len(key.Items) > 0 && (sink.Encoding.KeyFormat == "csv" || sink.Encoding.KeyFormat == "bytes"):
 		c.Errorf(key, "cannot be read from key_format %s; use key_format json", sink.Encoding.KeyFormat)
-	case len(key.Items) > 1 && intkey.IsFormat(sink.Encoding.KeyFormat):
+	case len(key.Items) > 1 && fixedwidth.IsFormat(sink.Encoding.KeyFormat):
 		c.Errorf(key, "has several columns, expected one for key_format %s", sink.Encoding.KeyFormat)
 	}
 }
@@ -114,7 +114,7 @@ func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *kind.Sink) {
 // part. Without either it returns a string, which takes the text of any key.
 func keyColumnType(t *postgres.Target, column string, key, part *schema.Type) *schema.Type {
 	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column), part}
-	if intkey.IsFormat(t.KeyFormat) {
+	if fixedwidth.IsInteger(t.KeyFormat) {
 		key = &schema.Type{Kind: schema.Int}
 	}
 	if len(t.Key) == 1 {

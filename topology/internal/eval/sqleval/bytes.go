@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
@@ -24,6 +25,7 @@ const bytesPrefix = `\x`
 var binaries = map[string]builder{
 	"UNHEX": plain(unhex), "ENCODE": withCharset(charset.encode), "DECODE": overData(withCharset(charset.decode)),
 	"RAW_BYTES": plain(func(v []row.Value) (row.Value, error) { return row.OfText(Bytes(v[0])), nil }),
+	"TO_RAW":    plain(toRaw), "FROM_RAW": typed(fromRaw),
 }
 
 var errBytesSize = errors.New("the BYTES value is larger than 16MiB")
@@ -82,6 +84,29 @@ func unhex(v []row.Value) (row.Value, error) {
 
 	clear(data[:odd])
 	return ofBytes(data)
+}
+
+func toRaw(v []row.Value) (row.Value, error) {
+	text, err := v[0].AppendJSON(nil)
+	if err != nil {
+		return null, err
+	}
+
+	data, err := fixedwidth.Encode(nil, string(v[1].Text()), text)
+	if err != nil {
+		return null, err
+	}
+	return ofBytes(data)
+}
+
+func fromRaw(e *check.Expr) body {
+	return func(v []row.Value) (row.Value, error) {
+		text, err := fixedwidth.Decode(nil, string(v[1].Text()), Bytes(v[0]))
+		if err != nil {
+			return null, err
+		}
+		return convert(row.OfText(text), e.Type)
+	}
 }
 
 // BinaryHeaders returns the headers of r as a JSON object that can be read as MAP<STRING, BYTES>.
