@@ -255,8 +255,20 @@ func TestARevisionThatFailsToStartHandsTheJobBack(t *testing.T) {
 		})
 		s.Sinks[1].From = []string{"src", "more"}
 	})
-	for _, m := range g.members[1:] {
-		m.restart(after)
+	g.members[1].restart(after)
+	g.members[1].ready()
+
+	// If the instance that completes the majority were ready, a roll would stop the last old one.
+	g.members[2].restart(after)
+	for deadline := time.Now().Add(kafkatest.Patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		s := g.members[2].job.Status()
+		err := s.Ready(time.Minute)
+		if err == nil {
+			t.Fatal("the instance is ready before its revision has committed a checkpoint")
+		}
+		if strings.Contains(err.Error(), "without-offsets") {
+			break
+		}
 	}
 	for _, m := range g.members[1:] {
 		m.awaitRefusal("without-offsets")

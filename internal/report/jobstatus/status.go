@@ -181,6 +181,8 @@ type Member struct {
 	LeftOut string `json:"left_out,omitempty"`
 	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
 	Unable bool `json:"unable,omitempty"`
+	// TakesOver is true for a spare whose revision has enough instances to take over the job.
+	TakesOver bool `json:"takes_over,omitempty"`
 	// Preload is absent unless the instance keeps the files of other instances' subtasks.
 	Preload *Preload `json:"preload,omitempty"`
 	// Stopping is true while the instance waits for the others to preload its state.

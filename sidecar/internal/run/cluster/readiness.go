@@ -13,6 +13,8 @@ import (
 // readiness tells whether this instance is fully part of the job. A rolling restart waits for that
 // before it takes down the next instance. An instance with another revision than the job is ready
 // once it votes and its revision could take over. A roll therefore continues only in that case.
+// Once that revision has a majority, the instance waits for the takeover. Otherwise the roll would
+// stop the old instances, to which a failed takeover returns the job.
 type readiness struct {
 	id string
 	// raft is the cluster as this instance has it in its log.
@@ -55,6 +57,8 @@ func (s readiness) lacks(job *jobstatus.Status) string {
 		return unfitReason(s.revision, s.check.Error)
 	case own.LeftOut != "" && s.check.Result == jobstatus.CheckPending:
 		return strings.TrimSuffix("it checks whether its revision can take over the job: "+s.check.Error, ": ")
+	case own.TakesOver && s.check.Result == jobstatus.CheckPassed:
+		return "its revision is about to take over the job, and has not committed a checkpoint yet"
 	case own.Role == jobstatus.RoleSpare && own.LeftOut == "" && s.joinAtOnce &&
 		workers(job) < min(s.enough, subtasks(job)):
 		return "it is connected and waits for a rebalance"

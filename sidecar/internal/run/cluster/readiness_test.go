@@ -56,6 +56,10 @@ func TestStanding(t *testing.T) {
 		"another revision, unfit":     {otherRevision(jobstatus.CheckFailed), "cannot take over the job: the cause"},
 		"another revision, fit":       {otherRevision(jobstatus.CheckPassed), ""},
 		"the revision of before":      {otherRevision(jobstatus.CheckSuperseded), ""},
+		"another revision with a majority": {func(s *readiness, j *jobstatus.Status) {
+			otherRevision(jobstatus.CheckPassed)(s, j)
+			j.Members[1].TakesOver = true
+		}, "about to take over"},
 		"unable": {func(s *readiness, j *jobstatus.Status) {
 			s.attempt, j.Members[1].Role, j.Members[1].Unable, j.Members[1].LeftOut =
 				0, jobstatus.RoleSpare, true, "its disk hangs"

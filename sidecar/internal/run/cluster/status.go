@@ -59,6 +59,7 @@ func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 			Since: m.since, Subtasks: []int{},
 		}
 		spare.LeftOut, spare.Unable = c.spareReason(m, all, len(members) >= c.opts.Settings.Subtasks)
+		spare.TakesOver = c.takesOver(m, all)
 		m.fillPreload(&spare)
 		s.Members = append(s.Members, spare)
 		m.fillServices(s)

@@ -100,6 +100,18 @@ func guessRevision(state raftcoord.State, all []*remote) (guess string) {
 
 // survey returns the input of revision.Choose. all are the connected instances.
 func (c *Node) survey(all []*remote) revision.Cluster {
+	return c.surveyAssuming(all, func(*remote) bool { return false })
+}
+
+// takesOver reports whether the job switches to the revision of m once the checks of that revision
+// have passed. It does not wait for their results, because m knows its result before the leader does.
+func (c *Node) takesOver(m *remote, all []*remote) bool {
+	passes := func(o *remote) bool { return o == m || o.revision == m.revision && len(o.outages()) == 0 }
+	return m.other && revision.Choose(c.surveyAssuming(all, passes)).Revision == m.revision
+}
+
+// surveyAssuming is survey, in which the instances that passes selects are fit and reach their services.
+func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision.Cluster {
 	raft, own := c.raft.Status(), c.port.Instance()
 	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}
 	if c.settings.TakeoverAfter > 0 {
@@ -116,14 +128,19 @@ func (c *Node) survey(all []*remote) revision.Cluster {
 			continue
 		}
 		// A new pod cannot work before its service is up, so it does not count until then.
-		if (m.checking() || m.other && m.lacksService()) && m.revision != view.Current && !view.HasState(m.revision) {
+		starting := m.checking() || m.other && m.lacksService()
+		fitness := m.verdict().fitness()
+		if passes(m) {
+			starting, fitness = false, revision.Fit
+		}
+		if starting && m.revision != view.Current && !view.HasState(m.revision) {
 			view.Connecting++
 			continue
 		}
 		votes := slices.ContainsFunc(raft.Servers, func(s raftcoord.Server) bool { return s.Instance == m.id && s.Voter })
 		suspended := !view.HasState(m.revision) && c.offers.exhausted(m.revision, time.Now())
 		view.Instances = append(view.Instances, revision.Instance{
-			ID: m.id, Revision: m.revision, Fitness: m.verdict().fitness(),
+			ID: m.id, Revision: m.revision, Fitness: fitness,
 			CanLead: votes && !suspended && c.registry.blocklist.reason(m.id) == "",
 		})
 	}
