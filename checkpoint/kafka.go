@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"github.com/weirstream/weir/internal/remote/store/kafkastore"
@@ -33,3 +34,6 @@ func (c *Catalog) Kafka() *Kafka {
 	s, _ := c.store.(*Kafka)
 	return s
 }
+
+// lacksTopic reports whether err means that the topic of a store does not exist.
+func lacksTopic(err error) bool { return errors.Is(err, kafkastore.ErrNoTopic) }

@@ -148,7 +148,7 @@ func (c *Catalog) savepointsFolder() string { return c.job + "/" + savepointFold
 // Savepoint reads a savepoint of the job by its name; errors are those of ReadSavepoint.
 func (c *Catalog) Savepoint(ctx context.Context, name string) (*Saved, error) {
 	saved, err := c.ownSavepoint(ctx, name)
-	if errors.Is(err, ErrNotFound) && c.second != nil && IsScheduled(name) {
+	if (errors.Is(err, ErrNotFound) || lacksTopic(err)) && c.second != nil && IsScheduled(name) {
 		return c.secondCatalog().ownSavepoint(ctx, name)
 	}
 	return saved, err
@@ -165,7 +165,8 @@ func (c *Catalog) ownSavepoint(ctx context.Context, name string) (*Saved, error)
 // Savepoints returns the names of the job's savepoints, sorted.
 func (c *Catalog) Savepoints(ctx context.Context) ([]string, error) {
 	files, err := c.store.List(ctx, c.savepointsFolder())
-	if err != nil {
+	onlyBackups := c.second != nil && lacksTopic(err)
+	if err != nil && !onlyBackups {
 		return nil, fmt.Errorf("listing the savepoints of %s: %w", c.job, err)
 	}
 	names := c.savepointsAmong(files)

@@ -99,7 +99,7 @@ func (j *Job) connect(ctx context.Context) error {
 	s := j.settings
 	j.status.SetState(admin.Starting, "opening the checkpoint store "+s.Checkpoint.Store.String())
 	var err error
-	if j.catalog, err = storeio.Open(ctx, s); err != nil {
+	if j.catalog, err = j.openStore(ctx); err != nil {
 		return err
 	}
 	if err := j.checkBound(ctx); err != nil {
@@ -247,7 +247,7 @@ func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j,
 		Advertise: advertise,
-		Catalog:   j.catalog, Check: j.checkRevision, LeaveBy: j.drainDeadline,
+		Catalog:   j.catalog, Check: j.revisionCheck(), LeaveBy: j.drainDeadline,
 	})
 	if err != nil {
 		return err

@@ -3,7 +3,6 @@ package sidecar
 import (
 	"context"
 
-	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/run/cluster"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
@@ -12,14 +11,16 @@ import (
 // Revision returns the revision of the pipeline in s, as the status shows it. It does not use Kafka.
 func Revision(s Settings) (string, error) { return revision.Of(&s) }
 
-// checkRevision returns an error if the pipeline of this instance could not continue the job.
-func (j *Job) checkRevision(ctx context.Context) error {
-	if err := j.deferred.Retry(ctx); err != nil {
-		return err
+// revisionCheck returns a function that fails if the pipeline of this instance could not continue
+// the job.
+func (j *Job) revisionCheck() func(context.Context) error {
+	var checker restore.Checker
+	return func(ctx context.Context) error {
+		if err := j.deferred.Retry(ctx); err != nil {
+			return err
+		}
+		return checker.Check(ctx, *j.settings, j.kafka, j.catalog)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, j.settings.Timeouts.Start, failure.ErrStartTimeout)
-	defer cancel()
-	return restore.Check(ctx, *j.settings, j.kafka, j.catalog)
 }
 
 // afterPreflight returns a function that calls coordinate once the deferred checks have passed. It

@@ -5,7 +5,10 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
 )
 
 // CheckpointLocation returns checkpoint.store. A topic is reached with the job's brokers and login.
@@ -20,4 +23,17 @@ func CheckpointLocation(c *config.Config) checkpoint.Location {
 // CopySavepoint copies a savepoint to the checkpoint store of s, which is created if it is missing.
 func CopySavepoint(ctx context.Context, s Settings, saved *checkpoint.Saved) error {
 	return ops.CopySavepoint(ctx, &s, saved)
+}
+
+// openStore opens the checkpoint store. It creates a topic only if the job can start with an empty one.
+func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
+	s := *j.settings
+	if s.Checkpoint.Store.Kafka != nil {
+		topic := *s.Checkpoint.Store.Kafka
+		topic.BeforeCreate = func(ctx context.Context, brokers *kafka.Cluster) error {
+			return restore.CheckNewStore(ctx, j.settings, brokers, j.lease)
+		}
+		s.Checkpoint.Store.Kafka = &topic
+	}
+	return storeio.Open(ctx, &s)
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -64,8 +65,18 @@ func TestMoveToKafkaAndBack(t *testing.T) {
 	moveTo("file://"+t.TempDir(), "out")
 
 	store = "kafka://empty"
+	must(exitDecide, "kafka://empty does not exist, but job", "run", file)
 	must(exitFailed, "there is no topic empty", "savepoint", "create", file)
 	must(exitFailed, "there is no topic empty", "checkpoint", "list", file)
+	backedUp := filepath.Join(t.TempDir(), "backed-up.yaml")
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(backedUp, append(text, "\nsavepoints: {every: 1h, store: 'file://"+t.TempDir()+"'}\n"...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	must(exitFine, "has no savepoint", "savepoint", "list", backedUp)
 	must(exitFine, "empty checkpoints 8", "topics", "create", file)
 	must(exitDecide, "partition 1 of topic empty", "run", file)
 }

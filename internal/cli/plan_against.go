@@ -47,6 +47,9 @@ func (e *refusalAheadError) Error() string {
 	if rebuild != "" {
 		return refused + "A table would lose its rows, and the job would not read them again. Undo the change, or " + rebuild
 	}
+	if !slices.ContainsFunc(e.refusals, func(r error) bool { return override("run", r) != "" }) {
+		return strings.TrimSuffix(refused, ". ")
+	}
 	if remedy != "" {
 		refused += "You can " + remedy + ". "
 	}

@@ -53,6 +53,7 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	rewrites := func(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
 	if was.Bytes() != l.Bytes() || !slices.IsSorted(sources) || slices.ContainsFunc(c.Fields, rewrites) {
 		c.Migrate = func(stored, now time.Time) verb.Migration { return NewMigration(was, l).start(stored, now) }
+		c.MayRefuse = slices.ContainsFunc(c.Fields, func(f verb.FieldChange) bool { return f.Fate == verb.Migrated })
 	}
 	if l.Closes() && !was.Closes() {
 		c.Notes = []string{"keys now become final; a stored key stays unless it gets another record in time"}

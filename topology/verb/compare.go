@@ -23,6 +23,8 @@ type Comparison struct {
 	// Migrate is nil if the stored bytes stay valid. It is required if a field is migrated, dropped
 	// or incompatible. stored is when the state was stored.
 	Migrate func(stored, now time.Time) Migration
+	// MayRefuse is true if Migrate fails for some valid entries. Weir then tries it before a deployment.
+	MayRefuse bool
 }
 
 // UnknownFormat is the Refusal for stored state whose format version a verb does not know.

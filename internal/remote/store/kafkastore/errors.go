@@ -7,7 +7,11 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/broker/kafka"
 )
+
+// ErrNoTopic means that the first request of a store without Prepare has found no topic.
+var ErrNoTopic = errors.New("there is no topic")
 
 // Error is a failure of the store's topic or of its brokers.
 type Error struct {
@@ -32,6 +36,17 @@ func isTemporary(err error) bool {
 	failed, ok := errors.AsType[*Error](err)
 	return ok && !failed.Refused
 }
+
+// missingError replaces the usual advice for a missing topic, because a new topic has no checkpoints.
+// It is temporary: a broker that has just started may not know the topic yet.
+type missingError struct{ topic string }
+
+func (e *missingError) Error() string {
+	return fmt.Sprintf("a broker does not know the checkpoint topic %s: %s; if the topic was deleted, its checkpoints "+
+		"are lost: stop the job, and restore a backup with --from-savepoint", e.topic, kafka.CodeName(kafka.ErrTopicMissing))
+}
+
+func (*missingError) Unwrap() error { return kafka.ErrTopicMissing }
 
 // damagedError means that the entries of the topic cannot be trusted.
 type damagedError struct{ text string }

@@ -52,6 +52,8 @@ type brokerLog struct {
 	topic   string
 	// timeout is how long a leader may wait for its replicas.
 	timeout time.Duration
+	// beforeCreate is Options.BeforeCreate.
+	beforeCreate func(context.Context, *kafka.Cluster) error
 }
 
 func newBrokerLog(o Options) (*brokerLog, error) {
@@ -62,6 +64,7 @@ func newBrokerLog(o Options) (*brokerLog, error) {
 	}
 
 	l := &brokerLog{options: o.Connection, topic: o.Topic, timeout: cmp.Or(o.Connection.RequestTimeout, 10*time.Second)}
+	l.beforeCreate = o.BeforeCreate
 	l.client.Store(cluster)
 	return l, nil
 }
@@ -223,6 +226,9 @@ func (l *brokerLog) classify(err error) error {
 	if errors.Is(err, kafka.ErrTopicDenied) {
 		return refusedf("topic %s: %s; grant this user the ACLs Read, Write and DescribeConfigs on the topic, and "+
 			"Create if it does not exist", l.topic, kafka.CodeName(kafka.ErrTopicDenied))
+	}
+	if errors.Is(err, kafka.ErrTopicMissing) {
+		return &Error{Cause: &missingError{l.topic}}
 	}
 	return &Error{Refused: !kafka.MayPass(err) && !kafka.HasCode(err, unknownServerError), Cause: err}
 }

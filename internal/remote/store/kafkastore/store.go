@@ -16,6 +16,9 @@ import (
 type Options struct {
 	Topic      string
 	Connection kafka.Options
+	// BeforeCreate, unless it is nil, is called if Prepare finds no topic. If it returns an error,
+	// Prepare creates nothing and returns that error.
+	BeforeCreate func(context.Context, *kafka.Cluster) error
 }
 
 // Mode says what a process does with the results of its reads.
@@ -93,7 +96,7 @@ func (s *Store) begin(ctx context.Context, name string) error {
 	topic, err := s.log.describe(ctx)
 	switch {
 	case errors.Is(err, kafka.ErrTopicMissing):
-		return refusedf("there is no topic %s; the job has not run yet, or checkpoint.store names another topic", s.name)
+		return refusedf("%w %s; the job has not run yet, or checkpoint.store names another topic", ErrNoTopic, s.name)
 	case err != nil:
 		return err
 	case topic.partitions < Partitions:

@@ -84,7 +84,17 @@ func (l *brokerLog) ensureTopic(ctx context.Context) error {
 	}
 
 	topic := kafka.NewTopic{Name: l.topic, Partitions: Partitions, Replicas: -1, Settings: TopicSettings()}
+	var refusal error
+	if l.beforeCreate != nil {
+		refusal = l.beforeCreate(ctx, l.cluster())
+	}
+
+	// Only the controller knows for certain that the topic is missing, so a refusal asks it too.
+	topic.ValidateOnly = refusal != nil
 	err = CreateTopic(ctx, l.cluster(), topic)
+	if refusal != nil && (err == nil || errors.Is(err, kafka.ErrTopicDenied)) {
+		return refusal
+	}
 	if err == nil || errors.Is(err, kafka.ErrTopicExists) {
 		err = l.cluster().AwaitTopic(ctx, l.topic)
 	}

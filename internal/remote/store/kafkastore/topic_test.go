@@ -14,7 +14,7 @@ import (
 )
 
 func connect(t *testing.T, topic string, connection kafka.Options, mode Mode) *Store {
-	s, err := New(Options{topic, connection}, mode)
+	s, err := New(Options{Topic: topic, Connection: connection}, mode)
 	must(t, err)
 	t.Cleanup(s.Close)
 	return s
@@ -68,4 +68,18 @@ func TestReadersFollowLeadersAndCreateNoTopic(t *testing.T) {
 
 	writer.Close()
 	expect(t, writer, stateFile, noise(5*chunkSize+1))
+}
+
+func TestADeletedTopicPointsToABackup(t *testing.T) {
+	k := kafkatest.Fake(t)
+	s := prepared(t, "store", k.Brokers())
+	k.Endpoint.DeleteTopic("store")
+
+	_, fetchErr := s.log.fetch(t.Context(), 0, 0, oneBatch)
+	for _, err := range []error{fetchErr, s.check(t.Context())} {
+		if !isTemporary(err) || !strings.Contains(err.Error(), "restore a backup") ||
+			strings.Contains(err.Error(), "topics create") {
+			t.Errorf("got %v, want a temporary error that points to a backup", err)
+		}
+	}
 }

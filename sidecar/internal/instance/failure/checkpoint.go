@@ -31,10 +31,13 @@ func (e *LostCheckpointError) Error() string {
 			e.Checkpoint, e.Location, e.Cause)
 	}
 	return fmt.Sprintf("checkpoint %d is committed, but cannot be restored from %s: %v; "+
-		"bring the store back as it was (is its file system mounted?), "+
+		checkStore+", or bring the store back as it was, "+
 		"because an older checkpoint would write results twice. %s",
 		e.Checkpoint, e.Location, e.Cause, e.backup())
 }
+
+// checkStore is the first remedy for a store that lacks the job's files.
+const checkStore = "check that checkpoint.store names the store that the job has used (a directory must be mounted)"
 
 // restoreBackup is the remedy for a checkpoint store that is permanently lost.
 const restoreBackup = "If the store is lost, restore a backup with --from-savepoint=NAME; " +
@@ -81,6 +84,22 @@ func WrapCheckpoint(err error, job string, n record.CheckpointID, location strin
 	return err
 }
 
+// MissingStoreError means that the ledger has a commit of the job, and the store does not exist.
+type MissingStoreError struct {
+	Job, Store string
+	Checkpoint record.CheckpointID
+}
+
+// Error names the remedies for a wrong name and for a lost store.
+func (e *MissingStoreError) Error() string {
+	return fmt.Sprintf("checkpoint.store: %s does not exist, but job %s has committed checkpoint %d; "+
+		"set checkpoint.store or --checkpoint-store to the store that the job has used. %s",
+		e.Store, e.Job, e.Checkpoint, restoreBackup)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *MissingStoreError) OperatorDecides() bool { return true }
+
 // EmptyStoreError means that the checkpoint store has no files of a job that has run on this
 // machine. With transactions, the ledger would reveal the loss. Without them, the job would
 // otherwise start from scratch unnoticed.
@@ -89,7 +108,7 @@ type EmptyStoreError struct{ Job, Store string }
 // Error says what to look at.
 func (e *EmptyStoreError) Error() string {
 	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: "+
-		"is its file system mounted? %s. Otherwise the job starts "+
+		checkStore+". %s. Otherwise the job starts "+
 		"from scratch, with empty state", e.Store, e.Job, restoreBackup)
 }
 

@@ -42,6 +42,9 @@ func storeError(err error) error {
 	if failure.OfStoreServer(err) {
 		return fmt.Errorf("checkpoint.store: %w", err)
 	}
+	if failure.NeedsIntervention(err) {
+		return err
+	}
 	return failure.WrapDirectory("checkpoint.store", err)
 }
 

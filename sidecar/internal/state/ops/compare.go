@@ -63,7 +63,7 @@ func Compare(
 	return CompareUpgrade(ctx, &s, catalog, last)
 }
 
-// CompareUpgrade is CompareCheckpoint, and also warns of changed starts.
+// CompareUpgrade is CompareCheckpoint, and also checks the entries and warns of changed starts.
 func CompareUpgrade(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*Comparison, error) {
@@ -71,7 +71,30 @@ func CompareUpgrade(
 	if err != nil {
 		return nil, err
 	}
+	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(stored.Checkpoint{Manifest: m}, s, catalog)); err != nil {
+		return nil, err
+	}
 	return c, c.compareStarts(ctx, s, catalog, m.Positions)
+}
+
+// tryEntries adds the refusals that only the stored entries show. Other obstacles are warnings.
+func (c *Comparison) tryEntries(ctx context.Context, s *settings.Settings, entries stored.Entries) error {
+	list, err := stored.Transitions(s, entries.State)
+	if err != nil || len(c.Refusals) > 0 {
+		return err
+	}
+
+	for _, obstacle := range entries.Try(ctx, s, list) {
+		change := topology.Change{Operator: obstacle.Operator, Fate: topology.Incompatible, Reason: obstacle.Err.Error()}
+		if obstacle.Refused {
+			c.refuse(obstacle.Err)
+		} else {
+			change.Fate, change.Warning = topology.Migrated, true
+			change.Reason = "the start may be refused: " + change.Reason
+		}
+		c.Changes = append(c.Changes, change)
+	}
+	return context.Cause(ctx)
 }
 
 // compareStarts adds a warning for each source that continues from the positions with a changed start.
@@ -104,6 +127,9 @@ func compareSavepoint(
 	ctx context.Context, s *settings.Settings, from stored.Savepoint, cursors []record.Position,
 ) (*Comparison, error) {
 	c, err := compare(s, from, cursors)
+	if err == nil {
+		err = c.tryEntries(ctx, s, stored.SavepointEntries(from))
+	}
 	if err != nil || len(from.InFlight) == 0 {
 		return c, err
 	}

@@ -1,29 +1,83 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"log/slog"
+	"sync/atomic"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 )
 
+// trialPauseFactor is the pause between two trial conversions, as a multiple of the time that one
+// takes. It bounds the load on the checkpoint store.
+const trialPauseFactor = 10
+
+// Checker repeatedly checks one pipeline. The zero value is ready, and any goroutine may use it.
+type Checker struct{ last atomic.Pointer[trial] }
+
+// trial is the result of converting entries that were stored with a blueprint.
+type trial struct {
+	blueprint []byte
+	refusal   error
+	expires   time.Time
+}
+
 // Check returns the error with which Resolve would refuse to continue from the newest checkpoint in
-// the store. It changes nothing, so it may run beside the job. It does not read state entries. It
-// checks the in-flight records of a savepoint, but not those of the checkpoint, which a drain replaces.
-func Check(ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) error {
+// the store. It may run beside the job. It ignores the obstacles in a checkpoint that a drain
+// removes, such as in-flight records.
+func (c *Checker) Check(
+	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
+) error {
 	s.Logger, s.Timeouts.Missing = slog.New(slog.DiscardHandler), 0
 	r := &Resolver{Options: Options{Settings: &s, Kafka: brokers, Catalog: catalog, Status: status.NewTracker(s.Logger)}}
+	a, err := r.dryAttempt(ctx)
+	if err != nil || a.entries.State == nil {
+		return err
+	}
+	return c.checkEntries(ctx, a)
+}
+
+// dryAttempt chooses the base of an attempt, and reads no entries.
+func (r *Resolver) dryAttempt(ctx context.Context) (*attempt, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, r.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
 	l, err := r.LayOut(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	a := &attempt{Resolver: r, partitions: l.Partitions, outputs: l.Outputs, plan: l.Plan, dryRun: true}
 	m, manifest, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return a.chooseBase(ctx, m, manifest)
+	return a, a.chooseBase(ctx, m, manifest)
+}
+
+// checkEntries has no timeout, because its time depends on the size of the state.
+func (c *Checker) checkEntries(ctx context.Context, a *attempt) error {
+	began := time.Now()
+	if last := c.last.Load(); last != nil && began.Before(last.expires) &&
+		bytes.Equal(last.blueprint, a.entries.Blueprint()) {
+		return last.refusal
+	}
+
+	next := &trial{blueprint: a.entries.Blueprint()}
+	for _, obstacle := range a.entries.Try(ctx, a.Settings, a.point.Transitions) {
+		if obstacle.Refused {
+			next.refusal = obstacle.Err
+			break
+		}
+		if !obstacle.NeedsStop {
+			return obstacle.Err
+		}
+	}
+	next.expires = time.Now().Add(trialPauseFactor * time.Since(began))
+	c.last.Store(next)
+	return next.refusal
 }

@@ -176,6 +176,7 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	if err != nil {
 		return failure.WrapSavepoint(name, err)
 	}
+	a.entries, a.point.Transitions = stored.SavepointEntries(s), list
 	if err := a.adoptPositions(ctx, s.Positions); err != nil {
 		return err
 	}
@@ -192,9 +193,7 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 		return err
 	}
 	defer func() { err = errors.Join(err, work.Close()) }()
-	o := &takeover{
-		attempt: a, scratch: work, from: s.String(), groups: s.Groups, taken: s.Taken, visit: s.Walk, holds: s.Holds,
-	}
+	o := &takeover{attempt: a, scratch: work, from: a.entries}
 	for i := range list {
 		t := &list[i]
 		if !topology.Restores(t, s.Holds) {

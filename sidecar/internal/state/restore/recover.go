@@ -195,6 +195,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.checkLoss(from, list); err != nil {
 		return err
 	}
+	a.entries, a.point.Transitions = stored.CheckpointEntries(from, a.Settings, a.Catalog), list
 	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
@@ -112,6 +113,8 @@ type attempt struct {
 	failedBefore bool
 	// dryRun is true in Check. The attempt then ends before its first write.
 	dryRun bool
+	// entries are those of the checkpoint or savepoint that the attempt restores.
+	entries stored.Entries
 	// point is the result so far, without its Layout.
 	point Point
 }

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
-	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
@@ -25,15 +23,9 @@ import (
 type takeover struct {
 	attempt *attempt
 	scratch *statedir.Scratch
-	// from names what is taken over, groups is its number of key groups.
-	from   string
-	groups int
-	// taken is when it was stored.
-	taken time.Time
-	visit stored.Walker
-	holds func(step string) bool
-	done  int64
-	told  time.Time
+	from    stored.Entries
+	done    int64
+	told    time.Time
 }
 
 // collectOrphans removes what attempts have left in the store that failed before their first
@@ -60,7 +52,6 @@ func (a *attempt) collectOrphans(ctx context.Context) {
 
 // operator takes one operator over, and returns its state for the subtasks.
 func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handles []record.StateHandle, err error) {
-	converter := t.Converter(o.groups, o.attempt.plan.Groups, o.taken, time.Now())
 	dumps := make([]*statestore.DumpFile, o.attempt.plan.Subtasks)
 	defer func() { err = errors.Join(err, o.scratch.Empty()) }()
 	file := func(subtask int) string { return o.scratch.Path(fmt.Sprintf("out-%d", subtask)) }
@@ -73,20 +64,8 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		}
 		return dumps[subtask].Add(statestore.Entry(e))
 	}
-	var walkErr error
-	walk := func(step string, visit func(verb.Entry) error) error {
-		walkErr = o.walk(ctx, step, visit)
-		return walkErr
-	}
 
-	err = topology.ConvertAll(t, converter, walk, add)
-	if walkErr == nil { // walk redacts its own errors, except those of the store
-		err = redact.Wrap(err)
-	}
-	var advised interface{ OperatorDecides() bool } // such a cause names its own fix
-	if value := (*topology.MigrationError)(nil); errors.As(err, &value) && !errors.As(err, &advised) {
-		err = &failure.StateValueError{Cause: redact.Wrap(value.Cause)}
-	}
+	err = o.from.Convert(ctx, t, o.attempt.plan.Groups, o.scratch.Path("in"), o.tell, add)
 	for subtask, d := range dumps {
 		if d == nil {
 			continue
@@ -103,22 +82,6 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
 	}
 	return handles, nil
-}
-
-// walk visits the entries of a stored step, if it has any.
-func (o *takeover) walk(ctx context.Context, step string, visit func(verb.Entry) error) error {
-	if !o.holds(step) {
-		return nil
-	}
-
-	dir := o.scratch.Path("in")
-	if err := os.RemoveAll(dir); err != nil { // an operator may read several steps
-		return err
-	}
-	return o.visit(ctx, step, dir, func(e statestore.Entry) error {
-		o.tell()
-		return redact.Wrap(visit(verb.Entry(e)))
-	})
 }
 
 // tell says now and then how far it is.
@@ -158,10 +121,7 @@ func (a *attempt) migrateState(
 			if err != nil {
 				return nil, err
 			}
-			o = &takeover{
-				attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created,
-				visit: stored.WalkCheckpoint(c, a.Settings, a.Catalog), holds: c.Holds,
-			}
+			o = &takeover{attempt: a, scratch: s, from: a.entries}
 		}
 		migrated, err := o.operator(ctx, t)
 		if err != nil {
@@ -174,7 +134,6 @@ func (a *attempt) migrateState(
 
 // keepKeyForms makes the attempt's plan compute keys as the restored state has them.
 func (a *attempt) keepKeyForms(list []topology.Transition) {
-	a.point.Transitions = list
 	a.plan.KeepKeyForms(list)
 	for _, note := range a.Settings.Graph.KeyFormNotes(list) {
 		a.Settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)

@@ -71,6 +71,8 @@ type Transition struct {
 	// checks is the result of ChecksValues. lacking is the element of LackingAfter for this step.
 	checks  bool
 	lacking []string
+	// mayRefuse is verb.Comparison.MayRefuse.
+	mayRefuse bool
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
 	continues bool
 	keyForm   int
@@ -140,6 +142,9 @@ func (t *Transition) Nulls() []Change {
 
 // ChecksValues reports whether a value in a stored row or an open window may not fit its new type.
 func (t *Transition) ChecksValues() bool { return t.checks }
+
+// MayRefuse reports whether only the stored entries can tell if the conversion succeeds.
+func (t *Transition) MayRefuse() bool { return t.checks || t.mayRefuse }
 
 func (t *Transition) add(field string, fate verb.Fate, loses bool, reason string, args ...any) {
 	t.Changes = append(t.Changes, Change{
@@ -292,6 +297,7 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
 		t.inputs, t.checks, t.secondForm = c.inputs, c.checks, c.secondForm
+		t.mayRefuse = c.MayRefuse
 		t.sums = floatSumsOf(was)
 		t.describeContinued(was, is, keys, c.Comparison)
 		from, _ := c.stored.(*aggregate.Layout)

@@ -88,6 +88,9 @@ func (e prematureError) Error() string {
 // OperatorDecides marks an error that a restart would repeat.
 func (prematureError) OperatorDecides() bool { return true }
 
+// NeedsGracefulStop marks a refusal that the last checkpoint of a graceful stop avoids.
+func (prematureError) NeedsGracefulStop() {}
+
 // Convert calls emit for each entry that e becomes. Entries must arrive in the order of their
 // tables' names. A value that cannot be migrated gives a *MigrationError.
 func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {

@@ -125,6 +125,7 @@ func (s *stateChange) compareRest() (c verb.Comparison) {
 func (s *stateChange) include(c verb.Comparison) {
 	s.Refusal, s.Fields = cmp.Or(s.Refusal, c.Refusal), append(s.Fields, c.Fields...)
 	s.Notes, s.Warnings = append(s.Notes, c.Notes...), append(s.Warnings, c.Warnings...)
+	s.MayRefuse = s.MayRefuse || c.MayRefuse
 	if first := s.Migrate; first == nil {
 		s.Migrate = c.Migrate
 	} else if c.Migrate != nil {

@@ -149,6 +149,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	if was.Form == retryForm && s.Form == plainForm {
 		c.Notes = append(c.Notes, "retry is removed, so the start fails if an event still waits for one")
 		c.Migrate = func(_, _ time.Time) verb.Migration { return retry.Removal() }
+		c.MayRefuse = true
 	}
 	return c
 }

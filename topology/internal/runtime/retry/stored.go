@@ -118,7 +118,8 @@ func Rewrite(e verb.Entry, f keyed.Rewrite) ([]byte, error) {
 }
 
 var errStillWaiting = step.Stop(errors.New("events still wait for a retry, and would be lost; " +
-	"put the operator's retry back, and remove it when weir status shows no waiting event"))
+	"put the operator's retry back, and remove it when weir status shows no waiting event; " +
+	"retry: {after: 1ms} gives each event its last try at once"))
 
 // Removal returns the migration for an operator that no longer has Option. It fails if an event waits.
 func Removal() verb.Migration {

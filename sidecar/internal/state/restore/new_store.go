@@ -1,0 +1,42 @@
+package restore
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/txsink"
+)
+
+// CheckNewStore returns an error if Resolve is known to refuse an empty checkpoint store. It changes
+// nothing. It leaves a ledger that cannot be read to the later checks of the start.
+func CheckNewStore(ctx context.Context, s *settings.Settings, brokers *kafka.Cluster, lease *statedir.Lease) error {
+	store := s.Checkpoint.Store.String()
+	switch {
+	case s.Restore.Savepoint != "":
+	case s.ExactlyOnce():
+		last, err := lastWitness(ctx, s, brokers)
+		if err != nil {
+			s.Logger.Debug("cannot read the ledger before the checkpoint store is created", "error", err)
+		} else if last != nil {
+			return &failure.MissingStoreError{Job: s.Job, Store: store, Checkpoint: last.Checkpoint}
+		}
+	case lease.HasCommitted() && !settings.AcceptsLoss(s, failure.Checkpoints):
+		return &failure.EmptyStoreError{Job: s.Job, Store: store}
+	}
+	return nil
+}
+
+// lastWitness returns the last visible commit record of the job, or nil.
+func lastWitness(ctx context.Context, s *settings.Settings, brokers *kafka.Cluster) (*txsink.Witness, error) {
+	exists, err := brokers.Exists(ctx, s.Ledger)
+	if err != nil || !exists {
+		return nil, err
+	}
+	return txsink.NewTransactions(brokers, txsink.TransactionOptions{
+		Job: s.Job, Slots: s.Checkpoint.Transactions, Ledger: s.Ledger, Timeout: s.Timeouts.Transaction,
+		RequestTimeout: s.Kafka.RequestTimeout, Logger: s.Logger,
+	}).Hint(ctx)
+}

@@ -1,0 +1,145 @@
+package stored
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Entries are the stored entries of a checkpoint or a savepoint.
+type Entries struct {
+	State
+	// Groups is the number of key groups, and Taken is when the entries were stored.
+	Groups int
+	Taken  time.Time
+	Walk   Walker
+	// pin protects the files from a running job until release is called. It is nil for a savepoint.
+	pin func(context.Context) (release func())
+}
+
+// CheckpointEntries returns the entries of a checkpoint.
+func CheckpointEntries(c Checkpoint, s *settings.Settings, catalog *checkpoint.Catalog) Entries {
+	return Entries{
+		State: c, Groups: c.Groups, Taken: c.Created, Walk: WalkCheckpoint(c, s, catalog),
+		pin: func(ctx context.Context) func() { return tryPin(ctx, catalog, c) },
+	}
+}
+
+// SavepointEntries returns the entries of a savepoint.
+func SavepointEntries(s Savepoint) Entries {
+	return Entries{State: s, Groups: s.Groups, Taken: s.Taken, Walk: s.Walk}
+}
+
+// Convert emits the entries with which the operator of t starts in a job with the given number of key
+// groups. dir is a path that only this call uses. progress is called for each entry that is read.
+func (e Entries) Convert(
+	ctx context.Context, t *topology.Transition, groups int, dir string, progress func(), emit func(verb.Entry) error,
+) error {
+	var walkErr error
+	walk := func(step string, visit func(verb.Entry) error) error {
+		walkErr = e.walkStep(ctx, step, dir, func(entry statestore.Entry) error {
+			progress()
+			return redact.Wrap(visit(verb.Entry(entry)))
+		})
+		return walkErr
+	}
+
+	err := topology.ConvertAll(t, t.Converter(e.Groups, groups, e.Taken, time.Now()), walk, emit)
+	if walkErr == nil { // walk redacts its own errors, except those of the store
+		err = redact.Wrap(err)
+	}
+	var advised interface{ OperatorDecides() bool } // such a cause names its own fix
+	if value := (*topology.MigrationError)(nil); errors.As(err, &value) && !errors.As(err, &advised) {
+		return &failure.StateValueError{Cause: redact.Wrap(value.Cause)}
+	}
+	return err
+}
+
+// walkStep visits the entries of a stored step, if it has any.
+func (e Entries) walkStep(ctx context.Context, step, dir string, visit func(statestore.Entry) error) error {
+	if !e.Holds(step) {
+		return nil
+	}
+	if err := os.RemoveAll(dir); err != nil { // an operator may read several steps
+		return err
+	}
+	return e.Walk(ctx, step, dir, visit)
+}
+
+// Obstacle is the error of a trial conversion of one operator.
+type Obstacle struct {
+	Operator string
+	Err      error
+	// Refused is true if a start would fail with Err. NeedsStop is true instead if a graceful stop
+	// avoids Err. If both are false, the entries could not be read.
+	Refused, NeedsStop bool
+}
+
+// Try runs the conversions in list that may refuse an entry, and discards their results. It reads
+// nothing if there is no such conversion. It may run beside the job.
+func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.Transition) (found []Obstacle) {
+	list = slices.DeleteFunc(slices.Clone(list), func(t topology.Transition) bool {
+		return !t.MayRefuse() || !topology.Restores(&t, e.Holds)
+	})
+	isCheckpoint := e.pin != nil
+	if len(list) > 0 && isCheckpoint {
+		release := e.pin(ctx)
+		defer release()
+	}
+
+	for _, t := range list {
+		err := e.try(ctx, s, &t)
+		if err == nil {
+			continue
+		}
+		needsStop := isCheckpoint && errors.As(err, new(interface{ NeedsGracefulStop() }))
+		found = append(found, Obstacle{
+			Operator: t.To, Err: fmt.Errorf("checking the state of operator %s in %s: %w", t.To, e.State, err),
+			Refused: failure.NeedsIntervention(err) && !needsStop, NeedsStop: needsStop,
+		})
+	}
+	return found
+}
+
+func (e Entries) try(ctx context.Context, s *settings.Settings, t *topology.Transition) error {
+	scratch, err := statedir.NewScratch(s)
+	if err != nil {
+		return err
+	}
+	err = e.Convert(ctx, t, e.Groups, scratch.Path("in"), func() {}, func(verb.Entry) error { return nil })
+	return errors.Join(err, scratch.Close())
+}
+
+// tryPin pins c if the store allows that. Without a pin, a read fails if the job deletes c meanwhile.
+func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint) (release func()) {
+	refs, err := catalog.List(ctx)
+	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Checkpoint == c.Checkpoint && r.Run == c.Run })
+	if err != nil || i < 0 {
+		return func() {}
+	}
+	pin, err := catalog.Pin(ctx, refs[i], time.Now())
+	if err != nil {
+		return func() {}
+	}
+
+	_, stop := pin.Keep(ctx)
+	return func() {
+		stop()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeio.CleanupTimeout)
+		defer cancel()
+		_ = pin.Release(ctx) // the pin also expires
+	}
+}
