@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -219,7 +220,8 @@ func (t *Tracker) NoteFailure(n record.Attempt, err error, again bool) {
 
 // NoteRetry counts a Kafka error after which the request is retried.
 func (t *Tracker) NoteRetry(err error) {
-	t.retries.Record(kafka.CodeOf(err), err)
+	// A cancelled request fails with the error that has ended its attempt, which may quote a record.
+	t.retries.Record(kafka.CodeOf(err), errors.New(redact.Error(err)))
 	t.logger.Debug("retrying a Kafka request", "error", err)
 }
 
