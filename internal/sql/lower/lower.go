@@ -95,6 +95,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
 	l.timed = withEventTime(o.Outputs, l.expiry, o.Script.Session)
 	l.shareEventTime()
+	l.warnOfUnusedWatermarks()
 	l.demand = newDemand(o.Outputs, l.timed)
 	l.guards = check.NewGuards(l.demand.readers)
 	l.root.set("version", "1")

@@ -193,6 +193,27 @@ func (l *lowering) warnOfReturningKeys(join *check.Relation) {
 		"%s, or choose a TTL that is longer than the life of a key", fix)
 }
 
+// warnOfUnusedWatermarks warns of each TTL of a job that counts Kafka timestamps although its stream has
+// a WATERMARK. needsEventTime tells why such a TTL does not simply get event time.
+func (l *lowering) warnOfUnusedWatermarks() {
+	if l.Local != nil || l.Script.Session.ChoseTime {
+		return
+	}
+
+	var all []*check.Relation
+	for _, out := range l.Outputs {
+		all = upstream(all, out.Relation)
+	}
+
+	unused := func(in *check.Relation) bool { return isStream(in) && in.Timed && !l.timed[in] }
+	for _, r := range all {
+		if l.expiry.ttl[r] != "" && r.Timed && slices.ContainsFunc(r.Inputs(), unused) {
+			l.report.Warnf(r.Pos, "the TTL of this query counts Kafka timestamps, although its input has a WATERMARK; "+
+				"SET 'weir.event_time' to 'declared' to count event time, or to 'needed' to accept that")
+		}
+	}
+}
+
 // readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.
 func readsOnlyKey(e *check.Expr) bool {
 	if e.Op == check.Part {
