@@ -108,10 +108,16 @@ func expiringLeftJoin() string {
 		"j: {"+regularCase{kind: "left"}.operator("with: b, ttl: 1h")+"}")
 }
 
-func TestRegularJoinRefusesARetypedTableOnTheLeft(t *testing.T) {
+func TestRegularJoinDoesNotKeepARetypedTableOnTheLeft(t *testing.T) {
 	was := countedJoin(regularSources(false, false, false), `m: {from: a, map: {g: g, v: int(v)}, table: true}
   j: {from: m, key: g, join: {with: b, key: g, ttl: forever, on: string(left.v) == right.id, select: {g: left.g}}}`)
 	losses := lossesOf(comparePipelines(t, was, strings.Replace(was, "int(v)", "float(v)", 1)))
+	if losses != "" {
+		t.Errorf("the join can be recomputed, but the losses are %q", losses)
+	}
+
+	was = strings.Replace(was, "ttl: forever", "ttl: [forever, 1h]", 1)
+	losses = lossesOf(comparePipelines(t, was, strings.Replace(was, "int(v)", "float(v)", 1)))
 	if !strings.Contains(losses, "j: incompatible, its state is computed from fields of m.rows") {
 		t.Errorf("the losses are %q", losses)
 	}

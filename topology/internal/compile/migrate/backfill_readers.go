@@ -53,6 +53,11 @@ func (p *backfillPlanner) kindOf(b *blueprint.Blueprint, name string) readerKind
 // compute makes o a reader of the backfill. stored are those of its inputs that have stored rows.
 func (p *backfillPlanner) compute(o *dag.OperatorNode, stored []string) error {
 	p.work.Readers = append(p.work.Readers, o.Name)
+	if stream := p.streamToKeep(o); stream != nil {
+		p.rejoin(o, stream, p.scanAll(stored))
+		return nil
+	}
+
 	switch p.kindOf(p.now, o.Name) {
 	case tableMaker:
 		return p.computeTable(o, p.scanAll(stored))
@@ -82,14 +87,19 @@ func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error
 		t.add("", Computed, false, "%s%s", reason, cause)
 	}
 
+	p.replaceResults(o)
+	p.keepOrder(o)
+	return nil
+}
+
+// replaceResults makes the table of the results of o a recomputed one.
+func (p *backfillPlanner) replaceResults(o *dag.OperatorNode) {
 	store := p.computeStore(o)
 	rows := transitionTo(p.list, store.Name+stepname.Rows)
 	rows.Empty, rows.marking, rows.tables = false, stage.MarkKeys, store.Rows.State.Tables()
 	rows.Changes[0].Reason = "its rows are replaced, and passed on once they are complete"
 	p.tables[rows.To] = recomputedTable
 	p.scan(store.Name)
-	p.keepOrder(o)
-	return nil
 }
 
 // computeLookup empties the copy of the table that o has. The records that it holds are kept if its

@@ -99,6 +99,8 @@ type Transition struct {
 	finals *finalRows
 	// places is set for a computed step that keeps the order of its rows.
 	places *keptPlaces
+	// stream is set for a computed join that keeps the rows of its stream.
+	stream *keptStream
 	// needsInFlight is true for a computed reader if the scan may not cover its in-flight records.
 	needsInFlight bool
 	// copying tells what becomes of the sorted copy of the step. shared is true for a sorted copy

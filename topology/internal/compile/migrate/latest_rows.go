@@ -60,8 +60,12 @@ func (p *backfillPlanner) sameOrigins(was, is string) bool {
 
 	verbs, former := blueprint.VerbsOf(p.now), transitionTo(p.list, table).From
 	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
+	were, are := did.From, does.From
+	if stream := transitionTo(p.list, does.Name).stream; stream != nil { // its rows keep their identities
+		were, are = bySide(did)[1-stream.side], bySide(does)[1-stream.side]
+	}
 	return p.sameKeyLayout(p.before.Operator(former), p.now.Operator(table)) && did.KeyMeans == does.KeyMeans &&
-		slices.EqualFunc(did.From, does.From, p.sameOrigins)
+		slices.EqualFunc(were, are, p.sameOrigins)
 }
 
 // ageRows makes the stored rows older than all new ones where a source gets another clock, because the

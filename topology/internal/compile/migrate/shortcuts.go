@@ -21,15 +21,22 @@ func offered(b *blueprint.Blueprint) dag.Shortcuts {
 // refuseSkippedRows gives up the state of a join that has skipped rows which it may now need.
 func refuseSkippedRows(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range continuing(list) {
-		for _, rows := range before.Operator(t.From).Skips {
-			same := func(s *dag.Shortcut) bool { return s.Operator == t.To && s.Skips.Equal(rows) }
-			if !slices.ContainsFunc(offered(now), same) && !slices.ContainsFunc(now.Operator(t.To).Skips, rows.Equal) {
-				t.giveUp("with optimizer.prune_state, it has not stored %s, and may now need them; "+
-					"undo that change to keep the state", rows.String())
-				break
-			}
+		if rows := neededSkips(now, before.Operator(t.From), now.Operator(t.To)); rows != "" {
+			t.giveUp("with optimizer.prune_state, it has not stored %s, and may now need them; "+
+				"undo that change to keep the state", rows)
 		}
 	}
+}
+
+// neededSkips describes rows that was has skipped and that is may need. It returns "" for none.
+func neededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
+	for _, rows := range was.Skips {
+		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }
+		if !slices.ContainsFunc(offered(now), same) && !slices.ContainsFunc(is.Skips, rows.Equal) {
+			return rows.String()
+		}
+	}
+	return ""
 }
 
 // continueShortcuts notes the stored shortcuts that go on. An operator that can no longer share the

@@ -86,6 +86,9 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	if len(tag) == 0 {
 		return errCorrupt
 	}
+	if tag[0] == unmatchedTag && len(tag) == 2 {
+		return h.emitUnmatched(c, treeName(tag[1]))
+	}
 	if tag[0] >= sweepTag {
 		return h.sweeper.fire(c, tag)
 	}

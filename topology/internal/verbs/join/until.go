@@ -20,7 +20,7 @@ import (
 const (
 	sweepMillis = 1000
 	// The tag of a sweep is sweepTag plus the side, and the start of the second in which its rows were
-	// due. The tags of the other timers begin with a treeName.
+	// due. The tags of the other timers begin with a treeName or with unmatchedTag.
 	sweepTag = 8
 	// recentSweeps is the number of timers that a subtask remembers, and maxRecentSweep the size of one.
 	recentSweeps, maxRecentSweep = 4096, 256

@@ -1,0 +1,28 @@
+package queue
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Writer makes the entries of a queue during a restore. The table must get no other entries.
+type Writer struct {
+	inboxes verb.Regrouper
+	emit    func(verb.Entry) error
+}
+
+// NewWriter returns a Writer for a number of key groups.
+func NewWriter(table string, groups int, emit func(verb.Entry) error) *Writer {
+	return &Writer{Table(table).Regroup(groups), emit}
+}
+
+// Push adds an item without a value.
+func (w *Writer) Push(at int64, key, order []byte) error {
+	item := btree.Entry{Key: append(btree.AppendField(record.AppendTime(nil, at), key), order...)}
+	leaf := verb.Entry{Key: inboxKey(0), Value: btree.AppendLeaf(nil, []btree.Entry{item})}
+	return w.inboxes.Add(leaf, w.emit)
+}
+
+// Finish emits the remaining entries.
+func (w *Writer) Finish() error { return w.inboxes.Finish(w.emit) }

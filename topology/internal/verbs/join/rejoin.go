@@ -1,0 +1,105 @@
+package join
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A backfill can replace the table of a regular join with a stream. The restore keeps only the rows of
+// the stream, as if the table had always been empty. Timers emit the results that those rows have
+// alone, and the scan of the table adds the matches. The two may interleave in any order.
+
+// unmatchedTag is the first byte in the tag of such a timer. The second is a treeName.
+const unmatchedTag = 7
+
+// RejoinedSide returns the side of the stream. ok is true if its rows in stored and the current rows
+// of the table determine the state.
+func (s *State) RejoinedSide(stored verb.State) (side int, ok bool) {
+	was, ok := stored.(*State)
+	if !ok || !s.keepsWholeStream() || !was.keepsWholeStream() {
+		return 0, false
+	}
+
+	// The type decides whether rows with a null key are stored.
+	return s.streamSide(), was.Form == s.Form && was.OfTable == s.OfTable && was.Type == s.Type
+}
+
+// keepsWholeStream reports whether one stream meets one table on arrival, and no row expires.
+func (s *State) keepsWholeStream() bool {
+	return s.Kind == regular && s.OfTable[verb.Left] != s.OfTable[verb.Right] &&
+		!s.Broadcast && !s.Ordered && !s.expires()
+}
+
+func (s *State) streamSide() int { return slices.Index(s.OfTable[:], false) }
+
+// streamNode reports whether a stored entry is a node in a tree of the stream, and whether it is the root.
+func (s *State) streamNode(e verb.Entry) (name treeName, found, root bool) {
+	_, node, _ := verb.SplitKey(e.Key)
+	if e.Table != storedTable || len(node) < 2 {
+		return 0, false, false
+	}
+
+	name = treeName(node[0])
+	found = !s.OfTable[name.side()]
+	return name, found, found && node[1] == 0
+}
+
+// KeepStream is the verb.Migration.Value that keeps only the rows of the stream, without their matches.
+func (s *State) KeepStream(e verb.Entry) (value []byte, keep bool, err error) {
+	if _, found, _ := s.streamNode(e); !found {
+		return nil, false, nil
+	}
+
+	value, err = btree.RewriteEntries(e.Value, func(e btree.Entry) ([]byte, error) {
+		var row storedRow
+		if err := row.read(e, nil); err != nil {
+			return nil, err
+		}
+
+		row.matches = 0
+		return row.append(nil), nil
+	})
+	return value, true, err
+}
+
+// WakeUnmatched sets the timer of a stored entry, if it is the root of a tree that needs one.
+func (s *State) WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error {
+	name, _, root := s.streamNode(e)
+	if !root || !s.standsAlone(name.side(), 0) {
+		return nil
+	}
+
+	key, _, _ := verb.SplitKey(e.Key)
+	return timers.Set(key, []byte{unmatchedTag, byte(name)})
+}
+
+// emitUnmatched emits the results that the rows of a tree have alone.
+func (h *regularJoin) emitUnmatched(c *keyed.Call, name treeName) error {
+	h.row = storedRow{tree: name.other()} // scan visits the tree opposite h.row
+	_, err := h.scan(c, h.emitIfUnmatched)
+	return err
+}
+
+func (h *regularJoin) emitIfUnmatched(c *keyed.Call) error {
+	row := &h.other
+	if row.matches > 0 {
+		return nil
+	}
+
+	result := c.Blank()
+	result.Timestamp = row.since
+	if row.wrapped[0]&nullKeyFlag != 0 {
+		result.Key = nil
+	}
+
+	value, err := h.rowOrReject(c, &result, row.with(half{}))
+	if value != nil {
+		result.Key, result.Group = h.key(c, row, nil), record.NoGroup
+		c.EmitLike(&result, value)
+	}
+	return err
+}
