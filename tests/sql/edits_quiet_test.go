@@ -52,11 +52,13 @@ func TestAnEditedJoinBesideAWindowWaitsForNothing(t *testing.T) {
 				}
 				t.Logf("%+v to %+v", before, j)
 
-				// An offline job takes even an empty stage order for a loss.
+				// A removed query needs the flag. An offline job takes even an empty stage order for a loss.
+				removesWindow := before.windowed != "" && j.windowed == ""
 				job.dropsState = false
 				for _, transition := range compareScripts(t, before.script(), j.script()) {
 					for _, loss := range transition.Losses() {
-						if !strings.HasSuffix(loss.Operator, ".order") {
+						removed := removesWindow && transition.To == ""
+						if !removed && !strings.HasSuffix(loss.Operator, ".order") {
 							t.Fatal(loss)
 						}
 						job.dropsState = true
