@@ -39,9 +39,12 @@ func (in *Input) String() string {
 	return "constant rows"
 }
 
-// Topic returns the default topic. Inputs with the same description share it. Checkpoints have the
-// name, so it must never change: a new option may add to the description only when it is set.
-func (in *Input) Topic(job string) string {
+// Topic returns the default topic of a source. Checkpoints have the name, so it must never change: a
+// new option may add to the description only when it is set.
+//
+// Only equal constants share a topic. Other inputs with equal descriptions can have different rows,
+// such as the tables of two databases, or a file on two days.
+func (in *Input) Topic(job, source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "rows %q key %q", in.Rows, in.Key)
 	if in.Files != nil {
@@ -52,6 +55,9 @@ func (in *Input) Topic(job string) string {
 		for _, c := range t.Columns {
 			fmt.Fprintf(&b, " %q", c.Name)
 		}
+	}
+	if in.Files != nil || in.Table != nil {
+		fmt.Fprintf(&b, " source %q", source)
 	}
 
 	sum := sha256.Sum256([]byte(b.String()))

@@ -17,12 +17,12 @@ func TestTheNamesOfTopicsStayTheSame(t *testing.T) {
 	table := pglookup.Options{Name: postgres.Name{Table: "t"}, Columns: []schema.Field{{Name: "id"}}}
 
 	for description, in := range map[string]Input{
-		`rows ["{}"] key []`:                                              {Rows: []string{"{}"}},
-		`rows [] key ["id"] table "" "t" "id"`:                            {Table: &table, Key: []string{"id"}},
-		`rows [] key [] path "p" [] csv ';' "" false false true "s" true`: {Files: &Files{Path: "p", Layout: csv}},
+		`rows ["{}"] key []`:                                                         {Rows: []string{"{}"}},
+		`rows [] key ["id"] table "" "t" "id" source "a"`:                            {Table: &table, Key: []string{"id"}},
+		`rows [] key [] path "p" [] csv ';' "" false false true "s" true source "a"`: {Files: &Files{Path: "p", Layout: csv}},
 	} {
 		want := fmt.Sprintf("shop-weir-fill-%.6x", sha256.Sum256([]byte(description)))
-		if got := in.Topic("shop"); got != want {
+		if got := in.Topic("shop", "a"); got != want {
 			t.Errorf("%s has the topic %s, want %s", description, got, want)
 		}
 	}

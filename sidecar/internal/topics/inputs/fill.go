@@ -3,9 +3,32 @@ package inputs
 import (
 	"errors"
 	"fmt"
+	"strings"
 
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
+
+// checkFillNames fails if a new source has the input of a removed one. Their topics can differ,
+// because the default topic depends on the name of the source.
+func checkFillNames(s *settings.Settings, resuming map[string]bool, positions []record.Position) error {
+	fills := s.Graph.Fills()
+	for _, node := range s.Graph.Sources {
+		in := fills[node.Topic]
+		if in == nil || resuming[node.Name] || settings.AcceptsLoss(s, node.Name) {
+			continue
+		}
+
+		for _, p := range positions { // those of a fork have the name of another job
+			if Node(s.Graph, p.Source) == nil && strings.HasSuffix(p.Topic, in.Topic("", p.Source)) {
+				return &consumer.RenamedSourceError{Topic: p.Topic, Old: p.Source, New: node.Name}
+			}
+		}
+	}
+	return nil
+}
 
 // sourceError is an error that --accept-loss overrides for the source that Loss names.
 type sourceError interface {

@@ -84,6 +84,9 @@ func checkNames(s *settings.Settings, planned []topology.Source, positions []rec
 			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: cmp.Or(node.Topic, node.TopicPattern)}
 		}
 	}
+	if err := checkFillNames(s, resuming, positions); err != nil {
+		return err
+	}
 	return consumer.Renamed(ForConsumer(s, planned, positions), positions)
 }
 

@@ -21,7 +21,7 @@ func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input
 	in := fillkeys.Compile(&verb.Compiler{Errorf: c.errorf}, s.Fill)
 	in.Strict = cmp.Or(s.OnError, "fail") == "fail"
 
-	s.Topic = cmp.Or(s.Topic, in.Topic(c.spec.Job))
+	s.Topic = cmp.Or(s.Topic, in.Topic(c.spec.Job, s.Name))
 	if subscription.IsRemote(s.Topic) {
 		c.fault(path+".topic", "is in another cluster, which the job cannot fill; remove this key")
 	}
@@ -44,7 +44,7 @@ func (c *compilation) fillTopics() {
 			continue
 		}
 
-		own := s.Fill.Topic("")
+		own := s.Fill.Topic("", s.Name)
 		if slices.Contains(outputs, s.Topic) || cmp.Or(content[s.Topic], own) != own {
 			c.fault("sources."+s.Name+".topic", "the job also writes other records to %s; remove this key", s.Topic)
 		}
