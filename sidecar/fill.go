@@ -2,18 +2,17 @@ package sidecar
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/sidecar/internal/topics/filling"
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/task"
 )
 
 // fillTopics writes the rows of the sources with fill, unless an earlier attempt has. A shutdown
 // interrupts it.
 func (s *supervisor) fillTopics(ctx context.Context) error {
-	if s.filled {
-		return nil
-	}
-
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -24,7 +23,26 @@ func (s *supervisor) fillTopics(ctx context.Context) error {
 		}
 	}()
 
-	err := filling.Run(ctx, s.settings, func(what string) { s.status.SetState(admin.Recovering, what) })
-	s.filled = err == nil
-	return err
+	return s.copier.Run(ctx, s.settings, func(what string) { s.status.SetState(admin.Recovering, what) })
+}
+
+// explainCopy says what an error about a filled topic means for its input.
+func (s *supervisor) explainCopy(err error) error {
+	fills := s.settings.Graph.Fills()
+	if gone, ok := errors.AsType[*consumer.RecreatedError](err); ok && fills[gone.Topic] != nil {
+		return fmt.Errorf("%w. The new topic is another copy of %s, so the job would process all its rows a second time",
+			err, fills[gone.Topic])
+	}
+
+	bad, ok := errors.AsType[*task.RecordError](err)
+	if !ok {
+		return err
+	}
+
+	in := fills[bad.Topic]
+	if in == nil || in.Rows != nil {
+		return err
+	}
+	return fmt.Errorf("%w. The topic is a copy of %s, so a correction there has no effect on this job; "+
+		"weir dev finds the row, and another --job processes all rows again", err, in)
 }

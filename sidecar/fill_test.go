@@ -1,10 +1,15 @@
 package sidecar_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
@@ -116,4 +121,81 @@ func TestAClusterFillsItsTopicOnce(t *testing.T) {
 	if rows := g.e.ReadCommitted(g.settings.Graph.Sources[0].Topic); len(rows) != 2 {
 		t.Errorf("the topic has %d rows", len(rows))
 	}
+}
+
+func TestANewSourceReadsItsOwnRowsAndARenamedOneIsRefused(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	path := filepath.Join(t.TempDir(), "rows.csv")
+	startWith := func(tables ...string) {
+		script := ""
+		for _, name := range tables {
+			script += fmt.Sprintf("CREATE TABLE %s (n INT) WITH ('connector' = 'filesystem', 'format' = 'csv', "+
+				"'path' = '%s'); INSERT INTO copies SELECT n FROM %[1]s;", name, path)
+		}
+		b.useScript(script)
+		b.start()
+	}
+
+	writeRows(t, path, "1\n")
+	startWith("monday")
+	awaitValues(b.e, b.copies, "1\n")
+	b.stop()
+
+	startWith("renamed")
+	b.failsWith("added to the earlier ones")
+
+	writeRows(t, path, "2\n")
+	startWith("monday", "tuesday")
+	awaitValues(b.e, b.copies, "1\n2\n")
+	b.stop()
+
+	b.e.DeleteTopic(b.settings.Graph.Sources[0].Topic)
+	b.start()
+	b.failsWith("would process all its rows a second time")
+}
+
+func (b *bench) failsWith(text string) {
+	b.t.Helper()
+	if err := <-b.done; err == nil || !strings.Contains(err.Error(), text) {
+		b.t.Fatalf("the job ends with %v, want %q", err, text)
+	}
+}
+
+func TestARecordErrorSaysThatTheJobReadsACopy(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	writeRows(t, b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f"), "header\n1\n")
+	b.start()
+	b.failsWith("rows.csv, so a correction there has no effect")
+}
+
+func TestAFencedFillLetsTheOtherWriterFinish(t *testing.T) {
+	t.Parallel()
+	f := kafkatest.Fake(t)
+	b := newBench(t, f.Endpoint, statestore.Memory)
+	writeRows(t, b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f"), "1\n")
+	topic := b.settings.Graph.Sources[0].Topic
+
+	committing, fenced := make(chan struct{}), make(chan struct{})
+	var first atomic.Bool
+	f.ControlKey(kmsg.EndTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		if first.CompareAndSwap(false, true) {
+			close(committing)
+			f.SleepControl(func() { <-fenced })
+		}
+		return nil, nil, false
+	})
+
+	b.start()
+	<-committing
+	other := b.e.Transactional(topic).Begin()
+	other.Write(topic, keyedText(0, "", `{"n":7}`))
+	close(fenced)
+
+	time.Sleep(time.Second) // a copy that takes longer than the delay of a restart
+	other.Commit()
+	awaitValues(b.e, b.copies, "7\n")
+	b.stop()
+	b.wantCopies("7")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/monitor/inputwatch"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
+	"github.com/weirstream/weir/sidecar/internal/topics/filling"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -32,8 +33,8 @@ type supervisor struct {
 	worked *attempt
 	// left describes an attempt that could not be drained in time.
 	left *leftovers
-	// filled is true once fillTopics has succeeded.
-	filled bool
+	// copier serves fillTopics.
+	copier filling.Copier
 }
 
 func newSupervisor(v services, m membership, lastCommit func() (checkpoint.Ref, error)) *supervisor {
@@ -125,9 +126,10 @@ func (s *supervisor) run(ctx context.Context) error {
 	}
 }
 
-// explain adds the likely cause to the error of an attempt: the limit of open files, or another
-// job with the same name.
+// explain adds the likely cause to the error of an attempt: the limit of open files, the copy of an
+// input, or another job with the same name.
 func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced int) error {
+	err = s.explainCopy(err)
 	if hint := osprocess.FileLimitHint(err); hint != "" {
 		err = fmt.Errorf("%w%s", err, hint)
 	}

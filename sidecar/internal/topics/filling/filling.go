@@ -10,6 +10,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
@@ -48,9 +50,41 @@ func create(ctx context.Context, cluster *kafka.Cluster, topic string) error {
 	return cluster.AwaitTopic(ctx, topic)
 }
 
+// maxBrokenScans limits the copies that PostgreSQL may interrupt. Each leaves aborted rows in a topic
+// without retention, so endless attempts would fill the disks of the brokers.
+const maxBrokenScans = 3
+
+// brokenScanError is an error of PostgreSQL after the first row.
+type brokenScanError struct{ error }
+
+// Copier fills the topics of a job over its attempts. The zero value is ready.
+type Copier struct {
+	done        bool
+	brokenScans int
+}
+
 // Run fills the topics that have no record. It returns once a consumer can see all rows. report is
 // told what Run is doing.
-func Run(ctx context.Context, s *settings.Settings, report func(string)) error {
+func (c *Copier) Run(ctx context.Context, s *settings.Settings, report func(string)) error {
+	if c.done {
+		return nil
+	}
+
+	err := fillAll(ctx, s, report)
+	c.done = err == nil
+	if !errors.As(err, new(brokenScanError)) {
+		return err
+	}
+
+	c.brokenScans++
+	if c.brokenScans < maxBrokenScans {
+		return err
+	}
+	return finalError{fmt.Errorf("%w; %d copies have failed halfway, and each leaves its rows on the brokers; "+
+		"fix the cause in PostgreSQL, and start the job again", err, c.brokenScans)}
+}
+
+func fillAll(ctx context.Context, s *settings.Settings, report func(string)) error {
 	fills := s.Graph.Fills()
 	if len(fills) == 0 {
 		return nil
@@ -84,6 +118,7 @@ type filler struct {
 
 func (f *filler) run(ctx context.Context) error {
 	log := f.settings.Logger.With("input", f.rows.String(), "topic", f.topic)
+	began := time.Now()
 	w, err := openWriter(ctx, f.settings, f.topic)
 	if err != nil {
 		return err
@@ -100,6 +135,12 @@ func (f *filler) run(ctx context.Context) error {
 	}
 
 	count, err := w.commit(ctx, f.rows)
+	if isFenced(err) {
+		log.Warn("another instance of the job has taken over the copy; waiting until it stops writing")
+		// The other writer may need as long for its first row as this one did.
+		silence := leastSilence + max(w.firstRow.Sub(began), 0)
+		return errors.Join(err, f.awaitSilence(ctx, silence))
+	}
 	if err != nil {
 		return err
 	}
@@ -117,29 +158,14 @@ var errFound = errors.New("the topic has a record")
 
 // isFilled reports whether the topic has or had a committed record. It waits for open transactions.
 func (f *filler) isFilled(ctx context.Context) (bool, error) {
-	t, err := f.client.Describe(ctx, f.topic)
+	t, err := f.describe(ctx)
 	if err != nil {
 		return false, err
 	}
-
-	var partitions []kafka.TopicPartition
-	for p, span := range t.Spans {
-		if span.From > 0 {
-			f.settings.Logger.Warn("Kafka has deleted rows from the topic of a source with fill, so a source that "+
-				"starts now misses them; set retention.ms and retention.bytes to -1", "topic", f.topic)
-			return true, nil
-		}
-		partitions = append(partitions, kafka.TopicPartition{Topic: f.topic, Partition: int32(p)})
-	}
-
-	asking, cancel := context.WithTimeout(ctx, scan.Patience)
-	defer cancel()
-	ends, err := f.client.Cluster.ListOffsets(asking, partitions, kafka.Latest, kafka.ReadUncommitted)
-	if err != nil {
-		return false, err
-	}
-	for p, end := range ends {
-		t.Spans[p.Partition].To = end
+	if slices.ContainsFunc(t.Spans, func(s scan.Span) bool { return s.From > 0 }) {
+		f.settings.Logger.Warn("Kafka has deleted rows from the topic of a source with fill, so a source that "+
+			"starts now misses them; set retention.ms and retention.bytes to -1", "topic", f.topic)
+		return true, nil
 	}
 
 	err = f.client.Each(ctx, t, t.Spans, func(*scan.Record) error { return errFound })
@@ -147,4 +173,28 @@ func (f *filler) isFilled(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	return false, err
+}
+
+// describe returns the topic with spans that end at its high watermarks.
+func (f *filler) describe(ctx context.Context) (*scan.Topic, error) {
+	t, err := f.client.Describe(ctx, f.topic)
+	if err != nil {
+		return nil, err
+	}
+
+	var partitions []kafka.TopicPartition
+	for p := range t.Spans {
+		partitions = append(partitions, kafka.TopicPartition{Topic: f.topic, Partition: int32(p)})
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	ends, err := f.client.Cluster.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
+	if err != nil {
+		return nil, err
+	}
+	for p, end := range ends {
+		t.Spans[p.Partition].To = end
+	}
+	return t, nil
 }

@@ -29,6 +29,8 @@ type writer struct {
 	client  *kgo.Client
 	timeout time.Duration
 	close   func()
+	// firstRow is when the input gave its first row, or zero.
+	firstRow time.Time
 }
 
 // openWriter fences earlier writers.
@@ -95,6 +97,8 @@ func (w *writer) produce(ctx context.Context, rows *fill.Input) (count int, _ er
 		switch {
 		case ctx.Err() != nil:
 			return 0, context.Cause(ctx)
+		case err != nil && rows.Table != nil && count > 0:
+			return 0, brokenScanError{err}
 		case err != nil && rows.Table != nil: // the database may come back
 			return 0, err
 		case err != nil:
@@ -103,6 +107,9 @@ func (w *writer) produce(ctx context.Context, rows *fill.Input) (count int, _ er
 			return 0, finalError{fmt.Errorf("%s:%d: the row has more than 950 KiB as JSON; shorten it", r.File, r.Line)}
 		}
 
+		if count == 0 {
+			w.firstRow = time.Now()
+		}
 		count++
 		pending.Add(1)
 		w.client.Produce(ctx, &kgo.Record{Key: r.Key, Value: r.Value}, acknowledge)
