@@ -115,7 +115,11 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 }
 
 // decisive lists the keys of SET that may decide about results, restored state, storage or security.
-var decisive = []string{"table.exec.", "execution.savepoint.", "execution.state-recovery.", "security.", "s3.", "fs."}
+var decisive = []string{
+	"table.exec.", "execution.savepoint.", "execution.state-recovery.", "security.", "s3.", "fs.", "properties.",
+	// These are settings of Weir that lack 'weir.'.
+	"kafka.", "kafka_clusters.", "schema_registry.", "checkpoint.", "savepoints.", "http.",
+}
 
 // ignoreForeign takes the unknown keys, as Flink does. It leaves the decisive ones and likely typos.
 func (o *options) ignoreForeign() {
