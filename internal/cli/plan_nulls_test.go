@@ -65,7 +65,8 @@ func TestDropStateGivesUpWhatCouldStopTheStart(t *testing.T) {
 	}
 	const drop, kept, lost = "--drop-state=count", "count.order migrated", "count.order incompatible"
 	retyped := r.buffering("retyped.yaml", "{fee: decimal(1)}", "{most: max(string(fee)), n: count()}")
-	check(retyped, exitFine, kept)
+	check(retyped, exitDecide, kept)
+	check(retyped, exitDecide, "the string cannot be read as a decimal")
 	check(retyped, exitFine, lost, drop)
 	// The removal of n needs the flag, so the plan shows its effect on the rows.
 	check(r.buffering("both.yaml", "{fee: decimal(1)}", "{most: max(string(fee))}"), exitDecide, lost)
