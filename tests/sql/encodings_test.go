@@ -117,7 +117,7 @@ func TestADerivedAvroSchemaHasRows(t *testing.T) {
 	appendAndCommit(t, job, "a", []record.Record{{Value: []byte(row)}})
 
 	// Each value follows the branch of its union: 0 for null, and otherwise 2.
-	if got := fmt.Sprint(job.Output("b")[0].Value[5:]); got != "[2 0 2 10 2 4 2 2 6 0 0]" {
+	if got := fmt.Sprintf("%d", job.Output("b")[0].Value[5:]); got != "[2 0 2 10 2 4 2 2 6 0 0]" {
 		t.Errorf("the value is %s", got)
 	}
 }

@@ -16,7 +16,10 @@ import (
 //	any other  a number of the type exact, which has less than 300 bytes
 //
 // A pair holds about 32 decimal digits, and needs no big numbers. These bytes are part of checkpoints.
-const FloatSize, PairSize = 8, 16
+const (
+	FloatSize = 8
+	PairSize  = 16
+)
 
 const (
 	floatDigits = 53
