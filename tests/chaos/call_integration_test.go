@@ -180,11 +180,13 @@ func (j *chainJob) judge() (dead []kafkatest.Record) {
 	input := j.kafka.ReadCommitted(j.name + "-events")
 	last := map[string]chainLink{}
 	j.await(func() string {
+		// The results come first. Otherwise they could be past a record whose dead letter was not yet read.
+		links := j.kafka.ReadCommitted(j.name + "-links")
 		dead = j.kafka.ReadCommitted(j.name + "-dead")
 		rejected := j.rejected(dead)
 		want, timers := j.idsWithout(input, rejected), 0
 		clear(last)
-		for _, r := range j.kafka.ReadCommitted(j.name + "-links") {
+		for _, r := range links {
 			var l chainLink
 			j.must(json.Unmarshal(r.Value, &l))
 			key, before := string(r.Key), last[string(r.Key)]
@@ -197,7 +199,9 @@ func (j *chainJob) judge() (dead []kafkatest.Record) {
 				continue
 			}
 			if len(want[key]) == 0 || want[key][0] != l.ID {
-				return fmt.Sprintf("key %s has a result for %s instead of %.1v", key, l.ID, want[key]) // its dead letter may be new
+				// The commit marker of a dead letter can arrive after that of the results.
+				next := want[key][:min(1, len(want[key]))]
+				return fmt.Sprintf("key %s has a result for %s instead of %v", key, l.ID, next)
 			}
 			want[key] = want[key][1:]
 		}
