@@ -14,6 +14,9 @@ LINT := $(CACHE)/bin/golangci-lint-$(LINT_VERSION)
 KAFKA_VERSION ?=
 export KAFKA_VERSION
 
+# Property tests draw the same cases in every run, so that a result depends only on the commit. 0 draws new cases.
+export RAPID_SEED ?= 1
+
 # Settings of a job of yours, as the README has them, are not for the tests.
 unexport $(filter WEIR__%,$(.VARIABLES))
 

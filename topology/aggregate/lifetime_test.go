@@ -124,37 +124,46 @@ func TestAKeyIsKeptForItsLifetime(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
 				m := &mortals{by: by, now: 1e12, keys: map[string]*lived{}, seen: map[string]int64{}}
 				m.open(t)
+				feed := func(rt *rapid.T) {
+					key := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "key")
+					value := rapid.SampledFrom([]string{`"x"`, `"y"`, "null"}).Draw(rt, "value")
+					at, stamp := m.clock, m.now
+					if by == EventTime {
+						stamp -= rapid.OneOf(rapid.Int64Range(0, testTTL/2), rapid.Int64Range(-5*testTTL, 5*testTTL)).Draw(rt, "late by")
+						at = stamp
+					}
+					if got, want := m.feedAt(stamp, key, `{"v":`+value+`}`), m.expect(at, key, value); got != want {
+						rt.Fatalf("%s at %d: %s, want %s", key, stamp, got, want)
+					}
+				}
+				barrier := func(rt *rapid.T) {
+					if err := m.barrier(); err != nil {
+						rt.Fatal(err)
+					}
+				}
 				rt.Repeat(map[string]func(*rapid.T){
-					"wait": func(rt *rapid.T) { m.now += rapid.Int64Range(0, 2*testTTL).Draw(rt, "milliseconds") },
-					"record": func(rt *rapid.T) {
-						key, value := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "key"),
-							rapid.SampledFrom([]string{`"x"`, `"y"`, "null"}).Draw(rt, "value")
-						at, stamp := m.clock, m.now
-						if by == EventTime {
-							stamp -= rapid.OneOf(rapid.Int64Range(0, testTTL/2), rapid.Int64Range(-5*testTTL, 5*testTTL)).Draw(rt, "late by")
-							at = stamp
-						}
-						if got, want := m.feedAt(stamp, key, `{"v":`+value+`}`), m.expect(at, key, value); got != want {
-							rt.Fatalf("%s at %d: %s, want %s", key, stamp, got, want)
-						}
-					},
-					"barrier": func(rt *rapid.T) {
-						if err := m.barrier(); err != nil {
-							rt.Fatal(err)
+					"wait":    func(rt *rapid.T) { m.now += rapid.Int64Range(0, 2*testTTL).Draw(rt, "milliseconds") },
+					"record":  feed,
+					"barrier": barrier,
+					// State expires only after several rounds without a restart. Single actions rarely add up to that.
+					"run steadily": func(rt *rapid.T) {
+						for range 4 {
+							m.now += testTTL * 3 / 4
+							feed(rt)
+							barrier(rt)
 						}
 					},
 					"reclaim": func(*rapid.T) { gone += m.reclaim() },
 					"restart": func(rt *rapid.T) {
-						if err := m.barrier(); err != nil {
-							rt.Fatal(err)
-						}
+						barrier(rt)
 						m.now += rapid.Int64Range(0, 2*testTTL).Draw(rt, "outage")
 						m.open(t)
 					},
 				})
 			})
+			t.Logf("the store removed %d expired entries", gone)
 			if gone == 0 {
-				t.Error("nothing was ever let go of")
+				t.Error("no entry has expired, so the test shows nothing")
 			}
 		})
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/quick"
 )
 
 // effectOf is one output record of the simulated job.
@@ -75,16 +74,13 @@ func verdictBy(v *Verifier, inputs [][]byte, outputs []effectOf) Verdict {
 var busy = Workload{Seed: 7, Users: 20, Pages: 4, Hot: 0.3, Invalid: 0.1, Poison: 0.05}
 
 func TestCleanRunIsExactlyOnce(t *testing.T) {
-	if err := quick.Check(func(seed uint64) bool {
+	for seed := range uint64(20) {
 		w := busy
 		w.Seed = seed
 		v := verdictOf(simulate(w, 500, 40))
-		if !v.OK() {
-			t.Log(v)
+		if !v.OK() || v.Input != 500 || v.Effects <= 1000 || v.Transactions != 13 {
+			t.Errorf("seed %d: %v", seed, v)
 		}
-		return v.OK() && v.Input == 500 && v.Effects > 1000 && v.Transactions == 13
-	}, &quick.Config{MaxCount: 20}); err != nil {
-		t.Error(err)
 	}
 }
 
