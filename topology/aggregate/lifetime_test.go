@@ -72,7 +72,10 @@ func (m *mortals) expect(at int64, key, value string) string {
 		m.keys[key] = k
 		maps.DeleteFunc(m.seen, func(one string, _ int64) bool { return strings.HasPrefix(one, key+"/") })
 	}
-	k.used = max(k.used, at, m.since)
+	k.used = max(k.used, at)
+	if at < m.since { // a record behind the expiry threshold keeps its key for one more TTL
+		k.used = max(k.used, m.reached-testTTL)
+	}
 	k.count++
 	if value != "null" {
 		k.last = value
