@@ -14,15 +14,31 @@ const (
 	// maxInherited limits what earlier steps add to Expr.weight. The stored meaning of a column quotes
 	// those steps and can double with each, but the compiler replaces a long one by its digest.
 	maxInherited = 64 << 10
-	// maxTotalWeight limits the sum over all expressions of a script and their parts.
-	maxTotalWeight = 64 << 20
 )
+
+// maxTotalWeight limits the sum of Expr.weight over all expressions of a script and their parts.
+const maxTotalWeight = 64 << 20
 
 // resolver finds what the names of an expression read.
 type resolver interface {
 	// resolve returns the meaning of e if e reads the record, and otherwise nil. It is not nil for
 	// a syntax.Column.
 	resolve(b *binder, e *syntax.Expr) *Expr
+}
+
+// queryNames is the resolver of a query, whose rows may have an order and an event time.
+type queryNames interface {
+	resolver
+	// insideOver returns the names for the parts of a call with OVER, or nil if OVER is not allowed.
+	insideOver() resolver
+	// isEventTime reports whether e is the event time of the rows.
+	isEventTime(e *Expr) bool
+}
+
+// outerNames has the tables and columns of a query around a subquery.
+type outerNames interface {
+	// knows reports whether the syntax.Column e names one of them.
+	knows(e *syntax.Expr) bool
 }
 
 // binder checks expressions. After an error it returns one with the trait hasError, about which
@@ -32,9 +48,7 @@ type binder struct {
 	weight int
 	zone   sessionZone
 	// around has the columns of the queries that enclose the current subquery.
-	around []*scope
-	// missingBounds counts the errors that a copy of each record for each window would avoid.
-	missingBounds int
+	around []outerNames
 	// suppliesValues is true once an expression has needed a value from supplied.
 	suppliesValues bool
 }

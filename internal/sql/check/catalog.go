@@ -29,12 +29,14 @@ type Catalog struct {
 	RenamesTopics bool
 }
 
-// discovery completes the tables of a script from a Catalog.
+// discovery checks the tables of a script, and completes them from a Catalog.
 type discovery struct {
 	Catalog
-	report *syntax.Report
+	*builder
+	// all has the tables so far.
+	all []*Table
 	// topics has the topics that the script reads without declaring them.
-	topics []binding
+	topics map[string]*Relation
 	// inserted has the targets of the INSERT statements.
 	inserted []syntax.Name
 }
@@ -77,19 +79,22 @@ func (d *discovery) inputOf(def *syntax.CreateTable) string {
 
 // topic returns the relation of an undeclared topic, or nil after an error. known has the names of
 // the visible tables.
-func (d *discovery) topic(name syntax.Name, known []string, declare func(*syntax.CreateTable) *Relation) *Relation {
-	if i := slices.IndexFunc(d.topics, func(b binding) bool { return b.name == name.Text }); i >= 0 {
-		return d.topics[i].relation
+func (d *discovery) topic(name syntax.Name, known []string) *Relation {
+	if r, done := d.topics[name.Text]; done {
+		return r
 	}
 	var r *Relation
 	if err := d.Topic(name.Text); err == nil {
-		r = declare(&syntax.CreateTable{Name: name})
+		r = d.table(&syntax.CreateTable{Name: name})
 	} else if hint := nearest.Hint(name.Text, known); hint != "" {
-		d.report.Errorf(name.Pos, "unknown table %s%s", name.Text, hint)
+		d.Errorf(name.Pos, "unknown table %s%s", name.Text, hint)
 	} else {
-		d.report.Errorf(name.Pos, "%v", err)
+		d.Errorf(name.Pos, "%v", err)
 	}
-	d.topics = append(d.topics, binding{name.Text, r})
+	if d.topics == nil {
+		d.topics = map[string]*Relation{}
+	}
+	d.topics[name.Text] = r
 	return r
 }
 
@@ -104,13 +109,13 @@ func (d *discovery) infer(t *Table, def *syntax.CreateTable) {
 		return
 	case d.Columns == nil || !inferable || t.Generator != nil:
 		if t.columns == nil {
-			d.report.Errorf(t.Pos, "the columns of this table cannot be inferred; list them after its name")
+			d.Errorf(t.Pos, "the columns of this table cannot be inferred; list them after its name")
 		}
 		return
 	}
 	found, err := d.Columns(t)
 	if err != nil {
-		d.report.Errorf(t.Pos, "%v", err)
+		d.Errorf(t.Pos, "%v", err)
 	}
 	t.columns, t.Inferred = nil, true
 	for _, c := range found {

@@ -167,8 +167,8 @@ func hasGroups(s *syntax.Select) bool {
 
 // spelledOut returns s with an alias for each item, and with expressions in place of *, and of the
 // aliases and positions in other clauses. The items can then move to another query.
-func spelledOut(b *binder, s *syntax.Select, names *scope) *syntax.Select {
-	list := selectList{binder: b, names: names}
+func spelledOut(b *builder, s *syntax.Select, names *scope) *syntax.Select {
+	list := selectList{builder: b, names: names}
 	for _, item := range s.Items {
 		list.add(item)
 	}
@@ -194,7 +194,7 @@ func spelledOut(b *binder, s *syntax.Select, names *scope) *syntax.Select {
 
 // selectList finds the items to which other clauses refer.
 type selectList struct {
-	*binder
+	*builder
 	names   *scope
 	items   []syntax.Item
 	aliases []string

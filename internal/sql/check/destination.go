@@ -1,13 +1,13 @@
 package check
 
 // destinationColumns resolves the names in the Destination of a table, which has its Fields.
-func (c *checker) destinationColumns(t *Table) {
+func (d *discovery) destinationColumns(t *Table) {
 	var names []string
 	for _, f := range t.Fields {
 		names = append(names, f.Name.Text)
 	}
 	for n, name := range t.Destination.Columns {
-		if i := c.find("column", name, names); i >= 0 {
+		if i := d.find("column", name, names); i >= 0 {
 			t.Destination.Columns[n].Text = names[i]
 		}
 	}

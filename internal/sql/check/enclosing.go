@@ -47,7 +47,7 @@ func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 	plain.With, plain.Where, o.base = nil, o.in.where, o.in
 	s = nullAtZero(isCountingSubquery).Select(&plain)
 	if hasGroups(s) {
-		s = o.afterGroups(spelledOut(&c.binder, s, o.in.names))
+		s = o.afterGroups(spelledOut(c.builder, s, o.in.names))
 	}
 	if o.failed() {
 		return nil
@@ -251,5 +251,5 @@ func (o *enclosing) readGroups(s *syntax.Select, groups *derivedTable) {
 // isOutOfReach reports whether only a query around that of s has the syntax.Column e. The references
 // that Weir can run have been rewritten before s sees them.
 func (s *scope) isOutOfReach(b *binder, e *syntax.Expr) bool {
-	return slices.ContainsFunc(b.around, func(outer *scope) bool { return outer.knows(e) }) && !s.knows(e)
+	return slices.ContainsFunc(b.around, func(outer outerNames) bool { return outer.knows(e) }) && !s.knows(e)
 }

@@ -67,11 +67,11 @@ func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 // single is input for a table, a view or a subquery.
 func (c *checker) single(q fromContext, f *syntax.From) *input {
 	if f.Recognize != nil {
-		return recognized(c, q, f)
+		return recognized(c, q, f, c.complete(c.tables.scanOf(c.relation(q.name, f))))
 	}
 	r, where := c.relation(q.name, f), q.where
 	if !q.lookedUp {
-		r = scanOf(c, r)
+		r = c.tables.scanOf(r)
 	}
 	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
 		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)
@@ -110,9 +110,9 @@ func (c *checker) relation(name string, f *syntax.From) *Relation {
 }
 
 // aliased returns columns under the names that f gives them.
-func (c *checker) aliased(f *syntax.From, columns []Column) *scope {
+func (b *builder) aliased(f *syntax.From, columns []Column) *scope {
 	columns = slices.Clone(columns)
-	c.rename(columns, f.Columns)
+	b.rename(columns, f.Columns)
 	return newScope(cmp.Or(f.Alias.Text, f.Table.Text), columns)
 }
 

@@ -33,9 +33,10 @@ func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 	}
 	in.closed.addWindowTime(entries)
 	keys := slices.Concat(entries...)
-	g.Global, g.sets = entries == nil, newGroupingSets(c, s, entries)
+	g.Global, g.sets = entries == nil, newGroupingSets(s, entries)
 	if g.sets != nil {
-		keys = append(keys, g.sets.flags(keys, in.window)...)
+		planner := setPlanner{binder: c.binder, at: g.Pos, sets: g.sets}
+		keys = append(keys, planner.flags(keys, in.window)...)
 	}
 	c.group(r, in, keys, g)
 }
@@ -50,7 +51,7 @@ func (w *Window) groups(keys []*Expr) bool {
 
 // grouping rewrites the expressions of a query to read the results of its Group.
 type grouping struct {
-	*checker
+	*builder
 	overTable bool
 	// reads has, by canonical text, the expressions that the group makes available.
 	reads map[string]*Expr
@@ -64,7 +65,9 @@ type grouping struct {
 
 // group gives r a Group with the given keys, and completes r.
 func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
-	g := grouping{checker: c, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{}}
+	g := grouping{
+		builder: c.builder, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{},
+	}
 	var available []Column
 	var closing *closingKey
 	if in.window.groups(keys) {
@@ -102,7 +105,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 		group.Aggregates = append(group.Aggregates, g.aggregates[field])
 	}
 	if group.sets != nil {
-		group.sets.copyRows(r, &group)
+		setPlanner{binder: c.binder, at: group.Pos, sets: group.sets}.copyRows(r, &group)
 	}
 	group.saveInputs()
 	r.Query.Group = &group
@@ -270,4 +273,11 @@ func (g *grouping) counted(arg *Expr, at syntax.Pos) *Expr {
 		return arg.Args[0]
 	}
 	return g.apply(at, "NOT", g.apply(at, "IS NULL", arg))
+}
+
+// storeAggregate returns the aggregates that compute a call over a stream, by field. read computes
+// the value of the call from those fields.
+func storeAggregate(b *builder, field string, call *Expr) (read *Expr, aggregates map[string]Aggregate) {
+	g := grouping{builder: b, aggregates: map[string]Aggregate{}}
+	return g.aggregate(field, call), g.aggregates
 }

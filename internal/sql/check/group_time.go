@@ -25,7 +25,7 @@ func (in *input) timedColumns() []Column {
 }
 
 // findClosingKey returns the key that closes a group soonest, or nil if none can.
-func findClosingKey(in *input, keys []*Expr, sets *groupingSets) *closingKey {
+func findClosingKey(in *input, keys []*Expr, sets groupingSets) *closingKey {
 	inputs := in.timedColumns()
 
 	var found []closingKey
@@ -49,7 +49,7 @@ func findClosingKey(in *input, keys []*Expr, sets *groupingSets) *closingKey {
 }
 
 // inAll returns the keys that every grouping set has. g may be nil.
-func (g *groupingSets) inAll(keys []*Expr) []*Expr {
+func (g groupingSets) inAll(keys []*Expr) []*Expr {
 	return slices.DeleteFunc(slices.Clone(keys), func(key *Expr) bool { return g != nil && g.lacking(key) != nil })
 }
 
@@ -77,7 +77,7 @@ func (k *closingKey) close(g *Group) {
 }
 
 // describe gives the parts of the key their timings in the results. values computes the parts.
-func (k *closingKey) describe(parts []Column, values []*Expr, sets *groupingSets) {
+func (k *closingKey) describe(parts []Column, values []*Expr, sets groupingSets) {
 	for i, value := range values {
 		t := timingOf(value, k.inputs)
 		if sameText(value, k.value) || t.sharesWindow(k.timing) {

@@ -16,18 +16,23 @@ type Total struct {
 	Rows, Key *Expr
 }
 
-// groupingSets checks ROLLUP, CUBE and GROUPING SETS. One aggregate gets a copy of each row for each
+// groupingSets has the keys of each set of ROLLUP, CUBE or GROUPING SETS. The sets are sorted, so
+// that their order in the query may change. They are numbered from 1.
+type groupingSets [][]*Expr
+
+// setPlanner checks ROLLUP, CUBE and GROUPING SETS. One aggregate gets a copy of each row for each
 // set. Its key has null for the columns that the set lacks, and GROUPING of each column that varies.
-type groupingSets struct {
-	*checker
-	at syntax.Pos
-	// sets are sorted, so that their order in the query may change. A copy has its number, from 1.
-	sets [][]*Expr
+type setPlanner struct {
+	*binder
+	at   syntax.Pos
+	sets groupingSets
 }
 
-// groupingCall names the aggregateCall of GROUPING with one argument. repeatCall is the part of the
-// key that numbers the sets which occur several times.
-const groupingCall, repeatCall = "grouping", "repetition"
+// groupingCall names the aggregateCall of GROUPING with one argument.
+const groupingCall = "grouping"
+
+// repeatCall is the part of the key that numbers the sets which occur several times.
+const repeatCall = "repetition"
 
 func groupingOf(column *Expr) *Expr {
 	e := newExpr(aggregateCall, groupingCall, types.Of(types.BigInt), column)
@@ -69,11 +74,11 @@ func (g *grouping) groupingBit(e *Expr) *Expr {
 }
 
 // newGroupingSets returns nil for a plain GROUP BY. entries has the keys of each entry of s.GroupBy.
-func newGroupingSets(c *checker, s *syntax.Select, entries [][]*Expr) *groupingSets {
+func newGroupingSets(s *syntax.Select, entries [][]*Expr) groupingSets {
 	if s.GroupingSets == nil {
 		return nil
 	}
-	g := &groupingSets{checker: c, at: s.Pos}
+	var sets groupingSets
 	byText := func(a, b *Expr) int { return strings.Compare(a.Text, b.Text) }
 	for _, indexes := range s.GroupingSets {
 		var set []*Expr
@@ -81,15 +86,15 @@ func newGroupingSets(c *checker, s *syntax.Select, entries [][]*Expr) *groupingS
 			set = append(set, entries[i]...)
 		}
 		slices.SortFunc(set, byText)
-		g.sets = append(g.sets, slices.CompactFunc(set, sameText))
+		sets = append(sets, slices.CompactFunc(set, sameText))
 	}
-	slices.SortFunc(g.sets, func(a, b []*Expr) int { return slices.CompareFunc(a, b, byText) })
-	return g
+	slices.SortFunc(sets, func(a, b []*Expr) int { return slices.CompareFunc(a, b, byText) })
+	return sets
 }
 
 // lacking returns the numbers of the sets without a key.
-func (g *groupingSets) lacking(key *Expr) (numbers []*Expr) {
-	for i, set := range g.sets {
+func (g groupingSets) lacking(key *Expr) (numbers []*Expr) {
+	for i, set := range g {
 		if _, has := slices.BinarySearchFunc(set, key.Text, func(e *Expr, text string) int {
 			return strings.Compare(e.Text, text)
 		}); !has {
@@ -100,7 +105,7 @@ func (g *groupingSets) lacking(key *Expr) (numbers []*Expr) {
 }
 
 // repetitions returns how often each set has occurred so far, and reports whether any repeats.
-func (g *groupingSets) repetitions() (numbers []*Expr, repeats bool) {
+func (g setPlanner) repetitions() (numbers []*Expr, repeats bool) {
 	n := 0
 	for i, set := range g.sets {
 		n++
@@ -113,10 +118,10 @@ func (g *groupingSets) repetitions() (numbers []*Expr, repeats bool) {
 }
 
 // flags returns the further keys that tell the sets apart.
-func (g *groupingSets) flags(keys []*Expr, w *Window) (flags []*Expr) {
+func (g setPlanner) flags(keys []*Expr, w *Window) (flags []*Expr) {
 	for _, key := range keys {
 		switch {
-		case key.has(hasError) || g.lacking(key) == nil:
+		case key.has(hasError) || g.sets.lacking(key) == nil:
 		case key.Constant():
 			flags = append(flags, g.refuse(key.Pos, "a constant in only some grouping sets", "select it in a subquery"))
 		case w.groups(keys) && (sameText(key, w.start) || sameText(key, w.end) || sameText(key, w.time)):
@@ -134,7 +139,7 @@ func (g *groupingSets) flags(keys []*Expr, w *Window) (flags []*Expr) {
 }
 
 // copyRows puts the copying of rows before the group of r, and makes the group read the copies.
-func (g *groupingSets) copyRows(r *Relation, group *Group) {
+func (g setPlanner) copyRows(r *Relation, group *Group) {
 	if group.Key.has(hasError) {
 		return
 	}
@@ -173,28 +178,30 @@ func (g *groupingSets) copyRows(r *Relation, group *Group) {
 	q.Input, q.Where = &Relation{Name: r.Name, Pos: g.at, Facts: rows.Facts, Unnest: g.copiesOf(side, len(g.sets))}, nil
 }
 
-func (g *groupingSets) copiesOf(parent *Side, n int) *Unnest {
+func (g setPlanner) copiesOf(parent *Side, n int) *Unnest {
 	return &Unnest{Parent: parent, Alias: "sets", collection: g.apply(g.at, "ROW_COPIES", intLiteral(n))}
 }
 
 func copyNumber() *Expr { return newExpr(Field, PositionField, types.Of(types.BigInt)) }
 
 // part computes a part of the key from a copy.
-func (g *groupingSets) part(e *Expr, carry func(*Expr) *Expr) *Expr {
-	lacks := func(key *Expr) *Expr { return g.apply(g.at, "IN", slices.Insert(g.lacking(key), 0, copyNumber())...) }
+func (g setPlanner) part(e *Expr, carry func(*Expr) *Expr) *Expr {
+	lacks := func(key *Expr) *Expr {
+		return g.apply(g.at, "IN", slices.Insert(g.sets.lacking(key), 0, copyNumber())...)
+	}
 	switch {
 	case e.Op == aggregateCall && e.Name == repeatCall:
 		numbers, _ := g.repetitions()
 		return g.apply(g.at, "ITEM", g.apply(g.at, "ARRAY", numbers...), copyNumber())
 	case e.Op == aggregateCall:
 		return g.apply(g.at, "CASE", lacks(e.Args[0]), intLiteral(1), intLiteral(0))
-	case g.lacking(e) == nil:
+	case g.sets.lacking(e) == nil:
 		return carry(e)
 	}
 	return g.apply(g.at, "CASE", lacks(e), null(), carry(e))
 }
 
-func (g *groupingSets) total(key *Expr) *Total {
+func (g setPlanner) total(key *Expr) *Total {
 	var parts []*Expr
 	flags := []*Expr{intLiteral(1), intLiteral(1)} // LEAST needs two arguments
 	for i, part := range key.Args {

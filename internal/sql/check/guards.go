@@ -8,9 +8,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// maxGuards limits the guards of one expression, and maxGuardBytes the text of each. A text can
-// double with each view.
-const maxGuards, maxGuardBytes = 32, 16 << 10
+// maxGuards limits the guards of one expression.
+const maxGuards = 32
+
+// maxGuardBytes limits the text of a guard, which can double with each view.
+const maxGuardBytes = 16 << 10
 
 // Guards finds the conditions that excuse an error in a join. Consider
 //

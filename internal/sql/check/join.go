@@ -57,8 +57,8 @@ type Join struct {
 
 // join checks a join. It returns nil after an error.
 func (c *checker) join(q fromContext, def *syntax.Join) *input {
-	if joins := crossJoins(def); len(joins) > 1 {
-		return joinProduct(c, q, joins)
+	if chain := crossJoins(def); len(chain) > 1 {
+		return joinProduct(c, q, chain)
 	}
 	inner := q
 	inner.joined = true
@@ -152,9 +152,9 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 		return nil
 	}
 	if j.Kind == Regular {
-		j.OnArrival = !c.script.Session.InTimeOrder
+		j.OnArrival = !c.session.InTimeOrder
 		written[0].TTL, written[1].TTL = sideTTL(c, q, written[0], left), sideTTL(c, q, written[1], right)
-		j.findBounds(c, on, where)
+		j.findBounds(c.builder, on, where)
 	}
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: j.facts()}
 	if r.branches > maxBranches {
@@ -175,7 +175,7 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 // Released versions run the regular join, but only with a TTL and without weir.event_time. Those jobs
 // must keep their state.
 func (c *checker) prefersInterval(q fromContext) bool {
-	session := c.script.Session
+	session := c.session
 	return c.forms.take() || session.DeclaredTime || session.TTL == "" && ttlEntries(q.hints) == nil
 }
 
@@ -194,15 +194,15 @@ func (c *checker) using(def *syntax.Join, sides [2]*Side) (equalities []*Expr, n
 		if l < 0 || r < 0 {
 			continue
 		}
-		a, b, column := left[l].reference(), right[r].reference(), left[l]
+		x, y, column := left[l].reference(), right[r].reference(), left[l]
 		switch def.Type {
 		case syntax.Right:
 			column = right[r]
 		case syntax.Full:
-			column = Column{Name: column.Name, read: c.apply(name.Pos, "COALESCE", a, b)}
+			column = Column{Name: column.Name, read: c.apply(name.Pos, "COALESCE", x, y)}
 		}
 		column.table, column.carriedAs, left[l].qualified, right[r].qualified = "", "", true, true
-		merged, equalities = append(merged, column), append(equalities, c.apply(name.Pos, "=", a, b))
+		merged, equalities = append(merged, column), append(equalities, c.apply(name.Pos, "=", x, y))
 	}
 	return equalities, scopeOf(slices.Concat(merged, left, right))
 }
@@ -227,17 +227,17 @@ func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
 
 // temporal checks FOR SYSTEM_TIME AS OF at.
 func (c *checker) temporal(j *Join, at *Expr, left []Column) {
-	const clause = "FOR SYSTEM_TIME AS OF"
+	const asOf = "FOR SYSTEM_TIME AS OF"
 	switch table := j.Right.Input; {
 	case at.has(hasError):
 	case j.Type != syntax.Inner && j.Type != syntax.Left:
-		c.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+clause, "use JOIN or LEFT JOIN")
+		c.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+asOf, "use JOIN or LEFT JOIN")
 	case !table.Updating:
-		c.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", clause, j.Alias)
+		c.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", asOf, j.Alias)
 	case isProcTime(at, left):
 		j.Kind, j.Right.Input = Latest, c.current(table)
 		if j.Right.Input == nil {
-			c.Unsupported(at.Pos, clause+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
+			c.Unsupported(at.Pos, asOf+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
 				"name a table with a PRIMARY KEY, which is loaded before the first lookup")
 		}
 	case !j.Left.canLookUpAt(at, left):
@@ -281,9 +281,9 @@ func (c *checker) eventTimes(j *Join, at syntax.Pos) (times []Column) {
 	if j.Kind != Interval || j.Type != syntax.Inner || l < 0 || r < 0 {
 		return nil
 	}
-	a, b := j.Left.columns[l].read, j.Right.columns[r].read
+	x, y := j.Left.columns[l].read, j.Right.columns[r].read
 	return []Column{
-		{read: c.apply(at, "GREATEST", a, b), timing: exactly(0)}, {read: c.apply(at, "GREATEST", b, a), timing: exactly(0)},
+		{read: c.apply(at, "GREATEST", x, y), timing: exactly(0)}, {read: c.apply(at, "GREATEST", y, x), timing: exactly(0)},
 	}
 }
 
@@ -299,14 +299,15 @@ func (j *Join) describeResults() {
 		}
 	}
 	if j.Kind == Interval {
-		j.delay(j.Left, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
-		j.delay(j.Right, j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
+		id := new(joinID)
+		j.Left.delay(absence{join: id}, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
+		j.Right.delay(absence{join: id, right: true}, j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
 	}
 }
 
 // delay adds the time from a record to its results. A pair has the later of its two event times. If
 // the side is preserved, a record with a null key has its result at once.
-func (j *Join) delay(s *Side, other Span, preserved, nullable bool) {
+func (s *Side) delay(absent absence, other Span, preserved, nullable bool) {
 	for i := range s.columns {
 		t := &s.columns[i].timing
 		t.lag.Upper += max(other.Upper, 0)
@@ -319,7 +320,7 @@ func (j *Join) delay(s *Side, other Span, preserved, nullable bool) {
 
 		t.absent = absence{}
 		if preserved && !t.nullable {
-			t.absent = absence{j, s}
+			t.absent = absent
 		}
 		t.nullable = true
 	}

@@ -20,21 +20,20 @@ func (j *Join) mayBeBounded() bool {
 func (j *Join) Bounded() bool { return j.Left.Until != nil || j.Right.Until != nil }
 
 // findBounds sets Until of both sides of a regular join, if the script allows that.
-func (j *Join) findBounds(of *checker, on []*Expr, where func() []*Expr) {
-	if !of.script.Session.BoundedJoins || !j.mayBeBounded() {
+func (j *Join) findBounds(b *builder, on []*Expr, where func() []*Expr) {
+	if !b.session.BoundedJoins || !j.mayBeBounded() {
 		return
 	}
 
-	b := &of.binder
 	for _, c := range j.comparisons(slices.Concat(on, where())) {
 		if !c.of.Repeatable() {
 			continue
 		}
 		if c.op[0] != '>' {
-			j.Left.addBound(b, j.Right.lastTime(b, c.right, c.left))
+			j.Left.addBound(b.binder, j.Right.lastTime(b.binder, c.right, c.left))
 		}
 		if c.op[0] != '<' {
-			j.Right.addBound(b, j.Left.lastTime(b, c.left, c.right))
+			j.Right.addBound(b.binder, j.Left.lastTime(b.binder, c.left, c.right))
 		}
 	}
 }

@@ -28,7 +28,7 @@ func ttlEntries(hints []syntax.Hint) (entries []syntax.Option) {
 // out a table that does not grow with a stream: its rows stay valid until they are deleted.
 func sideTTL(c *checker, q fromContext, side *Side, in *input) (ttl string) {
 	if side.Grows() {
-		ttl = cmp.Or(c.script.Session.TTL, in.ttl)
+		ttl = cmp.Or(c.session.TTL, in.ttl)
 	}
 	return hintedTTL(c, q, in.alias, ttl)
 }

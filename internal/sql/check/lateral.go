@@ -94,7 +94,7 @@ func (l *lateralJoin) join(on []*syntax.Expr) (matched *syntax.Expr) {
 	}
 
 	conditions := o.c.conjuncts(o.c.condition(o.in.names, matched, "ON"))
-	o.in.Join.Filter = allTrue(&o.c.binder, conditions)
+	o.in.Join.Filter = allTrue(o.c.binder, conditions)
 	return nil
 }
 

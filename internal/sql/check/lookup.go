@@ -57,7 +57,7 @@ func joinLookup(c *checker, q fromContext, def *syntax.Join, left, right *input)
 		return nil
 	}
 
-	k.On = pairCondition(&c.binder, without(on, k.addKeys(j, on)))
+	k.On = pairCondition(c.binder, without(on, k.addKeys(j, on)))
 	if !k.Outer && !slices.ContainsFunc(k.By, func(part Column) bool { return !part.Value.Constant() }) {
 		k.addKeys(j, c.borrowed(q, names))
 	}
@@ -68,7 +68,7 @@ func joinLookup(c *checker, q fromContext, def *syntax.Join, left, right *input)
 	}
 
 	k.Unique = right.Updating && !slices.ContainsFunc(k.Table.KeyNames(), k.lacksKey)
-	k.completeColumns(&c.binder, def.Pos, j.Right.columns)
+	k.completeColumns(c.binder, def.Pos, j.Right.columns)
 	_, names = c.using(def, [2]*Side{j.Left, j.Right})
 
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Facts: left.Facts}

@@ -38,18 +38,18 @@ func splitAnd(e *syntax.Expr) []*syntax.Expr {
 
 // borrowed returns the conditions of WHERE that need only names. WHERE still checks them all, so
 // those with a call such as RAND() are left out: it would have another value each time.
-func (c *checker) borrowed(q fromContext, names *scope) (conditions []*Expr) {
+func (b *builder) borrowed(q fromContext, names *scope) (conditions []*Expr) {
 	within := *names
 	within.exact = q.joined // a later input may have the exact name
 	for _, e := range splitAnd(q.where) {
-		trial := binder{Report: &syntax.Report{}, weight: c.weight, zone: c.zone}
+		trial := binder{Report: &syntax.Report{}, weight: b.weight, zone: b.zone}
 		if bound := trial.bind(&within, e); !bound.has(hasError|hasAggregate) && !bound.contains(isSupplied) {
 			conditions = append(conditions, trial.conjuncts(bound)...)
 		}
 		// The search for an unknown name counts too, so that many conditions over many joins end quickly.
-		c.weight = trial.weight + 16*len(trial.Errors)*len(names.names)
-		if c.exhausted() {
-			c.Errorf(e.Pos, "WHERE is too large to search it for the conditions of each join; move those to ON")
+		b.weight = trial.weight + 16*len(trial.Errors)*len(names.names)
+		if b.exhausted() {
+			b.Errorf(e.Pos, "WHERE is too large to search it for the conditions of each join; move those to ON")
 			return nil
 		}
 	}
@@ -104,24 +104,24 @@ func (c *checker) match(j *Join, at syntax.Pos, on []*Expr, where func() []*Expr
 	switch {
 	case m == nil && j.Kind == AsOf:
 		c.Errorf(at, "FOR SYSTEM_TIME AS OF an event time needs the key of %s; compare each of (%s), unchanged, with =",
-			j.Right.alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
+			j.Right.Alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
 		return false
 	case m == nil && j.Kind == Latest && j.Left.Input.Updating:
 		c.Errorf(at, "a lookup for rows that change needs the key of %s; compare each of (%s), unchanged, with =, "+
-			"or remove FOR SYSTEM_TIME", j.Right.alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
+			"or remove FOR SYSTEM_TIME", j.Right.Alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
 		return false
 	case m == nil && j.Kind == Latest:
-		j.On, j.Broadcast = pairCondition(&c.binder, on), true
+		j.On, j.Broadcast = pairCondition(c.binder, on), true
 	case m == nil:
-		j.byEqualities(&c.binder, at, on, where)
+		j.byEqualities(c.binder, at, on, where)
 	case j.Between.Lower > j.Between.Upper:
 		c.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
 		return false
 	case j.Type == syntax.Inner:
-		j.Filter = allTrue(&c.binder, without(on, m.ensured))
+		j.Filter = allTrue(c.binder, without(on, m.ensured))
 		c.joinKeys(j, at, m)
 	default:
-		j.On = pairCondition(&c.binder, without(on, m.ensured))
+		j.On = pairCondition(c.binder, without(on, m.ensured))
 		c.joinKeys(j, at, m)
 	}
 	return true

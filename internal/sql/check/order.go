@@ -70,7 +70,7 @@ func (c *checker) sortValue(names *scope, e *syntax.Expr, ofQuery bool) *Expr {
 }
 
 // atPosition returns the value of the column whose number is e.
-func (b *binder) atPosition(e *syntax.Expr, columns []Column, clause string) *Expr {
+func (b *builder) atPosition(e *syntax.Expr, columns []Column, clause string) *Expr {
 	if n, _ := strconv.Atoi(e.Text); n >= 1 && n <= len(columns) {
 		return b.place(e.Pos, columns[n-1].Value)
 	}
@@ -132,7 +132,7 @@ func (c *checker) limitBy(r *Relation, names *scope, where *syntax.Expr) (ranked
 	limit, number := syntax.NoLimit, r.Columns[r.numbering.number].read
 	for _, e := range splitAnd(where) {
 		if e.Contains(func(e *syntax.Expr) bool {
-			return isSubquery(e) || isColumnName(e) && names.isOutOfReach(&c.binder, e)
+			return isSubquery(e) || isColumnName(e) && names.isOutOfReach(c.binder, e)
 		}) {
 			rest = allOf(append(splitAnd(rest), e))
 			continue

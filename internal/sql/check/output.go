@@ -43,7 +43,7 @@ func (c *checker) result(s *syntax.Select, runs bool) *Output {
 	r, out := c.block(Result, s), &Output{}
 	switch {
 	case r == nil || r.numbering == nil || s.Order == nil || !runs:
-	case c.final, c.inputs.SkipsSelects:
+	case c.final, c.tables.SkipsSelects:
 		r, out.Order = c.sorted(r), s.Order
 	case s.Order.By == nil && !r.numbering.candidates.Updating:
 		r, out.First = r.numbering.candidates, s.Order
@@ -100,6 +100,12 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	if len(c.Errors) > earlier {
 		return nil
 	}
+	return c.insertRows(s, t, r)
+}
+
+// insertRows writes r to t, which must take such rows. It returns nil after an error.
+func (c *checker) insertRows(s *syntax.Insert, t *Table, r *Relation) *Output {
+	earlier := len(c.Errors)
 	if !r.Updating && t.key != nil {
 		// An operator sets its new key first, and the columns of the query may read the old one.
 		r = c.selectAll(r, "-keyed")
@@ -127,7 +133,7 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column,
 				value = c.zone.cast(value, metadataType(metadata[def.Metadata], def.Type))
 				attributes = append(attributes, def)
 			case t.Format == connector.Raw && RawType(def).Kind == types.Bytes && !t.InMemory:
-				value = writeRaw(&c.binder, def, value)
+				value = writeRaw(c.binder, def, value)
 			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
 				value = c.written(t.forSchemaText("schema", value), t.ISOValue)
 			}
@@ -138,7 +144,7 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column,
 		c.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
 	}
 	if t.Upsert && !r.Updating {
-		checkRepeatedHour(&c.binder, at, t, assigned)
+		checkRepeatedHour(c.binder, at, t, assigned)
 	}
 	return &Output{Relation: r, Target: t, Key: key, Metadata: attributes}
 }

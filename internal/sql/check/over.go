@@ -65,7 +65,7 @@ const arrivalStage, timeStage, otherTimeStage, leadStage = 0, 1, 2, 3
 
 // overPlanner divides a query into its steps up to HAVING, a chain of Overs, and its SELECT list.
 type overPlanner struct {
-	*checker
+	*builder
 	// whole has completed columns, which include the time of each call.
 	whole *Relation
 	// reads has, by canonical text, the fields that replace parts of those columns.
@@ -115,7 +115,9 @@ func planOver(c *checker, whole *Relation, ttl string) *Relation {
 	if slices.ContainsFunc(whole.Columns, func(c Column) bool { return c.Value.has(hasError) }) {
 		return whole
 	}
-	p := overPlanner{checker: c, whole: whole, reads: map[string]*Expr{}, taken: fieldSet{}, overs: map[string]*Over{}}
+	p := overPlanner{
+		builder: c.builder, whole: whole, reads: map[string]*Expr{}, taken: fieldSet{}, overs: map[string]*Over{},
+	}
 	inputs, r := *whole, *whole
 	inputs.Columns, r.Columns, r.Key, r.Hidden = p.inputs(), slices.Clone(whole.Columns), nil, nil
 	for _, column := range sortedByField(whole.Columns) { // so that the order of the list does not matter

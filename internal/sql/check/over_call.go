@@ -48,7 +48,7 @@ var runningAggregates = []string{
 type overBinder struct {
 	*binder
 	// names does not allow a further OVER.
-	names *scope
+	names resolver
 	e     *syntax.Expr
 	// partition, time, unit and preceding describe the window.
 	partition []*Expr
@@ -62,20 +62,13 @@ func needsOver(e *syntax.Expr) bool {
 	return e.Frame != nil || slices.Contains(overRanks, e.Text) || slices.Contains(overNeighbours, e.Text)
 }
 
-// withOver returns a copy of s that allows or forbids OVER.
-func (s *scope) withOver(allowed bool) *scope {
-	names := *s
-	names.allowsOver = allowed
-	return &names
-}
-
 // bindOver checks a call for which needsOver is true.
 func bindOver(b *binder, names resolver, e *syntax.Expr) *Expr {
-	s, inQuery := names.(*scope)
+	s, inQuery := names.(queryNames)
 	switch f := e.Frame; {
 	case f == nil:
 		return b.fail(e.Pos, "%s needs OVER (PARTITION BY ... ORDER BY time)", e.Text)
-	case !inQuery || !s.allowsOver || f.Base.Text != "":
+	case !inQuery || s.insideOver() == nil || f.Base.Text != "":
 		return b.misplacedOver(e.Pos)
 	case len(f.By) != 1 || f.By[0].Descending:
 		return b.refuseOverOrder(e.Pos, e.Text)
@@ -84,8 +77,7 @@ func bindOver(b *binder, names resolver, e *syntax.Expr) *Expr {
 	case f.RespectNulls && slices.Contains(runningAggregates, e.Text):
 		return b.refuse(e.Pos, e.Text+" with RESPECT NULLS", "replace the nulls with COALESCE")
 	}
-	o := overBinder{binder: b, names: s.withOver(false), e: e, unit: "ROWS", preceding: Unbounded}
-	o.names.selected = nil // an alias may stand for another OVER
+	o := overBinder{binder: b, names: s.insideOver(), e: e, unit: "ROWS", preceding: Unbounded}
 	for _, part := range e.Frame.Partition {
 		o.partition = append(o.partition, o.value(part))
 	}
@@ -231,4 +223,10 @@ func (o *overBinder) average(t types.Type, arg *Expr) *Expr {
 		t = types.Of(types.BigInt)
 	}
 	return o.apply(o.e.Pos, "/", o.over("sum", o.apply(o.e.Pos, "SUM", arg).Type, arg), o.count(t, arg))
+}
+
+// rankOver checks a call such as ROW_NUMBER(), whose partition and time have been checked.
+func (b *binder) rankOver(call *syntax.Expr, partition []*Expr, time *Expr) *Expr {
+	o := overBinder{binder: b, e: call, partition: partition, time: time, unit: "ROWS", preceding: Unbounded}
+	return o.function()
 }

@@ -43,11 +43,12 @@ func withoutLimit(c *checker, numbered *Relation) *Relation {
 		return n.unlimited
 	}
 	whole.Columns = slices.Clone(whole.Columns)
-	o := overBinder{binder: &c.binder, e: n.Call, time: whole.Columns[n.by[0]].Value, unit: "ROWS", preceding: Unbounded}
+	var partition []*Expr
 	for _, i := range n.partition {
-		o.partition = append(o.partition, whole.Columns[i].Value)
+		partition = append(partition, whole.Columns[i].Value)
 	}
-	whole.Columns[n.number].Value, whole.Columns[n.number].over = o.function(), nil
+	whole.Columns[n.number].Value = c.rankOver(n.Call, partition, whole.Columns[n.by[0]].Value)
+	whole.Columns[n.number].over = nil
 	r := planOver(c, &whole, n.ttl)
 	r.Columns, n.unlimited = r.Columns[:len(numbered.Columns)], r
 	for i, column := range numbered.Columns { // a view may have renamed them

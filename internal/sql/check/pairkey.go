@@ -25,12 +25,12 @@ func isHiddenPart(part Column) bool { return part.fromKey.Type.Kind == types.Row
 // openParts returns the parts of the unique key that no value holds.
 func (s *Side) openParts(values []*Expr) []Column {
 	if !s.Input.Updating {
-		return []Column{hiddenPart("row of " + s.alias)}
+		return []Column{hiddenPart("row of " + s.Alias)}
 	}
 	parts := slices.Clone(s.Input.Key)
 	for i, part := range parts {
 		if s.Input.Join == nil && !isHiddenPart(part) {
-			parts[i].Name = s.alias + "." + part.Name
+			parts[i].Name = s.Alias + "." + part.Name
 		}
 	}
 

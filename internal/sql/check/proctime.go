@@ -69,7 +69,7 @@ func withoutTiming(columns []Column) []Column {
 // sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its other
 // readers have. A job of release 23b9540 has a second source, whose offsets it must continue from.
 func (c *checker) sharesSource(table *Relation) bool {
-	session, t := c.script.Session, table.Table
+	session, t := c.session, table.Table
 	if t == nil || !session.DeclaredTime || session.InTimeOrder || c.runsOnce {
 		return false
 	}

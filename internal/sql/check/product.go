@@ -35,11 +35,11 @@ func crossJoins(def *syntax.Join) []*syntax.Join {
 }
 
 // joinProduct is checker.join for the result of crossJoins.
-func joinProduct(c *checker, q fromContext, joins []*syntax.Join) *input {
+func joinProduct(c *checker, q fromContext, chain []*syntax.Join) *input {
 	p := product{c: c, q: q}
 	q.joined = true
-	p.factors = []*factor{{input: c.input(q, joins[0].Left), at: joins[0].Pos}}
-	for _, def := range joins {
+	p.factors = []*factor{{input: c.input(q, chain[0].Left), at: chain[0].Pos}}
+	for _, def := range chain {
 		p.factors = append(p.factors, &factor{input: rightInput(c, q, def), at: def.Pos})
 	}
 	if slices.ContainsFunc(p.factors, func(f *factor) bool { return f.input == nil }) {

@@ -63,7 +63,7 @@ func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relati
 	}
 	c.where(r, in.names, in.where, "WHERE")
 	if in.condition != nil {
-		r.Query.Where = allTrue(&c.binder, append(operandsOfAnd(in.condition), operandsOfAnd(r.Query.Where)...))
+		r.Query.Where = allTrue(c.binder, append(operandsOfAnd(in.condition), operandsOfAnd(r.Query.Where)...))
 	}
 	selected := len(r.Columns)
 	n := c.numbering(r, *in.names, s)
@@ -71,7 +71,7 @@ func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relati
 	if slices.ContainsFunc(r.Columns, usesOver) {
 		compute = computeOver
 	} else if in.window.onlyGroups() && n == nil && !s.Distinct && !aggregatesRows(r, s) {
-		r.pending = in
+		r.pending = &pendingWindow{input: in.Relation, columns: in.names.columns, window: in.window}
 		return r
 	}
 	r = compute(c, r, in, s, Group{Pos: s.Pos, TTL: ttl})
@@ -85,9 +85,9 @@ func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relati
 }
 
 // where gives r a condition, unless e is nil.
-func (c *checker) where(r *Relation, names *scope, e *syntax.Expr, clause string) {
+func (b *builder) where(r *Relation, names *scope, e *syntax.Expr, clause string) {
 	if e != nil {
-		r.Query.Where = c.perRow(c.condition(names, e, clause), clause)
+		r.Query.Where = b.perRow(b.condition(names, e, clause), clause)
 	}
 }
 
@@ -132,10 +132,10 @@ func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
 			name := cmp.Or(item.Alias.Text, fmt.Sprint(unnamed, len(columns)))
 			columns = append(columns, Column{Name: name, Value: c.place(e.Pos, intLiteral(0)), over: e.Over})
 		case e.Kind != syntax.Star:
-			value := c.storable(c.bind(names.withOver(true), e))
+			value := c.storable(c.bind(names.withOver(), e))
 			name := cmp.Or(item.Alias.Text, value.column, e.Name.Text, fmt.Sprintf("%s%d", unnamed, len(columns)))
 			columns = append(columns, Column{Name: name, Value: value})
-		case !names.isTable(&c.binder, e.Table):
+		case !names.isTable(c.binder, e.Table):
 			return nil
 		case len(names.columns) == 0:
 			c.Errorf(e.Pos, "* finds no columns; add FROM, or declare the columns with CREATE TABLE")
@@ -154,15 +154,15 @@ func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
 // unnamed starts the name of a column without an alias.
 const unnamed = "EXPR$"
 
-func (c *checker) copies(at syntax.Pos, inputs []Column) (columns []Column) {
+func (b *builder) copies(at syntax.Pos, inputs []Column) (columns []Column) {
 	for _, in := range inputs {
-		columns = append(columns, Column{Name: in.Name, Value: c.place(at, in.reference())})
+		columns = append(columns, Column{Name: in.Name, Value: b.place(at, in.reference())})
 	}
 	return columns
 }
 
 // project completes the columns of r. One that copies one of inputs stays a key or the event time.
-func (c *checker) project(r *Relation, inputs []Column) {
+func (b *builder) project(r *Relation, inputs []Column) {
 	special := map[string]Column{}
 	for _, in := range inputs {
 		if in.fromKey != nil {
@@ -173,7 +173,7 @@ func (c *checker) project(r *Relation, inputs []Column) {
 	for i := range r.Columns {
 		column := &r.Columns[i]
 		column.Field = taken.claim(fieldFor(column.Name))
-		column.read = stored(c.withoutHop(column.Value), Field, column.Field)
+		column.read = stored(b.withoutHop(column.Value), Field, column.Field)
 		column.fromKey = special[column.Value.Text].fromKey
 		if column.Value.Type.IsTimestamp() {
 			column.timing, column.isProcTime = timingOf(column.Value, inputs), isProcTime(column.Value, inputs)
@@ -213,10 +213,10 @@ func (s fieldSet) claim(name string) string {
 }
 
 // selectAll returns a further query that copies the columns of another.
-func (c *checker) selectAll(of *Relation, role string) *Relation {
+func (b *builder) selectAll(of *Relation, role string) *Relation {
 	r := &Relation{Name: of.Name + role, Pos: of.Pos, Facts: of.Facts, Query: &Query{Input: of}}
 	for i, column := range of.Columns {
-		r.Columns = append(r.Columns, c.copies(column.Value.Pos, of.Columns[i:i+1])...)
+		r.Columns = append(r.Columns, b.copies(column.Value.Pos, of.Columns[i:i+1])...)
 	}
 	return r
 }
@@ -233,20 +233,20 @@ func (c *checker) distinctOf(of *Relation, g Group) *Relation {
 }
 
 // hints returns what the hints of s and the session say.
-func (c *checker) hints(s *syntax.Select) (ttl, previously string) {
-	ttl = c.script.Session.TTL
+func (b *builder) hints(s *syntax.Select) (ttl, previously string) {
+	ttl = b.session.TTL
 	for _, h := range s.Hints {
 		switch name := strings.ToUpper(h.Name.Text); {
 		case name != "PREVIOUSLY" && name != "STATE_TTL":
-			c.Warnf(h.Name.Pos, "the hint %s is ignored; Weir knows PREVIOUSLY and STATE_TTL", name)
+			b.Warnf(h.Name.Pos, "the hint %s is ignored; Weir knows PREVIOUSLY and STATE_TTL", name)
 		case len(h.Args) == 0 || len(h.Args) > 1 && name == "PREVIOUSLY" || (h.Args[0].Value == "") != (name == "PREVIOUSLY"):
-			c.Errorf(h.Name.Pos, "expected PREVIOUSLY('old_name') or STATE_TTL('table' = '1 d')")
+			b.Errorf(h.Name.Pos, "expected PREVIOUSLY('old_name') or STATE_TTL('table' = '1 d')")
 		case name == "PREVIOUSLY":
 			previously = h.Args[0].Key
 		default:
 			for _, entry := range h.Args {
-				if !c.joinHints[entry.Pos] {
-					ttl = connector.Duration(entry, c.Report)
+				if !b.joinHints[entry.Pos] {
+					ttl = connector.Duration(entry, b.Report)
 				}
 			}
 		}

@@ -258,7 +258,7 @@ func (c *checker) lastByTime(r *Relation, time *Expr) {
 	if len(arrival) > 1 { // the first field decides among equal offsets
 		args = append(args, stringLiteral(positionsField), arrival[1])
 	}
-	r.Rank.storeVersion(&c.binder, r.Pos, args...)
+	r.Rank.storeVersion(c.binder, r.Pos, args...)
 }
 
 // storeVersion makes k keep the row with the greatest args, which are the first ones of ROW_VERSION.

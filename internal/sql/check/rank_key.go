@@ -62,7 +62,7 @@ func regroup(c *checker, in *Relation, key []Column) *Relation {
 		Kind: Last, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: c.apply(in.Pos, "ROW", keyParts(parts)...),
 	}
 	k.TTL = "1ms" // a key leaves with its last final row
-	k.storeVersion(&c.binder, in.Pos, cast(null(), types.Of(types.Timestamp)), intLiteral(0))
+	k.storeVersion(c.binder, in.Pos, cast(null(), types.Of(types.Timestamp)), intLiteral(0))
 	r := &Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
 	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches}
 	c.rankKeys(r, &numbering{Order: &syntax.Order{Pos: in.Pos}, number: -1})

@@ -39,8 +39,8 @@ type Recognize struct {
 
 // recognition checks one MATCH_RECOGNIZE.
 type recognition struct {
-	*checker
-	clause *syntax.Recognize
+	*builder
+	def    *syntax.Recognize
 	result *Recognize
 	// names has the columns of the input, and time is the first entry of ORDER BY.
 	names *scope
@@ -49,25 +49,24 @@ type recognition struct {
 	variables []string
 }
 
-// recognized returns the matches in the input of f, or nil after an error.
-func recognized(c *checker, q fromContext, f *syntax.From) *input {
-	rows := c.complete(scanOf(c, c.relation(q.name, f)))
-	clause := f.Recognize
-	if rows == nil || !c.admit(clause.Pos, len(clause.Partition)+len(clause.By)+len(clause.Measures)) {
+// recognized returns the matches in rows, the input of f. Both are nil after an error.
+func recognized(c *checker, q fromContext, f *syntax.From, rows *Relation) *input {
+	def := f.Recognize
+	if rows == nil || !c.admit(def.Pos, len(def.Partition)+len(def.By)+len(def.Measures)) {
 		return nil
 	}
 	if rows.Updating {
-		c.Unsupported(clause.Pos, "MATCH_RECOGNIZE over rows that change", "read a stream, or group by a window")
+		c.Unsupported(def.Pos, "MATCH_RECOGNIZE over rows that change", "read a stream, or group by a window")
 		return nil
 	}
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
 	r := &Relation{
-		Name: q.name, Previously: q.previously, Pos: clause.Pos, Facts: Facts{Timed: true, branches: rows.branches},
+		Name: q.name, Previously: q.previously, Pos: def.Pos, Facts: Facts{Timed: true, branches: rows.branches},
 	}
 	if q.joined {
 		r.addToNames("-" + alias)
 	}
-	m := recognition{checker: c, clause: clause}
+	m := recognition{builder: c.builder, def: def}
 	if !m.check(r, rows, f.Table.Text) {
 		return nil
 	}
@@ -89,7 +88,7 @@ func (m *recognition) check(r, rows *Relation, table string) bool {
 	}
 	m.result = &Recognize{
 		Input: events, Tested: map[string]MatchValue{}, Measured: map[string]MatchValue{},
-		TTL: m.script.Session.TTL, Limit: m.clause.Limit, Timeouts: m.clause.Timeouts,
+		TTL: m.session.TTL, Limit: m.def.Limit, Timeouts: m.def.Timeouts,
 	}
 	if !m.orderRows() {
 		return false
@@ -107,7 +106,7 @@ func (m *recognition) check(r, rows *Relation, table string) bool {
 
 // orderRows checks ORDER BY, and reports whether it starts with a time.
 func (m *recognition) orderRows() bool {
-	first := m.clause.By[0]
+	first := m.def.By[0]
 	m.time = m.bind(m.names, first.Expr)
 	if first.Descending {
 		m.Errorf(first.Expr.Pos, "ORDER BY must start with the event time in ascending order; remove DESC")
@@ -116,7 +115,7 @@ func (m *recognition) orderRows() bool {
 		return m.orderByArrival()
 	}
 
-	for _, key := range m.clause.By[1:] {
+	for _, key := range m.def.By[1:] {
 		value := m.storable(m.perRow(m.bind(m.names, key.Expr), "ORDER BY"))
 		if value.Type.IsNested() {
 			m.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
@@ -134,7 +133,7 @@ func (m *recognition) orderRows() bool {
 
 // orderByArrival is orderRows for PROCTIME(). The rows still need a time, which ends partial matches.
 func (m *recognition) orderByArrival() bool {
-	for _, key := range m.clause.By[1:] {
+	for _, key := range m.def.By[1:] {
 		m.bind(m.names, key.Expr)
 		m.Warnf(key.Expr.Pos, "rows never tie by PROCTIME(), so this part of ORDER BY has no effect")
 	}
@@ -158,11 +157,11 @@ func (m *recognition) orderByArrival() bool {
 // partition sets the key, and returns its columns.
 func (m *recognition) partition() (columns []Column) {
 	var values []*Expr
-	for _, e := range m.clause.Partition {
+	for _, e := range m.def.Partition {
 		values = append(values, m.bind(m.names, e))
 	}
 	parts := keyParts(values)
-	m.result.Key = m.apply(m.clause.Pos, "ROW", parts...)
+	m.result.Key = m.apply(m.def.Pos, "ROW", parts...)
 	for _, value := range values {
 		column := Column{Name: value.column, Value: value, read: value}
 		if i := slices.IndexFunc(parts, func(part *Expr) bool { return sameText(part, value) }); i >= 0 {
@@ -195,25 +194,25 @@ func (m *recognition) variable(name syntax.Name) string {
 }
 
 func (m *recognition) pattern() {
-	for i, step := range m.clause.Pattern {
-		name := m.clause.Variables[i].Text
+	for i, step := range m.def.Pattern {
+		name := m.def.Variables[i].Text
 		if !slices.Contains(m.variables, name) {
 			m.variables = append(m.variables, name)
 		}
 		step.Variable = verbVariable(name)
 		m.result.Pattern = append(m.result.Pattern, step)
 	}
-	m.result.Skip = m.clause.Skip
-	if m.clause.SkipTo.Text != "" {
-		m.result.Skip += " " + m.variable(m.clause.SkipTo)
+	m.result.Skip = m.def.Skip
+	if m.def.SkipTo.Text != "" {
+		m.result.Skip += " " + m.variable(m.def.SkipTo)
 	}
 }
 
 func (m *recognition) within() {
-	e := m.clause.Within
+	e := m.def.Within
 	if e == nil {
-		if m.clause.Timeouts {
-			m.Errorf(m.clause.Pos, "SHOW TIMEOUT MATCHES needs a time limit; add WITHIN INTERVAL '15' MINUTE after PATTERN")
+		if m.def.Timeouts {
+			m.Errorf(m.def.Pos, "SHOW TIMEOUT MATCHES needs a time limit; add WITHIN INTERVAL '15' MINUTE after PATTERN")
 		}
 		return
 	}
@@ -227,7 +226,7 @@ func (m *recognition) within() {
 // conditions checks DEFINE. A variable without a condition accepts every row.
 func (m *recognition) conditions() {
 	defined := map[string]*Expr{}
-	for _, item := range m.clause.Define {
+	for _, item := range m.def.Define {
 		switch variable := m.variable(item.Alias); {
 		case defined[variable] != nil:
 			m.Errorf(item.Alias.Pos, "%s is defined twice; combine the conditions with AND", item.Alias.Text)
@@ -235,7 +234,7 @@ func (m *recognition) conditions() {
 			defined[variable] = m.define(variable, item.Expr)
 		}
 	}
-	always := m.place(m.clause.Pos, newExpr(Literal, "TRUE", types.Of(types.Boolean)))
+	always := m.place(m.def.Pos, newExpr(Literal, "TRUE", types.Of(types.Boolean)))
 	for _, variable := range m.result.Pattern.Variables() {
 		m.result.Conditions = append(m.result.Conditions, Column{Field: variable, Value: cmp.Or(defined[variable], always)})
 	}
@@ -254,7 +253,7 @@ func (m *recognition) define(variable string, e *syntax.Expr) *Expr {
 // measures appends the columns of MEASURES.
 func (m *recognition) measures(columns []Column) []Column {
 	names := &matchScope{m: m, values: m.result.Measured}
-	for _, item := range m.clause.Measures {
+	for _, item := range m.def.Measures {
 		if slices.ContainsFunc(columns, func(c Column) bool { return c.Name == item.Alias.Text }) {
 			m.Errorf(item.Alias.Pos, "the result has a column %s already; choose another name", item.Alias.Text)
 		}
@@ -263,7 +262,7 @@ func (m *recognition) measures(columns []Column) []Column {
 		columns = append(columns, column)
 	}
 	if len(names.values) == 0 { // the verb needs a field
-		names.values["rows$"] = MatchValue{Function: "count", Pos: m.clause.Pos}
+		names.values["rows$"] = MatchValue{Function: "count", Pos: m.def.Pos}
 	}
 	return columns
 }

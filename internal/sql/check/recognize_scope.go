@@ -174,9 +174,8 @@ func (s *matchScope) aggregate(e *syntax.Expr) *Expr {
 		return call
 	}
 	variable := row.variable(e.Pos)
-	g := grouping{checker: s.m.checker, aggregates: map[string]Aggregate{}}
-	read := g.aggregate(call.Name+"$"+shortHash(variable+" "+call.Text), call)
-	for field, a := range g.aggregates {
+	read, aggregates := storeAggregate(s.m.builder, call.Name+"$"+shortHash(variable+" "+call.Text), call)
+	for field, a := range aggregates {
 		if a.Function == "first" || a.Function == "last" {
 			a.Function += "_value"
 		}

@@ -32,8 +32,8 @@ type Relation struct {
 
 	// numbering is set in place of all those while the relation waits for its limit.
 	numbering *numbering
-	// pending is the input of a Query whose window waits for GROUP BY; see window_pending.go.
-	pending *input
+	// pending is the input of a Query whose window waits for GROUP BY.
+	pending *pendingWindow
 	// sessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
 	// after an error.
 	sessionRows func() *Relation
@@ -45,6 +45,14 @@ type Relation struct {
 	retimed *Relation
 	// withTime is the copy that withAnyTime has made.
 	withTime *Relation
+}
+
+// pendingWindow is a window whose bounds have no value before GROUP BY, such as a SESSION.
+type pendingWindow struct {
+	input *Relation
+	// columns has those of the input, and then the bounds.
+	columns []Column
+	window  *Window
 }
 
 // Inputs returns the relations that r reads directly.
@@ -123,6 +131,8 @@ type Column struct {
 	// spellsKey is the result of spelledKey. It is valid only in a relation with a Query.
 	spellsKey *Expr
 	timing    timing
+	// source is set for a part of the key of a group. FinalWindows derives the timing from it.
+	source *keySource
 	// repeats is true if the column is computed from a local window bound that two windows can share.
 	repeats bool
 	// isProcTime is true for a copy of PROCTIME().
@@ -178,7 +188,7 @@ type Group struct {
 	TTL string
 
 	// sets is nil without grouping sets.
-	sets *groupingSets
+	sets groupingSets
 }
 
 // Aggregate is a field of the verb aggregate.

@@ -46,7 +46,7 @@ func retimeColumns(columns []Column, time *Expr, t timing) *Retime {
 }
 
 // boundedTime returns the timing of e. It reports an error unless that is known.
-func (b *binder) boundedTime(e *Expr, inputs []Column) timing {
+func (b *builder) boundedTime(e *Expr, inputs []Column) timing {
 	t := timingOf(e, inputs)
 	switch {
 	case e.has(hasError):

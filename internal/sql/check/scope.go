@@ -207,7 +207,7 @@ func (s *scope) isTable(b *binder, qualifier syntax.Name) bool {
 }
 
 // rename applies a list of column names, if there is one.
-func (b *binder) rename(columns []Column, names []syntax.Name) {
+func (b *builder) rename(columns []Column, names []syntax.Name) {
 	if names != nil && len(names) != len(columns) {
 		b.Errorf(names[0].Pos, "the list has %d names for %d columns", len(names), len(columns))
 		return
@@ -216,3 +216,24 @@ func (b *binder) rename(columns []Column, names []syntax.Name) {
 		columns[i].Name = name.Text
 	}
 }
+
+// withOver returns a copy of s that allows OVER.
+func (s *scope) withOver() *scope {
+	names := *s
+	names.allowsOver = true
+	return &names
+}
+
+// insideOver implements queryNames.
+func (s *scope) insideOver() resolver {
+	if !s.allowsOver {
+		return nil
+	}
+	names := *s
+	names.allowsOver = false
+	names.selected = nil // an alias may stand for another OVER
+	return &names
+}
+
+// isEventTime implements queryNames.
+func (s *scope) isEventTime(e *Expr) bool { return timingOf(e, s.columns).isTime() }

@@ -10,8 +10,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// maxRelations limits the tables and queries of a script, and maxColumns the columns of each.
-const maxRelations, maxColumns = 500, 1000
+// maxRelations limits the tables and queries of a script.
+const maxRelations = 500
+
+// maxColumns limits the columns of a table or a query.
+const maxColumns = 1000
 
 // Script is a checked script.
 type Script struct {
@@ -32,24 +35,46 @@ type Script struct {
 	named []binding
 }
 
+// builder has the state that all steps of a script share.
+type builder struct {
+	*binder
+	session connector.Session
+	// runsOnce is true for a query over finite input, whose state nothing restores.
+	runsOnce bool
+	forms    streamForms
+	// relations counts the tables and queries so far.
+	relations int
+	// missingBounds counts the errors that a copy of each record for each window would avoid.
+	missingBounds int
+	// joinHints has the entries of STATE_TTL that a regular join has used.
+	joinHints map[syntax.Pos]bool
+}
+
+// newBuilder returns the state before the first statement.
+func newBuilder(session connector.Session, report *syntax.Report) *builder {
+	return &builder{
+		binder:    &binder{Report: report, zone: sessionZone(session.Zone)},
+		session:   session,
+		forms:     streamForms{expanded: map[*syntax.Window]bool{}},
+		joinHints: map[syntax.Pos]bool{},
+	}
+}
+
+// checker walks the statements of a script, and the queries that they nest.
 type checker struct {
-	binder
+	*builder
 	script Script
-	inputs discovery
+	tables discovery
 	// visible has the tables and views, and then the entries of the enclosing WITH clauses.
 	visible    []binding
 	viewInputs viewInputs
-	relations  int
+	// views has the views that may have a further form.
+	views map[*Relation]*declaredView
 	// final is true if the caller sorts the rows of a SELECT statement.
 	final bool
-	// runsOnce is true with final and without EXPLAIN, where no state outlives the query.
-	runsOnce bool
 
-	forms         streamForms
 	checked       checkedInputs
 	derivedTables int
-	// joinHints has the entries of STATE_TTL that a regular join has used.
-	joinHints map[syntax.Pos]bool
 }
 
 // binding gives a relation a name. The relation is nil after an error.
@@ -59,33 +84,34 @@ type binding struct {
 }
 
 // Check parses and checks a script. It returns nil if it has reported an error. With final,
-// the caller applies Output.Order. catalog may be nil.
-func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Report) *Script {
+// the caller applies Output.Order. known may be nil.
+func Check(text syntax.Source, known *Catalog, final bool, report *syntax.Report) *Script {
 	statements, err := syntax.Parse(text)
 	if err != nil {
 		report.Errors = append(report.Errors, *err)
 		return nil
 	}
-	c := checker{binder: binder{Report: report}, inputs: discovery{report: report}, final: final}
-	if catalog != nil {
-		c.inputs.Catalog = *catalog
+	b := newBuilder(connector.ParseSession(connector.Settings(statements, report), report), report)
+	b.runsOnce = final
+	c := checker{
+		builder: b, script: Script{Session: b.session}, tables: discovery{builder: b}, final: final,
+		viewInputs: newViewInputs(), views: map[*Relation]*declaredView{}, checked: checkedInputs{},
 	}
-	c.checked, c.joinHints, c.runsOnce = checkedInputs{}, map[syntax.Pos]bool{}, final
-	c.forms = streamForms{views: map[*Relation]*declaredView{}, expanded: map[*syntax.Window]bool{}}
-	c.viewInputs = newViewInputs()
-	undeclared := slices.Clone(c.inputs.Files)
+	if known != nil {
+		c.tables.Catalog = *known
+	}
+
+	undeclared := slices.Clone(c.tables.Files)
 	for _, s := range statements {
 		switch s := s.(type) {
 		case *syntax.Explain:
-			c.runsOnce, c.inputs.InMemory, c.inputs.RenamesTopics = false, false, false
+			c.runsOnce, c.tables.InMemory, c.tables.RenamesTopics = false, false, false
 		case *syntax.Insert:
-			c.inputs.inserted = append(c.inputs.inserted, s.Table)
+			c.tables.inserted = append(c.tables.inserted, s.Table)
 		case *syntax.CreateTable:
-			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return name == c.inputs.fileOf(s.Name) })
+			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return name == c.tables.fileOf(s.Name) })
 		}
 	}
-	c.script.Session = connector.ParseSession(connector.Settings(statements, report), report)
-	c.zone = sessionZone(c.script.Session.Zone)
 	for _, name := range undeclared {
 		c.statement(&syntax.CreateTable{Name: syntax.Name{Text: name}})
 	}
@@ -104,6 +130,7 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	if !c.runsOnce {
 		c.warnOfAgingRows(slices.Concat(c.script.Inserts, c.script.Last))
 	}
+	c.script.Tables = c.tables.all
 	c.script.named = c.visible
 	c.script.SuppliesValues = c.suppliesValues
 	return &c.script
@@ -158,8 +185,8 @@ func (c *checker) lookup(name syntax.Name) *Relation {
 		byName[b.name] = b.relation
 	}
 	names := slices.Sorted(maps.Keys(byName))
-	if c.inputs.Topic != nil && len(matches(name, names)) == 0 {
-		return c.inputs.topic(name, names, c.table)
+	if c.tables.Topic != nil && len(matches(name, names)) == 0 {
+		return c.tables.topic(name, names)
 	}
 	if i := c.find("table", name, names); i >= 0 {
 		return c.viewInputs.use(name, byName[names[i]], c.Report)
@@ -168,12 +195,12 @@ func (c *checker) lookup(name syntax.Name) *Relation {
 }
 
 // admit counts a table or a query, and reports whether the script is within its limits.
-func (c *checker) admit(at syntax.Pos, columns int) bool {
-	c.relations++
-	if c.relations == maxRelations+1 || columns > maxColumns {
-		c.Errorf(at, "a script may have %d tables and queries, each with %d columns", maxRelations, maxColumns)
+func (b *builder) admit(at syntax.Pos, columns int) bool {
+	b.relations++
+	if b.relations == maxRelations+1 || columns > maxColumns {
+		b.Errorf(at, "a script may have %d tables and queries, each with %d columns", maxRelations, maxColumns)
 	}
-	return c.relations <= maxRelations && columns <= maxColumns
+	return b.relations <= maxRelations && columns <= maxColumns
 }
 
 func (c *checker) view(name string, v *syntax.View) *Relation {

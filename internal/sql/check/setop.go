@@ -26,7 +26,7 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 		return all
 	}
 	r := &Relation{Name: name + "-set", Pos: all.Pos, Query: &Query{Input: all}, Columns: s.copies(all.Pos, all.Columns)}
-	keys, group := valuesOf(r.Columns), Group{Pos: all.Pos, TTL: s.script.Session.TTL}
+	keys, group := valuesOf(r.Columns), Group{Pos: all.Pos, TTL: s.session.TTL}
 	switch s.op {
 	case syntax.Except, syntax.Intersect:
 		r.Query.Having = s.apply(r.Pos, ">", s.occurrences(all), intLiteral(0))

@@ -23,7 +23,8 @@ type Side struct {
 	// Retime is nil unless a temporal join reads its table at another time than the event time.
 	Retime *Retime
 
-	alias string
+	// Alias names the side in a message.
+	Alias string
 	// columns read the carried fields, and carried has those that an expression has named.
 	columns []Column
 	carried map[string]Column
@@ -31,9 +32,6 @@ type Side struct {
 	// beforeJoin has the columns with the timings that a regular join takes from them.
 	beforeJoin []Column
 }
-
-// Alias names the side in a message.
-func (s *Side) Alias() string { return s.alias }
 
 // Carried returns the columns that the query uses, sorted by field. There is at least one.
 func (s *Side) Carried() (columns []Column) {
@@ -60,9 +58,9 @@ var plainField = regexp.MustCompile(`^\w{1,100}$`)
 
 // newSide gives each column of in a field that starts with prefix, and that join.select can name.
 func newSide(in *input, prefix string, at syntax.Pos) *Side {
-	s := &Side{Input: in.Relation, alias: in.alias, carried: map[string]Column{}, fields: fieldSet{}}
+	s := &Side{Input: in.Relation, Alias: in.alias, carried: map[string]Column{}, fields: fieldSet{}}
 	windows := map[*Window]*Window{}
-	joins := map[*Join]*Join{}
+	joins := map[*joinID]*joinID{}
 	for _, original := range in.names.columns {
 		column, name := original, cmp.Or(original.carriedAs, original.Name)
 		if !plainField.MatchString(name) {
@@ -83,7 +81,7 @@ func newSide(in *input, prefix string, at syntax.Pos) *Side {
 			column.timing.window = windows[w]
 		}
 		if j := column.timing.absent.join; j != nil { // and they may be different results of one full join
-			joins[j] = cmp.Or(joins[j], new(Join))
+			joins[j] = cmp.Or(joins[j], new(joinID))
 			column.timing.absent.join = joins[j]
 		}
 		s.columns = append(s.columns, column)

@@ -74,7 +74,7 @@ func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr
 
 		value = c.zone.cast(value, t.columns[i].Type)
 		if t.roundsInKey(i) {
-			value = roundToFloat32(&c.binder, t.Pos, value)
+			value = roundToFloat32(c.binder, t.Pos, value)
 		}
 		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
 			value = c.written(t.forSchemaText("key_schema", value), t.ISOKey)

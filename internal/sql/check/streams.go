@@ -20,8 +20,6 @@ type streamForms struct {
 	// wanted is true during the second check, and taken counts the steps that have obeyed.
 	wanted bool
 	taken  int
-	// views has the views that may have a further form.
-	views map[*Relation]*declaredView
 	// expanded has the hopping windows whose query needs a copy of each row for each window.
 	expanded map[*syntax.Window]bool
 }
@@ -92,14 +90,14 @@ func inEitherForm[T any](c *checker, check func() *T) (result *T, second bool) {
 func declareView(c *checker, v *syntax.View) {
 	r, second := inEitherForm(c, func() *Relation { return c.view(v.Name.Text, v) })
 	if r != nil && (!second || r.numbering.hasTwoForms()) {
-		c.forms.views[r] = &declaredView{definition: v, visible: slices.Clone(c.visible)}
+		c.views[r] = &declaredView{definition: v, visible: slices.Clone(c.visible)}
 	}
 	c.declare(v.Name, r)
 }
 
 // inWantedForm returns a table or a view in the form of the current statement.
 func inWantedForm(c *checker, r *Relation) *Relation {
-	v := c.forms.views[r]
+	v := c.views[r]
 	if v == nil || !c.forms.wanted {
 		return r
 	}

@@ -112,7 +112,7 @@ func (s *subquery) read(def syntax.Select) {
 
 	outside := o.in.names
 	isOuter := func(e *syntax.Expr) bool { return isColumnName(e) && !in.names.knows(e) && outside.knows(e) }
-	spelled := spelledOut(&c.binder, &def, in.names)
+	spelled := spelledOut(c.builder, &def, in.names)
 	for _, item := range spelled.Items {
 		s.names = append(s.names, item.Alias.Text)
 	}

@@ -67,7 +67,7 @@ func (s *subquery) selectsOneRow() bool {
 		return true
 	}
 	return !slices.ContainsFunc(s.openParts(s.rows), func(part Column) bool {
-		return !isFixed(&s.outer.c.binder, s.rows.in.Relation, part)
+		return !isFixed(s.outer.c.binder, s.rows.in.Relation, part)
 	})
 }
 

@@ -88,69 +88,69 @@ func (t *Table) IsFilled() bool { return t.Destination != nil && t.File == "" }
 // onLines reports whether the records are the lines of a file, which have no keys.
 func (t *Table) onLines() bool { return t.File != "" || t.Format == "" }
 
-func (c *checker) table(def *syntax.CreateTable) *Relation {
-	earlier := len(c.Errors)
+func (d *discovery) table(def *syntax.CreateTable) *Relation {
+	earlier := len(d.Errors)
 	t := &Table{
-		Table: connector.Parse(def, c.Report), Name: def.Name.Text, Pos: def.Name.Pos,
-		File: c.inputs.inputOf(def), definition: def, columns: def.Columns, Origin: def.Name.Pos,
+		Table: connector.Parse(def, d.Report), Name: def.Name.Text, Pos: def.Name.Pos,
+		File: d.inputOf(def), definition: def, columns: def.Columns, Origin: def.Name.Pos,
 	}
-	c.inputs.standIn(t)
-	if len(c.Errors) == earlier {
-		c.inputs.infer(t, def)
+	d.standIn(t)
+	if len(d.Errors) == earlier {
+		d.infer(t, def)
 	}
-	if !c.admit(t.Pos, len(t.columns)) || len(c.Errors) > earlier {
+	if !d.admit(t.Pos, len(t.columns)) || len(d.Errors) > earlier {
 		return nil
 	}
 	r := &Relation{Name: t.Name, Pos: t.Pos, Table: t, Facts: Facts{Updating: def.PrimaryKey != nil}}
 	r.Updating = r.Updating || t.Format == connector.Debezium && !t.onLines()
 	for _, column := range t.columns {
 		if slices.ContainsFunc(r.Columns, func(other Column) bool { return other.Name == column.Name.Text }) {
-			c.Errorf(column.Name.Pos, "the table has a column %s already; remove one", column.Name.Text)
+			d.Errorf(column.Name.Pos, "the table has a column %s already; remove one", column.Name.Text)
 		}
 		r.Columns = append(r.Columns, Column{Name: column.Name.Text})
 	}
-	c.keyColumns(r, def.PrimaryKey)
-	c.readColumns(r)
+	d.keyColumns(r, def.PrimaryKey)
+	d.readColumns(r)
 	if t.Destination == nil {
-		t.checkRaw(c.Report)
-		t.checkKeyFormat(c.Report)
-	} else if len(c.Errors) == earlier {
-		c.destinationColumns(t)
+		t.checkRaw(d.Report)
+		t.checkKeyFormat(d.Report)
+	} else if len(d.Errors) == earlier {
+		d.destinationColumns(t)
 	}
 	if !t.onLines() {
-		t.deriveAvroSchemas(c.Report)
+		t.deriveAvroSchemas(d.Report)
 	}
 	if t.KeyEncoding() != "" && !t.onLines() {
 		t.KeyType = t.keyType()
 	}
 	if r.Updating {
-		c.uniqueKey(r)
+		d.uniqueKey(r)
 	}
 	if def.Watermark != nil {
-		c.watermark(r, def)
+		d.watermark(r, def)
 	}
-	c.script.Tables = append(c.script.Tables, t)
+	d.all = append(d.all, t)
 	return r
 }
 
 // keyColumns sets Table.key.
-func (c *checker) keyColumns(r *Relation, names []syntax.Name) {
+func (d *discovery) keyColumns(r *Relation, names []syntax.Name) {
 	t := r.Table
 	switch changes := t.Upsert || t.Format == connector.Debezium; {
 	case t.Upsert && names == nil, changes && len(t.KeyFields) > 0:
-		c.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
+		d.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
 	case !changes && names != nil && t.Format != "" && !t.IsFiles():
-		c.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
+		d.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
 	}
 	for _, field := range t.KeyFields {
 		names = append(names, syntax.Name{Pos: t.Pos, Text: strings.TrimSpace(field)})
 	}
 	columns := namesOf(r.Columns)
 	for _, name := range names {
-		switch i := c.find("column", name, columns); {
+		switch i := d.find("column", name, columns); {
 		case i < 0:
 		case t.columns[i].Computed != nil || t.columns[i].Metadata != "" || slices.Contains(t.key, i):
-			c.Errorf(name.Pos,
+			d.Errorf(name.Pos,
 				"%s cannot be in the key, which takes each column once, and no computed or METADATA column", name.Text)
 		default:
 			t.key = append(t.key, i)
@@ -169,7 +169,7 @@ func (t *Table) keyPart(i int) *Expr {
 
 func (t *Table) onlyInKey(i int) bool { return t.ExceptKey && slices.Contains(t.key, i) }
 
-func (c *checker) readColumns(r *Relation) {
+func (d *discovery) readColumns(r *Relation) {
 	t := r.Table
 	var plain []Column
 	for i, def := range t.columns {
@@ -177,27 +177,27 @@ func (c *checker) readColumns(r *Relation) {
 		case def.Computed != nil:
 			continue
 		case def.Metadata != "":
-			column.read = c.metadata(def, r)
+			column.read = d.metadata(def, r)
 		case t.onlyInKey(i) && !t.onLines():
 			column.read = t.keyPart(i)
 		case t.Format == connector.Raw && !t.onLines():
-			column.read, t.Fields = readRaw(&c.binder, def), append(t.Fields, def)
+			column.read, t.Fields = readRaw(d.binder, def), append(t.Fields, def)
 		default:
 			column.read, t.Fields = newExpr(Field, def.Name.Text, def.Type), append(t.Fields, def)
 		}
 		if def.Type.IsTimestamp() && def.Type.Precision > 3 {
-			c.Warnf(def.Name.Pos, "%s keeps only three digits of a second; declare it with the precision (3)", def.Name.Text)
+			d.Warnf(def.Name.Pos, "%s keeps only three digits of a second; declare it with the precision (3)", def.Name.Text)
 		}
 		if def.NotNull && !slices.Contains(t.key, i) {
-			c.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
+			d.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
 		}
 		plain = append(plain, r.Columns[i])
 	}
-	c.computeColumns(r, plain)
+	d.computeColumns(r, plain)
 }
 
 // computeColumns checks the computed columns of a table, which may read the plain ones.
-func (c *checker) computeColumns(r *Relation, plain []Column) {
+func (d *discovery) computeColumns(r *Relation, plain []Column) {
 	t := r.Table
 	names := newScope(t.Name, plain)
 	names.updating = r.Updating
@@ -207,12 +207,12 @@ func (c *checker) computeColumns(r *Relation, plain []Column) {
 		case r.Updating && e.Kind == syntax.Call && e.Text == "PROCTIME" && e.Args == nil:
 			r.Columns[i].read, r.Columns[i].isProcTime = t.store("timestamp", procTime().Type), true
 		default:
-			r.Columns[i].read = c.storable(c.perRow(c.bind(names, def.Computed), "a computed column"))
+			r.Columns[i].read = d.storable(d.perRow(d.bind(names, def.Computed), "a computed column"))
 		}
 	}
 }
 
-func (c *checker) metadata(def syntax.ColumnDef, r *Relation) *Expr {
+func (d *discovery) metadata(def syntax.ColumnDef, r *Relation) *Expr {
 	attribute := def.Metadata
 	kind, known := metadata[attribute]
 	if attribute == "value.source.timestamp" && r.Table.Format == connector.Debezium {
@@ -224,18 +224,18 @@ func (c *checker) metadata(def syntax.ColumnDef, r *Relation) *Expr {
 
 	switch t := metadataType(kind, def.Type); {
 	case !known:
-		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
+		return d.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
 	case !types.Castable(t, def.Type):
-		return c.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
-	case attribute == "topic" && c.inputs.RenamesTopics && r.Table.File == "":
+		return d.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	case attribute == "topic" && d.RenamesTopics && r.Table.File == "":
 		name, _ := envref.Expand(r.Table.Topic) // reading the topic reports an unset variable
-		return c.zone.cast(stringLiteral(name), def.Type)
+		return d.zone.cast(stringLiteral(name), def.Type)
 	case r.Updating && t.Holds(types.Bytes):
 		return r.Table.store("headers_base64", t)
 	case r.Updating:
-		return c.zone.cast(r.Table.store(attribute, t), def.Type)
+		return d.zone.cast(r.Table.store(attribute, t), def.Type)
 	default:
-		return c.zone.cast(newExpr(Part, "METADATA", t, stringLiteral(attribute)), def.Type)
+		return d.zone.cast(newExpr(Part, "METADATA", t, stringLiteral(attribute)), def.Type)
 	}
 }
 
@@ -250,7 +250,7 @@ func (t *Table) store(attribute string, as types.Type) *Expr {
 	return newExpr(Field, MetadataField(attribute), as)
 }
 
-func (c *checker) uniqueKey(r *Relation) {
+func (d *discovery) uniqueKey(r *Relation) {
 	t := r.Table
 	var parts []*Expr
 	for n, i := range t.key {
@@ -268,7 +268,7 @@ func (c *checker) uniqueKey(r *Relation) {
 	r.loadable = true
 	switch {
 	case t.onLines():
-		t.LineKey = c.apply(t.Pos, "ROW", parts...)
+		t.LineKey = d.apply(t.Pos, "ROW", parts...)
 	case t.hasTextKey() && len(parts) == 1:
 		r.keyForm = textKey
 	case t.Format == connector.Debezium:
@@ -280,9 +280,9 @@ func (c *checker) uniqueKey(r *Relation) {
 	}
 }
 
-func (c *checker) watermark(r *Relation, def *syntax.CreateTable) {
-	i := c.find("column", def.TimeColumn, namesOf(r.Columns))
-	e := c.bind(newScope(r.Name, r.Columns), def.Watermark)
+func (d *discovery) watermark(r *Relation, def *syntax.CreateTable) {
+	i := d.find("column", def.TimeColumn, namesOf(r.Columns))
+	e := d.bind(newScope(r.Name, r.Columns), def.Watermark)
 	if i < 0 || e.has(hasError) {
 		return
 	}
@@ -296,17 +296,17 @@ func (c *checker) watermark(r *Relation, def *syntax.CreateTable) {
 		}
 	}
 	if disorder < 0 {
-		c.Warnf(def.Watermark.Pos, "this watermark would be ahead of its rows, so Weir uses %s itself; "+
+		d.Warnf(def.Watermark.Pos, "this watermark would be ahead of its rows, so Weir uses %s itself; "+
 			"to wait for rows that are out of order, subtract a positive INTERVAL", column.Name)
 		disorder = 0
 	}
 
 	switch {
 	case !column.read.Type.IsTimestamp():
-		c.Errorf(def.TimeColumn.Pos, "%s is not a timestamp; add a column such as ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)",
+		d.Errorf(def.TimeColumn.Pos, "%s is not a timestamp; add a column such as ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)",
 			column.Name)
 	case e.column != column.Name:
-		c.Errorf(def.Watermark.Pos, "expected a watermark such as %s - INTERVAL '5' SECOND", column.Name)
+		d.Errorf(def.Watermark.Pos, "expected a watermark such as %s - INTERVAL '5' SECOND", column.Name)
 	case r.Updating:
 		r.Table.Time, r.Table.Disorder, r.Timed, r.versioned, r.loadable = e, disorder, true, true, false
 	default:

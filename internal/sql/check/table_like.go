@@ -35,7 +35,7 @@ func createTable(c *checker, s *syntax.CreateTable) {
 	case def == nil:
 		c.declare(s.Name, nil)
 	default:
-		c.declare(s.Name, c.table(def))
+		c.declare(s.Name, c.tables.table(def))
 	}
 	if insert != nil {
 		c.addInsert(insert)
@@ -53,7 +53,7 @@ func alterTable(c *checker, s *syntax.CreateTable) {
 	def.Name.Text = former.Name
 	dropName(c, &syntax.Drop{Name: def.Name, IfExists: true})
 
-	r := c.table(def)
+	r := c.tables.table(def)
 	if r != nil {
 		r.Table.Origin = former.Origin
 	}
@@ -111,8 +111,13 @@ func expandLike(c *checker, def syntax.CreateTable) *syntax.CreateTable {
 		return nil
 	}
 
-	base, m := r.Table.definition, likeMerger{def.Like, c.Report}
-	def.Columns = m.columns(r.Table.columns, def.Columns)
+	return r.Table.inherit(def, c.Report)
+}
+
+// inherit returns def with the parts that its LIKE takes from t.
+func (t *Table) inherit(def syntax.CreateTable, report *syntax.Report) *syntax.CreateTable {
+	base, m := t.definition, likeMerger{def.Like, report}
+	def.Columns = m.columns(t.columns, def.Columns)
 	def.Options = m.options(base.Options, def.Options)
 	if base.PrimaryKey != nil && m.inherits("CONSTRAINTS", "a PRIMARY KEY", def.PrimaryKey != nil) {
 		def.PrimaryKey = base.PrimaryKey

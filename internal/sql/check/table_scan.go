@@ -2,7 +2,7 @@ package check
 
 // scanOf returns the rows of a filesystem or a jdbc table with a PRIMARY KEY as a stream, because they
 // never change. Only FOR SYSTEM_TIME AS OF needs the key. Any other r, also nil, is returned as it is.
-func scanOf(c *checker, r *Relation) *Relation {
+func (d *discovery) scanOf(r *Relation) *Relation {
 	if r == nil || r.Table == nil || !r.Table.IsFilled() || !r.Updating {
 		return r
 	}
@@ -18,11 +18,11 @@ func scanOf(c *checker, r *Relation) *Relation {
 		r.scan.Columns = append(r.scan.Columns, Column{Name: column.Name})
 	}
 
-	warnings := c.Warnings // CREATE TABLE has given those about the columns
-	c.readColumns(r.scan)
+	warnings := d.Warnings // CREATE TABLE has given those about the columns
+	d.readColumns(r.scan)
 	if t.definition.Watermark != nil {
-		c.watermark(r.scan, t.definition)
+		d.watermark(r.scan, t.definition)
 	}
-	c.Warnings = warnings
+	d.Warnings = warnings
 	return r.scan
 }

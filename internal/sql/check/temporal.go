@@ -20,9 +20,9 @@ func (c *checker) timeLookup(q fromContext, j *Join, asOf *syntax.Expr, left *sc
 	switch {
 	case j.Left.Input.Updating:
 		j.RowTime = c.perRow(c.bind(scopeOf(slices.Clone(j.Left.columns)), asOf), "FOR SYSTEM_TIME AS OF")
-		j.History = hintedTTL(c, q, j.Alias, c.script.Session.TTL)
+		j.History = hintedTTL(c, q, j.Alias, c.session.TTL)
 	case !timingOf(c.bind(left, asOf), left.columns).isTime():
-		conditions = j.Left.lookUpAt(&c.binder, asOf)
+		conditions = j.Left.lookUpAt(c.binder, asOf)
 	}
 	return conditions
 }

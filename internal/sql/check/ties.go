@@ -58,14 +58,14 @@ func (c *checker) positions(r *Relation) *Expr {
 
 // unionPositions gives the field to all branches if one needs it.
 func (c *checker) unionPositions(branches []*Relation) (read *Expr) {
-	for _, b := range branches {
-		if p := c.positions(b); p != nil {
+	for _, branch := range branches {
+		if p := c.positions(branch); p != nil {
 			read = p
 		}
 	}
-	for _, b := range branches {
-		if read != nil && b.Hidden == nil {
-			b.hide(stringLiteral(""))
+	for _, branch := range branches {
+		if read != nil && branch.Hidden == nil {
+			branch.hide(stringLiteral(""))
 		}
 	}
 	return read

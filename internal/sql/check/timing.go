@@ -39,15 +39,16 @@ type timing struct {
 	// local is set if the column is a bound of window on clocks that change. lag and fromEnd then leave
 	// out the offset of those clocks.
 	local *zoneClocks
-	// source is set for a part of the key of a group. FinalWindows derives the timing from it.
-	source *keySource
 }
 
 // absence is a side of a full join.
 type absence struct {
-	join *Join
-	side *Side
+	join  *joinID
+	right bool
 }
+
+// joinID stands for the results of one join. IDs are compared by address.
+type joinID struct{ _ byte }
 
 // exactly returns the timing of a column that is lag before the event time.
 func exactly(lag int64) timing { return timing{known: true, lag: Span{lag, lag}} }

@@ -63,7 +63,7 @@ func timingOfChoice(e *Expr, inputs []Column) timing {
 // complements reports whether two columns are from the two sides of a full join, so that each row
 // has at least one of them.
 func (t timing) complements(other timing) bool {
-	return t.absent.join != nil && t.absent.join == other.absent.join && t.absent.side != other.absent.side
+	return t.absent.join != nil && t.absent.join == other.absent.join && t.absent.right != other.absent.right
 }
 
 // unionTiming returns the timing of the next column of a union that has the columns earlier.

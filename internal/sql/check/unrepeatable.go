@@ -51,8 +51,8 @@ func random(b *binder, e *syntax.Expr, args []*Expr) *Expr {
 }
 
 func currentWatermark(b *binder, names resolver, at syntax.Pos, args []*Expr) *Expr {
-	s, inQuery := names.(*scope)
-	if !inQuery || len(args) != 1 || !timingOf(args[0], s.columns).isTime() {
+	s, inQuery := names.(queryNames)
+	if !inQuery || len(args) != 1 || !s.isEventTime(args[0]) {
 		return b.fail(at, "CURRENT_WATERMARK takes the event time of a stream, such as a column with a WATERMARK")
 	}
 	return supplied(b, function.SuppliedWatermark, "any", types.Of(args[0].Type.Kind))

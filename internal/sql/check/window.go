@@ -59,14 +59,14 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 		millis = append(millis, n)
 	}
 	if w.Cumulates() {
-		return w.cumulate(&c.binder, call.Pos, millis)
+		return w.cumulate(c.binder, call.Pos, millis)
 	}
 	if !w.measure(millis) {
 		c.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
 			"or SESSION(t, time, gap), with 0 < slide <= size <= %d * slide", function.MaxHops)
 		return nil
 	}
-	if !w.align(&c.binder, call.Pos) {
+	if !w.align(c.binder, call.Pos) {
 		return nil
 	}
 	for _, e := range call.Partition {
@@ -174,7 +174,7 @@ func (c *checker) windowedStream(q fromContext, w *Window, in *input) *input {
 	case w.onlyGroups() && q.joined:
 		c.refuseUngrouped(call.Pos, w)
 	case perRow && w.Cumulates() && w.needsGroup():
-		return c.expand(q, in, w.eachStep(&c.binder, call.Pos), w.columns(false))
+		return c.expand(q, in, w.eachStep(c.binder, call.Pos), w.columns(false))
 	case perRow && (w.needsGroup() || w.timing.nullable): // a null has no window
 		starts := c.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
 		w.startAt(newExpr(Field, ElementField, w.start.Type))
@@ -244,7 +244,7 @@ func (w *Window) bound(name string) *Expr {
 
 // withoutHop refuses an expression that needs the hopping windows or the session of a single record.
 // e may be nil. The second check of the statement copies the records of a hopping window instead.
-func (b *binder) withoutHop(e *Expr) *Expr {
+func (b *builder) withoutHop(e *Expr) *Expr {
 	if e == nil || !e.has(readsHop) {
 		return e
 	}
@@ -262,7 +262,7 @@ func (c *checker) requireWindowGroup(r *Relation, w *Window) {
 	}
 }
 
-func (b *binder) refuseUngrouped(at syntax.Pos, w *Window) {
+func (b *builder) refuseUngrouped(at syntax.Pos, w *Window) {
 	kind := w.kind
 	if w.hasElapsedSteps() {
 		kind += " over the days of " + w.Zone

@@ -94,15 +94,18 @@ func (f *FinalWindows) step(r *Relation) finalStep {
 
 // keySource tells what a part of a key is made of, before grouping sets and Group.Inputs replace that.
 type keySource struct {
-	in    *input
-	value *Expr
+	input *Relation
+	// columns have the timings of the input, if that is a stream.
+	columns []Column
+	value   *Expr
 }
 
 // noteKeySources sets the source of each part that all grouping sets of g have.
 func noteKeySources(parts []Column, in *input, g *Group) {
+	columns := in.timedColumns()
 	for i, value := range g.Key.Args {
 		if g.sets == nil || g.sets.lacking(value) == nil {
-			parts[i].timing.source = &keySource{in, value}
+			parts[i].source = &keySource{input: in.Relation, columns: columns, value: value}
 		}
 	}
 }
@@ -110,8 +113,8 @@ func noteKeySources(parts []Column, in *input, g *Group) {
 func (f *FinalWindows) group(r *Relation) finalStep {
 	var parts []Column
 	for _, part := range r.Key {
-		if s := part.timing.source; s != nil {
-			parts = appendBound(parts, part.fromKey, timingOf(s.value, f.over(s.in.Relation, s.in.timedColumns())))
+		if s := part.source; s != nil {
+			parts = appendBound(parts, part.fromKey, timingOf(s.value, f.over(s.input, s.columns)))
 		}
 	}
 	return finalByKey(parts)

@@ -14,11 +14,11 @@ func (r *Relation) resume(alias string) *input {
 	columns := slices.Clone(r.Columns)
 	for i := range columns {
 		columns[i].read = columns[i].Value
-		columns[i].timing = timingOf(columns[i].Value, r.pending.names.columns)
+		columns[i].timing = timingOf(columns[i].Value, r.pending.columns)
 	}
 
 	in := &input{
-		Relation: r.pending.Relation, names: newScope("", columns), alias: alias,
+		Relation: r.pending.input, names: newScope("", columns), alias: alias,
 		window: r.pending.window, condition: r.Query.Where,
 	}
 	if r.sessionRows != nil {

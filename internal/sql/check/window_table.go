@@ -121,7 +121,7 @@ func (r *Relation) followsWatermark() bool {
 // it takes the changes whose own times are up to the watermark's delay after that end.
 func (c *checker) tableWait(w *Window, table *Relation) int64 {
 	wait := watermarkDelay(table)
-	if chosen := c.script.Session.WindowWait; chosen != nil {
+	if chosen := c.session.WindowWait; chosen != nil {
 		wait = chosen.Milliseconds()
 	}
 	return wait + max(w.timing.lag.Upper, 0)

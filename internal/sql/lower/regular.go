@@ -34,7 +34,7 @@ func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 		} else {
 			fix += "; time bounds or FOR SYSTEM_TIME AS OF need no TTL"
 		}
-		l.report.Warnf(r.Pos, "the join keeps every row of %s forever; %s", side.Alias(), fix)
+		l.report.Warnf(r.Pos, "the join keeps every row of %s forever; %s", side.Alias, fix)
 	}
 	return "are kept forever"
 }
