@@ -19,7 +19,7 @@ func (c *checker) warnOfAgingRows(outputs []*Output) {
 		}
 		seen[visit{r, lasts}] = true
 
-		if e := r.clockComparison(); lasts && e != nil {
+		if e := clockComparison(r); lasts && e != nil {
 			c.Warnf(e.Pos, "a row is compared with the wall clock only when it arrives, so it stays in the result "+
 				"as it grows old, and a count never falls; for the last minutes or days, group by a HOP window")
 		}
@@ -39,7 +39,7 @@ func (c *checker) warnOfAgingRows(outputs []*Output) {
 func (c Column) ReadsClock() bool { return c.Value.contains(isClock) }
 
 // clockComparison returns an expression of r that compares a value with the wall clock, or nil.
-func (r *Relation) clockComparison() *Expr {
+func clockComparison(r *Relation) *Expr {
 	compares := func(e *Expr) bool { return e.has(fromClock) && (isComparison(e) || e.calls("BETWEEN", "IN")) }
 	for _, e := range r.expressions() {
 		if e.contains(compares) {

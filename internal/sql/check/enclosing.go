@@ -38,7 +38,7 @@ func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 	}
 	o.in = inputOf(c, q, s)
 	if !o.failed() && joinsBeforeGroups(s) {
-		o.in = o.in.withSessionRows()
+		o.in = withSessionRows(o.in)
 	}
 	if o.failed() {
 		return nil

@@ -38,7 +38,7 @@ func equalitiesOf(r *Relation) equalities {
 	case r.Query != nil:
 		return equalitiesOfQuery(r)
 	case r.Join != nil:
-		return r.Join.equalitiesOfPairs()
+		return equalitiesOfPairs(r.Join)
 	case r.Rank != nil && r.Rank.Kind != Rekey:
 		in := equalitiesOf(r.Rank.Input)
 		out := in.underKey(r.Rank.Key)
@@ -77,7 +77,7 @@ func equalitiesOfQuery(r *Relation) equalities {
 	return out
 }
 
-func (j *Join) equalitiesOfPairs() equalities {
+func equalitiesOfPairs(j *Join) equalities {
 	out := equalities{}
 	for _, side := range []*Side{j.Left, j.Right} {
 		in := equalitiesOf(side.Input)

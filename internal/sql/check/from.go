@@ -67,29 +67,29 @@ func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 // single is input for a table, a view or a subquery.
 func (c *checker) single(q fromContext, f *syntax.From) *input {
 	if f.Recognize != nil {
-		return recognized(c, q, f, c.complete(c.tables.scanOf(c.relation(q.name, f))))
+		return recognized(c.builder, q, f, complete(c.builder, c.tables.scanOf(c.relation(q.name, f))))
 	}
 	r, where := c.relation(q.name, f), q.where
 	if !q.lookedUp {
 		r = c.tables.scanOf(r)
 	}
 	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
-		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)
+		r, where = limitBy(c.builder, r, c.aliased(f, r.Columns), where)
 	} else if r != nil && r.numbering != nil && f.Window == nil {
-		r = limitInJoin(c, q, f, r)
+		r = limitInJoin(c.builder, q, f, r)
 	}
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
 	if r != nil && r.pending != nil && !q.joined && f.Window == nil {
-		in := r.resume(alias)
+		in := resume(r, alias)
 		in.names, in.where = c.aliased(f, in.names.columns), where
 		return in
 	}
-	if r = c.complete(r); r == nil {
+	if r = complete(c.builder, r); r == nil {
 		return nil
 	}
 	in := &input{Relation: r, names: newScope("", r.Columns), alias: alias}
 	if f.Window != nil {
-		if in = c.windowed(q, f.Window, in); in == nil {
+		if in = windowed(c.builder, q, f.Window, in); in == nil {
 			return nil
 		}
 	}
@@ -104,7 +104,7 @@ func (c *checker) relation(name string, f *syntax.From) *Relation {
 	case f.Values != nil:
 		return setOperation{checker: c}.values(name, f.Values)
 	case f.Query != nil:
-		return c.limited(c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
+		return limited(c.builder, c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
 	}
 	return inWantedForm(c, c.lookup(f.Table))
 }

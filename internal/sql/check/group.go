@@ -13,7 +13,7 @@ import (
 )
 
 // groupBy checks GROUP BY and HAVING.
-func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
+func groupBy(b *builder, r *Relation, in *input, s *syntax.Select, g Group) {
 	in.names.selected = r.Columns
 	var entries [][]*Expr
 	for _, e := range s.GroupBy {
@@ -22,27 +22,27 @@ func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 			entries = append(entries, []*Expr{w.start, w.end})
 			continue
 		}
-		key := c.storable(c.bind(in.names, s.AsSelected(e)))
+		key := b.storable(b.bind(in.names, s.AsSelected(e)))
 		if e.Kind == syntax.Literal && e.Type.IsInteger() {
-			key = c.atPosition(e, r.Columns, "GROUP BY")
+			key = b.atPosition(e, r.Columns, "GROUP BY")
 		}
-		entries = append(entries, []*Expr{c.perRow(key, "GROUP BY")})
+		entries = append(entries, []*Expr{b.perRow(key, "GROUP BY")})
 	}
 	if s.Having != nil {
-		r.Query.Having = c.condition(in.names, s.Having, "HAVING")
+		r.Query.Having = b.condition(in.names, s.Having, "HAVING")
 	}
-	in.closed.addWindowTime(entries)
+	addWindowTime(in.closed, entries)
 	keys := slices.Concat(entries...)
 	g.Global, g.sets = entries == nil, newGroupingSets(s, entries)
 	if g.sets != nil {
-		planner := setPlanner{binder: c.binder, at: g.Pos, sets: g.sets}
+		planner := setPlanner{binder: b.binder, at: g.Pos, sets: g.sets}
 		keys = append(keys, planner.flags(keys, in.window)...)
 	}
-	c.group(r, in, keys, g)
+	groupByKeys(b, r, in, keys, g)
 }
 
-// groups reports whether keys include both bounds of w, which may be nil.
-func (w *Window) groups(keys []*Expr) bool {
+// hasBothBounds reports whether keys include both bounds of w, which may be nil.
+func hasBothBounds(w *Window, keys []*Expr) bool {
 	has := func(bound *Expr) bool {
 		return slices.ContainsFunc(keys, func(k *Expr) bool { return k.Text == bound.Text })
 	}
@@ -63,21 +63,21 @@ type grouping struct {
 	filter *Expr
 }
 
-// group gives r a Group with the given keys, and completes r.
-func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
+// groupByKeys gives r a Group with the given keys, and completes r.
+func groupByKeys(b *builder, r *Relation, in *input, keys []*Expr, group Group) {
 	g := grouping{
-		builder: c.builder, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{},
+		builder: b, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{},
 	}
 	var available []Column
 	var closing *closingKey
-	if in.window.groups(keys) {
+	if hasBothBounds(in.window, keys) {
 		group.Window, available = in.window, g.windowColumns(in.window)
 		g.enterWindow(r.Query, in, keys, &group)
-	} else if key := findClosingKey(in, keys, group.sets); key != nil && (key.overTable() || c.forms.take()) {
+	} else if key := findClosingKey(in, keys, group.sets); key != nil && (key.overTable() || b.forms.take()) {
 		closing = key
 		closing.close(&group)
 	}
-	r.Query.Where = c.withoutHop(r.Query.Where)
+	r.Query.Where = b.withoutHop(r.Query.Where)
 
 	if group.Window != nil { // the window bounds the state
 		group.TTL = connector.Forever
@@ -90,13 +90,13 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 		closing.describe(r.Key, group.Key.Args, group.sets)
 	}
 	if w := group.Window; w != nil && w.Gap > 0 && in.names.bound == nil {
-		c.requirePartition(group.Key, w)
+		requirePartition(b, group.Key, w)
 	}
 	g.renewProcTime(in)
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
 		r.Query.Having = g.rewrite(having)
-		c.refuseProcTimeInHaving(r)
+		refuseProcTimeInHaving(b, r)
 	}
 	if len(g.aggregates) == 0 { // the verb needs a field, and this one never changes
 		g.store("present$", "max", intLiteral(1), types.Of(types.Int), r.Pos)
@@ -105,16 +105,16 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 		group.Aggregates = append(group.Aggregates, g.aggregates[field])
 	}
 	if group.sets != nil {
-		setPlanner{binder: c.binder, at: group.Pos, sets: group.sets}.copyRows(r, &group)
+		setPlanner{binder: b.binder, at: group.Pos, sets: group.sets}.copyRows(r, &group)
 	}
-	group.saveInputs()
+	saveInputs(&group)
 	r.Query.Group = &group
-	c.project(r, append(available, r.Key...))
+	b.project(r, append(available, r.Key...))
 }
 
 // saveInputs sets Inputs if an aggregate reads the key of its input record. The operator replaces
 // that key by the key of the group before it computes the arguments. Retime does so with the timestamp.
-func (g *Group) saveInputs() {
+func saveInputs(g *Group) {
 	needsKey := func(a Aggregate) bool { return a.Argument != nil && readsKey(a.Argument) }
 	if g.Retime == nil && !slices.ContainsFunc(g.Aggregates, needsKey) {
 		return
@@ -147,7 +147,7 @@ func readsKey(e *Expr) bool {
 func (g *grouping) windowColumns(w *Window) []Column {
 	from, to := stored(w.start, Field, "window_start"), stored(w.end, Field, "window_end")
 	g.reads[w.start.Text], g.reads[w.end.Text], g.reads[w.time.Text] = w.fromInstants(from, to)
-	columns := w.columns(true)
+	columns := windowColumns(w, true)
 	for i, c := range columns {
 		columns[i].read = g.reads[c.read.Text]
 	}

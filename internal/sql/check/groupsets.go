@@ -124,7 +124,7 @@ func (g setPlanner) flags(keys []*Expr, w *Window) (flags []*Expr) {
 		case key.has(hasError) || g.sets.lacking(key) == nil:
 		case key.Constant():
 			flags = append(flags, g.refuse(key.Pos, "a constant in only some grouping sets", "select it in a subquery"))
-		case w.groups(keys) && (sameText(key, w.start) || sameText(key, w.end) || sameText(key, w.time)):
+		case hasBothBounds(w, keys) && (sameText(key, w.start) || sameText(key, w.end) || sameText(key, w.time)):
 			return []*Expr{
 				g.fail(g.at, "each grouping set needs the window; write GROUP BY window_start, window_end, ROLLUP (...)"),
 			}

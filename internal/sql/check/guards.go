@@ -57,7 +57,7 @@ func (g *Guards) OfCarried(r *Relation, side *Side, c Column) []*Expr {
 // OfColumn returns the guards of a column of the query r, if all readers are joins on that column.
 func (g *Guards) OfColumn(r *Relation, c Column) []*Expr {
 	for _, reader := range g.readers[r] {
-		if j := reader.Join; j == nil || !j.Left.isKeyedBy(r, c.Field) && !j.Right.isKeyedBy(r, c.Field) {
+		if j := reader.Join; j == nil || !isKeyedBy(j.Left, r, c.Field) && !isKeyedBy(j.Right, r, c.Field) {
 			return nil
 		}
 	}
@@ -106,7 +106,7 @@ func (g *Guards) requiredBy(reader, in *Relation) (uses [][]*Expr) {
 func (g *Guards) toMatch(r *Relation, side *Side) []*Expr {
 	j := r.Join
 	own := slices.Concat(operandsOfAnd(j.On), operandsOfAnd(j.Filter), j.readIf)
-	return append(side.impliedByAll(own), g.afterJoin(r, side)...)
+	return append(impliedByAll(side, own), g.afterJoin(r, side)...)
 }
 
 // toCount returns the conditions that a row of side must meet to affect any result.
@@ -124,13 +124,13 @@ func (g *Guards) toCount(r *Relation, side *Side) []*Expr {
 func (g *Guards) afterJoin(r *Relation, side *Side) []*Expr {
 	j := r.Join
 	filled := j.Type == syntax.Full || j.Type == syntax.Left && side == j.Right
-	return slices.DeleteFunc(side.impliedByAll(g.required(r)), func(e *Expr) bool { return filled && !rejectsNulls(e) })
+	return slices.DeleteFunc(impliedByAll(side, g.required(r)), func(e *Expr) bool { return filled && !rejectsNulls(e) })
 }
 
 // impliedByAll returns the conditions on s alone that follow from the given ones.
-func (s *Side) impliedByAll(conditions []*Expr) (implied []*Expr) {
+func impliedByAll(s *Side, conditions []*Expr) (implied []*Expr) {
 	for _, e := range conditions {
-		if own := s.impliedBy(e); own != nil {
+		if own := impliedBy(s, e); own != nil {
 			implied = append(implied, own)
 		}
 	}
@@ -139,7 +139,7 @@ func (s *Side) impliedByAll(conditions []*Expr) (implied []*Expr) {
 
 // impliedBy returns a condition on s alone that is true whenever e is, or nil. For the side of a,
 // (a = 1 AND b = 2) OR (a = 3 AND b = 4) gives a = 1 OR a = 3.
-func (s *Side) impliedBy(e *Expr) *Expr {
+func impliedBy(s *Side, e *Expr) *Expr {
 	if s.has(e) {
 		return e
 	}
@@ -147,7 +147,7 @@ func (s *Side) impliedBy(e *Expr) *Expr {
 		return nil
 	}
 
-	switch operands := s.impliedByAll(e.Args); {
+	switch operands := impliedByAll(s, e.Args); {
 	case len(operands) == len(e.Args):
 		return newExpr(Call, e.Name, e.Type, operands...)
 	case e.calls("AND") && len(operands) > 0:
@@ -157,7 +157,7 @@ func (s *Side) impliedBy(e *Expr) *Expr {
 }
 
 // isKeyedBy reports whether the key of s depends on a field of the relation in.
-func (s *Side) isKeyedBy(in *Relation, field string) bool {
+func isKeyedBy(s *Side, in *Relation, field string) bool {
 	return s.Input == in && slices.ContainsFunc(s.Carried(), func(c Column) bool {
 		return readsField(s.Key, c.Field) && readsField(c.Value, field)
 	})

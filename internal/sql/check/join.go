@@ -84,9 +84,9 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 		named.Using, def = naturalColumns(def.Pos, left.names, right.names), &named
 	}
 	if isLookup(def, left, right) {
-		return joinLookup(c, q, def, left, right)
+		return joinLookup(c.builder, q, def, left, right)
 	}
-	return joinInputs(c, q, def, left, right)
+	return joinInputs(c.builder, q, def, left, right)
 }
 
 // leftInput checks the left side. It returns nil after an error.
@@ -119,52 +119,52 @@ func rightInput(c *checker, q fromContext, def *syntax.Join) *input {
 }
 
 // joinInputs is checker.join once both sides are checked.
-func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input) *input {
-	earlier := len(c.Errors)
+func joinInputs(b *builder, q fromContext, def *syntax.Join, left, right *input) *input {
+	earlier := len(b.Errors)
 	j := &Join{
 		Type: def.Type, Alias: right.alias, Left: newSide(left, "l_", def.Pos), Right: newSide(right, "r_", def.Pos),
 	}
 	written := [2]*Side{j.Left, j.Right}
-	on, names := c.using(def, written)
+	on, names := using(b, def, written)
 	for _, alias := range right.names.tables {
-		c.requireNewAlias(def.Pos, left, alias)
+		requireNewAlias(b, def.Pos, left, alias)
 	}
 	if def.On != nil {
-		on = c.conjuncts(c.perRow(c.condition(names, def.On, "ON"), "ON"))
+		on = b.conjuncts(b.perRow(b.condition(names, def.On, "ON"), "ON"))
 	}
-	c.joinKind(j, def, left.names)
-	if len(c.Errors) > earlier || c.exhausted() {
+	chooseKind(b, j, def, left.names)
+	if len(b.Errors) > earlier || b.exhausted() {
 		return nil
 	}
 	if j.Kind == AsOf {
-		on = append(on, c.timeLookup(q, j, def.Right.AsOf, left.names)...)
+		on = append(on, timeLookup(b, q, j, def.Right.AsOf, left.names)...)
 	}
 
-	if j.mayFilterByTime(on) && c.prefersInterval(q) {
+	if mayFilterByTime(j, on) && prefersInterval(b, q) {
 		j.Kind, j.infers = Interval, true
 	}
 
-	where := sync.OnceValue(func() []*Expr { return c.borrowed(q, names) })
-	if j.needsInferredBounds(on, where) {
-		j.infers = c.prefersInterval(q)
+	where := sync.OnceValue(func() []*Expr { return b.borrowed(q, names) })
+	if needsInferredBounds(j, on, where) {
+		j.infers = prefersInterval(b, q)
 	}
-	if !c.match(j, def.Pos, on, where) {
+	if !match(b, j, def.Pos, on, where) {
 		return nil
 	}
 	if j.Kind == Regular {
-		j.OnArrival = !c.session.InTimeOrder
-		written[0].TTL, written[1].TTL = sideTTL(c, q, written[0], left), sideTTL(c, q, written[1], right)
-		j.findBounds(c.builder, on, where)
+		j.OnArrival = !b.session.InTimeOrder
+		written[0].TTL, written[1].TTL = sideTTL(b, q, written[0], left), sideTTL(b, q, written[1], right)
+		findBounds(j, b, on, where)
 	}
-	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: j.facts()}
+	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: factsOf(j)}
 	if r.branches > maxBranches {
-		c.Errorf(def.Pos, "with the views written out, the query has more than %d inputs; split the job at a topic",
+		b.Errorf(def.Pos, "with the views written out, the query has more than %d inputs; split the job at a topic",
 			maxBranches)
 		return nil
 	}
-	times := c.eventTimes(j, def.Pos)
-	j.describeResults()
-	_, names = c.using(def, written)
+	times := eventTimes(b, j, def.Pos)
+	describeResults(j)
+	_, names = using(b, def, written)
 	if j.Filters() {
 		names = scopeOf(j.Left.columns)
 	}
@@ -174,23 +174,23 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 // prefersInterval reports whether a join that can be an interval join or a regular one is the former.
 // Released versions run the regular join, but only with a TTL and without weir.event_time. Those jobs
 // must keep their state.
-func (c *checker) prefersInterval(q fromContext) bool {
-	session := c.session
-	return c.forms.take() || session.DeclaredTime || session.TTL == "" && ttlEntries(q.hints) == nil
+func prefersInterval(b *builder, q fromContext) bool {
+	session := b.session
+	return b.forms.take() || session.DeclaredTime || session.TTL == "" && ttlEntries(q.hints) == nil
 }
 
-func (c *checker) requireNewAlias(at syntax.Pos, left *input, alias string) {
+func requireNewAlias(b *builder, at syntax.Pos, left *input, alias string) {
 	if slices.Contains(left.names.tables, alias) {
-		c.Errorf(at, "FROM has %s twice; give each an alias of its own", alias)
+		b.Errorf(at, "FROM has %s twice; give each an alias of its own", alias)
 	}
 }
 
 // using returns the equalities of USING, and the columns of the join. Those of USING come first.
-func (c *checker) using(def *syntax.Join, sides [2]*Side) (equalities []*Expr, names *scope) {
+func using(b *builder, def *syntax.Join, sides [2]*Side) (equalities []*Expr, names *scope) {
 	left, right := slices.Clone(sides[0].columns), slices.Clone(sides[1].columns)
 	var merged []Column
 	for _, name := range def.Using {
-		l, r := c.find("column", name, plainNames(left)), c.find("column", name, plainNames(right))
+		l, r := b.find("column", name, plainNames(left)), b.find("column", name, plainNames(right))
 		if l < 0 || r < 0 {
 			continue
 		}
@@ -199,20 +199,20 @@ func (c *checker) using(def *syntax.Join, sides [2]*Side) (equalities []*Expr, n
 		case syntax.Right:
 			column = right[r]
 		case syntax.Full:
-			column = Column{Name: column.Name, read: c.apply(name.Pos, "COALESCE", x, y)}
+			column = Column{Name: column.Name, read: b.apply(name.Pos, "COALESCE", x, y)}
 		}
 		column.table, column.carriedAs, left[l].qualified, right[r].qualified = "", "", true, true
-		merged, equalities = append(merged, column), append(equalities, c.apply(name.Pos, "=", x, y))
+		merged, equalities = append(merged, column), append(equalities, b.apply(name.Pos, "=", x, y))
 	}
 	return equalities, scopeOf(slices.Concat(merged, left, right))
 }
 
-// joinKind sets j.Kind. left has the columns for FOR SYSTEM_TIME AS OF.
-func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
+// chooseKind sets j.Kind. left has the columns for FOR SYSTEM_TIME AS OF.
+func chooseKind(b *builder, j *Join, def *syntax.Join, left *scope) {
 	l, r := j.Left.Input, j.Right.Input
 	switch {
 	case def.Right.AsOf != nil:
-		c.temporal(j, c.bind(left, def.Right.AsOf), left.columns)
+		temporal(b, j, b.bind(left, def.Right.AsOf), left.columns)
 	case l.Updating != r.Updating, j.Filters():
 		j.Kind = Regular
 	case l.Updating && (j.Type == syntax.Full || l.Grows || r.Grows):
@@ -226,35 +226,35 @@ func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
 }
 
 // temporal checks FOR SYSTEM_TIME AS OF at.
-func (c *checker) temporal(j *Join, at *Expr, left []Column) {
+func temporal(b *builder, j *Join, at *Expr, left []Column) {
 	const asOf = "FOR SYSTEM_TIME AS OF"
 	switch table := j.Right.Input; {
 	case at.has(hasError):
 	case j.Type != syntax.Inner && j.Type != syntax.Left:
-		c.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+asOf, "use JOIN or LEFT JOIN")
+		b.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+asOf, "use JOIN or LEFT JOIN")
 	case !table.Updating:
-		c.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", asOf, j.Alias)
+		b.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", asOf, j.Alias)
 	case isProcTime(at, left):
-		j.Kind, j.Right.Input = Latest, c.current(table)
+		j.Kind, j.Right.Input = Latest, currentRows(b, table)
 		if j.Right.Input == nil {
-			c.Unsupported(at.Pos, asOf+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
+			b.Unsupported(at.Pos, asOf+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
 				"name a table with a PRIMARY KEY, which is loaded before the first lookup")
 		}
-	case !j.Left.canLookUpAt(at, left):
-		c.Errorf(at.Pos, "expected PROCTIME(), or the column of the left side that has its WATERMARK")
+	case !canLookUpAt(j.Left, at, left):
+		b.Errorf(at.Pos, "expected PROCTIME(), or the column of the left side that has its WATERMARK")
 	case !table.versioned:
-		c.Errorf(at.Pos, "%s has no versions; use a table with a PRIMARY KEY and a WATERMARK, "+
+		b.Errorf(at.Pos, "%s has no versions; use a table with a PRIMARY KEY and a WATERMARK, "+
 			"or ROW_NUMBER() = 1 by descending event time", j.Alias)
 	default:
 		j.Kind = AsOf
 	}
 }
 
-// current returns the rows of table in a form that a job loads at its start and that never waits for
+// currentRows returns the rows of table in a form that a job loads at its start and that never waits for
 // a watermark, or nil. A topic with a WATERMARK is read a second time, unless lookups share its source.
-func (c *checker) current(table *Relation) *Relation {
+func currentRows(b *builder, table *Relation) *Relation {
 	switch {
-	case table.loadable, c.sharesSource(table):
+	case table.loadable, sharesSource(b, table):
 		return table
 	case table.Table != nil && table.untimed == nil:
 		second := *table
@@ -263,19 +263,19 @@ func (c *checker) current(table *Relation) *Relation {
 	return table.untimed
 }
 
-func (j *Join) facts() Facts {
+func factsOf(j *Join) Facts {
 	f, right := j.Left.Input.Facts, j.Right.Input.Facts
 	f.Timed = f.Timed && (right.Timed || j.Kind == Latest)
 	f.loadable, f.versioned = f.loadable && right.loadable, false
 	f.branches = max(f.branches, 1) + max(right.branches, 1)
 	if j.Kind == Regular {
-		return j.regularFacts(f)
+		return regularFacts(j, f)
 	}
 	return f
 }
 
 // eventTimes returns the forms of GREATEST(left time, right time), which is the event time of a pair.
-func (c *checker) eventTimes(j *Join, at syntax.Pos) (times []Column) {
+func eventTimes(b *builder, j *Join, at syntax.Pos) (times []Column) {
 	isTime := func(c Column) bool { return c.timing.isTime() }
 	l, r := slices.IndexFunc(j.Left.columns, isTime), slices.IndexFunc(j.Right.columns, isTime)
 	if j.Kind != Interval || j.Type != syntax.Inner || l < 0 || r < 0 {
@@ -283,12 +283,12 @@ func (c *checker) eventTimes(j *Join, at syntax.Pos) (times []Column) {
 	}
 	x, y := j.Left.columns[l].read, j.Right.columns[r].read
 	return []Column{
-		{read: c.apply(at, "GREATEST", x, y), timing: exactly(0)}, {read: c.apply(at, "GREATEST", y, x), timing: exactly(0)},
+		{read: b.apply(at, "GREATEST", x, y), timing: exactly(0)}, {read: b.apply(at, "GREATEST", y, x), timing: exactly(0)},
 	}
 }
 
 // describeResults makes the columns of both sides describe the results of the join.
-func (j *Join) describeResults() {
+func describeResults(j *Join) {
 	if j.Kind == Regular {
 		return
 	}
@@ -300,14 +300,14 @@ func (j *Join) describeResults() {
 	}
 	if j.Kind == Interval {
 		id := new(joinID)
-		j.Left.delay(absence{join: id}, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
-		j.Right.delay(absence{join: id, right: true}, j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
+		delay(j.Left, absence{join: id}, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
+		delay(j.Right, absence{join: id, right: true}, j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
 	}
 }
 
 // delay adds the time from a record to its results. A pair has the later of its two event times. If
 // the side is preserved, a record with a null key has its result at once.
-func (s *Side) delay(absent absence, other Span, preserved, nullable bool) {
+func delay(s *Side, absent absence, other Span, preserved, nullable bool) {
 	for i := range s.columns {
 		t := &s.columns[i].timing
 		t.lag.Upper += max(other.Upper, 0)

@@ -11,7 +11,7 @@ import (
 // b none after b.ts. Only a late record needs a row for longer, so this needs weir.bounded_joins.
 
 // mayBeBounded reports whether j is an inner join of two streams with event time.
-func (j *Join) mayBeBounded() bool {
+func mayBeBounded(j *Join) bool {
 	l, r := j.Left.Input, j.Right.Input
 	return j.Type == syntax.Inner && !l.Updating && !r.Updating && l.Timed && r.Timed
 }
@@ -20,27 +20,27 @@ func (j *Join) mayBeBounded() bool {
 func (j *Join) Bounded() bool { return j.Left.Until != nil || j.Right.Until != nil }
 
 // findBounds sets Until of both sides of a regular join, if the script allows that.
-func (j *Join) findBounds(b *builder, on []*Expr, where func() []*Expr) {
-	if !b.session.BoundedJoins || !j.mayBeBounded() {
+func findBounds(j *Join, b *builder, on []*Expr, where func() []*Expr) {
+	if !b.session.BoundedJoins || !mayBeBounded(j) {
 		return
 	}
 
-	for _, c := range j.comparisons(slices.Concat(on, where())) {
+	for _, c := range comparisons(j, slices.Concat(on, where())) {
 		if !c.of.Repeatable() {
 			continue
 		}
 		if c.op[0] != '>' {
-			j.Left.addBound(b.binder, j.Right.lastTime(b.binder, c.right, c.left))
+			addBound(j.Left, b.binder, lastTime(j.Right, b.binder, c.right, c.left))
 		}
 		if c.op[0] != '<' {
-			j.Right.addBound(b.binder, j.Left.lastTime(b.binder, c.left, c.right))
+			addBound(j.Right, b.binder, lastTime(j.Left, b.binder, c.left, c.right))
 		}
 	}
 }
 
 // addBound lowers s.Until to last, which may be nil. Any one bound is right, so it ignores a bound whose
 // type differs from the first.
-func (s *Side) addBound(b *binder, last *Expr) {
+func addBound(s *Side, b *binder, last *Expr) {
 	switch {
 	case last == nil:
 	case s.Until == nil:
@@ -51,9 +51,9 @@ func (s *Side) addBound(b *binder, last *Expr) {
 }
 
 // lastTime returns the greatest event time of a row of s for which own <= limit, or nil if it has none.
-func (s *Side) lastTime(b *binder, own, limit *Expr) *Expr {
+func lastTime(s *Side, b *binder, own, limit *Expr) *Expr {
 	if own.Type.IsInteger() && limit.Type.IsInteger() {
-		return s.lastEpoch(b, own, cast(limit, types.Of(types.BigInt)))
+		return lastEpoch(s, b, own, cast(limit, types.Of(types.BigInt)))
 	}
 
 	switch t := timingOf(own, s.columns).byValue(); {
@@ -66,10 +66,10 @@ func (s *Side) lastTime(b *binder, own, limit *Expr) *Expr {
 }
 
 // lastEpoch is lastTime for the integer from which a table computes its event time.
-func (s *Side) lastEpoch(b *binder, own, limit *Expr) *Expr {
+func lastEpoch(s *Side, b *binder, own, limit *Expr) *Expr {
 	if own.calls("+", "-") && len(own.Args) == 2 && own.Args[1].Constant() {
 		inverse := map[string]string{"+": "-", "-": "+"}[own.Name]
-		return s.lastTime(b, own.Args[0], b.apply(limit.Pos, inverse, limit, own.Args[1]))
+		return lastTime(s, b, own.Args[0], b.apply(limit.Pos, inverse, limit, own.Args[1]))
 	}
 	if own.Op != Field {
 		return nil

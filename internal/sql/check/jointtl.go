@@ -26,31 +26,31 @@ func ttlEntries(hints []syntax.Hint) (entries []syntax.Option) {
 
 // sideTTL returns the TTL of a side of a regular join, which reads in. The session's TTL leaves
 // out a table that does not grow with a stream: its rows stay valid until they are deleted.
-func sideTTL(c *checker, q fromContext, side *Side, in *input) (ttl string) {
+func sideTTL(b *builder, q fromContext, side *Side, in *input) (ttl string) {
 	if side.Grows() {
-		ttl = cmp.Or(c.session.TTL, in.ttl)
+		ttl = cmp.Or(b.session.TTL, in.ttl)
 	}
-	return hintedTTL(c, q, in.alias, ttl)
+	return hintedTTL(b, q, in.alias, ttl)
 }
 
 // hintedTTL returns the TTL that STATE_TTL gives to an input of a join, or else ttl.
-func hintedTTL(c *checker, q fromContext, alias, ttl string) string {
+func hintedTTL(b *builder, q fromContext, alias, ttl string) string {
 	for _, entry := range ttlEntries(q.hints) {
 		if strings.EqualFold(entry.Key, alias) {
-			ttl, c.joinHints[entry.Pos] = connector.Duration(entry, c.Report), true
+			ttl, b.joinHints[entry.Pos] = connector.Duration(entry, b.Report), true
 		}
 	}
 	return ttl
 }
 
 // requireHintedTables refuses an entry of STATE_TTL that names no input of a regular join.
-func requireHintedTables(c *checker, s *syntax.Select, in *input) {
+func requireHintedTables(b *builder, s *syntax.Select, in *input) {
 	if s.From == nil || s.From.Join == nil || in.Join == nil || in.Join.Kind != Regular {
 		return
 	}
 	for _, entry := range ttlEntries(s.Hints) {
 		if entry.Key != anyTable {
-			c.find("table", syntax.Name{Pos: entry.Pos, Text: entry.Key}, append(slices.Clone(in.names.tables), anyTable))
+			b.find("table", syntax.Name{Pos: entry.Pos, Text: entry.Key}, append(slices.Clone(in.names.tables), anyTable))
 		}
 	}
 }

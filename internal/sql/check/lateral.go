@@ -27,7 +27,7 @@ func joinLateral(c *checker, q fromContext, def *syntax.Join, left *input) *inpu
 
 	o := newEnclosing(c, q)
 	o.in, o.base = left, left
-	c.requireNewAlias(def.Pos, left, f.Alias.Text)
+	requireNewAlias(c.builder, def.Pos, left, f.Alias.Text)
 
 	rows := &syntax.Expr{Kind: syntax.Subquery, Pos: def.Pos, Text: syntax.Scalar, Query: f.Query}
 	l := lateralJoin{subquery: readSubquery(o, rows, f.Alias.Text), def: def}

@@ -43,68 +43,69 @@ func isLookup(def *syntax.Join, left, right *input) bool {
 }
 
 // joinLookup checks such a join. It returns nil after an error.
-func joinLookup(c *checker, q fromContext, def *syntax.Join, left, right *input) *input {
-	earlier := len(c.Errors)
-	checkLookupClause(c, def, left, right)
+func joinLookup(b *builder, q fromContext, def *syntax.Join, left, right *input) *input {
+	earlier := len(b.Errors)
+	checkLookupClause(b, def, left, right)
 
 	k := &Lookup{Table: right.Table, Outer: def.Type == syntax.Left, used: map[string]bool{}}
-	j := &Join{Left: newSide(left, "l_", def.Pos), Right: k.side(right)}
-	on, names := c.using(def, [2]*Side{j.Left, j.Right})
+	j := &Join{Left: newSide(left, "l_", def.Pos), Right: lookupSide(k, right)}
+	on, names := using(b, def, [2]*Side{j.Left, j.Right})
 	if def.On != nil {
-		on = c.conjuncts(c.perRow(c.condition(names, def.On, "ON"), "ON"))
+		on = b.conjuncts(b.perRow(b.condition(names, def.On, "ON"), "ON"))
 	}
-	if len(c.Errors) > earlier || c.exhausted() {
+	if len(b.Errors) > earlier || b.exhausted() {
 		return nil
 	}
 
-	k.On = pairCondition(c.binder, without(on, k.addKeys(j, on)))
+	k.On = pairCondition(b.binder, without(on, addLookupKeys(k, j, on)))
 	if !k.Outer && !slices.ContainsFunc(k.By, func(part Column) bool { return !part.Value.Constant() }) {
-		k.addKeys(j, c.borrowed(q, names))
+		addLookupKeys(k, j, b.borrowed(q, names))
 	}
 	if k.By == nil {
-		c.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; "+
+		b.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; "+
 			"use = between a column of %s, unchanged, and a value of the same type", right.alias)
 		return nil
 	}
 
-	k.Unique = right.Updating && !slices.ContainsFunc(k.Table.KeyNames(), k.lacksKey)
-	k.completeColumns(c.binder, def.Pos, j.Right.columns)
-	_, names = c.using(def, [2]*Side{j.Left, j.Right})
+	isOpen := func(name string) bool { return lacksKey(k, name) }
+	k.Unique = right.Updating && !slices.ContainsFunc(k.Table.KeyNames(), isOpen)
+	completeLookupColumns(k, b.binder, def.Pos, j.Right.columns)
+	_, names = using(b, def, [2]*Side{j.Left, j.Right})
 
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Facts: left.Facts}
 	r.Unnest = &Unnest{Parent: j.Left, Alias: right.alias, Lookup: k, outer: k.Outer}
 	r.loadable, r.versioned = false, false
 	if r.Updating && !k.Unique {
-		r.keyByPosition(names.columns)
+		keyByPosition(r, names.columns)
 	}
 	return &input{Relation: r, names: names, alias: left.alias, ttl: left.ttl}
 }
 
-func checkLookupClause(c *checker, def *syntax.Join, left, right *input) {
-	c.requireNewAlias(def.Pos, left, right.alias)
+func checkLookupClause(b *builder, def *syntax.Join, left, right *input) {
+	requireNewAlias(b, def.Pos, left, right.alias)
 	for _, column := range right.Table.columns {
 		if column.Metadata != "" {
-			c.Errorf(column.Name.Pos, "a row of PostgreSQL has no metadata; remove the column %s", column.Name.Text)
+			b.Errorf(column.Name.Pos, "a row of PostgreSQL has no metadata; remove the column %s", column.Name.Text)
 		}
 	}
 
 	asOf := def.Right.AsOf
 	if def.Type != syntax.Inner && def.Type != syntax.Left {
-		c.Unsupported(asOf.Pos, strings.ToUpper(def.Type)+" JOIN with FOR SYSTEM_TIME AS OF", "use JOIN or LEFT JOIN")
+		b.Unsupported(asOf.Pos, strings.ToUpper(def.Type)+" JOIN with FOR SYSTEM_TIME AS OF", "use JOIN or LEFT JOIN")
 	}
 	if callsProcTime(asOf) {
 		return
 	}
 
-	at, columns := c.bind(left.names, asOf), left.names.columns
+	at, columns := b.bind(left.names, asOf), left.names.columns
 	if !at.has(hasError) && !isProcTime(at, columns) {
-		c.Errorf(asOf.Pos, "PostgreSQL has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
+		b.Errorf(asOf.Pos, "PostgreSQL has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
 			right.Table.Name)
 	}
 }
 
-// side returns the columns of the table as the results of the lookup have them.
-func (k *Lookup) side(table *input) *Side {
+// lookupSide returns the columns of the table as the results of the lookup have them.
+func lookupSide(k *Lookup, table *input) *Side {
 	s := &Side{fields: fieldSet{}}
 	for _, f := range k.Table.Fields {
 		s.fields[LookupPrefix+f.Name.Text] = true
@@ -117,18 +118,18 @@ func (k *Lookup) side(table *input) *Side {
 		}
 		s.columns = append(s.columns, Column{
 			Name: original.Name, table: original.table, carriedAs: LookupPrefix + original.Name,
-			read: withLookupPrefix(read), use: func() { k.use(read) },
+			read: withLookupPrefix(read), use: func() { useColumns(k, read) },
 		})
 	}
 	return s
 }
 
-func (k *Lookup) use(e *Expr) {
+func useColumns(k *Lookup, e *Expr) {
 	if e.Op == Field {
 		k.used[e.Name] = true
 	}
 	for _, arg := range e.Args {
-		k.use(arg)
+		useColumns(k, arg)
 	}
 }
 
@@ -147,18 +148,18 @@ func withLookupPrefix(e *Expr) *Expr {
 	return newExpr(e.Op, e.Name, e.Type, args...)
 }
 
-func (k *Lookup) lacksKey(name string) bool { return !slices.Contains(namesOf(k.By), name) }
+func lacksKey(k *Lookup, name string) bool { return !slices.Contains(namesOf(k.By), name) }
 
-// addKeys makes keys of the equalities among conditions, and returns those that need no other check.
-func (k *Lookup) addKeys(j *Join, conditions []*Expr) (ensured []*Expr) {
-	for _, c := range j.comparisons(conditions) {
+// addLookupKeys makes keys of the equalities among conditions, and returns those that need no other check.
+func addLookupKeys(k *Lookup, j *Join, conditions []*Expr) (ensured []*Expr) {
+	for _, c := range comparisons(j, conditions) {
 		column := c.right
 		if column.Op == Cast && widens(column.Args[0].Type, column.Type) {
 			column = column.Args[0]
 		}
 
 		name := strings.TrimPrefix(column.Name, LookupPrefix)
-		if c.op != "=" || column.Op != Field || column.Type.IsNested() || !k.lacksKey(name) ||
+		if c.op != "=" || column.Op != Field || column.Type.IsNested() || !lacksKey(k, name) ||
 			c.of.ComparesTextWithNumber() && column.Type.Kind == types.String {
 			continue
 		}
@@ -184,9 +185,9 @@ func widens(from, to types.Type) bool {
 		to.Precision >= min(from.Precision, 3)
 }
 
-// completeColumns gives the columns the weight of the key, which their stored meanings quote. It also
+// completeLookupColumns gives the columns the weight of the key, which their stored meanings quote. It also
 // makes the computed ones null for a row without a match, which alone has a null key.
-func (k *Lookup) completeColumns(b *binder, at syntax.Pos, columns []Column) {
+func completeLookupColumns(k *Lookup, b *binder, at syntax.Pos, columns []Column) {
 	weight := 0
 	for _, part := range k.By {
 		weight += part.Value.weight
@@ -204,5 +205,5 @@ func (k *Lookup) completeColumns(b *binder, at syntax.Pos, columns []Column) {
 // OfLookupKey returns the guards of a part of the key of the lookup r.
 func (g *Guards) OfLookupKey(r *Relation, part Column) []*Expr {
 	conditions := slices.Concat(operandsOfAnd(r.Unnest.Lookup.On), g.required(r))
-	return guarding(part.Value, r.Unnest.Parent.impliedByAll(conditions))
+	return guarding(part.Value, impliedByAll(r.Unnest.Parent, conditions))
 }

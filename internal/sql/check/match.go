@@ -66,7 +66,7 @@ type comparison struct {
 }
 
 // comparisons are sorted, so that the order of the conditions may change.
-func (j *Join) comparisons(conditions []*Expr) (all []comparison) {
+func comparisons(j *Join, conditions []*Expr) (all []comparison) {
 	for _, e := range conditions {
 		switch {
 		case e.Op != Call || mirrored[e.Name] == "":
@@ -96,90 +96,90 @@ func (m *matching) addKey(c comparison) {
 
 // match sets the keys, the bounds and the filter of j, and reports whether the verb can run it. An
 // inner join uses the conditions of WHERE only if ON is not enough, so that WHERE may change.
-func (c *checker) match(j *Join, at syntax.Pos, on []*Expr, where func() []*Expr) bool {
-	m := j.matching(on)
+func match(b *builder, j *Join, at syntax.Pos, on []*Expr, where func() []*Expr) bool {
+	m := matchingOf(j, on)
 	if j.Type == syntax.Inner && (m == nil || j.Kind == Interval && m.left == nil) {
-		m = j.matching(slices.Concat(on, where()))
+		m = matchingOf(j, slices.Concat(on, where()))
 	}
 	switch {
 	case m == nil && j.Kind == AsOf:
-		c.Errorf(at, "FOR SYSTEM_TIME AS OF an event time needs the key of %s; compare each of (%s), unchanged, with =",
+		b.Errorf(at, "FOR SYSTEM_TIME AS OF an event time needs the key of %s; compare each of (%s), unchanged, with =",
 			j.Right.Alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
 		return false
 	case m == nil && j.Kind == Latest && j.Left.Input.Updating:
-		c.Errorf(at, "a lookup for rows that change needs the key of %s; compare each of (%s), unchanged, with =, "+
+		b.Errorf(at, "a lookup for rows that change needs the key of %s; compare each of (%s), unchanged, with =, "+
 			"or remove FOR SYSTEM_TIME", j.Right.Alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
 		return false
 	case m == nil && j.Kind == Latest:
-		j.On, j.Broadcast = pairCondition(c.binder, on), true
+		j.On, j.Broadcast = pairCondition(b.binder, on), true
 	case m == nil:
-		j.byEqualities(c.binder, at, on, where)
+		byEqualities(j, b.binder, at, on, where)
 	case j.Between.Lower > j.Between.Upper:
-		c.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
+		b.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
 		return false
 	case j.Type == syntax.Inner:
-		j.Filter = allTrue(c.binder, without(on, m.ensured))
-		c.joinKeys(j, at, m)
+		j.Filter = allTrue(b.binder, without(on, m.ensured))
+		joinKeys(b, j, at, m)
 	default:
-		j.On = pairCondition(c.binder, without(on, m.ensured))
-		c.joinKeys(j, at, m)
+		j.On = pairCondition(b.binder, without(on, m.ensured))
+		joinKeys(b, j, at, m)
 	}
 	return true
 }
 
 // joinKeys sets the keys. They match by their text, and a list with a null matches nothing. A table
 // of change events gets a new key from its columns.
-func (c *checker) joinKeys(j *Join, at syntax.Pos, m *matching) {
-	j.Left.Key = c.apply(at, "ROW", m.left...)
+func joinKeys(b *builder, j *Join, at syntax.Pos, m *matching) {
+	j.Left.Key = b.apply(at, "ROW", m.left...)
 	switch form := j.Right.Input.keyForm; {
 	case j.Kind == Interval, form == foreignKey:
-		j.Right.Key = c.apply(at, "ROW", m.right...)
+		j.Right.Key = b.apply(at, "ROW", m.right...)
 	case form == textKey:
 		j.Left.Key = cast(m.left[0], types.Of(types.String))
 	case form == objectKey:
-		j.Left.Key = c.objectOf(at, j.Right.Input.Key, m.left)
+		j.Left.Key = objectOf(b, at, j.Right.Input.Key, m.left)
 	}
 }
 
 // objectOf returns the objectKey that has values in its parts. It is null if one of them is.
-func (c *checker) objectOf(at syntax.Pos, parts []Column, values []*Expr) *Expr {
+func objectOf(b *builder, at syntax.Pos, parts []Column, values []*Expr) *Expr {
 	var pairs []*Expr
 	var absent *Expr
 	names := namesOf(parts)
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		value := values[slices.Index(names, name)]
-		isNull := c.apply(at, "IS NULL", value)
+		isNull := b.apply(at, "IS NULL", value)
 		if absent != nil {
-			isNull = c.apply(at, "OR", absent, isNull)
+			isNull = b.apply(at, "OR", absent, isNull)
 		}
 		pairs, absent = append(pairs, stringLiteral(name), value), isNull
 	}
-	return c.apply(at, "IF", absent, null(), c.apply(at, "NAMED_ROW", pairs...))
+	return b.apply(at, "IF", absent, null(), b.apply(at, "NAMED_ROW", pairs...))
 }
 
-// matching returns nil if the conditions are not enough for the kind of j.
-func (j *Join) matching(conditions []*Expr) *matching {
+// matchingOf returns nil if the conditions are not enough for the kind of j.
+func matchingOf(j *Join, conditions []*Expr) *matching {
 	switch j.Kind {
 	case Regular:
 		return nil
 	case Interval:
-		return j.byTime(conditions)
+		return byTime(j, conditions)
 	}
-	m := j.byKey(conditions)
+	m := byKey(j, conditions)
 	if m == nil && j.Kind == Tables && j.Type == syntax.Inner {
 		swapped := Join{Left: j.Right, Right: j.Left}
-		if m = swapped.byKey(conditions); m != nil {
+		if m = byKey(&swapped, conditions); m != nil {
 			j.Left, j.Right = j.Right, j.Left
 		}
 	}
 	return m
 }
 
-func (j *Join) byKey(conditions []*Expr) *matching {
+func byKey(j *Join, conditions []*Expr) *matching {
 	if j.Right.Input.keyForm == pairKey { // no columns give the key of its records
 		return nil
 	}
-	m, all := &matching{}, j.comparisons(conditions)
+	m, all := &matching{}, comparisons(j, conditions)
 	for _, part := range j.Right.Input.Key {
 		i := slices.IndexFunc(all, func(c comparison) bool { return c.op == "=" && j.Right.holds(c.right, part) })
 		if i < 0 {
@@ -191,35 +191,35 @@ func (j *Join) byKey(conditions []*Expr) *matching {
 }
 
 // needsInferredBounds reports whether j is an interval join only by its inferred timings.
-func (j *Join) needsInferredBounds(on []*Expr, where func() []*Expr) bool {
+func needsInferredBounds(j *Join, on []*Expr, where func() []*Expr) bool {
 	trial := *j
-	if j.Kind != Interval || trial.byTime(on) != nil {
+	if j.Kind != Interval || byTime(&trial, on) != nil {
 		return false
 	}
 	if j.Type == syntax.Inner {
 		on = slices.Concat(on, where())
 	}
-	if trial.byTime(on) != nil {
+	if byTime(&trial, on) != nil {
 		return false
 	}
 
 	trial.infers = true
-	return trial.byTime(on) != nil
+	return byTime(&trial, on) != nil
 }
 
 // mayFilterByTime reports whether j is a semi or an anti join of two streams with time bounds.
-func (j *Join) mayFilterByTime(on []*Expr) bool {
+func mayFilterByTime(j *Join, on []*Expr) bool {
 	trial := *j
 	trial.infers = true
 	ofStreams := !j.Left.Input.Updating && !j.Right.Input.Updating
-	return j.Filters() && ofStreams && trial.byTime(on) != nil && trial.Between.Lower <= trial.Between.Upper
+	return j.Filters() && ofStreams && byTime(&trial, on) != nil && trial.Between.Lower <= trial.Between.Upper
 }
 
 // byTime also sets j.Between.
-func (j *Join) byTime(conditions []*Expr) *matching {
+func byTime(j *Join, conditions []*Expr) *matching {
 	m := &matching{}
 	j.Between = unbounded
-	for _, c := range j.comparisons(conditions) {
+	for _, c := range comparisons(j, conditions) {
 		if c.op == "=" && !c.left.Constant() && !c.right.Constant() {
 			m.addKey(c)
 		}

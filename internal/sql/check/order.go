@@ -25,48 +25,48 @@ type numbering struct {
 
 const useLimit = "select it as a column of a subquery, and add WHERE rn <= 10 around that; or use QUALIFY"
 
-// numbering adds the values that s sorts by to the columns of r. It returns nil if s has no order.
-func (c *checker) numbering(r *Relation, names scope, s *syntax.Select) *numbering {
+// numberingOf adds the values that s sorts by to the columns of r. It returns nil if s has no order.
+func numberingOf(b *builder, r *Relation, names scope, s *syntax.Select) *numbering {
 	n := &numbering{Order: s.Order, number: -1, ranks: map[int]*Relation{}}
 	for i, column := range r.Columns {
 		if column.over == nil {
 			continue
 		}
 		if n.Order != nil || s.Distinct {
-			c.Unsupported(column.over.Pos, "ROW_NUMBER beside DISTINCT or another ROW_NUMBER",
+			b.Unsupported(column.over.Pos, "ROW_NUMBER beside DISTINCT or another ROW_NUMBER",
 				"use a subquery, or the alias in QUALIFY")
 		}
 		n.Order, n.number = column.over, i
 	}
-	if n.Order == nil || !c.admit(n.Pos, len(n.Partition)+len(n.By)) {
+	if n.Order == nil || !b.admit(n.Pos, len(n.Partition)+len(n.By)) {
 		return nil
 	}
 	names.selected = r.Columns
 	for _, e := range n.Partition {
-		n.partition = append(n.partition, r.columnFor(c.storable(c.bind(&names, e))))
+		n.partition = append(n.partition, columnFor(r, b.storable(b.bind(&names, e))))
 	}
 	for _, key := range n.By {
-		value := c.storable(c.sortValue(&names, key.Expr, n.number < 0))
+		value := b.storable(sortValue(b, &names, key.Expr, n.number < 0))
 		if value.Type.IsNested() {
-			c.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
+			b.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
 		}
-		n.by = append(n.by, r.columnFor(value))
+		n.by = append(n.by, columnFor(r, value))
 	}
 	if s.Distinct && len(r.Columns) > len(names.selected) {
-		c.Errorf(n.Pos, "with DISTINCT, ORDER BY takes only columns of the SELECT list")
+		b.Errorf(n.Pos, "with DISTINCT, ORDER BY takes only columns of the SELECT list")
 	}
 	return n
 }
 
 // sortValue checks an entry of ORDER BY. That of a query prefers aliases, and takes positions.
-func (c *checker) sortValue(names *scope, e *syntax.Expr, ofQuery bool) *Expr {
+func sortValue(b *builder, names *scope, e *syntax.Expr, ofQuery bool) *Expr {
 	switch aliases := namesOf(names.selected); {
 	case ofQuery && e.Kind == syntax.Literal && e.Type.IsInteger():
-		return c.atPosition(e, names.selected, "ORDER BY")
+		return b.atPosition(e, names.selected, "ORDER BY")
 	case ofQuery && e.Kind == syntax.Column && e.Table.Text == "" && len(matches(e.Name, aliases)) == 1:
 		return names.selected[matches(e.Name, aliases)[0]].Value
 	}
-	return c.bind(names, e)
+	return b.bind(names, e)
 }
 
 // atPosition returns the value of the column whose number is e.
@@ -78,7 +78,7 @@ func (b *builder) atPosition(e *syntax.Expr, columns []Column, clause string) *E
 }
 
 // columnFor returns the index of a column with a value, which it adds if there is none.
-func (r *Relation) columnFor(value *Expr) int {
+func columnFor(r *Relation, value *Expr) int {
 	if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.over == nil && sameText(c.Value, value) }); i >= 0 {
 		return i
 	}
@@ -87,40 +87,40 @@ func (r *Relation) columnFor(value *Expr) int {
 }
 
 // limited applies the LIMIT of r, which may be nil. It leaves a ROW_NUMBER to the reader of r.
-func (c *checker) limited(r *Relation) *Relation {
+func limited(b *builder, r *Relation) *Relation {
 	if r == nil || r.numbering == nil || r.numbering.number >= 0 {
 		return r
 	}
 	if r.numbering.Limit == syntax.NoLimit {
-		return inTimeOrder(c, r)
+		return inTimeOrder(b, r)
 	}
-	ranked := c.rank(r, r.numbering.Limit+r.numbering.Offset)
+	ranked := rank(b, r, r.numbering.Limit+r.numbering.Offset)
 	if ranked == nil {
 		return nil
 	}
-	result := c.selectAll(ranked, "")
+	result := b.selectAll(ranked, "")
 	if n := r.numbering; n.Offset > 0 {
-		result.Query.Where = c.apply(n.Pos, ">", ranked.Rank.number, intLiteral(n.Offset))
+		result.Query.Where = b.apply(n.Pos, ">", ranked.Rank.number, intLiteral(n.Offset))
 	}
-	c.project(result, ranked.Columns)
+	b.project(result, ranked.Columns)
 	return result
 }
 
 // complete is limited for a reader that has no WHERE.
-func (c *checker) complete(r *Relation) *Relation {
+func complete(b *builder, r *Relation) *Relation {
 	if r != nil && r.sessionRows != nil {
 		return r.sessionRows()
 	}
 	if r != nil && r.pending != nil {
-		c.refuseUngrouped(r.Pos, r.pending.window)
+		b.refuseUngrouped(r.Pos, r.pending.window)
 		return nil
 	}
-	r = c.limited(r)
+	r = limited(b, r)
 	if r != nil && r.numbering != nil {
-		if all := withoutLimit(c, r); all != nil {
+		if all := withoutLimit(b, r); all != nil {
 			return all
 		}
-		c.Unsupported(r.numbering.Pos, "ROW_NUMBER without a limit", useLimit)
+		b.Unsupported(r.numbering.Pos, "ROW_NUMBER without a limit", useLimit)
 		return nil
 	}
 	return r
@@ -128,20 +128,20 @@ func (c *checker) complete(r *Relation) *Relation {
 
 // limitBy applies the limit that where puts on the ROW_NUMBER of r, whose columns are in names. It
 // returns the result, or nil after an error, and the conditions that remain.
-func (c *checker) limitBy(r *Relation, names *scope, where *syntax.Expr) (ranked *Relation, rest *syntax.Expr) {
+func limitBy(b *builder, r *Relation, names *scope, where *syntax.Expr) (ranked *Relation, rest *syntax.Expr) {
 	limit, number := syntax.NoLimit, r.Columns[r.numbering.number].read
 	for _, e := range splitAnd(where) {
 		if e.Contains(func(e *syntax.Expr) bool {
-			return isSubquery(e) || isColumnName(e) && names.isOutOfReach(c.binder, e)
+			return isSubquery(e) || isColumnName(e) && names.isOutOfReach(b.binder, e)
 		}) {
 			rest = allOf(append(splitAnd(rest), e))
 			continue
 		}
-		bound, implied := c.bind(names, e), true
+		bound, implied := b.bind(names, e), true
 		if bound.has(hasError) {
 			return nil, nil
 		}
-		for _, condition := range c.conjuncts(bound) {
+		for _, condition := range b.conjuncts(bound) {
 			most, exact := upperLimit(condition, number)
 			limit, implied = min(limit, most), implied && exact
 		}
@@ -152,9 +152,9 @@ func (c *checker) limitBy(r *Relation, names *scope, where *syntax.Expr) (ranked
 		}
 	}
 	if limit == syntax.NoLimit {
-		return c.complete(r), where
+		return complete(b, r), where
 	}
-	return c.rank(r, limit), rest
+	return rank(b, r, limit), rest
 }
 
 // upperLimit returns the greatest number that passes e, and whether all from 1 up to it pass.
@@ -195,7 +195,7 @@ func (c *checker) qualify(name string, s *syntax.Select) *Relation {
 		c.Errorf(s.Qualify.Pos, "QUALIFY needs a function with OVER (...); use WHERE or HAVING for other conditions")
 		return nil
 	}
-	ranked, rest := c.limitBy(numbered, newScope("", numbered.Columns), condition)
+	ranked, rest := limitBy(c.builder, numbered, newScope("", numbered.Columns), condition)
 	if ranked == nil {
 		return nil
 	}
@@ -222,12 +222,12 @@ func selectNumbers(e *syntax.Expr, s *syntax.Select) *syntax.Expr {
 }
 
 // sorted returns the candidates of an ORDER BY. The last column lists the values to sort by.
-func (c *checker) sorted(r *Relation) *Relation {
+func sorted(b *builder, r *Relation) *Relation {
 	n, all := r.numbering, r.numbering.candidates
 	var values []*Expr
 	for _, i := range n.by {
 		values = append(values, all.Columns[i].Value)
 	}
-	all.Columns = append(all.Columns[:len(r.Columns)], Column{Name: "order$", Value: c.apply(n.Pos, "ROW", values...)})
+	all.Columns = append(all.Columns[:len(r.Columns)], Column{Name: "order$", Value: b.apply(n.Pos, "ROW", values...)})
 	return all
 }

@@ -8,7 +8,7 @@ import (
 
 // inTimeOrder returns the rows of a query with ORDER BY and without LIMIT, or nil after an error. It
 // numbers all rows in one partition, because that step passes them on in the order of their time.
-func inTimeOrder(c *checker, ordered *Relation) *Relation {
+func inTimeOrder(b *builder, ordered *Relation) *Relation {
 	n := *ordered.numbering
 	n.Order = new(*n.Order)
 	n.Call = &syntax.Expr{Kind: syntax.Call, Pos: n.Pos, Text: "ROW_NUMBER"}
@@ -18,18 +18,18 @@ func inTimeOrder(c *checker, ordered *Relation) *Relation {
 
 	numbered := *ordered
 	numbered.numbering = &n
-	if r := withoutLimit(c, &numbered); r != nil && n.Offset == 0 {
+	if r := withoutLimit(b, &numbered); r != nil && n.Offset == 0 {
 		return r
 	}
 
-	c.Unsupported(n.Pos, "ORDER BY without LIMIT",
+	b.Unsupported(n.Pos, "ORDER BY without LIMIT",
 		"add LIMIT, order a stream by its ascending event time alone, or sort the last query of weir sql --final")
 	return nil
 }
 
 // withoutOrder drops the ORDER BY of a view, unless it limits the rows or begins with the time of a
 // stream. SQL gives the rows of a view no order. r may be nil.
-func withoutOrder(c *checker, r *Relation) *Relation {
+func withoutOrder(b *builder, r *Relation) *Relation {
 	if r == nil || r.numbering == nil {
 		return r
 	}
@@ -38,11 +38,11 @@ func withoutOrder(c *checker, r *Relation) *Relation {
 	if n.number >= 0 || n.Limit != syntax.NoLimit || n.Offset > 0 || len(n.by) == 0 {
 		return r
 	}
-	if !rows.Updating && rows.Columns[n.by[0]].ordersStream() {
+	if !rows.Updating && ordersStream(rows.Columns[n.by[0]]) {
 		return r
 	}
 
-	c.Warnf(n.Pos, "ORDER BY without LIMIT has no effect in a view; sort in the query that reads it")
+	b.Warnf(n.Pos, "ORDER BY without LIMIT has no effect in a view; sort in the query that reads it")
 	rows.Columns = rows.Columns[:len(r.Columns)]
 	return rows
 }

@@ -44,30 +44,30 @@ func (c *checker) result(s *syntax.Select, runs bool) *Output {
 	switch {
 	case r == nil || r.numbering == nil || s.Order == nil || !runs:
 	case c.final, c.tables.SkipsSelects:
-		r, out.Order = c.sorted(r), s.Order
+		r, out.Order = sorted(c.builder, r), s.Order
 	case s.Order.By == nil && !r.numbering.candidates.Updating:
 		r, out.First = r.numbering.candidates, s.Order
 	}
-	if r = c.complete(r); r == nil {
+	if r = complete(c.builder, r); r == nil {
 		return nil
 	}
 	taken := fieldSet{}
 	for i, column := range r.Columns {
-		r.Columns[i].Field, r.Columns[i].Value = taken.claim(column.Name), c.written(column.Value, false)
+		r.Columns[i].Field, r.Columns[i].Value = taken.claim(column.Name), written(c.builder, column.Value, false)
 	}
 	out.Relation = r
 	return out
 }
 
 // written returns e in the form that JSON has for its type.
-func (c *checker) written(e *Expr, iso bool) *Expr {
+func written(b *builder, e *Expr, iso bool) *Expr {
 	switch {
 	case e.Type.Written() == e.Type:
 		return e
 	case iso:
-		return c.apply(e.Pos, "JSON_TIME", e, stringLiteral("T"))
+		return b.apply(e.Pos, "JSON_TIME", e, stringLiteral("T"))
 	}
-	return c.apply(e.Pos, "JSON_TIME", e, stringLiteral(" "))
+	return b.apply(e.Pos, "JSON_TIME", e, stringLiteral(" "))
 }
 
 // derivedSchemaTakes reports whether a derived Avro schema takes values of type t as they are held.
@@ -89,7 +89,7 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	case t.Generator != nil:
 		c.Errorf(s.Table.Pos, "%s makes up its rows; insert into a table with another connector", t.Name)
 	case t.Trial != "":
-		return c.trial(s, t, r)
+		return insertTrial(c.builder, s, t, r)
 	case t.Format == connector.Debezium:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case t.IsFiles() && t.Destination.Unquoted:
@@ -100,67 +100,67 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	if len(c.Errors) > earlier {
 		return nil
 	}
-	return c.insertRows(s, t, r)
+	return insertRows(c.builder, s, t, r)
 }
 
 // insertRows writes r to t, which must take such rows. It returns nil after an error.
-func (c *checker) insertRows(s *syntax.Insert, t *Table, r *Relation) *Output {
-	earlier := len(c.Errors)
+func insertRows(b *builder, s *syntax.Insert, t *Table, r *Relation) *Output {
+	earlier := len(b.Errors)
 	if !r.Updating && t.key != nil {
 		// An operator sets its new key first, and the columns of the query may read the old one.
-		r = c.selectAll(r, "-keyed")
-		c.project(r, r.Query.Input.Columns)
+		r = b.selectAll(r, "-keyed")
+		b.project(r, r.Query.Input.Columns)
 	}
-	assigned := c.assign(s, t, r)
-	if len(c.Errors) > earlier || assigned == nil {
+	assigned := assign(b, s, t, r)
+	if len(b.Errors) > earlier || assigned == nil {
 		return nil
 	}
 	if r.Updating {
-		return c.insertChanges(s, t, r)
+		return insertChanges(b, s, t, r)
 	}
-	return c.write(s.Table.Pos, t, r, assigned, c.sinkKey(t, assigned, func(c Column) *Expr { return c.Value }))
+	return write(b, s.Table.Pos, t, r, assigned, sinkKey(b, t, assigned, func(c Column) *Expr { return c.Value }))
 }
 
 // write replaces the columns of r by the fields of t.
-func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column, key *Expr) *Output {
+func write(b *builder, at syntax.Pos, t *Table, r *Relation, assigned []Column, key *Expr) *Output {
 	r.Columns = nil
 	var attributes []syntax.ColumnDef
 	for i, def := range t.columns {
 		if assigned[i].Value != nil && !t.onlyInKey(i) {
-			value := c.zone.cast(assigned[i].Value, def.Type)
+			value := b.zone.cast(assigned[i].Value, def.Type)
 			switch {
 			case def.Metadata != "":
-				value = c.zone.cast(value, metadataType(metadata[def.Metadata], def.Type))
+				value = b.zone.cast(value, metadataType(metadata[def.Metadata], def.Type))
 				attributes = append(attributes, def)
 			case t.Format == connector.Raw && RawType(def).Kind == types.Bytes && !t.InMemory:
-				value = writeRaw(c.binder, def, value)
+				value = writeRaw(b.binder, def, value)
 			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
-				value = c.written(t.forSchemaText("schema", value), t.ISOValue)
+				value = written(b, t.forSchemaText("schema", value), t.ISOValue)
 			}
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}
 	}
 	if len(r.Columns) == len(attributes) {
-		c.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
+		b.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
 	}
 	if t.Upsert && !r.Updating {
-		checkRepeatedHour(c.binder, at, t, assigned)
+		checkRepeatedHour(b.binder, at, t, assigned)
 	}
 	return &Output{Relation: r, Target: t, Key: key, Metadata: attributes}
 }
 
 // assign returns the column of r for each column of t. Those that are not written have no Value.
-func (c *checker) assign(s *syntax.Insert, t *Table, r *Relation) []Column {
+func assign(b *builder, s *syntax.Insert, t *Table, r *Relation) []Column {
 	assigned := make([]Column, len(t.columns))
 	var writable []int
 	var names []string
 	for i, def := range t.columns {
 		if def.Metadata != "" && !def.Virtual &&
 			(t.Topic == "" || t.Destination != nil || def.Metadata != "timestamp" && def.Metadata != Headers) {
-			c.Errorf(def.Name.Pos, "INSERT can write only the metadata timestamp and headers of a topic; add VIRTUAL")
+			b.Errorf(def.Name.Pos, "INSERT can write only the metadata timestamp and headers of a topic; add VIRTUAL")
 		} else if def.Computed == nil && !def.Virtual {
 			writable, names = append(writable, i), append(names, def.Name.Text)
-			assigned[i] = Column{Value: c.place(s.Table.Pos, null()), fromKey: null()}
+			assigned[i] = Column{Value: b.place(s.Table.Pos, null()), fromKey: null()}
 		}
 	}
 	targets := writable
@@ -168,24 +168,24 @@ func (c *checker) assign(s *syntax.Insert, t *Table, r *Relation) []Column {
 		targets = nil
 	}
 	for _, name := range s.Columns {
-		i := c.find("column", name, names)
+		i := b.find("column", name, names)
 		if i < 0 {
 			return nil
 		}
 		if slices.Contains(targets, writable[i]) {
-			c.Errorf(name.Pos, "%s is in the list twice; remove one", name.Text)
+			b.Errorf(name.Pos, "%s is in the list twice; remove one", name.Text)
 			return nil
 		}
 		targets = append(targets, writable[i])
 	}
 	if len(targets) != len(r.Columns) {
-		c.Errorf(s.Table.Pos, "INSERT INTO %s takes %d columns, and the query has %d", t.Name, len(targets), len(r.Columns))
+		b.Errorf(s.Table.Pos, "INSERT INTO %s takes %d columns, and the query has %d", t.Name, len(targets), len(r.Columns))
 		return nil
 	}
 	for n, i := range targets {
 		assigned[i] = r.Columns[n]
 		if value, def := assigned[i].Value, t.columns[i]; !types.Assignable(value.Type, def.Type) && !value.has(hasError) {
-			c.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",
+			b.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",
 				value.Type, def.Name.Text, def.Type)
 		}
 	}

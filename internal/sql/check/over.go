@@ -47,9 +47,9 @@ type OverCall struct {
 	read *Expr
 }
 
-// stage orders the Overs of a query. Sorting by time loses the order of arrival, and the rows
+// stageOf orders the Overs of a query. Sorting by time loses the order of arrival, and the rows
 // of lead are behind the watermark.
-func (o *Over) stage() int {
+func stageOf(o *Over) int {
 	switch {
 	case slices.ContainsFunc(o.Calls, func(c OverCall) bool { return c.Function == "lead" }):
 		return leadStage
@@ -85,44 +85,44 @@ func (e *Expr) walk(f func(*Expr)) {
 	}
 }
 
-func (e *Expr) isOver() bool { return e.Op == Call && e.Name == overName }
+func isOver(e *Expr) bool { return e.Op == Call && e.Name == overName }
 
 // computeOver is checker.compute for a SELECT list with OVER.
-func computeOver(c *checker, r *Relation, in *input, s *syntax.Select, group Group) *Relation {
+func computeOver(b *builder, r *Relation, in *input, s *syntax.Select, group Group) *Relation {
 	selected, plain := len(r.Columns), *s
 	for _, column := range r.Columns {
 		column.Value.walk(func(e *Expr) {
-			if e.isOver() {
-				r.columnFor(e.Args[overTime])
+			if isOver(e) {
+				columnFor(r, e.Args[overTime])
 			}
 		})
 	}
 	plain.Distinct = false
-	r = c.compute(r, in, &plain, group)
+	r = compute(b, r, in, &plain, group)
 	if having := r.Query.Having; having != nil && having.has(hasOver) {
-		c.misplacedOver(having.Pos)
+		b.misplacedOver(having.Pos)
 	}
-	r = planOver(c, r, group.TTL)
+	r = planOver(b, r, group.TTL)
 	r.Columns = r.Columns[:selected]
 	if s.Distinct {
-		return c.distinctOf(r, group)
+		return distinctOf(b, r, group)
 	}
 	return r
 }
 
 // planOver returns a query with the columns of whole, which reads the results of their calls.
-func planOver(c *checker, whole *Relation, ttl string) *Relation {
+func planOver(b *builder, whole *Relation, ttl string) *Relation {
 	if slices.ContainsFunc(whole.Columns, func(c Column) bool { return c.Value.has(hasError) }) {
 		return whole
 	}
 	p := overPlanner{
-		builder: c.builder, whole: whole, reads: map[string]*Expr{}, taken: fieldSet{}, overs: map[string]*Over{},
+		builder: b, whole: whole, reads: map[string]*Expr{}, taken: fieldSet{}, overs: map[string]*Over{},
 	}
 	inputs, r := *whole, *whole
 	inputs.Columns, r.Columns, r.Key, r.Hidden = p.inputs(), slices.Clone(whole.Columns), nil, nil
 	for _, column := range sortedByField(whole.Columns) { // so that the order of the list does not matter
 		column.Value.walk(func(e *Expr) {
-			if e.isOver() && p.reads[e.Text] == nil {
+			if isOver(e) && p.reads[e.Text] == nil {
 				p.reads[e.Text] = p.add(e, column)
 			}
 		})
@@ -135,7 +135,7 @@ func planOver(c *checker, whole *Relation, ttl string) *Relation {
 		if !column.Value.Constant() {
 			column.fromKey = nil
 		}
-		if last.Over != nil && last.Over.stage() == leadStage {
+		if last.Over != nil && stageOf(last.Over) == leadStage {
 			column.timing = timing{}
 		}
 	}
@@ -186,10 +186,10 @@ func (p *overPlanner) add(e *Expr, column Column) *Expr {
 	switch {
 	case p.whole.Updating:
 		return p.refuse(e.Pos, "OVER on rows that change", "use it on a stream, or after GROUP BY with a window")
-	case i >= 0 && p.whole.Columns[i].isOtherTime():
+	case i >= 0 && isOtherTime(p.whole.Columns[i]):
 		return p.refuse(e.Pos, "OVER by a timestamp that is not the event time", "ORDER BY a column with a WATERMARK, "+
 			"in a view before any LEAD, subquery or join without time bounds")
-	case i < 0 || !p.whole.Columns[i].ordersStream():
+	case i < 0 || !ordersStream(p.whole.Columns[i]):
 		return p.refuseOverOrder(e.Pos, strings.ToUpper(f.Name))
 	case f.Name == "lead" && p.whole.Columns[i].isProcTime:
 		return p.refuse(e.Pos, "LEAD by PROCTIME()", "order by a column with a WATERMARK, or use LAG")
@@ -214,9 +214,9 @@ func (p *overPlanner) add(e *Expr, column Column) *Expr {
 }
 
 // ordersStream reports whether the column is PROCTIME(), or at a bounded distance from the event time.
-func (c Column) ordersStream() bool { return c.isProcTime || c.timing.known }
+func ordersStream(c Column) bool { return c.isProcTime || c.timing.known }
 
-func (c Column) isOtherTime() bool { return c.Value.Type.IsTimestamp() && !c.ordersStream() }
+func isOtherTime(c Column) bool { return c.Value.Type.IsTimestamp() && !ordersStream(c) }
 
 // roleField matches the fields that can be part of an operator's name without ambiguity.
 var roleField = regexp.MustCompile(`^[A-Za-z_]\w{0,23}$`)
@@ -249,7 +249,7 @@ func (p *overPlanner) overFor(e *Expr, time int) *Over {
 
 // chain connects the Overs behind in, and returns the last. It updates the timings of results.
 func (p *overPlanner) chain(in *Relation, results []Column, ttl string) *Relation {
-	byStage := func(a, b *Over) int { return cmp.Or(a.stage()-b.stage(), strings.Compare(a.Role, b.Role)) }
+	byStage := func(a, b *Over) int { return cmp.Or(stageOf(a)-stageOf(b), strings.Compare(a.Role, b.Role)) }
 	for _, o := range slices.SortedFunc(maps.Values(p.overs), byStage) {
 		at := o.Calls[0].Pos
 		switch {
@@ -257,7 +257,7 @@ func (p *overPlanner) chain(in *Relation, results []Column, ttl string) *Relatio
 			return in
 		case len(o.Calls) > maxOverCalls:
 			p.Errorf(at, "a partition may have %d different calls with OVER; move some into a subquery", maxOverCalls)
-		case in.Over != nil && in.Over.stage() == leadStage:
+		case in.Over != nil && stageOf(in.Over) == leadStage:
 			p.Unsupported(at, "LEAD over two different partitions", "write one query for each")
 		}
 		o.Input, o.TTL = in, ttl

@@ -20,7 +20,7 @@ func qualifyOver(c *checker, name string, s *syntax.Select) *Relation {
 	condition := selectOperands(s.Qualify, &inner, aliases)
 	rows := c.block(name, &inner)
 	if rows != nil && rows.numbering != nil {
-		rows, condition = c.limitBy(rows, newScope("", rows.Columns), condition)
+		rows, condition = limitBy(c.builder, rows, newScope("", rows.Columns), condition)
 	}
 	if rows == nil {
 		return nil
@@ -33,7 +33,7 @@ func qualifyOver(c *checker, name string, s *syntax.Select) *Relation {
 		return r
 	}
 	ttl, _ := c.hints(s)
-	return c.distinctOf(r, Group{Pos: s.Pos, TTL: ttl})
+	return distinctOf(c.builder, r, Group{Pos: s.Pos, TTL: ttl})
 }
 
 // selectOperands moves the window functions, the aggregates and the input columns of e to the items

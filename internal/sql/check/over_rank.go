@@ -22,24 +22,24 @@ func needsOverVerb(s *syntax.Select) bool {
 func hasFrame(e *syntax.Expr) bool { return e.Frame != nil || slices.ContainsFunc(e.Args, hasFrame) }
 
 // countsByTime reports whether the rank e is computed with the other window functions of s.
-func countsByTime(c *checker, names *scope, s *syntax.Select, e *syntax.Expr) bool {
-	if by := e.Over.By; len(by) != 1 || by[0].Descending || c.exhausted() || !needsOverVerb(s) {
+func countsByTime(b *builder, names *scope, s *syntax.Select, e *syntax.Expr) bool {
+	if by := e.Over.By; len(by) != 1 || by[0].Descending || b.exhausted() || !needsOverVerb(s) {
 		return false
 	}
 	trial := binder{Report: &syntax.Report{}} // the order of a top-N may name an alias
 	time := trial.bind(names, e.Over.By[0].Expr)
-	c.weight += trial.weight
+	b.weight += trial.weight
 	_, bound := windowCall(e.Over.By[0].Expr)
 	t := timingOf(time, names.columns)
-	return bound != "" || t.known && (!t.inferred || c.forms.take()) || isProcTime(time, names.columns)
+	return bound != "" || t.known && (!t.inferred || b.forms.take()) || isProcTime(time, names.columns)
 }
 
 // withoutLimit returns all rows of a numbered relation, or nil if its order is not that of time.
-func withoutLimit(c *checker, numbered *Relation) *Relation {
+func withoutLimit(b *builder, numbered *Relation) *Relation {
 	n := numbered.numbering
 	whole := *n.candidates
 	if n.unlimited != nil || len(n.by) != 1 || n.By[0].Descending || whole.Updating ||
-		!whole.Columns[n.by[0]].ordersStream() {
+		!ordersStream(whole.Columns[n.by[0]]) {
 		return n.unlimited
 	}
 	whole.Columns = slices.Clone(whole.Columns)
@@ -47,9 +47,9 @@ func withoutLimit(c *checker, numbered *Relation) *Relation {
 	for _, i := range n.partition {
 		partition = append(partition, whole.Columns[i].Value)
 	}
-	whole.Columns[n.number].Value = c.rankOver(n.Call, partition, whole.Columns[n.by[0]].Value)
+	whole.Columns[n.number].Value = b.rankOver(n.Call, partition, whole.Columns[n.by[0]].Value)
 	whole.Columns[n.number].over = nil
-	r := planOver(c, &whole, n.ttl)
+	r := planOver(b, &whole, n.ttl)
 	r.Columns, n.unlimited = r.Columns[:len(numbered.Columns)], r
 	for i, column := range numbered.Columns { // a view may have renamed them
 		r.Columns[i].Name = column.Name

@@ -55,7 +55,7 @@ func marked(side string, columns []Column) []Column {
 
 // uniqueKey returns the key of one side, and those parts of the other side's key that the
 // equalities do not determine. It marks the columns of both sides.
-func (j *Join) uniqueKey() UniqueKey {
+func uniqueKey(j *Join) UniqueKey {
 	var m matching
 	for _, c := range j.equal {
 		m.addKey(c)
@@ -73,13 +73,13 @@ func (j *Join) uniqueKey() UniqueKey {
 	marked("left", j.Left.columns)
 	marked("right", j.Right.columns)
 	if j.Type == syntax.Inner {
-		j.shareMarks(key)
+		shareMarks(j, key)
 	}
 	return key
 }
 
 // shareMarks lets a column stand for the part of key that it equals.
-func (j *Join) shareMarks(key UniqueKey) {
+func shareMarks(j *Join, key UniqueKey) {
 	for _, c := range j.equal {
 		l := slices.IndexFunc(j.Left.columns, func(column Column) bool { return sameText(column.read, c.left) })
 		r := slices.IndexFunc(j.Right.columns, func(column Column) bool { return sameText(column.read, c.right) })
@@ -94,7 +94,7 @@ func (j *Join) shareMarks(key UniqueKey) {
 }
 
 // byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an error.
-func byPrimaryKey(c *checker, at syntax.Pos, t *Table, r *Relation, assigned []Column) *Relation {
+func byPrimaryKey(b *builder, at syntax.Pos, t *Table, r *Relation, assigned []Column) *Relation {
 	n := &numbering{Order: &syntax.Order{Pos: at, Limit: 1}, candidates: r, number: -1, ranks: map[int]*Relation{}}
 	for _, i := range t.key {
 		if index := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == assigned[i].Field }); index >= 0 {
@@ -108,7 +108,7 @@ func byPrimaryKey(c *checker, at syntax.Pos, t *Table, r *Relation, assigned []C
 		numbered.Previously = r.Previously + role
 	}
 
-	result := c.limited(numbered)
+	result := limited(b, numbered)
 	if result != nil {
 		result.Query.Input.Rank.LatestWins = true
 		result.Query.Input.Rank.UniqueKey = keysDiffer(t, r, assigned)

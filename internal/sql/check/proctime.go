@@ -11,15 +11,15 @@ import (
 const kafkaDisorder = 5000
 
 // useKafkaTime makes the Kafka timestamp the event time of in, and reports whether that is possible.
-func useKafkaTime(c *checker, at syntax.Pos, in *input) bool {
+func useKafkaTime(b *builder, at syntax.Pos, in *input) bool {
 	const declare = "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' with a WATERMARK"
 	switch r := byKafkaTime(in.Relation); r {
 	case nil:
-		c.Unsupported(at, "a window on PROCTIME() for rows that come from no table", declare)
+		b.Unsupported(at, "a window on PROCTIME() for rows that come from no table", declare)
 		return false
 	case in.Relation:
 	default:
-		c.Warnf(at, "a window on PROCTIME() uses the Kafka timestamps of the records, and waits %d seconds for late ones; "+
+		b.Warnf(at, "a window on PROCTIME() uses the Kafka timestamps of the records, and waits %d seconds for late ones; "+
 			"to choose the wait, %s; on a quiet topic, the last window stays open unless 'weir.time.follow' is 'clock'",
 			kafkaDisorder/1000, declare)
 		in.Relation, in.times, in.names.columns = r, nil, withoutTiming(in.names.columns)
@@ -68,9 +68,9 @@ func withoutTiming(columns []Column) []Column {
 
 // sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its other
 // readers have. A job of release 23b9540 has a second source, whose offsets it must continue from.
-func (c *checker) sharesSource(table *Relation) bool {
-	session, t := c.session, table.Table
-	if t == nil || !session.DeclaredTime || session.InTimeOrder || c.runsOnce {
+func sharesSource(b *builder, table *Relation) bool {
+	session, t := b.session, table.Table
+	if t == nil || !session.DeclaredTime || session.InTimeOrder || b.runsOnce {
 		return false
 	}
 	return t.SourceKey("time.order") != "always"

@@ -10,11 +10,11 @@ func callsProcTime(e *syntax.Expr) bool { return e.Kind == syntax.Call && e.Text
 
 // stampRows makes the changing rows of in keep the timestamp of their last change, which is then
 // their PROCTIME(). A row that is taken back must have the value that it had when it was new.
-func (c *checker) stampRows(q fromContext, at syntax.Pos, in *input) {
+func stampRows(b *builder, q fromContext, at syntax.Pos, in *input) {
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: at, Facts: in.Facts}
 	r.Query = &Query{Input: in.Relation, Once: true}
-	r.Columns = append(c.copies(at, in.names.columns), Column{Name: "proctime$", Value: c.place(at, procTime())})
-	c.project(r, in.names.columns)
+	r.Columns = append(b.copies(at, in.names.columns), Column{Name: "proctime$", Value: b.place(at, procTime())})
+	b.project(r, in.names.columns)
 
 	columns := slices.Clone(in.names.columns)
 	for i := range columns {
@@ -27,7 +27,7 @@ func (c *checker) stampRows(q fromContext, at syntax.Pos, in *input) {
 }
 
 // carryStamp makes s carry the stamp of its rows, and returns the expression that reads it.
-func (s *Side) carryStamp(stamp *Expr) *Expr {
+func carryStamp(s *Side, stamp *Expr) *Expr {
 	field := s.fields.claim("proctime")
 	s.carried[field] = Column{Field: field, Value: stamp}
 	return stored(stamp, Field, field)
@@ -45,9 +45,9 @@ func (g *grouping) renewProcTime(in *input) {
 }
 
 // refuseProcTimeInHaving refuses a condition that could not be repeated for the old row of a group.
-func (c *checker) refuseProcTimeInHaving(r *Relation) {
+func refuseProcTimeInHaving(b *builder, r *Relation) {
 	if having := r.Query.Having; r.Updating && readsProcTime(having) {
-		c.Unsupported(having.Pos, "PROCTIME() outside an aggregate in HAVING",
+		b.Unsupported(having.Pos, "PROCTIME() outside an aggregate in HAVING",
 			"write MAX(PROCTIME()), or select PROCTIME() in a view and filter that view with WHERE")
 	}
 }

@@ -11,9 +11,9 @@ import (
 // PROCTIME() into an ordinary time column for such a window. useKafkaTime handles all other inputs.
 
 // followRecordTime prepares in for a window, if that is one on PROCTIME() behind a step with state.
-func (c *checker) followRecordTime(q fromContext, call *syntax.Window, in *input) {
+func followRecordTime(b *builder, q fromContext, call *syntax.Window, in *input) {
 	in.names.updating = in.Updating
-	trial := binder{Report: &syntax.Report{}, weight: c.weight, zone: c.zone}
+	trial := binder{Report: &syntax.Report{}, weight: b.weight, zone: b.zone}
 	by := trial.bind(in.names, call.Time)
 	if callsProcTime(call.Time) { // changing rows have no stamp yet
 		by = procTime()
@@ -22,7 +22,7 @@ func (c *checker) followRecordTime(q fromContext, call *syntax.Window, in *input
 		return
 	}
 
-	c.Warnf(call.Time.Pos, "this window on PROCTIME() uses the event time of its input, or the Kafka timestamps "+
+	b.Warnf(call.Time.Pos, "this window on PROCTIME() uses the event time of its input, or the Kafka timestamps "+
 		"of a table without a WATERMARK; on a quiet topic, the last window stays open unless 'weir.time.follow' is 'clock'")
 	in.Relation = withAnyTime(in.Relation)
 
@@ -33,7 +33,7 @@ func (c *checker) followRecordTime(q fromContext, call *syntax.Window, in *input
 	case timingOf(by, rowTimes{}.of(in.Relation)).known:
 		return
 	default:
-		c.stampRows(q, call.Pos, in)
+		stampRows(b, q, call.Pos, in)
 		in.addToNames("-" + in.alias)
 		now = Column{read: in.names.stamp}
 	}
@@ -63,7 +63,7 @@ func withAnyTime(r *Relation) *Relation {
 	second.Timed, second.loadable = true, false
 	second.addToNames("-proctime")
 
-	inputs := second.detach()
+	inputs := detach(&second)
 	if inputs == nil && r.Table == nil {
 		return nil
 	}
@@ -85,7 +85,7 @@ func withAnyTime(r *Relation) *Relation {
 }
 
 // detach gives r its own copy of its step, and returns the inputs from which it gets event time.
-func (r *Relation) detach() (inputs []**Relation) {
+func detach(r *Relation) (inputs []**Relation) {
 	switch {
 	case r.Table != nil:
 		r.Table = new(*r.Table)

@@ -140,7 +140,7 @@ func (p product) join(order []*factor) *input {
 			return nil
 		}
 		q.joined = p.q.joined || f != order[len(order)-1]
-		in = joinInputs(p.c, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.input)
+		in = joinInputs(p.c.builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.input)
 	}
 	return in
 }

@@ -12,7 +12,7 @@ import (
 
 // query returns a new relation with a Query, or nil if an error leaves its columns unknown.
 func (c *checker) query(name string, s *syntax.Select) *Relation {
-	return c.complete(c.block(name, s))
+	return complete(c.builder, c.block(name, s))
 }
 
 // block is query without the limit of ORDER BY or ROW_NUMBER. With those, the result has a numbering.
@@ -48,14 +48,14 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 // selectOver is block once FROM is checked.
 func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relation {
 	name, previously := q.name, q.previously
-	if !c.groupWindow(q, in, s) {
+	if !groupWindow(c.builder, q, in, s) {
 		return nil
 	}
-	requireHintedTables(c, s, in)
+	requireHintedTables(c.builder, s, in)
 	ttl, _ := c.hints(s) // without the entries that the joins have used
 	in.names.updating = in.Updating
 	if in.Updating && in.condition == nil && s.Contains(callsProcTime) {
-		c.stampRows(q, s.Pos, in)
+		stampRows(c.builder, q, s.Pos, in)
 	}
 	r := &Relation{Name: name, Previously: previously, Pos: s.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
 	if r.Columns = c.items(in.names, s); r.Columns == nil {
@@ -66,15 +66,15 @@ func (c *checker) selectOver(q fromContext, s *syntax.Select, in *input) *Relati
 		r.Query.Where = allTrue(c.binder, append(operandsOfAnd(in.condition), operandsOfAnd(r.Query.Where)...))
 	}
 	selected := len(r.Columns)
-	n := c.numbering(r, *in.names, s)
-	compute := (*checker).compute
+	n := numberingOf(c.builder, r, *in.names, s)
+	finish := compute
 	if slices.ContainsFunc(r.Columns, usesOver) {
-		compute = computeOver
+		finish = computeOver
 	} else if in.window.onlyGroups() && n == nil && !s.Distinct && !aggregatesRows(r, s) {
 		r.pending = &pendingWindow{input: in.Relation, columns: in.names.columns, window: in.window}
 		return r
 	}
-	r = compute(c, r, in, s, Group{Pos: s.Pos, TTL: ttl})
+	r = finish(c.builder, r, in, s, Group{Pos: s.Pos, TTL: ttl})
 	if n == nil {
 		return r
 	}
@@ -92,22 +92,22 @@ func (b *builder) where(r *Relation, names *scope, e *syntax.Expr, clause string
 }
 
 // compute checks GROUP BY, HAVING and DISTINCT, and returns the relation with the final columns.
-func (c *checker) compute(r *Relation, in *input, s *syntax.Select, group Group) *Relation {
-	aggregates, missing := aggregatesRows(r, s), c.missingBounds
+func compute(b *builder, r *Relation, in *input, s *syntax.Select, group Group) *Relation {
+	aggregates, missing := aggregatesRows(r, s), b.missingBounds
 	switch {
 	case aggregates:
-		c.groupBy(r, in, s, group)
+		groupBy(b, r, in, s, group)
 	case s.Distinct:
-		c.group(r, in, valuesOf(r.Columns), group)
+		groupByKeys(b, r, in, valuesOf(r.Columns), group)
 	default:
-		c.project(r, slices.Concat(in.names.columns, in.times))
+		b.project(r, slices.Concat(in.names.columns, in.times))
 	}
-	c.requireWindowGroup(r, in.window)
-	if c.missingBounds > missing && in.window != nil {
-		c.forms.expanded[in.window.call] = true
+	requireWindowGroup(b, r, in.window)
+	if b.missingBounds > missing && in.window != nil {
+		b.forms.expanded[in.window.call] = true
 	}
 	if aggregates && s.Distinct {
-		return c.distinctOf(r, group)
+		return distinctOf(b, r, group)
 	}
 	return r
 }
@@ -128,7 +128,7 @@ func valuesOf(columns []Column) (values []*Expr) {
 func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
 	for _, item := range s.Items {
 		switch e := item.Expr; {
-		case e.Over != nil && !countsByTime(c, names, s, e):
+		case e.Over != nil && !countsByTime(c.builder, names, s, e):
 			name := cmp.Or(item.Alias.Text, fmt.Sprint(unnamed, len(columns)))
 			columns = append(columns, Column{Name: name, Value: c.place(e.Pos, intLiteral(0)), over: e.Over})
 		case e.Kind != syntax.Star:
@@ -222,13 +222,13 @@ func (b *builder) selectAll(of *Relation, role string) *Relation {
 }
 
 // distinctOf returns the different rows of a query that has its own GROUP BY.
-func (c *checker) distinctOf(of *Relation, g Group) *Relation {
+func distinctOf(b *builder, of *Relation, g Group) *Relation {
 	const role = "-distinct"
-	r := c.selectAll(of, role)
+	r := b.selectAll(of, role)
 	if of.Previously != "" {
 		r.Previously = of.Previously + role
 	}
-	c.group(r, &input{Relation: of}, valuesOf(r.Columns), g)
+	groupByKeys(b, r, &input{Relation: of}, valuesOf(r.Columns), g)
 	return r
 }
 

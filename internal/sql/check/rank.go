@@ -71,7 +71,7 @@ type Term struct {
 }
 
 // rank returns the rows of a numbered relation up to a limit, or nil after an error.
-func (c *checker) rank(numbered *Relation, limit int) *Relation {
+func rank(b *builder, numbered *Relation, limit int) *Relation {
 	n, in := numbered.numbering, numbered.numbering.candidates
 	switch {
 	case n.ranks[limit] != nil:
@@ -79,14 +79,14 @@ func (c *checker) rank(numbered *Relation, limit int) *Relation {
 	case slices.ContainsFunc(in.Columns, func(c Column) bool { return c.Value.has(hasError) }):
 		return nil
 	case limit < 1 || limit > function.MaxRanks:
-		c.Errorf(n.Pos, "the limit is %d rows, expected 1 to %d", limit, function.MaxRanks)
+		b.Errorf(n.Pos, "the limit is %d rows, expected 1 to %d", limit, function.MaxRanks)
 		return nil
 	}
 	var partition []*Expr
 	for _, i := range n.partition {
 		partition = append(partition, in.Columns[i].read)
 	}
-	k := &Rank{Input: in, Limit: limit, TTL: n.ttl, Key: c.apply(n.Pos, "ROW", keyParts(partition)...)}
+	k := &Rank{Input: in, Limit: limit, TTL: n.ttl, Key: b.apply(n.Pos, "ROW", keyParts(partition)...)}
 	if n.Call != nil && n.Call.Text != "ROW_NUMBER" {
 		k.Ties = strings.ToLower(n.Call.Text)
 	}
@@ -95,19 +95,19 @@ func (c *checker) rank(numbered *Relation, limit int) *Relation {
 		Name: numbered.Name, Previously: numbered.Previously, Pos: n.Pos, Rank: k, Columns: slices.Clone(numbered.Columns),
 	}
 	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches, loadable: in.loadable && !k.Several()}
-	c.rankKeys(r, n)
-	c.rankKind(r, n)
+	rankKeys(b, r, n)
+	chooseRankKind(b, r, n)
 	if k.Kind != First {
-		r.readFromList()
+		readFromList(r)
 	}
-	if len(c.Errors) == 0 { // a second check of the statement must find the errors again
+	if len(b.Errors) == 0 { // a second check of the statement must find the errors again
 		n.ranks[limit] = r
 	}
 	return r
 }
 
 // rankKeys sets the unique key of r, and the column of ROW_NUMBER.
-func (c *checker) rankKeys(r *Relation, n *numbering) {
+func rankKeys(b *builder, r *Relation, n *numbering) {
 	k, fromKey := r.Rank, map[string]*Expr{}
 	var parts []*Expr
 	for i, value := range k.Key.Args {
@@ -128,7 +128,7 @@ func (c *checker) rankKeys(r *Relation, n *numbering) {
 	bigint := types.Of(types.BigInt)
 	number := newExpr(Cast, "CAST", bigint, intLiteral(1))
 	if k.Several() {
-		k.RowKey = c.apply(n.Pos, "ROW", append(parts, newExpr(Field, PositionField, bigint))...)
+		k.RowKey = b.apply(n.Pos, "ROW", append(parts, newExpr(Field, PositionField, bigint))...)
 		number = newExpr(Part, "KEY", bigint, intLiteral(len(parts)+1))
 		r.Key = append(r.Key, Column{Name: "ROW_NUMBER()", fromKey: number})
 	}
@@ -141,46 +141,46 @@ func (c *checker) rankKeys(r *Relation, n *numbering) {
 	}
 }
 
-// rankKind decides how r is computed.
-func (c *checker) rankKind(r *Relation, n *numbering) {
+// chooseRankKind decides how r is computed.
+func chooseRankKind(b *builder, r *Relation, n *numbering) {
 	k, columns := r.Rank, n.candidates.Columns
 	for i, key := range n.By {
 		column := columns[n.by[i]]
 		if key.NullsFirst && !column.timing.isExact() {
-			k.By = append(k.By, Term{c.apply(n.Pos, "IS NULL", column.read), true})
+			k.By = append(k.By, Term{b.apply(n.Pos, "IS NULL", column.read), true})
 		}
 		k.By = append(k.By, Term{column.read, key.Descending})
 	}
 	for _, i := range n.partition {
-		if t := columns[i].timing; t.window != nil && !t.nullable && (!t.inferred || c.forms.take()) {
-			r.closeWith(t)
+		if t := columns[i].timing; t.window != nil && !t.nullable && (!t.inferred || b.forms.take()) {
+			closeWith(r, t)
 			k.Until = t.deadline(columns[i].read)
 			break
 		}
 	}
 	if len(n.by) > 0 && !k.Input.Updating && k.Ties == "" {
-		c.rankByTime(r, n)
+		rankByTime(b, r, n)
 	}
 }
 
 // rankByTime handles an order of a stream that ends with the event time or PROCTIME().
-func (c *checker) rankByTime(r *Relation, n *numbering) {
+func rankByTime(b *builder, r *Relation, n *numbering) {
 	k, last := r.Rank, len(n.by)-1
 	by, descending := n.candidates.Columns[n.by[last]], n.By[last].Descending
 	deduplicates := k.Limit == 1 && last == 0 && n.number >= 0 && (by.timing.isTime() || by.isProcTime)
-	if k.Limit == 1 && k.Window == nil && n.startsByOtherTime() && c.forms.take() {
+	if k.Limit == 1 && k.Window == nil && n.startsByOtherTime() && b.forms.take() {
 		k.Retime = retimeColumns(r.Columns, by.read, by.timing)
 		deduplicates = true
 	}
 	if deduplicates && k.Window == nil {
-		c.deduplicate(r, by, descending)
+		deduplicate(b, r, by, descending)
 	} else if descending && (deduplicates || by.isProcTime) {
-		c.preferLater(k)
+		preferLater(b, k)
 	}
 }
 
 // closeWith gives r tumbling windows that end after the last record of each value of a bound.
-func (r *Relation) closeWith(bound timing) {
+func closeWith(r *Relation, bound timing) {
 	w, last := bound.window, bound.fromEnd+bound.lag.Upper
 	r.Rank.Window = &Window{Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every, Zone: w.Zone}
 	// Both windows of a repeated hour may share a deadline, which is then not the end of the first.
@@ -216,7 +216,7 @@ func (t timing) end(bound *Expr) *Expr {
 }
 
 // deduplicate makes r keep the first or the last row by a time.
-func (c *checker) deduplicate(r *Relation, by Column, last bool) {
+func deduplicate(b *builder, r *Relation, by Column, last bool) {
 	k := r.Rank
 	k.Deduplicates, k.OnArrival = true, by.isProcTime
 	if !last {
@@ -226,43 +226,43 @@ func (c *checker) deduplicate(r *Relation, by Column, last bool) {
 
 	r.versioned = !k.OnArrival
 	if r.versioned && !connector.Expires(k.TTL) {
-		c.preferLater(k)
+		preferLater(b, k)
 		return
 	}
 	k.Kind = Last
 	if k.OnArrival {
-		c.lastToArrive(r)
+		lastToArrive(b, r)
 	} else {
-		c.lastByTime(r, by.read)
+		lastByTime(b, r, by.read)
 	}
 }
 
 // lastToArrive stores each column in an ARRAY, because the aggregate last skips nulls.
-func (c *checker) lastToArrive(r *Relation) {
+func lastToArrive(b *builder, r *Relation) {
 	for _, field := range r.Rank.Fields {
 		if field.read.Op == Field {
-			boxed := c.apply(r.Pos, "ARRAY", field.read)
+			boxed := b.apply(r.Pos, "ARRAY", field.read)
 			r.Rank.Aggregates = append(r.Rank.Aggregates, Aggregate{
 				Field: field.Field, Function: "last", Pos: r.Pos, Argument: boxed,
 			})
-			r.reread(field, c.apply(r.Pos, "ITEM", stored(boxed, Field, field.Field), intLiteral(1)))
+			reread(r, field, b.apply(r.Pos, "ITEM", stored(boxed, Field, field.Field), intLiteral(1)))
 		}
 	}
 }
 
 // lastByTime stores the row in a text that sorts by time. The
 // field is named after the columns, so that a stored row never lacks one.
-func (c *checker) lastByTime(r *Relation, time *Expr) {
-	arrival := c.arrival(r.Rank.Input)
+func lastByTime(b *builder, r *Relation, time *Expr) {
+	arrival := arrivalOrder(b, r.Rank.Input)
 	args := []*Expr{time, arrival[0]}
 	if len(arrival) > 1 { // the first field decides among equal offsets
 		args = append(args, stringLiteral(positionsField), arrival[1])
 	}
-	r.Rank.storeVersion(c.binder, r.Pos, args...)
+	storeVersion(r.Rank, b.binder, r.Pos, args...)
 }
 
 // storeVersion makes k keep the row with the greatest args, which are the first ones of ROW_VERSION.
-func (k *Rank) storeVersion(b *binder, at syntax.Pos, args ...*Expr) {
+func storeVersion(k *Rank, b *binder, at syntax.Pos, args ...*Expr) {
 	for _, field := range k.Fields {
 		args = append(args, stringLiteral(field.Field), field.read)
 	}
@@ -270,14 +270,14 @@ func (k *Rank) storeVersion(b *binder, at syntax.Pos, args ...*Expr) {
 	k.Aggregates = []Aggregate{{Field: "row$" + shortHash(version.Text), Function: "max", Pos: at, Argument: version}}
 }
 
-func (r *Relation) reread(field Column, read *Expr) {
+func reread(r *Relation, field Column, read *Expr) {
 	if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == field.Field }); i >= 0 {
 		r.Columns[i].read = read
 	}
 }
 
 // readFromList describes the columns of rows that have been stored whole.
-func (r *Relation) readFromList() {
+func readFromList(r *Relation) {
 	weight := 0
 	for _, field := range r.Rank.Fields {
 		weight += field.read.weight

@@ -9,12 +9,12 @@ import (
 
 // limitInJoin applies a limit such as r.rn <= 3, from ON or WHERE, to a side of a join whose
 // ROW_NUMBER needs one. The condition also stays where it is. The result is nil after an error.
-func limitInJoin(c *checker, q fromContext, f *syntax.From, r *Relation) *Relation {
-	if r.numbering.number < 0 || withoutLimit(c, r) != nil {
+func limitInJoin(b *builder, q fromContext, f *syntax.From, r *Relation) *Relation {
+	if r.numbering.number < 0 || withoutLimit(b, r) != nil {
 		return r
 	}
 
-	names := c.aliased(f, r.Columns)
+	names := b.aliased(f, r.Columns)
 	alias, number := cmp.Or(f.Alias.Text, f.Table.Text), names.columns[r.numbering.number].Name
 	isOther := func(e *syntax.Expr) bool {
 		isNumber := e.Kind == syntax.Column && e.Name.Text == number && cmp.Or(e.Table.Text, alias) == alias
@@ -28,6 +28,6 @@ func limitInJoin(c *checker, q fromContext, f *syntax.From, r *Relation) *Relati
 		return r
 	}
 
-	ranked, _ := c.limitBy(r, names, allOf(limits))
+	ranked, _ := limitBy(b, r, names, allOf(limits))
 	return ranked
 }

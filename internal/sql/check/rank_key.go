@@ -9,7 +9,7 @@ import (
 
 // withOwnKey returns the rows of a top-N under the PRIMARY KEY of t, if that identifies the ranked
 // rows instead of their positions. It returns nil for other queries and keys.
-func withOwnKey(c *checker, s *syntax.Insert, t *Table, r *Relation, assigned []Column) *Relation {
+func withOwnKey(b *builder, s *syntax.Insert, t *Table, r *Relation, assigned []Column) *Relation {
 	var key []Column
 	for _, i := range t.key {
 		if assigned[i].read != nil {
@@ -24,14 +24,14 @@ func withOwnKey(c *checker, s *syntax.Insert, t *Table, r *Relation, assigned []
 		return nil
 	case k.Input.Updating && k.Input.Key.isAmong(candidates):
 	case !k.Input.Updating && k.Ties != "": // no column has the position
-		c.Warnf(s.Table.Pos, "the rows of a stream have no unique key; "+
+		b.Warnf(s.Table.Pos, "the rows of a stream have no unique key; "+
 			"if ranked rows share a PRIMARY KEY of %s, it gets only one of them", t.Name)
 	default:
 		return nil
 	}
-	ranked := regroup(c, r, key)
-	result := c.selectAll(ranked, "")
-	c.project(result, ranked.Columns)
+	ranked := regroup(b, r, key)
+	result := b.selectAll(ranked, "")
+	b.project(result, ranked.Columns)
 	return result
 }
 
@@ -53,19 +53,19 @@ func rankedColumns(r *Relation, columns []Column) (*Rank, []Column) {
 
 // regroup returns the table in under another key. A row that moves leaves one position and enters
 // another, in either order. An aggregate counts both changes, where a plain delete could come last.
-func regroup(c *checker, in *Relation, key []Column) *Relation {
+func regroup(b *builder, in *Relation, key []Column) *Relation {
 	var parts []*Expr
 	for _, column := range key {
 		parts = append(parts, column.read)
 	}
 	k := &Rank{
-		Kind: Last, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: c.apply(in.Pos, "ROW", keyParts(parts)...),
+		Kind: Last, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: b.apply(in.Pos, "ROW", keyParts(parts)...),
 	}
 	k.TTL = "1ms" // a key leaves with its last final row
-	k.storeVersion(c.binder, in.Pos, cast(null(), types.Of(types.Timestamp)), intLiteral(0))
+	storeVersion(k, b.binder, in.Pos, cast(null(), types.Of(types.Timestamp)), intLiteral(0))
 	r := &Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
 	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches}
-	c.rankKeys(r, &numbering{Order: &syntax.Order{Pos: in.Pos}, number: -1})
-	r.readFromList()
+	rankKeys(b, r, &numbering{Order: &syntax.Order{Pos: in.Pos}, number: -1})
+	readFromList(r)
 	return r
 }

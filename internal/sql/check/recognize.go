@@ -50,13 +50,13 @@ type recognition struct {
 }
 
 // recognized returns the matches in rows, the input of f. Both are nil after an error.
-func recognized(c *checker, q fromContext, f *syntax.From, rows *Relation) *input {
+func recognized(b *builder, q fromContext, f *syntax.From, rows *Relation) *input {
 	def := f.Recognize
-	if rows == nil || !c.admit(def.Pos, len(def.Partition)+len(def.By)+len(def.Measures)) {
+	if rows == nil || !b.admit(def.Pos, len(def.Partition)+len(def.By)+len(def.Measures)) {
 		return nil
 	}
 	if rows.Updating {
-		c.Unsupported(def.Pos, "MATCH_RECOGNIZE over rows that change", "read a stream, or group by a window")
+		b.Unsupported(def.Pos, "MATCH_RECOGNIZE over rows that change", "read a stream, or group by a window")
 		return nil
 	}
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
@@ -66,13 +66,13 @@ func recognized(c *checker, q fromContext, f *syntax.From, rows *Relation) *inpu
 	if q.joined {
 		r.addToNames("-" + alias)
 	}
-	m := recognition{builder: c.builder, def: def}
+	m := recognition{builder: b, def: def}
 	if !m.check(r, rows, f.Table.Text) {
 		return nil
 	}
-	measures := c.selectAll(r, "-measures")
-	c.project(measures, r.Columns)
-	return &input{Relation: measures, names: c.aliased(f, measures.Columns), alias: alias, where: q.where}
+	measures := b.selectAll(r, "-measures")
+	b.project(measures, r.Columns)
+	return &input{Relation: measures, names: b.aliased(f, measures.Columns), alias: alias, where: q.where}
 }
 
 // check completes r, and reports whether its columns are known.

@@ -14,14 +14,14 @@ const nullSafe = "IS NOT DISTINCT FROM"
 // Filters reports whether the result has only rows of the left side.
 func (j *Join) Filters() bool { return j.Type == syntax.Semi || j.Type == syntax.Anti }
 
-// equalities returns the conditions that can be parts of the key of a regular join, sorted.
-func (j *Join) equalities(conditions []*Expr) (all []comparison) {
+// keyEqualities returns the conditions that can be parts of the key of a regular join, sorted.
+func keyEqualities(j *Join, conditions []*Expr) (all []comparison) {
 	for _, e := range conditions {
 		plain, op := e, "="
 		if e.Op == Call && e.Name == "NOT" && e.Args[0].Op == Call && e.Args[0].Name == "IS DISTINCT FROM" {
 			plain, op = newExpr(Call, "=", e.Type, e.Args[0].Args...), nullSafe
 		}
-		for _, c := range j.comparisons([]*Expr{plain}) {
+		for _, c := range comparisons(j, []*Expr{plain}) {
 			if c.op == "=" && !c.left.Constant() && !c.right.Constant() {
 				all = append(all, comparison{e, c.left, c.right, op})
 			}
@@ -36,10 +36,10 @@ func (j *Join) equalities(conditions []*Expr) (all []comparison) {
 // byEqualities makes j a regular join on its equalities. Without one, a table is broadcast, and
 // other rows meet in one subtask. An inner join uses WHERE only if ON has no equality, so that WHERE
 // may change.
-func (j *Join) byEqualities(b *binder, at syntax.Pos, on []*Expr, where func() []*Expr) {
-	j.Kind, j.Between, j.equal = Regular, Span{}, j.equalities(on)
+func byEqualities(j *Join, b *binder, at syntax.Pos, on []*Expr, where func() []*Expr) {
+	j.Kind, j.Between, j.equal = Regular, Span{}, keyEqualities(j, on)
 	if j.equal == nil && j.Type == syntax.Inner {
-		j.equal = j.equalities(where())
+		j.equal = keyEqualities(j, where())
 	}
 	var m matching
 	for _, c := range j.equal {
@@ -106,7 +106,7 @@ func allTrue(b *binder, conditions []*Expr) (all *Expr) {
 
 // regularFacts changes f, which describes the left side, to describe the result of a regular join.
 // As in Flink, no column of that result is an event time.
-func (j *Join) regularFacts(f Facts) Facts {
+func regularFacts(j *Join, f Facts) Facts {
 	l, r := j.Left.Input, j.Right.Input
 	for _, side := range []*Side{j.Left, j.Right} {
 		side.beforeJoin = slices.Clone(side.columns)
@@ -120,7 +120,7 @@ func (j *Join) regularFacts(f Facts) Facts {
 		f.Timed = false
 	}
 	if f.Updating {
-		f.Key, f.keyForm = j.uniqueKey(), pairKey
+		f.Key, f.keyForm = uniqueKey(j), pairKey
 	}
 	return f
 }

@@ -74,7 +74,7 @@ func (b *binder) and(first, second *Expr) *Expr {
 
 // lookUpAt makes the left side of a temporal join read the table at the time asOf. It returns the
 // further conditions of the join: a row without a time finds no version.
-func (s *Side) lookUpAt(b *binder, asOf *syntax.Expr) (conditions []*Expr) {
+func lookUpAt(s *Side, b *binder, asOf *syntax.Expr) (conditions []*Expr) {
 	at := b.bind(scopeOf(slices.Clone(s.columns)), asOf)
 	t := timingOf(at, s.columns)
 	if t.nullable {

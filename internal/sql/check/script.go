@@ -204,7 +204,7 @@ func (b *builder) admit(at syntax.Pos, columns int) bool {
 }
 
 func (c *checker) view(name string, v *syntax.View) *Relation {
-	r := c.limited(withoutOrder(c, c.block(name, v.Query)))
+	r := limited(c.builder, withoutOrder(c.builder, c.block(name, v.Query)))
 	if r != nil {
 		c.rename(r.Columns, v.Columns)
 	}

@@ -22,27 +22,27 @@ type WindowRows struct {
 
 // windowRows returns the columns of in followed by the bounds of w, or nil after an error. where
 // precedes the window, and may be nil.
-func windowRows(c *checker, q fromContext, w *Window, in *input, where *syntax.Expr) *input {
+func windowRows(b *builder, q fromContext, w *Window, in *input, where *syntax.Expr) *input {
 	at := w.call.Pos
-	if !c.admit(at, len(in.names.columns)) {
+	if !b.admit(at, len(in.names.columns)) {
 		return nil
 	}
 
 	s := &WindowRows{Rows: newSide(in, "l_", at), Window: w}
 	if where != nil {
-		s.Where = c.perRow(c.condition(in.names, where, "WHERE"), "WHERE")
+		s.Where = b.perRow(b.condition(in.names, where, "WHERE"), "WHERE")
 	}
 	if w.timing.nullable {
-		s.Where = c.and(s.Where, c.isNotNull(w.by))
+		s.Where = b.and(s.Where, b.isNotNull(w.by))
 	}
 
 	names := scopeOf(s.Rows.columns)
 	if w.Gap > 0 {
 		var partition []*Expr
 		for _, e := range w.call.Partition {
-			partition = append(partition, c.perRow(c.storable(c.bind(names, e)), "PARTITION BY"))
+			partition = append(partition, b.perRow(b.storable(b.bind(names, e)), "PARTITION BY"))
 		}
-		s.Rows.Key = c.apply(at, "ROW", keyParts(partition)...)
+		s.Rows.Key = b.apply(at, "ROW", keyParts(partition)...)
 	}
 
 	columns := withoutTiming(s.Rows.columns) // a session has no greatest length
@@ -50,7 +50,7 @@ func windowRows(c *checker, q fromContext, w *Window, in *input, where *syntax.E
 		columns[i].isProcTime, columns[i].fromKey = false, nil
 	}
 
-	bounds := w.columns(true)
+	bounds := windowColumns(w, true)
 	from, to := stored(w.start, Field, "window_start"), stored(w.end, Field, "window_end")
 	bounds[0].read, bounds[1].read, bounds[2].read = w.fromInstants(from, to)
 
@@ -61,16 +61,16 @@ func windowRows(c *checker, q fromContext, w *Window, in *input, where *syntax.E
 	}
 	rows := &input{Relation: r, names: scopeOf(slices.Concat(columns, bounds)), alias: in.alias}
 
-	time := c.bind(names, w.call.Time)
+	time := b.bind(names, w.call.Time)
 	if !in.Updating {
 		s.Retime = retimeTo(time, w.timing)
 		return rows
 	}
 
 	if callsProcTime(w.call.Time) {
-		time = s.Rows.carryStamp(c.place(at, in.names.stamp))
+		time = carryStamp(s.Rows, b.place(at, in.names.stamp))
 	}
-	s.Table = &TableWindows{Time: time, Wait: c.tableWait(w, in.Relation)}
+	s.Table = &TableWindows{Time: time, Wait: tableWait(b, w, in.Relation)}
 	rows.closed = &Window{start: bounds[0].read, end: bounds[1].read, time: bounds[2].read}
 	bounds[1].timing.window.overTable = true
 	return rows
@@ -85,7 +85,7 @@ func (r *Relation) addToNames(role string) {
 }
 
 // withSessionRows returns in with its sessions computed for each row. It returns nil after an error.
-func (in *input) withSessionRows() *input {
+func withSessionRows(in *input) *input {
 	if in.sessionRows == nil {
 		return in
 	}
@@ -105,7 +105,7 @@ func (in *input) withSessionRows() *input {
 // overSessions is checker.selectOver for an input with sessions. It prefers their Group.
 func overSessions(c *checker, q fromContext, s *syntax.Select, in *input) *Relation {
 	perRow := func() *Relation {
-		if rows := in.withSessionRows(); rows != nil {
+		if rows := withSessionRows(in); rows != nil {
 			return c.selectOver(q, s, rows)
 		}
 		return nil

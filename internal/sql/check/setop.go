@@ -33,7 +33,7 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 	case syntax.ExceptAll, syntax.IntersectAll:
 		r.Columns = append(r.Columns, Column{Name: "copies$", Value: s.occurrences(all)})
 	}
-	s.group(r, &input{Relation: all}, keys, group)
+	groupByKeys(s.builder, r, &input{Relation: all}, keys, group)
 	r.Grows = s.grows(all.Union)
 	if len(r.Columns) > len(keys) {
 		return s.repeat(r)
@@ -100,7 +100,7 @@ func (s setOperation) repeat(counted *Relation) *Relation {
 	last := len(counted.Columns) - 1
 	u := &Unnest{Alias: "copies", collection: s.apply(counted.Pos, "ROW_COPIES", counted.Columns[last].read)}
 	parent := &input{Relation: counted, names: newScope("", counted.Columns[:last])}
-	return s.selectFrom(s.expand(fromContext{name: counted.Name}, parent, u, nil))
+	return s.selectFrom(expand(s.builder, fromContext{name: counted.Name}, parent, u, nil))
 }
 
 // selectFrom returns all columns of in, which may be nil.
@@ -138,7 +138,8 @@ func (s setOperation) values(name string, rows [][]*syntax.Expr) *Relation {
 		return nil
 	}
 	single := &input{Relation: &Relation{Pos: at}, names: newScope("", nil)}
-	return s.selectFrom(s.expand(fromContext{name: name}, single, u, s.elementColumns(u.collection, &syntax.From{})))
+	return s.selectFrom(expand(s.builder, fromContext{name: name}, single, u,
+		elementColumns(s.builder, u.collection, &syntax.From{})))
 }
 
 // column returns one column of VALUES with its common type. A column of nulls is a STRING.

@@ -10,20 +10,20 @@ import (
 )
 
 // insertChanges writes the changing rows of r under the PRIMARY KEY of t. The columns of r must fit t.
-func (c *checker) insertChanges(s *syntax.Insert, t *Table, r *Relation) *Output {
-	if r = withReleasedKeyStep(c, s, t, r); r == nil {
+func insertChanges(b *builder, s *syntax.Insert, t *Table, r *Relation) *Output {
+	if r = withReleasedKeyStep(b, s, t, r); r == nil {
 		return nil
 	}
 
-	at, assigned := s.Table.Pos, c.assign(s, t, r)
+	at, assigned := s.Table.Pos, assign(b, s, t, r)
 	equal := equalitiesOf(r)
 	if keysAgree(t, r, assigned, equal) {
 		fromKey := func(c Column) *Expr { return equal.keyPartsIn(r.Key, c)[0] }
-		return c.write(at, t, r, assigned, c.sinkKey(t, assigned, fromKey))
+		return write(b, at, t, r, assigned, sinkKey(b, t, assigned, fromKey))
 	}
 
-	r = c.lastRowByKey(t, r, assigned)
-	return c.write(at, t, r, c.assign(s, t, r), nil)
+	r = lastRowByKey(b, t, r, assigned)
+	return write(b, at, t, r, assign(b, s, t, r), nil)
 }
 
 // keysAgree reports whether each row of r has a key of its own in t, which never changes.
@@ -43,9 +43,9 @@ func keysAgree(t *Table, r *Relation, assigned []Column, equal equalities) bool 
 
 // lastRowByKey returns a query with the latest row of in for each key of t. Its records have that key
 // as it is written, so values that a column's type makes equal share a row.
-func (c *checker) lastRowByKey(t *Table, in *Relation, assigned []Column) *Relation {
+func lastRowByKey(b *builder, t *Table, in *Relation, assigned []Column) *Relation {
 	const role = "-by-key"
-	key := c.sinkKey(t, assigned, func(c Column) *Expr { return c.read })
+	key := sinkKey(b, t, assigned, func(c Column) *Expr { return c.read })
 
 	r := &Relation{Name: in.Name + role, Pos: in.Pos, Columns: slices.Clone(in.Columns)}
 	r.Rank = &Rank{Kind: Rekey, Input: in, Limit: 1, Fields: sortedByField(in.Columns), Key: key, LatestWins: true}
@@ -58,13 +58,13 @@ func (c *checker) lastRowByKey(t *Table, in *Relation, assigned []Column) *Relat
 		r.Previously = in.Previously + role
 	}
 
-	result := c.selectAll(r, "")
-	c.project(result, r.Columns)
+	result := b.selectAll(r, "")
+	b.project(result, r.Columns)
 	return result
 }
 
 // sinkKey returns the key of a record of t, or nil if it has none. source selects where a column is read.
-func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr) *Expr {
+func sinkKey(b *builder, t *Table, assigned []Column, source func(Column) *Expr) *Expr {
 	var members []*Expr
 	for _, i := range t.key {
 		value := source(assigned[i])
@@ -72,12 +72,12 @@ func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr
 			value = assigned[i].Value
 		}
 
-		value = c.zone.cast(value, t.columns[i].Type)
+		value = b.zone.cast(value, t.columns[i].Type)
 		if t.roundsInKey(i) {
-			value = roundToFloat32(c.binder, t.Pos, value)
+			value = roundToFloat32(b.binder, t.Pos, value)
 		}
 		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
-			value = c.written(t.forSchemaText("key_schema", value), t.ISOKey)
+			value = written(b, t.forSchemaText("key_schema", value), t.ISOKey)
 		}
 		members = append(members, stringLiteral(t.nameInKey(i)), value)
 	}
@@ -86,17 +86,17 @@ func (c *checker) sinkKey(t *Table, assigned []Column, source func(Column) *Expr
 	case members == nil:
 		return nil
 	case t.KeyFormat == connector.Raw:
-		return c.place(t.Pos, members[1])
+		return b.place(t.Pos, members[1])
 	}
-	return c.apply(t.Pos, "KEY_OBJECT", members...)
+	return b.apply(t.Pos, "KEY_OBJECT", members...)
 }
 
 // withReleasedKeyStep adds the step with which release 23b9540 gives a regular join or a top-N the key
 // of t. Running jobs have its state. The result is r for other queries, and nil after an error.
-func withReleasedKeyStep(c *checker, s *syntax.Insert, t *Table, r *Relation) *Relation {
-	assigned := c.assign(s, t, r)
+func withReleasedKeyStep(b *builder, s *syntax.Insert, t *Table, r *Relation) *Relation {
+	assigned := assign(b, s, t, r)
 	if r.keyForm == pairKey {
-		return byPrimaryKey(c, s.Table.Pos, t, r, assigned)
+		return byPrimaryKey(b, s.Table.Pos, t, r, assigned)
 	}
-	return cmp.Or(withOwnKey(c, s, t, r, assigned), r)
+	return cmp.Or(withOwnKey(b, s, t, r, assigned), r)
 }

@@ -8,7 +8,7 @@ import (
 
 // canLookUpAt reports whether the left side of a temporal join can read its table at a time. A
 // stream needs a time near its event time. For rows that change, the join keeps earlier versions.
-func (s *Side) canLookUpAt(time *Expr, columns []Column) bool {
+func canLookUpAt(s *Side, time *Expr, columns []Column) bool {
 	if s.Input.Updating {
 		return s.Input.Timed && time.Type.IsTimestamp()
 	}
@@ -16,13 +16,13 @@ func (s *Side) canLookUpAt(time *Expr, columns []Column) bool {
 }
 
 // timeLookup makes j read its table at the time asOf, and returns the further conditions of the join.
-func (c *checker) timeLookup(q fromContext, j *Join, asOf *syntax.Expr, left *scope) (conditions []*Expr) {
+func timeLookup(b *builder, q fromContext, j *Join, asOf *syntax.Expr, left *scope) (conditions []*Expr) {
 	switch {
 	case j.Left.Input.Updating:
-		j.RowTime = c.perRow(c.bind(scopeOf(slices.Clone(j.Left.columns)), asOf), "FOR SYSTEM_TIME AS OF")
-		j.History = hintedTTL(c, q, j.Alias, c.session.TTL)
-	case !timingOf(c.bind(left, asOf), left.columns).isTime():
-		conditions = j.Left.lookUpAt(c.binder, asOf)
+		j.RowTime = b.perRow(b.bind(scopeOf(slices.Clone(j.Left.columns)), asOf), "FOR SYSTEM_TIME AS OF")
+		j.History = hintedTTL(b, q, j.Alias, b.session.TTL)
+	case !timingOf(b.bind(left, asOf), left.columns).isTime():
+		conditions = lookUpAt(j.Left, b.binder, asOf)
 	}
 	return conditions
 }

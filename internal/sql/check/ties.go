@@ -12,66 +12,66 @@ const positionsField, carriedPositions = "positions$", "positions"
 // positionDigits are enough for the elements of one record.
 const positionDigits = 8
 
-// arrival returns the values that order rows of r with one time: the offset, and then the
+// arrivalOrder returns the values that order rows of r with one time: the offset, and then the
 // positions if UNNEST has made several rows of a record.
-func (c *checker) arrival(r *Relation) []*Expr {
+func arrivalOrder(b *builder, r *Relation) []*Expr {
 	values := []*Expr{newExpr(Part, "METADATA", types.Of(types.BigInt), stringLiteral("offset"))}
-	if p := c.positions(r); p != nil {
+	if p := positionsOf(b, r); p != nil {
 		values = append(values, p)
 	}
 	return values
 }
 
 // preferLater gives the ties of k to the later row.
-func (c *checker) preferLater(k *Rank) {
-	for _, value := range c.arrival(k.Input) {
+func preferLater(b *builder, k *Rank) {
+	for _, value := range arrivalOrder(b, k.Input) {
 		k.By = append(k.By, Term{value, true})
 	}
 }
 
-// positions makes the records of r carry a text that sorts by the positions of each UNNEST before
+// positionsOf makes the records of r carry a text that sorts by the positions of each UNNEST before
 // r. It returns the expression that reads the text, or nil without UNNEST.
-func (c *checker) positions(r *Relation) *Expr {
+func positionsOf(b *builder, r *Relation) *Expr {
 	switch {
 	case r.Query != nil && r.Query.Group == nil:
-		return r.hide(c.positions(r.Query.Input))
+		return hidePositions(r, positionsOf(b, r.Query.Input))
 	case r.Over != nil:
-		return r.hide(c.positions(r.Over.Input))
+		return hidePositions(r, positionsOf(b, r.Over.Input))
 	case r.Rank != nil && r.Rank.Kind == First:
-		return c.positions(r.Rank.Input)
+		return positionsOf(b, r.Rank.Input)
 	case r.Join != nil && r.Join.Kind != Interval && r.Join.Kind != Regular:
-		return c.carryPositions(r.Join.Left)
+		return carryPositions(b, r.Join.Left)
 	case r.WindowRows != nil && r.WindowRows.Table == nil:
-		return c.carryPositions(r.WindowRows.Rows)
+		return carryPositions(b, r.WindowRows.Rows)
 	case r.Unnest != nil && r.Unnest.Lookup != nil:
-		return c.carryPositions(r.Unnest.Parent)
+		return carryPositions(b, r.Unnest.Parent)
 	case r.Unnest != nil:
 		text := cast(newExpr(Field, PositionField, types.Of(types.Int)), types.Of(types.String))
-		parts := []*Expr{stringLiteral(""), c.apply(r.Pos, "LPAD", text, intLiteral(positionDigits), stringLiteral("0"))}
-		if outer := c.carryPositions(r.Unnest.Parent); outer != nil {
+		parts := []*Expr{stringLiteral(""), b.apply(r.Pos, "LPAD", text, intLiteral(positionDigits), stringLiteral("0"))}
+		if outer := carryPositions(b, r.Unnest.Parent); outer != nil {
 			parts = slices.Insert(parts, 1, outer)
 		}
-		return c.apply(r.Pos, "CONCAT_WS", parts...)
+		return b.apply(r.Pos, "CONCAT_WS", parts...)
 	}
-	return c.unionPositions(r.Union)
+	return unionPositions(b, r.Union)
 }
 
 // unionPositions gives the field to all branches if one needs it.
-func (c *checker) unionPositions(branches []*Relation) (read *Expr) {
+func unionPositions(b *builder, branches []*Relation) (read *Expr) {
 	for _, branch := range branches {
-		if p := c.positions(branch); p != nil {
+		if p := positionsOf(b, branch); p != nil {
 			read = p
 		}
 	}
 	for _, branch := range branches {
 		if read != nil && branch.Hidden == nil {
-			branch.hide(stringLiteral(""))
+			hidePositions(branch, stringLiteral(""))
 		}
 	}
 	return read
 }
 
-func (r *Relation) hide(positions *Expr) *Expr {
+func hidePositions(r *Relation, positions *Expr) *Expr {
 	if positions == nil {
 		return nil
 	}
@@ -79,8 +79,8 @@ func (r *Relation) hide(positions *Expr) *Expr {
 	return stored(positions, Field, positionsField)
 }
 
-func (c *checker) carryPositions(s *Side) *Expr {
-	p := c.positions(s.Input)
+func carryPositions(b *builder, s *Side) *Expr {
+	p := positionsOf(b, s.Input)
 	if p == nil {
 		return nil
 	}

@@ -5,13 +5,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// trial checks an INSERT of r into blackhole or print, which take changing rows with any key.
-func (c *checker) trial(s *syntax.Insert, t *Table, r *Relation) *Output {
-	assigned := c.assign(s, t, r)
+// insertTrial checks an INSERT of r into blackhole or print, which take changing rows with any key.
+func insertTrial(b *builder, s *syntax.Insert, t *Table, r *Relation) *Output {
+	assigned := assign(b, s, t, r)
 	r.Columns = nil
 	for i, column := range assigned {
 		if def := t.columns[i]; column.Value != nil {
-			value := c.written(c.zone.cast(column.Value, def.Type), false)
+			value := written(b, b.zone.cast(column.Value, def.Type), false)
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}
 	}

@@ -61,11 +61,11 @@ func (c *checker) unnest(q fromContext, def *syntax.Join, left *input) *input {
 		c.Unsupported(def.Pos, "this join with UNNEST or a table function",
 			"write CROSS JOIN, JOIN with ON, or LEFT JOIN with ON TRUE")
 	default:
-		columns := c.elementColumns(collection, f)
+		columns := elementColumns(c.builder, collection, f)
 		c.rename(columns, f.Columns)
-		c.requireNewAlias(def.Pos, left, f.Alias.Text)
+		requireNewAlias(c.builder, def.Pos, left, f.Alias.Text)
 		u := &Unnest{Alias: cmp.Or(f.Alias.Text, "elements"), collection: collection, outer: def.Type == syntax.Left}
-		rows := &factor{input: c.expand(q, left, u, newScope(f.Alias.Text, columns).columns), at: def.Pos}
+		rows := &factor{input: expand(c.builder, q, left, u, newScope(f.Alias.Text, columns).columns), at: def.Pos}
 		if rows.input != nil && !always {
 			rows.filters = splitAnd(def.On)
 			product{c: c, q: q}.filter(rows)
@@ -76,9 +76,9 @@ func (c *checker) unnest(q fromContext, def *syntax.Join, left *input) *input {
 }
 
 // expand completes u, and returns the columns of parent followed by added. It is nil after an error.
-func (c *checker) expand(q fromContext, parent *input, u *Unnest, added []Column) *input {
+func expand(b *builder, q fromContext, parent *input, u *Unnest, added []Column) *input {
 	at := u.collection.Pos
-	if !c.admit(at, len(parent.names.columns)+len(added)) {
+	if !b.admit(at, len(parent.names.columns)+len(added)) {
 		return nil
 	}
 	u.Parent = newSide(parent, "l_", at)
@@ -91,7 +91,7 @@ func (c *checker) expand(q fromContext, parent *input, u *Unnest, added []Column
 	}
 	r := &Relation{Name: q.name, Pos: at, Facts: parent.Facts, Unnest: u}
 	if r.Updating {
-		r.keyByPosition(columns)
+		keyByPosition(r, columns)
 	}
 	return &input{Relation: r, names: scopeOf(columns), alias: parent.alias}
 }
@@ -105,7 +105,7 @@ func weighing(e *Expr, weight int) *Expr {
 
 // elementColumns returns a column for each field of a ROW, for the key and the value of a MAP, or
 // for any other element.
-func (c *checker) elementColumns(collection *Expr, f *syntax.From) (columns []Column) {
+func elementColumns(b *builder, collection *Expr, f *syntax.From) (columns []Column) {
 	t := collection.Type.Element()
 	if collection.Type.Kind == types.Map {
 		t = types.Nest(types.Struct, types.Member{Name: "key", Type: types.Of(types.String)},
@@ -115,7 +115,7 @@ func (c *checker) elementColumns(collection *Expr, f *syntax.From) (columns []Co
 		for _, m := range t.Members() {
 			element := newExpr(Field, ElementField, types.Nest(types.Struct, m))
 			columns = append(columns, Column{
-				Name: m.Name, read: c.apply(collection.Pos, "ITEM", element, stringLiteral(m.Name)),
+				Name: m.Name, read: b.apply(collection.Pos, "ITEM", element, stringLiteral(m.Name)),
 			})
 		}
 	} else {

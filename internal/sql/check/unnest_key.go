@@ -9,7 +9,7 @@ import (
 
 // keyByPosition gives r, which is UNNEST of a table, the key that flat_map makes: a list of the
 // parent's key and the position. columns are those of r.
-func (r *Relation) keyByPosition(columns []Column) {
+func keyByPosition(r *Relation, columns []Column) {
 	position := newExpr(Part, "KEY", types.Of(types.Int), intLiteral(2))
 	r.Key, r.versioned = slices.Clone(r.Key), false
 	if r.keyForm != pairKey {

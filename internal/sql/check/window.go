@@ -33,16 +33,16 @@ type Window struct {
 	overTable bool
 }
 
-// window checks the time and the intervals of a window. It returns nil after an error.
-func (c *checker) window(call *syntax.Window, in *input) *Window {
-	by := c.bind(in.names, call.Time)
+// windowOf checks the time and the intervals of a window. It returns nil after an error.
+func windowOf(b *builder, call *syntax.Window, in *input) *Window {
+	by := b.bind(in.names, call.Time)
 	w := &Window{kind: call.Kind, call: call, of: by, by: by, timing: exactly(0)}
 	switch {
 	case in.Updating:
-		w.timing = c.rowTime(by, in)
+		w.timing = rowTime(b, by, in)
 	case !isProcTime(by, in.names.columns):
-		w.timing = c.boundedTime(by, slices.Concat(in.names.columns, in.times)).byValue()
-	case !useKafkaTime(c, by.Pos, in):
+		w.timing = b.boundedTime(by, slices.Concat(in.names.columns, in.times)).byValue()
+	case !useKafkaTime(b, by.Pos, in):
 		return nil
 	}
 	if !w.timing.known {
@@ -51,28 +51,28 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 
 	var millis []int64
 	for _, interval := range call.Intervals {
-		n, ok := millisOf(c.bind(newScope("", nil), interval))
+		n, ok := millisOf(b.bind(newScope("", nil), interval))
 		if !ok || n > maxShift {
-			c.Errorf(interval.Pos, "expected a literal such as INTERVAL '10' MINUTE, with a unit from MILLISECOND to WEEK")
+			b.Errorf(interval.Pos, "expected a literal such as INTERVAL '10' MINUTE, with a unit from MILLISECOND to WEEK")
 			return nil
 		}
 		millis = append(millis, n)
 	}
 	if w.Cumulates() {
-		return w.cumulate(c.binder, call.Pos, millis)
+		return cumulate(w, b.binder, call.Pos, millis)
 	}
 	if !w.measure(millis) {
-		c.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
+		b.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
 			"or SESSION(t, time, gap), with 0 < slide <= size <= %d * slide", function.MaxHops)
 		return nil
 	}
-	if !w.align(c.binder, call.Pos) {
+	if !align(w, b.binder, call.Pos) {
 		return nil
 	}
 	for _, e := range call.Partition {
-		w.partition = append(w.partition, c.bind(in.names, e))
+		w.partition = append(w.partition, b.bind(in.names, e))
 	}
-	start := c.apply(call.Pos, "WINDOW_START", w.of, intLiteral(w.Every), intLiteral(w.Offset))
+	start := b.apply(call.Pos, "WINDOW_START", w.of, intLiteral(w.Every), intLiteral(w.Offset))
 	if w.needsGroup() {
 		start.traits |= readsHop
 	}
@@ -114,9 +114,9 @@ func later(t *Expr, millis int64) *Expr {
 	return newExpr(Call, "+", t.Type, t, newExpr(Literal, strconv.FormatInt(millis, 10), types.Of(types.Millis)))
 }
 
-// columns returns the bounds, for the records in the window or for its results once it has closed.
-func (w *Window) columns(closed bool) []Column {
-	columns := w.columnsInUTC(closed)
+// windowColumns returns the bounds, for the records in the window or for its results once it has closed.
+func windowColumns(w *Window, closed bool) []Column {
+	columns := windowColumnsInUTC(w, closed)
 	w.localTimings(&columns[0].timing, &columns[1].timing, &columns[2].timing)
 	columns[0].repeats, columns[1].repeats = w.repeatedBounds()
 	if !closed { // only a group moves its records to the time of the window
@@ -127,7 +127,7 @@ func (w *Window) columns(closed bool) []Column {
 	return columns
 }
 
-func (w *Window) columnsInUTC(closed bool) []Column {
+func windowColumnsInUTC(w *Window, closed bool) []Column {
 	columns := []Column{
 		{Name: "window_start", read: w.start}, {Name: "window_end", read: w.end}, {Name: "window_time", read: w.time},
 	}
@@ -152,42 +152,42 @@ func (w *Window) columnsInUTC(closed bool) []Column {
 }
 
 // windowed applies a window function in FROM. It returns nil after an error.
-func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input {
-	c.followRecordTime(q, call, in)
-	w := c.window(call, in)
+func windowed(b *builder, q fromContext, call *syntax.Window, in *input) *input {
+	followRecordTime(b, q, call, in)
+	w := windowOf(b, call, in)
 	if w == nil {
 		return nil
 	}
 
-	warnOfNullTimes(c, q, w, in)
+	warnOfNullTimes(b, q, w, in)
 	if in.Updating || w.Gap > 0 && q.joined {
-		return windowRows(c, q, w, in, nil)
+		return windowRows(b, q, w, in, nil)
 	}
-	return c.windowedStream(q, w, in)
+	return windowedStream(b, q, w, in)
 }
 
 // windowedStream is windowed for a stream whose rows need not wait for their window.
-func (c *checker) windowedStream(q fromContext, w *Window, in *input) *input {
+func windowedStream(b *builder, q fromContext, w *Window, in *input) *input {
 	call := w.call
-	perRow := !w.onlyGroups() && (q.joined || !q.grouped || c.forms.expanded[call] && c.forms.take())
+	perRow := !w.onlyGroups() && (q.joined || !q.grouped || b.forms.expanded[call] && b.forms.take())
 	switch {
 	case w.onlyGroups() && q.joined:
-		c.refuseUngrouped(call.Pos, w)
+		b.refuseUngrouped(call.Pos, w)
 	case perRow && w.Cumulates() && w.needsGroup():
-		return c.expand(q, in, w.eachStep(c.binder, call.Pos), w.columns(false))
+		return expand(b, q, in, eachStep(w, b.binder, call.Pos), windowColumns(w, false))
 	case perRow && (w.needsGroup() || w.timing.nullable): // a null has no window
-		starts := c.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
+		starts := b.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
 		w.startAt(newExpr(Field, ElementField, w.start.Type))
-		return c.expand(q, in, &Unnest{Alias: "windows", collection: starts}, w.columns(false))
+		return expand(b, q, in, &Unnest{Alias: "windows", collection: starts}, windowColumns(w, false))
 	default:
 		if w.timing.nullable && !w.needsGroup() { // the query may group by less than the window
-			in.condition = c.isNotNull(w.by)
+			in.condition = b.isNotNull(w.by)
 		}
 		if w.Gap > 0 {
 			plain := *in
-			in.sessionRows = func() *input { return windowRows(c, q, w, &plain, nil) }
+			in.sessionRows = func() *input { return windowRows(b, q, w, &plain, nil) }
 		}
-		in.window, in.names = w, scopeOf(slices.Concat(in.names.columns, w.columns(false)))
+		in.window, in.names = w, scopeOf(slices.Concat(in.names.columns, windowColumns(w, false)))
 		return in
 	}
 	return nil
@@ -205,33 +205,33 @@ func windowCall(e *syntax.Expr) (call *syntax.Window, bound string) {
 }
 
 // groupWindow checks a window in GROUP BY, if there is one, and reports whether it is valid.
-func (c *checker) groupWindow(q fromContext, in *input, s *syntax.Select) bool {
+func groupWindow(b *builder, q fromContext, in *input, s *syntax.Select) bool {
 	for _, e := range s.GroupBy {
 		call, bound := windowCall(e)
 		if call == nil || bound != "" {
 			continue
 		}
 		if in.window != nil || in.closed != nil {
-			c.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
+			b.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
 			return false
 		}
-		c.followRecordTime(q, call, in)
-		if in.window = c.window(call, in); in.window == nil {
+		followRecordTime(b, q, call, in)
+		if in.window = windowOf(b, call, in); in.window == nil {
 			return false
 		}
-		warnOfNullTimes(c, fromContext{where: in.where}, in.window, in)
-		in.names.bound = func(call *syntax.Window, bound string) *Expr { return c.boundOf(in, call, bound) }
+		warnOfNullTimes(b, fromContext{where: in.where}, in.window, in)
+		in.names.bound = func(call *syntax.Window, bound string) *Expr { return boundOf(b, in, call, bound) }
 	}
-	return in.window == nil || !in.Updating || c.groupTable(q, in, s)
+	return in.window == nil || !in.Updating || groupTable(b, q, in, s)
 }
 
 // boundOf checks a call such as TUMBLE_START.
-func (c *checker) boundOf(in *input, call *syntax.Window, bound string) *Expr {
-	switch w := c.window(call, in); {
+func boundOf(b *builder, in *input, call *syntax.Window, bound string) *Expr {
+	switch w := windowOf(b, call, in); {
 	case w == nil:
 		return invalid()
 	case w.kind != in.window.kind || w.Gap != in.window.Gap || w.end.Text != in.window.end.Text:
-		return c.fail(call.Pos, "this is not the window of GROUP BY; repeat its arguments")
+		return b.fail(call.Pos, "this is not the window of GROUP BY; repeat its arguments")
 	default:
 		return w.bound(bound)
 	}
@@ -255,10 +255,10 @@ func (b *builder) withoutHop(e *Expr) *Expr {
 }
 
 // requireWindowGroup refuses a query that does not group by a window that needs it.
-func (c *checker) requireWindowGroup(r *Relation, w *Window) {
+func requireWindowGroup(b *builder, r *Relation, w *Window) {
 	if g := r.Query.Group; w != nil && w.needsGroup() && (g == nil || g.Window != w) {
-		c.missingBounds++
-		c.refuseUngrouped(r.Pos, w)
+		b.missingBounds++
+		b.refuseUngrouped(r.Pos, w)
 	}
 }
 
@@ -271,9 +271,9 @@ func (b *builder) refuseUngrouped(at syntax.Pos, w *Window) {
 }
 
 // requirePartition refuses a key that differs from PARTITION BY of a SESSION in FROM.
-func (c *checker) requirePartition(key *Expr, w *Window) {
+func requirePartition(b *builder, key *Expr, w *Window) {
 	if !key.has(hasError) && !slices.EqualFunc(key.Args, keyParts(w.partition), sameText) {
-		c.Errorf(key.Pos, "SESSION(TABLE t PARTITION BY ...) and GROUP BY need the same columns, besides the bounds")
+		b.Errorf(key.Pos, "SESSION(TABLE t PARTITION BY ...) and GROUP BY need the same columns, besides the bounds")
 	}
 }
 

@@ -38,23 +38,23 @@ func (f *FinalWindows) At(r *Relation) *Expr { return f.step(r).at }
 // HoldsBound reports whether e, an expression over the changing rows of r, differs between windows.
 // A bound does, but its date does not.
 func (f *FinalWindows) HoldsBound(e *Expr, r *Relation) bool {
-	if e.holdsAny(f.ofTable(r)...) {
+	if holdsAny(e, f.ofTable(r)...) {
 		return true
 	}
 
 	return r.Query != nil && slices.ContainsFunc(r.Columns, func(c Column) bool {
 		switch {
-		case !e.holdsAny(c):
+		case !holdsAny(e, c):
 			return false
 		case r.Query.Group != nil:
-			return c.Value.holdsAny(f.step(r).bounds...)
+			return holdsAny(c.Value, f.step(r).bounds...)
 		}
 		return f.HoldsBound(c.Value, r.Query.Input)
 	})
 }
 
 // holdsAny reports whether one of the columns can be recovered from the value of e.
-func (e *Expr) holdsAny(columns ...Column) bool {
+func holdsAny(e *Expr, columns ...Column) bool {
 	if e == nil {
 		return false
 	}
@@ -62,11 +62,11 @@ func (e *Expr) holdsAny(columns ...Column) bool {
 		return true
 	}
 
-	return e.keepsTimesApart() && slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.holdsAny(columns...) })
+	return keepsTimesApart(e) && slices.ContainsFunc(e.Args, func(arg *Expr) bool { return holdsAny(arg, columns...) })
 }
 
 // keepsTimesApart reports whether different times in an argument always give different results.
-func (e *Expr) keepsTimesApart() bool {
+func keepsTimesApart(e *Expr) bool {
 	if e.Op == Cast {
 		return e.Type.IsTimestamp() && types.Lossless(e.Args[0].Type, e.Type)
 	}
@@ -152,7 +152,7 @@ func (f *FinalWindows) regularJoin(j *Join) finalStep {
 		leftEnd, rightEnd := l.heldFor(leftWaits).end(c.left), r.heldFor(rightWaits).end(c.right)
 		return finalStep{
 			closes: true, at: j.OfSides(newExpr(Call, "COALESCE", leftEnd.Type, leftEnd, rightEnd)),
-			bounds: j.inEveryResult(sameWindow(left, l, leftWaits), sameWindow(right, r, rightWaits)),
+			bounds: inEveryResult(j, sameWindow(left, l, leftWaits), sameWindow(right, r, rightWaits)),
 		}
 	}
 	return finalStep{}
@@ -174,14 +174,14 @@ func (f *FinalWindows) tableJoin(j *Join) finalStep {
 
 		l, r := timingOf(j.Left.Key.Args[i], left), timingOf(c.read, f.ofTable(table))
 		if l.closesLike(r) && l.lag.Upper == r.lag.Upper {
-			return finalStep{closes: true, bounds: j.inEveryResult(left, f.ofSide(j.Right))}
+			return finalStep{closes: true, bounds: inEveryResult(j, left, f.ofSide(j.Right))}
 		}
 	}
 	return finalStep{}
 }
 
 // inEveryResult returns the columns of the sides that no result of j lacks.
-func (j *Join) inEveryResult(left, right []Column) []Column {
+func inEveryResult(j *Join, left, right []Column) []Column {
 	switch j.Type {
 	case syntax.Inner:
 		return slices.Concat(left, right)

@@ -6,12 +6,12 @@ import (
 )
 
 // warnOfNullTimes warns if w may leave out rows that the query has not removed itself.
-func warnOfNullTimes(c *checker, q fromContext, w *Window, in *input) {
-	if !w.timing.nullable || removesNulls(in.Relation, w.by) || requiresValue(c.borrowed(q, in.names), w.by) {
+func warnOfNullTimes(b *builder, q fromContext, w *Window, in *input) {
+	if !w.timing.nullable || removesNulls(in.Relation, w.by) || requiresValue(b.borrowed(q, in.names), w.by) {
 		return
 	}
 
-	c.Warnf(w.by.Pos, "%s can be NULL, and such a row is in no window; give it a time with COALESCE, "+
+	b.Warnf(w.by.Pos, "%s can be NULL, and such a row is in no window; give it a time with COALESCE, "+
 		"or remove it with IS NOT NULL in a view before the window", cmp.Or(w.by.column, "this time"))
 }
 

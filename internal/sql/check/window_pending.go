@@ -10,7 +10,7 @@ import "slices"
 func (w *Window) onlyGroups() bool { return w != nil && (w.Gap > 0 || w.hasElapsedSteps()) }
 
 // resume returns the input of a query with a pending window, with the columns of that query.
-func (r *Relation) resume(alias string) *input {
+func resume(r *Relation, alias string) *input {
 	columns := slices.Clone(r.Columns)
 	for i := range columns {
 		columns[i].read = columns[i].Value

@@ -20,13 +20,13 @@ type TableWindows struct {
 
 // rowTime returns the timing of e, an expression over changing rows. It reports an error unless that
 // is known.
-func (c *checker) rowTime(e *Expr, in *input) timing {
+func rowTime(b *builder, e *Expr, in *input) timing {
 	t := timingOf(e, rowTimes{}.of(in.Relation))
 	if e.has(hasError) {
 		return timing{}
 	}
 	if !t.known {
-		c.Errorf(e.Pos, "this is not the event time of these changing rows; use a column with a WATERMARK before any "+
+		b.Errorf(e.Pos, "this is not the event time of these changing rows; use a column with a WATERMARK before any "+
 			"GROUP BY or regular join, or GROUP BY a period such as FLOOR(time TO HOUR), whose results follow each change")
 	}
 	return t.byValue()
@@ -91,7 +91,7 @@ func watermarkDelay(r *Relation) (delay int64) {
 	seen := map[*Relation]bool{}
 	for next := []*Relation{r}; len(next) > 0; next = next[1:] {
 		switch r := next[0]; {
-		case seen[r], !r.Timed, r.followsWatermark():
+		case seen[r], !r.Timed, followsWatermark(r):
 		case r.Table != nil:
 			delay = max(delay, r.Table.Disorder)
 		default:
@@ -103,7 +103,7 @@ func watermarkDelay(r *Relation) (delay int64) {
 }
 
 // followsWatermark reports whether r emits a row only once the watermark has reached it.
-func (r *Relation) followsWatermark() bool {
+func followsWatermark(r *Relation) bool {
 	switch {
 	case r.Query != nil:
 		return r.Query.Group != nil && r.Query.Group.Window != nil
@@ -119,9 +119,9 @@ func (r *Relation) followsWatermark() bool {
 
 // tableWait returns TableWindows.Wait. A window is open until the watermark reaches its end, and so
 // it takes the changes whose own times are up to the watermark's delay after that end.
-func (c *checker) tableWait(w *Window, table *Relation) int64 {
+func tableWait(b *builder, w *Window, table *Relation) int64 {
 	wait := watermarkDelay(table)
-	if chosen := c.session.WindowWait; chosen != nil {
+	if chosen := b.session.WindowWait; chosen != nil {
 		wait = chosen.Milliseconds()
 	}
 	return wait + max(w.timing.lag.Upper, 0)
@@ -129,10 +129,10 @@ func (c *checker) tableWait(w *Window, table *Relation) int64 {
 
 // groupTable applies a window in GROUP BY to the changing rows of in, and reports whether that is
 // valid. WHERE precedes such a window, and the other keys are the partition of a session.
-func (c *checker) groupTable(q fromContext, in *input, s *syntax.Select) bool {
+func groupTable(b *builder, q fromContext, in *input, s *syntax.Select) bool {
 	w, table := in.window, *in
 	if w.Gap > 0 && s.GroupingSets != nil { // each set would have other sessions
-		c.Unsupported(s.Pos, "SESSION beside grouping sets over rows that change", "write a query for each set")
+		b.Unsupported(s.Pos, "SESSION beside grouping sets over rows that change", "write a query for each set")
 		return false
 	}
 
@@ -141,7 +141,7 @@ func (c *checker) groupTable(q fromContext, in *input, s *syntax.Select) bool {
 		w.call.Partition = otherKeys(s, in.names)
 	}
 
-	rows := windowRows(c, q, w, &table, in.where)
+	rows := windowRows(b, q, w, &table, in.where)
 	if rows == nil {
 		return false
 	}
@@ -150,7 +150,7 @@ func (c *checker) groupTable(q fromContext, in *input, s *syntax.Select) bool {
 	*in = *rows
 	in.names, in.times = scopeOf(rows.names.columns[:named]), rows.names.columns[named:]
 	in.names.bound = func(call *syntax.Window, bound string) *Expr {
-		if e := c.boundOf(&table, call, bound); e.has(hasError) {
+		if e := boundOf(b, &table, call, bound); e.has(hasError) {
 			return e
 		}
 		return in.closed.bound(bound)
@@ -183,7 +183,7 @@ func selectedAs(e *syntax.Expr, s *syntax.Select, names *scope) *syntax.Expr {
 
 // addWindowTime adds window_time to the entry of GROUP BY that has window_end. That keeps the two
 // windows of a repeated hour apart. w may be nil.
-func (w *Window) addWindowTime(entries [][]*Expr) {
+func addWindowTime(w *Window, entries [][]*Expr) {
 	for i, entry := range entries {
 		if w != nil && slices.ContainsFunc(entry, func(key *Expr) bool { return sameText(key, w.end) }) {
 			entries[i] = append(entry, w.time)

@@ -26,7 +26,7 @@ type zoneClocks struct {
 	jumps []Span
 }
 
-func (z sessionZone) clocks() *zoneClocks {
+func clocksOf(z sessionZone) *zoneClocks {
 	rules, _ := zone.Load(string(z)) // connector.ParseSession has checked the name
 	offsetAt := func(t time.Time) int64 { _, seconds := t.Zone(); return int64(seconds) * 1000 }
 	t := time.Date(firstZoneYear, 1, 1, 0, 0, 0, 0, rules)
@@ -93,11 +93,11 @@ func (w *Window) VerbOffset() int64 {
 func (w *Window) hasElapsedSteps() bool { return w.Zone != "" && w.Every%types.Day != 0 }
 
 // align moves a measured window into the session's zone, and reports whether that is possible.
-func (w *Window) align(b *binder, at syntax.Pos) bool {
+func align(w *Window, b *binder, at syntax.Pos) bool {
 	if !b.zone.shifts(w.of) {
 		return true
 	}
-	w.clocks = b.zone.clocks()
+	w.clocks = clocksOf(b.zone)
 	switch c := w.clocks; {
 	case w.Gap > 0:
 	case c.keepGrid(w.period()):
