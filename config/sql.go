@@ -8,10 +8,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/check/catalog"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -51,7 +52,7 @@ func (s *script) places() map[string]string {
 
 // ScriptTable returns the SQL table that a source reads, or nil without a script. It is for Weir's
 // commands.
-func (c *Config) ScriptTable(source string) *check.Table {
+func (c *Config) ScriptTable(source string) *tabledef.Table {
 	if c.doc == nil || c.doc.script == nil {
 		return nil
 	}
@@ -81,7 +82,7 @@ func (c *Config) ScriptBound() string {
 // mapping that names the script, or nil.
 func (d *document) lowerScript(s *script, file *yaml.Node) *yaml.Node {
 	var report syntax.Report
-	s.pipeline = lower.Job(s.text, &check.Catalog{Columns: scriptSchemas{d.name, file, s.text}.columns}, &report)
+	s.pipeline = lower.Job(s.text, &catalog.Catalog{Columns: scriptSchemas{d.name, file, s.text}.columns}, &report)
 	for _, e := range report.Errors {
 		d.faults = append(d.faults, s.fault(e))
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // scriptSchemas gives the tables of a job that list no columns those of their schemas. A table must
@@ -29,8 +29,8 @@ type scriptSchemas struct {
 	text syntax.Source
 }
 
-// columns implements check.Catalog.Columns.
-func (s scriptSchemas) columns(t *check.Table) ([]syntax.ColumnDef, error) {
+// columns implements catalog.Catalog.Columns.
+func (s scriptSchemas) columns(t *tabledef.Table) ([]syntax.ColumnDef, error) {
 	if t.Format != connector.Avro {
 		return nil, errors.New("a job infers no columns from records; list them, as DESCRIBE in weir sql shows them")
 	}

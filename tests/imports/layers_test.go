@@ -10,10 +10,14 @@ import (
 	"testing/fstest"
 )
 
-// layers lists the groups of packages below two directories, the lowest first.
+// layers lists the groups of packages below some directories, the lowest first.
 var layers = map[string][]string{
 	"topology/internal/": {"eval", "runtime", "connect", "destinations", "verbs", "compile"},
 	"sidecar/internal/":  {"instance", "topics", "monitor", "deliver", "state", "run"},
+	"internal/sql/": {
+		"types", "syntax", "connector", "function", "expr", "bind", "eventtime", "tabledef", "relation", "analysis",
+		"check", "lower", "outline",
+	},
 }
 
 func TestNoLayerImportsAHigherOne(t *testing.T) {

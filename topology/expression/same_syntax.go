@@ -10,7 +10,8 @@ import (
 	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/parser/lexer"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"
@@ -78,8 +79,8 @@ func (canonicalSQL) Visit(node *ast.Node) {
 
 // TypedSQL checks a SQL expression in which each field states its type. It returns nil for any other
 // text. It is for Weir's compiler.
-func TypedSQL(text string) *check.Expr {
+func TypedSQL(text string) *expr.Expr {
 	undeclared := func(string) (types.Type, error) { return types.Type{}, nil }
-	e, _ := check.Standalone(syntax.Source(text), undeclared)
+	e, _ := bind.Standalone(syntax.Source(text), undeclared)
 	return e
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/weirstream/weir/internal/report/nearest"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"
@@ -20,14 +21,14 @@ import (
 
 // sqlForm is the part of a Program that only the form sql("...") has.
 type sqlForm struct {
-	checked *check.Expr
+	checked *expr.Expr
 	// unguarded and written are set if the expression has guards.
 	unguarded *Program
 	written   string
 }
 
 // SQL returns the expression inside sql("..."), or nil. It is for Weir's compiler.
-func (p *Program) SQL() *check.Expr { return p.checked }
+func (p *Program) SQL() *expr.Expr { return p.checked }
 
 // sqlText returns the argument of an expression of the form sql("..."), and nil for any other.
 func sqlText(root ast.Node) *ast.StringNode {
@@ -77,8 +78,8 @@ func (s *Scope) bindSQLNames(p *Program) {
 	}
 }
 
-func (s *Scope) checkSQL(text *ast.StringNode) (*check.Expr, *syntax.Error) {
-	e, err := check.Standalone(syntax.Source(text.Value), s.sqlField)
+func (s *Scope) checkSQL(text *ast.StringNode) (*expr.Expr, *syntax.Error) {
+	e, err := bind.Standalone(syntax.Source(text.Value), s.sqlField)
 	if err == nil && s.sides != nil && readsPart(e) {
 		return nil, syntax.Errorf(0,
 			"in a join, sql() reads only the fields of the sides; make this value a field before the join")
@@ -89,8 +90,8 @@ func (s *Scope) checkSQL(text *ast.StringNode) (*check.Expr, *syntax.Error) {
 	return e, err
 }
 
-func readsWholeValue(e *check.Expr) bool {
-	return e.Op == check.Part && e.Name == "VALUE" || slices.ContainsFunc(e.Args, readsWholeValue)
+func readsWholeValue(e *expr.Expr) bool {
+	return e.Op == expr.Part && e.Name == "VALUE" || slices.ContainsFunc(e.Args, readsWholeValue)
 }
 
 // sqlKinds has the declared types that determine a SQL type.
@@ -98,7 +99,7 @@ var sqlKinds = map[row.Type]types.Kind{
 	row.Bool: types.Boolean, row.Int: types.BigInt, row.Float: types.Double, row.String: types.String,
 }
 
-// sqlField implements check.Fields.
+// sqlField implements bind.Fields.
 func (s *Scope) sqlField(name string) (types.Type, error) {
 	if s.sides != nil {
 		return s.sqlSideField(name)
@@ -127,40 +128,40 @@ func (s *Scope) sqlColumn(name string) scalar.Column {
 	return c
 }
 
-// attributeOf returns the name of the attribute that a check.Part reads, or check.Tombstone.
-func attributeOf(e *check.Expr) string {
+// attributeOf returns the name of the attribute that a expr.Part reads, or expr.Tombstone.
+func attributeOf(e *expr.Expr) string {
 	if e.Name == "METADATA" {
 		return e.Args[0].Name
 	}
 	return strings.ToLower(e.Name)
 }
 
-func readsBinaryHeaders(e *check.Expr) bool {
-	return e.Op == check.Part && attributeOf(e) == check.Headers && e.Type.Holds(types.Bytes)
+func readsBinaryHeaders(e *expr.Expr) bool {
+	return e.Op == expr.Part && attributeOf(e) == expr.Headers && e.Type.Holds(types.Bytes)
 }
 
 // sqlInput implements sqleval.Inputs.
-func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
+func (s *Scope) sqlInput(e *expr.Expr) sqleval.Eval {
 	read := s.sqlReader(e)
 	return func(f *sqleval.Frame) (row.Value, error) { return read(f.Record.(*Frame)) }
 }
 
-func (s *Scope) sqlReader(e *check.Expr) (read evaluator) {
+func (s *Scope) sqlReader(e *expr.Expr) (read evaluator) {
 	switch {
 	case s.sides != nil:
 		read = s.sqlSideInput(e.Name)
-	case e.Op == check.Field:
+	case e.Op == expr.Field:
 		read = s.field(e.Name)
 	case e.Name == "VALUE":
 		read = s.value()
 	case readsBinaryHeaders(e):
 		read = func(f *Frame) (row.Value, error) { return row.FromJSON(sqleval.BinaryHeaders(f.record)) }
-	case attributeOf(e) == check.Headers:
+	case attributeOf(e) == expr.Headers:
 		read = func(f *Frame) (row.Value, error) {
 			text, _ := json.Marshal(headers(f.record)) // a map of strings always has a JSON form
 			return row.FromJSON(text)
 		}
-	case attributeOf(e) == check.Tombstone:
+	case attributeOf(e) == expr.Tombstone:
 		read = func(f *Frame) (row.Value, error) { return row.OfBool(f.record.Value == nil), nil }
 	default:
 		read = (&Scope{}).name(attributeOf(e)) // in s, a named key could hide the attribute
@@ -169,14 +170,14 @@ func (s *Scope) sqlReader(e *check.Expr) (read evaluator) {
 }
 
 // sqlTree returns the scalar tree of e. The name of each call includes its SQL type.
-func (s *Scope) sqlTree(e *check.Expr) scalar.Node {
+func (s *Scope) sqlTree(e *expr.Expr) scalar.Node {
 	c := scalar.Call{Fn: "sql." + e.Name + ":" + e.Type.String()}
 	switch {
-	case e.Op == check.Literal:
+	case e.Op == expr.Literal:
 		c.Fn, c.Args = "sql.literal", []scalar.Node{scalar.Const{Type: row.String, Text: e.Text}}
-	case e.Op == check.Field:
+	case e.Op == expr.Field:
 		c.Fn, c.Args = "sql.read:"+e.Type.String(), []scalar.Node{s.sqlColumn(e.Name)}
-	case e.Op == check.Part && attributeOf(e) != check.Tombstone:
+	case e.Op == expr.Part && attributeOf(e) != expr.Tombstone:
 		c.Args = []scalar.Node{scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: attributeOf(e)}}}}
 	}
 	for _, arg := range e.Args {

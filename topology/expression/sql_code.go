@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
@@ -12,11 +12,11 @@ import (
 )
 
 // setSQLCode is setCode for the form sql("...").
-func (s *Scope) setSQLCode(p *Program, e *check.Expr) {
-	columns := map[*check.Expr]scalar.Column{}
+func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
+	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)
 	p.code = &typed.Code{Foreign: func(b *typed.Builder, in typed.Input) *typed.Register {
-		return sqleval.Emitter{Builder: b, Record: fmt.Sprintf("%p", in), Input: func(input *check.Expr) *typed.Register {
+		return sqleval.Emitter{Builder: b, Record: fmt.Sprintf("%p", in), Input: func(input *expr.Expr) *typed.Register {
 			if c, ok := columns[input]; ok {
 				return in.Read(b, c)
 			}
@@ -27,7 +27,7 @@ func (s *Scope) setSQLCode(p *Program, e *check.Expr) {
 		p.code.Copies = &c
 	}
 	switch {
-	case e.Op != check.Field:
+	case e.Op != expr.Field:
 		s.programs++
 		p.number = s.programs
 	case s.shape.Format == format.Row && sqleval.KeepsValues(e.Type) && columns[e].Type == p.result:
@@ -37,13 +37,13 @@ func (s *Scope) setSQLCode(p *Program, e *check.Expr) {
 
 // addSQLReaders adds the inputs of e to columns and to s.readers. It omits a field with a dot in its
 // name, whose reader could be confused with that of an object's member.
-func (s *Scope) addSQLReaders(e *check.Expr, columns map[*check.Expr]scalar.Column) {
+func (s *Scope) addSQLReaders(e *expr.Expr, columns map[*expr.Expr]scalar.Column) {
 	switch {
-	case e.Op == check.Field && !strings.Contains(e.Name, "."):
+	case e.Op == expr.Field && !strings.Contains(e.Name, "."):
 		columns[e] = s.sqlColumn(e.Name)
 	case readsBinaryHeaders(e): // the reader of that attribute gives text
 		return
-	case e.Op == check.Part:
+	case e.Op == expr.Part:
 		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + attributeOf(e)}}}
 	default:
 		for _, arg := range e.Args {

@@ -3,7 +3,7 @@ package expression
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
@@ -11,7 +11,7 @@ import (
 
 // In the scope of a join, sql("...") names a field of a side in quotes, as in `left.total`.
 
-// sqlSideField implements check.Fields.
+// sqlSideField implements bind.Fields.
 func (s *Scope) sqlSideField(name string) (types.Type, error) {
 	side, field := SideOf(name)
 	if side < 0 || field == "" {
@@ -35,11 +35,11 @@ func (s *Scope) sqlSideInput(name string) evaluator {
 	return s.objectField(s.qualified[name])
 }
 
-func readsPart(e *check.Expr) bool {
+func readsPart(e *expr.Expr) bool {
 	for _, arg := range e.Args {
 		if readsPart(arg) {
 			return true
 		}
 	}
-	return e.Op == check.Part
+	return e.Op == expr.Part
 }

@@ -4,19 +4,19 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 )
 
 // UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
 // it comes from. It returns nil for any other expression. It is for Weir's compiler.
 func (s *Scope) UnnestSources(p *Program) map[string]*Program {
 	e := p.SQL()
-	if e == nil || e.Op != check.Call || e.Name != "UNNEST_ROWS" {
+	if e == nil || e.Op != expr.Call || e.Name != "UNNEST_ROWS" {
 		return nil
 	}
-	args := map[string]*check.Expr{check.ElementField: e.Args[0], check.PositionField: e.Args[0]}
+	args := map[string]*expr.Expr{expr.ElementField: e.Args[0], expr.PositionField: e.Args[0]}
 	for pair := range slices.Chunk(e.Args[2:], 2) {
-		if pair[0].Op != check.Literal || args[pair[0].Name] != nil {
+		if pair[0].Op != expr.Literal || args[pair[0].Name] != nil {
 			return nil
 		}
 		args[pair[0].Name] = pair[1]

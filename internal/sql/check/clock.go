@@ -1,18 +1,21 @@
 package check
 
-import "slices"
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
 
 // warnOfAgingRows warns about each comparison with the wall clock that feeds lasting rows. Such a
 // comparison is made once, when a row arrives, so a count of the "recent" rows never falls.
-func (c *checker) warnOfAgingRows(outputs []*Output) {
+func (c *checker) warnOfAgingRows(outputs []*relation.Output) {
 	type visit struct {
-		relation *Relation
+		relation *relation.Relation
 		lasts    bool
 	}
 	seen := map[visit]bool{}
 
-	var walk func(r *Relation, lasts bool)
-	walk = func(r *Relation, lasts bool) {
+	var walk func(r *relation.Relation, lasts bool)
+	walk = func(r *relation.Relation, lasts bool) {
 		lasts = lasts || r.Updating || r.Over != nil
 		if seen[visit{r, lasts}] {
 			return
@@ -35,35 +38,15 @@ func (c *checker) warnOfAgingRows(outputs []*Output) {
 	}
 }
 
-// ReadsClock reports whether computing the column reads the wall clock.
-func (c Column) ReadsClock() bool { return c.Value.contains(isClock) }
-
 // clockComparison returns an expression of r that compares a value with the wall clock, or nil.
-func clockComparison(r *Relation) *Expr {
-	compares := func(e *Expr) bool { return e.has(fromClock) && (isComparison(e) || e.calls("BETWEEN", "IN")) }
-	for _, e := range r.expressions() {
-		if e.contains(compares) {
+func clockComparison(r *relation.Relation) *expr.Expr {
+	compares := func(e *expr.Expr) bool {
+		return e.Has(expr.FromClock) && (expr.IsComparison(e) || e.Calls("BETWEEN", "IN"))
+	}
+	for _, e := range r.Expressions() {
+		if e.Contains(compares) {
 			return e
 		}
 	}
 	return nil
-}
-
-// expressions returns what a query or a join computes. Some elements may be nil.
-func (r *Relation) expressions() []*Expr {
-	if j := r.Join; j != nil {
-		return slices.Concat([]*Expr{j.On, j.Filter}, valuesOf(j.Left.Carried()), valuesOf(j.Right.Carried()))
-	}
-	if r.Query == nil {
-		return nil
-	}
-
-	all := []*Expr{r.Query.Where, r.Query.Having}
-	if g := r.Query.Group; g != nil {
-		all = slices.Concat(all, valuesOf(g.Inputs), g.Key.Args)
-		for _, a := range g.Aggregates {
-			all = append(all, a.Argument)
-		}
-	}
-	return append(all, valuesOf(r.Columns)...)
 }

@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -12,7 +15,7 @@ import (
 // enclosing row are the rows of in that meet the conditions.
 type correlation struct {
 	at    syntax.Pos
-	in    *input
+	in    *clause.Input
 	table *derivedTable
 	// conditions and values read the columns of table and of the enclosing input.
 	conditions, values []*syntax.Expr
@@ -23,7 +26,7 @@ func (r correlation) where(conditions ...*syntax.Expr) correlation {
 	return r
 }
 
-func (r correlation) isOuter(e *syntax.Expr) bool { return isColumnName(e) && !r.table.has(e) }
+func (r correlation) isOuter(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !r.table.has(e) }
 
 // link is an equality between a value of the subquery's rows and one of the enclosing row.
 type link struct {
@@ -35,21 +38,21 @@ type link struct {
 // condition returns the equality, with column in place of inner.
 func (l link) condition(column *syntax.Expr) *syntax.Expr {
 	if l.nullsMatch {
-		return callAt(column.Pos, "NOT", callAt(column.Pos, "IS DISTINCT FROM", l.outer, column))
+		return syntax.CallAt(column.Pos, "NOT", syntax.CallAt(column.Pos, "IS DISTINCT FROM", l.outer, column))
 	}
-	return callAt(column.Pos, "=", l.outer, column)
+	return syntax.CallAt(column.Pos, "=", l.outer, column)
 }
 
-func (s *subquery) bothScopes(rows correlation) *scope {
-	return scopeOf(slices.Concat(s.outer.in.names.columns, rows.in.names.columns))
+func (s *subquery) bothScopes(rows correlation) *clause.Scope {
+	return clause.ScopeOf(slices.Concat(s.outer.in.Names.Columns, rows.in.Names.Columns))
 }
 
 // comparedAs returns inner with the conversion that a comparison with outer applies. Values that are
 // equal in the comparison then form one group.
 func (s *subquery) comparedAs(rows correlation, inner, outer *syntax.Expr) *syntax.Expr {
 	names := s.bothScopes(rows)
-	compared := names.try(s.call("=", inner, outer))
-	if compared.has(hasError) || compared.Args[0].Type == names.try(inner).Type {
+	compared := names.Try(s.call("=", inner, outer))
+	if compared.Has(expr.HasError) || compared.Args[0].Type == names.Try(inner).Type {
 		return inner
 	}
 	return &syntax.Expr{
@@ -63,11 +66,11 @@ func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr)
 		return inner.Contains(rows.table.has) && !inner.Contains(rows.isOuter) && !outer.Contains(rows.table.has)
 	}
 	for _, e := range rows.conditions {
-		args, nullsMatch := e.Args, isCallOf(e, "NOT") && isCallOf(e.Args[0], "IS DISTINCT FROM")
+		args, nullsMatch := e.Args, syntax.IsCallOf(e, "NOT") && syntax.IsCallOf(e.Args[0], "IS DISTINCT FROM")
 		if nullsMatch {
 			args = args[0].Args
 		}
-		switch equality := nullsMatch || isCallOf(e, "="); {
+		switch equality := nullsMatch || syntax.IsCallOf(e, "="); {
 		case equality && separated(args[0], args[1]):
 			links = append(links, link{s.comparedAs(rows, args[0], args[1]), args[1], nullsMatch})
 		case equality && separated(args[1], args[0]):
@@ -82,14 +85,14 @@ func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr)
 // isUnique reports whether the links of rows cover their unique key.
 func (s *subquery) isUnique(rows correlation) bool { return len(s.openParts(rows)) == 0 }
 
-// openParts returns the parts of the unique key of rows that no link covers.
-func (s *subquery) openParts(rows correlation) []Column {
+// OpenParts returns the parts of the unique key of rows that no link covers.
+func (s *subquery) openParts(rows correlation) []relation.Column {
 	links, _ := s.links(rows)
-	var values []*Expr
+	var values []*expr.Expr
 	for _, l := range links {
-		values = append(values, rows.in.names.try(l.inner))
+		values = append(values, rows.in.Names.Try(l.inner))
 	}
-	return (&Side{Input: rows.in.Relation, columns: rows.in.names.columns}).openParts(values)
+	return (&relation.Side{Input: rows.in.Relation, Columns: rows.in.Names.Columns}).OpenParts(values)
 }
 
 // perOuterRow applies step to the rows of each enclosing row. It adds the inner values of the links
@@ -100,7 +103,7 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 	}
 	links, others := s.links(rows)
 	in := rows.in
-	if step.Contains(rows.isOuter) || allOf(others).Contains(rows.table.has) {
+	if step.Contains(rows.isOuter) || syntax.AllOf(others).Contains(rows.table.has) {
 		in, links, step = s.withParameters(role, rows, step)
 		if in == nil {
 			s.outer.in = nil
@@ -108,7 +111,7 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 		}
 		others = nil
 	}
-	t := newDerivedTable(s.outer.c, in.names)
+	t := newDerivedTable(s.outer.c, in.Names)
 	result := correlation{at: rows.at, table: t, conditions: others}
 	var keys []*syntax.Expr
 	for _, l := range links {
@@ -122,12 +125,13 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 		addGroupKeys(step, keys)
 	}
 	if o := step.Order; o != nil {
-		number := callAt(o.Pos, "ROW_NUMBER")
+		number := syntax.CallAt(o.Pos, "ROW_NUMBER")
 		number.Over = &syntax.Order{Pos: o.Pos, Partition: keys, By: o.By, Limit: syntax.NoLimit}
-		step.Order, step.Qualify = nil, callAt(o.Pos, "<=", number, literalAt(o.Pos, types.Int, strconv.Itoa(o.Limit)))
+		step.Order = nil
+		step.Qualify = syntax.CallAt(o.Pos, "<=", number, syntax.LiteralAt(o.Pos, types.Int, strconv.Itoa(o.Limit)))
 		if o.Offset > 0 {
-			place := func(n int) *syntax.Expr { return literalAt(o.Pos, types.BigInt, strconv.Itoa(o.Offset+n)) }
-			step.Qualify = callAt(o.Pos, "BETWEEN", number, place(1), place(o.Limit))
+			place := func(n int) *syntax.Expr { return syntax.LiteralAt(o.Pos, types.BigInt, strconv.Itoa(o.Offset+n)) }
+			step.Qualify = syntax.CallAt(o.Pos, "BETWEEN", number, place(1), place(o.Limit))
 		}
 	}
 	result.in = s.derive(role, t, *step, in)
@@ -148,14 +152,16 @@ func addGroupKeys(s *syntax.Select, keys []*syntax.Expr) {
 // withParameters handles a correlation that is more than links, such as y.price > x.price. It joins
 // rows with the distinct values of the enclosing columns, here x.price. It returns that join or nil,
 // a link for each of those columns, and step as a query over the join.
-func (s *subquery) withParameters(role string, rows correlation, step *syntax.Select) (*input, []link, *syntax.Select) {
+func (s *subquery) withParameters(
+	role string, rows correlation, step *syntax.Select,
+) (*clause.Input, []link, *syntax.Select) {
 	o := s.outer
 	source := *o.base // with the earlier joins, each further subquery would double the changes
-	isJoined := func(e *syntax.Expr) bool { return rows.isOuter(e) && !o.base.names.knows(e) }
-	if step.Contains(isJoined) || allOf(rows.conditions).Contains(isJoined) {
+	isJoined := func(e *syntax.Expr) bool { return rows.isOuter(e) && !o.base.Names.Knows(e) }
+	if step.Contains(isJoined) || syntax.AllOf(rows.conditions).Contains(isJoined) {
 		source = *o.in
 	}
-	t := newDerivedTable(o.c, source.names)
+	t := newDerivedTable(o.c, source.Names)
 	parameter := syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
 		if rows.isOuter(e) {
 			return t.add(e)
@@ -165,9 +171,9 @@ func (s *subquery) withParameters(role string, rows correlation, step *syntax.Se
 	rows.conditions, step = parameter.List(rows.conditions), parameter.Select(step)
 	var links []link
 	for _, item := range t.items {
-		links = append(links, link{columnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
+		links = append(links, link{syntax.ColumnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
 	}
-	source.window = nil // the values must not wait for the end of a window
+	source.Window = nil // the values must not wait for the end of a window
 	values := s.derive(role+"-parameters", t, syntax.Select{Pos: rows.at, Distinct: true, Items: t.list(rows.at)}, &source)
 	if o.failed() {
 		return nil, nil, nil

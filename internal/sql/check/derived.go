@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -15,19 +18,19 @@ import (
 // This file has the parts from which subqueries are rewritten into plain queries and joins.
 
 // checkedInputs lets a rewritten query read an input that has been checked already.
-type checkedInputs map[*syntax.From]*input
+type checkedInputs map[*syntax.From]*clause.Input
 
 // from returns a FROM that stands for in.
-func (all checkedInputs) from(in *input) *syntax.From {
+func (all checkedInputs) from(in *clause.Input) *syntax.From {
 	f := &syntax.From{}
 	all[f] = in
 	return f
 }
 
 // open returns a copy of the input of f, which the reader may change.
-func (all checkedInputs) open(f *syntax.From, where *syntax.Expr) *input {
-	in, names := *all[f], *all[f].names
-	in.names, in.where = &names, where
+func (all checkedInputs) open(f *syntax.From, where *syntax.Expr) *clause.Input {
+	in, names := *all[f], *all[f].Names
+	in.Names, in.Where = &names, where
 	return &in
 }
 
@@ -37,42 +40,39 @@ type derivedTable struct {
 	// qualifier is the alias in those references.
 	qualifier string
 	// source has the columns that the items read.
-	source *scope
+	source *clause.Scope
 	items  []syntax.Item
 	// names has the name of each item by its canonical text.
 	names map[string]string
-	taken fieldSet
+	taken relation.FieldSet
 }
 
-// derivedMark starts the qualifier of a derivedTable.
-const derivedMark = "$derived"
-
-func newDerivedTable(c *checker, source *scope) *derivedTable {
+func newDerivedTable(c *checker, source *clause.Scope) *derivedTable {
 	c.derivedTables++
-	qualifier := fmt.Sprint(derivedMark, c.derivedTables)
-	return &derivedTable{qualifier: qualifier, source: source, names: map[string]string{}, taken: fieldSet{}}
+	qualifier := fmt.Sprint(bind.DerivedMark, c.derivedTables)
+	return &derivedTable{qualifier: qualifier, source: source, names: map[string]string{}, taken: relation.FieldSet{}}
 }
 
 // add selects e, and returns a reference to it. The name of the column follows from the meaning of
 // e, so that stored rows do not depend on the order of the calls.
 func (t *derivedTable) add(e *syntax.Expr) *syntax.Expr {
-	bound := t.source.try(e)
-	if bound.has(hasError) { // e has a subquery, or the query will report the error
+	bound := t.source.Try(e)
+	if bound.Has(expr.HasError) { // e has a subquery, or the query will report the error
 		return t.addAs(e, "value$")
 	}
 	if t.names[bound.Text] == "" {
-		t.names[bound.Text] = t.addAs(e, cmp.Or(bound.column, "value$"+shortHash(bound.Text))).Name.Text
+		t.names[bound.Text] = t.addAs(e, cmp.Or(bound.Column, "value$"+expr.ShortHash(bound.Text))).Name.Text
 	}
-	return columnAt(e.Pos, t.qualifier, t.names[bound.Text])
+	return syntax.ColumnAt(e.Pos, t.qualifier, t.names[bound.Text])
 }
 
 // addAs is add with a given name.
 func (t *derivedTable) addAs(e *syntax.Expr, name string) *syntax.Expr {
-	if len(t.items) <= maxColumns { // beyond that, the query is refused
-		name = t.taken.claim(name)
+	if len(t.items) <= clause.MaxColumns { // beyond that, the query is refused
+		name = t.taken.Claim(name)
 	}
 	t.items = append(t.items, syntax.Item{Expr: e, Alias: syntax.Name{Pos: e.Pos, Text: name}})
-	return columnAt(e.Pos, t.qualifier, name)
+	return syntax.ColumnAt(e.Pos, t.qualifier, name)
 }
 
 // has reports whether e is a reference to a column of t.
@@ -83,7 +83,7 @@ func (t *derivedTable) has(e *syntax.Expr) bool {
 // list returns the SELECT list, which is sorted and never empty.
 func (t *derivedTable) list(at syntax.Pos) []syntax.Item {
 	if t.items == nil {
-		t.addAs(literalAt(at, types.Int, "1"), "present")
+		t.addAs(syntax.LiteralAt(at, types.Int, "1"), "present")
 	}
 	return slices.SortedFunc(slices.Values(t.items), func(a, b syntax.Item) int {
 		return cmp.Compare(a.Alias.Text, b.Alias.Text)
@@ -91,73 +91,20 @@ func (t *derivedTable) list(at syntax.Pos) []syntax.Item {
 }
 
 // input returns the result r of the query as an input. It is nil if r is.
-func (t *derivedTable) input(r *Relation, alias string) *input {
+func (t *derivedTable) input(r *relation.Relation, alias string) *clause.Input {
 	if r == nil {
 		return nil
 	}
-	columns, taken := slices.Clone(r.Columns), fieldSet{}
+	columns, taken := slices.Clone(r.Columns), relation.FieldSet{}
 	for i, c := range columns {
-		columns[i].Name, columns[i].table, columns[i].qualified = taken.claim(c.Name), t.qualifier, true
+		columns[i].Name, columns[i].Table, columns[i].Qualified = taken.Claim(c.Name), t.qualifier, true
 	}
-	return &input{Relation: r, names: scopeOf(columns), alias: alias}
+	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: alias}
 }
-
-// withoutDerived returns the names that a script can use.
-func withoutDerived(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return strings.HasPrefix(name, derivedMark) || strings.HasPrefix(name, qualifyPrefix) || name == qualifyAlias
-	})
-}
-
-// try checks e without reporting an error.
-func (s *scope) try(e *syntax.Expr) *Expr {
-	trial := binder{Report: &syntax.Report{}}
-	return trial.bind(s, e)
-}
-
-// knows reports whether the syntax.Column e names a table or a column of s.
-func (s *scope) knows(e *syntax.Expr) bool {
-	if e.Table.Text == "" {
-		return matches(e.Name, s.names) != nil || matches(e.Name, namesOf(s.selected)) != nil
-	}
-	return matches(e.Table, s.tables) != nil || matches(e.Table, s.names) != nil
-}
-
-func columnAt(at syntax.Pos, table, name string) *syntax.Expr {
-	exact := func(text string) syntax.Name { return syntax.Name{Pos: at, Text: text, Quoted: true} }
-	return &syntax.Expr{Kind: syntax.Column, Pos: at, Table: exact(table), Name: exact(name)}
-}
-
-func literalAt(at syntax.Pos, kind types.Kind, text string) *syntax.Expr {
-	return &syntax.Expr{Kind: syntax.Literal, Pos: at, Type: types.Of(kind), Text: text}
-}
-
-func callAt(at syntax.Pos, name string, args ...*syntax.Expr) *syntax.Expr {
-	return &syntax.Expr{Kind: syntax.Call, Pos: at, Text: name, Args: args}
-}
-
-// allOf returns the AND of conditions, or nil if there are none.
-func allOf(conditions []*syntax.Expr) (all *syntax.Expr) {
-	for _, e := range conditions {
-		if all != nil {
-			e = callAt(e.Pos, "AND", all, e)
-		}
-		all = e
-	}
-	return all
-}
-
-func isCallOf(e *syntax.Expr, name string) bool { return e.Kind == syntax.Call && e.Text == name }
-
-func isColumnName(e *syntax.Expr) bool { return e.Kind == syntax.Column }
-
-func isSubquery(e *syntax.Expr) bool { return e.Kind == syntax.Subquery }
-
-func isWindowFunction(e *syntax.Expr) bool { return e.Over != nil || e.Frame != nil }
 
 func isGroupAggregate(e *syntax.Expr) bool {
 	f := function.Find(e.Text)
-	return e.Kind == syntax.Call && !isWindowFunction(e) && f != nil && f.Aggregate != ""
+	return e.Kind == syntax.Call && !syntax.IsWindowFunction(e) && f != nil && f.Aggregate != ""
 }
 
 // hasGroups reports whether s aggregates its input.
@@ -167,8 +114,8 @@ func hasGroups(s *syntax.Select) bool {
 
 // spelledOut returns s with an alias for each item, and with expressions in place of *, and of the
 // aliases and positions in other clauses. The items can then move to another query.
-func spelledOut(b *builder, s *syntax.Select, names *scope) *syntax.Select {
-	list := selectList{builder: b, names: names}
+func spelledOut(b *clause.Builder, s *syntax.Select, names *clause.Scope) *syntax.Select {
+	list := selectList{Builder: b, names: names}
 	for _, item := range s.Items {
 		list.add(item)
 	}
@@ -185,7 +132,7 @@ func spelledOut(b *builder, s *syntax.Select, names *scope) *syntax.Select {
 		}
 	}
 	for i, item := range result.Items {
-		if isWindowFunction(item.Expr) {
+		if syntax.IsWindowFunction(item.Expr) {
 			result.Items[i].Expr = syntax.Rewriter(list.byAlias).Expr(item.Expr)
 		}
 	}
@@ -194,8 +141,8 @@ func spelledOut(b *builder, s *syntax.Select, names *scope) *syntax.Select {
 
 // selectList finds the items to which other clauses refer.
 type selectList struct {
-	*builder
-	names   *scope
+	*clause.Builder
+	names   *clause.Scope
 	items   []syntax.Item
 	aliases []string
 }
@@ -203,14 +150,14 @@ type selectList struct {
 func (l *selectList) add(item syntax.Item) {
 	switch e := item.Expr; {
 	case e.Kind != syntax.Star:
-		if isColumnName(e) {
-			item.Alias.Text = cmp.Or(item.Alias.Text, l.names.try(e).column)
+		if syntax.IsColumnName(e) {
+			item.Alias.Text = cmp.Or(item.Alias.Text, l.names.Try(e).Column)
 		}
-		item.Alias.Text = cmp.Or(item.Alias.Text, e.Name.Text, fmt.Sprint(unnamed, len(l.items)))
+		item.Alias.Text = cmp.Or(item.Alias.Text, e.Name.Text, fmt.Sprint(bind.Unnamed, len(l.items)))
 		l.items, l.aliases = append(l.items, item), append(l.aliases, item.Alias.Text)
-	case len(l.items) <= maxColumns && l.names.isTable(l.binder, e.Table):
-		for _, c := range l.names.of(e.Table) {
-			l.add(syntax.Item{Expr: columnAt(e.Pos, c.table, c.Name)})
+	case len(l.items) <= clause.MaxColumns && l.names.IsTable(l.Binder, e.Table):
+		for _, c := range l.names.Of(e.Table) {
+			l.add(syntax.Item{Expr: syntax.ColumnAt(e.Pos, c.Table, c.Name)})
 		}
 	}
 }
@@ -221,20 +168,20 @@ func (l *selectList) repeat(i int, at syntax.Pos) *syntax.Expr {
 	weight := 0
 	l.items[i].Expr.Contains(func(*syntax.Expr) bool {
 		weight += weightOfPart
-		return l.exhausted()
+		return l.Exhausted()
 	})
-	if !l.spend(at, weight) {
-		return literalAt(at, types.Null, "NULL")
+	if !l.Spend(at, weight) {
+		return syntax.LiteralAt(at, types.Null, "NULL")
 	}
 	return l.items[i].Expr
 }
 
 // named returns the item whose alias is e, or nil.
 func (l *selectList) named(e *syntax.Expr) *syntax.Expr {
-	if !isColumnName(e) || e.Table.Text != "" {
+	if !syntax.IsColumnName(e) || e.Table.Text != "" {
 		return nil
 	}
-	if found := matches(e.Name, l.aliases); len(found) == 1 {
+	if found := syntax.MatchNames(e.Name, l.aliases); len(found) == 1 {
 		return l.repeat(found[0], e.Pos)
 	}
 	return nil
@@ -242,7 +189,7 @@ func (l *selectList) named(e *syntax.Expr) *syntax.Expr {
 
 // byAlias is named where a column hides an alias.
 func (l *selectList) byAlias(e *syntax.Expr) *syntax.Expr {
-	if isColumnName(e) && l.names.knows(e) {
+	if syntax.IsColumnName(e) && l.names.Knows(e) {
 		return e
 	}
 	return l.named(e)
@@ -255,10 +202,10 @@ func (l *selectList) byPosition(e *syntax.Expr, clause string) *syntax.Expr {
 	} else if n, _ := strconv.Atoi(e.Text); n >= 1 && n <= len(l.items) {
 		e = l.repeat(n-1, e.Pos)
 	} else {
-		l.atPosition(e, make([]Column, len(l.items)), clause) // reports the error
+		l.AtPosition(e, make([]relation.Column, len(l.items)), clause) // reports the error
 	}
 	if e.Kind == syntax.Literal && e.Type.IsInteger() { // the item must not count as a position again
-		return callAt(e.Pos, "+", e)
+		return syntax.CallAt(e.Pos, "+", e)
 	}
 	return e
 }

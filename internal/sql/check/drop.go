@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -10,18 +11,18 @@ import (
 // does so once. A view therefore cannot be used after one of its inputs was dropped.
 type viewInputs struct {
 	// current has the relations that the current statement has named.
-	current []*Relation
-	of      map[*Relation][]*Relation
+	current []*relation.Relation
+	of      map[*relation.Relation][]*relation.Relation
 	// dropped has the name of a dropped table or view, for itself and for each view that reads it.
-	dropped map[*Relation]string
+	dropped map[*relation.Relation]string
 }
 
 func newViewInputs() viewInputs {
-	return viewInputs{of: map[*Relation][]*Relation{}, dropped: map[*Relation]string{}}
+	return viewInputs{of: map[*relation.Relation][]*relation.Relation{}, dropped: map[*relation.Relation]string{}}
 }
 
 // use notes that a statement names r. It returns r, or nil after an error.
-func (v *viewInputs) use(name syntax.Name, r *Relation, report *syntax.Report) *Relation {
+func (v *viewInputs) use(name syntax.Name, r *relation.Relation, report *syntax.Report) *relation.Relation {
 	if input := v.dropped[r]; input != "" && r != nil {
 		report.Errorf(name.Pos, "%s reads %s, which was dropped or altered; drop the view too, and create it again",
 			name.Text, input)
@@ -41,7 +42,7 @@ func dropName(c *checker, s *syntax.Drop) {
 	if s.IfExists && !slices.Contains(names, s.Name.Text) {
 		return
 	}
-	i := c.find("table", s.Name, names)
+	i := c.Find("table", s.Name, names)
 	if i < 0 {
 		return
 	}

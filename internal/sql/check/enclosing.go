@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -12,29 +15,29 @@ import (
 // with the input of the query, and an expression over the columns of that join.
 type enclosing struct {
 	c *checker
-	q fromContext
+	q clause.Context
 	// in is the input with the joins so far, and base is the same without them.
-	in, base *input
+	in, base *clause.Input
 	// replaced has the expression for each subquery that has been joined.
 	replaced map[*syntax.Select]*syntax.Expr
 	// earlier counts the errors before the query.
 	earlier int
-	// readIf is the entry of branches for the subquery that is being joined.
+	// ReadIf is the entry of branches for the subquery that is being joined.
 	readIf   []*syntax.Expr
 	branches branchConditions
 }
 
-func newEnclosing(c *checker, q fromContext) *enclosing {
+func newEnclosing(c *checker, q clause.Context) *enclosing {
 	return &enclosing{
 		c: c, q: q, replaced: map[*syntax.Select]*syntax.Expr{}, earlier: len(c.Errors), branches: branchConditions{},
 	}
 }
 
 // withSubqueries is checker.block for such a query, once its WITH is declared.
-func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
+func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Relation {
 	o := newEnclosing(c, q)
 	if joinsBeforeGroups(s) { // a join needs a row for each window of HOP
-		q.grouped = false
+		q.Grouped = false
 	}
 	o.in = inputOf(c, q, s)
 	if !o.failed() && joinsBeforeGroups(s) {
@@ -44,10 +47,10 @@ func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 		return nil
 	}
 	plain := *s
-	plain.With, plain.Where, o.base = nil, o.in.where, o.in
+	plain.With, plain.Where, o.base = nil, o.in.Where, o.in
 	s = nullAtZero(isCountingSubquery).Select(&plain)
 	if hasGroups(s) {
-		s = o.afterGroups(spelledOut(c.builder, s, o.in.names))
+		s = o.afterGroups(spelledOut(c.Builder, s, o.in.Names))
 	}
 	if o.failed() {
 		return nil
@@ -62,35 +65,35 @@ func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 		return nil
 	}
 	s.From = c.checked.from(o.in)
-	return c.block(q.name, s)
+	return c.block(q.Name, s)
 }
 
 // refuseOver refuses a window function that needs the event time, which the joins have removed.
 func (o *enclosing) refuseOver(s *syntax.Select) {
 	for _, e := range s.WindowCalls {
 		if by := e.Frame.By; e.Over == nil && by != nil &&
-			timingOf(o.base.names.try(by[0].Expr), o.base.names.columns).known {
+			relation.TimingOf(o.base.Names.Try(by[0].Expr), o.base.Names.Columns).Known {
 			o.c.Unsupported(e.Pos, "OVER in a query with a subquery", "compute OVER in a view, and apply the subquery to that")
 		}
 	}
 }
 
 // inputOf checks the FROM of s, which may be absent. It returns nil after an error.
-func inputOf(c *checker, q fromContext, s *syntax.Select) *input {
+func inputOf(c *checker, q clause.Context, s *syntax.Select) *clause.Input {
 	if s.From == nil {
-		return &input{Relation: &Relation{Pos: s.Pos}, names: newScope("", nil), where: s.Where}
+		return &clause.Input{Relation: &relation.Relation{Pos: s.Pos}, Names: clause.NewScope("", nil), Where: s.Where}
 	}
 	return c.input(q, s.From)
 }
 
 func (o *enclosing) failed() bool {
-	return o.in == nil || len(o.c.Errors) > o.earlier || o.c.exhausted()
+	return o.in == nil || len(o.c.Errors) > o.earlier || o.c.Exhausted()
 }
 
 // joinsBeforeGroups reports whether s needs a subquery for each row of its input.
 func joinsBeforeGroups(s *syntax.Select) bool {
-	return !hasGroups(s) || s.Where.Contains(isSubquery) ||
-		s.Contains(func(e *syntax.Expr) bool { return isGroupAggregate(e) && e.Contains(isSubquery) })
+	return !hasGroups(s) || s.Where.Contains(syntax.IsSubquery) ||
+		s.Contains(func(e *syntax.Expr) bool { return isGroupAggregate(e) && e.Contains(syntax.IsSubquery) })
 }
 
 // named gives an alias to each item that is a subquery, which would get the name of a joined column.
@@ -98,11 +101,11 @@ func (o *enclosing) named(items []syntax.Item) []syntax.Item {
 	result, position := slices.Clone(items), 0
 	for i, item := range items {
 		if item.Expr.Kind == syntax.Star {
-			position += len(o.in.names.of(item.Expr.Table))
+			position += len(o.in.Names.Of(item.Expr.Table))
 			continue
 		}
-		if isSubquery(item.Expr) && item.Alias.Text == "" {
-			result[i].Alias.Text = fmt.Sprint(unnamed, position)
+		if syntax.IsSubquery(item.Expr) && item.Alias.Text == "" {
+			result[i].Alias.Text = fmt.Sprint(bind.Unnamed, position)
 		}
 		position++
 	}
@@ -113,18 +116,18 @@ func (o *enclosing) named(items []syntax.Item) []syntax.Item {
 // only IN, EXISTS or NOT EXISTS becomes a semi or an anti join.
 func (o *enclosing) filter(where *syntax.Expr) *syntax.Expr {
 	var rest []*syntax.Expr
-	for _, e := range splitAnd(where) {
+	for _, e := range syntax.SplitAnd(where) {
 		switch {
-		case isSubquery(e) && (e.Text == syntax.Exists || e.Text == "="):
+		case syntax.IsSubquery(e) && (e.Text == syntax.Exists || e.Text == "="):
 			e = o.restrict(e, syntax.Semi)
-		case isCallOf(e, "NOT") && isSubquery(e.Args[0]) && e.Args[0].Text == syntax.Exists:
+		case syntax.IsCallOf(e, "NOT") && syntax.IsSubquery(e.Args[0]) && e.Args[0].Text == syntax.Exists:
 			e = o.restrict(e.Args[0], syntax.Anti)
 		}
 		if e != nil {
 			rest = append(rest, syntax.Rewriter(o.replace).Expr(e))
 		}
 	}
-	return allOf(rest)
+	return syntax.AllOf(rest)
 }
 
 // restrict applies the subquery e as a semi or an anti join. It returns a further condition, or nil.
@@ -134,7 +137,7 @@ func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
 	case s.present == nil:
 		o.join(joinType, s.rows.where(s.comparisons()...))
 	case joinType == syntax.Anti:
-		return callAt(e.Pos, "NOT", s.value())
+		return syntax.CallAt(e.Pos, "NOT", s.value())
 	default:
 		return s.value()
 	}
@@ -144,11 +147,11 @@ func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
 // replace is the syntax.Rewriter that joins each subquery.
 func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 	o.branches.note(e, nil)
-	if !isSubquery(e) {
+	if !syntax.IsSubquery(e) {
 		return nil
 	}
 	if o.replaced[e.Query] == nil {
-		o.replaced[e.Query] = literalAt(e.Pos, types.Null, "NULL")
+		o.replaced[e.Query] = syntax.LiteralAt(e.Pos, types.Null, "NULL")
 		around := o.readIf
 		o.readIf = o.branches[e.Query]
 		if s := openSubquery(o, e); s != nil {
@@ -163,24 +166,24 @@ func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 func (o *enclosing) join(joinType string, rows correlation) {
 	switch {
 	case o.failed():
-	case o.in.window != nil && o.in.window.needsGroup():
-		o.c.Unsupported(rows.at, "a subquery between "+o.in.window.kind+" and its GROUP BY",
+	case o.in.Window != nil && o.in.Window.NeedsGroup():
+		o.c.Unsupported(rows.at, "a subquery between "+o.in.Window.Kind+" and its GROUP BY",
 			"put it into a view before the window")
 	default:
-		alias := o.in.alias
+		alias := o.in.Alias
 		if o.in = o.joined(o.q, o.in, joinType, rows); o.in != nil {
-			o.in.alias = alias // its STATE_TTL applies to the next join too
+			o.in.Alias = alias // its STATE_TTL applies to the next join too
 			o.guardJoin()
 		}
 	}
 }
 
 // joined returns a join of left and rows, or nil after an error.
-func (o *enclosing) joined(q fromContext, left *input, joinType string, rows correlation) *input {
-	q.where = nil
+func (o *enclosing) joined(q clause.Context, left *clause.Input, joinType string, rows correlation) *clause.Input {
+	q.Where = nil
 	return o.c.join(q, &syntax.Join{
 		Pos: rows.at, Type: joinType, Left: o.c.checked.from(left), Right: o.c.checked.from(rows.in),
-		On: allOf(rows.conditions),
+		On: syntax.AllOf(rows.conditions),
 	})
 }
 
@@ -196,10 +199,10 @@ func (o *enclosing) afterGroups(s *syntax.Select) *syntax.Select {
 		}
 		return o.replaced[e.Query]
 	}).Select(s)
-	if o.failed() || !s.Contains(isSubquery) {
+	if o.failed() || !s.Contains(syntax.IsSubquery) {
 		return s
 	}
-	groups := newDerivedTable(o.c, o.in.names)
+	groups := newDerivedTable(o.c, o.in.Names)
 	rest := &syntax.Select{
 		Pos: s.Pos, Hints: s.Hints, Distinct: s.Distinct, Items: s.Items, Where: s.Having, Order: s.Order,
 	}
@@ -217,9 +220,9 @@ func (o *enclosing) afterGroups(s *syntax.Select) *syntax.Select {
 // addGroupValue is the syntax.Rewriter that selects aggregates, and expressions of the group keys.
 func (t *derivedTable) addGroupValue(e *syntax.Expr) *syntax.Expr {
 	staysOutside := func(e *syntax.Expr) bool {
-		return t.has(e) || isSubquery(e) || isGroupAggregate(e) || isWindowFunction(e)
+		return t.has(e) || syntax.IsSubquery(e) || isGroupAggregate(e) || syntax.IsWindowFunction(e)
 	}
-	if isGroupAggregate(e) || e.Contains(isColumnName) && !e.Contains(staysOutside) {
+	if isGroupAggregate(e) || e.Contains(syntax.IsColumnName) && !e.Contains(staysOutside) {
 		return t.add(e)
 	}
 	return nil
@@ -228,28 +231,22 @@ func (t *derivedTable) addGroupValue(e *syntax.Expr) *syntax.Expr {
 // readGroups makes the groups of s the input. Subqueries can still name the columns of GROUP BY.
 func (o *enclosing) readGroups(s *syntax.Select, groups *derivedTable) {
 	for _, e := range s.GroupBy {
-		if isColumnName(e) {
+		if syntax.IsColumnName(e) {
 			groups.add(e)
 		}
 	}
 	s.Items, s.From, s.Grouped = groups.list(s.Pos), o.c.checked.from(o.in), true
-	if o.in = groups.input(o.c.query(o.q.name, s), o.in.alias); o.in == nil {
+	if o.in = groups.input(o.c.query(o.q.Name, s), o.in.Alias); o.in == nil {
 		return
 	}
-	columns := o.in.names.columns
-	names := namesOf(columns)
-	for _, original := range groups.source.columns {
-		if i := slices.Index(names, groups.names[original.read.Text]); i >= 0 {
+	columns := o.in.Names.Columns
+	names := relation.NamesOf(columns)
+	for _, original := range groups.source.Columns {
+		if i := slices.Index(names, groups.names[original.Read.Text]); i >= 0 {
 			key := columns[i]
-			key.Name, key.table, key.qualified = original.Name, original.table, original.qualified
+			key.Name, key.Table, key.Qualified = original.Name, original.Table, original.Qualified
 			columns = append(columns, key)
 		}
 	}
-	o.in.names, o.base = scopeOf(columns), o.in
-}
-
-// isOutOfReach reports whether only a query around that of s has the syntax.Column e. The references
-// that Weir can run have been rewritten before s sees them.
-func (s *scope) isOutOfReach(b *binder, e *syntax.Expr) bool {
-	return slices.ContainsFunc(b.around, func(outer outerNames) bool { return outer.knows(e) }) && !s.knows(e)
+	o.in.Names, o.base = clause.ScopeOf(columns), o.in
 }

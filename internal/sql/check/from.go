@@ -4,49 +4,22 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/patterns"
+	"github.com/weirstream/weir/internal/sql/check/ranks"
+	"github.com/weirstream/weir/internal/sql/check/windows"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// input is a checked FROM.
-type input struct {
-	*Relation
-	names *scope
-	alias string
-	// window is nil unless the query can group by one.
-	window *Window
-	// closed has the bounds of a window over changing rows, which has been applied already.
-	closed *Window
-	// sessionRows is set if window is a SESSION in FROM; see withSessionRows.
-	sessionRows func() *input
-	// times are the expressions besides the columns that give the event time.
-	times []Column
-	// where is WHERE without the limit of a ROW_NUMBER.
-	where *syntax.Expr
-	// condition precedes WHERE, and may be nil. It comes from window, or from the views after that.
-	condition *Expr
-	// ttl is the longer TTL of the sides of a regular join, or empty.
-	ttl string
-}
-
-// fromContext is what an input knows of its query.
-type fromContext struct {
-	name, previously string
-	where            *syntax.Expr
-	hints            []syntax.Hint
-	// on is set for a side of a join that drops the rows of that side without a match.
-	on *syntax.Expr
-	// grouped is true with GROUP BY or DISTINCT, and joined for a side of a join.
-	grouped, joined bool
-	// lookedUp is true for the table after FOR SYSTEM_TIME AS OF.
-	lookedUp bool
-}
-
 // input returns nil after an error.
-func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
+func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	switch {
 	case c.checked[f] != nil:
-		in = c.checked.open(f, q.where)
+		in = c.checked.open(f, q.Where)
 	case f.Unnest != nil && f.Unnest.InFrom:
 		c.Errorf(f.Unnest.Pos, "a table function follows the table that has its arguments; "+
 			"write FROM t, LATERAL TABLE(...)")
@@ -58,81 +31,71 @@ func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 		in = c.single(q, f)
 	default:
 		if in = c.join(q, f.Join); in != nil {
-			in.where = q.where
+			in.Where = q.Where
 		}
 	}
 	return in
 }
 
 // single is input for a table, a view or a subquery.
-func (c *checker) single(q fromContext, f *syntax.From) *input {
+func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 	if f.Recognize != nil {
-		return recognized(c.builder, q, f, complete(c.builder, c.tables.scanOf(c.relation(q.name, f))))
+		return patterns.Check(c.Builder, q, f, ranks.Complete(c.Builder, c.tables.ScanOf(c.relation(q.Name, f))))
 	}
-	r, where := c.relation(q.name, f), q.where
-	if !q.lookedUp {
-		r = c.tables.scanOf(r)
+	r, where := c.relation(q.Name, f), q.Where
+	if !q.LookedUp {
+		r = c.tables.ScanOf(r)
 	}
-	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
-		r, where = limitBy(c.builder, r, c.aliased(f, r.Columns), where)
-	} else if r != nil && r.numbering != nil && f.Window == nil {
-		r = limitInJoin(c.builder, q, f, r)
+	if r != nil && r.Numbering != nil && !q.Joined && f.Window == nil {
+		r, where = ranks.LimitBy(c.Builder, r, c.Aliased(f, r.Columns), where)
+	} else if r != nil && r.Numbering != nil && f.Window == nil {
+		r = ranks.LimitInJoin(c.Builder, q, f, r)
 	}
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
-	if r != nil && r.pending != nil && !q.joined && f.Window == nil {
+	if r != nil && r.Pending != nil && !q.Joined && f.Window == nil {
 		in := resume(r, alias)
-		in.names, in.where = c.aliased(f, in.names.columns), where
+		in.Names, in.Where = c.Aliased(f, in.Names.Columns), where
 		return in
 	}
-	if r = complete(c.builder, r); r == nil {
+	if r = ranks.Complete(c.Builder, r); r == nil {
 		return nil
 	}
-	in := &input{Relation: r, names: newScope("", r.Columns), alias: alias}
+	in := &clause.Input{Relation: r, Names: clause.NewScope("", r.Columns), Alias: alias}
 	if f.Window != nil {
-		if in = windowed(c.builder, q, f.Window, in); in == nil {
+		if in = windows.InFrom(c.Builder, q, f.Window, in); in == nil {
 			return nil
 		}
 	}
-	in.names, in.where = c.aliased(f, in.names.columns), where
+	in.Names, in.Where = c.Aliased(f, in.Names.Columns), where
 	return in
 }
 
-func (c *checker) relation(name string, f *syntax.From) *Relation {
+func (c *checker) relation(name string, f *syntax.From) *relation.Relation {
 	switch {
 	case f.Union != nil:
 		return setOperation{c, f.SetOp}.check(name, f.Union)
 	case f.Values != nil:
 		return setOperation{checker: c}.values(name, f.Values)
 	case f.Query != nil:
-		return limited(c.builder, c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
+		return ranks.Limited(c.Builder, c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
 	}
 	return inWantedForm(c, c.lookup(f.Table))
 }
 
-// aliased returns columns under the names that f gives them.
-func (b *builder) aliased(f *syntax.From, columns []Column) *scope {
-	columns = slices.Clone(columns)
-	b.rename(columns, f.Columns)
-	return newScope(cmp.Or(f.Alias.Text, f.Table.Text), columns)
-}
-
-// maxBranches limits Facts.branches, which can double with each view.
-const maxBranches = 1000
-
 // union merges the branches of the set operation op. Each branch is named after its input.
-func (c *checker) union(name, op string, branches []*syntax.Select) *Relation {
-	r := &Relation{Name: name, Pos: branches[0].Pos}
+func (c *checker) union(name, op string, branches []*syntax.Select) *relation.Relation {
+	r := &relation.Relation{Name: name, Pos: branches[0].Pos}
 	for _, s := range branches {
 		from := cmp.Or(s.From, &syntax.From{})
 		branch := c.query(name+"-"+cmp.Or(from.Alias.Text, from.Table.Text, "branch"), s)
 		if branch == nil {
 			return nil
 		}
-		r.Union, r.branches = append(r.Union, branch), r.branches+max(branch.branches, 1)
+		r.Union, r.Branches = append(r.Union, branch), r.Branches+max(branch.Branches, 1)
 		switch first := r.Union[0]; {
-		case r.branches > maxBranches:
+		case r.Branches > relation.MaxBranches:
 			c.Errorf(s.Pos, "with the views written out, %s has more than %d branches; split the job at a topic",
-				op, maxBranches)
+				op, relation.MaxBranches)
 			return nil
 		case len(branch.Columns) != len(first.Columns):
 			c.Errorf(s.Pos, "this branch of %s has %d columns, and the first has %d",
@@ -143,19 +106,19 @@ func (c *checker) union(name, op string, branches []*syntax.Select) *Relation {
 	r.Timed = r.Union[0].Timed
 	for i := range r.Union[0].Columns {
 		column := c.align(r.Union, i)
-		column.timing = unionTiming(r.Union, r.Columns)
+		column.Timing = unionTiming(r.Union, r.Columns)
 		r.Columns = append(r.Columns, column)
 	}
 	return r
 }
 
 // align gives column i of all branches one field and one type, and returns the column of the union.
-func (c *checker) align(branches []*Relation, i int) Column {
+func (c *checker) align(branches []*relation.Relation, i int) relation.Column {
 	first := branches[0].Columns[i]
-	merged, t := Column{Name: first.Name, read: invalid(), isProcTime: true}, first.Value.Type
+	merged, t := relation.Column{Name: first.Name, Read: expr.Invalid(), IsProcTime: true}, first.Value.Type
 	for _, b := range branches {
 		value := b.Columns[i].Value
-		if value.has(hasError) {
+		if value.Has(expr.HasError) {
 			return merged
 		}
 		common, ok := types.Common(t, value.Type)
@@ -165,17 +128,38 @@ func (c *checker) align(branches []*Relation, i int) Column {
 		}
 		t = common
 	}
-	all := &Expr{Type: t}
+	all := &expr.Expr{Type: t}
 	for _, b := range branches {
 		column := &b.Columns[i]
-		if c.zone.towards(column.Value, t) != column.Value { // the zone moves it away from the event time
-			column.timing = timing{}
+		if c.Zone.Towards(column.Value, t) != column.Value { // the zone moves it away from the event time
+			column.Timing = eventtime.Timing{}
 		}
-		column.Field, column.Value = first.Field, c.zone.cast(column.Value, t)
-		merged.repeats = merged.repeats || column.repeats
-		merged.isProcTime = merged.isProcTime && column.isProcTime
-		all.weight += column.Value.weight
+		column.Field, column.Value = first.Field, c.Zone.Cast(column.Value, t)
+		merged.Repeats = merged.Repeats || column.Repeats
+		merged.IsProcTime = merged.IsProcTime && column.IsProcTime
+		all.Weight += column.Value.Weight
 	}
-	merged.read = stored(all, Field, first.Field)
+	merged.Read = expr.Stored(all, expr.Field, first.Field)
 	return merged
+}
+
+// unionTiming returns the timing of the next column of a union that has the columns earlier.
+func unionTiming(branches []*relation.Relation, earlier []relation.Column) eventtime.Timing {
+	i := len(earlier)
+	if !slices.ContainsFunc(branches, func(b *relation.Relation) bool { return !b.Columns[i].Timing.IsTime() }) {
+		return eventtime.Exactly(0)
+	}
+
+	t := branches[0].Columns[i].Timing
+	for _, b := range branches {
+		t = t.Either(b.Columns[i].Timing)
+	}
+
+	for j, column := range earlier {
+		apart := func(b *relation.Relation) bool { return !b.Columns[i].Timing.SharesWindow(b.Columns[j].Timing) }
+		if t.Window != nil && column.Timing.Window != nil && !slices.ContainsFunc(branches, apart) {
+			t.Window = column.Timing.Window
+		}
+	}
+	return t
 }

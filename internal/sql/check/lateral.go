@@ -3,6 +3,11 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -13,11 +18,11 @@ type lateralJoin struct {
 	*subquery
 	def *syntax.Join
 	// columns are those of the subquery. Until the join, only their names and types count.
-	columns []Column
+	columns []relation.Column
 }
 
 // joinLateral checks such a join. It returns nil after an error.
-func joinLateral(c *checker, q fromContext, def *syntax.Join, left *input) *input {
+func joinLateral(c *checker, q clause.Context, def *syntax.Join, left *clause.Input) *clause.Input {
 	f := def.Right
 	if def.Type == syntax.Right || def.Type == syntax.Full || def.Natural || def.Using != nil ||
 		f.AsOf != nil || f.Recognize != nil {
@@ -27,7 +32,7 @@ func joinLateral(c *checker, q fromContext, def *syntax.Join, left *input) *inpu
 
 	o := newEnclosing(c, q)
 	o.in, o.base = left, left
-	requireNewAlias(c.builder, def.Pos, left, f.Alias.Text)
+	joins.RequireNewAlias(c.Builder, def.Pos, left, f.Alias.Text)
 
 	rows := &syntax.Expr{Kind: syntax.Subquery, Pos: def.Pos, Text: syntax.Scalar, Query: f.Query}
 	l := lateralJoin{subquery: readSubquery(o, rows, f.Alias.Text), def: def}
@@ -35,7 +40,7 @@ func joinLateral(c *checker, q fromContext, def *syntax.Join, left *input) *inpu
 		return nil
 	}
 
-	on := l.declare(left.names)
+	on := l.declare(left.Names)
 	if o.failed() {
 		return nil
 	}
@@ -48,31 +53,31 @@ func joinLateral(c *checker, q fromContext, def *syntax.Join, left *input) *inpu
 }
 
 // declare sets columns, and returns the conditions of ON with the values in place of those columns.
-func (l *lateralJoin) declare(left *scope) []*syntax.Expr {
-	c, names := l.outer.c, l.outer.in.names
+func (l *lateralJoin) declare(left *clause.Scope) []*syntax.Expr {
+	c, names := l.outer.c, l.outer.in.Names
 	if l.present == nil {
 		names = l.bothScopes(l.rows)
 	}
 
 	for i, value := range l.rows.values {
-		l.columns = append(l.columns, Column{Name: l.names[i], read: c.bind(names, value)})
+		l.columns = append(l.columns, relation.Column{Name: l.names[i], Read: c.Bind(names, value)})
 	}
-	own := c.aliased(l.def.Right, l.columns)
-	l.columns = own.columns
+	own := c.Aliased(l.def.Right, l.columns)
+	l.columns = own.Columns
 	if l.def.On == nil {
 		return nil
 	}
 
-	c.perRow(c.condition(scopeOf(slices.Concat(left.columns, l.columns)), l.def.On, "ON"), "ON")
+	c.PerRow(c.Condition(clause.ScopeOf(slices.Concat(left.Columns, l.columns)), l.def.On, "ON"), "ON")
 	return syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
-		if !isColumnName(e) || e.Table.Text != "" && matches(e.Table, own.tables) == nil {
+		if !syntax.IsColumnName(e) || e.Table.Text != "" && syntax.MatchNames(e.Table, own.Tables) == nil {
 			return nil
 		}
-		if found := matches(e.Name, own.names); found != nil {
+		if found := syntax.MatchNames(e.Name, own.Names); found != nil {
 			return l.rows.values[found[0]]
 		}
 		return nil
-	}).List(splitAnd(l.def.On))
+	}).List(syntax.SplitAnd(l.def.On))
 }
 
 // join joins the rows. It returns the condition under which a result has a row of the subquery, or
@@ -88,13 +93,13 @@ func (l *lateralJoin) join(on []*syntax.Expr) (matched *syntax.Expr) {
 	}
 
 	// An aggregate without GROUP BY has been joined already.
-	matched = allOf(append([]*syntax.Expr{l.present}, on...))
+	matched = syntax.AllOf(append([]*syntax.Expr{l.present}, on...))
 	if l.def.Type == syntax.Left {
 		return matched
 	}
 
-	conditions := o.c.conjuncts(o.c.condition(o.in.names, matched, "ON"))
-	o.in.Join.Filter = allTrue(o.c.binder, conditions)
+	conditions := o.c.Conjuncts(o.c.Condition(o.in.Names, matched, "ON"))
+	o.in.Join.Filter = bind.AllTrue(o.c.Binder, conditions)
 	return nil
 }
 
@@ -103,13 +108,15 @@ func (l *lateralJoin) markRows() *syntax.Expr {
 	const name = "matched$"
 	at, qualifier := l.def.Pos, l.rows.table.qualifier
 
-	mark := Column{Name: name, table: qualifier, qualified: true, read: newExpr(Literal, "TRUE", types.Of(types.Boolean))}
-	l.rows.in.names = scopeOf(append(l.rows.in.names.columns, mark))
-	return columnAt(at, qualifier, name)
+	mark := relation.Column{
+		Name: name, Table: qualifier, Qualified: true, Read: expr.New(expr.Literal, "TRUE", types.Of(types.Boolean)),
+	}
+	l.rows.in.Names = clause.ScopeOf(append(l.rows.in.Names.Columns, mark))
+	return syntax.ColumnAt(at, qualifier, name)
 }
 
 // result returns the join with the columns of the subquery.
-func (l *lateralJoin) result(matched *syntax.Expr) *input {
+func (l *lateralJoin) result(matched *syntax.Expr) *clause.Input {
 	c, in := l.outer.c, *l.outer.in
 	for i, value := range l.rows.values {
 		filledByJoin := l.present == nil && l.rows.table.has(value)
@@ -118,11 +125,11 @@ func (l *lateralJoin) result(matched *syntax.Expr) *input {
 		}
 
 		column := &l.columns[i]
-		column.read = c.bind(in.names, value)
-		column.timing = timingOf(column.read, in.names.columns)
-		column.repeats = readsRepeatedBound(column.read, in.names.columns)
+		column.Read = c.Bind(in.Names, value)
+		column.Timing = relation.TimingOf(column.Read, in.Names.Columns)
+		column.Repeats = relation.ReadsRepeatedBound(column.Read, in.Names.Columns)
 	}
 
-	in.names = scopeOf(slices.Concat(in.names.columns, l.columns))
+	in.Names = clause.ScopeOf(slices.Concat(in.Names.Columns, l.columns))
 	return &in
 }

@@ -3,6 +3,10 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -11,13 +15,13 @@ import (
 // because its state depends on it, and gets a warning. A query that runs once avoids such pairs.
 type product struct {
 	c       *checker
-	q       fromContext
+	q       clause.Context
 	factors []*factor
 }
 
 // factor is an input of a product.
 type factor struct {
-	*input
+	*clause.Input
 	at syntax.Pos
 	// filters are the conditions of WHERE that read only this input, and cannot fail.
 	filters []*syntax.Expr
@@ -35,21 +39,21 @@ func crossJoins(def *syntax.Join) []*syntax.Join {
 }
 
 // joinProduct is checker.join for the result of crossJoins.
-func joinProduct(c *checker, q fromContext, chain []*syntax.Join) *input {
+func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Input {
 	p := product{c: c, q: q}
-	q.joined = true
-	p.factors = []*factor{{input: c.input(q, chain[0].Left), at: chain[0].Pos}}
+	q.Joined = true
+	p.factors = []*factor{{Input: c.input(q, chain[0].Left), at: chain[0].Pos}}
 	for _, def := range chain {
-		p.factors = append(p.factors, &factor{input: rightInput(c, q, def), at: def.Pos})
+		p.factors = append(p.factors, &factor{Input: rightInput(c, q, def), at: def.Pos})
 	}
-	if slices.ContainsFunc(p.factors, func(f *factor) bool { return f.input == nil }) {
+	if slices.ContainsFunc(p.factors, func(f *factor) bool { return f.Input == nil }) {
 		return nil
 	}
-	for _, e := range splitAnd(q.where) {
+	for _, e := range syntax.SplitAnd(q.Where) {
 		p.addCondition(e)
 	}
 	order := p.connectedOrder()
-	if !c.runsOnce || p.mayHaveTimeBounds() {
+	if !c.RunsOnce || p.mayHaveTimeBounds() {
 		p.warnOfOrder(order)
 		return p.join(p.factors)
 	}
@@ -68,8 +72,8 @@ func (p product) mayHaveTimeBounds() bool {
 func (p product) owner(e *syntax.Expr) (only *factor) {
 	for _, f := range p.factors {
 		switch {
-		case !e.Contains(func(e *syntax.Expr) bool { return isColumnName(e) && f.names.knows(e) }):
-		case only != nil, f.names.try(e).has(hasError | hasAggregate):
+		case !e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && f.Names.Knows(e) }):
+		case only != nil, f.Names.Try(e).Has(expr.HasError | expr.HasAggregate):
 			return nil
 		default:
 			only = f
@@ -80,10 +84,10 @@ func (p product) owner(e *syntax.Expr) (only *factor) {
 
 func (p product) addCondition(e *syntax.Expr) {
 	if f := p.owner(e); f != nil {
-		if !slices.ContainsFunc(p.c.conjuncts(f.names.try(e)), mayFail) {
+		if !slices.ContainsFunc(p.c.Conjuncts(f.Names.Try(e)), expr.MayFail) {
 			f.filters = append(f.filters, e)
 		}
-	} else if isCallOf(e, "=") {
+	} else if syntax.IsCallOf(e, "=") {
 		if a, b := p.owner(e.Args[0]), p.owner(e.Args[1]); a != nil && b != nil {
 			a.partners, b.partners = append(a.partners, b), append(b.partners, a)
 		}
@@ -108,7 +112,7 @@ func (p product) warnOfOrder(better []*factor) {
 	for i, f := range p.factors {
 		if f != better[i] && f.partners != nil {
 			p.c.Warnf(f.at, "joins run in the written order, and no equality connects %s to an earlier table; put %s before it",
-				f.alias, better[i].alias)
+				f.Alias, better[i].Alias)
 		}
 		if f != better[i] {
 			return
@@ -121,40 +125,42 @@ func (p product) filter(f *factor) {
 	if f.filters == nil {
 		return
 	}
-	r := &Relation{Name: p.q.name + "-" + f.alias + "-filter", Pos: f.at, Facts: f.Facts, Query: &Query{Input: f.Relation}}
-	r.Columns = p.c.copies(f.at, f.names.columns)
-	p.c.where(r, f.names, allOf(f.filters), "WHERE")
-	p.c.project(r, f.names.columns)
-	columns := slices.Clone(r.Columns)
-	for i, original := range f.names.columns {
-		columns[i].table, columns[i].qualified = original.table, original.qualified
+	r := &relation.Relation{
+		Name: p.q.Name + "-" + f.Alias + "-filter", Pos: f.at, Facts: f.Facts, Query: &relation.Query{Input: f.Relation},
 	}
-	f.input = &input{Relation: r, names: scopeOf(columns), alias: f.alias, ttl: f.ttl}
+	r.Columns = p.c.Copies(f.at, f.Names.Columns)
+	p.c.Where(r, f.Names, syntax.AllOf(f.filters), "WHERE")
+	p.c.Project(r, f.Names.Columns)
+	columns := slices.Clone(r.Columns)
+	for i, original := range f.Names.Columns {
+		columns[i].Table, columns[i].Qualified = original.Table, original.Qualified
+	}
+	f.Input = &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: f.Alias, TTL: f.TTL}
 }
 
 // join returns nil after an error.
-func (p product) join(order []*factor) *input {
-	in, q := order[0].input, p.q
+func (p product) join(order []*factor) *clause.Input {
+	in, q := order[0].Input, p.q
 	for _, f := range order[1:] {
-		if in == nil || !p.c.admit(f.at, len(in.names.columns)+len(f.names.columns)) {
+		if in == nil || !p.c.Admit(f.at, len(in.Names.Columns)+len(f.Names.Columns)) {
 			return nil
 		}
-		q.joined = p.q.joined || f != order[len(order)-1]
-		in = joinInputs(p.c.builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.input)
+		q.Joined = p.q.Joined || f != order[len(order)-1]
+		in = joins.Check(p.c.Builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.Input)
 	}
 	return in
 }
 
 // withWrittenColumns sorts the columns of in, which is nil or the join of order, as FROM lists them.
-func (p product) withWrittenColumns(in *input, order []*factor) *input {
+func (p product) withWrittenColumns(in *clause.Input, order []*factor) *clause.Input {
 	if in == nil {
 		return nil
 	}
-	columns, rest := make([][]Column, len(order)), in.names.columns
+	columns, rest := make([][]relation.Column, len(order)), in.Names.Columns
 	for _, f := range order {
-		n := len(f.names.columns)
+		n := len(f.Names.Columns)
 		columns[slices.Index(p.factors, f)], rest = rest[:n], rest[n:]
 	}
-	in.names = scopeOf(slices.Concat(columns...))
+	in.Names = clause.ScopeOf(slices.Concat(columns...))
 	return in
 }

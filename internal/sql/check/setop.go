@@ -4,6 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/groups"
+	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -16,7 +23,7 @@ type setOperation struct {
 }
 
 // check returns nil after an error.
-func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
+func (s setOperation) check(name string, branches []*syntax.Select) *relation.Relation {
 	all := s.union(name, s.op, branches)
 	if all == nil {
 		return nil
@@ -25,15 +32,17 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 	if s.op == syntax.UnionAll {
 		return all
 	}
-	r := &Relation{Name: name + "-set", Pos: all.Pos, Query: &Query{Input: all}, Columns: s.copies(all.Pos, all.Columns)}
-	keys, group := valuesOf(r.Columns), Group{Pos: all.Pos, TTL: s.session.TTL}
+	r := &relation.Relation{
+		Name: name + "-set", Pos: all.Pos, Query: &relation.Query{Input: all}, Columns: s.Copies(all.Pos, all.Columns),
+	}
+	keys, group := relation.ValuesOf(r.Columns), relation.Group{Pos: all.Pos, TTL: s.Session.TTL}
 	switch s.op {
 	case syntax.Except, syntax.Intersect:
-		r.Query.Having = s.apply(r.Pos, ">", s.occurrences(all), intLiteral(0))
+		r.Query.Having = s.Apply(r.Pos, ">", s.occurrences(all), expr.IntLiteral(0))
 	case syntax.ExceptAll, syntax.IntersectAll:
-		r.Columns = append(r.Columns, Column{Name: "copies$", Value: s.occurrences(all)})
+		r.Columns = append(r.Columns, relation.Column{Name: "copies$", Value: s.occurrences(all)})
 	}
-	groupByKeys(s.builder, r, &input{Relation: all}, keys, group)
+	groups.ByKeys(s.Builder, r, &clause.Input{Relation: all}, keys, group)
 	r.Grows = s.grows(all.Union)
 	if len(r.Columns) > len(keys) {
 		return s.repeat(r)
@@ -42,81 +51,85 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 }
 
 // grows returns Facts.Grows of the result.
-func (s setOperation) grows(branches []*Relation) bool {
+func (s setOperation) grows(branches []*relation.Relation) bool {
 	switch s.op {
 	case syntax.Except, syntax.ExceptAll:
-		return branches[0].grows()
+		return branches[0].GrowsWithStream()
 	case syntax.Intersect, syntax.IntersectAll:
-		return !slices.ContainsFunc(branches, func(b *Relation) bool { return !b.grows() })
+		return !slices.ContainsFunc(branches, func(b *relation.Relation) bool { return !b.GrowsWithStream() })
 	}
-	return slices.ContainsFunc(branches, (*Relation).grows)
+	return slices.ContainsFunc(branches, (*relation.Relation).GrowsWithStream)
 }
 
 // describe derives the facts of a union from its branches.
-func (s setOperation) describe(all *Relation) {
-	all.loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*Relation).grows)
+func (s setOperation) describe(all *relation.Relation) {
+	all.Loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*relation.Relation).GrowsWithStream)
 	for _, b := range all.Union {
-		all.Updating, all.Timed, all.loadable = all.Updating || b.Updating, all.Timed && b.Timed, all.loadable && b.loadable
+		all.Updating, all.Timed, all.Loadable = all.Updating || b.Updating, all.Timed && b.Timed, all.Loadable && b.Loadable
 	}
 	if !all.Updating {
 		return
 	}
-	key := newExpr(Part, "KEY", types.Of(types.String))
-	all.Key, all.keyForm = []Column{{Name: "hidden by UNION ALL until a GROUP BY", read: key, fromKey: key}}, foreignKey
+	key := expr.New(expr.Part, "KEY", types.Of(types.String))
+	all.Key = []relation.Column{{Name: "hidden by UNION ALL until a GROUP BY", Read: key, FromKey: key}}
+	all.KeyForm = relation.ForeignKey
 	for i := range all.Columns {
-		all.Columns[i].timing, all.Columns[i].isProcTime = timing{}, false
+		all.Columns[i].Timing, all.Columns[i].IsProcTime = eventtime.Timing{}, false
 	}
 }
 
 // occurrences numbers the branches of a union, and returns the aggregate that tells how often a row
 // is in the result. It may be negative.
-func (s setOperation) occurrences(all *Relation) *Expr {
-	taken := fieldSet{}
+func (s setOperation) occurrences(all *relation.Relation) *expr.Expr {
+	taken := relation.FieldSet{}
 	for _, column := range all.Union[0].Columns {
 		taken[column.Field] = true
 	}
-	at, field := all.Pos, taken.claim("branch$")
-	var counts []*Expr
+	at, field := all.Pos, taken.Claim("branch$")
+	var counts []*expr.Expr
 	for i, b := range all.Union {
 		if s.op == syntax.Except || s.op == syntax.ExceptAll {
 			i = min(i, 1)
 		}
-		b.Columns = append(b.Columns, Column{Name: field, Field: field, Value: s.place(at, intLiteral(i))})
-		from := s.apply(at, "=", newExpr(Field, field, types.Of(types.BigInt)), intLiteral(i))
-		count := newExpr(aggregateCall, "count", types.Of(types.BigInt), s.apply(at, "CASE", from, intLiteral(1), null()))
-		counts = append(counts, s.place(at, count))
+		b.Columns = append(b.Columns, relation.Column{Name: field, Field: field, Value: s.Place(at, expr.IntLiteral(i))})
+		from := s.Apply(at, "=", expr.New(expr.Field, field, types.Of(types.BigInt)), expr.IntLiteral(i))
+		count := expr.New(expr.AggregateCall, "count", types.Of(types.BigInt),
+			s.Apply(at, "CASE", from, expr.IntLiteral(1), expr.Null()))
+		counts = append(counts, s.Place(at, count))
 	}
 	switch s.op {
 	case syntax.Except:
-		return s.apply(at, "-", s.apply(at, "LEAST", counts[0], intLiteral(1)), counts[1])
+		return s.Apply(at, "-", s.Apply(at, "LEAST", counts[0], expr.IntLiteral(1)), counts[1])
 	case syntax.ExceptAll:
-		return s.apply(at, "-", counts[0], counts[1])
+		return s.Apply(at, "-", counts[0], counts[1])
 	}
-	return s.apply(at, "LEAST", counts...)
+	return s.Apply(at, "LEAST", counts...)
 }
 
 // repeat returns each row of counted as often as its last column says, without that column.
-func (s setOperation) repeat(counted *Relation) *Relation {
+func (s setOperation) repeat(counted *relation.Relation) *relation.Relation {
 	last := len(counted.Columns) - 1
-	u := &Unnest{Alias: "copies", collection: s.apply(counted.Pos, "ROW_COPIES", counted.Columns[last].read)}
-	parent := &input{Relation: counted, names: newScope("", counted.Columns[:last])}
-	return s.selectFrom(expand(s.builder, fromContext{name: counted.Name}, parent, u, nil))
+	u := &relation.Unnest{Alias: "copies", Collection: s.Apply(counted.Pos, "ROW_COPIES", counted.Columns[last].Read)}
+	parent := &clause.Input{Relation: counted, Names: clause.NewScope("", counted.Columns[:last])}
+	return s.selectFrom(joins.Expand(s.Builder, clause.Context{Name: counted.Name}, parent, u, nil))
 }
 
 // selectFrom returns all columns of in, which may be nil.
-func (s setOperation) selectFrom(in *input) *Relation {
+func (s setOperation) selectFrom(in *clause.Input) *relation.Relation {
 	if in == nil {
 		return nil
 	}
-	r := &Relation{Name: in.Name + "-all", Pos: in.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
-	r.Columns = s.copies(in.Pos, in.names.columns)
-	s.project(r, in.names.columns)
+	r := &relation.Relation{
+		Name: in.Name + "-all", Pos: in.Pos, Facts: in.Facts, Query: &relation.Query{Input: in.Relation},
+	}
+	r.Columns = s.Copies(in.Pos, in.Names.Columns)
+	s.Project(r, in.Names.Columns)
 	return r
 }
 
 // values checks VALUES, which becomes UNNEST of a constant ARRAY. It returns nil after an error.
-func (s setOperation) values(name string, rows [][]*syntax.Expr) *Relation {
-	at, pairs := rows[0][0].Pos, make([][]*Expr, len(rows))
+func (s setOperation) values(name string, rows [][]*syntax.Expr) *relation.Relation {
+	at, pairs := rows[0][0].Pos, make([][]*expr.Expr, len(rows))
 	for _, row := range rows {
 		if len(row) != len(rows[0]) {
 			s.Errorf(row[0].Pos, "this row of VALUES has %d columns, and the first has %d", len(row), len(rows[0]))
@@ -126,33 +139,33 @@ func (s setOperation) values(name string, rows [][]*syntax.Expr) *Relation {
 	for column := range rows[0] {
 		cells, t := s.column(rows, column)
 		for i, cell := range cells {
-			pairs[i] = append(pairs[i], stringLiteral(fmt.Sprint(unnamed, column)), s.zone.cast(cell, t))
+			pairs[i] = append(pairs[i], expr.StringLiteral(fmt.Sprint(bind.Unnamed, column)), s.Zone.Cast(cell, t))
 		}
 	}
-	var elements []*Expr
+	var elements []*expr.Expr
 	for _, row := range pairs {
-		elements = append(elements, s.apply(at, "NAMED_ROW", row...))
+		elements = append(elements, s.Apply(at, "NAMED_ROW", row...))
 	}
-	u := &Unnest{Alias: "values", collection: s.place(at, s.apply(at, "ARRAY", elements...))}
-	if u.collection.has(hasError) {
+	u := &relation.Unnest{Alias: "values", Collection: s.Place(at, s.Apply(at, "ARRAY", elements...))}
+	if u.Collection.Has(expr.HasError) {
 		return nil
 	}
-	single := &input{Relation: &Relation{Pos: at}, names: newScope("", nil)}
-	return s.selectFrom(expand(s.builder, fromContext{name: name}, single, u,
-		elementColumns(s.builder, u.collection, &syntax.From{})))
+	single := &clause.Input{Relation: &relation.Relation{Pos: at}, Names: clause.NewScope("", nil)}
+	return s.selectFrom(joins.Expand(s.Builder, clause.Context{Name: name}, single, u,
+		joins.ElementColumns(s.Builder, u.Collection, &syntax.From{})))
 }
 
 // column returns one column of VALUES with its common type. A column of nulls is a STRING.
-func (s setOperation) column(rows [][]*syntax.Expr, column int) (cells []*Expr, t types.Type) {
+func (s setOperation) column(rows [][]*syntax.Expr, column int) (cells []*expr.Expr, t types.Type) {
 	t = types.Of(types.Null)
 	for _, row := range rows {
-		cell := s.perRow(s.storable(s.bind(newScope("", nil), row[column])), "VALUES")
+		cell := s.PerRow(s.Storable(s.Bind(clause.NewScope("", nil), row[column])), "VALUES")
 		switch common, ok := types.Common(t, cell.Type); {
-		case cell.has(hasError):
+		case cell.Has(expr.HasError):
 		case ok:
 			t = common
 		default:
-			cell = s.fail(cell.Pos, "this is of type %s, and the column is %s in an earlier row; use CAST", cell.Type, t)
+			cell = s.Fail(cell.Pos, "this is of type %s, and the column is %s in an earlier row; use CAST", cell.Type, t)
 		}
 		cells = append(cells, cell)
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -43,16 +45,16 @@ func readSubquery(o *enclosing, e *syntax.Expr, alias string) *subquery {
 	c := o.c
 	s := &subquery{outer: o, expr: e, alias: cmp.Or(alias, firstAlias(e.Query.From))}
 	s.operands = syntax.Rewriter(o.replace).List(e.Args)
-	if o.failed() || !c.admit(e.Pos, len(e.Query.Items)) {
+	if o.failed() || !c.Admit(e.Pos, len(e.Query.Items)) {
 		return nil
 	}
 	for _, operand := range s.operands {
-		c.perRow(c.bind(o.in.names, operand), "WHERE")
+		c.PerRow(c.Bind(o.in.Names, operand), "WHERE")
 	}
-	visible, around := len(c.visible), c.around
-	c.around = append(c.around, o.in.names)
+	visible, around := len(c.visible), c.Around
+	c.Around = append(c.Around, o.in.Names)
 	s.read(*e.Query)
-	c.visible, c.around = c.visible[:visible], around
+	c.visible, c.Around = c.visible[:visible], around
 	if o.failed() {
 		return nil
 	}
@@ -67,27 +69,27 @@ func firstAlias(f *syntax.From) string {
 }
 
 // context returns the names and hints of the step of s with a role, which is empty or starts with a dash.
-func (s *subquery) context(role string) fromContext {
+func (s *subquery) context(role string) clause.Context {
 	outer := s.outer.q
-	q := fromContext{name: outer.name + "-" + s.alias + role, hints: slices.Concat(outer.hints, s.expr.Query.Hints)}
-	if outer.previously != "" {
-		q.previously = outer.previously + "-" + s.alias + role
+	q := clause.Context{Name: outer.Name + "-" + s.alias + role, Hints: slices.Concat(outer.Hints, s.expr.Query.Hints)}
+	if outer.Previously != "" {
+		q.Previously = outer.Previously + "-" + s.alias + role
 	}
-	if _, own := s.outer.c.hints(s.expr.Query); own != "" {
-		q.previously = own + role
+	if _, own := s.outer.c.Hints(s.expr.Query); own != "" {
+		q.Previously = own + role
 	}
 	return q
 }
 
 // derive checks a step of s that reads in, and returns its result as the table t. After an error,
 // the result is nil and the enclosing query has failed.
-func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *input) *input {
+func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *clause.Input) *clause.Input {
 	c, q := s.outer.c, s.context(role)
 	previously := syntax.Hint{
-		Name: syntax.Name{Text: "PREVIOUSLY"}, Args: []syntax.Option{{Pos: step.Pos, Key: q.previously}},
+		Name: syntax.Name{Text: "PREVIOUSLY"}, Args: []syntax.Option{{Pos: step.Pos, Key: q.Previously}},
 	}
-	step.From, step.Hints = c.checked.from(in), append(q.hints, previously)
-	result := t.input(c.query(q.name, &step), s.alias+role)
+	step.From, step.Hints = c.checked.from(in), append(q.Hints, previously)
+	result := t.input(c.query(q.Name, &step), s.alias+role)
 	if result == nil {
 		s.outer.in = nil
 	}
@@ -98,26 +100,26 @@ func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *
 func (s *subquery) read(def syntax.Select) {
 	o, c, q := s.outer, s.outer.c, s.context("")
 	for _, v := range def.With {
-		c.declare(v.Name, c.view(q.name+"-"+v.Name.Text, v))
+		c.declare(v.Name, c.view(q.Name+"-"+v.Name.Text, v))
 	}
-	q.where, q.grouped = def.Where, (def.Grouped || def.Distinct) && !def.Where.Contains(isSubquery)
+	q.Where, q.Grouped = def.Where, (def.Grouped || def.Distinct) && !def.Where.Contains(syntax.IsSubquery)
 	in := inputOf(c, q, &def)
 	if in == nil {
 		o.in = nil
 		return
 	}
 
-	def.With, def.Where = nil, in.where
+	def.With, def.Where = nil, in.Where
 	def.Order = s.effectiveOrder(def.Order)
 
-	outside := o.in.names
-	isOuter := func(e *syntax.Expr) bool { return isColumnName(e) && !in.names.knows(e) && outside.knows(e) }
-	spelled := spelledOut(c.builder, &def, in.names)
+	outside := o.in.Names
+	isOuter := func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !in.Names.Knows(e) && outside.Knows(e) }
+	spelled := spelledOut(c.Builder, &def, in.Names)
 	for _, item := range spelled.Items {
 		s.names = append(s.names, item.Alias.Text)
 	}
 	spelled.Qualify = nil // it reads only the SELECT list
-	numbered := def.Contains(isWindowFunction) || def.Qualify != nil
+	numbered := def.Contains(syntax.IsWindowFunction) || def.Qualify != nil
 	switch correlated := spelled.Contains(isOuter); {
 	case o.failed():
 	case correlated && numbered:
@@ -146,36 +148,36 @@ func (s *subquery) effectiveOrder(order *syntax.Order) *syntax.Order {
 }
 
 // readIndependent is read for a query whose rows are the same for all enclosing rows.
-func (s *subquery) readIndependent(def syntax.Select, in *input) {
-	t := newDerivedTable(s.outer.c, in.names)
+func (s *subquery) readIndependent(def syntax.Select, in *clause.Input) {
+	t := newDerivedTable(s.outer.c, in.Names)
 	s.rows = (correlation{at: s.expr.Pos, table: t, in: s.derive("", t, def, in)})
 	if s.rows.in == nil {
 		return
 	}
-	for _, column := range s.rows.in.names.columns {
-		s.rows.values = append(s.rows.values, columnAt(def.Pos, t.qualifier, column.Name))
+	for _, column := range s.rows.in.Names.Columns {
+		s.rows.values = append(s.rows.values, syntax.ColumnAt(def.Pos, t.qualifier, column.Name))
 	}
 }
 
 // readCorrelated filters in by the conditions of WHERE that do not read the enclosing query. The
 // other conditions form the correlation, to which it applies the rest of def.
-func (s *subquery) readCorrelated(def *syntax.Select, in *input, isOuter func(*syntax.Expr) bool) {
+func (s *subquery) readCorrelated(def *syntax.Select, in *clause.Input, isOuter func(*syntax.Expr) bool) {
 	var own, shared []*syntax.Expr
-	for _, e := range splitAnd(def.Where) {
+	for _, e := range syntax.SplitAnd(def.Where) {
 		if e.Contains(isOuter) {
 			shared = append(shared, e)
 		} else {
 			own = append(own, e)
 		}
 	}
-	grouped, t := hasGroups(def), newDerivedTable(s.outer.c, in.names)
+	grouped, t := hasGroups(def), newDerivedTable(s.outer.c, in.Names)
 	if s.expr.Text == syntax.Exists && !grouped && def.Order == nil {
-		def.Items = slices.DeleteFunc(def.Items, func(i syntax.Item) bool { return !in.names.try(i.Expr).has(hasError) })
+		def.Items = slices.DeleteFunc(def.Items, func(i syntax.Item) bool { return !in.Names.Try(i.Expr).Has(expr.HasError) })
 	}
 	def.Where = nil
 	def = s.selecting(t, isOuter, !grouped).Select(def)
 	s.rows = correlation{at: s.expr.Pos, table: t, conditions: s.selecting(t, isOuter, true).List(shared)}
-	s.rows.in = s.derive("", t, syntax.Select{Pos: def.Pos, Items: t.list(def.Pos), Where: allOf(own)}, in)
+	s.rows.in = s.derive("", t, syntax.Select{Pos: def.Pos, Items: t.list(def.Pos), Where: syntax.AllOf(own)}, in)
 	for _, item := range def.Items {
 		s.rows.values = append(s.rows.values, item.Expr)
 	}
@@ -188,7 +190,7 @@ func (s *subquery) readCorrelated(def *syntax.Select, in *input, isOuter func(*s
 		s.rows = s.perOuterRow("", s.rows, distinctByGroups(def))
 	default:
 		for _, value := range s.rows.values { // EXISTS never reads them
-			s.outer.c.bind(s.bothScopes(s.rows), value)
+			s.outer.c.Bind(s.bothScopes(s.rows), value)
 		}
 	}
 }
@@ -201,22 +203,22 @@ func distinctByGroups(s *syntax.Select) *syntax.Select {
 	}
 	grouped := *s
 	for _, item := range s.Items {
-		if item.Expr.Contains(isColumnName) {
+		if item.Expr.Contains(syntax.IsColumnName) {
 			grouped.Distinct, grouped.Grouped, grouped.GroupBy = false, true, append(grouped.GroupBy, item.Expr)
 		}
 	}
 	return &grouped
 }
 
-// selecting returns the rewriter that moves the subquery's own columns into t. With perRow, nested
+// selecting returns the rewriter that moves the subquery's own columns into t. With PerRow, nested
 // subqueries move too. Otherwise only those in aggregates do, and the others follow the groups.
 func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, perRow bool) syntax.Rewriter {
-	isOwn := func(e *syntax.Expr) bool { return isColumnName(e) && !isOuter(e) }
+	isOwn := func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !isOuter(e) }
 	return func(e *syntax.Expr) *syntax.Expr {
 		switch {
-		case isOwn(e), isSubquery(e) && perRow:
+		case isOwn(e), syntax.IsSubquery(e) && perRow:
 			return t.add(e)
-		case isSubquery(e):
+		case syntax.IsSubquery(e):
 			s.outer.c.Unsupported(e.Pos, "a subquery beside the aggregates of this subquery", "move it to the enclosing query")
 		case !isGroupAggregate(e):
 		case e.Contains(isOuter) && !e.Contains(isOwn):
@@ -232,7 +234,7 @@ func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, p
 // group exists, so its items and HAVING are computed after the join.
 func (s *subquery) joinOnlyRow(def *syntax.Select) {
 	var calls []*syntax.Expr
-	list := append(s.rows.values, cmp.Or(def.Having, literalAt(def.Pos, types.Boolean, "TRUE")))
+	list := append(s.rows.values, cmp.Or(def.Having, syntax.LiteralAt(def.Pos, types.Boolean, "TRUE")))
 	syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
 		if isGroupAggregate(e) {
 			calls = append(calls, e)
@@ -255,6 +257,6 @@ func (s *subquery) joinOnlyRow(def *syntax.Select) {
 		s.present = s.call("IS TRUE", s.present)
 	}
 	if def.Order != nil && (def.Order.Limit == 0 || def.Order.Offset > 0) {
-		s.present = literalAt(def.Pos, types.Boolean, "FALSE")
+		s.present = syntax.LiteralAt(def.Pos, types.Boolean, "FALSE")
 	}
 }

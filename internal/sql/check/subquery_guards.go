@@ -3,6 +3,9 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/analysis"
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -15,34 +18,36 @@ type branchConditions map[*syntax.Select][]*syntax.Expr
 func (all branchConditions) note(e *syntax.Expr, conditions []*syntax.Expr) {
 	isNew := func(e *syntax.Expr) bool {
 		_, seen := all[e.Query]
-		return isSubquery(e) && !seen
+		return syntax.IsSubquery(e) && !seen
 	}
 	if isNew(e) {
 		all[e.Query] = conditions
 	}
-	if isGroupAggregate(e) || isWindowFunction(e) { // the arguments are computed for every row
+	if isGroupAggregate(e) || syntax.IsWindowFunction(e) { // the arguments are computed for every row
 		conditions = nil
 	}
 
 	for i, arg := range e.Args {
 		if arg.Contains(isNew) {
 			own := slices.Concat(toReach(e, i), conditions)
-			all.note(arg, own[:min(len(own), maxGuards)])
+			all.note(arg, own[:min(len(own), analysis.MaxGuards)])
 		}
 	}
 }
 
 // toReach returns the conditions under which e computes its argument i. The nearest come first.
 func toReach(e *syntax.Expr, i int) (conditions []*syntax.Expr) {
-	isNot := func(test string, x *syntax.Expr) *syntax.Expr { return callAt(x.Pos, "NOT", callAt(x.Pos, test, x)) }
+	isNot := func(test string, x *syntax.Expr) *syntax.Expr {
+		return syntax.CallAt(x.Pos, "NOT", syntax.CallAt(x.Pos, test, x))
+	}
 	for k, earlier := range slices.Backward(e.Args[:i]) {
 		switch when := whenCondition(e, k); {
-		case isCallOf(e, "AND"):
+		case syntax.IsCallOf(e, "AND"):
 			conditions = append(conditions, isNot("IS FALSE", earlier))
-		case isCallOf(e, "OR"):
+		case syntax.IsCallOf(e, "OR"):
 			conditions = append(conditions, isNot("IS TRUE", earlier))
-		case isCallOf(e, "COALESCE"), isCallOf(e, "IFNULL"):
-			conditions = append(conditions, callAt(e.Pos, "IS NULL", earlier))
+		case syntax.IsCallOf(e, "COALESCE"), syntax.IsCallOf(e, "IFNULL"):
+			conditions = append(conditions, syntax.CallAt(e.Pos, "IS NULL", earlier))
 		case when != nil && k == i-1:
 			conditions = append(conditions, when)
 		case when != nil:
@@ -55,10 +60,10 @@ func toReach(e *syntax.Expr, i int) (conditions []*syntax.Expr) {
 // whenCondition returns the condition that argument k of a CASE or an IF stands for, or nil.
 func whenCondition(e *syntax.Expr, k int) *syntax.Expr {
 	switch {
-	case (isCallOf(e, "CASE") || isCallOf(e, "IF")) && k%2 == 0:
+	case (syntax.IsCallOf(e, "CASE") || syntax.IsCallOf(e, "IF")) && k%2 == 0:
 		return e.Args[k]
-	case isCallOf(e, "CASE OF") && k%2 == 1:
-		return callAt(e.Pos, "=", e.Args[0], e.Args[k])
+	case syntax.IsCallOf(e, "CASE OF") && k%2 == 1:
+		return syntax.CallAt(e.Pos, "=", e.Args[0], e.Args[k])
 	}
 	return nil
 }
@@ -67,10 +72,10 @@ func whenCondition(e *syntax.Expr, k int) *syntax.Expr {
 func (o *enclosing) guardJoin() {
 	j := o.in.Join
 	for _, e := range o.readIf {
-		trial := binder{Report: &syntax.Report{}, zone: o.c.zone}
-		bound := trial.bind(o.in.names, e)
-		if !bound.has(hasError|hasAggregate|hasOver|readsHop) && j.Left.has(bound) {
-			j.readIf = append(j.readIf, operandsOfAnd(bound)...)
+		trial := bind.Binder{Report: &syntax.Report{}, Zone: o.c.Zone}
+		bound := trial.Bind(o.in.Names, e)
+		if !bound.Has(expr.HasError|expr.HasAggregate|expr.HasOver|expr.ReadsHop) && j.Left.Has(bound) {
+			j.ReadIf = append(j.ReadIf, expr.OperandsOfAnd(bound)...)
 		}
 	}
 }

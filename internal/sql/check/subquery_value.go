@@ -4,15 +4,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
 func (s *subquery) call(name string, args ...*syntax.Expr) *syntax.Expr {
-	return callAt(s.expr.Pos, name, args...)
+	return syntax.CallAt(s.expr.Pos, name, args...)
 }
 
-func (s *subquery) null() *syntax.Expr { return literalAt(s.expr.Pos, types.Null, "NULL") }
+func (s *subquery) null() *syntax.Expr { return syntax.LiteralAt(s.expr.Pos, types.Null, "NULL") }
 
 // value joins what the result of s needs, and returns the expression that computes the result.
 func (s *subquery) value() *syntax.Expr {
@@ -23,7 +26,7 @@ func (s *subquery) value() *syntax.Expr {
 		}
 		return s.call("CASE", s.present, s.rows.values[0], s.null())
 	case s.present != nil:
-		return allOf(append([]*syntax.Expr{s.present}, s.comparisons()...))
+		return syntax.AllOf(append([]*syntax.Expr{s.present}, s.comparisons()...))
 	case kind == syntax.Scalar:
 		return s.scalar()
 	case kind == syntax.Exists:
@@ -46,14 +49,14 @@ func (s *subquery) scalar() *syntax.Expr {
 	if s.isUnique(s.rows) {
 		return s.joinValues("-value", s.rows, false, value)[0]
 	}
-	if t := s.bothScopes(s.rows).try(value).Type; t.IsNested() {
+	if t := s.bothScopes(s.rows).Try(value).Type; t.IsNested() {
 		s.outer.c.Unsupported(s.expr.Pos, "a subquery of type "+t.String()+" that may have several rows",
 			"add ORDER BY and LIMIT 1")
 	}
 	if s.selectsOneRow() { // the group keeps the subquery's key out of that of the result
 		return s.aggregated("-value", s.rows, s.call("MAX", value))[0]
 	}
-	count := s.call("COUNT", literalAt(s.expr.Pos, types.Int, "1"))
+	count := s.call("COUNT", syntax.LiteralAt(s.expr.Pos, types.Int, "1"))
 	results := s.aggregated("-value", s.rows, s.call("MAX", value), count)
 	if !s.outer.failed() {
 		s.outer.in.Join.CountsChangingRows = !onlyGainsRows(s.rows.in.Relation)
@@ -66,37 +69,37 @@ func (s *subquery) selectsOneRow() bool {
 	if order := s.expr.Query.Order; order != nil && order.Limit == 1 {
 		return true
 	}
-	return !slices.ContainsFunc(s.openParts(s.rows), func(part Column) bool {
-		return !isFixed(s.outer.c.binder, s.rows.in.Relation, part)
+	return !slices.ContainsFunc(s.openParts(s.rows), func(part relation.Column) bool {
+		return !isFixed(s.outer.c.Binder, s.rows.in.Relation, part)
 	})
 }
 
-// isFixed reports whether a WHERE equates a part of the unique key of r with a constant.
-func isFixed(b *binder, r *Relation, part Column) bool {
+// IsFixed reports whether a WHERE equates a part of the unique key of r with a constant.
+func isFixed(b *bind.Binder, r *relation.Relation, part relation.Column) bool {
 	q := r.Query
-	i := r.Key.index(part)
+	i := r.Key.Index(part)
 	if q == nil || i < 0 {
 		return false
 	}
 	fixed := fixedValues(b, q.Where)
 	if g := q.Group; g != nil {
-		return g.sets == nil && !g.Key.has(hasError) &&
-			slices.ContainsFunc(fixed, func(e *Expr) bool { return sameText(e, g.Key.Args[i]) })
+		return g.Sets == nil && !g.Key.Has(expr.HasError) &&
+			slices.ContainsFunc(fixed, func(e *expr.Expr) bool { return expr.SameText(e, g.Key.Args[i]) })
 	}
-	in := Side{columns: q.Input.Columns}
-	return slices.ContainsFunc(fixed, func(e *Expr) bool { return in.holds(e, part) }) || isFixed(b, q.Input, part)
+	in := relation.Side{Columns: q.Input.Columns}
+	return slices.ContainsFunc(fixed, func(e *expr.Expr) bool { return in.Holds(e, part) }) || isFixed(b, q.Input, part)
 }
 
 // fixedValues returns the values that a condition, which may be nil, equates with constants.
-func fixedValues(b *binder, condition *Expr) (values []*Expr) {
+func fixedValues(b *bind.Binder, condition *expr.Expr) (values []*expr.Expr) {
 	if condition == nil {
 		return nil
 	}
-	for _, e := range b.conjuncts(condition) {
-		if e.Op != Call || e.Name != "=" {
+	for _, e := range b.Conjuncts(condition) {
+		if e.Op != expr.Call || e.Name != "=" {
 			continue
 		}
-		if i := slices.IndexFunc(e.Args, (*Expr).Constant); i >= 0 {
+		if i := slices.IndexFunc(e.Args, (*expr.Expr).Constant); i >= 0 {
 			values = append(values, e.Args[1-i])
 		}
 	}
@@ -104,13 +107,13 @@ func fixedValues(b *binder, condition *Expr) (values []*Expr) {
 }
 
 // onlyGainsRows reports whether no row of r ever changes or leaves, as with DISTINCT over a stream.
-func onlyGainsRows(r *Relation) bool {
+func onlyGainsRows(r *relation.Relation) bool {
 	switch q := r.Query; {
 	case !r.Updating:
 		return true
 	case q == nil, q.Having != nil:
 		return false
-	case q.Group != nil && slices.ContainsFunc(r.Columns, func(c Column) bool { return c.fromKey == nil }):
+	case q.Group != nil && slices.ContainsFunc(r.Columns, func(c relation.Column) bool { return c.FromKey == nil }):
 		return false
 	}
 	return onlyGainsRows(r.Query.Input)
@@ -118,7 +121,7 @@ func onlyGainsRows(r *Relation) bool {
 
 // exists is true if a row meets the conditions. Unlike a count, MAX(1) does not change with each row.
 func (s *subquery) exists(role string, conditions ...*syntax.Expr) *syntax.Expr {
-	one := s.call("MAX", literalAt(s.expr.Pos, types.Int, "1"))
+	one := s.call("MAX", syntax.LiteralAt(s.expr.Pos, types.Int, "1"))
 	return s.call("NOT", s.call("IS NULL", s.aggregated(role, s.rows.where(conditions...), one)[0]))
 }
 
@@ -128,7 +131,8 @@ func (s *subquery) anyRow() *syntax.Expr {
 		return s.call("OR", s.call("IS TRUE", found), s.call("AND", s.call("IS TRUE", unknown), s.null()))
 	}
 	if len(s.operands) > 1 {
-		return result(s.exists("-exists", s.comparisons()...), s.exists("-nulls", s.call("IS NULL", allOf(s.comparisons()))))
+		return result(s.exists("-exists", s.comparisons()...),
+			s.exists("-nulls", s.call("IS NULL", syntax.AllOf(s.comparisons()))))
 	}
 	op, operand, value := s.expr.Text, s.operands[0], s.rows.values[0]
 	// nulls is null without rows, true if a value is null, and otherwise false.
@@ -142,7 +146,7 @@ func (s *subquery) anyRow() *syntax.Expr {
 
 	// MIN and MAX would order the strings as text, and no type holds all their values exactly.
 	names := s.bothScopes(s.rows)
-	if names.try(value).Type.Kind == types.String && names.try(operand).Type.IsNumber() {
+	if names.Try(value).Type.Kind == types.String && names.Try(operand).Type.IsNumber() {
 		s.outer.c.Unsupported(s.expr.Pos, "comparing a number with ANY or ALL of some strings",
 			"convert the column of the subquery with CAST")
 	}
@@ -167,7 +171,7 @@ func (s *subquery) aggregated(role string, rows correlation, calls ...*syntax.Ex
 	results := s.joinValues(role, rows, true, calls...)
 	for i, e := range calls {
 		if isCount(e) {
-			results[i] = s.call("COALESCE", results[i], literalAt(e.Pos, types.Int, "0"))
+			results[i] = s.call("COALESCE", results[i], syntax.LiteralAt(e.Pos, types.Int, "0"))
 		}
 	}
 	return results
@@ -176,20 +180,20 @@ func (s *subquery) aggregated(role string, rows correlation, calls ...*syntax.Ex
 func isCount(e *syntax.Expr) bool { return isGroupAggregate(e) && strings.Contains(e.Text, "COUNT") }
 
 func isCountingSubquery(e *syntax.Expr) bool {
-	return isSubquery(e) && e.Text == syntax.Scalar && e.Query.Contains(isCount)
+	return syntax.IsSubquery(e) && e.Text == syntax.Scalar && e.Query.Contains(isCount)
 }
 
 // nullAtZero returns the rewriter that makes a divisor with a count null instead of zero. A row can
 // reach the join before its count, even a count that includes the row. That must not stop the job.
 func nullAtZero(counts func(*syntax.Expr) bool) syntax.Rewriter {
 	return func(e *syntax.Expr) *syntax.Expr {
-		divides := isCallOf(e, "/") || isCallOf(e, "%") || isCallOf(e, "MOD")
+		divides := syntax.IsCallOf(e, "/") || syntax.IsCallOf(e, "%") || syntax.IsCallOf(e, "MOD")
 		if !divides || len(e.Args) != 2 || !e.Args[1].Contains(counts) {
 			return nil
 		}
 		guarded := *e
 		guarded.Args = nullAtZero(counts).List(e.Args)
-		guarded.Args[1] = callAt(e.Pos, "NULLIF", guarded.Args[1], literalAt(e.Pos, types.Int, "0"))
+		guarded.Args[1] = syntax.CallAt(e.Pos, "NULLIF", guarded.Args[1], syntax.LiteralAt(e.Pos, types.Int, "0"))
 		return &guarded
 	}
 }

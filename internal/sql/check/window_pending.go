@@ -1,33 +1,35 @@
 package check
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
 
 // A single row does not tell the bounds of some windows, such as sessions. A view or a subquery that
 // merely selects and filters their rows has no steps. The query that groups it takes its place.
 // sessions.go serves the other readers of a session.
 
-// onlyGroups reports whether the bounds of w have no value without GROUP BY. w may be nil.
-func (w *Window) onlyGroups() bool { return w != nil && (w.Gap > 0 || w.hasElapsedSteps()) }
-
 // resume returns the input of a query with a pending window, with the columns of that query.
-func resume(r *Relation, alias string) *input {
+func resume(r *relation.Relation, alias string) *clause.Input {
 	columns := slices.Clone(r.Columns)
 	for i := range columns {
-		columns[i].read = columns[i].Value
-		columns[i].timing = timingOf(columns[i].Value, r.pending.columns)
+		columns[i].Read = columns[i].Value
+		columns[i].Timing = relation.TimingOf(columns[i].Value, r.Pending.Columns)
 	}
 
-	in := &input{
-		Relation: r.pending.input, names: newScope("", columns), alias: alias,
-		window: r.pending.window, condition: r.Query.Where,
+	in := &clause.Input{
+		Relation: r.Pending.Input, Names: clause.NewScope("", columns), Alias: alias,
+		Window: r.Pending.Window, Condition: r.Query.Where,
 	}
-	if r.sessionRows != nil {
-		in.sessionRows = func() *input {
-			rows := r.sessionRows()
+	if r.SessionRows != nil {
+		in.SessionRows = func() *clause.Input {
+			rows := r.SessionRows()
 			if rows == nil {
 				return nil
 			}
-			return &input{Relation: rows, names: scopeOf(rows.Columns)}
+			return &clause.Input{Relation: rows, Names: clause.ScopeOf(rows.Columns)}
 		}
 	}
 	return in

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // declareParquetColumns passes on the types of a table, including the nested ones.
-func declareParquetColumns(files section, t *check.Table) {
+func declareParquetColumns(files section, t *tabledef.Table) {
 	for _, c := range t.Fields {
 		files.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, fieldType(c.Type, "local_timestamp"))
 	}

@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/facts/needed"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // demand finds the columns of each query that its readers need. For example, a count by shop over
@@ -13,18 +14,18 @@ import (
 // A query keeps all its columns if a later step may store its rows, because a changed script can
 // then read a further column without losing state.
 type demand struct {
-	readers map[*check.Relation][]*check.Relation
-	outputs map[*check.Relation]*check.Output
-	timed   map[*check.Relation]bool
-	needs   map[*check.Relation]needed.Need
+	readers map[*relation.Relation][]*relation.Relation
+	outputs map[*relation.Relation]*relation.Output
+	timed   map[*relation.Relation]bool
+	needs   map[*relation.Relation]needed.Need
 }
 
-func newDemand(outputs []*check.Output, timed map[*check.Relation]bool) demand {
+func newDemand(outputs []*relation.Output, timed map[*relation.Relation]bool) demand {
 	d := demand{
-		readers: map[*check.Relation][]*check.Relation{}, outputs: map[*check.Relation]*check.Output{},
+		readers: map[*relation.Relation][]*relation.Relation{}, outputs: map[*relation.Relation]*relation.Output{},
 		timed: timed,
 	}
-	var all []*check.Relation
+	var all []*relation.Relation
 	for _, out := range outputs {
 		all, d.outputs[out.Relation] = upstream(all, out.Relation), out
 	}
@@ -34,15 +35,17 @@ func newDemand(outputs []*check.Output, timed map[*check.Relation]bool) demand {
 		}
 	}
 
-	d.needs = needed.Walk(all, (*check.Relation).Inputs, d.reads)
+	d.needs = needed.Walk(all, (*relation.Relation).Inputs, d.reads)
 	return d
 }
 
 // columns returns the columns that the query r must compute. There is at least one.
-func (d demand) columns(r *check.Relation) []check.Column { return d.columnsFor(r, d.needs[r].Results) }
+func (d demand) columns(r *relation.Relation) []relation.Column {
+	return d.columnsFor(r, d.needs[r].Results)
+}
 
 // columnsFor returns the columns that the query r computes if its readers need results.
-func (d demand) columnsFor(r *check.Relation, results needed.Columns) []check.Column {
+func (d demand) columnsFor(r *relation.Relation, results needed.Columns) []relation.Column {
 	all := slices.Concat(r.Columns, r.Hidden)
 	switch {
 	case r.Updating, d.outputs[r] != nil:
@@ -50,11 +53,11 @@ func (d demand) columnsFor(r *check.Relation, results needed.Columns) []check.Co
 	case results.IsEmpty():
 		return all[:1]
 	}
-	return slices.DeleteFunc(all, func(c check.Column) bool { return !results.Has(c.Field) })
+	return slices.DeleteFunc(all, func(c relation.Column) bool { return !results.Has(c.Field) })
 }
 
 // reads returns the fields that r needs of an input if its readers need results.
-func (d demand) reads(r *check.Relation, _ int, results needed.Columns) needed.Columns {
+func (d demand) reads(r *relation.Relation, _ int, results needed.Columns) needed.Columns {
 	if d.mayStoreInput(r) {
 		return needed.All()
 	}
@@ -62,7 +65,7 @@ func (d demand) reads(r *check.Relation, _ int, results needed.Columns) needed.C
 }
 
 // mayStoreInput is false for a query that only evaluates expressions as each row arrives.
-func (d demand) mayStoreInput(r *check.Relation) bool {
+func (d demand) mayStoreInput(r *relation.Relation) bool {
 	switch q := r.Query; {
 	case q == nil:
 		return true
@@ -76,9 +79,9 @@ func (d demand) mayStoreInput(r *check.Relation) bool {
 }
 
 // overInput returns the expressions of the query r that read its input. Some may be nil.
-func (d demand) overInput(r *check.Relation, results needed.Columns) []*check.Expr {
-	all := []*check.Expr{r.Query.Where}
-	var columns []check.Column
+func (d demand) overInput(r *relation.Relation, results needed.Columns) []*expr.Expr {
+	all := []*expr.Expr{r.Query.Where}
+	var columns []relation.Column
 	switch g := r.Query.Group; {
 	case g == nil:
 		columns, all = d.columnsFor(r, results), append(all, r.Query.Having)
@@ -99,12 +102,12 @@ func (d demand) overInput(r *check.Relation, results needed.Columns) []*check.Ex
 	return all
 }
 
-func appendFields(fields []string, expressions []*check.Expr) []string {
+func appendFields(fields []string, expressions []*expr.Expr) []string {
 	for _, e := range expressions {
 		if e == nil {
 			continue
 		}
-		if e.Op == check.Field {
+		if e.Op == expr.Field {
 			fields = append(fields, e.Name)
 		}
 		fields = appendFields(fields, e.Args)
@@ -113,10 +116,10 @@ func appendFields(fields []string, expressions []*check.Expr) []string {
 }
 
 // copiesView reports whether the columns of r are exactly those that its input has just computed.
-func copiesView(r *check.Relation) bool {
+func copiesView(r *relation.Relation) bool {
 	in := r.Query.Input
-	copies := func(c, from check.Column) bool {
-		return c.Field == from.Field && c.Value.Op == check.Field && c.Value.Name == from.Field
+	copies := func(c, from relation.Column) bool {
+		return c.Field == from.Field && c.Value.Op == expr.Field && c.Value.Name == from.Field
 	}
 	return r.Query.Group == nil && in.Query != nil &&
 		slices.EqualFunc(slices.Concat(r.Columns, r.Hidden), slices.Concat(in.Columns, in.Hidden), copies)

@@ -6,8 +6,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
@@ -19,7 +20,7 @@ var columnTypes = map[types.Kind]string{
 }
 
 // sinkOptions sets the keys of a sink that follow from the options of its table.
-func (l *lowering) sinkOptions(sink section, out *check.Output) {
+func (l *lowering) sinkOptions(sink section, out *relation.Output) {
 	t := out.Target
 	if t.Destination == nil {
 		sink.apply(t.Sink)
@@ -29,10 +30,10 @@ func (l *lowering) sinkOptions(sink section, out *check.Output) {
 	l.netChanges(sink, out)
 }
 
-func (l *lowering) destination(sink section, out *check.Output) {
+func (l *lowering) destination(sink section, out *relation.Output) {
 	t := out.Target
 	// Several statements may insert into one table. The first sink reads their topic back.
-	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *check.Output) bool { return o.Target == t })] == out
+	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *relation.Output) bool { return o.Target == t })] == out
 	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {
 		return !first && (s.Path[0] == "postgres" || s.Path[0] == "files")
 	}))
@@ -66,7 +67,7 @@ func (d *Document) NameTopics(job string) {
 	d.unnamed = nil
 }
 
-func fileColumns(files section, t *check.Table) {
+func fileColumns(files section, t *tabledef.Table) {
 	for _, name := range t.Destination.Columns {
 		files.sub("partition_by").at(name.Pos).set(name.Text, fmt.Sprintf("value[%q]", name.Text))
 	}
@@ -84,7 +85,7 @@ func fileColumns(files section, t *check.Table) {
 }
 
 // declareColumns passes on the types of a table, because the topic has its times as strings.
-func declareColumns(destination section, t *check.Table) {
+func declareColumns(destination section, t *tabledef.Table) {
 	for _, c := range t.Fields {
 		declared := columnTypes[c.Type.Kind]
 		if c.Type.Kind == types.Decimal {

@@ -7,8 +7,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -120,7 +121,7 @@ func (s section) setDefault(name, value string) bool {
 	return absent
 }
 
-func (s section) setExpr(name string, e *check.Expr, guards ...*check.Expr) {
+func (s section) setExpr(name string, e *expr.Expr, guards ...*expr.Expr) {
 	s.at(e.Pos).set(name, expression(e.Text, guards...))
 }
 
@@ -141,7 +142,7 @@ func (s section) setList(name string, values ...string) {
 }
 
 // setMap sets the verb map.
-func (s section) setMap(columns []check.Column) {
+func (s section) setMap(columns []relation.Column) {
 	fields := s.sub("map")
 	for _, c := range columns {
 		fields.setExpr(c.Field, c.Value)
@@ -160,7 +161,7 @@ func (s section) apply(settings []connector.Setting) {
 }
 
 // expression returns the form sql("..."). It escapes ${, which would refer to the environment.
-func expression(text string, guards ...*check.Expr) string {
+func expression(text string, guards ...*expr.Expr) string {
 	arguments := strconv.Quote(text)
 	for _, guard := range guards {
 		arguments += ", " + strconv.Quote(guard.Text)

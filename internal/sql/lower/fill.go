@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // fill writes the section with which a source gets all rows of a filesystem or a jdbc table.
-func (l *lowering) fill(s section, t *check.Table) {
+func (l *lowering) fill(s section, t *tabledef.Table) {
 	l.checkFill(t)
 	s.apply(t.Destination.Fill)
 	s.apply(t.Dialect)
@@ -41,15 +42,15 @@ func (l *lowering) fill(s section, t *check.Table) {
 }
 
 // sourceName keeps the source for the lookups in a filled table apart from that of its stream.
-func sourceName(r *check.Relation) string {
+func sourceName(r *relation.Relation) string {
 	if r.Table.IsFilled() && r.Updating {
 		return itemName(r.Name + "-by-key")
 	}
 	return itemName(r.Name)
 }
 
-func (l *lowering) checkFill(t *check.Table) {
-	writesTable := func(out *check.Output) bool { return out.Target != nil && out.Target.Origin == t.Origin }
+func (l *lowering) checkFill(t *tabledef.Table) {
+	writesTable := func(out *relation.Output) bool { return out.Target != nil && out.Target.Origin == t.Origin }
 	switch {
 	case t.Destination.Parquet:
 		l.report.Unsupported(t.Pos, "reading Parquet", "convert the files to JSON or CSV; "+
@@ -65,7 +66,7 @@ func (l *lowering) checkFill(t *check.Table) {
 }
 
 // singleRow writes the input of VALUES, or of a query without FROM.
-func (l *lowering) singleRow(r *check.Relation) stream {
+func (l *lowering) singleRow(r *relation.Relation) stream {
 	var s section
 	if l.Local == nil {
 		s = l.add(l.sources, l.operators, l.constantsName(r), r.Pos, "one row")
@@ -83,12 +84,12 @@ func (l *lowering) singleRow(r *check.Relation) stream {
 // constantsName names the source of a single row after the constants that are computed from it. The
 // offset of that source tells whether they are written, so the name must not depend on the position
 // of the statement.
-func (l *lowering) constantsName(single *check.Relation) string {
-	var all []*check.Relation
+func (l *lowering) constantsName(single *relation.Relation) string {
+	var all []*relation.Relation
 	for _, out := range l.Outputs {
 		all = upstream(all, out.Relation)
 	}
-	reader := all[slices.IndexFunc(all, func(r *check.Relation) bool { return slices.Contains(r.Inputs(), single) })]
+	reader := all[slices.IndexFunc(all, func(r *relation.Relation) bool { return slices.Contains(r.Inputs(), single) })]
 
 	digest := sha256.New()
 	if reader.Unnest != nil {

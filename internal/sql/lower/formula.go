@@ -7,7 +7,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
 )
 
 // These patterns match what the function expression writes.
@@ -20,7 +21,7 @@ var (
 type formula struct {
 	section
 	// forms has, for each sql(...), the expression and then its guards.
-	forms [][]*check.Expr
+	forms [][]*expr.Expr
 	// asRead is the result of text before any change.
 	asRead string
 }
@@ -66,10 +67,10 @@ func (s section) formulas() (all []formula) {
 
 	f := formula{section: s}
 	for _, form := range sqlForm.FindAllString(s.value.Value, -1) {
-		var parts []*check.Expr
+		var parts []*expr.Expr
 		for _, quoted := range quotedText.FindAllString(form, -1) {
 			text, _ := strconv.Unquote(quoted) // strconv.Quote has written it
-			e, err := check.Canonical(text)
+			e, err := bind.Canonical(text)
 			if err != nil {
 				s.doc.report.Errorf(s.pos, "%v", err)
 				return nil
@@ -87,14 +88,14 @@ func (s section) formulas() (all []formula) {
 }
 
 func (f formula) callsFunction() bool {
-	return slices.ContainsFunc(f.forms, func(parts []*check.Expr) bool { return parts[0].CallsFunction() })
+	return slices.ContainsFunc(f.forms, func(parts []*expr.Expr) bool { return parts[0].CallsFunction() })
 }
 
 // write stores the expressions in the Document. It leaves out the guards that would need a call.
 // A formula without a change keeps its spelling, which checkpoints store.
 func (f formula) write() {
 	for i, parts := range f.forms {
-		f.forms[i] = append(parts[:1], slices.DeleteFunc(parts[1:], (*check.Expr).CallsFunction)...)
+		f.forms[i] = append(parts[:1], slices.DeleteFunc(parts[1:], (*expr.Expr).CallsFunction)...)
 	}
 	if text := f.text(); text != f.asRead {
 		f.value.Value = text

@@ -1,12 +1,13 @@
 package lower
 
 import (
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // join writes a map for each side, the verb join, and a filter for the further conditions.
-func (l *lowering) join(r *check.Relation) stream {
+func (l *lowering) join(r *relation.Relation) stream {
 	j, role := r.Join, "join-"+itemName(r.Join.Alias)
 	s, right := l.side(r, role+"-left", j.Left), l.side(r, role+"-right", j.Right)
 	if j.CountsChangingRows && l.Local == nil {
@@ -16,9 +17,9 @@ func (l *lowering) join(r *check.Relation) stream {
 	l.warnOfReturningKeys(r)
 
 	about := "state ends with the time bounds"
-	if j.Kind == check.Regular {
+	if j.Kind == relation.Regular {
 		about = l.regularBound(r)
-	} else if j.Kind != check.Interval {
+	} else if j.Kind != relation.Interval {
 		about = "state is bounded by the rows of the tables"
 		if j.Right.Key != nil {
 			l.rekey(&right, r, role)
@@ -32,22 +33,22 @@ func (l *lowering) join(r *check.Relation) stream {
 	verb.set("with", right.names[0])
 	verb.set("type", j.Type)
 	switch j.Kind {
-	case check.Interval:
+	case relation.Interval:
 		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
 		verb.setList("between", duration(j.Between.Lower), duration(j.Between.Upper))
 		l.inEventTime(r)
 		if j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
 			o.set("order", "arrival")
 		}
-	case check.AsOf:
+	case relation.AsOf:
 		verb.set("at", "as_of")
 		l.lookupTime(o, r)
 		l.versionsByTime(j.Right.Input)
-	case check.Latest:
+	case relation.Latest:
 		if !j.Broadcast {
 			verb.set("at", "latest")
 		}
-	case check.Regular:
+	case relation.Regular:
 		l.regular(o, r)
 	}
 	l.pairs(verb, r)
@@ -60,13 +61,13 @@ func (l *lowering) join(r *check.Relation) stream {
 }
 
 // pairs sets the keys of the verb that tell which rows are compared, and what a match gives.
-func (l *lowering) pairs(verb section, r *check.Relation) {
+func (l *lowering) pairs(verb section, r *relation.Relation) {
 	j := r.Join
 	if j.Broadcast {
 		verb.set("broadcast", "true")
 	}
 	if j.On != nil {
-		var guards []*check.Expr
+		var guards []*expr.Expr
 		for _, guard := range l.guards.OfCondition(r, j.On) {
 			guards = append(guards, j.OfSides(guard))
 		}
@@ -84,7 +85,7 @@ func (l *lowering) pairs(verb section, r *check.Relation) {
 }
 
 // side writes the columns of an input that the join stores.
-func (l *lowering) side(r *check.Relation, role string, side *check.Side) stream {
+func (l *lowering) side(r *relation.Relation, role string, side *relation.Side) stream {
 	s := l.relation(side.Input)
 	fields := l.operator(&s, r, role, r.Pos, describe(side.Input.Facts)).sub("map")
 	for _, c := range side.Carried() {
@@ -96,7 +97,7 @@ func (l *lowering) side(r *check.Relation, role string, side *check.Side) stream
 
 // rekey gives the right table of a join the key that the left side computes. With top, the rows stay
 // a table throughout, so a lookup still waits until they are loaded.
-func (l *lowering) rekey(s *stream, r *check.Relation, role string) {
+func (l *lowering) rekey(s *stream, r *relation.Relation, role string) {
 	side := r.Join.Right
 	o := l.stateful(s, r, role+"-key", describe(side.Input.Facts)+"; state is bounded by the rows of the input")
 	o.setExpr("key", side.Key)
@@ -107,7 +108,7 @@ func (l *lowering) rekey(s *stream, r *check.Relation, role string) {
 	l.operator(s, r, role+"-row", r.Pos, describe(side.Input.Facts)).set("map", onlyRow)
 }
 
-func (l *lowering) unnest(r *check.Relation) stream {
+func (l *lowering) unnest(r *relation.Relation) stream {
 	if r.Unnest.Lookup != nil {
 		return l.lookup(r)
 	}

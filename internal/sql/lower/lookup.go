@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
@@ -15,11 +16,11 @@ const matchesField = "found"
 // Lookup is an operator that reads a jdbc table.
 type Lookup struct {
 	Operator string
-	Table    *check.Table
+	Table    *tabledef.Table
 }
 
 // lookup writes a map of the carried columns and the verb lookup.
-func (l *lowering) lookup(r *check.Relation) stream {
+func (l *lowering) lookup(r *relation.Relation) stream {
 	k, parent, role := r.Unnest.Lookup, r.Unnest.Parent, "lookup-"+itemName(r.Unnest.Alias)
 	s := l.relation(parent.Input)
 	l.operator(&s, r, role+"-left", r.Pos, describe(parent.Input.Facts)).setMap(parent.Carried())
@@ -55,7 +56,7 @@ func (l *lowering) lookup(r *check.Relation) stream {
 }
 
 // lookupTable sets the keys that describe the table. For a file, the caller of Lower gives the rows.
-func lookupTable(verb section, k *check.Lookup) {
+func lookupTable(verb section, k *relation.Lookup) {
 	settings := k.Table.Destination.Lookup
 	if k.Table.File != "" {
 		verb.set("stand_in", "{}")
@@ -68,7 +69,7 @@ func lookupTable(verb section, k *check.Lookup) {
 	for _, c := range k.Columns() {
 		verb.sub("columns").at(c.Name.Pos).set(c.Name.Text, lookupType(c.Type))
 	}
-	verb.set("prefix", check.LookupPrefix)
+	verb.set("prefix", relation.LookupPrefix)
 }
 
 // lookupType returns a type of lookup.columns. The expressions convert it to the exact SQL type.

@@ -12,8 +12,12 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/check/catalog"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // rules is the version of the lowering, which checkpoints record. A change that costs a job its state
@@ -24,7 +28,7 @@ const rules = "1"
 type Options struct {
 	Text    syntax.Source
 	Script  *check.Script
-	Outputs []*check.Output
+	Outputs []*relation.Output
 	// Job is the name of the job if the script sets none. It may be empty.
 	Job string
 	// Local is nil for a job.
@@ -35,7 +39,7 @@ type Options struct {
 // reads the topic of its own name.
 type Local struct {
 	// Empty has the aggregates without GROUP BY that get no row. Constants replace them.
-	Empty map[*check.Group]bool
+	Empty map[*relation.Group]bool
 }
 
 // Pipeline is a lowered script.
@@ -54,7 +58,7 @@ type Pipeline struct {
 type Source struct {
 	Name string
 	// Table is nil for a source that must get one empty JSON object.
-	Table *check.Table
+	Table *tabledef.Table
 	// Loaded is true for a table without event time, which must be read before the lookups in it.
 	Loaded bool
 }
@@ -62,7 +66,7 @@ type Source struct {
 // Probe is a topic to which an aggregate also writes its changes.
 type Probe struct {
 	Topic string
-	Group *check.Group
+	Group *relation.Group
 }
 
 type lowering struct {
@@ -70,12 +74,12 @@ type lowering struct {
 	*Pipeline
 	root, sources, operators, sinks section
 	// built has the streams of the relations that have been written.
-	built map[*check.Relation]stream
+	built map[*relation.Relation]stream
 	// timed has the relations with event time.
-	timed  map[*check.Relation]bool
+	timed  map[*relation.Relation]bool
 	expiry *expiry
 	demand demand
-	guards *check.Guards
+	guards *analysis.Guards
 }
 
 // stream is the output of some sources or operators.
@@ -89,7 +93,7 @@ type stream struct {
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
 	l := lowering{
-		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{},
+		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},
 	}
 	filterAfterJoins(o.Outputs)
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
@@ -97,7 +101,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.shareEventTime()
 	l.warnOfUnusedWatermarks()
 	l.demand = newDemand(o.Outputs, l.timed)
-	l.guards = check.NewGuards(l.demand.readers)
+	l.guards = analysis.NewGuards(l.demand.readers)
 	l.root.set("version", "1")
 	if o.Local == nil {
 		l.root.apply(o.Script.Session.Job)
@@ -130,9 +134,9 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 }
 
 // Job checks a script and lowers its INSERT statements. It returns nil if it has reported an error.
-// catalog may be nil.
-func Job(text syntax.Source, catalog *check.Catalog, report *syntax.Report) *Pipeline {
-	ofJob := *cmp.Or(catalog, new(check.Catalog))
+// known may be nil.
+func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pipeline {
+	ofJob := *cmp.Or(known, new(catalog.Catalog))
 	ofJob.SkipsSelects = true
 
 	script := check.Check(text, &ofJob, false, report)
@@ -176,7 +180,7 @@ func (l *lowering) add(to, rival section, name string, at syntax.Pos, about stri
 }
 
 // operator adds an operator that reads in, and makes in its output.
-func (l *lowering) operator(in *stream, r *check.Relation, role string, at syntax.Pos, about string) section {
+func (l *lowering) operator(in *stream, r *relation.Relation, role string, at syntax.Pos, about string) section {
 	o := l.add(l.operators, l.sources, itemName(r.Name)+"-"+role, at, about)
 	o.setFrom(in.names)
 	in.names = []string{o.key.Value}
@@ -184,7 +188,7 @@ func (l *lowering) operator(in *stream, r *check.Relation, role string, at synta
 }
 
 // stateful is operator for one with state, which belongs to its name.
-func (l *lowering) stateful(in *stream, r *check.Relation, role, about string) section {
+func (l *lowering) stateful(in *stream, r *relation.Relation, role, about string) section {
 	o := l.operator(in, r, role, r.Pos, about)
 	if name := o.key.Value; name != itemName(r.Name)+"-"+role && l.Local == nil {
 		l.report.Warnf(r.Pos, "the state of this query is called %s after its position in the script; "+
@@ -197,7 +201,7 @@ func (l *lowering) stateful(in *stream, r *check.Relation, role, about string) s
 }
 
 // describe tells whether records are a stream or a table.
-func describe(f check.Facts) string {
+func describe(f relation.Facts) string {
 	if !f.Updating {
 		return "stream"
 	}

@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // merge writes a union with rows that change. The tag of a branch is the name of its input. The tags
 // are sorted, so that the order of the branches may change.
-func (l *lowering) merge(r *check.Relation) (s stream) {
+func (l *lowering) merge(r *relation.Relation) (s stream) {
 	inputs, bound := map[string]string{}, "state is bounded by the rows of the tables"
 	for _, branch := range r.Union {
 		name := itemName(strings.TrimPrefix(branch.Name, r.Name+"-"))
@@ -47,7 +47,7 @@ func (l *lowering) merge(r *check.Relation) (s stream) {
 }
 
 // totals returns those results of the group of r that an empty input would have too.
-func (l *lowering) totals(s stream, r *check.Relation) stream {
+func (l *lowering) totals(s stream, r *relation.Relation) stream {
 	if total := r.Query.Group.Total; total != nil {
 		l.operator(&s, r, "total", r.Pos, "the rows of the empty grouping set").setExpr("filter", total.Is)
 	}

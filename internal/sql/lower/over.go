@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // over writes the calls with OVER that share a partition and an order.
-func (l *lowering) over(r *check.Relation) (s stream) {
+func (l *lowering) over(r *relation.Relation) (s stream) {
 	v, in := r.Over, r.Over.Input
 	if in.Over != nil {
 		s = l.relation(in)
@@ -52,14 +53,14 @@ var (
 
 // passedOn returns the expression that copies a field. A bare name keeps the meaning of the field, so
 // the operators downstream keep their state when a further partition is put before them.
-func passedOn(c check.Column) string {
+func passedOn(c relation.Column) string {
 	if bareName.MatchString(c.Field) && !exprKeyword.MatchString(c.Field) {
 		return c.Field
 	}
 	return expression(c.Value.Text)
 }
 
-func overCall(c check.OverCall) string {
+func overCall(c relation.OverCall) string {
 	var args []string
 	if c.Argument != nil {
 		args = append(args, expression(c.Argument.Text))
@@ -71,9 +72,9 @@ func overCall(c check.OverCall) string {
 		args = append(args, expression(c.Default.Text))
 	}
 	switch text := c.Function + "(" + strings.Join(args, ", ") + ")"; {
-	case c.Preceding == check.Unbounded && c.Range:
+	case c.Preceding == bind.Unbounded && c.Range:
 		return text + ".range()"
-	case c.Preceding == check.Unbounded:
+	case c.Preceding == bind.Unbounded:
 		return text
 	case c.Range:
 		return fmt.Sprintf("%s.range(%q)", text, duration(c.Preceding))
@@ -84,11 +85,11 @@ func overCall(c check.OverCall) string {
 
 // overBound describes what limits the state, and returns the TTL if one applies. In a job, it warns of
 // state without a limit.
-func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
+func (l *lowering) overBound(r *relation.Relation) (about, ttl string) {
 	v, ends, kept := r.Over, true, ""
 	for _, c := range v.Calls {
-		ends = ends && c.Range && c.Preceding != check.Unbounded
-		if c.Distinct() && c.Preceding == check.Unbounded {
+		ends = ends && c.Range && c.Preceding != bind.Unbounded
+		if c.Distinct() && c.Preceding == bind.Unbounded {
 			kept = "DISTINCT value"
 		}
 	}

@@ -1,13 +1,13 @@
 package lower
 
 import (
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // ignoreParseErrors sets the keys of a source for the option ignore-parse-errors. The columns of a
 // PRIMARY KEY are left out, because a null there would merge different rows.
-func ignoreParseErrors(s section, r *check.Relation) {
+func ignoreParseErrors(s section, r *relation.Relation) {
 	t := r.Table
 	if !t.IgnoresParseErrors {
 		return

@@ -3,13 +3,16 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // A table with the connector pipeline has neither a source nor a sink. Its operators read a stream of
 // the pipeline file, or make one that the file can read.
 
-func isOfPipeline(t *check.Table) bool { return t != nil && t.Stream != "" }
+func isOfPipeline(t *tabledef.Table) bool { return t != nil && t.Stream != "" }
 
 // shareEventTime makes every WATERMARK count if the script has such a table, because the lowering
 // cannot see which operators of the file need event time.
@@ -24,7 +27,7 @@ func (l *lowering) shareEventTime() {
 }
 
 // readPipeline gives a stream of the file the key or the event time that its table declares.
-func (l *lowering) readPipeline(r *check.Relation) stream {
+func (l *lowering) readPipeline(r *relation.Relation) stream {
 	t := r.Table
 	if l.Local != nil {
 		l.report.Errorf(t.Pos, "%s comes from a pipeline file; "+
@@ -46,19 +49,19 @@ func (l *lowering) readPipeline(r *check.Relation) stream {
 	o.set("table", "false")
 	s.tombstones = true
 	if l.timed[r] {
-		l.retime(&s, r, "read", &check.Retime{From: t.Time, Earlier: t.Disorder, Later: t.Disorder})
+		l.retime(&s, r, "read", &eventtime.Retime{From: t.Time, Earlier: t.Disorder, Later: t.Disorder})
 	}
 	return s
 }
 
-func (l *lowering) keyTable(s *stream, r *check.Relation, role string, key *check.Expr) {
+func (l *lowering) keyTable(s *stream, r *relation.Relation, role string, key *expr.Expr) {
 	o := l.stateful(s, r, role, describe(r.Facts)+"; state is bounded by the rows of the input")
 	o.setExpr("key", key)
 	o.set("last_row", "true")
 }
 
 // writePipeline writes the operator that has the rows of all INSERT statements for t.
-func (l *lowering) writePipeline(t *check.Table) {
+func (l *lowering) writePipeline(t *tabledef.Table) {
 	var inputs []string
 	for _, out := range l.Outputs {
 		if out.Target == t {
@@ -81,7 +84,7 @@ func (l *lowering) writePipeline(t *check.Table) {
 	}
 }
 
-func (l *lowering) insertedRows(out *check.Output) stream {
+func (l *lowering) insertedRows(out *relation.Output) stream {
 	r := out.Relation
 	s := l.steps(r)
 	l.dropTombstones(&s, r)

@@ -3,16 +3,18 @@ package lower
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // isRow is the condition that drops tombstones.
-const isRow = "NOT METADATA('" + check.Tombstone + "')::BOOLEAN"
+const isRow = "NOT METADATA('" + expr.Tombstone + "')::BOOLEAN"
 
 // relation writes r once for all its readers.
-func (l *lowering) relation(r *check.Relation) stream {
+func (l *lowering) relation(r *relation.Relation) stream {
 	out, done := l.built[r]
 	switch {
 	case done:
@@ -50,7 +52,7 @@ func (l *lowering) relation(r *check.Relation) stream {
 }
 
 // steps writes WHERE, GROUP BY and HAVING.
-func (l *lowering) steps(r *check.Relation) (s stream) {
+func (l *lowering) steps(r *relation.Relation) (s stream) {
 	q := r.Query
 	if l.Local != nil && l.Local.Empty[q.Group] {
 		s = l.emptyGroup(r)
@@ -69,7 +71,7 @@ func (l *lowering) steps(r *check.Relation) (s stream) {
 	return s
 }
 
-func (l *lowering) project(s *stream, r *check.Relation) section {
+func (l *lowering) project(s *stream, r *relation.Relation) section {
 	if l.stampsGroups(r) {
 		return l.projectOnce(s, r, "group-stamp")
 	}
@@ -84,14 +86,14 @@ func (l *lowering) project(s *stream, r *check.Relation) section {
 	return o
 }
 
-func (l *lowering) dropTombstones(s *stream, r *check.Relation) {
+func (l *lowering) dropTombstones(s *stream, r *relation.Relation) {
 	if s.tombstones {
 		l.operator(s, r, "rows", r.Pos, "stream without tombstones").set("filter", expression(isRow))
 		s.tombstones = false
 	}
 }
 
-func aggregates(o section, list []check.Aggregate) {
+func aggregates(o section, list []relation.Aggregate) {
 	fields := o.sub("aggregate")
 	for _, a := range list {
 		argument := ""
@@ -108,7 +110,7 @@ func aggregates(o section, list []check.Aggregate) {
 	}
 }
 
-func (l *lowering) group(s *stream, r *check.Relation) {
+func (l *lowering) group(s *stream, r *relation.Relation) {
 	g, in := r.Query.Group, r.Query.Input
 	if g.Inputs != nil {
 		l.operator(s, r, "inputs", g.Pos, describe(in.Facts)).setMap(g.Inputs)
@@ -145,13 +147,13 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 
 // batches reports whether a group without a window emits only at checkpoints. Such rows have no event
 // time, and the verb cannot do that over a table or with final rows.
-func (l *lowering) batches(r *check.Relation) bool {
+func (l *lowering) batches(r *relation.Relation) bool {
 	in := r.Query.Input
 	return l.Script.Session.MiniBatch && l.Local == nil && !in.Updating && !l.timed[in] && l.expiry.final[r] == ""
 }
 
 // bound describes what limits the state of a group, and warns if nothing does.
-func (l *lowering) bound(r *check.Relation) string {
+func (l *lowering) bound(r *relation.Relation) string {
 	switch g := r.Query.Group; {
 	case g.Window != nil, l.expiry.windows.Closes(r):
 		return endsWithWindow
@@ -166,7 +168,7 @@ func (l *lowering) bound(r *check.Relation) string {
 	return "state is kept forever"
 }
 
-func window(s section, w *check.Window) {
+func window(s section, w *eventtime.Window) {
 	if w.Gap > 0 {
 		s.set("gap", duration(w.Gap))
 		return
@@ -199,7 +201,7 @@ func duration(millis int64) string {
 }
 
 // emptyGroup writes the row that an aggregate without GROUP BY has for an empty input.
-func (l *lowering) emptyGroup(r *check.Relation) stream {
+func (l *lowering) emptyGroup(r *relation.Relation) stream {
 	s, key := l.singleRow(r), r.Query.Group.Key
 	if total := r.Query.Group.Total; total != nil {
 		l.operator(&s, r, "sets", r.Pos, "a row for each empty grouping set").setExpr("flat_map", total.Rows)

@@ -4,15 +4,16 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // onlyRow reads the result of a top with n: 1.
 const onlyRow = "top[0]"
 
 // rank writes a top-N or a deduplication.
-func (l *lowering) rank(r *check.Relation) stream {
+func (l *lowering) rank(r *relation.Relation) stream {
 	k := r.Rank
 	s, done := l.built[k.Input]
 	if !done {
@@ -21,23 +22,25 @@ func (l *lowering) rank(r *check.Relation) stream {
 		l.candidates(&s, r)
 		l.built[k.Input] = s
 	}
-	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last", check.Rekey: "last"}[k.Kind]
+	role := [...]string{
+		relation.Top: "top", relation.First: "first", relation.Last: "last", relation.Rekey: "last",
+	}[k.Kind]
 	l.retime(&s, r, role, k.Retime)
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+l.rankBound(r))
 	o.setExpr("key", k.Key)
 	switch k.Kind {
-	case check.Top:
+	case relation.Top:
 		l.topOptions(r, o)
 		l.topRows(&s, r)
-	case check.First:
+	case relation.First:
 		within := k.TTL
 		if !connector.Expires(within) {
 			within = "forever"
 		}
 		o.sub("deduplicate").set("within", within)
-	case check.Last:
+	case relation.Last:
 		l.lastRow(&s, r, o)
-	case check.Rekey:
+	case relation.Rekey:
 		o.set("last_row", latestOption(k))
 	}
 	l.finalAt(o, r)
@@ -49,10 +52,10 @@ func (l *lowering) rank(r *check.Relation) stream {
 }
 
 // candidates computes the rows that r ranks. A changing row is stored with its value of the wall clock.
-func (l *lowering) candidates(s *stream, r *check.Relation) {
+func (l *lowering) candidates(s *stream, r *relation.Relation) {
 	in := r.Rank.Input
 	columns := slices.Concat(r.Rank.Fields, in.Hidden)
-	if !in.Updating || !slices.ContainsFunc(columns, check.Column.ReadsClock) {
+	if !in.Updating || !slices.ContainsFunc(columns, relation.Column.ReadsClock) {
 		l.operator(s, r, "candidates", r.Pos, describe(in.Facts)).setMap(columns)
 		return
 	}
@@ -64,7 +67,7 @@ func (l *lowering) candidates(s *stream, r *check.Relation) {
 }
 
 // latestOption returns the value of last_row or top.latest.
-func latestOption(k *check.Rank) string {
+func latestOption(k *relation.Rank) string {
 	if k.UniqueKey {
 		return "unique"
 	}
@@ -72,22 +75,22 @@ func latestOption(k *check.Rank) string {
 }
 
 // rankOrder tells whether the operator of a rank with event time waits for the watermark.
-func (l *lowering) rankOrder(o section, r *check.Relation) {
+func (l *lowering) rankOrder(o section, r *relation.Relation) {
 	k, inTimeOrder := r.Rank, l.Script.Session.InTimeOrder
-	waitsByDefault := l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == check.Last
+	waitsByDefault := l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == relation.Last
 	atOnce := waitsByDefault && !k.Input.Updating && !inTimeOrder
 
 	switch {
 	case k.OnArrival, atOnce && !slices.Contains(l.expiry.versions, r):
 		o.set("order", "arrival")
-	case atOnce && k.Kind == check.Last:
+	case atOnce && k.Kind == relation.Last:
 		o.set("order", "on_demand")
-	case k.Window == nil && (k.Kind == check.First || inTimeOrder):
+	case k.Window == nil && (k.Kind == relation.First || inTimeOrder):
 		o.key.HeadComment += "; results wait for the watermark"
 	}
 }
 
-func top(o section, n int, terms []check.Term) {
+func top(o section, n int, terms []relation.Term) {
 	var by []string
 	for _, t := range terms {
 		direction := " asc"
@@ -103,13 +106,13 @@ func top(o section, n int, terms []check.Term) {
 	o.sub("top").setList("by", by...)
 }
 
-// topOptions completes the operator o for check.Top.
-func (l *lowering) topOptions(r *check.Relation, o section) {
+// topOptions completes the operator o for relation.Top.
+func (l *lowering) topOptions(r *relation.Relation, o section) {
 	k := r.Rank
 	top(o, k.Limit, k.By)
 	if k.Ties != "" {
 		o.sub("top").set("ties", k.Ties)
-		o.sub("top").set("place_as", check.PlaceField)
+		o.sub("top").set("place_as", expr.PlaceField)
 	}
 	switch {
 	case k.LatestWins:
@@ -129,10 +132,10 @@ func (l *lowering) topOptions(r *check.Relation, o section) {
 
 // topRows makes a record of each row that the verb top emits. A position that has lost its row
 // becomes a tombstone.
-func (l *lowering) topRows(s *stream, r *check.Relation) {
+func (l *lowering) topRows(s *stream, r *relation.Relation) {
 	k, row := r.Rank, onlyRow
 	if k.Several() {
-		row = check.ElementField
+		row = expr.ElementField
 		if k.Window != nil {
 			l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
 		}
@@ -150,8 +153,8 @@ func (l *lowering) topRows(s *stream, r *check.Relation) {
 	ranks.set("map", row)
 }
 
-// lastRow completes the operator o for check.Last.
-func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
+// lastRow completes the operator o for relation.Last.
+func (l *lowering) lastRow(s *stream, r *relation.Relation, o section) {
 	k := r.Rank
 	aggregates(o, k.Aggregates)
 	l.expiry.writeAggregate(o, r)
@@ -161,7 +164,7 @@ func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
 }
 
 // rankBound describes what limits the state. If nothing does, a job gets a warning.
-func (l *lowering) rankBound(r *check.Relation) string {
+func (l *lowering) rankBound(r *relation.Relation) string {
 	switch k := r.Rank; {
 	case k.Window != nil, l.expiry.windows.Closes(r):
 		return endsWithWindow

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/rowpattern"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // recognize writes MATCH_RECOGNIZE. The reader of r computes the measures from the fields.
-func (l *lowering) recognize(r *check.Relation) stream {
+func (l *lowering) recognize(r *relation.Relation) stream {
 	k := r.Recognize
 	s := l.relation(k.Input)
 	l.dropTombstones(&s, r)
@@ -52,7 +52,7 @@ func (l *lowering) recognize(r *check.Relation) stream {
 }
 
 // matchWithin returns match.within. A job gets a warning if its partial matches have no bound.
-func (l *lowering) matchWithin(r *check.Relation) string {
+func (l *lowering) matchWithin(r *relation.Relation) string {
 	switch k := r.Recognize; {
 	case k.Within > 0:
 		return duration(k.Within)
@@ -67,7 +67,7 @@ func (l *lowering) matchWithin(r *check.Relation) string {
 
 // warnOfLastMatches warns about r before a step in event time, if the input ends and a match can wait
 // for that end. The matches of a pattern with a fixed length never wait.
-func (l *lowering) warnOfLastMatches(r *check.Relation) {
+func (l *lowering) warnOfLastMatches(r *relation.Relation) {
 	k := r.Recognize
 	varies := slices.ContainsFunc(k.Pattern, func(s rowpattern.Step) bool { return s.Min != s.Max })
 	ends := l.Local != nil || l.Until != ""
@@ -77,7 +77,7 @@ func (l *lowering) warnOfLastMatches(r *check.Relation) {
 	}
 }
 
-func sortTexts(terms []check.Term) (texts []string) {
+func sortTexts(terms []relation.Term) (texts []string) {
 	directions := map[bool]string{false: " asc", true: " desc"}
 	for _, t := range terms {
 		texts = append(texts, expression(t.Value.Text)+directions[t.Descending])
@@ -85,7 +85,7 @@ func sortTexts(terms []check.Term) (texts []string) {
 	return texts
 }
 
-func matchValues(match section, key string, values map[string]check.MatchValue) {
+func matchValues(match section, key string, values map[string]relation.MatchValue) {
 	for _, field := range slices.Sorted(maps.Keys(values)) {
 		v := values[field]
 		arguments := v.Variable

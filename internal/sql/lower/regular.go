@@ -3,15 +3,15 @@ package lower
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-func expires(side *check.Side) bool { return connector.Expires(side.TTL) }
+func expires(side *relation.Side) bool { return connector.Expires(side.TTL) }
 
 // sideTTL returns an entry of join.ttl.
-func (l *lowering) sideTTL(side *check.Side) string {
+func (l *lowering) sideTTL(side *relation.Side) string {
 	if ttl := l.expiry.ofSide(side); connector.Expires(ttl) {
 		return ttl
 	}
@@ -19,7 +19,7 @@ func (l *lowering) sideTTL(side *check.Side) string {
 }
 
 // sideBound describes what limits the stored rows of a side. If nothing does, a job gets a warning.
-func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
+func (l *lowering) sideBound(r *relation.Relation, side *relation.Side) string {
 	switch ttl := l.expiry.ofSide(side); {
 	case side.Until != nil:
 		return "end with their time bound (weir.bounded_joins)"
@@ -39,7 +39,7 @@ func (l *lowering) sideBound(r *check.Relation, side *check.Side) string {
 	return "are kept forever"
 }
 
-func (l *lowering) regularBound(r *check.Relation) string {
+func (l *lowering) regularBound(r *relation.Relation) string {
 	if l.expiry.windows.Closes(r) {
 		return endsWithWindow
 	}
@@ -47,7 +47,7 @@ func (l *lowering) regularBound(r *check.Relation) string {
 }
 
 // regular completes the operator o of a regular join.
-func (l *lowering) regular(o section, r *check.Relation) {
+func (l *lowering) regular(o section, r *relation.Relation) {
 	j, verb := r.Join, o.sub("join")
 	if !j.Broadcast {
 		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
@@ -67,7 +67,7 @@ func (l *lowering) regular(o section, r *check.Relation) {
 }
 
 // until writes the time bounds of a regular join, if it has any.
-func (l *lowering) until(verb section, r *check.Relation) {
+func (l *lowering) until(verb section, r *relation.Relation) {
 	j := r.Join
 	if !j.Bounded() {
 		return
@@ -85,4 +85,4 @@ func (l *lowering) until(verb section, r *check.Relation) {
 	l.inEventTime(r)
 }
 
-func isBoundedJoin(r *check.Relation) bool { return r.Join != nil && r.Join.Bounded() }
+func isBoundedJoin(r *relation.Relation) bool { return r.Join != nil && r.Join.Bounded() }

@@ -1,9 +1,12 @@
 package lower
 
-import "github.com/weirstream/weir/internal/sql/check"
+import (
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
 
 // retime gives s the event time that the step with the given role reads. move may be nil.
-func (l *lowering) retime(s *stream, r *check.Relation, role string, move *check.Retime) {
+func (l *lowering) retime(s *stream, r *relation.Relation, role string, move *eventtime.Retime) {
 	if move == nil {
 		return
 	}

@@ -1,9 +1,9 @@
 package lower
 
-import "github.com/weirstream/weir/internal/sql/check"
+import "github.com/weirstream/weir/internal/sql/relation"
 
 // windowRows writes the steps that emit each row with the bounds of a window that has closed.
-func (l *lowering) windowRows(r *check.Relation) stream {
+func (l *lowering) windowRows(r *relation.Relation) stream {
 	k, role := r.WindowRows, "sessions"
 	if k.Table != nil {
 		role = "windows"
@@ -35,7 +35,7 @@ func (l *lowering) windowRows(r *check.Relation) stream {
 }
 
 // windowRowsVerb gives the operator o its verb, and returns the section of that verb.
-func windowRowsVerb(o section, k *check.WindowRows) section {
+func windowRowsVerb(o section, k *relation.WindowRows) section {
 	if k.Table == nil {
 		verb := o.sub("sessions")
 		verb.set("gap", duration(k.Window.Gap))

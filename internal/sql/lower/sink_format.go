@@ -3,13 +3,15 @@ package lower
 import (
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // writeMetadata moves the METADATA columns of an INSERT from the value to the Kafka record.
-func writeMetadata(sink section, out *check.Output) {
+func writeMetadata(sink section, out *relation.Output) {
 	var fields []string
 	for _, def := range out.Metadata {
 		name := syntax.QuoteName(def.Name.Text)
@@ -19,7 +21,7 @@ func writeMetadata(sink section, out *check.Output) {
 		case def.Type.Holds(types.Bytes):
 			sink.at(def.Name.Pos).set("headers_from", expression("JSON_TIME("+name+"::MAP<STRING, BYTES>, 'T')"))
 			sink.set("headers_from_base64", "true")
-		case def.Metadata == check.Headers:
+		case def.Metadata == expr.Headers:
 			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, STRING>"))
 		default:
 			sink.at(def.Name.Pos).set("timestamp", expression("COALESCE("+name+"::BIGINT, METADATA('timestamp')::BIGINT)"))
@@ -31,7 +33,7 @@ func writeMetadata(sink section, out *check.Output) {
 }
 
 // writeAvro gives a sink the types of its table, unless the table names a schema.
-func (l *lowering) writeAvro(sink section, t *check.Table) {
+func (l *lowering) writeAvro(sink section, t *tabledef.Table) {
 	sink.set("format", "avro")
 	if t.NamesSchema() {
 		return

@@ -3,14 +3,14 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // netChanges makes a sink write the last change of each key in a checkpoint, if the script asks for
 // buffers. Statements that share a topic have a buffer each, which would change their order.
-func (l *lowering) netChanges(sink section, out *check.Output) {
+func (l *lowering) netChanges(sink section, out *relation.Output) {
 	t := out.Target
-	sharesTopic := func(other *check.Output) bool {
+	sharesTopic := func(other *relation.Output) bool {
 		return other != out && other.Target != nil && (other.Target == t || t.Topic != "" && other.Target.Topic == t.Topic)
 	}
 

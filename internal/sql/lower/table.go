@@ -3,8 +3,9 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
@@ -14,7 +15,7 @@ var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "de
 // timeKeys are the options of a source that apply only with event time.
 var timeKeys = []string{"time", "on_late", "late_topic"}
 
-func (l *lowering) source(r *check.Relation) stream {
+func (l *lowering) source(r *relation.Relation) stream {
 	t := r.Table
 	if isOfPipeline(t) && t.File == "" {
 		return l.readPipeline(r)
@@ -45,7 +46,7 @@ func (l *lowering) source(r *check.Relation) stream {
 	l.decoding(s, t)
 	l.decodeKeys(s, t)
 	for _, attribute := range t.StoredMetadata {
-		s.sub("metadata").set(check.MetadataField(attribute), attribute)
+		s.sub("metadata").set(tabledef.MetadataField(attribute), attribute)
 	}
 	l.primaryKey(s, t)
 	if l.timed[r] {
@@ -66,14 +67,14 @@ func (l *lowering) source(r *check.Relation) stream {
 }
 
 // applyDeletes removes the rows of a file whose last line is a deletion.
-func (l *lowering) applyDeletes(s *stream, r *check.Relation) {
+func (l *lowering) applyDeletes(s *stream, r *relation.Relation) {
 	if l.Local != nil {
-		l.operator(s, r, "kept", r.Pos, describe(r.Facts)).set("filter", `value["`+check.Deleted+`"] == nil`)
+		l.operator(s, r, "kept", r.Pos, describe(r.Facts)).set("filter", `value["`+tabledef.Deleted+`"] == nil`)
 	}
 }
 
 // requireFields sets the key of a source for the option fail-on-missing-field.
-func requireFields(s section, t *check.Table) {
+func requireFields(s section, t *tabledef.Table) {
 	if !t.RequiresFields || len(t.Fields) == 0 {
 		return
 	}
@@ -85,14 +86,14 @@ func requireFields(s section, t *check.Table) {
 	s.set("required", types.Nest(types.Struct, members...).String())
 }
 
-func (l *lowering) requireOptions(t *check.Table) {
+func (l *lowering) requireOptions(t *tabledef.Table) {
 	if t.Format == "" {
 		l.report.Errorf(t.Pos, "the table needs WITH ('connector' = 'kafka', 'topic' = '...', 'format' = 'json')")
 	}
 }
 
 // refuseNestedCSV reports the columns that a cell cannot fill, because a cell is read as a string.
-func (l *lowering) refuseNestedCSV(t *check.Table) {
+func (l *lowering) refuseNestedCSV(t *tabledef.Table) {
 	isCSV := t.Format == connector.CSV || t.IsFiles() && t.Destination.CSV
 	for _, c := range t.Fields {
 		if isCSV && t.File == "" && c.Type.IsNested() {
@@ -102,7 +103,7 @@ func (l *lowering) refuseNestedCSV(t *check.Table) {
 }
 
 // decoding sets the format of a source. The expressions convert the fields to their SQL types.
-func (l *lowering) decoding(s section, t *check.Table) {
+func (l *lowering) decoding(s section, t *tabledef.Table) {
 	debezium := t.Format == connector.Debezium && t.File == ""
 	switch {
 	case t.Format == connector.Raw && t.File == "":
@@ -136,7 +137,7 @@ func (l *lowering) decoding(s section, t *check.Table) {
 // ResultTopic is the topic to which a SELECT statement writes. No source has such a name.
 const ResultTopic = "weir.result"
 
-func (l *lowering) output(out *check.Output) {
+func (l *lowering) output(out *relation.Output) {
 	r := out.Relation
 	s := l.steps(r)
 	var projection section
@@ -149,7 +150,7 @@ func (l *lowering) output(out *check.Output) {
 		return
 	}
 	if t == nil || t.Trial == connector.Print {
-		sink := l.add(l.sinks, l.sinks, check.Result, r.Pos, describe(r.Facts))
+		sink := l.add(l.sinks, l.sinks, relation.Result, r.Pos, describe(r.Facts))
 		sink.setFrom(s.names)
 		sink.set("topic", ResultTopic)
 		return

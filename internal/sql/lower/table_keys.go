@@ -3,8 +3,9 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // isPrimaryKey reports whether an option is 'weir.primary_key'.
@@ -12,7 +13,7 @@ func isPrimaryKey(option connector.Setting) bool { return option.Path[0] == "pri
 
 // primaryKey makes a table of change events take its keys from its rows. An empty
 // 'weir.primary_key' keeps the Kafka keys.
-func (l *lowering) primaryKey(s section, t *check.Table) {
+func (l *lowering) primaryKey(s section, t *tabledef.Table) {
 	i := slices.IndexFunc(t.Source, isPrimaryKey)
 	switch {
 	case i >= 0 && t.Source[i].Value != "":
@@ -24,7 +25,7 @@ func (l *lowering) primaryKey(s section, t *check.Table) {
 }
 
 // versionsByTime makes the topics behind the table of a temporal join order versions by event time.
-func (l *lowering) versionsByTime(table *check.Relation) {
+func (l *lowering) versionsByTime(table *relation.Relation) {
 	for _, r := range upstream(nil, table) {
 		if r.Table != nil && r.Updating && r.Table.LineKey == nil && l.timed[r] {
 			l.sources.sub(l.built[r].names[0]).at(r.Pos).sub("time").setDefault("versions", "event_time")
@@ -33,7 +34,7 @@ func (l *lowering) versionsByTime(table *check.Relation) {
 }
 
 // decodeKeys makes a source convert its keys to their declared types.
-func (l *lowering) decodeKeys(s section, t *check.Table) {
+func (l *lowering) decodeKeys(s section, t *tabledef.Table) {
 	if t.KeyType == "" {
 		return
 	}
@@ -46,7 +47,7 @@ func (l *lowering) decodeKeys(s section, t *check.Table) {
 }
 
 // encodeKeys gives a sink the key format of its table.
-func (l *lowering) encodeKeys(sink section, t *check.Table) {
+func (l *lowering) encodeKeys(sink section, t *tabledef.Table) {
 	if t.KeyEncoding() != "" {
 		sink.set("key_format", t.KeyEncoding())
 	}

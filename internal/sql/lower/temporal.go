@@ -3,12 +3,12 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // lookupTime sets the time at which the left side of a temporal join reads its table.
-func (l *lowering) lookupTime(o section, r *check.Relation) {
+func (l *lowering) lookupTime(o section, r *relation.Relation) {
 	j, verb := r.Join, o.sub("join")
 	if j.RowTime == nil {
 		l.inEventTime(j.Left.Input)
@@ -29,31 +29,31 @@ func (l *lowering) lookupTime(o section, r *check.Relation) {
 }
 
 // stamped writes a query that gives changing rows their PROCTIME().
-func (l *lowering) stamped(r *check.Relation) stream {
+func (l *lowering) stamped(r *relation.Relation) stream {
 	s := l.relation(r.Query.Input)
 	l.projectOnce(&s, r, "stamp")
 	return s
 }
 
 // stampsGroups reports whether the query r has PROCTIME() beside its aggregates, and those are a table.
-func (l *lowering) stampsGroups(r *check.Relation) bool {
+func (l *lowering) stampsGroups(r *relation.Relation) bool {
 	g := r.Query.Group
 	if g == nil || !r.Updating || l.expiry.silent(r) || l.Local != nil && l.Local.Empty[g] {
 		return false
 	}
-	return slices.ContainsFunc(r.Columns, check.Column.ReadsProcTime)
+	return slices.ContainsFunc(r.Columns, relation.Column.ReadsProcTime)
 }
 
 // storesClock reports whether the query r selects the wall clock for rows that may be taken back.
-func (l *lowering) storesClock(r *check.Relation) bool {
-	if !r.Updating || !slices.ContainsFunc(l.demand.columns(r), check.Column.ReadsClock) {
+func (l *lowering) storesClock(r *relation.Relation) bool {
+	if !r.Updating || !slices.ContainsFunc(l.demand.columns(r), relation.Column.ReadsClock) {
 		return false
 	}
 	return !slices.ContainsFunc(upstream(nil, r), l.expiry.silent)
 }
 
 // projectOnce computes the columns of the query r for each new row of a table, and stores them.
-func (l *lowering) projectOnce(s *stream, r *check.Relation, role string) section {
+func (l *lowering) projectOnce(s *stream, r *relation.Relation, role string) section {
 	o := l.stateful(s, r, role, describe(r.Facts)+"; state is bounded by the rows of the input")
 	for _, c := range l.demand.columns(r) {
 		o.sub("map_once").setExpr(c.Field, c.Value, l.guards.OfColumn(r, c)...)

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // upstream appends r and all relations that it reads, except those that list has.
-func upstream(list []*check.Relation, r *check.Relation) []*check.Relation {
+func upstream(list []*relation.Relation, r *relation.Relation) []*relation.Relation {
 	if slices.Contains(list, r) {
 		return list
 	}
@@ -21,8 +22,8 @@ func upstream(list []*check.Relation, r *check.Relation) []*check.Relation {
 }
 
 // withEventTime returns the relations whose records get event time.
-func withEventTime(outputs []*check.Output, e *expiry, session connector.Session) map[*check.Relation]bool {
-	var all []*check.Relation
+func withEventTime(outputs []*relation.Output, e *expiry, session connector.Session) map[*relation.Relation]bool {
+	var all []*relation.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
 	}
@@ -30,7 +31,7 @@ func withEventTime(outputs []*check.Output, e *expiry, session connector.Session
 		return whereNeeded(all, e)
 	}
 
-	timed := map[*check.Relation]bool{}
+	timed := map[*relation.Relation]bool{}
 	for _, r := range all {
 		timed[r] = r.Timed
 	}
@@ -39,8 +40,8 @@ func withEventTime(outputs []*check.Output, e *expiry, session connector.Session
 
 // whereNeeded is the choice of release 23b9540: a WATERMARK counts only if a connected query needs
 // it. The timestamps, the TTLs and the state of running jobs depend on that. It makes no step wait.
-func whereNeeded(all []*check.Relation, e *expiry) map[*check.Relation]bool {
-	timed := map[*check.Relation]bool{}
+func whereNeeded(all []*relation.Relation, e *expiry) map[*relation.Relation]bool {
+	timed := map[*relation.Relation]bool{}
 	for _, r := range all {
 		timed[r] = r.Timed && (e.needsEventTime(r) || needsTime(r))
 	}
@@ -48,11 +49,11 @@ func whereNeeded(all []*check.Relation, e *expiry) map[*check.Relation]bool {
 		if r.Join == nil {
 			continue
 		}
-		for _, side := range []*check.Side{r.Join.Left, r.Join.Right} {
+		for _, side := range []*relation.Side{r.Join.Left, r.Join.Right} {
 			timed[side.Input] = timed[side.Input] || side.Input.Timed && expires(side)
 		}
 	}
-	spreadTime(all, timed, func(*check.Relation) bool { return true })
+	spreadTime(all, timed, func(*relation.Relation) bool { return true })
 
 	// The bounds of a join need event time only before it, so the steps behind it stay as they are.
 	for _, r := range all {
@@ -60,12 +61,12 @@ func whereNeeded(all []*check.Relation, e *expiry) map[*check.Relation]bool {
 			timed[r.Join.Left.Input], timed[r.Join.Right.Input] = true, true
 		}
 	}
-	spreadTime(all, timed, func(r *check.Relation) bool { return !isBoundedJoin(r) })
+	spreadTime(all, timed, func(r *relation.Relation) bool { return !isBoundedJoin(r) })
 	return timed
 }
 
 // spreadTime passes event time both ways between each relation that connects accepts and its inputs.
-func spreadTime(all []*check.Relation, timed map[*check.Relation]bool, connects func(*check.Relation) bool) {
+func spreadTime(all []*relation.Relation, timed map[*relation.Relation]bool, connects func(*relation.Relation) bool) {
 	for spreading := true; spreading; {
 		spreading = false
 		for _, r := range all {
@@ -78,16 +79,16 @@ func spreadTime(all []*check.Relation, timed map[*check.Relation]bool, connects 
 	}
 }
 
-func needsTime(r *check.Relation) bool {
+func needsTime(r *relation.Relation) bool {
 	switch {
 	case r.Recognize != nil, r.WindowRows != nil, r.ReadsWatermark():
 		return true
 	case r.Join != nil:
-		return r.Join.Kind == check.Interval || r.Join.Kind == check.AsOf
+		return r.Join.Kind == relation.Interval || r.Join.Kind == relation.AsOf
 	case r.Over != nil:
 		return !r.Over.OnArrival
 	case r.Rank != nil:
-		return r.Rank.Window != nil || r.Rank.Kind == check.First && !r.Rank.OnArrival
+		return r.Rank.Window != nil || r.Rank.Kind == relation.First && !r.Rank.OnArrival
 	}
 	return r.Query != nil && r.Query.Group != nil && r.Query.Group.Window != nil
 }
@@ -98,7 +99,7 @@ const localIdle = "2s"
 // batchDisorder holds the watermark back until the input ends.
 const batchDisorder = "36500d"
 
-func (l *lowering) eventTime(s section, t *check.Table) {
+func (l *lowering) eventTime(s section, t *tabledef.Table) {
 	s.setExpr("from", t.Time)
 	if l.Script.Session.Batch {
 		s.set("disorder", batchDisorder)
@@ -122,7 +123,7 @@ func (l *lowering) eventTime(s section, t *check.Table) {
 }
 
 // inEventTime prepares the relations before a step for which a record can be late.
-func (l *lowering) inEventTime(step *check.Relation) {
+func (l *lowering) inEventTime(step *relation.Relation) {
 	for _, r := range upstream(nil, step) {
 		switch {
 		case r.Recognize != nil && r != step:
@@ -134,7 +135,7 @@ func (l *lowering) inEventTime(step *check.Relation) {
 }
 
 // dropLate gives the source of a table a policy for late records, unless it has one.
-func (l *lowering) dropLate(r *check.Relation) {
+func (l *lowering) dropLate(r *relation.Relation) {
 	if isOfPipeline(r.Table) && r.Table.File == "" { // the pipeline file has its sources
 		return
 	}

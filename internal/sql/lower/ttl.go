@@ -4,33 +4,35 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // expiry tells what the TTLs of a script do to the relations with changing rows.
 type expiry struct {
 	// ttl has the TTL of each group, top-N, last row and union whose keys expire.
-	ttl map[*check.Relation]string
+	ttl map[*relation.Relation]string
 	// final has, for each relation whose rows become final, the TTL that causes that. If no later step
 	// needs its old rows, a step over a stream stores none, and so has none to make final.
-	final map[*check.Relation]string
+	final map[*relation.Relation]string
 	// retracted are the relations whose old rows a later step needs.
-	retracted []*check.Relation
+	retracted []*relation.Relation
 	// versions are the relations that a join or a window reads by event time.
-	versions []*check.Relation
+	versions []*relation.Relation
 	// session is the TTL of the script.
 	session string
 	// windows has the steps that become final with a window. ifAsked has those for which a message
 	// recommends weir.final_windows.
-	windows, ifAsked *check.FinalWindows
+	windows, ifAsked *analysis.FinalWindows
 	// beforeWindows are the inputs of the steps in windows.
-	beforeWindows []*check.Relation
+	beforeWindows []*relation.Relation
 }
 
-func newExpiry(outputs []*check.Output, session connector.Session) *expiry {
-	e := &expiry{ttl: map[*check.Relation]string{}, final: map[*check.Relation]string{}, session: session.TTL}
-	var all []*check.Relation
+func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
+	e := &expiry{ttl: map[*relation.Relation]string{}, final: map[*relation.Relation]string{}, session: session.TTL}
+	var all []*relation.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
 		if isOfPipeline(out.Target) {
@@ -55,7 +57,7 @@ func newExpiry(outputs []*check.Output, session connector.Session) *expiry {
 }
 
 // addReader notes what r needs of the relations before it.
-func (e *expiry) addReader(r *check.Relation) {
+func (e *expiry) addReader(r *relation.Relation) {
 	switch q := r.Query; {
 	case q != nil && q.Having != nil:
 		e.retracted = upstream(e.retracted, r)
@@ -65,7 +67,7 @@ func (e *expiry) addReader(r *check.Relation) {
 		}
 	}
 
-	if r.Join != nil && r.Join.Kind == check.AsOf {
+	if r.Join != nil && r.Join.Kind == relation.AsOf {
 		e.versions = upstream(e.versions, r.Join.Right.Input)
 	}
 	if r.WindowRows != nil && r.WindowRows.Table != nil {
@@ -74,7 +76,7 @@ func (e *expiry) addReader(r *check.Relation) {
 }
 
 // derive sets the entries of r, and returns that in final.
-func (e *expiry) derive(r *check.Relation) (final string) {
+func (e *expiry) derive(r *relation.Relation) (final string) {
 	if final, done := e.final[r]; done || !r.Updating {
 		return final
 	}
@@ -97,21 +99,21 @@ func (e *expiry) derive(r *check.Relation) (final string) {
 	return final
 }
 
-func isStream(r *check.Relation) bool { return !r.Updating }
+func isStream(r *relation.Relation) bool { return !r.Updating }
 
 // storesRows reports whether a group or a rank keeps its results as a table, even with a TTL.
-func (e *expiry) storesRows(r *check.Relation) bool {
+func (e *expiry) storesRows(r *relation.Relation) bool {
 	return r.Inputs()[0].Updating || slices.Contains(e.retracted, r)
 }
 
 // grows reports whether a group or a rank gets rows that are never deleted.
-func (e *expiry) grows(r *check.Relation) bool {
+func (e *expiry) grows(r *relation.Relation) bool {
 	in := r.Inputs()[0]
 	return !in.Updating || e.final[in] != ""
 }
 
 // ofKeys gives a group or a rank its TTL, and returns its entry in final.
-func (e *expiry) ofKeys(r *check.Relation, ttl string, applies bool) string {
+func (e *expiry) ofKeys(r *relation.Relation, ttl string, applies bool) string {
 	if !applies || !connector.Expires(ttl) || !e.grows(r) {
 		return ""
 	}
@@ -124,12 +126,12 @@ func (e *expiry) ofKeys(r *check.Relation, ttl string, applies bool) string {
 }
 
 // ofJoin returns the entry of a join in final. inherited is that of its inputs.
-func (e *expiry) ofJoin(r *check.Relation, inherited string) string {
-	if r.Join.Kind != check.Regular {
+func (e *expiry) ofJoin(r *relation.Relation, inherited string) string {
+	if r.Join.Kind != relation.Regular {
 		return e.final[r.Join.Left.Input]
 	}
 
-	for _, side := range []*check.Side{r.Join.Left, r.Join.Right} {
+	for _, side := range []*relation.Side{r.Join.Left, r.Join.Right} {
 		if isStream(side.Input) && expires(side) && slices.Contains(e.retracted, r) {
 			return side.TTL
 		}
@@ -138,20 +140,20 @@ func (e *expiry) ofJoin(r *check.Relation, inherited string) string {
 }
 
 // ofSide returns the TTL of a side of a regular join. Final rows have that of their step by default.
-func (e *expiry) ofSide(side *check.Side) string { return cmp.Or(side.TTL, e.final[side.Input]) }
+func (e *expiry) ofSide(side *relation.Side) string { return cmp.Or(side.TTL, e.final[side.Input]) }
 
 // silent reports whether the keys of r expire and no reader is told.
-func (e *expiry) silent(r *check.Relation) bool { return e.ttl[r] != "" && e.final[r] == "" }
+func (e *expiry) silent(r *relation.Relation) bool { return e.ttl[r] != "" && e.final[r] == "" }
 
 // needsEventTime reports whether the TTL of r, or a reader that ends with a window, gives its sources
 // event time. Any other TTL uses event time only if it is there anyway, because a running job cannot
 // always gain it.
-func (e *expiry) needsEventTime(r *check.Relation) bool {
+func (e *expiry) needsEventTime(r *relation.Relation) bool {
 	return e.silent(r) || e.ttl[r] != "" && r.Rank != nil && r.Rank.Deduplicates || slices.Contains(e.beforeWindows, r)
 }
 
 // write gives the operator of a group or a rank its TTL.
-func (e *expiry) write(o section, r *check.Relation) {
+func (e *expiry) write(o section, r *relation.Relation) {
 	if e.ttl[r] == "" {
 		return
 	}
@@ -163,7 +165,7 @@ func (e *expiry) write(o section, r *check.Relation) {
 }
 
 // writeAggregate is write for the verb aggregate, whose results over a stream are no table yet.
-func (e *expiry) writeAggregate(o section, r *check.Relation) {
+func (e *expiry) writeAggregate(o section, r *relation.Relation) {
 	e.write(o, r)
 	if isStream(r.Inputs()[0]) && !e.silent(r) {
 		o.set("table", "true")
@@ -171,20 +173,20 @@ func (e *expiry) writeAggregate(o section, r *check.Relation) {
 }
 
 // hasReturningKeys reports whether r comes from a group or a rank whose keys can start again.
-func (e *expiry) hasReturningKeys(r *check.Relation) bool {
-	startsAgain := func(r *check.Relation) bool { return e.ttl[r] != "" && r.Union == nil }
+func (e *expiry) hasReturningKeys(r *relation.Relation) bool {
+	startsAgain := func(r *relation.Relation) bool { return e.ttl[r] != "" && r.Union == nil }
 	return e.final[r] != "" && slices.ContainsFunc(upstream(nil, r), startsAgain)
 }
 
 // warnOfReturningKeys warns if the final results of a job's join depend on the order of arrival.
-func (l *lowering) warnOfReturningKeys(join *check.Relation) {
+func (l *lowering) warnOfReturningKeys(join *relation.Relation) {
 	sorted := l.Script.Session.InTimeOrder && l.timed[join]
 	if l.Local != nil || sorted || !join.Updating || !slices.ContainsFunc(join.Inputs(), l.expiry.hasReturningKeys) {
 		return
 	}
 
 	fix := "SET 'weir.order' = 'time'"
-	lacksWatermark := func(r *check.Relation) bool { return r.Table != nil && !r.Timed }
+	lacksWatermark := func(r *relation.Relation) bool { return r.Table != nil && !r.Timed }
 	if slices.ContainsFunc(upstream(nil, join), lacksWatermark) {
 		fix = "give the tables a WATERMARK and " + fix
 	}
@@ -200,12 +202,12 @@ func (l *lowering) warnOfUnusedWatermarks() {
 		return
 	}
 
-	var all []*check.Relation
+	var all []*relation.Relation
 	for _, out := range l.Outputs {
 		all = upstream(all, out.Relation)
 	}
 
-	unused := func(in *check.Relation) bool { return isStream(in) && in.Timed && !l.timed[in] }
+	unused := func(in *relation.Relation) bool { return isStream(in) && in.Timed && !l.timed[in] }
 	for _, r := range all {
 		if l.expiry.ttl[r] != "" && r.Timed && slices.ContainsFunc(r.Inputs(), unused) {
 			l.report.Warnf(r.Pos, "the TTL of this query counts Kafka timestamps, although its input has a WATERMARK; "+
@@ -215,9 +217,9 @@ func (l *lowering) warnOfUnusedWatermarks() {
 }
 
 // readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.
-func readsOnlyKey(e *check.Expr) bool {
-	if e.Op == check.Part {
+func readsOnlyKey(e *expr.Expr) bool {
+	if e.Op == expr.Part {
 		return e.Name == "KEY"
 	}
-	return e.Op != check.Field && !slices.ContainsFunc(e.Args, func(arg *check.Expr) bool { return !readsOnlyKey(arg) })
+	return e.Op != expr.Field && !slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return !readsOnlyKey(arg) })
 }

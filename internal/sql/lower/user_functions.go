@@ -6,9 +6,12 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // The rest of the compiler treats the call of a user's function as any other expression. This file
@@ -23,7 +26,7 @@ const maxApplies = 500
 
 // contents tells what the records of a stream hold besides their columns.
 type contents struct {
-	calls []check.HoistedCall
+	calls []analysis.HoistedCall
 	// raw is the SQL type of a value with the format raw, or empty. boxed is true once it is in rawField.
 	raw   string
 	boxed bool
@@ -38,8 +41,8 @@ type hoisting struct {
 }
 
 // filterAfterJoins prepares the joins whose conditions call functions.
-func filterAfterJoins(outputs []*check.Output) {
-	var all []*check.Relation
+func filterAfterJoins(outputs []*relation.Output) {
+	var all []*relation.Relation
 	for _, out := range outputs {
 		all = upstream(all, out.Relation)
 	}
@@ -54,7 +57,7 @@ func hoistCalls(l *lowering) {
 	h := hoisting{lowering: l, written: l.operators, streams: map[string]contents{}}
 	for _, s := range l.Sources {
 		if l.sources.find(s.Name, "format").value.Value == "string" {
-			h.streams[s.Name] = contents{raw: check.RawType(s.Table.Fields[0]).String()}
+			h.streams[s.Name] = contents{raw: tabledef.RawType(s.Table.Fields[0]).String()}
 		}
 	}
 	for _, source := range l.sources.children() {
@@ -125,7 +128,7 @@ func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula
 		readBoxed(formulas)
 	}
 
-	hoister := check.Hoister{Calls: slices.Clone(in.calls)}
+	hoister := analysis.Hoister{Calls: slices.Clone(in.calls)}
 	for _, hoister.Unconditional = range []bool{true, false} {
 		for _, f := range formulas {
 			if aim(&hoister, o, f, side) {
@@ -151,7 +154,7 @@ func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula
 }
 
 // aim tells hoister how f names the fields of one input of o, and reports whether f reads that input.
-func aim(hoister *check.Hoister, o section, f formula, side string) bool {
+func aim(hoister *analysis.Hoister, o section, f formula, side string) bool {
 	hoister.Prefix = ""
 	if f.value == o.find("join", "on").value {
 		hoister.Prefix = side
@@ -170,8 +173,8 @@ func aim(hoister *check.Hoister, o section, f formula, side string) bool {
 
 // readBoxed makes formulas read rawField in place of the value.
 func readBoxed(formulas []formula) {
-	field := func(read *check.Expr) string {
-		if read.Op == check.Part && read.Name == "VALUE" {
+	field := func(read *expr.Expr) string {
+		if read.Op == expr.Part && read.Name == "VALUE" {
 			return rawField
 		}
 		return ""
@@ -195,7 +198,7 @@ func (h *hoisting) insert(reader, from section, role, about string) section {
 	return o
 }
 
-func (h *hoisting) writeCall(reader, from section, call check.HoistedCall) {
+func (h *hoisting) writeCall(reader, from section, call analysis.HoistedCall) {
 	o := h.insert(reader, from, call.Function, "calls "+call.Function+"; over a table, each row is stored with its result")
 
 	verb := o.sub("apply")

@@ -3,8 +3,9 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
 )
 
 // A step with a window bound in its key can become final with that window. It then drops late
@@ -15,7 +16,7 @@ import (
 const endsWithWindow = "state ends with its window"
 
 // findFinalWindows sets e.windows and e.ifAsked. asked is weir.final_windows.
-func (e *expiry) findFinalWindows(all []*check.Relation, asked bool) {
+func (e *expiry) findFinalWindows(all []*relation.Relation, asked bool) {
 	if asked {
 		e.windows = finalWindowsExcept(all, e.hasTTL, joinsByKey)
 		e.ifAsked = e.windows
@@ -25,24 +26,24 @@ func (e *expiry) findFinalWindows(all []*check.Relation, asked bool) {
 	e.ifAsked = finalWindowsExcept(all, e.hasTTL, needsFinalRows)
 
 	// A join that keeps its rows anyway must leave its inputs alone. They could not get a TTL later.
-	joins := slices.DeleteFunc(slices.Clone(all), func(r *check.Relation) bool { return !e.lacksTTL(r) })
+	joins := slices.DeleteFunc(slices.Clone(all), func(r *relation.Relation) bool { return !e.lacksTTL(r) })
 	for before := -1; len(joins) != before; {
 		before = len(joins)
 		e.windows = e.finalWindowsFor(all, joins)
-		joins = slices.DeleteFunc(joins, func(r *check.Relation) bool { return !e.windows.Closes(r) })
+		joins = slices.DeleteFunc(joins, func(r *relation.Relation) bool { return !e.windows.Closes(r) })
 	}
 }
 
 // finalWindowsFor returns the steps that become final for the sake of some joins, without the setting.
-func (e *expiry) finalWindowsFor(all, joins []*check.Relation) *check.FinalWindows {
-	var needed []*check.Relation
+func (e *expiry) finalWindowsFor(all, joins []*relation.Relation) *analysis.FinalWindows {
+	var needed []*relation.Relation
 	for _, r := range joins {
 		needed = upstream(needed, r)
 	}
 
 	punctual := punctuality{}
-	excludes := func(r *check.Relation) bool {
-		mustAsk := func(in *check.Relation) bool {
+	excludes := func(r *relation.Relation) bool {
+		mustAsk := func(in *relation.Relation) bool {
 			return isStream(in) && (!slices.Contains(needed, r) || !punctual.of(in))
 		}
 		return e.hasTTL(r) || slices.ContainsFunc(r.Inputs(), mustAsk)
@@ -51,11 +52,13 @@ func (e *expiry) finalWindowsFor(all, joins []*check.Relation) *check.FinalWindo
 }
 
 // finalWindowsExcept leaves out the excluded steps, and those whose rows a reader needs later.
-func finalWindowsExcept(all []*check.Relation, excludes func(*check.Relation) bool, needs rowNeed) *check.FinalWindows {
-	var kept []*check.Relation
-	allows := func(r *check.Relation) bool { return !excludes(r) && !slices.Contains(kept, r) }
+func finalWindowsExcept(
+	all []*relation.Relation, excludes func(*relation.Relation) bool, needs rowNeed,
+) *analysis.FinalWindows {
+	var kept []*relation.Relation
+	allows := func(r *relation.Relation) bool { return !excludes(r) && !slices.Contains(kept, r) }
 	for {
-		found := check.NewFinalWindows(allows)
+		found := analysis.NewFinalWindows(allows)
 		more := mustKeepRows(all, found, needs)
 		if more == nil {
 			return found
@@ -65,27 +68,27 @@ func finalWindowsExcept(all []*check.Relation, excludes func(*check.Relation) bo
 }
 
 // rowNeed reports whether final rows of its inputs would change the results of r.
-type rowNeed func(r *check.Relation, found *check.FinalWindows) bool
+type rowNeed func(r *relation.Relation, found *analysis.FinalWindows) bool
 
 // joinsByKey is true for a join that would no longer find a final right row, or revise the result of
 // a final left row.
-func joinsByKey(r *check.Relation, found *check.FinalWindows) bool {
-	return r.Join != nil && r.Join.Kind != check.Regular && !found.Closes(r)
+func joinsByKey(r *relation.Relation, found *analysis.FinalWindows) bool {
+	return r.Join != nil && r.Join.Kind != relation.Regular && !found.Closes(r)
 }
 
 // needsFinalRows is also true for the key of a sink that several windows share. A row that exists
 // only for a moment would delete the final row of an earlier window there.
-func needsFinalRows(r *check.Relation, found *check.FinalWindows) bool {
+func needsFinalRows(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return joinsByKey(r, found) || mixesWindows(r, found)
 }
 
 // mixesWindows reports whether r gives its rows the key of a sink, and that key has no window bound.
-func mixesWindows(r *check.Relation, found *check.FinalWindows) bool {
+func mixesWindows(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return r.Rank != nil && r.Rank.LatestWins && !found.HoldsBound(r.Rank.Key, r.Rank.Input)
 }
 
 // warnOfMixedWindows warns if weir.final_windows sends final rows to such a key.
-func (l *lowering) warnOfMixedWindows(r *check.Relation) {
+func (l *lowering) warnOfMixedWindows(r *relation.Relation) {
 	found := l.expiry.windows
 	if !mixesWindows(r, found) || closingSteps(slices.Clone(r.Inputs()), found) == nil {
 		return
@@ -96,12 +99,12 @@ func (l *lowering) warnOfMixedWindows(r *check.Relation) {
 }
 
 // lacksTTL reports whether r is a join that gets a warning unless it becomes final.
-func (e *expiry) lacksTTL(r *check.Relation) bool {
-	unbounded := func(side *check.Side) bool { return side.Grows() && e.ofSide(side) == "" }
-	return r.Join != nil && r.Join.Kind == check.Regular && (unbounded(r.Join.Left) || unbounded(r.Join.Right))
+func (e *expiry) lacksTTL(r *relation.Relation) bool {
+	unbounded := func(side *relation.Side) bool { return side.Grows() && e.ofSide(side) == "" }
+	return r.Join != nil && r.Join.Kind == relation.Regular && (unbounded(r.Join.Left) || unbounded(r.Join.Right))
 }
 
-func (e *expiry) hasTTL(r *check.Relation) bool {
+func (e *expiry) hasTTL(r *relation.Relation) bool {
 	if r.Join == nil {
 		return e.ttl[r] != ""
 	}
@@ -109,8 +112,8 @@ func (e *expiry) hasTTL(r *check.Relation) bool {
 }
 
 // mustKeepRows returns the steps whose final rows would reach a reader that needs them later.
-func mustKeepRows(all []*check.Relation, found *check.FinalWindows, needs rowNeed) []*check.Relation {
-	var next []*check.Relation
+func mustKeepRows(all []*relation.Relation, found *analysis.FinalWindows, needs rowNeed) []*relation.Relation {
+	var next []*relation.Relation
 	for _, r := range all {
 		if needs(r, found) {
 			next = append(next, r.Inputs()...)
@@ -120,13 +123,13 @@ func mustKeepRows(all []*check.Relation, found *check.FinalWindows, needs rowNee
 }
 
 // boundedByInput reports whether the input of a group or a rank has a current row for each of its keys.
-func (e *expiry) boundedByInput(r *check.Relation) bool {
+func (e *expiry) boundedByInput(r *relation.Relation) bool {
 	return !e.grows(r) && closingSteps(slices.Clone(r.Inputs()), e.windows) == nil
 }
 
 // closingSteps returns the steps that make rows of the relations in next final.
-func closingSteps(next []*check.Relation, found *check.FinalWindows) (steps []*check.Relation) {
-	for seen := map[*check.Relation]bool{}; len(next) > 0; next = next[1:] {
+func closingSteps(next []*relation.Relation, found *analysis.FinalWindows) (steps []*relation.Relation) {
+	for seen := map[*relation.Relation]bool{}; len(next) > 0; next = next[1:] {
 		r := next[0]
 		switch {
 		case seen[r], isStream(r):
@@ -141,16 +144,16 @@ func closingSteps(next []*check.Relation, found *check.FinalWindows) (steps []*c
 }
 
 // punctuality tells whether a step before a stream has removed the late records.
-type punctuality map[*check.Relation]bool
+type punctuality map[*relation.Relation]bool
 
-func (p punctuality) of(r *check.Relation) bool {
+func (p punctuality) of(r *relation.Relation) bool {
 	punctual, done := p[r]
 	switch {
 	case done, r.Table != nil, r.Recognize != nil:
 	case r.Query != nil && r.Query.Group != nil, r.Rank != nil && r.Rank.Window != nil:
 		punctual = true
 	default:
-		punctual = !slices.ContainsFunc(r.Inputs(), func(in *check.Relation) bool { return isStream(in) && !p.of(in) })
+		punctual = !slices.ContainsFunc(r.Inputs(), func(in *relation.Relation) bool { return isStream(in) && !p.of(in) })
 	}
 
 	p[r] = punctual
@@ -158,7 +161,7 @@ func (p punctuality) of(r *check.Relation) bool {
 }
 
 // finalAt gives the operator of r the time at which a key is final, if there is one.
-func (l *lowering) finalAt(o section, r *check.Relation) {
+func (l *lowering) finalAt(o section, r *relation.Relation) {
 	if at := l.expiry.windows.At(r); at != nil {
 		o.set("final_at", expression(at.Text))
 		l.inEventTime(r)
@@ -169,7 +172,7 @@ func (l *lowering) finalAt(o section, r *check.Relation) {
 const setATTL = "SET 'table.exec.state.ttl' to a duration, or to '0' to accept that"
 
 // fixFor tells how to bound the state of r.
-func (e *expiry) fixFor(r *check.Relation) string {
+func (e *expiry) fixFor(r *relation.Relation) string {
 	if e.ifAsked.Closes(r) {
 		return "SET 'weir.final_windows' = 'true' to end each key with its window, or " + setATTL
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -27,13 +27,13 @@ type columns struct {
 	csvKey []types.Member
 	// prefix turns the name of a member of the key into that of its column.
 	prefix string
-	// rawValue is check.Table.RawEncoding.
+	// rawValue is tabledef.Table.RawEncoding.
 	rawValue string
 }
 
 // columnsOf takes the columns from the table of a script. If table is nil, as for the file of an
 // EXPLAIN, it takes them from the expressions.
-func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *check.Table) columns {
+func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *tabledef.Table) columns {
 	c := columns{unique: source.Table == "true"}
 	c.fields, c.key = statedTypes(spec, source)
 	options := verb.Arg{Items: source.Decoding}

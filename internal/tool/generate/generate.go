@@ -15,7 +15,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/internal/tool/trialschema"
@@ -36,7 +36,7 @@ type Source struct {
 
 // New returns the generator of spec.Sources[index]. Its error tells why the source cannot have one.
 // table is nil unless the source comes from a script.
-func New(spec *topology.Spec, index int, table *check.Table, encoder *trialschema.Encoder) (*Source, error) {
+func New(spec *topology.Spec, index int, table *tabledef.Table, encoder *trialschema.Encoder) (*Source, error) {
 	source := &spec.Sources[index]
 	options := verb.Arg{Items: source.Decoding}
 	if envelope := options.Get("envelope").Text; envelope != "" && source.Format != "json" {

@@ -7,7 +7,8 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology"
@@ -18,11 +19,11 @@ var sqlForm = regexp.MustCompile(`\bsql\(("(?:[^"\\]|\\.)*")`)
 
 // sqlParts returns all parts of each sql("...") in text, outermost first. It leaves out an expression
 // that does not state the types of its fields.
-func sqlParts(text string) (parts []*check.Expr) {
+func sqlParts(text string) (parts []*expr.Expr) {
 	untyped := func(string) (types.Type, error) { return types.Type{}, nil }
 	for _, found := range sqlForm.FindAllStringSubmatch(text, -1) {
 		inner, _ := strconv.Unquote(found[1]) // an empty text does not parse
-		if e, err := check.Standalone(syntax.Source(inner), untyped); err == nil {
+		if e, err := bind.Standalone(syntax.Source(inner), untyped); err == nil {
 			parts = append(parts, e)
 		}
 	}
@@ -66,9 +67,9 @@ func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key 
 	for _, text := range texts {
 		for _, e := range sqlParts(text) {
 			switch {
-			case e.Op == check.Field:
+			case e.Op == expr.Field:
 				fields[e.Name] = e.Type
-			case e.Op == check.Part && e.Name == "KEY" && len(e.Args) == 1:
+			case e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1:
 				key[e.Args[0].Name] = e.Type
 			}
 		}
@@ -102,7 +103,7 @@ func (c constants) addSQL(expression string) {
 		switch e.Name {
 		case "=", "IN", "<", "<=", ">", ">=", "BETWEEN":
 			for _, arg := range e.Args[1:] {
-				if value := uncast(arg); value.Op == check.Literal {
+				if value := uncast(arg); value.Op == expr.Literal {
 					c.addLiterals(field, e.Name, value.Text)
 				}
 			}
@@ -126,15 +127,15 @@ func (c constants) addSQL(expression string) {
 }
 
 // fieldOf returns the name that the field e has in its source, or "" for another expression.
-func (c constants) fieldOf(e *check.Expr) string {
-	if field := uncast(e); field.Op == check.Field {
+func (c constants) fieldOf(e *expr.Expr) string {
+	if field := uncast(e); field.Op == expr.Field {
 		return cmp.Or(c.origins[field.Name], field.Name)
 	}
 	return ""
 }
 
-func uncast(e *check.Expr) *check.Expr {
-	for e.Op == check.Cast {
+func uncast(e *expr.Expr) *expr.Expr {
+	for e.Op == expr.Cast {
 		e = e.Args[0]
 	}
 	return e

@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/remote/fill"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/check/catalog"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
 // inputs finds the files and the topics behind the tables of one run.
@@ -34,9 +35,9 @@ type inputs struct {
 	asText, hasParsedText bool
 }
 
-func (in *inputs) catalog(ctx context.Context) *check.Catalog {
-	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil, RenamesTopics: true}
-	c.Columns = func(t *check.Table) ([]syntax.ColumnDef, error) {
+func (in *inputs) catalog(ctx context.Context) *catalog.Catalog {
+	c := &catalog.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil, RenamesTopics: true}
+	c.Columns = func(t *tabledef.Table) ([]syntax.ColumnDef, error) {
 		columns, err := in.columns(ctx, t)
 		return columns, in.note(err)
 	}
@@ -71,7 +72,7 @@ func (in *inputs) topic(ctx context.Context, name string) (t *topic, err error) 
 func (in *inputs) dir() string { return filepath.Dir(in.Parts[0].Name) }
 
 // topicOf returns the topic of a table that has no file.
-func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
+func (in *inputs) topicOf(ctx context.Context, t *tabledef.Table) (*topic, error) {
 	switch {
 	case t.File != "":
 		return in.topic(ctx, t.File)
@@ -89,7 +90,7 @@ func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
 	return in.topic(ctx, name)
 }
 
-func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.ColumnDef, error) {
+func (in *inputs) columns(ctx context.Context, table *tabledef.Table) ([]syntax.ColumnDef, error) {
 	if o := sqlcolumns.Options("", &table.Table, in.dir()); o.IsLocal() {
 		columns, err := sqlcolumns.OfFile(ctx, o)
 		if err != nil {
@@ -122,7 +123,7 @@ func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.Col
 
 // open returns the reader of a source, and notes in f whether its records arrive over time. table is
 // nil for the single row of a query without FROM, and rows for a source without fill.
-func (in *inputs) open(ctx context.Context, rows *fill.Input, table *check.Table, f *feed) (reader, error) {
+func (in *inputs) open(ctx context.Context, rows *fill.Input, table *tabledef.Table, f *feed) (reader, error) {
 	if rows != nil {
 		return newFileReader(&Input{name: rows.String(), warn: in.Warn, filled: rows.Read(ctx)}, nil)
 	}

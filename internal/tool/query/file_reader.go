@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/rowfile"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/record"
 )
 
@@ -94,12 +94,12 @@ func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
 	return value, err
 }
 
-// withDeleted returns an object with the field check.Deleted. A damaged row stays damaged.
+// withDeleted returns an object with the field tabledef.Deleted. A damaged row stays damaged.
 func withDeleted(object []byte, deleted bool) []byte {
 	if deleted {
-		return rowfile.WithMember(object, `"`+check.Deleted+`":true`)
+		return rowfile.WithMember(object, `"`+tabledef.Deleted+`":true`)
 	}
-	return rowfile.WithMember(object, `"`+check.Deleted+`":null`)
+	return rowfile.WithMember(object, `"`+tabledef.Deleted+`":null`)
 }
 
 func (f *fileReader) noteLine(file string, line int) {

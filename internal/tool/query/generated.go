@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/tool/datagen"
 	"github.com/weirstream/weir/record"
 )
@@ -22,7 +22,7 @@ type generatedReader struct {
 	keyed bool
 }
 
-func (in *inputs) generate(t *check.Table, f *feed) reader {
+func (in *inputs) generate(t *tabledef.Table, f *feed) reader {
 	r := &generatedReader{name: t.Name, table: datagen.New(t.Name, t.Generator, in.started), paced: !in.Final}
 	r.keyed = t.LineKey != nil
 	if r.paced {

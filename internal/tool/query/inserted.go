@@ -6,11 +6,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// insertedRows holds the JSON lines of a table with check.Table.InMemory.
+// insertedRows holds the JSON lines of a table with tabledef.Table.InMemory.
 type insertedRows struct{ lines []byte }
 
 // Write implements io.Writer.
@@ -24,7 +25,7 @@ func (r *insertedRows) Write(p []byte) (int, error) {
 }
 
 // runInserts computes the rows of t, if that table is in memory. Each INSERT runs to its end.
-func (s *session) runInserts(ctx context.Context, t *check.Table) (err error) {
+func (s *session) runInserts(ctx context.Context, t *tabledef.Table) (err error) {
 	if t == nil || !t.InMemory {
 		return nil
 	}
@@ -53,12 +54,12 @@ func (s *session) runInserts(ctx context.Context, t *check.Table) (err error) {
 }
 
 // selecting returns a session that writes the final rows of r.
-func (s *session) selecting(r *check.Relation, to *insertedRows) *session {
+func (s *session) selecting(r *relation.Relation, to *insertedRows) *session {
 	inner := *s
 	inner.Final, inner.JSON, inner.Out = true, true, to
 	inner.inputs.Options = &inner.Options
 	inner.script = new(*s.script)
-	inner.script.Last = []*check.Output{{Relation: r}}
+	inner.script.Last = []*relation.Output{{Relation: r}}
 	return &inner
 }
 
@@ -73,7 +74,7 @@ func (s *session) warnOfInserts() {
 	switch {
 	case slices.ContainsFunc(inserts, isSkipped):
 		s.Warn("weir sql writes no topic, and skips the INSERT statements")
-	case slices.ContainsFunc(inserts, func(out *check.Output) bool { return out.Target.Topic != "" }):
+	case slices.ContainsFunc(inserts, func(out *relation.Output) bool { return out.Target.Topic != "" }):
 		s.Warn("weir sql writes no topic; the rows of the INSERT statements stay in memory")
 	}
 }
@@ -90,4 +91,4 @@ func InsertsInMemory(ctx context.Context, o Options) bool {
 	return true
 }
 
-func isSkipped(insert *check.Output) bool { return !insert.Target.InMemory }
+func isSkipped(insert *relation.Output) bool { return !insert.Target.InMemory }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/topology"
 )
@@ -19,7 +19,7 @@ const maxStandInBytes = 256 << 20
 
 // standInForDatabase compiles c again with the rows of the files that replace jdbc tables.
 func (s *session) standInForDatabase(ctx context.Context, p *lower.Pipeline, c *config.Config) error {
-	tables := map[string]*check.Table{}
+	tables := map[string]*tabledef.Table{}
 	for _, l := range p.Lookups {
 		if l.Table.File != "" {
 			tables[l.Operator] = l.Table
@@ -49,7 +49,7 @@ func (s *session) standInForDatabase(ctx context.Context, p *lower.Pipeline, c *
 }
 
 // allRows returns the whole input as JSON lines.
-func (in *Input) allRows(ctx context.Context, t *check.Table) (lines []byte, _ error) {
+func (in *Input) allRows(ctx context.Context, t *tabledef.Table) (lines []byte, _ error) {
 	p, err := in.start(fieldNames(t))
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (in *Input) allRows(ctx context.Context, t *check.Table) (lines []byte, _ e
 	return nil, ctx.Err()
 }
 
-func fieldNames(t *check.Table) (names []string) {
+func fieldNames(t *tabledef.Table) (names []string) {
 	for _, c := range t.Fields {
 		names = append(names, c.Name.Text)
 	}

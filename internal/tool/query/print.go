@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/query/display"
 )
@@ -90,7 +90,7 @@ func (c *changelog) add(key, object []byte) {
 // order, and those of a table by the text of their keys.
 type remaining struct {
 	printed
-	*check.Output
+	*relation.Output
 	byKey map[string][]byte
 	list  [][]byte
 }
@@ -110,7 +110,7 @@ func (r *remaining) add(key, object []byte) {
 }
 
 // by returns the column with the values of ORDER BY.
-func (r *remaining) by() check.Column { return r.Relation.Columns[len(r.Relation.Columns)-1] }
+func (r *remaining) by() relation.Column { return r.Relation.Columns[len(r.Relation.Columns)-1] }
 
 // needed returns how many of the first rows decide the result.
 func (r *remaining) needed() int {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/internal/tool/query/display"
@@ -36,7 +36,7 @@ var ErrInterrupted = errors.New("the query was interrupted before the end of its
 // An aggregate writes nothing for an empty input, where SQL has a row if there is no GROUP BY. With
 // Final, the query then runs again with that row in place of the aggregate.
 func (s *session) answer(ctx context.Context) error {
-	local := &lower.Local{Empty: map[*check.Group]bool{}}
+	local := &lower.Local{Empty: map[*relation.Group]bool{}}
 	for {
 		p, c, err := s.compile(local)
 		if err != nil {

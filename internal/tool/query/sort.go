@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
@@ -19,7 +19,7 @@ type sortable struct {
 }
 
 // cutValues removes the last member of an object, which is the column by.
-func cutValues(object []byte, by check.Column) sortable {
+func cutValues(object []byte, by relation.Column) sortable {
 	name := []byte(`,"` + by.Field + `":`)
 	at := bytes.LastIndex(object, name)
 	s := sortable{object: append(object[:at:at], '}')}
@@ -34,8 +34,8 @@ func cutValues(object []byte, by check.Column) sortable {
 	return s
 }
 
-// sorted applies check.Output.Order to the final rows.
-func sorted(lines rows, by check.Column, order *syntax.Order) rows {
+// sorted applies relation.Output.Order to the final rows.
+func sorted(lines rows, by relation.Column, order *syntax.Order) rows {
 	var all []sortable
 	for _, object := range lines {
 		all = append(all, cutValues(object, by))

@@ -13,9 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/report/nearest"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/tool/scaffold"
 )
 
@@ -108,7 +108,7 @@ func (t *topic) inspect(ctx context.Context) error {
 }
 
 // schemaFor returns the schema with which a table reads the topic, or nil for other formats.
-func (t *topic) schemaFor(ctx context.Context, table *check.Table) (*serde.Reader, error) {
+func (t *topic) schemaFor(ctx context.Context, table *tabledef.Table) (*serde.Reader, error) {
 	catalog := t.cluster.Schemas
 	switch {
 	case table.Format == "":

@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
-	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/tool/tail"
 	"github.com/weirstream/weir/record"
 )
@@ -22,7 +22,7 @@ const partitionCheck = 10 * time.Second
 // topicReader delivers the committed records of a topic.
 type topicReader struct {
 	*topic
-	table  *check.Table
+	table  *tabledef.Table
 	follow bool
 	// spans has the initial content of each partition.
 	spans      []scan.Span
@@ -34,7 +34,7 @@ type topicReader struct {
 	startsLater bool
 }
 
-func newTopicReader(ctx context.Context, t *topic, table *check.Table, follow bool) (reader, error) {
+func newTopicReader(ctx context.Context, t *topic, table *tabledef.Table, follow bool) (reader, error) {
 	r := &topicReader{topic: t, table: table, follow: follow && table.Until == "", checked: time.Now()}
 	if err := r.openDecoders(ctx); err != nil {
 		return nil, err

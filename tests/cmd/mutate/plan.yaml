@@ -40,6 +40,7 @@ tests:
   - topology/internal/runtime/window/*_test.go
   - internal/report/observe/*_test.go
   - internal/sql/*/*_test.go
+  - internal/sql/check/*/*_test.go
   - internal/tool/pipelinetest/*_test.go
   - internal/tool/query/*_test.go
   - sidecar/internal/deliver/*_test.go

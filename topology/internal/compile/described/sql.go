@@ -3,7 +3,7 @@ package described
 import (
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -13,7 +13,7 @@ import (
 
 // SQL reads a stored expression of the form sql("..."), in which each field states its type. It
 // returns nil for any other text.
-func SQL(text string) *check.Expr {
+func SQL(text string) *expr.Expr {
 	inner, isSQL := expression.SQLText(text)
 	if !isSQL {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/facts/unique"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
@@ -28,15 +28,15 @@ func Reads(p *expression.Program) []unique.Read {
 func KeepsAnyKey(text string) bool { return keepsWholeKey(expression.Parse(text)) }
 
 // keptReads returns the calls of KEY in e whose different values give different results.
-func keptReads(e *check.Expr) (reads []unique.Read) {
-	if e.Op == check.Part && e.Name == "KEY" {
+func keptReads(e *expr.Expr) (reads []unique.Read) {
+	if e.Op == expr.Part && e.Name == "KEY" {
 		read := unique.Read{As: e.Type}
 		for _, arg := range e.Args {
 			read.Path = append(read.Path, arg.Name)
 		}
 		return []unique.Read{read}
 	}
-	if check.KeepsArguments(e) {
+	if expr.KeepsArguments(e) {
 		for _, arg := range e.Args {
 			reads = append(reads, keptReads(arg)...)
 		}

@@ -2,7 +2,7 @@ package keycover
 
 import (
 	"github.com/weirstream/weir/internal/facts/unique"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -59,11 +59,11 @@ func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 	return unique.Key{}
 }
 
-func ofSQL(e *check.Expr) unique.Key {
+func ofSQL(e *expr.Expr) unique.Key {
 	if e.Constant() || e.Type.Kind == types.Null {
 		return unique.List()
 	}
-	if e.Op != check.Call || e.Name != "ROW" {
+	if e.Op != expr.Call || e.Name != "ROW" {
 		return unique.OfType(e.Type)
 	}
 

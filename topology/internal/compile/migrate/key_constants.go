@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 )
 
 // If a column of a sink's key is a constant, no row can have a former key with another value there.
 // The scan lists such a key as retired, and writes its tombstone without the key expression.
 
 // keyColumns returns the values in the key of a sink, and their quoted names. A raw key has no name.
-func keyColumns(key *check.Expr) (names []string, values []*check.Expr) {
-	if key.Op != check.Call || key.Name != "KEY_OBJECT" || len(key.Args)%2 != 0 {
-		return nil, []*check.Expr{key}
+func keyColumns(key *expr.Expr) (names []string, values []*expr.Expr) {
+	if key.Op != expr.Call || key.Name != "KEY_OBJECT" || len(key.Args)%2 != 0 {
+		return nil, []*expr.Expr{key}
 	}
 
 	for pair := range slices.Chunk(key.Args, 2) {
@@ -26,7 +26,7 @@ func keyColumns(key *check.Expr) (names []string, values []*check.Expr) {
 
 // matchKeyColumns is matchKeyParts for whole keys. A former key is retired if it meets one of the
 // conditions in differs.
-func matchKeyColumns(was, is *check.Expr) (parts []keyPart, differs []string, ok bool) {
+func matchKeyColumns(was, is *expr.Expr) (parts []keyPart, differs []string, ok bool) {
 	formerNames, formerValues := keyColumns(was)
 	names, values := keyColumns(is)
 	if !slices.Equal(formerNames, names) || len(formerValues) != len(values) {
@@ -50,7 +50,7 @@ func matchKeyColumns(was, is *check.Expr) (parts []keyPart, differs []string, ok
 }
 
 // topicKey returns the expression that reads a key with the given columns and writes it again.
-func topicKey(names []string, values []*check.Expr) string {
+func topicKey(names []string, values []*expr.Expr) string {
 	if names == nil {
 		return "KEY()::" + values[0].Type.String()
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -46,7 +46,7 @@ func translateKeys(was, is string, layout unique.Key, only string) (keyTranslati
 }
 
 // solveKeys is translateKeys for checked expressions. inTopic gives the bytes that before has written.
-func solveKeys(before, now *check.Expr, inTopic string, layout unique.Key, only string) (keyTranslation, bool) {
+func solveKeys(before, now *expr.Expr, inTopic string, layout unique.Key, only string) (keyTranslation, bool) {
 	if before == nil || now == nil {
 		return keyTranslation{}, false
 	}
@@ -87,7 +87,7 @@ func translateToTopicKeys(was, is string) (keyTranslation, bool) {
 
 	formerNames, formerValues := keyColumns(before)
 	names, values := keyColumns(now)
-	sameType := func(a, b *check.Expr) bool { return a.Type == b.Type }
+	sameType := func(a, b *expr.Expr) bool { return a.Type == b.Type }
 	if !slices.Equal(formerNames, names) || !slices.EqualFunc(formerValues, values, sameType) {
 		return keyTranslation{}, false
 	}
@@ -114,7 +114,7 @@ func (p *backfillPlanner) translateRetired(was string, in sinkInput) (keyTransla
 		return keyTranslation{}, true
 	}
 	names, values := keyColumns(key)
-	if !slices.ContainsFunc(values, (*check.Expr).Constant) {
+	if !slices.ContainsFunc(values, (*expr.Expr).Constant) {
 		return keyTranslation{}, true
 	}
 
@@ -133,11 +133,11 @@ func translateBy(text string) (keyTranslation, bool) {
 func asExpression(sql string) string { return "sql(" + strconv.Quote(sql) + ")" }
 
 // keyPart is a call of KEY on the new table, and its value in terms of the former key.
-type keyPart struct{ read, value *check.Expr }
+type keyPart struct{ read, value *expr.Expr }
 
 // matchKeyParts reports whether was equals is, with some expression in place of each call of KEY.
-func matchKeyParts(was, is *check.Expr) (parts []keyPart, ok bool) {
-	if read := provenance.Unwidened(is); read.Op == check.Part && read.Name == "KEY" {
+func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
+	if read := provenance.Unwidened(is); read.Op == expr.Part && read.Name == "KEY" {
 		value := provenance.Unwidened(was)
 		fits := provenance.Holds(read.Type, value.Type) || read.Type.IsInteger() && value.Type.IsInteger()
 		return []keyPart{{read, value}}, fits

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -18,7 +18,7 @@ import (
 // dependsOn returns a term that differs if one of its known parts does.
 func dependsOn(name string, parts ...*Term) *Term {
 	unknown := func(t *Term) bool { return t == nil }
-	return &Term{op: check.Call, name: "results " + name, args: slices.DeleteFunc(parts, unknown)}
+	return &Term{op: expr.Call, name: "results " + name, args: slices.DeleteFunc(parts, unknown)}
 }
 
 func joins(o *blueprint.OperatorBlueprint) bool {

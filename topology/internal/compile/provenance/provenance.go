@@ -5,7 +5,7 @@ package provenance
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/described"
@@ -13,7 +13,7 @@ import (
 
 // Term is a computation over the records of sources. A nil Term is unknown.
 type Term struct {
-	op     check.Op
+	op     expr.Op
 	name   string
 	result types.Type
 	args   []*Term
@@ -39,7 +39,7 @@ func (t *Term) Continues(was *Term) bool {
 		return false
 	}
 
-	sameType := t.result == was.result || t.op != check.Call && t.op != check.Cast && Holds(t.result, was.result)
+	sameType := t.result == was.result || t.op != expr.Call && t.op != expr.Cast && Holds(t.result, was.result)
 	return sameType && slices.EqualFunc(t.args, was.args, (*Term).Continues)
 }
 
@@ -55,8 +55,8 @@ func Holds(wide, narrow types.Type) bool {
 }
 
 // Unwidened returns e without the outer casts that change no value.
-func Unwidened(e *check.Expr) *check.Expr {
-	for e.Op == check.Cast && Holds(e.Type, e.Args[0].Type) {
+func Unwidened(e *expr.Expr) *expr.Expr {
+	for e.Op == expr.Cast && Holds(e.Type, e.Args[0].Type) {
 		e = e.Args[0]
 	}
 	return e
@@ -87,23 +87,23 @@ func (r *tracer) union(streams []string, of func(stream string) *Term) *Term {
 		return of(streams[0])
 	}
 
-	t := &Term{op: check.Call, name: "union"}
+	t := &Term{op: expr.Call, name: "union"}
 	for _, stream := range streams {
 		t.args = append(t.args, of(stream))
 	}
 	return known(t)
 }
 
-func (r *tracer) value(streams []string, e *check.Expr) *Term {
+func (r *tracer) value(streams []string, e *expr.Expr) *Term {
 	if e == nil {
 		return nil
 	}
 
 	e = Unwidened(e)
 	switch {
-	case e.Op == check.Field:
+	case e.Op == expr.Field:
 		return r.field(streams, e.Name, e.Type)
-	case e.Op == check.Part && !r.guesses && (e.Name != "METADATA" || e.Args[0].Name != check.Tombstone):
+	case e.Op == expr.Part && !r.guesses && (e.Name != "METADATA" || e.Args[0].Name != expr.Tombstone):
 		return nil // a blueprint does not show where a key or a timestamp changes
 	}
 
@@ -123,7 +123,7 @@ func (r *tracer) field(streams []string, name string, as types.Type) *Term {
 		o := r.pipeline.Operator(stream)
 		if o == nil {
 			declared := name + ":" + r.pipeline.Times[stream+"."+name]
-			return known(&Term{op: check.Field, name: declared, result: as, args: []*Term{r.source(stream)}})
+			return known(&Term{op: expr.Field, name: declared, result: as, args: []*Term{r.source(stream)}})
 		}
 		if described.OnlySelects(o) {
 			return r.field(o.From, name, as)
@@ -159,7 +159,7 @@ func (r *tracer) source(name string) *Term {
 	if s == nil {
 		return nil
 	}
-	return &Term{op: check.Part, name: name + ":" + s.Format}
+	return &Term{op: expr.Part, name: name + ":" + s.Format}
 }
 
 func (r *tracer) selection(streams []string) *Term {
@@ -180,7 +180,7 @@ func (r *tracer) selection(streams []string) *Term {
 			return r.otherSelection(o)
 		}
 		args := []*Term{r.expression(o.From, condition), r.selection(o.From)}
-		return known(&Term{op: check.Call, name: "filter", args: args})
+		return known(&Term{op: expr.Call, name: "filter", args: args})
 	})
 }
 

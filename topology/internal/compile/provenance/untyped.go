@@ -1,7 +1,7 @@
 package provenance
 
 import (
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
@@ -44,7 +44,7 @@ func (r *tracer) expression(streams []string, text string) *Term {
 func (r *tracer) untyped(streams []string, n scalar.Node) *Term {
 	switch n := n.(type) {
 	case scalar.Const:
-		return &Term{op: check.Literal, name: n.Type.String() + ":" + n.Text}
+		return &Term{op: expr.Literal, name: n.Type.String() + ":" + n.Text}
 	case scalar.Column:
 		return r.column(streams, n)
 	case scalar.Opaque:
@@ -57,7 +57,7 @@ func (r *tracer) untyped(streams []string, n scalar.Node) *Term {
 			return nil
 		}
 
-		t := &Term{op: check.Call, name: n.Fn}
+		t := &Term{op: expr.Call, name: n.Fn}
 		for _, arg := range n.Args {
 			t.args = append(t.args, r.untyped(streams, arg))
 		}
@@ -67,7 +67,7 @@ func (r *tracer) untyped(streams []string, n scalar.Node) *Term {
 }
 
 // innerSQL reads a call sql("...") that is an argument, as in an aggregate. It returns nil for any other.
-func innerSQL(call scalar.Call) *check.Expr {
+func innerSQL(call scalar.Call) *expr.Expr {
 	if call.Fn != "weir.sql" || len(call.Args) != 1 {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (r *tracer) column(streams []string, c scalar.Column) *Term {
 	case c.Kind == scalar.Field:
 		t = r.field(streams, c.Name(), types.Type{})
 	case r.guesses: // a blueprint does not show where a key or a timestamp changes
-		t = &Term{op: check.Part, name: c.Name()}
+		t = &Term{op: expr.Part, name: c.Name()}
 	}
 
 	if c.ViaValue && !r.guesses { // value.total may ignore the declared type
@@ -103,7 +103,7 @@ func (r *tracer) column(streams []string, c scalar.Column) *Term {
 }
 
 func call(name string, arg *Term) *Term {
-	return known(&Term{op: check.Call, name: name, args: []*Term{arg}})
+	return known(&Term{op: expr.Call, name: name, args: []*Term{arg}})
 }
 
 // copiedField returns the field that a stored expression only names, or "".
@@ -128,7 +128,7 @@ func (r *tracer) stored(t *Term) *Term {
 
 // unstored reverses stored for a Term that is no operand.
 func (t *Term) unstored() *Term {
-	if t != nil && t.op == check.Call && t.name == storedName {
+	if t != nil && t.op == expr.Call && t.name == storedName {
 		return t.args[0]
 	}
 	return t

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
@@ -43,7 +43,7 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 			continue
 		}
 
-		shortcut, programs, ok := j.skipping(side, append([]*check.Expr{c.row}, group...)...)
+		shortcut, programs, ok := j.skipping(side, append([]*expr.Expr{c.row}, group...)...)
 		if !ok {
 			continue
 		}
@@ -60,7 +60,7 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 
 // comparison is the condition "row op result" between fields of the two sides.
 type comparison struct {
-	row, result *check.Expr
+	row, result *expr.Expr
 	op          string
 	afterError  bool
 }
@@ -84,7 +84,7 @@ func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
 	}
 
 	for _, c := range g.conditions(j) {
-		if c.Op == check.Call && mirrored[c.Name] != "" {
+		if c.Op == expr.Call && mirrored[c.Name] != "" {
 			add(comparison{ofSide(c.Args[0], side), ofSide(c.Args[1], 1-side), c.Name, c.afterError})
 			add(comparison{ofSide(c.Args[1], side), ofSide(c.Args[0], 1-side), mirrored[c.Name], c.afterError})
 		}
@@ -94,7 +94,7 @@ func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
 
 // groupOfRow returns the fields that tell the group of a row. ok is false if a row may also match the
 // result of another group.
-func groupOfRow(s *summary, compared []comparison) (fields []*check.Expr, ok bool) {
+func groupOfRow(s *summary, compared []comparison) (fields []*expr.Expr, ok bool) {
 	for i, part := range s.key {
 		at := slices.IndexFunc(compared, func(c comparison) bool {
 			return c.op == "=" && s.sameValue(c.row, part) && readsKeyPart(s.toJoin.atStart(c.result), i)
@@ -108,8 +108,8 @@ func groupOfRow(s *summary, compared []comparison) (fields []*check.Expr, ok boo
 }
 
 // readsKeyPart reports whether e, which may be nil, is the part of the key with the index i.
-func readsKeyPart(e *check.Expr, i int) bool {
-	return e != nil && e.Op == check.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Name == strconv.Itoa(i+1)
+func readsKeyPart(e *expr.Expr, i int) bool {
+	return e != nil && e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Name == strconv.Itoa(i+1)
 }
 
 // windowsOf returns the windows within which rows compete. They are those of the aggregate in an
@@ -129,7 +129,7 @@ func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, 
 	return w, ok && w.Upper-w.Lower < 2*w.Size-1 // otherwise each row can match a second window
 }
 
-func namesOf(fields []*check.Expr) (names []string) {
+func namesOf(fields []*expr.Expr) (names []string) {
 	for _, e := range fields {
 		names = append(names, e.Name)
 	}

@@ -3,12 +3,12 @@ package shortcut
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
 // columns has the expression of each column of a map. It is nil for one that is not SQL.
-type columns map[string]*check.Expr
+type columns map[string]*expr.Expr
 
 func columnsOf(o *dag.OperatorNode) columns {
 	all := columns{}
@@ -28,28 +28,28 @@ func (c columns) canFail() bool {
 }
 
 // fieldOf returns the field that e, which may be nil, only reads, or "".
-func fieldOf(e *check.Expr) string {
-	if e == nil || e.Op != check.Field {
+func fieldOf(e *expr.Expr) string {
+	if e == nil || e.Op != expr.Field {
 		return ""
 	}
 	return e.Name
 }
 
 // keyParts returns the parts of a key of the form ROW(...). ok is false for any other key.
-func keyParts(k *dag.KeyChange) (parts []*check.Expr, ok bool) {
+func keyParts(k *dag.KeyChange) (parts []*expr.Expr, ok bool) {
 	if k == nil {
 		return nil, false
 	}
 
 	e := k.Program.SQL()
-	if e == nil || e.Op != check.Call || e.Name != "ROW" {
+	if e == nil || e.Op != expr.Call || e.Name != "ROW" {
 		return nil, false
 	}
 	return e.Args, true
 }
 
 // same reports whether two expressions, which may be nil, are known to have one value for a record.
-func same(a, b *check.Expr) bool { return a != nil && b != nil && a.Text == b.Text && a.Repeatable() }
+func same(a, b *expr.Expr) bool { return a != nil && b != nil && a.Text == b.Text && a.Repeatable() }
 
 // path leads back from a stream through maps and filters.
 type path struct {
@@ -76,7 +76,7 @@ func (g *graph) longestPathTo(stream string) path {
 
 // atStart returns an expression over the end of p as one over its start. It returns nil unless the
 // value is computed in at most one place, and otherwise only copied.
-func (p path) atStart(e *check.Expr) *check.Expr {
+func (p path) atStart(e *expr.Expr) *expr.Expr {
 	for _, o := range p.steps {
 		if !isMap(o) {
 			continue
@@ -92,7 +92,7 @@ func (p path) atStart(e *check.Expr) *check.Expr {
 }
 
 // computes reports whether each record that passes p has a value for e, which reads the start of p.
-func (p path) computes(e *check.Expr) bool {
+func (p path) computes(e *expr.Expr) bool {
 	for _, o := range slices.Backward(p.steps) {
 		if isMap(o) {
 			return slices.ContainsFunc(o.Expressions, func(own dag.VerbExpression) bool {

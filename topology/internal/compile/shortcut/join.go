@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -50,7 +50,7 @@ func (j *storingJoin) needsAllRows(side int) bool {
 
 // condition must be true for a row or a pair to affect a result.
 type condition struct {
-	*check.Expr
+	*expr.Expr
 	// inOn is true for a part of join.on, which only decides what a match is.
 	inOn bool
 	// afterError is true if something that is computed earlier may fail. Testing the condition first
@@ -146,7 +146,7 @@ func (j *storingJoin) origin(field string) string {
 }
 
 // ofSide returns an expression over both sides as one over the rows of one side, or nil.
-func ofSide(e *check.Expr, side int) *check.Expr {
+func ofSide(e *expr.Expr, side int) *expr.Expr {
 	return e.Renamed(func(name string) string {
 		if of, field := expression.SideOf(name); of == side {
 			return field
@@ -157,7 +157,7 @@ func ofSide(e *check.Expr, side int) *check.Expr {
 
 // skipping returns a shortcut for one side without its Test, and the programs of some expressions
 // over that side. ok is false if one of them does not compile there.
-func (j *storingJoin) skipping(side int, list ...*check.Expr) (s dag.Shortcut, all []*expression.Program, ok bool) {
+func (j *storingJoin) skipping(side int, list ...*expr.Expr) (s dag.Shortcut, all []*expression.Program, ok bool) {
 	s = dag.Shortcut{Operator: j.Name, Side: side, Scope: expression.NewScope(j.Sides[side].Shape)}
 	s.Skips = &skip.Rows{Version: skip.Version, Side: dag.SideNames[side]}
 	for _, e := range list {

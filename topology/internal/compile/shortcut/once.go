@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -98,8 +98,8 @@ func keysByPosition(o *dag.OperatorNode, key *expression.Program) top.RowKeys {
 
 // extendsKey reports whether the row key has each part of the row former unchanged, and then the
 // position. Either may be nil.
-func extendsKey(key, former *check.Expr) bool {
-	isRow := func(e *check.Expr) bool { return e != nil && e.Op == check.Call && e.Name == "ROW" }
+func extendsKey(key, former *expr.Expr) bool {
+	isRow := func(e *expr.Expr) bool { return e != nil && e.Op == expr.Call && e.Name == "ROW" }
 	if !isRow(key) || !isRow(former) || len(key.Args) != len(former.Args)+1 {
 		return false
 	}
@@ -111,11 +111,11 @@ func extendsKey(key, former *check.Expr) bool {
 	}
 
 	last := key.Args[len(former.Args)]
-	return last.Op == check.Field && last.Name == top.PositionColumn && last.Type.IsInteger()
+	return last.Op == expr.Field && last.Name == top.PositionColumn && last.Type.IsInteger()
 }
 
 // rereads reports whether e reads part n of the key, and gets the value that was written there.
-func rereads(e *check.Expr, n int, written *check.Expr) bool {
-	isPart := e.Op == check.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Text == strconv.Itoa(n)
-	return isPart && written.Op == check.Field && e.Type.String() == written.Type.String() && !e.Type.IsNested()
+func rereads(e *expr.Expr, n int, written *expr.Expr) bool {
+	isPart := e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Text == strconv.Itoa(n)
+	return isPart && written.Op == expr.Field && e.Type.String() == written.Type.String() && !e.Type.IsNested()
 }

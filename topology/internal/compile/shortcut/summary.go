@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/described"
@@ -20,7 +20,7 @@ import (
 //	input ── toAggregate ── aggregate ── toJoin ─┘
 type summary struct {
 	*dag.OperatorNode
-	key                         []*check.Expr
+	key                         []*expr.Expr
 	fields                      accumulate.Fields
 	toRows, toAggregate, toJoin path
 }
@@ -50,7 +50,7 @@ func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 }
 
 // sameValue reports whether a field of the rows has the value of an expression of the aggregate.
-func (s *summary) sameValue(ofRow, ofAggregate *check.Expr) bool {
+func (s *summary) sameValue(ofRow, ofAggregate *expr.Expr) bool {
 	return same(s.toRows.atStart(ofRow), s.toAggregate.atStart(ofAggregate))
 }
 
@@ -67,7 +67,7 @@ func (s *summary) extremeIn(c comparison) string {
 }
 
 // argumentOf returns nil unless the argument of f reads only fields. The aggregate changes the key.
-func argumentOf(f accumulate.Field) *check.Expr {
+func argumentOf(f accumulate.Field) *expr.Expr {
 	if e := described.SQL(f.Argument); e != nil {
 		return e.Renamed(func(field string) string { return field })
 	}
@@ -84,7 +84,7 @@ func (s *summary) countsEachRow(g *graph) bool {
 	// A field of a source may have the wrong type. An operator has checked the types of its results.
 	maker := g.Operator(s.toAggregate.start)
 	typed := isMap(maker) || maker != nil && maker.Op == logical.Aggregate
-	succeeds := func(e *check.Expr) bool { return e != nil && (typed && !e.CanFail() || s.toRows.computes(e)) }
+	succeeds := func(e *expr.Expr) bool { return e != nil && (typed && !e.CanFail() || s.toRows.computes(e)) }
 
 	for _, f := range s.fields {
 		neverOverflows := slices.Contains([]string{"max", "min", "count"}, f.Function)
@@ -101,7 +101,7 @@ func (s *summary) countsEachRow(g *graph) bool {
 			}
 		}
 	}
-	return !slices.ContainsFunc(s.key, func(e *check.Expr) bool { return !succeeds(s.toAggregate.atStart(e)) })
+	return !slices.ContainsFunc(s.key, func(e *expr.Expr) bool { return !succeeds(s.toAggregate.atStart(e)) })
 }
 
 // tumblingWindows returns the windows of the aggregate, if they have one length and one result each.

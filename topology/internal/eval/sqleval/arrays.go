@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -44,7 +44,7 @@ func elementsOf(v row.Value, t types.Type) ([]row.Value, error) {
 // arrayBody computes a function from the elements of its first argument, and from all arguments.
 type arrayBody func(list, args []row.Value) (row.Value, error)
 
-func (b arrayBody) of(e *check.Expr) body {
+func (b arrayBody) of(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		list, err := elementsOf(v[0], e.Args[0].Type)
 		if err != nil || v[0].IsNull() {
@@ -59,12 +59,12 @@ func ofArray(b arrayBody) builder { return typed(b.of) }
 // withElement builds a function that edits an array with a value, which may be null.
 func withElement(edit func(list []row.Value, x row.Value) []row.Value) builder {
 	b := arrayBody(func(list, v []row.Value) (row.Value, error) { return array(edit(list, v[1])) })
-	return func(e *check.Expr, args []Eval) (Eval, error) { return call(args, false, b.of(e)), nil }
+	return func(e *expr.Expr, args []Eval) (Eval, error) { return call(args, false, b.of(e)), nil }
 }
 
 // ofSets builds a function that combines two arrays, and removes duplicates.
 func ofSets(combine func(a, b []row.Value) []row.Value) builder {
-	return typed(func(e *check.Expr) body {
+	return typed(func(e *expr.Expr) body {
 		return arrayBody(func(first, v []row.Value) (row.Value, error) {
 			second, err := elementsOf(v[1], e.Type)
 			if err != nil {
@@ -100,7 +100,7 @@ func without(list []row.Value, x row.Value) []row.Value {
 	return slices.DeleteFunc(list, func(element row.Value) bool { return element == x })
 }
 
-func concatArrays(e *check.Expr) body {
+func concatArrays(e *expr.Expr) body {
 	return func(arrays []row.Value) (row.Value, error) {
 		var all composer
 		for _, v := range arrays {

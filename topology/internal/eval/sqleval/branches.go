@@ -3,7 +3,7 @@ package sqleval
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -15,7 +15,7 @@ type branches struct {
 }
 
 // lazy compiles a call that always needs its first argument, and the others only for some records.
-func (m Emitter) lazy(e *check.Expr) *fast.Register {
+func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 	head := e.Args[0]
 	if isCall(e, "CASE", "IF") && isCall(head, "IS TRUE") { // a null condition is not true anyway
 		head = head.Args[0]
@@ -79,7 +79,7 @@ func (b branches) choose(out *fast.Register) fast.Instruction {
 
 // countedIf returns the condition of CASE WHEN c IS TRUE THEN 1 ELSE NULL END IS NULL, and nil for
 // another expression. COUNT(*) FILTER (WHERE c) counts the negation of that form.
-func (m Emitter) countedIf(e *check.Expr) *check.Expr {
+func (m Emitter) countedIf(e *expr.Expr) *expr.Expr {
 	if !isCall(e, "IS NULL") || !isCall(e.Args[0], "CASE") {
 		return nil
 	}

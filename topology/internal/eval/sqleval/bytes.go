@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -63,7 +63,7 @@ func toBytes(v row.Value, to types.Type) (row.Value, error) {
 
 // overData lets a function of strings take BYTES too. It then gets their content as its text.
 func overData(build builder) builder {
-	return func(e *check.Expr, args []Eval) (Eval, error) {
+	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		args = slices.Clone(args)
 		for i, arg := range e.Args {
 			if arg.Type.Kind == types.Bytes {
@@ -99,7 +99,7 @@ func toRaw(v []row.Value) (row.Value, error) {
 	return ofBytes(data)
 }
 
-func fromRaw(e *check.Expr) body {
+func fromRaw(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		text, err := fixedwidth.Decode(nil, string(v[1].Text()), Bytes(v[0]))
 		if err != nil {

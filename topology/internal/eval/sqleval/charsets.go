@@ -8,7 +8,7 @@ import (
 	"golang.org/x/text/encoding"
 	utf "golang.org/x/text/encoding/unicode"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -40,7 +40,7 @@ func charsetOf(name row.Value) (c charset, known bool) {
 
 // withCharset builds a function whose second argument names a character set.
 func withCharset(f func(charset, []byte) (row.Value, error)) builder {
-	return func(e *check.Expr, args []Eval) (Eval, error) {
+	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		name := operandsOf(e, args)[1].constant
 		if _, known := charsetOf(name); !known && !name.IsNull() {
 			return nil, errCharset

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -28,15 +28,15 @@ type Frame struct {
 // into memory of its own.
 type Eval func(*Frame) (row.Value, error)
 
-// Inputs returns the evaluator of a check.Field or a check.Part. Its value may be of any kind. For KEY
+// Inputs returns the evaluator of a expr.Field or a expr.Part. Its value may be of any kind. For KEY
 // it is the text of the whole key.
-type Inputs func(*check.Expr) Eval
+type Inputs func(*expr.Expr) Eval
 
 // body computes a function from arguments that are not null.
 type body func(args []row.Value) (row.Value, error)
 
 // builder returns the evaluator of a call. An error is a mistake in a literal argument.
-type builder func(e *check.Expr, args []Eval) (Eval, error)
+type builder func(e *expr.Expr, args []Eval) (Eval, error)
 
 var null row.Value
 
@@ -58,7 +58,7 @@ func Storage(t types.Type) row.Type {
 }
 
 // Compile returns the evaluator of e, which several goroutines may use.
-func Compile(e *check.Expr, inputs Inputs) (Eval, *syntax.Error) {
+func Compile(e *expr.Expr, inputs Inputs) (Eval, *syntax.Error) {
 	return Compiler{Inputs: inputs}.Compile(e)
 }
 
@@ -70,9 +70,9 @@ type Compiler struct {
 }
 
 // Compile is the function Compile with options.
-func (c Compiler) Compile(e *check.Expr) (Eval, *syntax.Error) {
+func (c Compiler) Compile(e *expr.Expr) (Eval, *syntax.Error) {
 	switch {
-	case e.Op == check.Field || e.Op == check.Part:
+	case e.Op == expr.Field || e.Op == expr.Part:
 		return read(e, c.Inputs(e)), nil
 	case isCall(e, keyedHash):
 		return c.keyedHash(e)
@@ -101,11 +101,11 @@ func (c Compiler) Compile(e *check.Expr) (Eval, *syntax.Error) {
 	return func(*Frame) (row.Value, error) { return v, err }, nil
 }
 
-func builderOf(e *check.Expr) builder {
+func builderOf(e *expr.Expr) builder {
 	switch e.Op {
-	case check.Literal:
+	case expr.Literal:
 		return plain(func([]row.Value) (row.Value, error) { return literal(e) })
-	case check.Cast:
+	case expr.Cast:
 		return typed(cast)
 	}
 	if e.ComparesTextWithNumber() {
@@ -124,7 +124,7 @@ func builderOf(e *check.Expr) builder {
 	return shared(e.Name)
 }
 
-func literal(e *check.Expr) (row.Value, error) {
+func literal(e *expr.Expr) (row.Value, error) {
 	switch {
 	case e.Type.Kind == types.Null:
 		return null, nil
@@ -157,16 +157,16 @@ func call(args []Eval, strict bool, b body) Eval {
 }
 
 // plain builds a function that gives null for a null argument.
-func plain(b body) builder { return typed(func(*check.Expr) body { return b }) }
+func plain(b body) builder { return typed(func(*expr.Expr) body { return b }) }
 
 // typed is plain for a function that depends on the types or the literals of its call.
-func typed(of func(*check.Expr) body) builder {
-	return func(e *check.Expr, args []Eval) (Eval, error) { return call(args, true, of(e)), nil }
+func typed(of func(*expr.Expr) body) builder {
+	return func(e *expr.Expr, args []Eval) (Eval, error) { return call(args, true, of(e)), nil }
 }
 
 // withNulls builds a function whose body also gets null arguments.
 func withNulls(b body) builder {
-	return func(_ *check.Expr, args []Eval) (Eval, error) { return call(args, false, b), nil }
+	return func(_ *expr.Expr, args []Eval) (Eval, error) { return call(args, false, b), nil }
 }
 
 // then applies f to the result of arg, unless that is null.
@@ -175,9 +175,9 @@ func then(arg Eval, f func(row.Value) (row.Value, error)) Eval {
 }
 
 // read converts an input to its type.
-func read(e *check.Expr, input Eval) Eval {
+func read(e *expr.Expr, input Eval) Eval {
 	what := "field " + e.Name
-	if e.Op == check.Part {
+	if e.Op == expr.Part {
 		what = e.Text
 		if e.Name == "VALUE" && e.Type.Kind == types.Bytes {
 			return then(input, func(v row.Value) (row.Value, error) { return ofBytes(v.Text()) })

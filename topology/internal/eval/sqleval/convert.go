@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -153,7 +153,7 @@ func fit(digits []byte, t types.Type) (row.Value, error) {
 	return row.OfDecimal(digits), nil
 }
 
-func cast(e *check.Expr) body {
+func cast(e *expr.Expr) body {
 	return func(args []row.Value) (row.Value, error) {
 		v, err := castValue(args[0], e.Args[0].Type, e.Type)
 		if err != nil && e.Name == "TRY_CAST" {

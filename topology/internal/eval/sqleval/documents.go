@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -74,7 +74,7 @@ func parsePath(text string) (path []step, err error) {
 	return path, nil
 }
 
-func atPath(e *check.Expr, args []Eval) (Eval, error) {
+func atPath(e *expr.Expr, args []Eval) (Eval, error) {
 	path, err := parsePath(e.Args[1].Name)
 	return then(args[0], func(text row.Value) (row.Value, error) {
 		switch v, err := row.FromJSON(follow(text, path...)); {
@@ -98,7 +98,7 @@ func member(args []row.Value) (row.Value, error) {
 
 // keyPart returns a function that selects a part of a key. A key without that part is an error: as a
 // null, it would merge the rows of different keys.
-func keyPart(selector *check.Expr) func(key row.Value) (row.Value, error) {
+func keyPart(selector *expr.Expr) func(key row.Value) (row.Value, error) {
 	s := step{name: []string{selector.Name}}
 	if n, err := strconv.Atoi(selector.Text); err == nil {
 		s = step{index: n - 1}

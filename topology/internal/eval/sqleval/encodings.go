@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -85,7 +85,7 @@ var (
 	errSHA2Bits = errors.New("SHA2 takes 224, 256, 384 or 512 bits")
 )
 
-func sha2(e *check.Expr, args []Eval) (Eval, error) {
+func sha2(e *expr.Expr, args []Eval) (Eval, error) {
 	if bits := operandsOf(e, args)[1].constant; !bits.IsNull() && sha2ByBits[bits.Int()] == nil {
 		return nil, errSHA2Bits
 	}

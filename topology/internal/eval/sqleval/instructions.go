@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -17,16 +17,16 @@ type Emitter struct {
 	// Record is equal for the emitters of one Builder only if they have the same inputs.
 	Record string
 	// Input is Inputs for registers. It may return nil.
-	Input func(*check.Expr) *fast.Register
+	Input func(*expr.Expr) *fast.Register
 }
 
 // errBranch reports a failed instruction to a general evaluator. It never leaves the package.
 var errBranch = errors.New("an instruction of a branch has failed")
 
 // Emit returns the register of an expression that Compile accepts, or nil if an input has none.
-func (m Emitter) Emit(e *check.Expr) *fast.Register {
+func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 	switch {
-	case e.Op == check.Field || e.Op == check.Part:
+	case e.Op == expr.Field || e.Op == expr.Part:
 		return m.read(e)
 	case isCall(e, keyedHash): // only the general evaluator has the key
 		return nil
@@ -59,8 +59,8 @@ func (m Emitter) Emit(e *check.Expr) *fast.Register {
 	}, operands...)
 }
 
-func isCall(e *check.Expr, names ...string) bool {
-	return e.Op == check.Call && slices.Contains(names, e.Name)
+func isCall(e *expr.Expr, names ...string) bool {
+	return e.Op == expr.Call && slices.Contains(names, e.Name)
 }
 
 // valueOf returns an evaluator that runs block, and then reads x.
@@ -73,7 +73,7 @@ func valueOf(block fast.Block, x *fast.Register) Eval {
 	}
 }
 
-func generalCall(e *check.Expr, args []Eval, out *fast.Register) fast.Instruction {
+func generalCall(e *expr.Expr, args []Eval, out *fast.Register) fast.Instruction {
 	eval, err := builderOf(e)(e, args)
 	if err != nil {
 		return nil
@@ -82,7 +82,7 @@ func generalCall(e *check.Expr, args []Eval, out *fast.Register) fast.Instructio
 	return func() bool { return out.Set(eval(frame)) }
 }
 
-func (m Emitter) constant(e *check.Expr) *fast.Register {
+func (m Emitter) constant(e *expr.Expr) *fast.Register {
 	if eval, invalid := Compile(e, nil); invalid == nil {
 		if v, err := eval(&Frame{}); err == nil {
 			return m.Builder.Constant(v)
@@ -97,9 +97,9 @@ func KeepsValues(t types.Type) bool {
 }
 
 // read compiles an input. A value that needs no conversion keeps its JSON text.
-func (m Emitter) read(e *check.Expr) *fast.Register {
+func (m Emitter) read(e *expr.Expr) *fast.Register {
 	x, t := m.Input(e), Storage(e.Type)
-	isWhole := e.Op == check.Field || e.Name != "KEY"
+	isWhole := e.Op == expr.Field || e.Name != "KEY"
 	keeps := KeepsValues(e.Type) && isWhole
 	if x == nil || keeps && x.Type == t {
 		return x
@@ -129,7 +129,7 @@ func (m Emitter) read(e *check.Expr) *fast.Register {
 }
 
 // validatorOf returns a test for times, decimals and arrays that the input e reads without a change.
-func validatorOf(e *check.Expr) func(*fast.Register) bool {
+func validatorOf(e *expr.Expr) func(*fast.Register) bool {
 	switch t := e.Type; {
 	case t.IsTimestamp():
 		return func(x *fast.Register) bool { return isMillis(x.Value) }
@@ -138,7 +138,7 @@ func validatorOf(e *check.Expr) func(*fast.Register) bool {
 			s, ok := x.Small()
 			return ok && x.Value.Kind() == row.IsDecimal && s.Fits(t.Precision, t.Scale)
 		}
-	case e.Op == check.Field && t.Kind == types.Array && t.Element().Kind == types.String:
+	case e.Op == expr.Field && t.Kind == types.Array && t.Element().Kind == types.String:
 		return func(x *fast.Register) bool { return isPlainArray(x.Value) }
 	}
 	return func(*fast.Register) bool { return false }

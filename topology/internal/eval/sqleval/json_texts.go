@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf16"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
@@ -22,7 +22,7 @@ var jsonTexts = map[string]builder{
 }
 
 // givesJSON reports whether the string e goes into a document without quotes.
-func givesJSON(e *check.Expr) bool { return isCall(e, "JSON_OBJECT", "JSON_ARRAY", "JSON") }
+func givesJSON(e *expr.Expr) bool { return isCall(e, "JSON_OBJECT", "JSON_ARRAY", "JSON") }
 
 func isJSON(v []row.Value) bool {
 	document := follow(v[0])
@@ -69,7 +69,7 @@ func sortedJSON(text []byte) (row.Value, error) {
 	return limited(bytes.TrimSpace(sorted.Bytes()))
 }
 
-func jsonString(e *check.Expr) body {
+func jsonString(e *expr.Expr) body {
 	arg := e.Args[0]
 	return func(v []row.Value) (row.Value, error) {
 		if givesJSON(arg) {
@@ -120,7 +120,7 @@ func unquoteJSON(v []row.Value) (row.Value, error) {
 }
 
 // pathWithClauses builds JSON_PATH. It computes a fallback only when that is needed.
-func pathWithClauses(e *check.Expr, args []Eval) (Eval, error) {
+func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 	source, wanted := e.Args[1].Name, e.Args[2].Name
 	fallback := func(event string, value Eval) Eval {
 		if !slices.Contains(strings.Fields(e.Args[5].Name), event) {

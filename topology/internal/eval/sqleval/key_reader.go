@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
@@ -27,7 +27,7 @@ func NewKeyReader(rowType string) (*KeyReader, error) {
 	}
 	k := &KeyReader{Type: t, members: t.Members()}
 	for _, m := range k.members {
-		k.parts = append(k.parts, keyPart(&check.Expr{Name: m.Name, Text: syntax.QuoteString(m.Name)}))
+		k.parts = append(k.parts, keyPart(&expr.Expr{Name: m.Name, Text: syntax.QuoteString(m.Name)}))
 	}
 	return k, nil
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -16,7 +16,7 @@ import (
 const maxPattern = 4 << 10
 
 // like builds LIKE, ILIKE and SIMILAR TO. It compiles a pattern that is no literal for each record.
-func like(e *check.Expr, args []Eval) (_ Eval, err error) {
+func like(e *expr.Expr, args []Eval) (_ Eval, err error) {
 	escape := ""
 	if len(args) > 2 {
 		escape = e.Args[2].Name
@@ -25,7 +25,7 @@ func like(e *check.Expr, args []Eval) (_ Eval, err error) {
 		}
 	}
 	var constant *regexp.Regexp
-	if e.Args[1].Op == check.Literal {
+	if e.Args[1].Op == expr.Literal {
 		constant, err = compileWildcards(e.Name, e.Args[1].Name, escape)
 	}
 	return call(args, true, func(v []row.Value) (row.Value, error) {

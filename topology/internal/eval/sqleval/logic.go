@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -56,7 +56,7 @@ func comparison(holds func(order int) bool) builder {
 }
 
 // compareAsNumbers builds a comparison that reads each string as a decimal with all its digits.
-func compareAsNumbers(e *check.Expr, args []Eval) (Eval, error) {
+func compareAsNumbers(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := slices.Clone(args)
 	for i, arg := range e.Args {
 		if arg.Type.Kind == types.String {
@@ -80,7 +80,7 @@ func exactNumber(text row.Value) (row.Value, error) {
 // connective builds AND or OR. If the left side has the deciding value, the right one is not computed.
 func connective(deciding bool) builder {
 	decided := row.OfBool(deciding)
-	return func(_ *check.Expr, args []Eval) (Eval, error) {
+	return func(_ *expr.Expr, args []Eval) (Eval, error) {
 		return func(f *Frame) (row.Value, error) {
 			left, err := args[0](f)
 			if err != nil || left == decided {
@@ -97,11 +97,11 @@ func connective(deciding bool) builder {
 
 // bothTrue turns (a AND b) IS TRUE into a IS TRUE AND b IS TRUE. A null in a then protects b from an
 // error, as false does. The result serves only for evaluation.
-func bothTrue(e *check.Expr) *check.Expr {
+func bothTrue(e *expr.Expr) *expr.Expr {
 	both := *e.Args[0]
 	left, right := *e, *e
 	left.Args, right.Args = both.Args[:1], both.Args[1:]
-	both.Args = []*check.Expr{&left, &right}
+	both.Args = []*expr.Expr{&left, &right}
 	return &both
 }
 
@@ -135,7 +135,7 @@ func nullIf(v []row.Value) (row.Value, error) {
 }
 
 // choose builds a CASE. One without an operand compares its conditions with true.
-func choose(e *check.Expr, args []Eval) (Eval, error) {
+func choose(e *expr.Expr, args []Eval) (Eval, error) {
 	subject := fixed(row.OfBool(true)).eval
 	if e.Name == "CASE OF" {
 		subject, args = args[0], args[1:]
@@ -156,7 +156,7 @@ func choose(e *check.Expr, args []Eval) (Eval, error) {
 	}, nil
 }
 
-func coalesce(_ *check.Expr, args []Eval) (Eval, error) {
+func coalesce(_ *expr.Expr, args []Eval) (Eval, error) {
 	return func(f *Frame) (row.Value, error) {
 		for _, arg := range args {
 			if v, err := arg(f); err != nil || !v.IsNull() {

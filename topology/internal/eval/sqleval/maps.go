@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -35,7 +35,7 @@ func appendPairs(pairs []row.Value, v row.Value, t types.Type) ([]row.Value, err
 
 // perEntry builds a function that gives an array with one element for each entry of a map.
 func perEntry(elementOf func(key, value row.Value) (row.Value, error)) builder {
-	return typed(func(e *check.Expr) body {
+	return typed(func(e *expr.Expr) body {
 		return func(v []row.Value) (row.Value, error) {
 			pairs, err := appendPairs(nil, v[0], e.Args[0].Type)
 			list := composer{err: err}
@@ -55,7 +55,7 @@ func entryRow(key, value row.Value) (row.Value, error) {
 	return namedRow([]row.Value{row.OfString("key"), key, row.OfString("value"), value})
 }
 
-func uniteMaps(e *check.Expr) body {
+func uniteMaps(e *expr.Expr) body {
 	return func(all []row.Value) (_ row.Value, err error) {
 		var pairs []row.Value
 		for _, v := range all {
@@ -68,7 +68,7 @@ func uniteMaps(e *check.Expr) body {
 	}
 }
 
-func mapFromArrays(e *check.Expr) body {
+func mapFromArrays(e *expr.Expr) body {
 	return arrayBody(func(keys, v []row.Value) (row.Value, error) {
 		values, err := elementsOf(v[1], e.Args[1].Type)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -181,7 +181,7 @@ func mapping(pairs []row.Value) (row.Value, error) {
 	return c.value()
 }
 
-func item(e *check.Expr) body {
+func item(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		s := step{index: int(min(max(v[1].Int(), 0), maxNested)) - 1}
 		if v[1].Kind() == row.IsString {
@@ -200,7 +200,7 @@ func cardinality(v []row.Value) (row.Value, error) {
 	return row.OfInt(n), err
 }
 
-func contains(e *check.Expr, args []Eval) (Eval, error) {
+func contains(e *expr.Expr, args []Eval) (Eval, error) {
 	return call(args, false, func(v []row.Value) (row.Value, error) {
 		found := false
 		err := entries(v[0], func(_, text []byte) error {
@@ -221,7 +221,7 @@ func split(v []row.Value) (row.Value, error) {
 }
 
 // document builds JSON_OBJECT or JSON_ARRAY.
-func document(e *check.Expr, args []Eval) (Eval, error) {
+func document(e *expr.Expr, args []Eval) (Eval, error) {
 	width, compose := 1, array
 	if e.Name == "JSON_OBJECT" {
 		width, compose = 2, mapping

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -52,7 +52,7 @@ var trigonometry = map[string]builder{
 
 var zero = row.OfInt(0)
 
-func (o operator) body(e *check.Expr) body {
+func (o operator) body(e *expr.Expr) body {
 	switch {
 	case e.Type.IsTemporal():
 		return shift(e)
@@ -103,7 +103,7 @@ func divideDecimals(a, b []byte) ([]byte, error) {
 	return decimal.Divide(a, b)
 }
 
-func abs(e *check.Expr) body {
+func abs(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		if less(v[0], zero) {
 			return minus.apply(zero, v[0], e.Type)
@@ -112,12 +112,12 @@ func abs(e *check.Expr) body {
 	}
 }
 
-func sign(e *check.Expr) body {
+func sign(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) { return convert(row.OfInt(int64(v[0].Order(zero))), e.Type) }
 }
 
 func rounding(mode decimal.Rounding, toWhole func(float64) float64) builder {
-	return typed(func(e *check.Expr) body {
+	return typed(func(e *expr.Expr) body {
 		if e.Type.IsTemporal() {
 			return roundTime(e)
 		}

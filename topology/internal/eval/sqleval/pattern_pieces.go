@@ -8,7 +8,7 @@ import (
 	"github.com/ncruces/go-strftime"
 
 	"github.com/weirstream/weir/internal/formats/zone"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -16,7 +16,7 @@ import (
 type timeWriter func(time.Time) string
 
 // formatInPieces is formatTime for a pattern with letters that strftime lacks.
-func formatInPieces(e *check.Expr, millis Eval) (Eval, error) {
+func formatInPieces(e *expr.Expr, millis Eval) (Eval, error) {
 	zoneName := "UTC"
 	if len(e.Args) > 2 {
 		zoneName = e.Args[2].Name
@@ -35,7 +35,7 @@ func formatInPieces(e *check.Expr, millis Eval) (Eval, error) {
 }
 
 // timeWriters splits the pattern of e at the letters that strftime lacks.
-func timeWriters(e *check.Expr) (writers []timeWriter, err error) {
+func timeWriters(e *expr.Expr) (writers []timeWriter, err error) {
 	addOrdinary := func(part string) {
 		pattern, invalid := translatePattern(e, part)
 		err = cmp.Or(err, invalid)
@@ -55,7 +55,7 @@ func timeWriters(e *check.Expr) (writers []timeWriter, err error) {
 }
 
 // specialWriter returns nil unless piece is a fraction, a week, its year, or a day of the year.
-func specialWriter(e *check.Expr, piece string) timeWriter {
+func specialWriter(e *expr.Expr, piece string) timeWriter {
 	if isFraction(piece) && !hasOldPatterns(e) {
 		return func(t time.Time) string { return fmt.Sprintf("%09d", t.Nanosecond())[:len(piece)] }
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/zone"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -26,7 +26,7 @@ var patternPiece = regexp.MustCompile(`''|'([^']|'')+'|y+|M+|d+|E+|H+|h+|m+|s+|S
 const secondsPattern = "%F %T"
 
 // patternOf translates the second argument of a call, if it has one.
-func patternOf(e *check.Expr) (operand, error) {
+func patternOf(e *expr.Expr) (operand, error) {
 	if len(e.Args) < 2 {
 		return fixed(row.OfString(secondsPattern)), nil
 	}
@@ -35,7 +35,7 @@ func patternOf(e *check.Expr) (operand, error) {
 }
 
 // translatePattern translates the pattern of the call e, or a part of it.
-func translatePattern(e *check.Expr, source string) (_ string, err error) {
+func translatePattern(e *expr.Expr, source string) (_ string, err error) {
 	pattern := patternPiece.ReplaceAllStringFunc(source, func(piece string) string {
 		switch {
 		case len(piece) > 2 && piece[0] == '\'':
@@ -54,12 +54,12 @@ func translatePattern(e *check.Expr, source string) (_ string, err error) {
 }
 
 // hasOldPatterns reports whether Flink computes e with SimpleDateFormat, where S and u differ.
-func hasOldPatterns(e *check.Expr) bool { return isCall(e, "FROM_UNIXTIME", "UNIX_TIMESTAMP") }
+func hasOldPatterns(e *expr.Expr) bool { return isCall(e, "FROM_UNIXTIME", "UNIX_TIMESTAMP") }
 
 func isFraction(piece string) bool { return piece[0] == 'S' && len(piece) <= 9 }
 
 // formatTime builds DATE_FORMAT and FROM_UNIXTIME.
-func formatTime(e *check.Expr, args []Eval) (Eval, error) {
+func formatTime(e *expr.Expr, args []Eval) (Eval, error) {
 	millis := operandsOf(e, args)[0]
 	if e.Args[0].Type.IsInteger() {
 		millis = operand{eval: then(args[0], func(v row.Value) (row.Value, error) {
@@ -74,7 +74,7 @@ func formatTime(e *check.Expr, args []Eval) (Eval, error) {
 }
 
 // withZone appends the third argument of a call, if it has one.
-func withZone(e *check.Expr, operands ...operand) []operand {
+func withZone(e *expr.Expr, operands ...operand) []operand {
 	if len(e.Args) < 3 {
 		return operands
 	}
@@ -84,7 +84,7 @@ func withZone(e *check.Expr, operands ...operand) []operand {
 // orNull makes a function give null where it cannot read its first argument. An error in computing
 // that argument stays an error.
 func orNull(b builder) builder {
-	return func(e *check.Expr, args []Eval) (Eval, error) {
+	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		computed := func(f *Frame) (row.Value, error) { return f.stack[len(f.stack)-1], nil }
 		eval, err := b(e, append([]Eval{computed}, args[1:]...))
 		return func(f *Frame) (row.Value, error) {
@@ -104,7 +104,7 @@ func orNull(b builder) builder {
 }
 
 // parseTime builds TO_TIMESTAMP, TO_DATE and UNIX_TIMESTAMP.
-func parseTime(e *check.Expr, args []Eval) (Eval, error) {
+func parseTime(e *expr.Expr, args []Eval) (Eval, error) {
 	millis := then(args[0], func(v row.Value) (row.Value, error) { return convert(v, types.Of(types.Timestamp)) })
 	pattern, err := patternOf(e)
 	if err == nil && len(args) > 1 {
@@ -119,7 +119,7 @@ func parseTime(e *check.Expr, args []Eval) (Eval, error) {
 }
 
 // parseInstant builds TO_TIMESTAMP_LTZ of a string. An offset in the string wins over the zone.
-func parseInstant(e *check.Expr, args []Eval) (Eval, error) {
+func parseInstant(e *expr.Expr, args []Eval) (Eval, error) {
 	isOffset := func(piece string) bool { return piece[0] == 'X' || piece[0] == 'Z' }
 	if len(args) < 3 || slices.ContainsFunc(patternPiece.FindAllString(e.Args[1].Name, -1), isOffset) {
 		return parseTime(e, args)
@@ -134,7 +134,7 @@ func parseInstant(e *check.Expr, args []Eval) (Eval, error) {
 	}), cmp.Or(patternErr, zoneErr)
 }
 
-func convertZone(e *check.Expr, args []Eval) (Eval, error) {
+func convertZone(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := operandsOf(e, args)
 	millis, fromErr := delegate("toMillis", operands[:2]...)
 	text, toErr := delegate("formatTime", operand{eval: millis}, fixed(row.OfString(secondsPattern)), operands[2])

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -56,7 +56,7 @@ func numberOr(digits string, otherwise int) int {
 	return otherwise
 }
 
-func printf(e *check.Expr, args []Eval) (Eval, error) {
+func printf(e *expr.Expr, args []Eval) (Eval, error) {
 	pieces, err := parseFormat(e.Args[0].Name)
 	return call(args, false, func(v []row.Value) (row.Value, error) {
 		var result []byte

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -21,7 +21,7 @@ type patternArgument func(v []row.Value) (*regexp.Regexp, error)
 
 // patternAt compiles argument i once if it is a literal, and otherwise for each record. A call
 // without that argument gets the pattern otherwise.
-func patternAt(e *check.Expr, i int, otherwise string) (patternArgument, error) {
+func patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
 	compile := func(source string) (*regexp.Regexp, error) {
 		if len(source) > maxPattern {
 			return nil, fmt.Errorf("the pattern of %s is longer than 4KiB", e.Name)
@@ -35,7 +35,7 @@ func patternAt(e *check.Expr, i int, otherwise string) (patternArgument, error) 
 
 	source := otherwise
 	if i < len(e.Args) {
-		if e.Args[i].Op != check.Literal {
+		if e.Args[i].Op != expr.Literal {
 			return func(v []row.Value) (*regexp.Regexp, error) { return compile(string(v[i].Text())) }, nil
 		}
 		source = e.Args[i].Name
@@ -46,7 +46,7 @@ func patternAt(e *check.Expr, i int, otherwise string) (patternArgument, error) 
 
 // searching builds a function whose second argument is a pattern.
 func searching(search func(*regexp.Regexp, []row.Value) (row.Value, error)) builder {
-	return func(e *check.Expr, args []Eval) (Eval, error) {
+	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		pattern, err := patternAt(e, 1, "")
 		return call(args, true, func(v []row.Value) (row.Value, error) {
 			re, err := pattern(v)
@@ -92,7 +92,7 @@ func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	return parts.value()
 }
 
-func stringToMap(e *check.Expr, args []Eval) (Eval, error) {
+func stringToMap(e *expr.Expr, args []Eval) (Eval, error) {
 	outer, outerErr := patternAt(e, 1, ",")
 	inner, innerErr := patternAt(e, 2, "=")
 	return call(args, true, func(v []row.Value) (row.Value, error) {

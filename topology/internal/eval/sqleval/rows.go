@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
@@ -25,8 +25,8 @@ func onlyRow(v []row.Value) (row.Value, error) {
 	return v[0], nil
 }
 
-func hopStarts(e *check.Expr) body {
-	lastStart := windowStart(&check.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
+func hopStarts(e *expr.Expr) body {
+	lastStart := windowStart(&expr.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
 	return func(v []row.Value) (row.Value, error) {
 		last, err := lastStart(v[:3])
 		if err != nil {
@@ -44,8 +44,8 @@ func hopStarts(e *check.Expr) body {
 	}
 }
 
-func cumulateEnds(e *check.Expr) body {
-	periodStart := windowStart(&check.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
+func cumulateEnds(e *expr.Expr) body {
+	periodStart := windowStart(&expr.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
 	return func(v []row.Value) (row.Value, error) {
 		start, err := periodStart(v[:3])
 		if err != nil {
@@ -80,8 +80,8 @@ func newNumbered(pairs []row.Value) *numbered {
 func (n *numbered) add(position, element row.Value) error {
 	object := n.common
 	object.text = slices.Clip(object.text)
-	object.add(check.PositionField, position)
-	object.add(check.ElementField, element)
+	object.add(expr.PositionField, position)
+	object.add(expr.ElementField, element)
 	v, err := object.value()
 	n.list.add("", v)
 	return errors.Join(err, n.list.err)

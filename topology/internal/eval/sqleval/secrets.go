@@ -3,7 +3,7 @@ package sqleval
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 )
@@ -11,13 +11,13 @@ import (
 // keyedHash is the only function that takes a secret.
 const keyedHash = "hmacSHA256"
 
-func isSecret(e *check.Expr) bool { return isCall(e, function.SecretEnv, function.SecretFile) }
+func isSecret(e *expr.Expr) bool { return isCall(e, function.SecretEnv, function.SecretFile) }
 
 // HasSecret reports whether e calls secretEnv or secretFile.
-func HasSecret(e *check.Expr) bool { return isSecret(e) || slices.ContainsFunc(e.Args, HasSecret) }
+func HasSecret(e *expr.Expr) bool { return isSecret(e) || slices.ContainsFunc(e.Args, HasSecret) }
 
 // keyedHash compiles a call of hmacSHA256, and reads its key.
-func (c Compiler) keyedHash(e *check.Expr) (Eval, *syntax.Error) {
+func (c Compiler) keyedHash(e *expr.Expr) (Eval, *syntax.Error) {
 	message, invalid := c.Compile(e.Args[0])
 	if invalid != nil {
 		return nil, invalid

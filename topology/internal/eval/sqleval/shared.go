@@ -3,7 +3,7 @@ package sqleval
 import (
 	"bytes"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -20,10 +20,10 @@ func fixed(v row.Value) operand {
 }
 
 // operandsOf passes a time as epoch milliseconds.
-func operandsOf(e *check.Expr, args []Eval) (list []operand) {
+func operandsOf(e *expr.Expr, args []Eval) (list []operand) {
 	for i, arg := range e.Args {
 		o := operand{eval: args[i]}
-		if arg.Op == check.Literal {
+		if arg.Op == expr.Literal {
 			o.constant, _ = literal(arg) // the parser has checked it
 		} else if arg.Type.IsTime() {
 			o.eval = then(args[i], func(v row.Value) (row.Value, error) { return row.OfInt(millisOf(v, arg.Type)), nil })
@@ -35,7 +35,7 @@ func operandsOf(e *check.Expr, args []Eval) (list []operand) {
 
 // shared builds a call of a function that pipeline files have too.
 func shared(name string) builder {
-	return overData(func(e *check.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) })
+	return overData(func(e *expr.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) })
 }
 
 func bind(name string, operands []operand) (*function.Call, error) {
@@ -62,16 +62,16 @@ func delegate(name string, operands ...operand) (Eval, error) {
 	}, err
 }
 
-func regexpExtract(e *check.Expr, args []Eval) (Eval, error) {
+func regexpExtract(e *expr.Expr, args []Eval) (Eval, error) {
 	return delegate("regexExtract", extractOperands(e, args)...)
 }
 
 // extractOperands selects the whole match unless the call names a group.
-func extractOperands(e *check.Expr, args []Eval) []operand {
+func extractOperands(e *expr.Expr, args []Eval) []operand {
 	return append(operandsOf(e, args), fixed(row.OfInt(0)))[:3]
 }
 
-func regexpMatches(e *check.Expr, args []Eval) (Eval, error) {
+func regexpMatches(e *expr.Expr, args []Eval) (Eval, error) {
 	bound, err := bind("regexExtract", []operand{{}, operandsOf(e, args)[1], {}})
 	return call(args, true, func(v []row.Value) (row.Value, error) {
 		match, err := bound.Apply([]function.Arg{{Value: v[0]}, {Value: v[1]}, {Value: row.OfInt(0)}})
@@ -79,7 +79,7 @@ func regexpMatches(e *check.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
-func regexpReplace(e *check.Expr, args []Eval) (Eval, error) {
+func regexpReplace(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := operandsOf(e, args)
 	operands[2] = operand{eval: then(args[2], func(v row.Value) (row.Value, error) {
 		return row.OfText(bytes.ReplaceAll(v.Text(), []byte("$"), []byte("$$"))), nil

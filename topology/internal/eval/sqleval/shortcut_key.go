@@ -3,13 +3,13 @@ package sqleval
 import (
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
 // intPartIndex returns the index of the part if e reads an integer from a key that is a list, or -1.
-func intPartIndex(e *check.Expr) int {
-	if e.Op != check.Part || e.Name != "KEY" || len(e.Args) != 1 || !e.Type.IsInteger() {
+func intPartIndex(e *expr.Expr) int {
+	if e.Op != expr.Part || e.Name != "KEY" || len(e.Args) != 1 || !e.Type.IsInteger() {
 		return -1
 	}
 

@@ -5,7 +5,7 @@ import (
 	"cmp"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/intmath"
@@ -16,7 +16,7 @@ import (
 // site is a call with its registers. general computes out for any arguments.
 type site struct {
 	builder *fast.Builder
-	e       *check.Expr
+	e       *expr.Expr
 	out     *fast.Register
 	args    []*fast.Register
 	general fast.Instruction
@@ -41,8 +41,8 @@ var shortcuts = map[string]shortcut{
 }
 
 // shortcutOf returns nil if e has no shortcut.
-func shortcutOf(e *check.Expr) shortcut {
-	if e.Op == check.Cast && e.Type.IsTimestamp() && e.Type.Precision >= 3 && e.Args[0].Type.IsTimestamp() {
+func shortcutOf(e *expr.Expr) shortcut {
+	if e.Op == expr.Cast && e.Type.IsTimestamp() && e.Type.Precision >= 3 && e.Args[0].Type.IsTimestamp() {
 		return site.keepMillis
 	}
 	return shortcuts[e.Name]
@@ -289,7 +289,7 @@ func isPlainArray(v row.Value) bool {
 }
 
 // countParts compiles the CARDINALITY of a call of SPLIT. It builds no array.
-func (m Emitter) countParts(split *check.Expr) *fast.Register {
+func (m Emitter) countParts(split *expr.Expr) *fast.Register {
 	x, by := m.Emit(split.Args[0]), m.Emit(split.Args[1])
 	return m.Builder.Emit("sql parts", func(out *fast.Register) fast.Instruction {
 		return func() bool {

@@ -10,7 +10,8 @@ import (
 	"testing"
 	_ "time/tzdata" // for the examples with zones
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -24,15 +25,15 @@ var update = flag.Bool("update", false, "rewrite docs/reference/sql-functions.md
 func evaluate(t *testing.T, text string) string {
 	t.Helper()
 	fields := func(string) (types.Type, error) { return types.Of(types.Int), nil }
-	e, invalid := check.Standalone(syntax.Source(text), fields)
+	e, invalid := bind.Standalone(syntax.Source(text), fields)
 	if invalid != nil {
 		return "invalid: " + invalid.Message
 	}
-	if again, err := check.Standalone(syntax.Source(e.Text), fields); err != nil || again.Text != e.Text ||
+	if again, err := bind.Standalone(syntax.Source(e.Text), fields); err != nil || again.Text != e.Text ||
 		again.Type != e.Type {
 		t.Fatalf("%s has the canonical text %s, which is read as %+v (%v)", text, e.Text, again, err)
 	}
-	eval, invalid := Compile(e, func(*check.Expr) Eval { return fixed(row.OfInt(2)).eval })
+	eval, invalid := Compile(e, func(*expr.Expr) Eval { return fixed(row.OfInt(2)).eval })
 	if invalid != nil {
 		return "invalid: " + invalid.Message
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -91,7 +91,7 @@ func addUnits(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, e
 }
 
 // shift is + or - of a time and an interval.
-func shift(e *check.Expr) body {
+func shift(e *expr.Expr) body {
 	at, by, direction := 0, 1, int64(1)
 	if e.Args[0].Type.IsInterval() {
 		at, by = 1, 0
@@ -103,17 +103,17 @@ func shift(e *check.Expr) body {
 	return func(v []row.Value) (row.Value, error) { return addUnits(v[at], e.Type, direction*v[by].Int(), unit) }
 }
 
-func unitOf(e *check.Expr) types.Unit {
+func unitOf(e *expr.Expr) types.Unit {
 	unit, _ := types.UnitOf(e.Name) // the checker has refused other names
 	return unit
 }
 
-func timestampAdd(e *check.Expr) body {
+func timestampAdd(e *expr.Expr) body {
 	unit := unitOf(e.Args[0])
 	return func(v []row.Value) (row.Value, error) { return addUnits(v[2], e.Type, v[1].Int(), unit) }
 }
 
-func timestampDiff(e *check.Expr) body {
+func timestampDiff(e *expr.Expr) body {
 	unit := unitOf(e.Args[0])
 	return func(v []row.Value) (row.Value, error) {
 		from, to := timeOf(v[1], e.Args[1].Type), timeOf(v[2], e.Args[2].Type)
@@ -136,7 +136,7 @@ func wholeMonths(from, to time.Time) int64 {
 }
 
 // roundTime is FLOOR or CEIL with a unit.
-func roundTime(e *check.Expr) body {
+func roundTime(e *expr.Expr) body {
 	unit := unitOf(e.Args[1])
 	return func(v []row.Value) (row.Value, error) {
 		t := timeOf(v[0], e.Type)
@@ -174,7 +174,7 @@ var timeParts = map[string]func(time.Time) int{
 
 func dayOfWeek(t time.Time) int { return int(t.Weekday()) + 1 }
 
-func extract(e *check.Expr, args []Eval) (Eval, error) {
+func extract(e *expr.Expr, args []Eval) (Eval, error) {
 	name, last := e.Name, len(args)-1
 	if last > 0 {
 		name = e.Args[0].Name
@@ -189,14 +189,14 @@ func extract(e *check.Expr, args []Eval) (Eval, error) {
 	}), nil
 }
 
-func toInstant(e *check.Expr, args []Eval) (Eval, error) {
+func toInstant(e *expr.Expr, args []Eval) (Eval, error) {
 	if e.Args[0].Type.Kind == types.String {
 		return orNull(parseInstant)(e, args)
 	}
 	return fromEpoch(e, args)
 }
 
-func fromEpoch(e *check.Expr, args []Eval) (Eval, error) {
+func fromEpoch(e *expr.Expr, args []Eval) (Eval, error) {
 	places, factor := int64(0), "1"
 	if len(args) > 1 {
 		if p := e.Args[1]; p.Text == "0" {
@@ -221,7 +221,7 @@ func fromEpoch(e *check.Expr, args []Eval) (Eval, error) {
 	}), nil
 }
 
-func jsonTime(e *check.Expr) body {
+func jsonTime(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) { return written(v[0], e.Args[0].Type, v[1].Text()) }
 }
 
@@ -250,7 +250,7 @@ func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
 	return row.OfText(text), nil
 }
 
-func windowStart(e *check.Expr) body {
+func windowStart(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		size, offset := v[1].Int(), v[2].Int()
 		if size <= 0 {

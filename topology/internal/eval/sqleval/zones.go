@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/internal/formats/zone"
-	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -19,7 +19,7 @@ func offsetAt(rules *time.Location, millis int64) int64 {
 	return int64(seconds) * 1000
 }
 
-func toLocal(e *check.Expr, args []Eval) (Eval, error) {
+func toLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	return then(args[0], func(v row.Value) (row.Value, error) {
 		millis := millisOf(v, e.Args[0].Type)
@@ -27,7 +27,7 @@ func toLocal(e *check.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
-func fromLocal(e *check.Expr, args []Eval) (Eval, error) {
+func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	return then(args[0], func(v row.Value) (row.Value, error) {
 		if from := e.Args[0].Type; from.Kind != types.String {

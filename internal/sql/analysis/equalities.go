@@ -1,0 +1,120 @@
+package analysis
+
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Equalities tells which expressions have the same value in each record of a relation. Behind
+// JOIN ... ON a.id = b.auction, those two columns do. It maps the text of an expression to its class.
+//
+// The kinds of joins and ranks must not depend on this fact, because running jobs have their state.
+type Equalities map[string]*valueClass
+
+// valueClass stands for the value that some expressions share. Classes are compared by address.
+type valueClass struct{ _ byte }
+
+// classOf gives e a class of its own if it has none.
+func (q Equalities) classOf(e *expr.Expr) *valueClass {
+	if q[e.Text] == nil || !e.Repeatable() {
+		q[e.Text] = new(valueClass)
+	}
+	return q[e.Text]
+}
+
+func (q Equalities) merge(a, b *expr.Expr) {
+	from, to := q.classOf(a), q.classOf(b)
+	for text, class := range q {
+		if class == from {
+			q[text] = to
+		}
+	}
+}
+
+// EqualitiesOf derives the fact for r. Each call has new classes, which keeps the sides of a self-join
+// apart. relation.MaxBranches limits the work.
+func EqualitiesOf(r *relation.Relation) Equalities {
+	switch {
+	case r.Query != nil:
+		return equalitiesOfQuery(r)
+	case r.Join != nil:
+		return equalitiesOfPairs(r.Join)
+	case r.Rank != nil && r.Rank.Kind != relation.Rekey:
+		in := EqualitiesOf(r.Rank.Input)
+		out := in.underKey(r.Rank.Key)
+		for _, c := range r.Rank.Fields {
+			out[c.Read.Text] = in.classOf(c.Read)
+		}
+		return out
+	}
+	return Equalities{}
+}
+
+// underKey returns the classes of the parts of a new key, which is a ROW.
+func (q Equalities) underKey(key *expr.Expr) Equalities {
+	out := Equalities{}
+	for i, value := range key.Args {
+		out[expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(i+1)).Text] = q.classOf(value)
+	}
+	return out
+}
+
+func equalitiesOfQuery(r *relation.Relation) Equalities {
+	in, out := EqualitiesOf(r.Query.Input), Equalities{}
+	if g := r.Query.Group; g != nil {
+		if g.Sets != nil || g.Inputs != nil { // the key does not read the input
+			return out
+		}
+		in = in.underKey(g.Key)
+	}
+
+	for _, part := range r.Key {
+		out[part.FromKey.Text] = in.classOf(part.FromKey)
+	}
+	for _, c := range r.Columns {
+		out[c.Read.Text] = in.classOf(c.Value)
+	}
+	return out
+}
+
+func equalitiesOfPairs(j *relation.Join) Equalities {
+	out := Equalities{}
+	for _, side := range []*relation.Side{j.Left, j.Right} {
+		in := EqualitiesOf(side.Input)
+		for _, c := range side.Used {
+			out[expr.Stored(c.Value, expr.Field, c.Field).Text] = in.classOf(c.Value)
+		}
+	}
+
+	// The other kinds compare with the key of a table's record, and not with its columns.
+	if j.Type != syntax.Inner || j.Kind != relation.Regular && j.Kind != relation.Interval {
+		return out
+	}
+	for i, left := range j.Left.Key.Args {
+		if right := j.Right.Key.Args[i]; interchangeable(left.Type, right.Type) {
+			out.merge(left, right)
+		}
+	}
+	return out
+}
+
+// interchangeable reports whether equal values of two types are also written alike. 0.0 and -0.0 are not.
+func interchangeable(a, b types.Type) bool {
+	isFloat := a.IsNumber() && !a.IsInteger() && a.Kind != types.Decimal
+	return a.IsInteger() && b.IsInteger() || a == b && !isFloat && !a.IsNested()
+}
+
+// KeyPartsIn returns the expressions that compute a column from the key of a record alone.
+func (q Equalities) KeyPartsIn(key relation.UniqueKey, c relation.Column) (parts []*expr.Expr) {
+	if c.FromKey != nil {
+		parts = append(parts, c.FromKey)
+	}
+	for _, part := range key {
+		if c.Read != nil && q.classOf(c.Read) == q.classOf(part.FromKey) {
+			parts = append(parts, part.FromKey)
+		}
+	}
+	return parts
+}

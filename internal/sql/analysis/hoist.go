@@ -1,0 +1,175 @@
+package analysis
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// maxCalls limits the calls of functions whose results one record holds.
+const maxCalls = 100
+
+// HoistedCall is a call of a function that a step of its own makes.
+type HoistedCall struct {
+	Function string
+	// Field gets the result.
+	Field string
+	// Arguments is null for a record whose expression would not reach the call.
+	Arguments *expr.Expr
+
+	call *expr.Expr
+	// conditions tell which records have the result.
+	conditions []*expr.Expr
+}
+
+// Hoister replaces the calls of functions in the expressions over one stream by fields. For
+//
+//	CASE WHEN n > 0 THEN f(10 / n) END
+//
+// it notes a call with the condition n > 0, so the function gets only the rows that it would get if
+// the expression called it.
+type Hoister struct {
+	// Calls begins with the calls whose results the records have already. Each call comes after those
+	// that it reads.
+	Calls []HoistedCall
+	// FieldOf returns the field of the stream that an expression reads under a name, or "" if it reads
+	// something else, such as the other side of a join. Prefix begins such a name for a result.
+	FieldOf func(name string) string
+	Prefix  string
+	// Unconditional leaves the calls in place that only some records reach. A first pass with it lets
+	// those calls share the results of the others.
+	Unconditional bool
+}
+
+// Full reports whether the Hoister takes no further call.
+func (h *Hoister) Full() bool { return len(h.Calls) >= maxCalls }
+
+// Rewrite returns e without the calls whose arguments the stream has.
+func (h *Hoister) Rewrite(e *expr.Expr) *expr.Expr { return h.rewrite(e, nil) }
+
+func (h *Hoister) rewrite(e *expr.Expr, conditions []*expr.Expr) *expr.Expr {
+	switch {
+	case !e.CallsFunction(), h.Full(), h.Unconditional && len(conditions) > 0:
+		return e
+	case e.Calls("IS TRUE") && e.Args[0].Calls("AND"):
+		return h.conjunction(expr.OperandsOfAnd(e), conditions)
+	}
+
+	args := slices.Clone(e.Args)
+	for i, arg := range args {
+		if arg.CallsFunction() && !h.Full() {
+			args[i] = h.rewrite(arg, slices.Concat(conditions, reachedIf(e, args[:i])))
+		}
+	}
+
+	e = expr.New(e.Op, e.Name, e.Type, args...)
+	if expr.IsUserCall(e) && h.canCompute(e.Args[1]) {
+		return expr.New(expr.Field, h.Prefix+h.resultOf(e, conditions), e.Type)
+	}
+	return e
+}
+
+// conjunction rewrites a condition such as WHERE, which ends at the first operand that is not true.
+func (h *Hoister) conjunction(operands, conditions []*expr.Expr) *expr.Expr {
+	for i, operand := range operands {
+		operands[i] = h.rewrite(operand, slices.Concat(conditions, operands[:i]))
+	}
+	return likeWhere(operands)
+}
+
+// likeWhere returns the AND of conditions in that form.
+func likeWhere(conditions []*expr.Expr) *expr.Expr {
+	all := conditions[0]
+	for _, e := range conditions[1:] {
+		all = predicate("AND", all, e)
+	}
+	return predicate("IS TRUE", all)
+}
+
+func predicate(name string, args ...*expr.Expr) *expr.Expr {
+	return expr.New(expr.Call, name, types.Of(types.Boolean), args...)
+}
+
+// reachedIf returns the conditions under which e computes the argument that follows earlier.
+func reachedIf(e *expr.Expr, earlier []*expr.Expr) (conditions []*expr.Expr) {
+	for i, arg := range earlier {
+		isWhen := e.Calls("CASE", "IF") && i%2 == 0
+		if e.Calls("CASE OF") && i%2 == 1 {
+			arg, isWhen = predicate("=", earlier[0], arg), true
+		}
+
+		switch {
+		case isWhen && i == len(earlier)-1:
+			conditions = append(conditions, arg)
+		case isWhen, e.Calls("OR"):
+			conditions = append(conditions, predicate("NOT", predicate("IS TRUE", arg)))
+		case e.Calls("AND"):
+			conditions = append(conditions, predicate("NOT", predicate("IS FALSE", arg)))
+		case e.Calls("COALESCE"):
+			conditions = append(conditions, predicate("IS NULL", arg))
+		}
+	}
+	return conditions
+}
+
+func (h *Hoister) canCompute(e *expr.Expr) bool {
+	return !e.Contains(func(part *expr.Expr) bool {
+		return expr.IsUserCall(part) || part.Op == expr.Field && h.FieldOf(part.Name) == ""
+	})
+}
+
+// overStream returns e with the names that its fields have in the stream.
+func (h *Hoister) overStream(e *expr.Expr) *expr.Expr {
+	return e.ReplaceReads(func(read *expr.Expr) string {
+		if read.Op != expr.Field {
+			return ""
+		}
+		return h.FieldOf(read.Name)
+	})
+}
+
+// resultOf returns the field with the result of a call, and adds the call unless an earlier one covers it.
+func (h *Hoister) resultOf(call *expr.Expr, conditions []*expr.Expr) string {
+	c := HoistedCall{Function: call.Args[0].Name, call: h.overStream(call)}
+	if expr.IsSupplied(call) { // it cannot fail, and all its readers must get one value
+		conditions = nil
+	}
+	for _, e := range conditions {
+		// The clock may give another answer by the time that the expression reads the result.
+		if h.canCompute(e) && !e.Contains(expr.IsClock) {
+			c.conditions = append(c.conditions, expr.OperandsOfAnd(h.overStream(e))...)
+		}
+	}
+
+	for _, earlier := range h.Calls {
+		if expr.SameText(earlier.call, c.call) && len(unmet(earlier.conditions, c.conditions)) == 0 {
+			return earlier.Field
+		}
+	}
+
+	c.Arguments = c.call.Args[1]
+	if c.conditions != nil {
+		b := &bind.Binder{Report: &syntax.Report{}}
+		c.Arguments = b.Apply(0, "CASE", likeWhere(c.conditions), c.Arguments, expr.Null())
+	}
+	c.Field = strings.ToLower(strings.ReplaceAll(c.Function, "-", "_")) + "_" + expr.ShortHash(c.Function+c.Arguments.Text)
+	h.Calls = append(h.Calls, c)
+	return c.Field
+}
+
+// unmet returns the conditions that are not among the known ones.
+func unmet(conditions, known []*expr.Expr) []*expr.Expr {
+	return slices.DeleteFunc(slices.Clone(conditions), func(e *expr.Expr) bool {
+		return slices.ContainsFunc(known, func(other *expr.Expr) bool { return expr.SameText(e, other) })
+	})
+}
+
+// Behind returns c for the records that have passed a filter.
+func (c HoistedCall) Behind(filter *expr.Expr) HoistedCall {
+	c.conditions = unmet(c.conditions, expr.OperandsOfAnd(filter))
+	return c
+}

@@ -1,0 +1,258 @@
+package analysis
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// FinalWindows finds the groups, ranks and joins that become final because their key has a window
+// bound. In this file, a bound of changing rows is a column whose Timing.End tells when its row is final.
+type FinalWindows struct {
+	allows func(step *relation.Relation) bool
+	steps  map[*relation.Relation]finalStep
+	known  map[*relation.Relation][]relation.Column
+}
+
+// finalStep is empty for a step that does not become final.
+type finalStep struct {
+	closes bool
+	at     *expr.Expr
+	// bounds read the results of the verb.
+	bounds []relation.Column
+}
+
+// NewFinalWindows returns the facts for a pipeline in which only some steps may become final.
+func NewFinalWindows(allows func(step *relation.Relation) bool) *FinalWindows {
+	return &FinalWindows{
+		allows: allows, steps: map[*relation.Relation]finalStep{}, known: map[*relation.Relation][]relation.Column{},
+	}
+}
+
+// Closes reports whether the state of r ends with a window in its key.
+func (f *FinalWindows) Closes(r *relation.Relation) bool { return f.step(r).closes }
+
+// At returns the time at which a key of r is final, or nil. It is also nil for a join of the kind
+// Tables, which follows the final rows of its inputs.
+func (f *FinalWindows) At(r *relation.Relation) *expr.Expr { return f.step(r).at }
+
+// HoldsBound reports whether e, an expression over the changing rows of r, differs between windows.
+// A bound does, but its date does not.
+func (f *FinalWindows) HoldsBound(e *expr.Expr, r *relation.Relation) bool {
+	if holdsAny(e, f.ofTable(r)...) {
+		return true
+	}
+
+	return r.Query != nil && slices.ContainsFunc(r.Columns, func(c relation.Column) bool {
+		switch {
+		case !holdsAny(e, c):
+			return false
+		case r.Query.Group != nil:
+			return holdsAny(c.Value, f.step(r).bounds...)
+		}
+		return f.HoldsBound(c.Value, r.Query.Input)
+	})
+}
+
+// holdsAny reports whether one of the columns can be recovered from the value of e.
+func holdsAny(e *expr.Expr, columns ...relation.Column) bool {
+	if e == nil {
+		return false
+	}
+	if slices.ContainsFunc(columns, func(c relation.Column) bool { return c.Read != nil && expr.SameText(c.Read, e) }) {
+		return true
+	}
+
+	return keepsTimesApart(e) &&
+		slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return holdsAny(arg, columns...) })
+}
+
+// keepsTimesApart reports whether different times in an argument always give different results.
+func keepsTimesApart(e *expr.Expr) bool {
+	if e.Op == expr.Cast {
+		return e.Type.IsTimestamp() && types.Lossless(e.Args[0].Type, e.Type)
+	}
+	return e.Op == expr.Call && slices.Contains([]string{"ROW", "KEY_OBJECT", "JSON_TIME", "toMillis"}, e.Name)
+}
+
+func (f *FinalWindows) step(r *relation.Relation) finalStep {
+	s, done := f.steps[r]
+	switch {
+	case done, !f.allows(r):
+	case r.Join != nil && r.Join.Kind == relation.Regular:
+		s = f.regularJoin(r.Join)
+	case !r.Updating:
+	case r.Join != nil:
+		s = f.tableJoin(r.Join)
+	case r.Query != nil && r.Query.Group != nil:
+		s = f.group(r)
+	case r.Rank != nil && r.Rank.Kind != relation.Rekey && !r.Rank.LatestWins:
+		s = f.rank(r)
+	}
+
+	f.steps[r] = s
+	return s
+}
+
+func (f *FinalWindows) group(r *relation.Relation) finalStep {
+	var parts []relation.Column
+	for _, part := range r.Key {
+		if s := part.Source; s != nil {
+			parts = appendBound(parts, part.FromKey, relation.TimingOf(s.Value, f.over(s.Input, s.Columns)))
+		}
+	}
+	return finalByKey(parts)
+}
+
+func (f *FinalWindows) rank(r *relation.Relation) finalStep {
+	var parts []relation.Column
+	inputs := f.over(r.Rank.Input, r.Rank.Input.Columns)
+	for i, value := range r.Rank.Key.Args {
+		parts = appendBound(parts, r.Key[i].FromKey, relation.TimingOf(value, inputs))
+	}
+	return finalByKey(parts)
+}
+
+// finalByKey returns the step of a group or a rank whose key has the given bounds.
+func finalByKey(parts []relation.Column) finalStep {
+	if parts == nil {
+		return finalStep{}
+	}
+
+	first := parts[0]
+	return finalStep{closes: true, at: first.Timing.End(first.Read), bounds: sameWindow(parts, first.Timing, 0)}
+}
+
+// regularJoin closes a key once neither side can change.
+func (f *FinalWindows) regularJoin(j *relation.Join) finalStep {
+	left, right := f.ofSide(j.Left), f.ofSide(j.Right)
+	for _, c := range j.Equal {
+		l, r := relation.TimingOf(c.Left, left), relation.TimingOf(c.Right, right)
+		if !l.ClosesLike(r) {
+			continue
+		}
+
+		leftWaits, rightWaits := max(r.Lag.Upper-l.Lag.Upper, 0), max(l.Lag.Upper-r.Lag.Upper, 0)
+		leftEnd, rightEnd := l.HeldFor(leftWaits).End(c.Left), r.HeldFor(rightWaits).End(c.Right)
+		return finalStep{
+			closes: true, at: j.OfSides(expr.New(expr.Call, "COALESCE", leftEnd.Type, leftEnd, rightEnd)),
+			bounds: inEveryResult(j, sameWindow(left, l, leftWaits), sameWindow(right, r, rightWaits)),
+		}
+	}
+	return finalStep{}
+}
+
+// tableJoin requires that the rows of a pair become final at the same time.
+func (f *FinalWindows) tableJoin(j *relation.Join) finalStep {
+	table := j.Right.Input
+	if j.Kind != relation.Tables || table.KeyForm != 0 {
+		return finalStep{}
+	}
+
+	left := f.ofSide(j.Left)
+	for _, c := range table.Columns {
+		i := table.Key.Index(c)
+		if i < 0 {
+			continue
+		}
+
+		l, r := relation.TimingOf(j.Left.Key.Args[i], left), relation.TimingOf(c.Read, f.ofTable(table))
+		if l.ClosesLike(r) && l.Lag.Upper == r.Lag.Upper {
+			return finalStep{closes: true, bounds: inEveryResult(j, left, f.ofSide(j.Right))}
+		}
+	}
+	return finalStep{}
+}
+
+// inEveryResult returns the columns of the sides that no result of j lacks.
+func inEveryResult(j *relation.Join, left, right []relation.Column) []relation.Column {
+	switch j.Type {
+	case syntax.Inner:
+		return slices.Concat(left, right)
+	case syntax.Full:
+		return nil
+	}
+	return left
+}
+
+// over returns the columns with timings that a reader of r sees. A stream has them in ofStream.
+func (f *FinalWindows) over(r *relation.Relation, ofStream []relation.Column) []relation.Column {
+	switch {
+	case r.Updating:
+		return f.ofTable(r)
+	case r.Timed:
+		return ofStream
+	}
+	return nil
+}
+
+func (f *FinalWindows) ofSide(s *relation.Side) (bounds []relation.Column) {
+	if !s.Input.Updating {
+		return f.over(s.Input, s.BeforeJoin)
+	}
+
+	for _, c := range s.Columns {
+		if carried, used := s.Used[c.CarriedAs]; used {
+			bounds = appendBound(bounds, c.Read, relation.TimingOf(carried.Value, f.ofTable(s.Input)))
+		}
+	}
+	return bounds
+}
+
+// ofTable returns the bounds of a relation with changing rows.
+func (f *FinalWindows) ofTable(r *relation.Relation) []relation.Column {
+	bounds, done := f.known[r]
+	switch {
+	case done:
+	case r.Join != nil:
+		bounds = f.step(r).bounds
+	case r.Unnest != nil:
+		bounds = f.ofSide(r.Unnest.Parent)
+	default:
+		for i, c := range r.Columns {
+			bounds = appendBound(bounds, c.Read, f.ofColumn(r, i))
+		}
+	}
+
+	f.known[r] = bounds
+	return bounds
+}
+
+func (f *FinalWindows) ofColumn(r *relation.Relation, i int) (t eventtime.Timing) {
+	switch c := r.Columns[i]; {
+	case !r.Updating, c.Read == nil:
+	case r.Query != nil && r.Query.Group != nil:
+		t = relation.TimingOf(c.Value, f.step(r).bounds)
+	case r.Query != nil:
+		t = relation.TimingOf(c.Value, f.ofTable(r.Query.Input))
+	case r.Rank != nil && c.FromKey != nil:
+		t = relation.TimingOf(c.FromKey, f.step(r).bounds)
+	case r.Union != nil:
+		t = f.ofColumn(r.Union[0], i)
+		for _, branch := range r.Union[1:] {
+			t = t.Either(f.ofColumn(branch, i))
+		}
+	}
+	return t
+}
+
+func appendBound(bounds []relation.Column, read *expr.Expr, t eventtime.Timing) []relation.Column {
+	if !t.IsWindowBound() {
+		return bounds
+	}
+	return append(bounds, relation.Column{Read: read, Timing: t})
+}
+
+// sameWindow returns the columns that share the window of t, after a step that waits some milliseconds.
+func sameWindow(columns []relation.Column, t eventtime.Timing, wait int64) (bounds []relation.Column) {
+	for _, c := range columns {
+		if c.Timing.SharesWindow(t) {
+			bounds = appendBound(bounds, c.Read, c.Timing.HeldFor(wait))
+		}
+	}
+	return bounds
+}

@@ -1,0 +1,148 @@
+package bind
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// aggregate returns a call of the aggregate's function in a pipeline file. FILTER becomes a CASE,
+// because aggregates skip nulls.
+func (b *Binder) aggregate(names Resolver, e *syntax.Expr) *expr.Expr {
+	if len(e.Args) != 1 {
+		return b.Fail(e.Pos, "%s takes one argument", e.Text)
+	}
+	name, arg := function.Find(e.Text).Aggregate, expr.IntLiteral(1)
+	if !countsAllRows(e) {
+		arg = b.Bind(names, e.Args[0])
+	}
+	if e.Filter != nil {
+		arg = b.Apply(e.Pos, "CASE", b.Condition(names, e.Filter, "FILTER"), arg, expr.Null())
+	}
+	call := b.Apply(e.Pos, e.Text, b.PerRow(arg, "an aggregate"))
+	if call.Has(expr.HasError) {
+		return call
+	}
+	if e.Distinct {
+		return distinctCall(b, call, func(name string, t types.Type, args ...*expr.Expr) *expr.Expr {
+			return b.Place(e.Pos, expr.New(expr.AggregateCall, name, t, args...))
+		})
+	}
+	return expr.New(expr.AggregateCall, name, call.Type, call.Args...)
+}
+
+// countsAllRows reports whether a call with one argument is COUNT(*).
+func countsAllRows(e *syntax.Expr) bool {
+	return e.Text == "COUNT" && !e.Distinct && e.Args[0].Kind == syntax.Star && e.Args[0].Table.Text == ""
+}
+
+// The functions of the verbs that compute a number from the different values of their argument.
+const (
+	CountDistinct   = "count_distinct"
+	SumDistinct     = "sum_distinct"
+	VarSampDistinct = "var_samp_distinct"
+	VarPopDistinct  = "var_pop_distinct"
+)
+
+// distinctCall returns the checked call of an aggregate for the different values of its argument.
+// store returns the call of a function of the verb.
+func distinctCall(
+	b *Binder, call *expr.Expr, store func(name string, t types.Type, args ...*expr.Expr) *expr.Expr,
+) *expr.Expr {
+	at, arg := call.Pos, call.Args[0]
+	switch call.Name {
+	case "MIN", "MAX", "FIRST_VALUE":
+		return store(function.Find(call.Name).Aggregate, call.Type, arg)
+	case "COUNT":
+		return store(CountDistinct, call.Type, arg)
+	case "SUM":
+		return store(SumDistinct, call.Type, arg)
+	case "AVG":
+		sum := store(SumDistinct, b.Apply(at, "SUM", arg).Type, arg)
+		return expr.CastTo(b.Apply(at, "/", sum, store(CountDistinct, types.Of(types.BigInt), arg)), call.Type)
+	case "VAR_SAMP":
+		return store(VarSampDistinct, call.Type, arg)
+	case "VAR_POP":
+		return store(VarPopDistinct, call.Type, arg)
+	case "STDDEV_SAMP":
+		return b.Apply(at, "SQRT", store(VarSampDistinct, call.Type, arg))
+	case "STDDEV_POP":
+		return b.Apply(at, "SQRT", store(VarPopDistinct, call.Type, arg))
+	}
+	return b.Refuse(at, call.Name+"(DISTINCT ...)", "remove DISTINCT, or keep the first row of each value with ROW_NUMBER")
+}
+
+// PercentileCall names the aggregate of PERCENTILE.
+const PercentileCall = "percentile_cont"
+
+// bindPercentile checks PERCENTILE. Each fraction of an ARRAY becomes an aggregate of its own.
+func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
+	switch {
+	case len(e.Args) != 2:
+		return b.Fail(e.Pos, "expected PERCENTILE(x, 0.95) or PERCENTILE(x, ARRAY[0.5, 0.95]), without a frequency")
+	case e.Distinct:
+		return b.Refuse(e.Pos, "PERCENTILE(DISTINCT ...)", "read a subquery with SELECT DISTINCT")
+	}
+
+	value := b.Bind(names, e.Args[0])
+	if e.Filter != nil {
+		value = b.Apply(e.Pos, "CASE", b.Condition(names, e.Filter, "FILTER"), value, expr.Null())
+	}
+	value = b.PerRow(value, "an aggregate")
+
+	fractions := e.Args[1]
+	if !syntax.IsCallOf(fractions, "ARRAY") || len(fractions.Args) == 0 {
+		return percentileAt(b, value, b.Bind(names, fractions))
+	}
+
+	var results []*expr.Expr
+	for _, fraction := range fractions.Args {
+		results = append(results, percentileAt(b, value, b.Bind(names, fraction)))
+	}
+	return b.Apply(e.Pos, "CASE", b.Apply(e.Pos, "IS NULL", results[0]), expr.Null(), b.Apply(e.Pos, "ARRAY", results...))
+}
+
+func percentileAt(b *Binder, value, fraction *expr.Expr) *expr.Expr {
+	call := b.Apply(fraction.Pos, "PERCENTILE", value, fraction)
+	if call.Has(expr.HasError) {
+		return call
+	}
+
+	if f, err := strconv.ParseFloat(fraction.Name, 64); err != nil || fraction.Op != expr.Literal || f < 0 || f > 1 {
+		return b.Fail(fraction.Pos, "expected a literal from 0 to 1, such as 0.95")
+	}
+	return b.Place(fraction.Pos, expr.New(expr.AggregateCall, PercentileCall, call.Type, call.Args[0], fraction))
+}
+
+// GroupingCall names the expr.AggregateCall of GROUPING with one argument.
+const GroupingCall = "grouping"
+
+// GroupingOf returns GROUPING(column).
+func GroupingOf(column *expr.Expr) *expr.Expr {
+	e := expr.New(expr.AggregateCall, GroupingCall, types.Of(types.BigInt), column)
+	e.Pos = column.Pos
+	if column.Column != "" {
+		e.Column = "GROUPING(" + column.Column + ")"
+	}
+	return e
+}
+
+// groupingBits checks a call of GROUPING. The last argument has the lowest bit.
+func groupingBits(b *Binder, names Resolver, e *syntax.Expr) (bits *expr.Expr) {
+	const most = 63
+	if len(e.Args) == 0 || len(e.Args) > most || e.Distinct || e.Filter != nil {
+		return b.Fail(e.Pos, "%s takes 1 to %d columns of GROUP BY, and neither DISTINCT nor FILTER", e.Text, most)
+	}
+	for _, arg := range e.Args {
+		bit := GroupingOf(b.PerRow(b.Bind(names, arg), e.Text))
+		bit.Column = ""
+		if bits != nil {
+			bit = b.Apply(e.Pos, "+", b.Apply(e.Pos, "*", bits, expr.IntLiteral(2)), bit)
+		}
+		bits = bit
+	}
+	return bits
+}

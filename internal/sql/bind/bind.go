@@ -1,0 +1,232 @@
+package bind
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// maxTotalWeight limits the sum of Expr.Weight over all expressions of a script and their parts.
+const maxTotalWeight = 64 << 20
+
+// Resolver finds what the names of an expression read.
+type Resolver interface {
+	// Resolve returns the meaning of e if e reads the record, and otherwise nil. It is not nil for
+	// a syntax.Column.
+	Resolve(b *Binder, e *syntax.Expr) *expr.Expr
+}
+
+// QueryNames is the resolver of a query, whose rows may have an order and an event time.
+type QueryNames interface {
+	Resolver
+	// InsideOver returns the names for the parts of a call with OVER, or nil if OVER is not allowed.
+	InsideOver() Resolver
+	// IsEventTime reports whether e is the event time of the rows.
+	IsEventTime(e *expr.Expr) bool
+}
+
+// OuterNames has the tables and columns of a query around a subquery.
+type OuterNames interface {
+	// Knows reports whether the syntax.Column e names one of them.
+	Knows(e *syntax.Expr) bool
+}
+
+// Binder checks expressions. After an error it returns one with the trait expr.HasError, about which
+// nothing more is reported.
+type Binder struct {
+	*syntax.Report
+	Weight int
+	Zone   expr.Zone
+	// Around has the columns of the queries that enclose the current subquery.
+	Around []OuterNames
+	// SuppliesValues is true once an expression has needed a value from supplied.
+	SuppliesValues bool
+}
+
+// Fail reports an error, and returns an invalid expression.
+func (b *Binder) Fail(at syntax.Pos, format string, args ...any) *expr.Expr {
+	b.Errorf(at, format, args...)
+	return expr.Invalid()
+}
+
+// Refuse reports an unsupported construct with its alternative, and returns an invalid expression.
+func (b *Binder) Refuse(at syntax.Pos, what, instead string) *expr.Expr {
+	b.Unsupported(at, what, instead)
+	return expr.Invalid()
+}
+
+// Exhausted reports whether the check has given up.
+func (b *Binder) Exhausted() bool { return b.Full() || b.Weight > maxTotalWeight }
+
+// Place returns a copy of e with a position, and counts it towards the limits.
+func (b *Binder) Place(at syntax.Pos, e *expr.Expr) *expr.Expr {
+	placed := *e
+	placed.Pos, placed.Weight = at, min(e.Weight, len(e.Text)+expr.MaxInherited)
+	if !b.Spend(at, placed.Weight) {
+		return expr.Invalid()
+	}
+	return &placed
+}
+
+// Spend counts the weight of one expression, and reports whether the script is within its limits.
+func (b *Binder) Spend(at syntax.Pos, weight int) bool {
+	if b.Exhausted() {
+		return false
+	}
+
+	b.Weight += weight
+	if weight > expr.MaxWeight || b.Weight > maxTotalWeight {
+		b.Errorf(at, "with the views and computed columns written out, the expression exceeds 1MiB, "+
+			"or all expressions and their parts 64MiB; split the job at a topic")
+		return false
+	}
+	return true
+}
+
+// Bind resolves the names in e and checks its types. The result is never nil.
+func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
+	if b.Exhausted() {
+		return expr.Invalid()
+	}
+	bound := names.Resolve(b, e)
+	switch {
+	case bound != nil:
+	case e.Kind == syntax.Literal:
+		b.warnOfVariable(e)
+		bound = expr.New(expr.Literal, e.Text, e.Type)
+	case e.Kind == syntax.Cast:
+		bound = b.explicitCast(e, b.Bind(names, e.Args[0]))
+	case e.Kind == syntax.Member:
+		bound = b.Member(b.Bind(names, e.Args[0]), e.Name)
+	case e.Function != nil, e.InFrom:
+		bound = bindUserCall(b, names, e)
+	case e.Site != "":
+		bound = bindUnrepeatable(b, names, e)
+	case e.Kind == syntax.Call:
+		if bound = b.shorthand(names, e); bound == nil {
+			bound = b.call(names, e)
+		}
+	case e.Kind == syntax.Subquery:
+		bound = b.Refuse(e.Pos, "a subquery in this place", "move it to WHERE, HAVING or a SELECT list")
+	default:
+		bound = b.Fail(e.Pos, "* is valid only in a SELECT list and in COUNT(*)")
+	}
+	return b.Place(e.Pos, bound)
+}
+
+// Condition returns an expression that is true if e is true, and never null.
+func (b *Binder) Condition(names Resolver, e *syntax.Expr, clause string) *expr.Expr {
+	bound := b.Bind(names, e)
+	if k := bound.Type.Kind; k != types.Boolean && k != types.Null && !bound.Has(expr.HasError) {
+		return b.Fail(e.Pos, "%s needs a condition, and this is of type %s", clause, bound.Type)
+	}
+	return b.Apply(e.Pos, "IS TRUE", bound)
+}
+
+// PerRow refuses an aggregate in e.
+func (b *Binder) PerRow(e *expr.Expr, place string) *expr.Expr {
+	if e.Has(expr.HasOver) {
+		return b.MisplacedOver(e.Pos)
+	}
+	if e.Has(expr.HasAggregate) {
+		return b.Fail(e.Pos, "%s cannot have an aggregate; use HAVING or a subquery", place)
+	}
+	return e
+}
+
+// Storable refuses a value that no column can hold.
+func (b *Binder) Storable(e *expr.Expr) *expr.Expr {
+	if e.Type.IsInterval() || e.Type.Kind == types.Row {
+		return b.Refuse(e.Pos, "a column of type "+e.Type.String(), "use numbers or strings")
+	}
+	return e
+}
+
+func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
+	switch {
+	case arg.Has(expr.HasError):
+		return arg
+	case arg.Type.IsNumber() && e.Type.IsTime():
+		return b.Fail(e.Pos, "a number cannot be cast to %s; use TO_TIMESTAMP_LTZ(milliseconds, 3)", e.Type)
+	case !types.Castable(arg.Type, e.Type):
+		return b.Fail(e.Pos, "%s cannot be cast to %s", arg.Type, e.Type)
+	case e.Text == "TRY_CAST":
+		return b.tryCast(e.Pos, arg, e.Type)
+	}
+	return expr.New(expr.Cast, "CAST", e.Type, b.Zone.Towards(arg, e.Type))
+}
+
+func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
+	f := function.Find(e.Text)
+	switch {
+	case needsOver(e):
+		return bindOver(b, names, e)
+	case f == nil && function.Missing(e.Text) != "":
+		return b.Refuse(e.Pos, e.Text, function.Missing(e.Text))
+	case f == nil:
+		return b.Fail(e.Pos, "unknown function %s%s", e.Text, function.Hint(e.Text))
+	case e.Listing != nil:
+		return listing{b, e}.check(names)
+	case f.Aggregate == GroupingCall:
+		return groupingBits(b, names, e)
+	case f.Aggregate == PercentileCall:
+		return bindPercentile(b, names, e)
+	case f.Aggregate != "":
+		return b.aggregate(names, e)
+	case e.Distinct || e.Filter != nil:
+		return b.Fail(e.Pos, "%s is not an aggregate, and takes neither DISTINCT nor FILTER", e.Text)
+	}
+	args := make([]*expr.Expr, len(e.Args))
+	for i, arg := range e.Args {
+		args[i] = b.Bind(names, arg)
+	}
+	return b.inZone(b.Apply(e.Pos, e.Text, args...))
+}
+
+// Apply checks the call of a known function, and converts the arguments.
+func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Expr {
+	wanted := make([]function.Arg, len(args))
+	for i, arg := range args {
+		if arg.Has(expr.HasError) {
+			return expr.Invalid()
+		}
+		wanted[i].Type = arg.Type
+		if arg.Op == expr.Literal {
+			wanted[i].Literal, wanted[i].Text = true, arg.Name
+		}
+	}
+	f := function.Find(name)
+	result, err := f.Resolve(wanted)
+	if err != nil {
+		return b.Fail(at, "%v", err)
+	}
+	converted := slices.Clone(args)
+	for i, arg := range args {
+		to := wanted[i].Type
+		arg = b.Zone.Towards(arg, to)
+		// All integers have one representation, and so have all timestamps.
+		converted[i] = arg
+		if !(arg.Type.IsInteger() && to.IsInteger() || arg.Type.IsTimestamp() && to.IsTimestamp()) {
+			converted[i] = expr.CastTo(arg, to)
+		}
+	}
+	e := expr.New(expr.Call, f.Name, result, converted...)
+	e.Pos = at
+	return e
+}
+
+// warnOfVariable warns if a literal seems to refer to the environment. Queries expand no variables,
+// because plans and checkpoints would show their values. The message leaves out a default value.
+func (b *Binder) warnOfVariable(literal *syntax.Expr) {
+	if found := variableReference.FindStringSubmatch(literal.Text); found != nil {
+		b.Warnf(literal.Pos, "a query does not expand ${%s}, and uses these very characters; to hash with a secret, "+
+			"write hmacSHA256(value, secretEnv('%[1]s')); if you mean the characters, write '$' || '{%[1]s}'", found[1])
+	}
+}
+
+// variableReference matches ${NAME} and ${NAME:default}, which the options of a table expand.
+var variableReference = regexp.MustCompile(`\$\{([A-Za-z_]\w*)(:[^}]*)?\}`)

@@ -1,0 +1,44 @@
+package bind
+
+import "github.com/weirstream/weir/internal/sql/expr"
+
+// Conjuncts returns conditions that are all true exactly if e is true.
+func (b *Binder) Conjuncts(e *expr.Expr) (all []*expr.Expr) {
+	switch {
+	case e.Op == expr.Literal && e.Text == "TRUE":
+		return nil
+	case e.Op == expr.Call && (e.Name == "AND" || e.Name == "IS TRUE"):
+		for _, arg := range e.Args {
+			all = append(all, b.Conjuncts(arg)...)
+		}
+		return all
+	case e.Op == expr.Call && e.Name == "BETWEEN":
+		return []*expr.Expr{b.Apply(e.Pos, ">=", e.Args[0], e.Args[1]), b.Apply(e.Pos, "<=", e.Args[0], e.Args[2])}
+	}
+	return []*expr.Expr{e}
+}
+
+// IsNotNull returns e IS NOT NULL.
+func (b *Binder) IsNotNull(e *expr.Expr) *expr.Expr {
+	return b.Apply(e.Pos, "NOT", b.Apply(e.Pos, "IS NULL", e))
+}
+
+// And returns the conjunction of two conditions, of which the first may be nil.
+func (b *Binder) And(first, second *expr.Expr) *expr.Expr {
+	if first == nil {
+		return second
+	}
+	return b.Apply(second.Pos, "AND", first, second)
+}
+
+// AllTrue returns a condition that is never null, or nil without conditions.
+func AllTrue(b *Binder, conditions []*expr.Expr) (all *expr.Expr) {
+	for _, e := range conditions {
+		next := b.Apply(e.Pos, "IS TRUE", e)
+		if all != nil {
+			next = b.Apply(e.Pos, "AND", all, next)
+		}
+		all = next
+	}
+	return all
+}

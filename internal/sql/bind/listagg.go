@@ -1,0 +1,145 @@
+package bind
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// listing checks an aggregate that keeps a list, such as LISTAGG. The state has a ROW of the value
+// and the terms of ORDER BY for each row, and SORTED_VALUES sorts those. A count beside the list tells
+// when the limit has cut it.
+type listing struct {
+	*Binder
+	call *syntax.Expr
+}
+
+func (l listing) check(names Resolver) *expr.Expr {
+	e := l.call
+	var args []*expr.Expr
+	for _, arg := range e.Args {
+		args = append(args, l.PerRow(l.Storable(l.Bind(names, arg)), "an aggregate"))
+	}
+
+	terms := len(args) - len(e.Listing.By)
+	if e.Text == "JSON_ARRAYAGG" || e.Text == "JSON_OBJECTAGG" {
+		return l.document(names, args[0].Name == "TRUE", args[1:terms], args[terms:])
+	}
+
+	checked := l.Apply(e.Pos, e.Text, args[:terms]...)
+	if checked.Has(expr.HasError) {
+		return checked
+	}
+
+	value := checked.Args[0]
+	item := l.item(value, args[terms:])
+	if e.Text != "ARRAY_AGG" || e.Listing.IgnoreNulls {
+		item = l.unlessNull(value, item)
+	}
+	list := l.collect(l.filtered(names, item))
+	switch e.Text {
+	case "ARRAY_AGG":
+		return list
+	case "COLLECT":
+		nothing := l.Apply(e.Pos, "ARRAY", expr.CastTo(expr.Null(), value.Type))
+		return l.Apply(e.Pos, "VALUE_COUNTS", l.Apply(e.Pos, "COALESCE", list, nothing))
+	}
+
+	separator := expr.StringLiteral(",")
+	if terms > 1 {
+		separator = checked.Args[1]
+	}
+	return l.Apply(e.Pos, "JOINED_VALUES", list, separator)
+}
+
+// document checks JSON_ARRAYAGG or JSON_OBJECTAGG. The list has the JSON text of each row.
+func (l listing) document(names Resolver, keepsNulls bool, args, terms []*expr.Expr) *expr.Expr {
+	at := l.call.Pos
+	if checked := l.Apply(at, l.call.Text, args...); checked.Has(expr.HasError) {
+		return checked
+	}
+
+	value := args[len(args)-1]
+	listOf := func(text *expr.Expr) *expr.Expr {
+		item := l.item(text, terms)
+		if !keepsNulls {
+			item = l.unlessNull(value, item)
+		}
+		return l.collect(l.filtered(names, item))
+	}
+	text := l.Apply(at, "COALESCE", l.Apply(at, "JSON_STRING", value), expr.StringLiteral("null"))
+
+	if l.call.Text == "JSON_OBJECTAGG" {
+		withNulls := expr.New(expr.Literal, "TRUE", types.Of(types.Boolean))
+		objects := listOf(l.Apply(at, "JSON_OBJECT", withNulls, args[0], l.Apply(at, "JSON", text)))
+		return l.Apply(at, "COALESCE", l.Apply(at, "JSON_MEMBERS", objects), expr.StringLiteral("{}"))
+	}
+	elements := l.Apply(at, "JOINED_VALUES", listOf(text), expr.StringLiteral(","))
+	return l.Apply(at, "CONCAT_WS", expr.StringLiteral(""), expr.StringLiteral("["), elements, expr.StringLiteral("]"))
+}
+
+// unlessNull returns item, or null if value is null. The list skips a null item.
+func (l listing) unlessNull(value, item *expr.Expr) *expr.Expr {
+	return l.Apply(l.call.Pos, "CASE", l.Apply(l.call.Pos, "IS NULL", value), expr.Null(), item)
+}
+
+// filtered applies the FILTER of the call to item.
+func (l listing) filtered(names Resolver, item *expr.Expr) *expr.Expr {
+	if l.call.Filter == nil {
+		return item
+	}
+	condition := l.PerRow(l.Condition(names, l.call.Filter, "FILTER"), "an aggregate")
+	return l.Apply(l.call.Pos, "CASE", condition, item, expr.Null())
+}
+
+// item returns the ROW for the state. Its last fields are the terms.
+func (l listing) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
+	pairs := []*expr.Expr{expr.StringLiteral("v"), value}
+	for i, term := range terms {
+		switch {
+		case term.Has(expr.HasError):
+			return term
+		case term.Type.IsNested():
+			return l.Fail(term.Pos, "a value of type %s has no order; sort by its parts", term.Type)
+		case l.call.Distinct && !expr.SameText(term, value):
+			return l.Fail(term.Pos, "with DISTINCT, ORDER BY takes only the argument of %s", l.call.Text)
+		case i > 0 || !expr.SameText(term, value):
+			pairs = append(pairs, expr.StringLiteral(fmt.Sprint("k", i+1)), term)
+		}
+	}
+	return l.Apply(l.call.Pos, "NAMED_ROW", pairs...)
+}
+
+func (l listing) collect(item *expr.Expr) *expr.Expr {
+	if item.Has(expr.HasError) {
+		return item
+	}
+	at, by, collect, count := l.call.Pos, l.call.Listing.By, "collect", "count"
+	if by == nil && (l.call.Text == "COLLECT" || l.call.Text == "JSON_OBJECTAGG") {
+		by = []syntax.Direction{{}} // any order gives the same result, and a sorted list can follow updates
+	}
+
+	switch {
+	case l.call.Distinct && by == nil:
+		collect, count = "collect_once", "count_distinct"
+	case l.call.Distinct:
+		collect, count = "collect_distinct", "count_distinct"
+	case by != nil:
+		collect = "collect_sorted"
+	}
+	var directions strings.Builder
+	for _, d := range by {
+		directions.WriteByte(sortLetters[d])
+	}
+	list := l.Place(at, expr.New(expr.AggregateCall, collect, types.ArrayOf(item.Type), item))
+	size := l.Place(at, expr.New(expr.AggregateCall, count, types.Of(types.BigInt), item))
+	return l.Apply(at, "SORTED_VALUES", list, size, expr.StringLiteral(directions.String()))
+}
+
+// sortLetters are those of SORTED_VALUES.
+var sortLetters = map[syntax.Direction]byte{
+	{}: 'a', {NullsFirst: true}: 'A', {Descending: true}: 'd', {Descending: true, NullsFirst: true}: 'D',
+}

@@ -1,0 +1,112 @@
+package bind
+
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Fields returns the type of a field of the record. The kind is types.Invalid if the expression must
+// state the type. An error means that there is no such field.
+type Fields func(name string) (types.Type, error)
+
+// Standalone checks the text of sql("...") in a pipeline file. There, name::TYPE states the type of a
+// field, and KEY(), VALUE() and METADATA() read the other parts of the record.
+func Standalone(text syntax.Source, fields Fields) (*expr.Expr, *syntax.Error) {
+	return standalone(text, fields)
+}
+
+func standalone(text syntax.Source, fields Resolver) (*expr.Expr, *syntax.Error) {
+	parsed, err := syntax.ParseExpr(text)
+	if err != nil {
+		return nil, err
+	}
+	b := Binder{Report: &syntax.Report{}}
+	e := b.Bind(fields, parsed)
+	if e.Has(expr.HasAggregate) {
+		b.Errorf(e.Pos, `an aggregate goes around the expression, as in sum(sql("..."))`)
+	}
+	if len(b.Errors) > 0 {
+		return nil, &b.Errors[0]
+	}
+	return e, nil
+}
+
+// Resolve implements Resolver.
+func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
+	var stated types.Type
+	if e.Kind == syntax.Cast && e.Text == "::" {
+		stated, e = e.Type, e.Args[0]
+	}
+	if e.Kind == syntax.Call && (e.Text == "KEY" || e.Text == "VALUE" || e.Text == "METADATA") {
+		return b.part(e, stated)
+	}
+	if e.Kind != syntax.Column {
+		return nil
+	}
+	declared, err := fields(e.Name.Text)
+	switch {
+	case e.Table.Text != "":
+		return b.Refuse(e.Pos, "a nested field", "use JSON_VALUE")
+	case err != nil:
+		return b.Fail(e.Pos, "%v", err)
+	case stated.Kind != types.Invalid:
+		declared = stated
+	case declared.Kind == types.Invalid:
+		return b.Fail(e.Pos, "the SQL type of %s is not known; state it, as in %[1]s::DECIMAL(10,2)",
+			syntax.QuoteName(e.Name.Text))
+	}
+	return expr.New(expr.Field, e.Name.Text, declared)
+}
+
+func (b *Binder) part(e *syntax.Expr, stated types.Type) *expr.Expr {
+	if stated.Kind == types.Invalid {
+		return b.Fail(e.Pos, "%s(...) needs a type after it, such as ::STRING", e.Text)
+	}
+	if len(e.Args) == 0 && e.Text != "METADATA" {
+		return expr.New(expr.Part, e.Text, stated)
+	}
+	if e.Text == "KEY" && len(e.Args) > 1 {
+		return keyPath(b, e, stated)
+	}
+	if len(e.Args) == 1 && e.Args[0].Kind == syntax.Literal {
+		arg := expr.New(expr.Literal, e.Args[0].Text, e.Args[0].Type)
+		_, isMetadata := expr.MetadataKinds[arg.Name]
+		selects := arg.Type.Kind == types.Int || arg.Type.Kind == types.String
+		if e.Text == "KEY" && selects || e.Text == "METADATA" && (isMetadata || arg.Name == expr.Tombstone) {
+			return expr.New(expr.Part, e.Text, stated, arg)
+		}
+	}
+	return b.Fail(e.Pos, "expected KEY(), KEY(1), KEY('name'), VALUE() or METADATA('name') with %s", expr.MetadataNames)
+}
+
+// keyPath checks a call such as KEY(1, 'id'), which reads a part of a part of the key.
+func keyPath(b *Binder, e *syntax.Expr, t types.Type) *expr.Expr {
+	var path []*expr.Expr
+	for i := range e.Args {
+		single := *e
+		single.Args = e.Args[i : i+1]
+		part := b.part(&single, t)
+		if part.Has(expr.HasError) {
+			return part
+		}
+		path = append(path, part.Args...)
+	}
+	return expr.New(expr.Part, "KEY", t, path...)
+}
+
+// Canonical returns the expression whose Text is given.
+func Canonical(text string) (*expr.Expr, *syntax.Error) {
+	return standalone(syntax.Source(text), canonicalNames{})
+}
+
+// canonicalNames resolves a canonical text, which states the type of each field and of each expr.UserCall.
+type canonicalNames struct{}
+
+func (names canonicalNames) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
+	if e.Kind == syntax.Cast && e.Text == "::" && syntax.IsCallOf(e.Args[0], expr.UserCall) {
+		args := e.Args[0].Args
+		return expr.New(expr.Call, expr.UserCall, e.Type, b.Bind(names, args[0]), b.Bind(names, args[1]))
+	}
+	return Fields(func(string) (types.Type, error) { return types.Type{}, nil }).Resolve(b, e)
+}

@@ -1,0 +1,67 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// The checker copies expressions, and a row that is taken back must have the values that it had when
+// it was new. So a call such as RAND() becomes a expr.UserCall. One operator then supplies its value as a
+// field, and stores it with a row that can change.
+
+func bindUnrepeatable(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
+	var args []*expr.Expr
+	for _, arg := range e.Args {
+		args = append(args, b.Bind(names, arg))
+	}
+
+	switch {
+	case slices.ContainsFunc(args, func(arg *expr.Expr) bool { return arg.Has(expr.HasError) }):
+		return expr.Invalid()
+	case e.Distinct, e.Filter != nil, e.Frame != nil:
+		return b.Fail(e.Pos, "%s is not an aggregate, and takes no DISTINCT, FILTER or OVER", e.Text)
+	case e.Text == "CURRENT_WATERMARK":
+		return currentWatermark(b, names, e.Pos, args)
+	case e.Text != "UUID":
+		return random(b, e, args)
+	case args != nil:
+		return b.Fail(e.Pos, "UUID takes no argument; uuid5('url', x) derives one from a value")
+	}
+	return supplied(b, function.SuppliedUUID, e.Site, types.Of(types.String))
+}
+
+// random checks RAND or RAND_INTEGER. Unless the seed comes from the row, each row gets a random one.
+func random(b *Binder, e *syntax.Expr, args []*expr.Expr) *expr.Expr {
+	if hasSeed := len(args) > 1 || len(args) == 1 && e.Text == "RAND"; hasSeed {
+		seeded := b.Apply(e.Pos, e.Text, args...)
+		if seeded.Has(expr.HasError) || !args[0].Constant() {
+			return seeded
+		}
+
+		b.Warnf(e.Pos, "a constant seed is ignored, so each run gives other numbers; "+
+			"for repeatable ones, use hashBucket(id, 1000)")
+		args = args[1:]
+	}
+
+	seed := supplied(b, function.SuppliedRandom, e.Site, types.Of(types.BigInt))
+	return b.Apply(e.Pos, e.Text, append([]*expr.Expr{seed}, args...)...)
+}
+
+func currentWatermark(b *Binder, names Resolver, at syntax.Pos, args []*expr.Expr) *expr.Expr {
+	s, inQuery := names.(QueryNames)
+	if !inQuery || len(args) != 1 || !s.IsEventTime(args[0]) {
+		return b.Fail(at, "CURRENT_WATERMARK takes the event time of a stream, such as a column with a WATERMARK")
+	}
+	return supplied(b, function.SuppliedWatermark, "any", types.Of(args[0].Type.Kind))
+}
+
+// supplied returns the call of a built-in function of the verb apply. Calls with one site share a value.
+func supplied(b *Binder, name, site string, t types.Type) *expr.Expr {
+	b.SuppliesValues = true
+	arguments := b.Apply(0, "NAMED_ROW", expr.StringLiteral("call"), expr.StringLiteral(site))
+	return expr.New(expr.Call, expr.UserCall, t, expr.StringLiteral(name), arguments)
+}

@@ -1,0 +1,45 @@
+package bind
+
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+func bindUserCall(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
+	f := e.Function
+	switch {
+	case f == nil:
+		return b.Fail(e.Pos, "unknown table function %s; declare it with CREATE FUNCTION ... RETURNS TABLE (...)", e.Text)
+	case f.Table && !e.InFrom:
+		return b.Fail(e.Pos, "%s returns a table; write FROM t, LATERAL TABLE(%[1]s(...))", f.Name.Text)
+	case !f.Table && e.InFrom:
+		return b.Fail(e.Pos, "%s returns one value; call it in SELECT, or declare it with RETURNS TABLE (...)", f.Name.Text)
+	case len(e.Args) != len(f.Params):
+		return b.Fail(e.Pos, "%s has %d parameters, and this call has %d arguments", f.Name.Text, len(f.Params), len(e.Args))
+	}
+
+	var pairs []*expr.Expr
+	for i, param := range f.Params {
+		value := b.Bind(names, e.Args[i])
+		if value.Has(expr.HasError) {
+			return value
+		}
+		if !types.Assignable(value.Type, param.Type) {
+			return b.Fail(value.Pos, "this is of type %s, and the parameter %s of %s is of type %s; use CAST",
+				value.Type, param.Name, f.Name.Text, param.Type)
+		}
+
+		value = b.Zone.Cast(value, param.Type)
+		if param.Type.Written() != param.Type {
+			value = b.Apply(e.Pos, "JSON_TIME", value, expr.StringLiteral("T"))
+		}
+		pairs = append(pairs, expr.StringLiteral(param.Name), value)
+	}
+
+	arguments := expr.New(expr.Literal, "TRUE", types.Of(types.Boolean))
+	if pairs != nil {
+		arguments = b.Apply(e.Pos, "NAMED_ROW", pairs...)
+	}
+	return expr.New(expr.Call, expr.UserCall, f.Returns, expr.StringLiteral(f.Name.Text), arguments)
+}

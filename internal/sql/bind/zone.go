@@ -1,0 +1,57 @@
+package bind
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// localParts are the functions that read a TIMESTAMP_LTZ as a local time.
+var localParts = []string{
+	"EXTRACT", "YEAR", "QUARTER", "MONTH", "WEEK", "DAYOFYEAR", "DAYOFMONTH", "DAYOFWEEK", "HOUR", "MINUTE", "SECOND",
+}
+
+// inZone returns the form of a checked call that respects the session's zone.
+func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
+	z, args, at := b.Zone, slices.Clone(call.Args), call.Pos
+	if z == "" || call.Op != expr.Call || len(args) == 0 {
+		return call
+	}
+	switch last := len(args) - 1; {
+	case slices.Contains(localParts, call.Name) && args[0].Text != "'EPOCH'":
+		args[last] = z.ToLocal(args[last])
+	case call.Name == "TIMESTAMPDIFF" && z.Shifts(args[1]) != z.Shifts(args[2]):
+		args[1], args[2] = z.ToLocal(args[1]), z.ToLocal(args[2])
+	case (call.Name == "FLOOR" || call.Name == "CEIL") && z.Shifts(args[0]):
+		return b.roundInZone(call)
+	case call.Name == "UNIX_TIMESTAMP" && len(args) == 1:
+		return b.Apply(at, "EXTRACT", expr.StringLiteral("EPOCH"), z.FromLocal(args[0]))
+	default:
+		args = z.WithPattern(call.Name, args)
+	}
+	return b.Apply(at, strings.ToUpper(call.Name), args...)
+}
+
+// roundInZone is FLOOR or CEIL of a TIMESTAMP_LTZ.
+func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
+	at, instant, local := call.Pos, call.Args[0], b.Zone.ToLocal(call.Args[0])
+	rounded := b.Apply(at, call.Name, local, call.Args[1])
+	if unit, _ := types.UnitOf(call.Args[1].Name); unit.Kind == types.Months || unit.Size >= types.Day {
+		return b.Zone.Cast(rounded, call.Type)
+	}
+	// An hour occurs twice when the clocks go back, so a local time would not tell which one is meant.
+	millis := expr.StringLiteral("MILLISECOND")
+	return b.Apply(at, "TIMESTAMPADD", millis, b.Apply(at, "TIMESTAMPDIFF", millis, local, rounded), instant)
+}
+
+// tryCast is TRY_CAST in the session's zone.
+func (b *Binder) tryCast(at syntax.Pos, arg *expr.Expr, to types.Type) *expr.Expr {
+	inUTC := expr.New(expr.Cast, "TRY_CAST", to, arg)
+	if b.Zone.Towards(arg, to) == arg {
+		return inUTC
+	}
+	return b.Apply(at, "CASE", b.Apply(at, "IS NULL", inUTC), expr.Null(), b.Zone.Cast(arg, to))
+}

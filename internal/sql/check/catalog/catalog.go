@@ -1,0 +1,132 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Catalog tells the checker what a script leaves out. The errors of its functions become errors of
+// the script.
+type Catalog struct {
+	// Files has the sorted names of the tables that are read from files.
+	Files []string
+	// Topic returns nil if a topic has the given name. The topic is then read like a file, unless
+	// the script gives a table of that name options. Topic may be nil.
+	Topic func(name string) error
+	// Columns returns the columns of a table that lists none. It may be nil.
+	Columns func(*tabledef.Table) ([]syntax.ColumnDef, error)
+	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
+	InMemory bool
+	// SkipsSelects is true if the caller runs no SELECT statement, which may then have any ORDER BY.
+	SkipsSelects bool
+	// RenamesTopics is true if the records arrive without the name of their topic.
+	RenamesTopics bool
+}
+
+// Tables checks the tables of a script, and completes them from a Catalog.
+type Tables struct {
+	Catalog
+	*clause.Builder
+	// All has the tables so far.
+	All []*tabledef.Table
+	// topics has the topics that the script reads without declaring them.
+	topics map[string]*relation.Relation
+	// Inserted has the targets of the INSERT statements.
+	Inserted []syntax.Name
+}
+
+// standIn lets a table without an input be read like a file, if the script itself gives its rows.
+func (d *Tables) standIn(t *tabledef.Table) {
+	isInserted := t.Definition.Query != nil || slices.ContainsFunc(d.Inserted, func(name syntax.Name) bool {
+		return len(syntax.MatchNames(name, []string{t.Name})) > 0
+	})
+	isTopic := t.Destination == nil && t.Trial == "" && t.Stream == ""
+
+	switch {
+	case t.File != "":
+	case t.Generator != nil:
+		t.File = t.Name
+	case d.InMemory && isInserted && isTopic && slices.ContainsFunc(t.Columns, tabledef.IsPhysical):
+		t.File, t.InMemory, t.ExceptKey = t.Name, true, false
+		if t.Format == "" && t.Definition.PrimaryKey != nil {
+			t.Upsert, t.KeyFormat = true, connector.JSON
+		}
+	}
+}
+
+// FileOf returns the entry of Files for a table, or "".
+func (d *Tables) FileOf(table syntax.Name) string {
+	if found := syntax.MatchNames(syntax.Name{Text: table.Text}, d.Files); len(found) == 1 {
+		return d.Files[found[0]]
+	}
+	return ""
+}
+
+// inputOf returns Table.File. A topic with a PRIMARY KEY needs options, because of its tombstones.
+func (d *Tables) inputOf(def *syntax.CreateTable) string {
+	file := d.FileOf(def.Name)
+	if file == "" && d.Topic != nil && def.Options == nil && def.PrimaryKey == nil && d.Topic(def.Name.Text) == nil {
+		return def.Name.Text
+	}
+	return file
+}
+
+// UndeclaredTopic returns the relation of an undeclared topic, or nil after an error. known has the names of
+// the visible tables.
+func (d *Tables) UndeclaredTopic(name syntax.Name, known []string) *relation.Relation {
+	if r, done := d.topics[name.Text]; done {
+		return r
+	}
+	var r *relation.Relation
+	if err := d.Topic(name.Text); err == nil {
+		r = d.Declare(&syntax.CreateTable{Name: name})
+	} else if hint := nearest.Hint(name.Text, known); hint != "" {
+		d.Errorf(name.Pos, "unknown table %s%s", name.Text, hint)
+	} else {
+		d.Errorf(name.Pos, "%v", err)
+	}
+	if d.topics == nil {
+		d.topics = map[string]*relation.Relation{}
+	}
+	d.topics[name.Text] = r
+	return r
+}
+
+// infer puts the columns of the input before those of a table that has no physical column.
+func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
+	inferable := t.OnLines() && t.Trial == "" ||
+		t.Destination == nil && (t.Format == connector.Avro || t.Format == connector.JSON)
+	switch {
+	case slices.ContainsFunc(t.Columns, tabledef.IsPhysical), t.Generator != nil && t.Columns != nil:
+		return
+	case d.Columns == nil || !inferable || t.Generator != nil:
+		if t.Columns == nil {
+			d.Errorf(t.Pos, "the columns of this table cannot be inferred; list them after its name")
+		}
+		return
+	}
+	found, err := d.Columns(t)
+	if err != nil {
+		d.Errorf(t.Pos, "%v", err)
+	}
+	t.Columns, t.Inferred = nil, true
+	for _, c := range found {
+		isTime := def.Watermark != nil && strings.EqualFold(c.Name.Text, def.TimeColumn.Text)
+		c.Name.Pos = t.Pos
+		if isTime && c.Type.Kind == types.String {
+			c.Type = types.Of(types.Timestamp)
+		}
+		if !slices.ContainsFunc(def.Columns, func(own syntax.ColumnDef) bool { return own.Name.Text == c.Name.Text }) {
+			t.Columns = append(t.Columns, c)
+		}
+	}
+	t.Columns = append(t.Columns, def.Columns...)
+}

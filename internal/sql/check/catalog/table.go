@@ -1,0 +1,234 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Declare checks CREATE TABLE, and returns the rows of the table. It may return nil after an error.
+func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
+	earlier := len(d.Errors)
+	t := &tabledef.Table{
+		Table: connector.Parse(def, d.Report), Name: def.Name.Text, Pos: def.Name.Pos,
+		File: d.inputOf(def), Definition: def, Columns: def.Columns, Origin: def.Name.Pos,
+	}
+	d.standIn(t)
+	if len(d.Errors) == earlier {
+		d.infer(t, def)
+	}
+	if !d.Admit(t.Pos, len(t.Columns)) || len(d.Errors) > earlier {
+		return nil
+	}
+	r := &relation.Relation{Name: t.Name, Pos: t.Pos, Table: t, Facts: relation.Facts{Updating: def.PrimaryKey != nil}}
+	r.Updating = r.Updating || t.Format == connector.Debezium && !t.OnLines()
+	for _, column := range t.Columns {
+		if slices.ContainsFunc(r.Columns, func(other relation.Column) bool { return other.Name == column.Name.Text }) {
+			d.Errorf(column.Name.Pos, "the table has a column %s already; remove one", column.Name.Text)
+		}
+		r.Columns = append(r.Columns, relation.Column{Name: column.Name.Text})
+	}
+	d.keyColumns(r, def.PrimaryKey)
+	d.readColumns(r)
+	if t.Destination == nil {
+		t.CheckRaw(d.Report)
+		t.CheckKeyFormat(d.Report)
+	} else if len(d.Errors) == earlier {
+		d.destinationColumns(t)
+	}
+	if !t.OnLines() {
+		t.DeriveAvroSchemas(d.Report)
+	}
+	if t.KeyEncoding() != "" && !t.OnLines() {
+		t.KeyType = t.TypeOfKey()
+	}
+	if r.Updating {
+		d.uniqueKey(r)
+	}
+	if def.Watermark != nil {
+		d.watermark(r, def)
+	}
+	d.All = append(d.All, t)
+	return r
+}
+
+// keyColumns sets Table.KeyIndexes.
+func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
+	t := r.Table
+	switch changes := t.Upsert || t.Format == connector.Debezium; {
+	case t.Upsert && names == nil, changes && len(t.KeyFields) > 0:
+		d.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
+	case !changes && names != nil && t.Format != "" && !t.IsFiles():
+		d.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
+	}
+	for _, field := range t.KeyFields {
+		names = append(names, syntax.Name{Pos: t.Pos, Text: strings.TrimSpace(field)})
+	}
+	columns := relation.NamesOf(r.Columns)
+	for _, name := range names {
+		switch i := d.Find("column", name, columns); {
+		case i < 0:
+		case t.Columns[i].Computed != nil || t.Columns[i].Metadata != "" || slices.Contains(t.KeyIndexes, i):
+			d.Errorf(name.Pos,
+				"%s cannot be in the key, which takes each column once, and no computed or METADATA column", name.Text)
+		default:
+			t.KeyIndexes = append(t.KeyIndexes, i)
+		}
+	}
+}
+
+func (d *Tables) readColumns(r *relation.Relation) {
+	t := r.Table
+	var plain []relation.Column
+	for i, def := range t.Columns {
+		switch column := &r.Columns[i]; {
+		case def.Computed != nil:
+			continue
+		case def.Metadata != "":
+			column.Read = d.metadata(def, r)
+		case t.OnlyInKey(i) && !t.OnLines():
+			column.Read = t.KeyPart(i)
+		case t.Format == connector.Raw && !t.OnLines():
+			column.Read, t.Fields = tabledef.ReadRaw(d.Binder, def), append(t.Fields, def)
+		default:
+			column.Read, t.Fields = expr.New(expr.Field, def.Name.Text, def.Type), append(t.Fields, def)
+		}
+		if def.Type.IsTimestamp() && def.Type.Precision > 3 {
+			d.Warnf(def.Name.Pos, "%s keeps only three digits of a second; declare it with the precision (3)", def.Name.Text)
+		}
+		if def.NotNull && !slices.Contains(t.KeyIndexes, i) {
+			d.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
+		}
+		plain = append(plain, r.Columns[i])
+	}
+	d.computeColumns(r, plain)
+}
+
+// computeColumns checks the computed columns of a table, which may read the plain ones.
+func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
+	t := r.Table
+	names := clause.NewScope(t.Name, plain)
+	names.Updating = r.Updating
+	for i, def := range t.Columns {
+		switch e := def.Computed; {
+		case e == nil:
+		case r.Updating && e.Kind == syntax.Call && e.Text == "PROCTIME" && e.Args == nil:
+			r.Columns[i].Read, r.Columns[i].IsProcTime = t.Store("timestamp", expr.ProcTime().Type), true
+		default:
+			r.Columns[i].Read = d.Storable(d.PerRow(d.Bind(names, def.Computed), "a computed column"))
+		}
+	}
+}
+
+func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr {
+	attribute := def.Metadata
+	kind, known := expr.MetadataKinds[attribute]
+	if attribute == "value.source.timestamp" && r.Table.Format == connector.Debezium {
+		attribute, kind, known = "change_time", types.TimestampLTZ, true
+		if r.Table.OnLines() { // the lines are rows, and no change events
+			attribute = "timestamp"
+		}
+	}
+
+	switch t := expr.MetadataType(kind, def.Type); {
+	case !known:
+		return d.Refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+expr.MetadataNames)
+	case !types.Castable(t, def.Type):
+		return d.Fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	case attribute == "topic" && d.RenamesTopics && r.Table.File == "":
+		name, _ := envref.Expand(r.Table.Topic) // reading the topic reports an unset variable
+		return d.Zone.Cast(expr.StringLiteral(name), def.Type)
+	case r.Updating && t.Holds(types.Bytes):
+		return r.Table.Store("headers_base64", t)
+	case r.Updating:
+		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type)
+	default:
+		return d.Zone.Cast(expr.New(expr.Part, "METADATA", t, expr.StringLiteral(attribute)), def.Type)
+	}
+}
+
+func (d *Tables) uniqueKey(r *relation.Relation) {
+	t := r.Table
+	var parts []*expr.Expr
+	for n, i := range t.KeyIndexes {
+		column := &r.Columns[i]
+		column.FromKey = t.KeyPart(i)
+		if t.OnLines() {
+			column.FromKey = expr.Stored(column.Read, expr.Part, "KEY", expr.IntLiteral(n+1))
+		}
+		r.Key, parts = append(r.Key, *column), append(parts, column.Read)
+	}
+	if t.Definition.PrimaryKey == nil { // Debezium has put the primary key into the Kafka key
+		key := expr.New(expr.Part, "KEY", types.Of(types.String))
+		r.Key = []relation.Column{{Name: "unknown without a PRIMARY KEY", Read: key, FromKey: key}}
+	}
+	r.Loadable = true
+	switch {
+	case t.OnLines():
+		t.LineKey = d.Apply(t.Pos, "ROW", parts...)
+	case t.HasTextKey() && len(parts) == 1:
+		r.KeyForm = relation.TextKey
+	case t.Format == connector.Debezium:
+		r.KeyForm = relation.ForeignKey
+	case t.KeyPrefix != "": // the members lack the names of their columns
+		r.KeyForm, t.KeyType = relation.ForeignKey, t.TypeOfKey()
+	default:
+		r.KeyForm, t.KeyType = relation.ObjectKey, t.TypeOfKey()
+	}
+}
+
+func (d *Tables) watermark(r *relation.Relation, def *syntax.CreateTable) {
+	i := d.Find("column", def.TimeColumn, relation.NamesOf(r.Columns))
+	e := d.Bind(clause.NewScope(r.Name, r.Columns), def.Watermark)
+	if i < 0 || e.Has(expr.HasError) {
+		return
+	}
+	column, disorder := &r.Columns[i], int64(0)
+	if e.Column == "" && e.Calls("-", "+") && len(e.Args) == 2 {
+		if millis, ok := expr.MillisOf(e.Args[1]); ok {
+			if e.Name == "+" {
+				millis = -millis
+			}
+			e, disorder = e.Args[0], millis
+		}
+	}
+	if disorder < 0 {
+		d.Warnf(def.Watermark.Pos, "this watermark would be ahead of its rows, so Weir uses %s itself; "+
+			"to wait for rows that are out of order, subtract a positive INTERVAL", column.Name)
+		disorder = 0
+	}
+
+	switch {
+	case !column.Read.Type.IsTimestamp():
+		d.Errorf(def.TimeColumn.Pos, "%s is not a timestamp; add a column such as ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)",
+			column.Name)
+	case e.Column != column.Name:
+		d.Errorf(def.Watermark.Pos, "expected a watermark such as %s - INTERVAL '5' SECOND", column.Name)
+	case r.Updating:
+		r.Table.Time, r.Table.Disorder, r.Timed, r.Versioned, r.Loadable = e, disorder, true, true, false
+	default:
+		r.Table.Time, r.Table.Disorder, r.Timed, column.Timing = e, disorder, true, eventtime.Exactly(0)
+	}
+}
+
+// destinationColumns resolves the names in the Destination of a table, which has its Fields.
+func (d *Tables) destinationColumns(t *tabledef.Table) {
+	var names []string
+	for _, f := range t.Fields {
+		names = append(names, f.Name.Text)
+	}
+	for n, name := range t.Destination.Columns {
+		if i := d.Find("column", name, names); i >= 0 {
+			t.Destination.Columns[n].Text = names[i]
+		}
+	}
+}

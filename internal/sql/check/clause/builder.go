@@ -1,0 +1,124 @@
+package clause
+
+import (
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Builder has the state that all steps of a script share.
+type Builder struct {
+	*bind.Binder
+	Session connector.Session
+	// RunsOnce is true for a query over finite input, whose state nothing restores.
+	RunsOnce bool
+	Forms    StreamForms
+	// Relations counts the tables and queries so far.
+	Relations int
+	// MissingBounds counts the errors that a copy of each record for each window would avoid.
+	MissingBounds int
+	// JoinHints has the entries of STATE_TTL that a regular join has used.
+	JoinHints map[syntax.Pos]bool
+}
+
+// NewBuilder returns the state before the first statement.
+func NewBuilder(session connector.Session, report *syntax.Report) *Builder {
+	return &Builder{
+		Binder:    &bind.Binder{Report: report, Zone: expr.Zone(session.Zone)},
+		Session:   session,
+		Forms:     StreamForms{Expanded: map[*syntax.Window]bool{}},
+		JoinHints: map[syntax.Pos]bool{},
+	}
+}
+
+// MaxRelations limits the tables and queries of a script.
+const MaxRelations = 500
+
+// MaxColumns limits the columns of a table or a query.
+const MaxColumns = 1000
+
+// Admit counts a table or a query, and reports whether the script is within its limits.
+func (b *Builder) Admit(at syntax.Pos, columns int) bool {
+	b.Relations++
+	if b.Relations == MaxRelations+1 || columns > MaxColumns {
+		b.Errorf(at, "a script may have %d tables and queries, each with %d columns", MaxRelations, MaxColumns)
+	}
+	return b.Relations <= MaxRelations && columns <= MaxColumns
+}
+
+// Some steps have two forms. GROUP BY on the window bounds of a view can emit changes at once, or
+// wait for the watermark and emit a stream of final rows. The same goes for some ranks and joins.
+//
+// A statement gets the first form wherever it is valid with it, and running jobs have the state of
+// that form. Otherwise it is checked again, and all its steps take the second form. The choice
+// depends on the statement and its views alone, so no other statement changes it. Making a
+// further statement valid in the first form costs the jobs that run it in the second their state.
+
+// StreamForms is the state of that choice.
+type StreamForms struct {
+	// Wanted is true during the second check, and Taken counts the steps that have obeyed.
+	Wanted bool
+	Taken  int
+	// Expanded has the hopping windows whose query needs a copy of each row for each window.
+	Expanded map[*syntax.Window]bool
+}
+
+// Take reports whether a step that has both forms must take the second.
+func (s *StreamForms) Take() bool {
+	if s.Wanted {
+		s.Taken++
+	}
+	return s.Wanted
+}
+
+// Rename applies a list of column names, if there is one.
+func (b *Builder) Rename(columns []relation.Column, names []syntax.Name) {
+	if names != nil && len(names) != len(columns) {
+		b.Errorf(names[0].Pos, "the list has %d names for %d columns", len(names), len(columns))
+		return
+	}
+	for i, name := range names {
+		columns[i].Name = name.Text
+	}
+}
+
+// WithoutHop refuses an expression that needs the hopping windows or the session of a single record.
+// e may be nil. The second check of the statement copies the records of a hopping window instead.
+func (b *Builder) WithoutHop(e *expr.Expr) *expr.Expr {
+	if e == nil || !e.Has(expr.ReadsHop) {
+		return e
+	}
+
+	b.MissingBounds++
+	return b.Refuse(e.Pos, "a bound of this window beside the columns of a single row",
+		"read the bounds after GROUP BY window_start, window_end")
+}
+
+// RefuseUngrouped reports a query that reads w without grouping by its bounds.
+func (b *Builder) RefuseUngrouped(at syntax.Pos, w *eventtime.Window) {
+	kind := w.Kind
+	if w.HasElapsedSteps() {
+		kind += " over the days of " + w.Zone
+	}
+	b.Unsupported(at, kind+" without a group for each window", "apply GROUP BY window_start, window_end first")
+}
+
+// BoundedTime returns the timing of e. It reports an error unless that is known.
+func (b *Builder) BoundedTime(e *expr.Expr, inputs []relation.Column) eventtime.Timing {
+	t := relation.TimingOf(e, inputs)
+	switch {
+	case e.Has(expr.HasError):
+		return eventtime.Timing{}
+	case t.Known:
+	case e.Column == "":
+		b.Errorf(e.Pos, "this is not the event time of a stream; use a column with a WATERMARK, "+
+			"a fixed interval from it, or GREATEST, LEAST or COALESCE of such times")
+	default:
+		b.Errorf(e.Pos, "%s is not the event time of a stream; declare WATERMARK FOR %[1]s, and select it unchanged",
+			e.Column)
+	}
+	return t
+}

@@ -1,0 +1,109 @@
+package clause
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Input is a checked FROM.
+type Input struct {
+	*relation.Relation
+	Names *Scope
+	Alias string
+	// Window is nil unless the query can group by one.
+	Window *eventtime.Window
+	// Closed has the bounds of a window over changing rows, which has been applied already.
+	Closed *eventtime.Window
+	// SessionRows is set if window is a SESSION in FROM; see withSessionRows.
+	SessionRows func() *Input
+	// Times are the expressions besides the columns that give the event time.
+	Times []relation.Column
+	// Where is WHERE without the limit of a ROW_NUMBER.
+	Where *syntax.Expr
+	// Condition precedes WHERE, and may be nil. It comes from window, or from the views after that.
+	Condition *expr.Expr
+	// TTL is the longer TTL of the sides of a regular join, or empty.
+	TTL string
+}
+
+// Context is what an input knows of its query.
+type Context struct {
+	Name, Previously string
+	Where            *syntax.Expr
+	Hints            []syntax.Hint
+	// On is set for a side of a join that drops the rows of that side without a match.
+	On *syntax.Expr
+	// Grouped is true with GROUP BY or DISTINCT, and Joined for a side of a join.
+	Grouped, Joined bool
+	// LookedUp is true for the table after FOR SYSTEM_TIME AS OF.
+	LookedUp bool
+}
+
+// TimedColumns returns the columns from which an expression over in gets its timing.
+func (in *Input) TimedColumns() []relation.Column {
+	if in.Names == nil {
+		return in.Columns
+	}
+	return slices.Concat(in.Names.Columns, in.Times)
+}
+
+// NewSide gives each column of in a field that starts with prefix, and that join.select can name.
+func NewSide(in *Input, prefix string, at syntax.Pos) *relation.Side {
+	s := &relation.Side{
+		Input: in.Relation, Alias: in.Alias, Used: map[string]relation.Column{}, Fields: relation.FieldSet{},
+	}
+	windows := map[*eventtime.Window]*eventtime.Window{}
+	joins := map[*eventtime.JoinID]*eventtime.JoinID{}
+	for _, original := range in.Names.Columns {
+		column, name := original, cmp.Or(original.CarriedAs, original.Name)
+		if !relation.PlainField.MatchString(name) {
+			name = expr.ShortHash(name)
+		}
+		field := s.Fields.Claim(prefix + name)
+		column.CarriedAs, column.Read = field, expr.Stored(original.Read, expr.Field, field)
+		column.IsProcTime = original.IsProcTime || relation.IsProcTime(original.Read, nil)
+		column.Use = func() {
+			if _, done := s.Used[field]; !done {
+				value := original.Reference()
+				value.Pos, s.Used[field] = at, relation.Column{Field: field, Value: value}
+			}
+		}
+		if w := column.Timing.Window; w != nil { // the sides of a self-join may be in different windows
+			own := *w
+			windows[w] = cmp.Or(windows[w], &own)
+			column.Timing.Window = windows[w]
+		}
+		if j := column.Timing.Absent.Join; j != nil { // and they may be different results of one full join
+			joins[j] = cmp.Or(joins[j], new(eventtime.JoinID))
+			column.Timing.Absent.Join = joins[j]
+		}
+		s.Columns = append(s.Columns, column)
+	}
+	return s
+}
+
+// Borrowed returns the conditions of WHERE that need only names. WHERE still checks them all, so
+// those with a call such as RAND() are left out: it would have another value each time.
+func (b *Builder) Borrowed(q Context, names *Scope) (conditions []*expr.Expr) {
+	within := *names
+	within.exact = q.Joined // a later input may have the exact name
+	for _, e := range syntax.SplitAnd(q.Where) {
+		trial := bind.Binder{Report: &syntax.Report{}, Weight: b.Weight, Zone: b.Zone}
+		if bound := trial.Bind(&within, e); !bound.Has(expr.HasError|expr.HasAggregate) && !bound.Contains(expr.IsSupplied) {
+			conditions = append(conditions, trial.Conjuncts(bound)...)
+		}
+		// The search for an unknown name counts too, so that many conditions over many joins end quickly.
+		b.Weight = trial.Weight + 16*len(trial.Errors)*len(names.Names)
+		if b.Exhausted() {
+			b.Errorf(e.Pos, "WHERE is too large to search it for the conditions of each join; move those to ON")
+			return nil
+		}
+	}
+	return conditions
+}

@@ -1,0 +1,112 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// createTable checks CREATE TABLE. LIKE and AS are written out first, so a job keeps its state if
+// its author writes them out.
+func createTable(c *checker, s *syntax.CreateTable) {
+	if s.Distributed {
+		c.Warnf(s.Name.Pos, "DISTRIBUTED is ignored; the topic has its own partitions, "+
+			"and 'key.fields' or the PRIMARY KEY chooses among them")
+	}
+
+	if s.Alters {
+		alterTable(c, s)
+		return
+	}
+
+	def := s
+	var insert *syntax.Insert
+	switch {
+	case s.Like != nil:
+		def = expandLike(c, *s)
+	case s.Query != nil:
+		def, insert = expandAs(c, *s)
+	}
+
+	switch {
+	case !c.isNew(s.Name, s.IfNotExists):
+	case def == nil:
+		c.declare(s.Name, nil)
+	default:
+		c.declare(s.Name, c.tables.Declare(def))
+	}
+	if insert != nil {
+		c.addInsert(insert)
+	}
+}
+
+// alterTable replaces a table for the statements that follow.
+func alterTable(c *checker, s *syntax.CreateTable) {
+	def := expandLike(c, *s)
+	if def == nil {
+		return
+	}
+
+	former := c.lookup(s.Name).Table
+	def.Name.Text = former.Name
+	dropName(c, &syntax.Drop{Name: def.Name, IfExists: true})
+
+	r := c.tables.Declare(def)
+	if r != nil {
+		r.Table.Origin = former.Origin
+	}
+	c.declare(def.Name, r)
+}
+
+// expandAs returns the two statements that CREATE TABLE AS stands for, or nil after an error. Declared
+// columns come first, unless they give a column of the query another type.
+func expandAs(c *checker, def syntax.CreateTable) (*syntax.CreateTable, *syntax.Insert) {
+	if def.Options == nil {
+		c.Errorf(def.Name.Pos, "the table needs WITH ('connector' = ...) before AS; to name a query, use CREATE VIEW")
+		return nil, nil
+	}
+
+	start := progressOf(c)
+	r, _ := inEitherForm(c, func() *relation.Relation { return c.query(def.Name.Text, def.Query) })
+	if r == nil || start.hasNewErrors(c) {
+		return nil, nil
+	}
+	start.restore(c)
+
+	insert := &syntax.Insert{Table: def.Name, Query: def.Query}
+	declared := slices.Clone(def.Columns)
+	var selected []syntax.ColumnDef
+	for _, column := range r.Columns {
+		name := syntax.Name{Pos: def.Name.Pos, Text: column.Name}
+		next := syntax.ColumnDef{Name: name, Type: column.Value.Type}
+		if i := tabledef.DefinitionIndex(declared, name); i >= 0 {
+			next = declared[i]
+			declared = slices.Delete(declared, i, i+1)
+		} else if next.Type.Kind == types.Null {
+			c.Errorf(column.Value.Pos, "the column %s needs a type; write CAST(NULL AS STRING)", name.Text)
+		}
+
+		selected = append(selected, next)
+		insert.Columns = append(insert.Columns, name)
+	}
+
+	def.Columns = slices.Concat(declared, selected)
+	return &def, insert
+}
+
+// expandLike returns def with the parts that it inherits, or nil if there is no table to inherit from.
+func expandLike(c *checker, def syntax.CreateTable) *syntax.CreateTable {
+	r := c.lookup(def.Like.Table)
+	if r == nil {
+		return nil
+	}
+	if r.Table == nil {
+		c.Errorf(def.Like.Table.Pos, "%s is a view; write AS SELECT * FROM %[1]s, or list the columns", r.Name)
+		return nil
+	}
+
+	return r.Table.Inherit(def, c.Report)
+}

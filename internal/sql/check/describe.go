@@ -1,0 +1,30 @@
+package check
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// DescribedColumn is a column of a table or a view.
+type DescribedColumn struct {
+	Name string
+	Type types.Type
+	// Key is true for a part of the unique key, and Time for the event time.
+	Key, Time bool
+}
+
+// Describe returns the columns of each table and view of the script.
+func (s *Script) Describe() map[string][]DescribedColumn {
+	all := map[string][]DescribedColumn{}
+	for _, b := range s.named {
+		for _, c := range b.relation.Columns {
+			key := b.relation.Key.Has(c)
+			all[b.name] = append(all[b.name], DescribedColumn{
+				c.Name, cmp.Or(c.Read, c.Value, expr.Invalid()).Type, key, c.Timing.IsTime(),
+			})
+		}
+	}
+	return all
+}

@@ -1,0 +1,116 @@
+package check
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// join checks a join. It returns nil after an error.
+func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
+	if chain := crossJoins(def); len(chain) > 1 {
+		return joinProduct(c, q, chain)
+	}
+	inner := q
+	inner.Joined = true
+	if def.Type == syntax.Right || def.Type == syntax.Full {
+		inner.Where = nil // the rows that this join fills with nulls depend on all rows of its left side
+	}
+	left := leftInput(c, inner, def)
+	if left == nil {
+		return nil
+	}
+	if def.Right.Unnest != nil {
+		return c.unnest(q, def, left)
+	}
+	if def.Lateral {
+		return joinLateral(c, q, def, left)
+	}
+	right := rightInput(c, inner, def)
+	if right == nil || !c.Admit(def.Pos, len(left.Names.Columns)+len(right.Names.Columns)) {
+		return nil
+	}
+	if def.Natural {
+		named := *def
+		named.Using, def = naturalColumns(def.Pos, left.Names, right.Names), &named
+	}
+	if joins.IsLookup(def, left, right) {
+		return joins.CheckLookup(c.Builder, q, def, left, right)
+	}
+	return joins.Check(c.Builder, q, def, left, right)
+}
+
+// leftInput checks the left side. It returns nil after an error.
+func leftInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
+	if def.Left.Join == nil && (def.Type == syntax.Inner || def.Type == syntax.Right) {
+		q.On = def.On
+	}
+	return c.input(q, def.Left)
+}
+
+// rightInput checks the right side without its FOR SYSTEM_TIME. It returns nil after an error.
+func rightInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
+	f := def.Right
+	if f.AsOf != nil {
+		plain := *f
+		plain.AsOf, f = nil, &plain
+		q.LookedUp = true
+	}
+	if def.Type != syntax.Inner {
+		q.Where = nil
+	}
+	if f.Join == nil && def.Right.AsOf == nil && (def.Type == syntax.Inner || def.Type == syntax.Left) {
+		q.On = def.On
+	}
+	right := c.input(q, f)
+	if right != nil && f.Join != nil {
+		right.Alias = firstAlias(f)
+	}
+	return right
+}
+
+// unnest checks a join with UNNEST. It returns nil after an error.
+func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input) *clause.Input {
+	f := def.Right
+	collection := c.PerRow(c.Bind(left.Names, f.Unnest), "UNNEST")
+	always := def.Using == nil && (def.On == nil || def.On.Type.Kind == types.Boolean && def.On.Text == "TRUE")
+	switch kind := collection.Type.Kind; {
+	case collection.Has(expr.HasError):
+	case kind != types.Array && kind != types.Map:
+		c.Errorf(collection.Pos, "UNNEST needs an ARRAY or a MAP, and this is of type %s; declare it in CREATE TABLE",
+			collection.Type)
+	case !always && (def.Type != syntax.Inner || def.On == nil), def.Type == syntax.Right,
+		def.Type == syntax.Full, f.AsOf != nil:
+		c.Unsupported(def.Pos, "this join with UNNEST or a table function",
+			"write CROSS JOIN, JOIN with ON, or LEFT JOIN with ON TRUE")
+	default:
+		columns := joins.ElementColumns(c.Builder, collection, f)
+		c.Rename(columns, f.Columns)
+		joins.RequireNewAlias(c.Builder, def.Pos, left, f.Alias.Text)
+		u := &relation.Unnest{Alias: cmp.Or(f.Alias.Text, "elements"), Collection: collection, Outer: def.Type == syntax.Left}
+		rows := &factor{
+			Input: joins.Expand(c.Builder, q, left, u, clause.NewScope(f.Alias.Text, columns).Columns), at: def.Pos,
+		}
+		if rows.Input != nil && !always {
+			rows.filters = syntax.SplitAnd(def.On)
+			product{c: c, q: q}.filter(rows)
+		}
+		return rows.Input
+	}
+	return nil
+}
+
+// naturalColumns returns the names that both sides have, in the order of the left side.
+func naturalColumns(at syntax.Pos, left, right *clause.Scope) (names []syntax.Name) {
+	for _, c := range left.Of(syntax.Name{}) {
+		if name := (syntax.Name{Pos: at, Text: c.Name}); syntax.MatchNames(name, right.Names) != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}

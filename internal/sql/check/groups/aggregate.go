@@ -1,0 +1,100 @@
+package groups
+
+import (
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// aggregate stores the aggregate e, and returns the expression that reads it.
+func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
+	if e.Name == bind.GroupingCall {
+		return g.groupingBit(e)
+	}
+	arg := g.WithoutHop(e.Args[0])
+	if g.filter != nil {
+		arg = g.Apply(e.Pos, "CASE", g.filter, arg, expr.Null())
+	}
+	if g.overTable && e.Name == "collect" {
+		return g.Fail(e.Pos, "rows that change have no order; add one, as in ARRAY_AGG(x ORDER BY id)")
+	}
+	if g.overTable && e.Name == "collect_once" { // rows that change have no first occurrence
+		return g.store(field, "collect_distinct", arg, e.Type, e.Pos)
+	}
+	if g.overTable && (e.Name == "first" || e.Name == "last") {
+		return g.edgeOfRows(field, e, arg)
+	}
+	if e.Name == bind.PercentileCall {
+		return g.percentile(field, e, arg)
+	}
+	if e.Name != "avg" {
+		return g.store(field, e.Name, arg, e.Type, e.Pos)
+	}
+	// The verb's avg of integers is a float, which would lose digits.
+	sumType, countType := g.Apply(e.Pos, "SUM", arg).Type, e.Type
+	if countType.Kind == types.Decimal {
+		countType = types.Of(types.BigInt)
+	}
+	return g.Apply(e.Pos, "/", g.store(field+"$sum", "sum", arg, sumType, e.Pos),
+		g.store(field+"$count", "count", arg, countType, e.Pos))
+}
+
+func (g *grouping) store(field, function string, arg *expr.Expr, t types.Type, at syntax.Pos) *expr.Expr {
+	a := relation.Aggregate{
+		Field: field, Function: function, Argument: arg, Pos: at, OfNothing: expr.CastTo(expr.Null(), t),
+	}
+	if function == "count" || function == bind.CountDistinct {
+		a.OfNothing = expr.IntLiteral(0)
+	}
+	if function == "count" {
+		a.Argument = g.counted(arg, at)
+	}
+	g.aggregates[field] = a
+	return expr.Stored(&expr.Expr{Type: t, Weight: arg.Weight, Traits: arg.Traits & expr.HasError}, expr.Field, field)
+}
+
+// counted returns the condition under which COUNT counts arg, or nil if it always does.
+func (g *grouping) counted(arg *expr.Expr, at syntax.Pos) *expr.Expr {
+	isValue := func(e *expr.Expr) bool { return e.Op == expr.Literal && e.Type.Kind != types.Null }
+	switch {
+	case isValue(arg):
+		return nil
+	case arg.Op == expr.Call && arg.Name == "CASE" && len(arg.Args) == 3 && isValue(arg.Args[1]) &&
+		arg.Args[2].Text == expr.CastTo(expr.Null(), arg.Type).Text: // as from COUNT(*) FILTER
+		return arg.Args[0]
+	}
+	return g.Apply(at, "NOT", g.Apply(at, "IS NULL", arg))
+}
+
+// edgeOfRows stores the aggregate e, which is FIRST_VALUE or LAST_VALUE over rows that change. The
+// verb orders different values. Each value is therefore paired with the key of its row, so that a
+// row which leaves does not take the place of another row with the same value.
+func (g *grouping) edgeOfRows(field string, e, value *expr.Expr) *expr.Expr {
+	key := expr.New(expr.Part, "KEY", types.Of(types.String))
+	pair := g.Apply(e.Pos, "NAMED_ROW", expr.StringLiteral("v"), value, expr.StringLiteral("row"), key)
+	pair = g.Apply(e.Pos, "CASE", g.Apply(e.Pos, "IS NULL", value), expr.Null(), pair)
+
+	return g.Apply(e.Pos, "ITEM", g.store(field, e.Name, pair, pair.Type, e.Pos), expr.StringLiteral("v"))
+}
+
+// percentile is store for the call e of percentileAt.
+func (g *grouping) percentile(field string, e, arg *expr.Expr) *expr.Expr {
+	read := g.store(field, e.Name, arg, e.Type, e.Pos)
+
+	a := g.aggregates[field]
+	a.Fraction = e.Args[1].Name
+	g.aggregates[field] = a
+	return read
+}
+
+// StoreAggregate returns the aggregates that compute a call over a stream, by field. read computes
+// the value of the call from those fields.
+func StoreAggregate(
+	b *clause.Builder, field string, call *expr.Expr,
+) (read *expr.Expr, aggregates map[string]relation.Aggregate) {
+	g := grouping{Builder: b, aggregates: map[string]relation.Aggregate{}}
+	return g.aggregate(field, call), g.aggregates
+}

@@ -1,0 +1,218 @@
+package groups
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// groupBy checks GROUP BY and HAVING.
+func groupBy(b *clause.Builder, r *relation.Relation, in *clause.Input, s *syntax.Select, g relation.Group) {
+	in.Names.Selected = r.Columns
+	var entries [][]*expr.Expr
+	for _, e := range s.GroupBy {
+		if call, bound := syntax.WindowCall(e); call != nil && bound == "" {
+			w := cmp.Or(in.Window, in.Closed)
+			entries = append(entries, []*expr.Expr{w.Start, w.End})
+			continue
+		}
+		key := b.Storable(b.Bind(in.Names, s.AsSelected(e)))
+		if e.Kind == syntax.Literal && e.Type.IsInteger() {
+			key = b.AtPosition(e, r.Columns, "GROUP BY")
+		}
+		entries = append(entries, []*expr.Expr{b.PerRow(key, "GROUP BY")})
+	}
+	if s.Having != nil {
+		r.Query.Having = b.Condition(in.Names, s.Having, "HAVING")
+	}
+	addWindowTime(in.Closed, entries)
+	keys := slices.Concat(entries...)
+	g.Global, g.Sets = entries == nil, newGroupingSets(s, entries)
+	if g.Sets != nil {
+		planner := setPlanner{Binder: b.Binder, at: g.Pos, sets: g.Sets}
+		keys = append(keys, planner.flags(keys, in.Window)...)
+	}
+	ByKeys(b, r, in, keys, g)
+}
+
+// hasBothBounds reports whether keys include both bounds of w, which may be nil.
+func hasBothBounds(w *eventtime.Window, keys []*expr.Expr) bool {
+	has := func(bound *expr.Expr) bool {
+		return slices.ContainsFunc(keys, func(k *expr.Expr) bool { return k.Text == bound.Text })
+	}
+	return w != nil && has(w.Start) && has(w.End)
+}
+
+// grouping rewrites the expressions of a query to read the results of its Group.
+type grouping struct {
+	*clause.Builder
+	overTable bool
+	// reads has, by canonical text, the expressions that the group makes available.
+	reads map[string]*expr.Expr
+	// aggregates are by field.
+	aggregates map[string]relation.Aggregate
+	// broken is true if a key has an error.
+	broken bool
+	// filter is a condition that applies to all aggregates, or nil.
+	filter *expr.Expr
+}
+
+// ByKeys gives r a Group with the given keys, and completes r.
+func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*expr.Expr, group relation.Group) {
+	g := grouping{
+		Builder: b, overTable: in.Updating, reads: map[string]*expr.Expr{}, aggregates: map[string]relation.Aggregate{},
+	}
+	var available []relation.Column
+	var closing *closingKey
+	if hasBothBounds(in.Window, keys) {
+		group.Window, available = in.Window, g.windowColumns(in.Window)
+		g.enterWindow(r.Query, in, keys, &group)
+	} else if key := findClosingKey(in, keys, group.Sets); key != nil && (key.overTable() || b.Forms.Take()) {
+		closing = key
+		closing.close(&group)
+	}
+	r.Query.Where = b.WithoutHop(r.Query.Where)
+
+	if group.Window != nil { // the window bounds the state
+		group.TTL = connector.Forever
+	}
+	r.Facts = relation.Facts{Updating: group.Window == nil, Timed: in.Timed}
+	r.Branches, r.Loadable = in.Branches, in.Loadable
+	group.Key, r.Key = g.key(r, keys)
+	noteKeySources(r.Key, in, &group)
+	if closing != nil {
+		closing.describe(r.Key, group.Key.Args, group.Sets)
+	}
+	if w := group.Window; w != nil && w.Gap > 0 && in.Names.Bound == nil {
+		requirePartition(b, group.Key, w)
+	}
+	g.renewProcTime(in)
+	g.columns(r.Columns)
+	if having := r.Query.Having; having != nil {
+		r.Query.Having = g.rewrite(having)
+		refuseProcTimeInHaving(b, r)
+	}
+	if len(g.aggregates) == 0 { // the verb needs a field, and this one never changes
+		g.store("present$", "max", expr.IntLiteral(1), types.Of(types.Int), r.Pos)
+	}
+	for _, field := range slices.Sorted(maps.Keys(g.aggregates)) {
+		group.Aggregates = append(group.Aggregates, g.aggregates[field])
+	}
+	if group.Sets != nil {
+		setPlanner{Binder: b.Binder, at: group.Pos, sets: group.Sets}.copyRows(r, &group)
+	}
+	saveInputs(&group)
+	r.Query.Group = &group
+	b.Project(r, append(available, r.Key...))
+}
+
+// saveInputs sets Inputs if an aggregate reads the key of its input record. The operator replaces
+// that key by the key of the group before it computes the arguments. Retime does so with the timestamp.
+func saveInputs(g *relation.Group) {
+	needsKey := func(a relation.Aggregate) bool { return a.Argument != nil && expr.ReadsKey(a.Argument) }
+	if g.Retime == nil && !slices.ContainsFunc(g.Aggregates, needsKey) {
+		return
+	}
+	input := func(field string, e *expr.Expr) *expr.Expr {
+		g.Inputs = append(g.Inputs, relation.Column{Field: field, Value: e})
+		return expr.Stored(e, expr.Field, field)
+	}
+	if g.Retime != nil {
+		g.Retime.From = input("time$$", g.Retime.From)
+	}
+	var parts []*expr.Expr
+	for i, part := range g.Key.Args {
+		parts = append(parts, input(fmt.Sprint("key$", i+1), part))
+	}
+	g.Key = expr.New(expr.Call, "ROW", g.Key.Type, parts...)
+	g.Key.Pos = g.Pos
+	for i, a := range g.Aggregates {
+		if a.Argument != nil {
+			g.Aggregates[i].Argument = input(a.Field, a.Argument)
+		}
+	}
+}
+
+// relation.WindowColumns makes the bounds of w available, and returns them.
+func (g *grouping) windowColumns(w *eventtime.Window) []relation.Column {
+	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
+	g.reads[w.Start.Text], g.reads[w.End.Text], g.reads[w.Time.Text] = w.FromInstants(from, to)
+	columns := relation.WindowColumns(w, true)
+	for i, c := range columns {
+		columns[i].Read = g.reads[c.Read.Text]
+	}
+	return columns
+}
+
+// key returns the key and its parts. They are sorted, so that their order in the query may change.
+func (g *grouping) key(r *relation.Relation, keys []*expr.Expr) (row *expr.Expr, parts []relation.Column) {
+	var values []*expr.Expr
+	for _, key := range slices.SortedFunc(slices.Values(keys),
+		func(a, b *expr.Expr) int { return cmp.Compare(a.Text, b.Text) }) {
+		g.broken = g.broken || key.Has(expr.HasError)
+		if key.Constant() || g.reads[key.Text] != nil {
+			continue
+		}
+		values = append(values, g.WithoutHop(key))
+		read, name := expr.Stored(key, expr.Part, "KEY", expr.IntLiteral(len(values))), cmp.Or(key.Column, key.Text)
+		if i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.Value.Text == key.Text }); i >= 0 {
+			name = r.Columns[i].Name
+		}
+		g.reads[key.Text], parts = read, append(parts, relation.Column{Name: name, Read: read, FromKey: read})
+	}
+	row = g.Apply(r.Pos, "ROW", values...)
+	for _, part := range parts { // the stored meaning of a part quotes the whole key
+		part.Read.Weight = len(part.Read.Text) + row.Weight
+	}
+	return row, parts
+}
+
+// columns rewrites the SELECT list. An aggregate with an alias is stored under that alias, and its
+// other uses share the field.
+func (g *grouping) columns(columns []relation.Column) {
+	named := map[string]int{}
+	for i, c := range columns {
+		if c.Value.Op == expr.AggregateCall && !strings.Contains(c.Name, "$") {
+			named[c.Name] = i
+		}
+	}
+	own := make([]*expr.Expr, len(columns))
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		i := named[name]
+		own[i] = g.aggregate(relation.FieldFor(name), columns[i].Value)
+		g.reads[columns[i].Value.Text] = cmp.Or(g.reads[columns[i].Value.Text], own[i])
+	}
+	for i, c := range columns {
+		columns[i].Value = g.Place(c.Value.Pos, cmp.Or(own[i], g.rewrite(c.Value)))
+	}
+}
+
+func (g *grouping) rewrite(e *expr.Expr) *expr.Expr {
+	switch {
+	case g.broken, g.Exhausted():
+		return expr.Invalid()
+	case e.Constant(), e.Has(expr.HasError):
+		return e
+	case g.reads[e.Text] != nil:
+		return g.reads[e.Text]
+	case e.Op == expr.AggregateCall:
+		return g.aggregate(e.Name+"$"+expr.ShortHash(e.Text), e)
+	case e.Column != "":
+		return g.Fail(e.Pos, "%s is not in GROUP BY; add it there, or use an aggregate such as MAX(%[1]s)", e.Column)
+	}
+	args := make([]*expr.Expr, len(e.Args))
+	for i, arg := range e.Args {
+		args[i] = g.rewrite(arg)
+	}
+	return g.Place(e.Pos, expr.New(e.Op, e.Name, e.Type, args...))
+}

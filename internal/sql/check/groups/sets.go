@@ -1,0 +1,176 @@
+package groups
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// setPlanner checks ROLLUP, CUBE and GROUPING SETS. One aggregate gets a copy of each row for each
+// set. Its key has null for the columns that the set lacks, and GROUPING of each column that varies.
+type setPlanner struct {
+	*bind.Binder
+	at   syntax.Pos
+	sets relation.GroupingSets
+}
+
+// repeatCall is the part of the key that numbers the sets which occur several times.
+const repeatCall = "repetition"
+
+// groupingBit returns the expression that reads GROUPING of one column.
+func (g *grouping) groupingBit(e *expr.Expr) *expr.Expr {
+	switch column := e.Args[0]; {
+	case g.reads[e.Text] != nil:
+		return g.reads[e.Text]
+	case g.broken || e.Has(expr.HasError):
+		return expr.Invalid()
+	case g.reads[column.Text] == nil:
+		return g.Fail(column.Pos, "GROUPING takes a column of GROUP BY; add this one there")
+	}
+	return expr.New(expr.Cast, "CAST", e.Type, expr.IntLiteral(0))
+}
+
+// newGroupingSets returns nil for a plain GROUP BY. entries has the keys of each entry of s.GroupBy.
+func newGroupingSets(s *syntax.Select, entries [][]*expr.Expr) relation.GroupingSets {
+	if s.GroupingSets == nil {
+		return nil
+	}
+	var sets relation.GroupingSets
+	byText := func(a, b *expr.Expr) int { return strings.Compare(a.Text, b.Text) }
+	for _, indexes := range s.GroupingSets {
+		var set []*expr.Expr
+		for _, i := range indexes {
+			set = append(set, entries[i]...)
+		}
+		slices.SortFunc(set, byText)
+		sets = append(sets, slices.CompactFunc(set, expr.SameText))
+	}
+	slices.SortFunc(sets, func(a, b []*expr.Expr) int { return slices.CompareFunc(a, b, byText) })
+	return sets
+}
+
+// repetitions returns how often each set has occurred so far, and reports whether any repeats.
+func (g setPlanner) repetitions() (numbers []*expr.Expr, repeats bool) {
+	n := 0
+	for i, set := range g.sets {
+		n++
+		if i == 0 || !slices.EqualFunc(set, g.sets[i-1], expr.SameText) {
+			n = 1
+		}
+		numbers, repeats = append(numbers, expr.IntLiteral(n)), repeats || n > 1
+	}
+	return numbers, repeats
+}
+
+// flags returns the further keys that tell the sets apart.
+func (g setPlanner) flags(keys []*expr.Expr, w *eventtime.Window) (flags []*expr.Expr) {
+	for _, key := range keys {
+		switch {
+		case key.Has(expr.HasError) || g.sets.Lacking(key) == nil:
+		case key.Constant():
+			flags = append(flags, g.Refuse(key.Pos, "a constant in only some grouping sets", "select it in a subquery"))
+		case hasBothBounds(w, keys) &&
+			(expr.SameText(key, w.Start) || expr.SameText(key, w.End) || expr.SameText(key, w.Time)):
+			return []*expr.Expr{
+				g.Fail(g.at, "each grouping set needs the window; write GROUP BY window_start, window_end, ROLLUP (...)"),
+			}
+		default:
+			flags = append(flags, bind.GroupingOf(key))
+		}
+	}
+	if _, repeats := g.repetitions(); repeats {
+		flags = append(flags, expr.New(expr.AggregateCall, repeatCall, types.Of(types.BigInt)))
+	}
+	return flags
+}
+
+// copyRows puts the copying of rows before the group of r, and makes the group read the copies.
+func (g setPlanner) copyRows(r *relation.Relation, group *relation.Group) {
+	if group.Key.Has(expr.HasError) {
+		return
+	}
+	q := r.Query
+	rows := &relation.Relation{
+		Name: r.Name + "-sets", Pos: g.at, Facts: q.Input.Facts, Query: &relation.Query{Input: q.Input, Where: q.Where},
+	}
+	side := &relation.Side{Input: rows, Used: map[string]relation.Column{}}
+	carry := func(e *expr.Expr) *expr.Expr {
+		field := "in$" + expr.ShortHash(e.Text)
+		if _, done := side.Used[field]; !done {
+			rows.Columns = append(rows.Columns, relation.Column{Field: field, Value: g.Place(g.at, e)})
+			side.Used[field] = relation.Column{Field: field, Value: expr.Stored(e, expr.Field, field)}
+		}
+		return side.Used[field].Value
+	}
+	if len(g.sets[0]) == 0 {
+		group.Global, group.Total = true, g.total(group.Key)
+	}
+	var parts []*expr.Expr
+	for _, part := range group.Key.Args {
+		parts = append(parts, g.part(part, carry))
+	}
+	group.Key = g.Apply(g.at, "ROW", parts...)
+	for i, a := range group.Aggregates {
+		if a.Argument != nil {
+			group.Aggregates[i].Argument = carry(a.Argument)
+		}
+	}
+	if group.Retime != nil {
+		group.Retime.From = carry(group.Retime.From)
+	}
+	if rows.Columns = relation.SortedByField(rows.Columns); rows.Columns == nil {
+		carry(expr.IntLiteral(1))
+	}
+	q.Input = &relation.Relation{Name: r.Name, Pos: g.at, Facts: rows.Facts, Unnest: g.copiesOf(side, len(g.sets))}
+	q.Where = nil
+}
+
+func (g setPlanner) copiesOf(parent *relation.Side, n int) *relation.Unnest {
+	return &relation.Unnest{Parent: parent, Alias: "sets", Collection: g.Apply(g.at, "ROW_COPIES", expr.IntLiteral(n))}
+}
+
+func copyNumber() *expr.Expr { return expr.New(expr.Field, expr.PositionField, types.Of(types.BigInt)) }
+
+// part computes a part of the key from a copy.
+func (g setPlanner) part(e *expr.Expr, carry func(*expr.Expr) *expr.Expr) *expr.Expr {
+	lacks := func(key *expr.Expr) *expr.Expr {
+		return g.Apply(g.at, "IN", slices.Insert(g.sets.Lacking(key), 0, copyNumber())...)
+	}
+	switch {
+	case e.Op == expr.AggregateCall && e.Name == repeatCall:
+		numbers, _ := g.repetitions()
+		return g.Apply(g.at, "ITEM", g.Apply(g.at, "ARRAY", numbers...), copyNumber())
+	case e.Op == expr.AggregateCall:
+		return g.Apply(g.at, "CASE", lacks(e.Args[0]), expr.IntLiteral(1), expr.IntLiteral(0))
+	case g.sets.Lacking(e) == nil:
+		return carry(e)
+	}
+	return g.Apply(g.at, "CASE", lacks(e), expr.Null(), carry(e))
+}
+
+func (g setPlanner) total(key *expr.Expr) *relation.Total {
+	var parts []*expr.Expr
+	flags := []*expr.Expr{expr.IntLiteral(1), expr.IntLiteral(1)} // LEAST needs two arguments
+	for i, part := range key.Args {
+		switch {
+		case part.Op != expr.AggregateCall:
+			parts = append(parts, expr.Null())
+		case part.Name == repeatCall:
+			parts = append(parts, copyNumber())
+		default:
+			parts = append(parts, expr.IntLiteral(1))
+			flags = append(flags, expr.New(expr.Part, "KEY", part.Type, expr.IntLiteral(i+1)))
+		}
+	}
+	empty := slices.DeleteFunc(slices.Clone(g.sets), func(set []*expr.Expr) bool { return len(set) > 0 })
+	return &relation.Total{
+		Is:   g.Apply(g.at, "=", g.Apply(g.at, "LEAST", flags...), expr.IntLiteral(1)),
+		Rows: g.copiesOf(&relation.Side{}, len(empty)).Rows(), Key: g.Apply(g.at, "ROW", parts...),
+	}
+}

@@ -1,0 +1,184 @@
+package groups
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// closingKey is a key of GROUP BY with a bounded distance from the event time, such as window_end
+// from a view. Its rows move to the last time at which their group can get a row, and a window of
+// one millisecond closes the group there.
+type closingKey struct {
+	value  *expr.Expr
+	timing eventtime.Timing
+	inputs []relation.Column
+}
+
+// findClosingKey returns the key that closes a group soonest, or nil if none can.
+func findClosingKey(in *clause.Input, keys []*expr.Expr, sets relation.GroupingSets) *closingKey {
+	inputs := in.TimedColumns()
+
+	var found []closingKey
+	for _, key := range expr.KeyParts(sets.InAll(keys)) {
+		if t := relation.TimingOf(key, inputs); t.Known && !t.Nullable && !key.Has(expr.ReadsHop) {
+			found = append(found, closingKey{key, t, inputs})
+		}
+	}
+	if in.Updating || found == nil {
+		return nil
+	}
+
+	// The end of a cumulative window has a window, and is due before its start is.
+	hasWindow := func(k closingKey) bool { return k.timing.Window != nil }
+	if slices.ContainsFunc(found, hasWindow) {
+		found = slices.DeleteFunc(found, func(k closingKey) bool { return !hasWindow(k) })
+	}
+	return new(slices.MinFunc(found, func(a, b closingKey) int {
+		return cmp.Compare(a.timing.LongestWait(), b.timing.LongestWait())
+	}))
+}
+
+// OverTable reports whether the key is a bound of a window over changing rows.
+func (k *closingKey) overTable() bool { return k.timing.Window != nil && k.timing.Window.OverTable }
+
+// close makes g emit each group once.
+func (k *closingKey) close(g *relation.Group) {
+	g.Window = &eventtime.Window{Size: 1, Every: 1}
+	if wait := k.timing.LongestWait(); wait > 0 {
+		g.Retime = &eventtime.Retime{From: expr.Later(k.timing.End(k.value), -1), Later: wait}
+		g.Retime.From.Pos = g.Pos
+	}
+}
+
+// describe gives the parts of the key their timings in the results. values computes the parts.
+func (k *closingKey) describe(parts []relation.Column, values []*expr.Expr, sets relation.GroupingSets) {
+	for i, value := range values {
+		t := relation.TimingOf(value, k.inputs)
+		if expr.SameText(value, k.value) || t.SharesWindow(k.timing) {
+			lag := k.timing.FromEnd + k.timing.Lag.Upper - t.FromEnd
+			t.Lag = eventtime.Span{Lower: lag, Upper: lag + k.timing.ClockChange()}
+		} else {
+			t = t.HeldFor(k.timing.LongestWait())
+		}
+
+		if sets != nil && sets.Lacking(value) != nil {
+			t.Nullable, t.Absent = true, eventtime.Absence{}
+		}
+		parts[i].Timing = t
+		parts[i].Repeats = k.overTable() && relation.ReadsRepeatedBound(value, k.inputs)
+	}
+}
+
+// enterWindow prepares the rows of q for the window of group. A row without a time is in no window.
+func (g *grouping) enterWindow(q *relation.Query, in *clause.Input, keys []*expr.Expr, group *relation.Group) {
+	w := group.Window
+	group.Retime = eventtime.RetimeTo(w.By, w.Timing)
+
+	if in.Names.Bound == nil { // a window in GROUP BY follows WHERE
+		g.placeConditions(q, w, append(group.Sets.InAll(keys), w.Time))
+	}
+	if w.Timing.Nullable {
+		q.Where = g.And(q.Where, g.IsNotNull(w.By))
+	}
+}
+
+// placeConditions divides a WHERE that follows a window in FROM. A condition on the bounds selects
+// whole groups. A row that fails another condition still extends its session, and is not aggregated.
+func (g *grouping) placeConditions(q *relation.Query, w *eventtime.Window, keys []*expr.Expr) {
+	if q.Where == nil || w.Gap == 0 && !q.Where.Has(expr.ReadsHop) {
+		return
+	}
+
+	conditions := expr.OperandsOfAnd(q.Where)
+	q.Where = nil
+	for _, e := range conditions {
+		switch ofGroup := readsOnly(e, keys); {
+		case ofGroup && e.Has(expr.ReadsHop):
+			q.Having = g.And(q.Having, e)
+		case ofGroup || w.Gap == 0:
+			q.Where = g.And(q.Where, e)
+		default:
+			g.filter = g.And(g.filter, g.WithoutHop(e))
+		}
+	}
+
+	if g.filter != nil {
+		rows := g.Place(g.filter.Pos, expr.New(expr.AggregateCall, "count", types.Of(types.BigInt), expr.IntLiteral(1)))
+		hasRows := g.Apply(rows.Pos, ">", rows, expr.IntLiteral(0))
+		if q.Having != nil {
+			hasRows = g.And(hasRows, q.Having)
+		}
+		q.Having = hasRows
+	}
+}
+
+// readsOnly reports whether the given values determine e.
+func readsOnly(e *expr.Expr, values []*expr.Expr) bool {
+	if e.Constant() || slices.ContainsFunc(values, func(v *expr.Expr) bool { return expr.SameText(e, v) }) {
+		return true
+	}
+	if e.Op == expr.Field || e.Op == expr.Part || expr.IsClock(e) || expr.IsSupplied(e) {
+		return false
+	}
+	return !slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return !readsOnly(arg, values) })
+}
+
+// renewProcTime makes PROCTIME() beside the aggregates the time of the group's own change, unless it
+// is in the key.
+func (g *grouping) renewProcTime(in *clause.Input) {
+	if !in.Updating || in.Names == nil || in.Names.Stamp == nil {
+		return
+	}
+	if stamp := in.Names.Stamp.Text; g.reads[stamp] == nil {
+		g.reads[stamp] = expr.ProcTime()
+	}
+}
+
+// refuseProcTimeInHaving refuses a condition that could not be repeated for the old row of a group.
+func refuseProcTimeInHaving(b *clause.Builder, r *relation.Relation) {
+	if having := r.Query.Having; r.Updating && relation.ReadsProcTime(having) {
+		b.Unsupported(having.Pos, "PROCTIME() outside an aggregate in HAVING",
+			"write MAX(PROCTIME()), or select PROCTIME() in a view and filter that view with WHERE")
+	}
+}
+
+// requireWindowGroup refuses a query that does not group by a window that needs it.
+func requireWindowGroup(b *clause.Builder, r *relation.Relation, w *eventtime.Window) {
+	if g := r.Query.Group; w != nil && w.NeedsGroup() && (g == nil || g.Window != w) {
+		b.MissingBounds++
+		b.RefuseUngrouped(r.Pos, w)
+	}
+}
+
+// requirePartition refuses a key that differs from PARTITION BY of a SESSION in FROM.
+func requirePartition(b *clause.Builder, key *expr.Expr, w *eventtime.Window) {
+	if !key.Has(expr.HasError) && !slices.EqualFunc(key.Args, expr.KeyParts(w.Partition), expr.SameText) {
+		b.Errorf(key.Pos, "SESSION(TABLE t PARTITION BY ...) and GROUP BY need the same columns, besides the bounds")
+	}
+}
+
+// addWindowTime adds window_time to the entry of GROUP BY that has window_end. That keeps the two
+// windows of a repeated hour apart. w may be nil.
+func addWindowTime(w *eventtime.Window, entries [][]*expr.Expr) {
+	for i, entry := range entries {
+		if w != nil && slices.ContainsFunc(entry, func(key *expr.Expr) bool { return expr.SameText(key, w.End) }) {
+			entries[i] = append(entry, w.Time)
+		}
+	}
+}
+
+// noteKeySources sets the source of each part that all grouping sets of g have.
+func noteKeySources(parts []relation.Column, in *clause.Input, g *relation.Group) {
+	columns := in.TimedColumns()
+	for i, value := range g.Key.Args {
+		if g.Sets == nil || g.Sets.Lacking(value) == nil {
+			parts[i].Source = &relation.KeySource{Input: in.Relation, Columns: columns, Value: value}
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package inserts
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Check writes r to t, which must take such rows. It returns nil after an error.
+func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
+	earlier := len(b.Errors)
+	if !r.Updating && t.KeyIndexes != nil {
+		// An operator sets its new key first, and the columns of the query may read the old one.
+		r = b.SelectAll(r, "-keyed")
+		b.Project(r, r.Query.Input.Columns)
+	}
+	assigned := assign(b, s, t, r)
+	if len(b.Errors) > earlier || assigned == nil {
+		return nil
+	}
+	if r.Updating {
+		return insertChanges(b, s, t, r)
+	}
+	return write(b, s.Table.Pos, t, r, assigned, sinkKey(b, t, assigned, func(c relation.Column) *expr.Expr {
+		return c.Value
+	}))
+}
+
+// write replaces the columns of r by the fields of t.
+func write(
+	b *clause.Builder, at syntax.Pos, t *tabledef.Table, r *relation.Relation, assigned []relation.Column, key *expr.Expr,
+) *relation.Output {
+	r.Columns = nil
+	var attributes []syntax.ColumnDef
+	for i, def := range t.Columns {
+		if assigned[i].Value != nil && !t.OnlyInKey(i) {
+			value := b.Zone.Cast(assigned[i].Value, def.Type)
+			switch {
+			case def.Metadata != "":
+				value = b.Zone.Cast(value, expr.MetadataType(expr.MetadataKinds[def.Metadata], def.Type))
+				attributes = append(attributes, def)
+			case t.Format == connector.Raw && tabledef.RawType(def).Kind == types.Bytes && !t.InMemory:
+				value = tabledef.WriteRaw(b.Binder, def, value)
+			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
+				value = Written(b, t.ForSchemaText("schema", value), t.ISOValue)
+			}
+			r.Columns = append(r.Columns, relation.Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
+		}
+	}
+	if len(r.Columns) == len(attributes) {
+		b.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
+	}
+	if t.Upsert && !r.Updating {
+		checkRepeatedHour(b.Binder, at, t, assigned)
+	}
+	return &relation.Output{Relation: r, Target: t, Key: key, Metadata: attributes}
+}
+
+// assign returns the column of r for each column of t. Those that are not written have no Value.
+func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) []relation.Column {
+	assigned := make([]relation.Column, len(t.Columns))
+	var writable []int
+	var names []string
+	for i, def := range t.Columns {
+		if def.Metadata != "" && !def.Virtual &&
+			(t.Topic == "" || t.Destination != nil || def.Metadata != "timestamp" && def.Metadata != expr.Headers) {
+			b.Errorf(def.Name.Pos, "INSERT can write only the metadata timestamp and headers of a topic; add VIRTUAL")
+		} else if def.Computed == nil && !def.Virtual {
+			writable, names = append(writable, i), append(names, def.Name.Text)
+			assigned[i] = relation.Column{Value: b.Place(s.Table.Pos, expr.Null()), FromKey: expr.Null()}
+		}
+	}
+	targets := writable
+	if s.Columns != nil {
+		targets = nil
+	}
+	for _, name := range s.Columns {
+		i := b.Find("column", name, names)
+		if i < 0 {
+			return nil
+		}
+		if slices.Contains(targets, writable[i]) {
+			b.Errorf(name.Pos, "%s is in the list twice; remove one", name.Text)
+			return nil
+		}
+		targets = append(targets, writable[i])
+	}
+	if len(targets) != len(r.Columns) {
+		b.Errorf(s.Table.Pos, "INSERT INTO %s takes %d columns, and the query has %d", t.Name, len(targets), len(r.Columns))
+		return nil
+	}
+	for n, i := range targets {
+		assigned[i] = r.Columns[n]
+		if value, def := assigned[i].Value, t.Columns[i]; !types.Assignable(value.Type, def.Type) &&
+			!value.Has(expr.HasError) {
+			b.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",
+				value.Type, def.Name.Text, def.Type)
+		}
+	}
+	return assigned
+}
+
+// Written returns e in the form that JSON has for its type.
+func Written(b *clause.Builder, e *expr.Expr, iso bool) *expr.Expr {
+	switch {
+	case e.Type.Written() == e.Type:
+		return e
+	case iso:
+		return b.Apply(e.Pos, "JSON_TIME", e, expr.StringLiteral("T"))
+	}
+	return b.Apply(e.Pos, "JSON_TIME", e, expr.StringLiteral(" "))
+}
+
+// derivedSchemaTakes reports whether a derived Avro schema takes values of type t as they are held.
+// It takes days and milliseconds, but needs bytes in base64.
+func derivedSchemaTakes(t types.Type) bool { return !t.Holds(types.Bytes) }
+
+// CheckTrial checks an INSERT of r into blackhole or print, which take changing rows with any key.
+func CheckTrial(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
+	assigned := assign(b, s, t, r)
+	r.Columns = nil
+	for i, column := range assigned {
+		if def := t.Columns[i]; column.Value != nil {
+			value := Written(b, b.Zone.Cast(column.Value, def.Type), false)
+			r.Columns = append(r.Columns, relation.Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
+		}
+	}
+	return &relation.Output{Relation: r, Target: t}
+}

@@ -1,0 +1,130 @@
+package inserts
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/internal/sql/analysis"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+)
+
+// insertChanges writes the changing rows of r under the PRIMARY KEY of t. The columns of r must fit t.
+func insertChanges(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
+	if r = withReleasedKeyStep(b, s, t, r); r == nil {
+		return nil
+	}
+
+	at, assigned := s.Table.Pos, assign(b, s, t, r)
+	equal := analysis.EqualitiesOf(r)
+	if keysAgree(t, r, assigned, equal) {
+		fromKey := func(c relation.Column) *expr.Expr { return equal.KeyPartsIn(r.Key, c)[0] }
+		return write(b, at, t, r, assigned, sinkKey(b, t, assigned, fromKey))
+	}
+
+	r = lastRowByKey(b, t, r, assigned)
+	return write(b, at, t, r, assign(b, s, t, r), nil)
+}
+
+// keysAgree reports whether each row of r has a key of its own in t, which never changes.
+func keysAgree(t *tabledef.Table, r *relation.Relation, assigned []relation.Column, equal analysis.Equalities) bool {
+	var reads []unique.Read
+	for _, i := range t.KeyIndexes {
+		parts := equal.KeyPartsIn(r.Key, assigned[i])
+		if parts == nil || t.RoundsInKey(i) {
+			return false
+		}
+		for _, part := range parts {
+			reads = append(reads, relation.Column{FromKey: part}.KeyRead(t.Columns[i].Type))
+		}
+	}
+	return r.Key.IsDeterminedBy(reads)
+}
+
+// lastRowByKey returns a query with the latest row of in for each key of t. Its records have that key
+// as it is written, so values that a column's type makes equal share a row.
+func lastRowByKey(
+	b *clause.Builder, t *tabledef.Table, in *relation.Relation, assigned []relation.Column,
+) *relation.Relation {
+	const role = "-by-key"
+	key := sinkKey(b, t, assigned, func(c relation.Column) *expr.Expr { return c.Read })
+
+	r := &relation.Relation{Name: in.Name + role, Pos: in.Pos, Columns: slices.Clone(in.Columns)}
+	r.Rank = &relation.Rank{
+		Kind: relation.Rekey, Input: in, Limit: 1, Fields: relation.SortedByField(in.Columns), Key: key, LatestWins: true,
+	}
+	r.Rank.UniqueKey = keysDiffer(t, in, assigned) && !slices.ContainsFunc(t.KeyIndexes, t.RoundsInKey)
+	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches, KeyForm: relation.ForeignKey}
+	for _, name := range t.KeyNames() {
+		r.Key = append(r.Key, relation.HiddenPart(name))
+	}
+	if in.Previously != "" {
+		r.Previously = in.Previously + role
+	}
+
+	result := b.SelectAll(r, "")
+	b.Project(result, r.Columns)
+	return result
+}
+
+// sinkKey returns the key of a record of t, or nil if it has none. source selects where a column is read.
+func sinkKey(
+	b *clause.Builder, t *tabledef.Table, assigned []relation.Column, source func(relation.Column) *expr.Expr,
+) *expr.Expr {
+	var members []*expr.Expr
+	for _, i := range t.KeyIndexes {
+		value := source(assigned[i])
+		if value == nil { // the INSERT leaves the column out
+			value = assigned[i].Value
+		}
+
+		value = b.Zone.Cast(value, t.Columns[i].Type)
+		if t.RoundsInKey(i) {
+			value = tabledef.RoundToFloat32(b.Binder, t.Pos, value)
+		}
+		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
+			value = Written(b, t.ForSchemaText("key_schema", value), t.ISOKey)
+		}
+		members = append(members, expr.StringLiteral(t.NameInKey(i)), value)
+	}
+
+	switch {
+	case members == nil:
+		return nil
+	case t.KeyFormat == connector.Raw:
+		return b.Place(t.Pos, members[1])
+	}
+	return b.Apply(t.Pos, "KEY_OBJECT", members...)
+}
+
+// withReleasedKeyStep adds the step with which release 23b9540 gives a regular join or a top-N the key
+// of t. Running jobs have its state. The result is r for other queries, and nil after an error.
+func withReleasedKeyStep(
+	b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation,
+) *relation.Relation {
+	assigned := assign(b, s, t, r)
+	if r.KeyForm == relation.PairKey {
+		return byPrimaryKey(b, s.Table.Pos, t, r, assigned)
+	}
+	return cmp.Or(withOwnKey(b, s, t, r, assigned), r)
+}
+
+// keysDiffer reports whether no two rows of r can have the same key in t. Unlike with keysAgree, the
+// key of a row may change, or be computed as in 'shop-' || id.
+func keysDiffer(t *tabledef.Table, r *relation.Relation, assigned []relation.Column) bool {
+	var reads []unique.Read
+	for _, i := range t.KeyIndexes {
+		switch c, as := assigned[i], t.Columns[i].Type; {
+		case c.FromKey != nil:
+			reads = append(reads, c.KeyRead(as))
+		case c.SpellsKey != nil && r.Query != nil && unique.KeepsApart(c.Value.Type, as):
+			reads = append(reads, unique.Read{Path: []string{c.SpellsKey.Text}})
+		}
+	}
+	return r.Key.IsDeterminedBy(reads)
+}

@@ -1,0 +1,87 @@
+package inserts
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/ranks"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+)
+
+// withOwnKey returns the rows of a top-N under the PRIMARY KEY of t, if that identifies the ranked
+// rows instead of their positions. It returns nil for other queries and keys.
+func withOwnKey(
+	b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
+) *relation.Relation {
+	var key []relation.Column
+	for _, i := range t.KeyIndexes {
+		if assigned[i].Read != nil {
+			key = append(key, assigned[i])
+		}
+	}
+	if !r.Updating || !slices.ContainsFunc(key, func(c relation.Column) bool { return c.FromKey == nil }) {
+		return nil
+	}
+	switch k, candidates := rankedColumns(r, key); {
+	case k == nil:
+		return nil
+	case k.Input.Updating && k.Input.Key.IsAmong(candidates):
+	case !k.Input.Updating && k.Ties != "": // no column has the position
+		b.Warnf(s.Table.Pos, "the rows of a stream have no unique key; "+
+			"if ranked rows share a PRIMARY KEY of %s, it gets only one of them", t.Name)
+	default:
+		return nil
+	}
+	ranked := ranks.Regroup(b, r, key)
+	result := b.SelectAll(ranked, "")
+	b.Project(result, ranked.Columns)
+	return result
+}
+
+// rankedColumns follows columns of r back to a top-N, and returns the columns of its input that they
+// copy. The rank is nil if anything but WHERE and SELECT lies between.
+func rankedColumns(r *relation.Relation, columns []relation.Column) (*relation.Rank, []relation.Column) {
+	for ; r.Query != nil && r.Query.Group == nil; r = r.Query.Input {
+		columns = slices.DeleteFunc(slices.Clone(r.Query.Input.Columns), func(in relation.Column) bool {
+			return !slices.ContainsFunc(columns, func(c relation.Column) bool { return expr.SameText(c.Value, in.Read) })
+		})
+	}
+	if r.Rank == nil || r.Rank.Kind != relation.Top {
+		return nil, nil
+	}
+	return r.Rank, slices.DeleteFunc(slices.Clone(r.Rank.Fields), func(in relation.Column) bool {
+		return !slices.ContainsFunc(columns, func(c relation.Column) bool { return c.Field == in.Field })
+	})
+}
+
+// byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an error.
+func byPrimaryKey(
+	b *clause.Builder, at syntax.Pos, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
+) *relation.Relation {
+	n := &relation.Numbering{
+		Order: &syntax.Order{Pos: at, Limit: 1}, Candidates: r, Number: -1, Ranks: map[int]*relation.Relation{},
+	}
+	for _, i := range t.KeyIndexes {
+		if index := slices.IndexFunc(r.Columns, func(c relation.Column) bool {
+			return c.Field == assigned[i].Field
+		}); index >= 0 {
+			n.PartitionColumns = append(n.PartitionColumns, index)
+		}
+	}
+
+	const role = "-upsert"
+	numbered := &relation.Relation{Name: r.Name + role, Pos: at, Columns: slices.Clone(r.Columns), Numbering: n}
+	if r.Previously != "" {
+		numbered.Previously = r.Previously + role
+	}
+
+	result := ranks.Limited(b, numbered)
+	if result != nil {
+		result.Query.Input.Rank.LatestWins = true
+		result.Query.Input.Rank.UniqueKey = keysDiffer(t, r, assigned)
+	}
+	return result
+}

@@ -1,0 +1,37 @@
+package inserts
+
+import (
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// checkRepeatedHour reports a PRIMARY KEY with a local window bound and no instant. That is an error
+// for the plain bound of a group. Other keys may be unique anyway, or coarser on purpose.
+func checkRepeatedHour(b *bind.Binder, at syntax.Pos, t *tabledef.Table, assigned []relation.Column) {
+	var repeats, certain, instant bool
+	for _, i := range t.KeyIndexes {
+		switch c := assigned[i]; {
+		case c.Repeats:
+			repeats = true
+			if clocks := c.Timing.Local; clocks != nil && c.Timing.Lag.Width() == 0 && clocks.KeepChanging() {
+				certain = certain || !c.Timing.Inferred
+			}
+		case c.Value.Type.Kind == types.TimestampLTZ && t.Columns[i].Type.Kind == types.TimestampLTZ:
+			instant = true
+			if c.Timing.Known {
+				return
+			}
+		}
+	}
+	report := b.Warnf
+	if certain {
+		report = b.Errorf
+	}
+	if certain || repeats && !instant { // after a regular join, any instant may be window_time
+		report(at, "when the clocks in %s go back, two windows have the same local bounds, and the second may replace "+
+			"the first in %s; add window_time to the PRIMARY KEY, as a TIMESTAMP_LTZ(3)", string(b.Zone), t.Name)
+	}
+}

@@ -1,0 +1,191 @@
+package joins
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Check returns the join of two checked inputs, or nil after an error.
+func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *clause.Input) *clause.Input {
+	earlier := len(b.Errors)
+	j := &relation.Join{
+		Type: def.Type, Alias: right.Alias, Left: clause.NewSide(left, "l_", def.Pos),
+		Right: clause.NewSide(right, "r_", def.Pos),
+	}
+	written := [2]*relation.Side{j.Left, j.Right}
+	on, names := using(b, def, written)
+	for _, alias := range right.Names.Tables {
+		RequireNewAlias(b, def.Pos, left, alias)
+	}
+	if def.On != nil {
+		on = b.Conjuncts(b.PerRow(b.Condition(names, def.On, "ON"), "ON"))
+	}
+	chooseKind(b, j, def, left.Names)
+	if len(b.Errors) > earlier || b.Exhausted() {
+		return nil
+	}
+	if j.Kind == relation.AsOf {
+		on = append(on, timeLookup(b, q, j, def.Right.AsOf, left.Names)...)
+	}
+
+	if mayFilterByTime(j, on) && prefersInterval(b, q) {
+		j.Kind, j.Infers = relation.Interval, true
+	}
+
+	where := sync.OnceValue(func() []*expr.Expr { return b.Borrowed(q, names) })
+	if needsInferredBounds(j, on, where) {
+		j.Infers = prefersInterval(b, q)
+	}
+	if !match(b, j, def.Pos, on, where) {
+		return nil
+	}
+	if j.Kind == relation.Regular {
+		j.OnArrival = !b.Session.InTimeOrder
+		written[0].TTL, written[1].TTL = sideTTL(b, q, written[0], left), sideTTL(b, q, written[1], right)
+		findBounds(b, j, on, where)
+	}
+	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: def.Pos, Join: j, Facts: factsOf(j)}
+	if r.Branches > relation.MaxBranches {
+		b.Errorf(def.Pos, "with the views written out, the query has more than %d inputs; split the job at a topic",
+			relation.MaxBranches)
+		return nil
+	}
+	times := eventTimes(b, j, def.Pos)
+	describeResults(j)
+	_, names = using(b, def, written)
+	if j.Filters() {
+		names = clause.ScopeOf(j.Left.Columns)
+	}
+	return &clause.Input{
+		Relation: r, Names: names, Alias: "the left side", Times: times, TTL: longerTTL(j.Left.TTL, j.Right.TTL),
+	}
+}
+
+// prefersInterval reports whether a join that can be an interval join or a regular one is the former.
+// Released versions run the regular join, but only with a TTL and without weir.event_time. Those jobs
+// must keep their state.
+func prefersInterval(b *clause.Builder, q clause.Context) bool {
+	session := b.Session
+	return b.Forms.Take() || session.DeclaredTime || session.TTL == "" && clause.TTLEntries(q.Hints) == nil
+}
+
+// RequireNewAlias reports an error if the left side of a join has an alias already.
+func RequireNewAlias(b *clause.Builder, at syntax.Pos, left *clause.Input, alias string) {
+	if slices.Contains(left.Names.Tables, alias) {
+		b.Errorf(at, "FROM has %s twice; give each an alias of its own", alias)
+	}
+}
+
+// using returns the equalities of USING, and the columns of the join. Those of USING come first.
+func using(
+	b *clause.Builder, def *syntax.Join, sides [2]*relation.Side,
+) (equalities []*expr.Expr, names *clause.Scope) {
+	left, right := slices.Clone(sides[0].Columns), slices.Clone(sides[1].Columns)
+	var merged []relation.Column
+	for _, name := range def.Using {
+		l, r := b.Find("column", name, clause.PlainNames(left)), b.Find("column", name, clause.PlainNames(right))
+		if l < 0 || r < 0 {
+			continue
+		}
+		x, y, column := left[l].Reference(), right[r].Reference(), left[l]
+		switch def.Type {
+		case syntax.Right:
+			column = right[r]
+		case syntax.Full:
+			column = relation.Column{Name: column.Name, Read: b.Apply(name.Pos, "COALESCE", x, y)}
+		}
+		column.Table, column.CarriedAs, left[l].Qualified, right[r].Qualified = "", "", true, true
+		merged, equalities = append(merged, column), append(equalities, b.Apply(name.Pos, "=", x, y))
+	}
+	return equalities, clause.ScopeOf(slices.Concat(merged, left, right))
+}
+
+// chooseKind sets j.Kind. left has the columns for FOR SYSTEM_TIME AS OF.
+func chooseKind(b *clause.Builder, j *relation.Join, def *syntax.Join, left *clause.Scope) {
+	l, r := j.Left.Input, j.Right.Input
+	switch {
+	case def.Right.AsOf != nil:
+		temporal(b, j, b.Bind(left, def.Right.AsOf), left.Columns)
+	case l.Updating != r.Updating, j.Filters():
+		j.Kind = relation.Regular
+	case l.Updating && (j.Type == syntax.Full || l.Grows || r.Grows):
+		j.Kind = relation.Regular
+	case l.Updating:
+		j.Kind = relation.Tables
+	}
+	if j.Type == syntax.Right {
+		j.Type, j.Left, j.Right = syntax.Left, j.Right, j.Left
+	}
+}
+
+func factsOf(j *relation.Join) relation.Facts {
+	f, right := j.Left.Input.Facts, j.Right.Input.Facts
+	f.Timed = f.Timed && (right.Timed || j.Kind == relation.Latest)
+	f.Loadable, f.Versioned = f.Loadable && right.Loadable, false
+	f.Branches = max(f.Branches, 1) + max(right.Branches, 1)
+	if j.Kind == relation.Regular {
+		return regularFacts(j, f)
+	}
+	return f
+}
+
+// eventTimes returns the forms of GREATEST(left time, right time), which is the event time of a pair.
+func eventTimes(b *clause.Builder, j *relation.Join, at syntax.Pos) (times []relation.Column) {
+	isTime := func(c relation.Column) bool { return c.Timing.IsTime() }
+	l, r := slices.IndexFunc(j.Left.Columns, isTime), slices.IndexFunc(j.Right.Columns, isTime)
+	if j.Kind != relation.Interval || j.Type != syntax.Inner || l < 0 || r < 0 {
+		return nil
+	}
+	x, y := j.Left.Columns[l].Read, j.Right.Columns[r].Read
+	return []relation.Column{
+		{Read: b.Apply(at, "GREATEST", x, y), Timing: eventtime.Exactly(0)}, {
+			Read: b.Apply(at, "GREATEST", y, x), Timing: eventtime.Exactly(0),
+		},
+	}
+}
+
+// describeResults makes the columns of both sides describe the results of the join.
+func describeResults(j *relation.Join) {
+	if j.Kind == relation.Regular {
+		return
+	}
+	for i := range j.Right.Columns {
+		j.Right.Columns[i].FromKey = nil
+		if j.Right.Input.Updating { // the time at which a row was written is not that of its matches
+			j.Right.Columns[i].IsProcTime = false
+		}
+	}
+	if j.Kind == relation.Interval {
+		id := new(eventtime.JoinID)
+		delay(j.Left, eventtime.Absence{Join: id}, j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
+		delay(j.Right, eventtime.Absence{Join: id, Right: true}, j.Between.Reversed(), j.Type == syntax.Full,
+			j.Type != syntax.Inner)
+	}
+}
+
+// delay adds the time from a record to its results. A pair has the later of its two event times. If
+// the side is preserved, a record with a null key has its result at once.
+func delay(s *relation.Side, absent eventtime.Absence, other eventtime.Span, preserved, nullable bool) {
+	for i := range s.Columns {
+		t := &s.Columns[i].Timing
+		t.Lag.Upper += max(other.Upper, 0)
+		if !preserved {
+			t.Lag.Lower += max(other.Lower, 0)
+		}
+		if !nullable {
+			continue
+		}
+
+		t.Absent = eventtime.Absence{}
+		if preserved && !t.Nullable {
+			t.Absent = absent
+		}
+		t.Nullable = true
+	}
+}

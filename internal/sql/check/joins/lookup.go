@@ -1,0 +1,187 @@
+package joins
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// IsLookup reports whether a join reads a database. With a file in its place, a table with a PRIMARY
+// KEY is joined to a stream like any other.
+func IsLookup(def *syntax.Join, left, right *clause.Input) bool {
+	t := right.Table
+	if def.Right.AsOf == nil || t == nil || t.Destination == nil {
+		return false
+	}
+	return t.Destination.Connector == connector.JDBC && (t.File == "" || !right.Updating || left.Updating)
+}
+
+// CheckLookup checks a join for which IsLookup is true. It returns nil after an error.
+func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *clause.Input) *clause.Input {
+	earlier := len(b.Errors)
+	checkLookupClause(b, def, left, right)
+
+	k := &relation.Lookup{Table: right.Table, Outer: def.Type == syntax.Left, Used: map[string]bool{}}
+	j := &relation.Join{Left: clause.NewSide(left, "l_", def.Pos), Right: lookupSide(k, right)}
+	on, names := using(b, def, [2]*relation.Side{j.Left, j.Right})
+	if def.On != nil {
+		on = b.Conjuncts(b.PerRow(b.Condition(names, def.On, "ON"), "ON"))
+	}
+	if len(b.Errors) > earlier || b.Exhausted() {
+		return nil
+	}
+
+	k.On = pairCondition(b.Binder, without(on, addLookupKeys(k, j, on)))
+	if !k.Outer && !slices.ContainsFunc(k.By, func(part relation.Column) bool { return !part.Value.Constant() }) {
+		addLookupKeys(k, j, b.Borrowed(q, names))
+	}
+	if k.By == nil {
+		b.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; "+
+			"use = between a column of %s, unchanged, and a value of the same type", right.Alias)
+		return nil
+	}
+
+	isOpen := func(name string) bool { return lacksKey(k, name) }
+	k.Unique = right.Updating && !slices.ContainsFunc(k.Table.KeyNames(), isOpen)
+	completeLookupColumns(b.Binder, k, def.Pos, j.Right.Columns)
+	_, names = using(b, def, [2]*relation.Side{j.Left, j.Right})
+
+	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: def.Pos, Facts: left.Facts}
+	r.Unnest = &relation.Unnest{Parent: j.Left, Alias: right.Alias, Lookup: k, Outer: k.Outer}
+	r.Loadable, r.Versioned = false, false
+	if r.Updating && !k.Unique {
+		keyByPosition(r, names.Columns)
+	}
+	return &clause.Input{Relation: r, Names: names, Alias: left.Alias, TTL: left.TTL}
+}
+
+func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.Input) {
+	RequireNewAlias(b, def.Pos, left, right.Alias)
+	for _, column := range right.Table.Columns {
+		if column.Metadata != "" {
+			b.Errorf(column.Name.Pos, "a row of PostgreSQL has no metadata; remove the column %s", column.Name.Text)
+		}
+	}
+
+	asOf := def.Right.AsOf
+	if def.Type != syntax.Inner && def.Type != syntax.Left {
+		b.Unsupported(asOf.Pos, strings.ToUpper(def.Type)+" JOIN with FOR SYSTEM_TIME AS OF", "use JOIN or LEFT JOIN")
+	}
+	if syntax.CallsProcTime(asOf) {
+		return
+	}
+
+	at, columns := b.Bind(left.Names, asOf), left.Names.Columns
+	if !at.Has(expr.HasError) && !relation.IsProcTime(at, columns) {
+		b.Errorf(asOf.Pos, "PostgreSQL has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
+			right.Table.Name)
+	}
+}
+
+// lookupSide returns the columns of the table as the results of the lookup have them.
+func lookupSide(k *relation.Lookup, table *clause.Input) *relation.Side {
+	s := &relation.Side{Fields: relation.FieldSet{}}
+	for _, f := range k.Table.Fields {
+		s.Fields[relation.LookupPrefix+f.Name.Text] = true
+	}
+
+	for _, original := range table.Names.Columns {
+		read := original.Read
+		if original.IsProcTime {
+			read = expr.ProcTime()
+		}
+		s.Columns = append(s.Columns, relation.Column{
+			Name: original.Name, Table: original.Table, CarriedAs: relation.LookupPrefix + original.Name,
+			Read: withLookupPrefix(read), Use: func() { useColumns(k, read) },
+		})
+	}
+	return s
+}
+
+func useColumns(k *relation.Lookup, e *expr.Expr) {
+	if e.Op == expr.Field {
+		k.Used[e.Name] = true
+	}
+	for _, arg := range e.Args {
+		useColumns(k, arg)
+	}
+}
+
+func withLookupPrefix(e *expr.Expr) *expr.Expr {
+	switch {
+	case e.Op == expr.Field:
+		return expr.New(expr.Field, relation.LookupPrefix+e.Name, e.Type)
+	case e.Args == nil:
+		return e
+	}
+
+	var args []*expr.Expr
+	for _, arg := range e.Args {
+		args = append(args, withLookupPrefix(arg))
+	}
+	return expr.New(e.Op, e.Name, e.Type, args...)
+}
+
+func lacksKey(k *relation.Lookup, name string) bool {
+	return !slices.Contains(relation.NamesOf(k.By), name)
+}
+
+// addLookupKeys makes keys of the equalities among conditions, and returns those that need no other check.
+func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr) (ensured []*expr.Expr) {
+	for _, c := range comparisons(j, conditions) {
+		column := c.Right
+		if column.Op == expr.Cast && widens(column.Args[0].Type, column.Type) {
+			column = column.Args[0]
+		}
+
+		name := strings.TrimPrefix(column.Name, relation.LookupPrefix)
+		if c.Op != "=" || column.Op != expr.Field || column.Type.IsNested() || !lacksKey(k, name) ||
+			c.Of.ComparesTextWithNumber() && column.Type.Kind == types.String {
+			continue
+		}
+
+		value := *c.Left
+		value.Pos = cmp.Or(value.Pos, c.Of.Pos)
+		if column.Type.Kind == types.Date && value.Type.IsTimestamp() { // the condition checks the time of day
+			value = *expr.CastTo(&value, column.Type)
+		} else {
+			ensured = append(ensured, c.Of)
+		}
+		k.By = append(k.By, relation.Column{Name: name, Value: &value, Read: column})
+	}
+	return ensured
+}
+
+// widens reports whether a cast leaves each value as it is, so that the database can compare without.
+func widens(from, to types.Type) bool {
+	if from.IsNumber() && to.IsNumber() {
+		return to.Kind == types.Double || types.Lossless(from, to)
+	}
+	return from.IsTemporal() && to.HasClock() && from.IsTime() == to.IsTime() &&
+		to.Precision >= min(from.Precision, 3)
+}
+
+// completeLookupColumns gives the columns the weight of the key, which their stored meanings quote. It also
+// makes the computed ones null for a row without a match, which alone has a null key.
+func completeLookupColumns(b *bind.Binder, k *relation.Lookup, at syntax.Pos, columns []relation.Column) {
+	weight := 0
+	for _, part := range k.By {
+		weight += part.Value.Weight
+	}
+
+	for i := range columns {
+		read := columns[i].Read
+		if k.Outer && read.Op != expr.Field {
+			read = b.Apply(at, "IF", b.Apply(at, "IS NULL", k.By[0].Read), expr.Null(), read)
+		}
+		columns[i].Read = expr.Weighing(read, weight)
+	}
+}

@@ -1,0 +1,192 @@
+package joins
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// comparisons are sorted, so that the order of the conditions may change.
+func comparisons(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
+	for _, e := range conditions {
+		switch {
+		case e.Op != expr.Call || expr.Mirrored[e.Name] == "":
+		case j.Left.Has(e.Args[0]) && j.Right.Has(e.Args[1]):
+			all = append(all, relation.Comparison{Of: e, Left: e.Args[0], Right: e.Args[1], Op: expr.Mirrored[e.Name]})
+		case j.Left.Has(e.Args[1]) && j.Right.Has(e.Args[0]):
+			all = append(all, relation.Comparison{Of: e, Left: e.Args[1], Right: e.Args[0], Op: e.Name})
+		}
+	}
+	slices.SortFunc(all, func(a, b relation.Comparison) int {
+		return cmp.Or(cmp.Compare(a.Left.Text, b.Left.Text), cmp.Compare(a.Right.Text, b.Right.Text))
+	})
+	return all
+}
+
+// matching is what the verb join checks of some conditions.
+type matching struct {
+	// left and right are the parts of the keys.
+	left, right []*expr.Expr
+	// ensured are the conditions that hold for every pair.
+	ensured []*expr.Expr
+}
+
+func (m *matching) addKey(c relation.Comparison) {
+	m.left, m.right, m.ensured = append(m.left, c.Left), append(m.right, c.Right), append(m.ensured, c.Of)
+}
+
+// match sets the keys, the bounds and the filter of j, and reports whether the verb can run it. An
+// inner join uses the conditions of WHERE only if ON is not enough, so that WHERE may change.
+func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) bool {
+	m := matchingOf(j, on)
+	if j.Type == syntax.Inner && (m == nil || j.Kind == relation.Interval && m.left == nil) {
+		m = matchingOf(j, slices.Concat(on, where()))
+	}
+	switch {
+	case m == nil && j.Kind == relation.AsOf:
+		b.Errorf(at, "FOR SYSTEM_TIME AS OF an event time needs the key of %s; compare each of (%s), unchanged, with =",
+			j.Right.Alias, strings.Join(relation.NamesOf(j.Right.Input.Key), ", "))
+		return false
+	case m == nil && j.Kind == relation.Latest && j.Left.Input.Updating:
+		b.Errorf(at, "a lookup for rows that change needs the key of %s; compare each of (%s), unchanged, with =, "+
+			"or remove FOR SYSTEM_TIME", j.Right.Alias, strings.Join(relation.NamesOf(j.Right.Input.Key), ", "))
+		return false
+	case m == nil && j.Kind == relation.Latest:
+		j.On, j.Broadcast = pairCondition(b.Binder, on), true
+	case m == nil:
+		byEqualities(b.Binder, j, at, on, where)
+	case j.Between.Lower > j.Between.Upper:
+		b.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
+		return false
+	case j.Type == syntax.Inner:
+		j.Filter = bind.AllTrue(b.Binder, without(on, m.ensured))
+		joinKeys(b, j, at, m)
+	default:
+		j.On = pairCondition(b.Binder, without(on, m.ensured))
+		joinKeys(b, j, at, m)
+	}
+	return true
+}
+
+// joinKeys sets the keys. They match by their text, and a list with a null matches nothing. A table
+// of change events gets a new key from its columns.
+func joinKeys(b *clause.Builder, j *relation.Join, at syntax.Pos, m *matching) {
+	j.Left.Key = b.Apply(at, "ROW", m.left...)
+	switch form := j.Right.Input.KeyForm; {
+	case j.Kind == relation.Interval, form == relation.ForeignKey:
+		j.Right.Key = b.Apply(at, "ROW", m.right...)
+	case form == relation.TextKey:
+		j.Left.Key = expr.CastTo(m.left[0], types.Of(types.String))
+	case form == relation.ObjectKey:
+		j.Left.Key = objectOf(b, at, j.Right.Input.Key, m.left)
+	}
+}
+
+// objectOf returns the relation.ObjectKey that has values in its parts. It is null if one of them is.
+func objectOf(b *clause.Builder, at syntax.Pos, parts []relation.Column, values []*expr.Expr) *expr.Expr {
+	var pairs []*expr.Expr
+	var absent *expr.Expr
+	names := relation.NamesOf(parts)
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		value := values[slices.Index(names, name)]
+		isNull := b.Apply(at, "IS NULL", value)
+		if absent != nil {
+			isNull = b.Apply(at, "OR", absent, isNull)
+		}
+		pairs, absent = append(pairs, expr.StringLiteral(name), value), isNull
+	}
+	return b.Apply(at, "IF", absent, expr.Null(), b.Apply(at, "NAMED_ROW", pairs...))
+}
+
+// matchingOf returns nil if the conditions are not enough for the kind of j.
+func matchingOf(j *relation.Join, conditions []*expr.Expr) *matching {
+	switch j.Kind {
+	case relation.Regular:
+		return nil
+	case relation.Interval:
+		return byTime(j, conditions)
+	}
+	m := byKey(j, conditions)
+	if m == nil && j.Kind == relation.Tables && j.Type == syntax.Inner {
+		swapped := relation.Join{Left: j.Right, Right: j.Left}
+		if m = byKey(&swapped, conditions); m != nil {
+			j.Left, j.Right = j.Right, j.Left
+		}
+	}
+	return m
+}
+
+func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
+	if j.Right.Input.KeyForm == relation.PairKey { // no columns give the key of its records
+		return nil
+	}
+	m, all := &matching{}, comparisons(j, conditions)
+	for _, part := range j.Right.Input.Key {
+		i := slices.IndexFunc(all, func(c relation.Comparison) bool { return c.Op == "=" && j.Right.Holds(c.Right, part) })
+		if i < 0 {
+			return nil
+		}
+		m.addKey(all[i])
+	}
+	return m
+}
+
+// needsInferredBounds reports whether j is an interval join only by its inferred timings.
+func needsInferredBounds(j *relation.Join, on []*expr.Expr, where func() []*expr.Expr) bool {
+	trial := *j
+	if j.Kind != relation.Interval || byTime(&trial, on) != nil {
+		return false
+	}
+	if j.Type == syntax.Inner {
+		on = slices.Concat(on, where())
+	}
+	if byTime(&trial, on) != nil {
+		return false
+	}
+
+	trial.Infers = true
+	return byTime(&trial, on) != nil
+}
+
+// mayFilterByTime reports whether j is a semi or an anti join of two streams with time bounds.
+func mayFilterByTime(j *relation.Join, on []*expr.Expr) bool {
+	trial := *j
+	trial.Infers = true
+	ofStreams := !j.Left.Input.Updating && !j.Right.Input.Updating
+	return j.Filters() && ofStreams && byTime(&trial, on) != nil && trial.Between.Lower <= trial.Between.Upper
+}
+
+// byTime also sets j.Between.
+func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
+	m := &matching{}
+	j.Between = eventtime.Unbounded
+	for _, c := range comparisons(j, conditions) {
+		if c.Op == "=" && !c.Left.Constant() && !c.Right.Constant() {
+			m.addKey(c)
+		}
+		left, right := relation.TimingOf(c.Left, j.Left.Columns), relation.TimingOf(c.Right, j.Right.Columns)
+		if c.Op != "=" || !left.PairsWindows(right) {
+			left, right = left.ByValue(), right.ByValue()
+		}
+		if left.Known && right.Known && (j.Infers || !left.Inferred && !right.Inferred) {
+			j.Between.Narrow(c.Op, eventtime.Span{
+				Lower: right.Lag.Lower - left.Lag.Upper, Upper: right.Lag.Upper - left.Lag.Lower,
+			})
+		}
+		if left.IsExact() && right.IsExact() {
+			m.ensured = append(m.ensured, c.Of)
+		}
+	}
+	if j.Between.Lower < -2*expr.MaxShift || j.Between.Upper > 2*expr.MaxShift {
+		return nil
+	}
+	return m
+}

@@ -1,0 +1,61 @@
+package joins
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// marked replaces the FromKey of columns by marks for one side, and returns columns.
+func marked(side string, columns []relation.Column) []relation.Column {
+	for i, c := range columns {
+		if c.FromKey != nil {
+			columns[i].FromKey = relation.KeyMark(side+c.FromKey.Text, c.FromKey.Type)
+		}
+	}
+	return columns
+}
+
+// uniqueKey returns the key of one side, and those parts of the other side's key that the
+// equalities do not determine. It marks the columns of both sides.
+func uniqueKey(j *relation.Join) relation.UniqueKey {
+	var m matching
+	for _, c := range j.Equal {
+		m.addKey(c)
+	}
+	key := marked("left", j.Left.OpenParts(nil))
+	switch right := marked("right", j.Right.OpenParts(nil)); {
+	case j.Filters():
+	case j.Type == syntax.Full: // a null in a key looks like an absent side
+		key = append(slices.Concat(key, right), relation.HiddenPart("absent side"))
+	case j.Type == syntax.Inner && j.Left.IsUniqueBy(m.left) && !j.Right.IsUniqueBy(m.right):
+		key = right
+	default:
+		key = append(key, marked("right", j.Right.OpenParts(m.right))...)
+	}
+	marked("left", j.Left.Columns)
+	marked("right", j.Right.Columns)
+	if j.Type == syntax.Inner {
+		shareMarks(j, key)
+	}
+	return key
+}
+
+// shareMarks lets a column stand for the part of key that it equals.
+func shareMarks(j *relation.Join, key relation.UniqueKey) {
+	for _, c := range j.Equal {
+		l := slices.IndexFunc(j.Left.Columns, func(column relation.Column) bool { return expr.SameText(column.Read, c.Left) })
+		r := slices.IndexFunc(j.Right.Columns, func(column relation.Column) bool {
+			return expr.SameText(column.Read, c.Right)
+		})
+		switch {
+		case l < 0, r < 0:
+		case !key.Has(j.Right.Columns[r]):
+			j.Right.Columns[r].FromKey = j.Left.Columns[l].FromKey
+		case !key.Has(j.Left.Columns[l]):
+			j.Left.Columns[l].FromKey = j.Right.Columns[r].FromKey
+		}
+	}
+}

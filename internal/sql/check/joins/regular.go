@@ -1,0 +1,105 @@
+package joins
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// nullSafe is the Comparison.Op of IS NOT DISTINCT FROM.
+const nullSafe = "IS NOT DISTINCT FROM"
+
+// keyEqualities returns the conditions that can be parts of the key of a regular join, sorted.
+func keyEqualities(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
+	for _, e := range conditions {
+		plain, op := e, "="
+		if e.Op == expr.Call && e.Name == "NOT" && e.Args[0].Op == expr.Call && e.Args[0].Name == "IS DISTINCT FROM" {
+			plain, op = expr.New(expr.Call, "=", e.Type, e.Args[0].Args...), nullSafe
+		}
+		for _, c := range comparisons(j, []*expr.Expr{plain}) {
+			if c.Op == "=" && !c.Left.Constant() && !c.Right.Constant() {
+				all = append(all, relation.Comparison{Of: e, Left: c.Left, Right: c.Right, Op: op})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b relation.Comparison) int {
+		return slices.Compare([]string{a.Left.Text, a.Right.Text, a.Op}, []string{b.Left.Text, b.Right.Text, b.Op})
+	})
+	return all
+}
+
+// byEqualities makes j a regular join on its equalities. Without one, a table is broadcast, and
+// other rows meet in one subtask. An inner join uses WHERE only if ON has no equality, so that WHERE
+// may change.
+func byEqualities(b *bind.Binder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
+	j.Kind, j.Between, j.Equal = relation.Regular, eventtime.Span{}, keyEqualities(j, on)
+	if j.Equal == nil && j.Type == syntax.Inner {
+		j.Equal = keyEqualities(j, where())
+	}
+	var m matching
+	for _, c := range j.Equal {
+		if c.Op == nullSafe { // a key with a null part matches nothing
+			common, _ := types.Common(c.Left.Type, c.Right.Type)
+			m.left, m.right = append(m.left, b.Apply(at, "IS NULL", c.Left)), append(m.right, b.Apply(at, "IS NULL", c.Right))
+			c.Left, c.Right = neverNull(b, c.Left, common), neverNull(b, c.Right, common)
+		}
+		m.addKey(c)
+	}
+	j.Left.Key, j.Right.Key = b.Apply(at, "ROW", m.left...), b.Apply(at, "ROW", m.right...)
+	j.On = pairCondition(b, without(on, m.ensured))
+	j.Broadcast = j.Equal == nil && j.Type != syntax.Full && !j.Right.Grows()
+}
+
+// neverNull returns a part of a key with a constant in place of null. Both sides compare as common.
+func neverNull(b *bind.Binder, e *expr.Expr, common types.Type) *expr.Expr {
+	if common.IsNumber() {
+		zero := expr.New(expr.Literal, "0", types.Of(types.Int))
+		if e.Type.Kind == types.Decimal { // room for an INT could cost places
+			zero = expr.CastTo(zero, e.Type)
+		}
+		return b.Apply(e.Pos, "COALESCE", e, zero)
+	}
+	if common.Kind == types.Bytes { // a cast would merge the values that are not UTF-8
+		return b.Apply(e.Pos, "COALESCE", b.Apply(e.Pos, "HEX", e), expr.StringLiteral(""))
+	}
+	return b.Apply(e.Pos, "COALESCE", expr.CastTo(expr.CastTo(e, common), types.Of(types.String)), expr.StringLiteral(""))
+}
+
+func without(conditions, ensured []*expr.Expr) []*expr.Expr {
+	return slices.DeleteFunc(slices.Clone(conditions), func(e *expr.Expr) bool { return slices.Contains(ensured, e) })
+}
+
+// pairCondition returns Join.On. It sorts the conditions, so that their order in the query may
+// change. Those that can fail keep their order and come last, because another may guard them.
+func pairCondition(b *bind.Binder, conditions []*expr.Expr) *expr.Expr {
+	safe := slices.DeleteFunc(slices.Clone(conditions), expr.MayFail)
+	slices.SortFunc(safe, func(a, b *expr.Expr) int { return cmp.Compare(a.Text, b.Text) })
+	return bind.AllTrue(b, slices.Concat(safe, without(conditions, safe)))
+}
+
+// regularFacts changes f, which describes the left side, to describe the result of a regular join.
+// As in Flink, no column of that result is an event time.
+func regularFacts(j *relation.Join, f relation.Facts) relation.Facts {
+	l, r := j.Left.Input, j.Right.Input
+	for _, side := range []*relation.Side{j.Left, j.Right} {
+		side.BeforeJoin = slices.Clone(side.Columns)
+		for i := range side.Columns {
+			side.Columns[i].Timing = eventtime.Timing{}
+		}
+	}
+	f.Updating = l.Updating || r.Updating || j.Type != syntax.Inner && j.Type != syntax.Semi
+	f.Loadable, f.Grows = false, j.Left.Grows() || j.Right.Grows() && !j.Filters()
+	if j.OnArrival && (f.Updating || j.Filters()) { // the verb's table is in no order of time
+		f.Timed = false
+	}
+	if f.Updating {
+		f.Key, f.KeyForm = uniqueKey(j), relation.PairKey
+	}
+	return f
+}

@@ -1,0 +1,101 @@
+package joins
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// canLookUpAt reports whether the left side of a temporal join can read its table at a time. A
+// stream needs a time near its event time. For rows that change, the join keeps earlier versions.
+func canLookUpAt(s *relation.Side, time *expr.Expr, columns []relation.Column) bool {
+	if s.Input.Updating {
+		return s.Input.Timed && time.Type.IsTimestamp()
+	}
+	return relation.TimingOf(time, columns).Known
+}
+
+// timeLookup makes j read its table at the time asOf, and returns the further conditions of the join.
+func timeLookup(
+	b *clause.Builder, q clause.Context, j *relation.Join, asOf *syntax.Expr, left *clause.Scope,
+) (conditions []*expr.Expr) {
+	switch {
+	case j.Left.Input.Updating:
+		j.RowTime = b.PerRow(b.Bind(clause.ScopeOf(slices.Clone(j.Left.Columns)), asOf), "FOR SYSTEM_TIME AS OF")
+		j.History = clause.HintedTTL(b, q, j.Alias, b.Session.TTL)
+	case !relation.TimingOf(b.Bind(left, asOf), left.Columns).IsTime():
+		conditions = lookUpAt(b.Binder, j.Left, asOf)
+	}
+	return conditions
+}
+
+// lookUpAt makes the left side of a temporal join read the table at the time asOf. It returns the
+// further conditions of the join: a row without a time finds no version.
+func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions []*expr.Expr) {
+	at := b.Bind(clause.ScopeOf(slices.Clone(s.Columns)), asOf)
+	t := relation.TimingOf(at, s.Columns)
+	if t.Nullable {
+		conditions = []*expr.Expr{b.IsNotNull(at)}
+		own := expr.New(expr.Part, "METADATA", types.Of(at.Type.Kind), expr.StringLiteral("timestamp"))
+		at = b.Apply(at.Pos, "COALESCE", at, own)
+		t = eventtime.Timing{Known: true, Lag: t.ByValue().Lag.Hull(eventtime.Span{})}
+	}
+
+	s.Retime = relation.RetimeColumns(s.Columns, at, t)
+	return conditions
+}
+
+// sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its other
+// readers have. A job of release 23b9540 has a second source, whose offsets it must continue from.
+func sharesSource(b *clause.Builder, table *relation.Relation) bool {
+	session, t := b.Session, table.Table
+	if t == nil || !session.DeclaredTime || session.InTimeOrder || b.RunsOnce {
+		return false
+	}
+	return t.SourceKey("time.order") != "always"
+}
+
+// temporal checks FOR SYSTEM_TIME AS OF at.
+func temporal(b *clause.Builder, j *relation.Join, at *expr.Expr, left []relation.Column) {
+	const asOf = "FOR SYSTEM_TIME AS OF"
+	switch table := j.Right.Input; {
+	case at.Has(expr.HasError):
+	case j.Type != syntax.Inner && j.Type != syntax.Left:
+		b.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+asOf, "use JOIN or LEFT JOIN")
+	case !table.Updating:
+		b.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", asOf, j.Alias)
+	case relation.IsProcTime(at, left):
+		j.Kind, j.Right.Input = relation.Latest, currentRows(b, table)
+		if j.Right.Input == nil {
+			b.Unsupported(at.Pos, asOf+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
+				"name a table with a PRIMARY KEY, which is loaded before the first lookup")
+		}
+	case !canLookUpAt(j.Left, at, left):
+		b.Errorf(at.Pos, "expected PROCTIME(), or the column of the left side that has its WATERMARK")
+	case !table.Versioned:
+		b.Errorf(at.Pos, "%s has no versions; use a table with a PRIMARY KEY and a WATERMARK, "+
+			"or ROW_NUMBER() = 1 by descending event time", j.Alias)
+	default:
+		j.Kind = relation.AsOf
+	}
+}
+
+// currentRows returns the rows of table in a form that a job loads at its start and that never waits for
+// a watermark, or nil. A topic with a WATERMARK is read a second time, unless lookups share its source.
+func currentRows(b *clause.Builder, table *relation.Relation) *relation.Relation {
+	switch {
+	case table.Loadable, sharesSource(b, table):
+		return table
+	case table.Table != nil && table.Untimed == nil:
+		second := *table
+		second.Name, second.Timed, table.Untimed = table.Name+"-latest", false, &second
+	}
+	return table.Untimed
+}

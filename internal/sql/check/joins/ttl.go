@@ -1,0 +1,51 @@
+package joins
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// anyTable is the name in STATE_TTL that messages suggest for a GROUP BY or a top-N.
+const anyTable = "table"
+
+// sideTTL returns the TTL of a side of a regular join, which reads in. The session's TTL leaves
+// out a table that does not grow with a stream: its rows stay valid until they are deleted.
+func sideTTL(b *clause.Builder, q clause.Context, side *relation.Side, in *clause.Input) (ttl string) {
+	if side.Grows() {
+		ttl = cmp.Or(b.Session.TTL, in.TTL)
+	}
+	return clause.HintedTTL(b, q, in.Alias, ttl)
+}
+
+// RequireHintedTables refuses an entry of STATE_TTL that names no input of a regular join.
+func RequireHintedTables(b *clause.Builder, s *syntax.Select, in *clause.Input) {
+	if s.From == nil || s.From.Join == nil || in.Join == nil || in.Join.Kind != relation.Regular {
+		return
+	}
+	for _, entry := range clause.TTLEntries(s.Hints) {
+		if entry.Key != anyTable {
+			b.Find("table", syntax.Name{Pos: entry.Pos, Text: entry.Key}, append(slices.Clone(in.Names.Tables), anyTable))
+		}
+	}
+}
+
+// longerTTL returns the longer of two results of connector.Duration, which may be empty.
+func longerTTL(a, b string) string {
+	millis := func(ttl string) float64 {
+		unit := strings.TrimLeft(ttl, "0123456789")
+		n, _ := strconv.ParseFloat(strings.TrimSuffix(ttl, unit), 64) // an empty TTL gives zero
+		return n * map[string]float64{"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": types.Day}[unit]
+	}
+	if a == connector.Forever || b != connector.Forever && millis(a) > millis(b) {
+		return a
+	}
+	return b
+}

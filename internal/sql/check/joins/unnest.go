@@ -1,0 +1,64 @@
+package joins
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Expand completes u, and returns the columns of parent followed by added. It is nil after an error.
+func Expand(
+	b *clause.Builder, q clause.Context, parent *clause.Input, u *relation.Unnest, added []relation.Column,
+) *clause.Input {
+	at := u.Collection.Pos
+	if !b.Admit(at, len(parent.Names.Columns)+len(added)) {
+		return nil
+	}
+	u.Parent = clause.NewSide(parent, "l_", at)
+	columns, weight := slices.Concat(u.Parent.Columns, added), u.Collection.Weight
+	for _, column := range u.Parent.Columns {
+		weight += column.Read.Weight
+	}
+	for i := range columns {
+		columns[i].Read = expr.Weighing(columns[i].Read, weight)
+	}
+	r := &relation.Relation{Name: q.Name, Pos: at, Facts: parent.Facts, Unnest: u}
+	if r.Updating {
+		keyByPosition(r, columns)
+	}
+	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: parent.Alias}
+}
+
+// ElementColumns returns a column for each field of a ROW, for the key and the value of a MAP, or
+// for any other element.
+func ElementColumns(b *clause.Builder, collection *expr.Expr, f *syntax.From) (columns []relation.Column) {
+	t := collection.Type.Element()
+	if collection.Type.Kind == types.Map {
+		t = types.Nest(types.Struct, types.Member{Name: "key", Type: types.Of(types.String)},
+			types.Member{Name: "value", Type: t})
+	}
+	if t.Kind == types.Struct {
+		for _, m := range t.Members() {
+			element := expr.New(expr.Field, expr.ElementField, types.Nest(types.Struct, m))
+			columns = append(columns, relation.Column{
+				Name: m.Name, Read: b.Apply(collection.Pos, "ITEM", element, expr.StringLiteral(m.Name)),
+			})
+		}
+	} else {
+		columns = []relation.Column{
+			{Name: cmp.Or(f.Alias.Text, bind.Unnamed+"0"), Read: expr.New(expr.Field, expr.ElementField, t)},
+		}
+	}
+	if f.Ordinality {
+		columns = append(columns, relation.Column{
+			Name: "ORDINALITY", Read: expr.New(expr.Field, expr.PositionField, types.Of(types.Int)),
+		})
+	}
+	return columns
+}

@@ -1,0 +1,2 @@
+// Package patterns checks MATCH_RECOGNIZE.
+package patterns

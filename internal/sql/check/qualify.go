@@ -1,0 +1,103 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/groups"
+	"github.com/weirstream/weir/internal/sql/check/ranks"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// qualify checks a query with QUALIFY as a subquery with WHERE around it.
+func (c *checker) qualify(name string, s *syntax.Select) *relation.Relation {
+	inner := *s
+	inner.Qualify, inner.Items = nil, slices.Clone(s.Items)
+	condition := selectNumbers(s.Qualify, &inner)
+	numbered := c.block(name, &inner)
+	if numbered == nil {
+		return nil
+	}
+	if numbered.Numbering == nil {
+		c.Errorf(s.Qualify.Pos, "QUALIFY needs a function with OVER (...); use WHERE or HAVING for other conditions")
+		return nil
+	}
+	ranked, rest := ranks.LimitBy(c.Builder, numbered, clause.NewScope("", numbered.Columns), condition)
+	if ranked == nil {
+		return nil
+	}
+	r := c.SelectAll(ranked, "")
+	r.Columns = r.Columns[:len(r.Columns)-len(inner.Items)+len(s.Items)]
+	c.Where(r, clause.NewScope("", ranked.Columns), rest, "QUALIFY")
+	c.Project(r, ranked.Columns)
+	return r
+}
+
+// selectNumbers moves each ROW_NUMBER of e to the items of s, and returns e with its alias instead.
+func selectNumbers(e *syntax.Expr, s *syntax.Select) *syntax.Expr {
+	if e.Over != nil {
+		alias := syntax.Name{Pos: e.Pos, Text: bind.QualifyAlias}
+		s.Items = append(s.Items, syntax.Item{Expr: e, Alias: alias})
+		return &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: alias}
+	}
+	rewritten := *e
+	rewritten.Args = nil
+	for _, arg := range e.Args {
+		rewritten.Args = append(rewritten.Args, selectNumbers(arg, s))
+	}
+	return &rewritten
+}
+
+// qualifyOver checks a query with QUALIFY for which ranks.NeedsOverVerb is true. A subquery computes the
+// window functions and the other values that the condition reads.
+func qualifyOver(c *checker, name string, s *syntax.Select) *relation.Relation {
+	inner := *s
+	inner.Qualify, inner.Distinct, inner.Items = nil, false, slices.Clone(s.Items)
+	var aliases []string
+	for _, item := range s.Items {
+		aliases = append(aliases, item.Alias.Text)
+	}
+	condition := selectOperands(s.Qualify, &inner, aliases)
+	rows := c.block(name, &inner)
+	if rows != nil && rows.Numbering != nil {
+		rows, condition = ranks.LimitBy(c.Builder, rows, clause.NewScope("", rows.Columns), condition)
+	}
+	if rows == nil {
+		return nil
+	}
+	r := c.SelectAll(rows, "")
+	r.Columns, r.Previously = r.Columns[:len(r.Columns)-len(inner.Items)+len(s.Items)], rows.Previously
+	c.Where(r, clause.NewScope("", rows.Columns), condition, "QUALIFY")
+	c.Project(r, rows.Columns)
+	if !s.Distinct {
+		return r
+	}
+	ttl, _ := c.Hints(s)
+	return groups.DistinctOf(c.Builder, r, relation.Group{Pos: s.Pos, TTL: ttl})
+}
+
+// selectOperands moves the window functions, the aggregates and the input columns of e to the items
+// of s. It returns e with their aliases instead.
+func selectOperands(e *syntax.Expr, s *syntax.Select, aliases []string) *syntax.Expr {
+	moves := e.Kind == syntax.Column && (e.Table.Text != "" || syntax.MatchNames(e.Name, aliases) == nil)
+	if e.Kind == syntax.Call {
+		f := function.Find(e.Text)
+		_, bound := syntax.WindowCall(e)
+		moves = e.Frame != nil || bound != "" || f != nil && f.Aggregate != ""
+	}
+	if moves {
+		alias := syntax.Name{Pos: e.Pos, Text: fmt.Sprint(bind.QualifyPrefix, len(s.Items)-len(aliases))}
+		s.Items = append(s.Items, syntax.Item{Expr: e, Alias: alias})
+		return &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: alias}
+	}
+	rewritten := *e
+	rewritten.Args = nil
+	for _, arg := range e.Args {
+		rewritten.Args = append(rewritten.Args, selectOperands(arg, s, aliases))
+	}
+	return &rewritten
+}

@@ -1,0 +1,172 @@
+package ranks
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// NumberingOf adds the values that s sorts by to the columns of r. It returns nil if s has no order.
+func NumberingOf(b *clause.Builder, r *relation.Relation, names clause.Scope, s *syntax.Select) *relation.Numbering {
+	n := &relation.Numbering{Order: s.Order, Number: -1, Ranks: map[int]*relation.Relation{}}
+	for i, column := range r.Columns {
+		if column.Over == nil {
+			continue
+		}
+		if n.Order != nil || s.Distinct {
+			b.Unsupported(column.Over.Pos, "ROW_NUMBER beside DISTINCT or another ROW_NUMBER",
+				"use a subquery, or the alias in QUALIFY")
+		}
+		n.Order, n.Number = column.Over, i
+	}
+	if n.Order == nil || !b.Admit(n.Pos, len(n.Partition)+len(n.By)) {
+		return nil
+	}
+	names.Selected = r.Columns
+	for _, e := range n.Partition {
+		n.PartitionColumns = append(n.PartitionColumns, columnFor(r, b.Storable(b.Bind(&names, e))))
+	}
+	for _, key := range n.By {
+		value := b.Storable(sortValue(b, &names, key.Expr, n.Number < 0))
+		if value.Type.IsNested() {
+			b.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
+		}
+		n.SortColumns = append(n.SortColumns, columnFor(r, value))
+	}
+	if s.Distinct && len(r.Columns) > len(names.Selected) {
+		b.Errorf(n.Pos, "with DISTINCT, ORDER BY takes only columns of the SELECT list")
+	}
+	return n
+}
+
+// sortValue checks an entry of ORDER BY. That of a query prefers aliases, and takes positions.
+func sortValue(b *clause.Builder, names *clause.Scope, e *syntax.Expr, ofQuery bool) *expr.Expr {
+	switch aliases := relation.NamesOf(names.Selected); {
+	case ofQuery && e.Kind == syntax.Literal && e.Type.IsInteger():
+		return b.AtPosition(e, names.Selected, "ORDER BY")
+	case ofQuery && e.Kind == syntax.Column && e.Table.Text == "" && len(syntax.MatchNames(e.Name, aliases)) == 1:
+		return names.Selected[syntax.MatchNames(e.Name, aliases)[0]].Value
+	}
+	return b.Bind(names, e)
+}
+
+// columnFor returns the index of a column with a value, which it adds if there is none.
+func columnFor(r *relation.Relation, value *expr.Expr) int {
+	if i := slices.IndexFunc(r.Columns, func(c relation.Column) bool {
+		return c.Over == nil && expr.SameText(c.Value, value)
+	}); i >= 0 {
+		return i
+	}
+	r.Columns = append(r.Columns, relation.Column{Name: "by$" + expr.ShortHash(value.Text), Value: value})
+	return len(r.Columns) - 1
+}
+
+// Limited applies the LIMIT of r, which may be nil. It leaves a ROW_NUMBER to the reader of r.
+func Limited(b *clause.Builder, r *relation.Relation) *relation.Relation {
+	if r == nil || r.Numbering == nil || r.Numbering.Number >= 0 {
+		return r
+	}
+	if r.Numbering.Limit == syntax.NoLimit {
+		return inTimeOrder(b, r)
+	}
+	ranked := rank(b, r, r.Numbering.Limit+r.Numbering.Offset)
+	if ranked == nil {
+		return nil
+	}
+	result := b.SelectAll(ranked, "")
+	if n := r.Numbering; n.Offset > 0 {
+		result.Query.Where = b.Apply(n.Pos, ">", ranked.Rank.Number, expr.IntLiteral(n.Offset))
+	}
+	b.Project(result, ranked.Columns)
+	return result
+}
+
+// Complete is Limited for a reader that has no WHERE.
+func Complete(b *clause.Builder, r *relation.Relation) *relation.Relation {
+	if r != nil && r.SessionRows != nil {
+		return r.SessionRows()
+	}
+	if r != nil && r.Pending != nil {
+		b.RefuseUngrouped(r.Pos, r.Pending.Window)
+		return nil
+	}
+	r = Limited(b, r)
+	if r != nil && r.Numbering != nil {
+		if all := withoutLimit(b, r); all != nil {
+			return all
+		}
+		b.Unsupported(r.Numbering.Pos, "ROW_NUMBER without a limit", bind.UseLimit)
+		return nil
+	}
+	return r
+}
+
+// LimitBy applies the limit that where puts on the ROW_NUMBER of r, whose columns are in names. It
+// returns the result, or nil after an error, and the conditions that remain.
+func LimitBy(
+	b *clause.Builder, r *relation.Relation, names *clause.Scope, where *syntax.Expr,
+) (ranked *relation.Relation, rest *syntax.Expr) {
+	limit, number := syntax.NoLimit, r.Columns[r.Numbering.Number].Read
+	for _, e := range syntax.SplitAnd(where) {
+		if e.Contains(func(e *syntax.Expr) bool {
+			return syntax.IsSubquery(e) || syntax.IsColumnName(e) && names.IsOutOfReach(b.Binder, e)
+		}) {
+			rest = syntax.AllOf(append(syntax.SplitAnd(rest), e))
+			continue
+		}
+		bound, implied := b.Bind(names, e), true
+		if bound.Has(expr.HasError) {
+			return nil, nil
+		}
+		for _, condition := range b.Conjuncts(bound) {
+			most, exact := upperLimit(condition, number)
+			limit, implied = min(limit, most), implied && exact
+		}
+		if !implied && rest != nil {
+			rest = &syntax.Expr{Kind: syntax.Call, Pos: e.Pos, Text: "AND", Args: []*syntax.Expr{rest, e}}
+		} else if !implied {
+			rest = e
+		}
+	}
+	if limit == syntax.NoLimit {
+		return Complete(b, r), where
+	}
+	return rank(b, r, limit), rest
+}
+
+// upperLimit returns the greatest number that passes e, and whether all from 1 up to it pass.
+func upperLimit(e, number *expr.Expr) (most int, exact bool) {
+	if e.Op != expr.Call || expr.Mirrored[e.Name] == "" {
+		return syntax.NoLimit, false
+	}
+	op, subject, literal := e.Name, e.Args[0], e.Args[1]
+	if subject.Op == expr.Literal {
+		op, subject, literal = expr.Mirrored[op], literal, subject
+	}
+	switch n, err := strconv.Atoi(literal.Text); {
+	case err != nil, !expr.SameText(subject, number), op[0] == '>':
+		return syntax.NoLimit, false
+	case op == "<":
+		return max(n, 1) - 1, true
+	default:
+		return n, op == "<=" || n == 1
+	}
+}
+
+// Sorted returns the candidates of an ORDER BY. The last column lists the values to sort by.
+func Sorted(b *clause.Builder, r *relation.Relation) *relation.Relation {
+	n, all := r.Numbering, r.Numbering.Candidates
+	var values []*expr.Expr
+	for _, i := range n.SortColumns {
+		values = append(values, all.Columns[i].Value)
+	}
+	all.Columns = append(all.Columns[:len(r.Columns)], relation.Column{
+		Name: "order$", Value: b.Apply(n.Pos, "ROW", values...),
+	})
+	return all
+}

@@ -1,0 +1,50 @@
+package ranks
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// inTimeOrder returns the rows of a query with ORDER BY and without LIMIT, or nil after an error. It
+// numbers all rows in one partition, because that step passes them on in the order of their time.
+func inTimeOrder(b *clause.Builder, ordered *relation.Relation) *relation.Relation {
+	n := *ordered.Numbering
+	n.Order = new(*n.Order)
+	n.Call = &syntax.Expr{Kind: syntax.Call, Pos: n.Pos, Text: "ROW_NUMBER"}
+	n.Number = len(n.Candidates.Columns)
+	n.Candidates = new(*n.Candidates)
+	n.Candidates.Columns = append(slices.Clip(n.Candidates.Columns), relation.Column{Name: "order$", Field: "order$"})
+
+	numbered := *ordered
+	numbered.Numbering = &n
+	if r := withoutLimit(b, &numbered); r != nil && n.Offset == 0 {
+		return r
+	}
+
+	b.Unsupported(n.Pos, "ORDER BY without LIMIT",
+		"add LIMIT, order a stream by its ascending event time alone, or sort the last query of weir sql --final")
+	return nil
+}
+
+// WithoutOrder drops the ORDER BY of a view, unless it limits the rows or begins with the time of a
+// stream. SQL gives the rows of a view no order. r may be nil.
+func WithoutOrder(b *clause.Builder, r *relation.Relation) *relation.Relation {
+	if r == nil || r.Numbering == nil {
+		return r
+	}
+
+	n, rows := r.Numbering, r.Numbering.Candidates
+	if n.Number >= 0 || n.Limit != syntax.NoLimit || n.Offset > 0 || len(n.SortColumns) == 0 {
+		return r
+	}
+	if !rows.Updating && ordersStream(rows.Columns[n.SortColumns[0]]) {
+		return r
+	}
+
+	b.Warnf(n.Pos, "ORDER BY without LIMIT has no effect in a view; sort in the query that reads it")
+	rows.Columns = rows.Columns[:len(r.Columns)]
+	return rows
+}

@@ -1,0 +1,251 @@
+package ranks
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/groups"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// stageOf orders the Overs of a query. Sorting by time loses the order of arrival, and the rows
+// of lead are behind the watermark.
+func stageOf(o *relation.Over) int {
+	switch {
+	case slices.ContainsFunc(o.Calls, func(c relation.OverCall) bool { return c.Function == "lead" }):
+		return leadStage
+	case o.OnArrival:
+		return arrivalStage
+	case o.Moves:
+		return otherTimeStage
+	}
+	return timeStage
+}
+
+const arrivalStage, timeStage, otherTimeStage, leadStage = 0, 1, 2, 3
+
+// overPlanner divides a query into its steps up to HAVING, a chain of Overs, and its SELECT list.
+type overPlanner struct {
+	*clause.Builder
+	// whole has completed columns, which include the time of each call.
+	whole *relation.Relation
+	// reads has, by canonical text, the fields that replace parts of those columns.
+	reads map[string]*expr.Expr
+	taken relation.FieldSet
+	// overs are by role.
+	overs map[string]*relation.Over
+}
+
+// UsesOver reports whether the value of c has a call with OVER.
+func UsesOver(c relation.Column) bool { return c.Value.Has(expr.HasOver) }
+
+func isOver(e *expr.Expr) bool { return e.Op == expr.Call && e.Name == bind.OverName }
+
+// ComputeOver is groups.Finish for a SELECT list with OVER.
+func ComputeOver(
+	b *clause.Builder, r *relation.Relation, in *clause.Input, s *syntax.Select, group relation.Group,
+) *relation.Relation {
+	selected, plain := len(r.Columns), *s
+	for _, column := range r.Columns {
+		column.Value.Walk(func(e *expr.Expr) {
+			if isOver(e) {
+				columnFor(r, e.Args[bind.OverTime])
+			}
+		})
+	}
+	plain.Distinct = false
+	r = groups.Finish(b, r, in, &plain, group)
+	if having := r.Query.Having; having != nil && having.Has(expr.HasOver) {
+		b.MisplacedOver(having.Pos)
+	}
+	r = planOver(b, r, group.TTL)
+	r.Columns = r.Columns[:selected]
+	if s.Distinct {
+		return groups.DistinctOf(b, r, group)
+	}
+	return r
+}
+
+// planOver returns a query with the columns of whole, which reads the results of their calls.
+func planOver(b *clause.Builder, whole *relation.Relation, ttl string) *relation.Relation {
+	if slices.ContainsFunc(whole.Columns, func(c relation.Column) bool { return c.Value.Has(expr.HasError) }) {
+		return whole
+	}
+	p := overPlanner{
+		Builder: b, whole: whole, reads: map[string]*expr.Expr{}, taken: relation.FieldSet{},
+		overs: map[string]*relation.Over{},
+	}
+	inputs, r := *whole, *whole
+	inputs.Columns, r.Columns, r.Key, r.Hidden = p.inputs(), slices.Clone(whole.Columns), nil, nil
+	for _, column := range relation.SortedByField(whole.Columns) { // so that the order of the list does not matter
+		column.Value.Walk(func(e *expr.Expr) {
+			if isOver(e) && p.reads[e.Text] == nil {
+				p.reads[e.Text] = p.add(e, column)
+			}
+		})
+	}
+	last := p.chain(&inputs, r.Columns, ttl)
+	r.Query = &relation.Query{Input: last}
+	for i := range r.Columns {
+		column := &r.Columns[i]
+		column.Value = p.rewrite(column.Value)
+		if !column.Value.Constant() {
+			column.FromKey = nil
+		}
+		if last.Over != nil && stageOf(last.Over) == leadStage {
+			column.Timing = eventtime.Timing{}
+		}
+	}
+	return &r
+}
+
+// inputs returns a column for each part of the record that the query reads.
+func (p *overPlanner) inputs() (columns []relation.Column) {
+	parts := map[string]*expr.Expr{}
+	for _, column := range p.whole.Columns {
+		column.Value.Walk(func(e *expr.Expr) {
+			if e.Op == expr.Field || e.Op == expr.Part || expr.IsSupplied(e) {
+				parts[e.Text] = p.Place(column.Value.Pos, e)
+			}
+		})
+	}
+	for _, text := range slices.Sorted(maps.Keys(parts)) {
+		e := parts[text]
+		name := relation.FieldFor(e.Name)
+		if e.Op != expr.Field {
+			name = strings.ToLower(e.Name) + "_" + expr.ShortHash(text)
+		}
+		name = p.taken.Claim(name)
+		p.reads[text] = expr.Stored(e, expr.Field, name)
+		columns = append(columns, relation.Column{Field: name, Value: e, Read: p.reads[text]})
+	}
+	return columns
+}
+
+func (p *overPlanner) rewrite(e *expr.Expr) *expr.Expr {
+	if read := p.reads[e.Text]; read != nil || e.Constant() {
+		return p.Place(e.Pos, cmp.Or(read, e))
+	}
+	return p.Place(e.Pos, expr.New(e.Op, e.Name, e.Type, p.rewriteAll(e.Args)...))
+}
+
+func (p *overPlanner) rewriteAll(list []*expr.Expr) (rewritten []*expr.Expr) {
+	for _, e := range list {
+		rewritten = append(rewritten, p.rewrite(e))
+	}
+	return rewritten
+}
+
+// add gives a call in a column to its Over, and returns the expression that reads the result.
+func (p *overPlanner) add(e *expr.Expr, column relation.Column) *expr.Expr {
+	f := e.Args[bind.OverFunction]
+	i := slices.IndexFunc(p.whole.Columns, func(c relation.Column) bool {
+		return expr.SameText(c.Value, e.Args[bind.OverTime])
+	})
+	switch {
+	case p.whole.Updating:
+		return p.Refuse(e.Pos, "OVER on rows that change", "use it on a stream, or after GROUP BY with a window")
+	case i >= 0 && isOtherTime(p.whole.Columns[i]):
+		return p.Refuse(e.Pos, "OVER by a timestamp that is not the event time", "ORDER BY a column with a WATERMARK, "+
+			"in a view before any LEAD, subquery or join without time bounds")
+	case i < 0 || !ordersStream(p.whole.Columns[i]):
+		return p.RefuseOverOrder(e.Pos, strings.ToUpper(f.Name))
+	case f.Name == "lead" && p.whole.Columns[i].IsProcTime:
+		return p.Refuse(e.Pos, "LEAD by PROCTIME()", "order by a column with a WATERMARK, or use LAG")
+	}
+	name := column.Field
+	if strings.Contains(column.Name, "$") { // such a name depends on the position
+		name = f.Name + "$" + expr.ShortHash(e.Text)
+	} else if !expr.SameText(column.Value, e) || p.taken[name] {
+		name += "$" + f.Name
+	}
+	call := relation.OverCall{Aggregate: relation.Aggregate{Field: p.taken.Claim(name), Function: f.Name, Pos: e.Pos}}
+	call.Range, call.Read = e.Args[bind.OverUnit].Name == "RANGE", expr.Stored(e, expr.Field, call.Field)
+	call.Preceding, _ = strconv.ParseInt(e.Args[bind.OverPreceding].Name, 10, 64) // intLiteral has written it
+	args := append(p.rewriteAll(f.Args), nil, nil, nil)
+	call.Argument, call.Default = args[0], args[2]
+	if args[1] != nil {
+		call.Offset = args[1].Name
+	}
+	o := p.overFor(e, i)
+	o.Calls = append(o.Calls, call)
+	return call.Read
+}
+
+// ordersStream reports whether the column is PROCTIME(), or at a bounded distance from the event time.
+func ordersStream(c relation.Column) bool { return c.IsProcTime || c.Timing.Known }
+
+func isOtherTime(c relation.Column) bool { return c.Value.Type.IsTimestamp() && !ordersStream(c) }
+
+// roleField matches the fields that can be part of an operator's name without ambiguity.
+var roleField = regexp.MustCompile(`^[A-Za-z_]\w{0,23}$`)
+
+// overFor returns the Over of a call. Its role depends on no other call, so that it survives edits.
+func (p *overPlanner) overFor(e *expr.Expr, time int) *relation.Over {
+	const mostNamed = 3
+	by := p.whole.Columns[time]
+	key, role := p.Apply(e.Pos, "ROW", expr.KeyParts(p.rewriteAll(e.Args[bind.OverPartition].Args))...), "over"
+	if by.IsProcTime {
+		role = "arrivals"
+	}
+	for i, part := range key.Args {
+		if part.Op != expr.Field || !roleField.MatchString(part.Name) || i == mostNamed {
+			role += "-" + expr.ShortHash(key.Text)
+			break
+		}
+		role += "-" + part.Name
+	}
+
+	moves := !by.IsProcTime && !by.Timing.IsFixed()
+	if moves {
+		role += "-by-" + expr.ShortHash(by.Value.Text)
+	}
+	if p.overs[role] == nil {
+		p.overs[role] = &relation.Over{Role: role, Key: key, OnArrival: by.IsProcTime, Time: time, Moves: moves}
+	}
+	return p.overs[role]
+}
+
+// chain connects the Overs behind in, and returns the last. It updates the timings of results.
+func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, ttl string) *relation.Relation {
+	byStage := func(a, b *relation.Over) int { return cmp.Or(stageOf(a)-stageOf(b), strings.Compare(a.Role, b.Role)) }
+	for _, o := range slices.SortedFunc(maps.Values(p.overs), byStage) {
+		at := o.Calls[0].Pos
+		switch {
+		case !p.Admit(at, len(in.Columns)+len(o.Calls)):
+			return in
+		case len(o.Calls) > maxOverCalls:
+			p.Errorf(at, "a partition may have %d different calls with OVER; move some into a subquery", maxOverCalls)
+		case in.Over != nil && stageOf(in.Over) == leadStage:
+			p.Unsupported(at, "LEAD over two different partitions", "write one query for each")
+		}
+		o.Input, o.TTL = in, ttl
+		if by := results[o.Time]; !o.OnArrival && !by.Timing.IsFixed() {
+			o.Retime = relation.RetimeColumns(results, by.Read, by.Timing)
+			o.Retime.From = p.rewrite(by.Value)
+		}
+		r := &relation.Relation{Name: in.Name, Previously: in.Previously, Pos: at, Facts: in.Facts, Over: o}
+		for _, column := range in.Columns {
+			r.Columns = append(r.Columns, relation.Column{
+				Field: column.Field, Value: p.Place(at, column.Read), Read: column.Read,
+			})
+		}
+		for _, call := range o.Calls {
+			r.Columns = append(r.Columns, relation.Column{Field: call.Field, Read: call.Read})
+		}
+		in = r
+	}
+	return in
+}
+
+// maxOverCalls is the limit of the verb.
+const maxOverCalls = 200

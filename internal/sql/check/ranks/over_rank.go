@@ -1,0 +1,62 @@
+package ranks
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// A rank by time is a top-N if a limit follows, and otherwise a call of the verb over.
+
+// NeedsOverVerb reports whether the window functions of s are more than a possible top-N.
+func NeedsOverVerb(s *syntax.Select) bool {
+	calls := s.WindowCalls
+	if len(calls) != 1 {
+		return len(calls) > 1
+	}
+	isItem := slices.ContainsFunc(s.Items, func(i syntax.Item) bool { return i.Expr == calls[0] })
+	inQualify := s.Qualify != nil && hasFrame(s.Qualify)
+	return calls[0].Over == nil || s.Distinct || !isItem && !inQualify
+}
+
+func hasFrame(e *syntax.Expr) bool { return e.Frame != nil || slices.ContainsFunc(e.Args, hasFrame) }
+
+// CountsByTime reports whether the rank e is computed with the other window functions of s.
+func CountsByTime(b *clause.Builder, names *clause.Scope, s *syntax.Select, e *syntax.Expr) bool {
+	if by := e.Over.By; len(by) != 1 || by[0].Descending || b.Exhausted() || !NeedsOverVerb(s) {
+		return false
+	}
+	trial := bind.Binder{Report: &syntax.Report{}} // the order of a top-N may name an alias
+	time := trial.Bind(names, e.Over.By[0].Expr)
+	b.Weight += trial.Weight
+	_, bound := syntax.WindowCall(e.Over.By[0].Expr)
+	t := relation.TimingOf(time, names.Columns)
+	return bound != "" || t.Known && (!t.Inferred || b.Forms.Take()) || relation.IsProcTime(time, names.Columns)
+}
+
+// withoutLimit returns all rows of a numbered relation, or nil if its order is not that of time.
+func withoutLimit(b *clause.Builder, numbered *relation.Relation) *relation.Relation {
+	n := numbered.Numbering
+	whole := *n.Candidates
+	if n.Unlimited != nil || len(n.SortColumns) != 1 || n.By[0].Descending || whole.Updating ||
+		!ordersStream(whole.Columns[n.SortColumns[0]]) {
+		return n.Unlimited
+	}
+	whole.Columns = slices.Clone(whole.Columns)
+	var partition []*expr.Expr
+	for _, i := range n.PartitionColumns {
+		partition = append(partition, whole.Columns[i].Value)
+	}
+	whole.Columns[n.Number].Value = b.RankOver(n.Call, partition, whole.Columns[n.SortColumns[0]].Value)
+	whole.Columns[n.Number].Over = nil
+	r := planOver(b, &whole, n.TTL)
+	r.Columns, n.Unlimited = r.Columns[:len(numbered.Columns)], r
+	for i, column := range numbered.Columns { // a view may have renamed them
+		r.Columns[i].Name = column.Name
+	}
+	return r
+}

@@ -1,0 +1,241 @@
+package ranks
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// rank returns the rows of a numbered relation up to a limit, or nil after an error.
+func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.Relation {
+	n, in := numbered.Numbering, numbered.Numbering.Candidates
+	switch {
+	case n.Ranks[limit] != nil:
+		return n.Ranks[limit]
+	case slices.ContainsFunc(in.Columns, func(c relation.Column) bool { return c.Value.Has(expr.HasError) }):
+		return nil
+	case limit < 1 || limit > function.MaxRanks:
+		b.Errorf(n.Pos, "the limit is %d rows, expected 1 to %d", limit, function.MaxRanks)
+		return nil
+	}
+	var partition []*expr.Expr
+	for _, i := range n.PartitionColumns {
+		partition = append(partition, in.Columns[i].Read)
+	}
+	k := &relation.Rank{Input: in, Limit: limit, TTL: n.TTL, Key: b.Apply(n.Pos, "ROW", expr.KeyParts(partition)...)}
+	if n.Call != nil && n.Call.Text != "ROW_NUMBER" {
+		k.Ties = strings.ToLower(n.Call.Text)
+	}
+	k.Fields = slices.DeleteFunc(relation.SortedByField(in.Columns), func(c relation.Column) bool { return c.Over != nil })
+	r := &relation.Relation{
+		Name: numbered.Name, Previously: numbered.Previously, Pos: n.Pos, Rank: k, Columns: slices.Clone(numbered.Columns),
+	}
+	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches, Loadable: in.Loadable && !k.Several()}
+	rankKeys(b, r, n)
+	chooseRankKind(b, r, n)
+	if k.Kind != relation.First {
+		readFromList(r)
+	}
+	if len(b.Errors) == 0 { // a second check of the statement must find the errors again
+		n.Ranks[limit] = r
+	}
+	return r
+}
+
+// rankKeys sets the unique key of r, and the column of ROW_NUMBER.
+func rankKeys(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
+	k, fromKey := r.Rank, map[string]*expr.Expr{}
+	var parts []*expr.Expr
+	for i, value := range k.Key.Args {
+		column := k.Fields[slices.IndexFunc(k.Fields, func(c relation.Column) bool { return expr.SameText(c.Read, value) })]
+		part := expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(i+1))
+		if column.Value.Column != "" &&
+			!slices.ContainsFunc(r.Columns, func(c relation.Column) bool { return c.Field == column.Field }) {
+			column.Name = column.Value.Column
+		}
+		fromKey[column.Value.Text], parts = part, append(parts, part)
+		r.Key = append(r.Key, relation.Column{Name: column.Name, FromKey: part})
+	}
+	for i, column := range r.Columns {
+		if part := fromKey[column.Value.Text]; part != nil || !column.Value.Constant() {
+			r.Columns[i].FromKey = part
+		}
+	}
+	bigint := types.Of(types.BigInt)
+	number := expr.New(expr.Cast, "CAST", bigint, expr.IntLiteral(1))
+	if k.Several() {
+		k.RowKey = b.Apply(n.Pos, "ROW", append(parts, expr.New(expr.Field, expr.PositionField, bigint))...)
+		number = expr.New(expr.Part, "KEY", bigint, expr.IntLiteral(len(parts)+1))
+		r.Key = append(r.Key, relation.Column{Name: "ROW_NUMBER()", FromKey: number})
+	}
+	k.Number = number
+	if k.Ties != "" {
+		k.Number, r.Key[len(parts)].Name = expr.New(expr.Field, expr.PlaceField, bigint), "the position in the list"
+		r.Columns[n.Number].Read, r.Columns[n.Number].FromKey = k.Number, nil
+	} else if n.Number >= 0 {
+		r.Columns[n.Number].Read, r.Columns[n.Number].FromKey = number, number
+	}
+}
+
+// chooseRankKind decides how r is computed.
+func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
+	k, columns := r.Rank, n.Candidates.Columns
+	for i, key := range n.By {
+		column := columns[n.SortColumns[i]]
+		if key.NullsFirst && !column.Timing.IsExact() {
+			k.By = append(k.By, relation.Term{Value: b.Apply(n.Pos, "IS NULL", column.Read), Descending: true})
+		}
+		k.By = append(k.By, relation.Term{Value: column.Read, Descending: key.Descending})
+	}
+	for _, i := range n.PartitionColumns {
+		if t := columns[i].Timing; t.Window != nil && !t.Nullable && (!t.Inferred || b.Forms.Take()) {
+			closeWith(r, t)
+			k.Until = t.Deadline(columns[i].Read)
+			break
+		}
+	}
+	if len(n.SortColumns) > 0 && !k.Input.Updating && k.Ties == "" {
+		rankByTime(b, r, n)
+	}
+}
+
+// rankByTime handles an order of a stream that ends with the event time or PROCTIME().
+func rankByTime(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
+	k, last := r.Rank, len(n.SortColumns)-1
+	by, descending := n.Candidates.Columns[n.SortColumns[last]], n.By[last].Descending
+	deduplicates := k.Limit == 1 && last == 0 && n.Number >= 0 && (by.Timing.IsTime() || by.IsProcTime)
+	if k.Limit == 1 && k.Window == nil && n.StartsByOtherTime() && b.Forms.Take() {
+		k.Retime = relation.RetimeColumns(r.Columns, by.Read, by.Timing)
+		deduplicates = true
+	}
+	if deduplicates && k.Window == nil {
+		deduplicate(b, r, by, descending)
+	} else if descending && (deduplicates || by.IsProcTime) {
+		preferLater(b, k)
+	}
+}
+
+// closeWith gives r tumbling windows that end after the last record of each value of a bound.
+func closeWith(r *relation.Relation, bound eventtime.Timing) {
+	w, last := bound.Window, bound.FromEnd+bound.Lag.Upper
+	r.Rank.Window = &eventtime.Window{
+		Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every, Zone: w.Zone,
+	}
+	// Both windows of a repeated hour may share a deadline, which is then not the end of the first.
+	exact := bound.Local == nil || w.Zone != "" || bound.Lag.Width() < w.Every
+	r.Updating, r.Key = false, nil
+	for i := range r.Columns {
+		if t := &r.Columns[i].Timing; t.Window == w && exact {
+			t.Lag = eventtime.Exactly(last - t.FromEnd).Lag
+		} else {
+			*t = t.HeldFor(bound.LongestWait())
+		}
+	}
+}
+
+// deduplicate makes r keep the first or the last row by a time.
+func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, last bool) {
+	k := r.Rank
+	k.Deduplicates, k.OnArrival = true, by.IsProcTime
+	if !last {
+		k.Kind, r.Updating, r.Key = relation.First, false, nil
+		return
+	}
+
+	r.Versioned = !k.OnArrival
+	if r.Versioned && !connector.Expires(k.TTL) {
+		preferLater(b, k)
+		return
+	}
+	k.Kind = relation.Last
+	if k.OnArrival {
+		lastToArrive(b, r)
+	} else {
+		lastByTime(b, r, by.Read)
+	}
+}
+
+// lastToArrive stores each column in an ARRAY, because the aggregate last skips nulls.
+func lastToArrive(b *clause.Builder, r *relation.Relation) {
+	for _, field := range r.Rank.Fields {
+		if field.Read.Op == expr.Field {
+			boxed := b.Apply(r.Pos, "ARRAY", field.Read)
+			r.Rank.Aggregates = append(r.Rank.Aggregates, relation.Aggregate{
+				Field: field.Field, Function: "last", Pos: r.Pos, Argument: boxed,
+			})
+			reread(r, field, b.Apply(r.Pos, "ITEM", expr.Stored(boxed, expr.Field, field.Field), expr.IntLiteral(1)))
+		}
+	}
+}
+
+// lastByTime stores the row in a text that sorts by time. The
+// field is named after the columns, so that a stored row never lacks one.
+func lastByTime(b *clause.Builder, r *relation.Relation, time *expr.Expr) {
+	arrival := arrivalOrder(b, r.Rank.Input)
+	args := []*expr.Expr{time, arrival[0]}
+	if len(arrival) > 1 { // the first field decides among equal offsets
+		args = append(args, expr.StringLiteral(positionsField), arrival[1])
+	}
+	storeVersion(b.Binder, r.Rank, r.Pos, args...)
+}
+
+// storeVersion makes k keep the row with the greatest args, which are the first ones of ROW_VERSION.
+func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos, args ...*expr.Expr) {
+	for _, field := range k.Fields {
+		args = append(args, expr.StringLiteral(field.Field), field.Read)
+	}
+	version := b.Apply(at, "ROW_VERSION", args...)
+	k.Aggregates = []relation.Aggregate{
+		{Field: "row$" + expr.ShortHash(version.Text), Function: "max", Pos: at, Argument: version},
+	}
+}
+
+func reread(r *relation.Relation, field relation.Column, read *expr.Expr) {
+	if i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.Field == field.Field }); i >= 0 {
+		r.Columns[i].Read = read
+	}
+}
+
+// readFromList describes the columns of rows that have been stored whole.
+func readFromList(r *relation.Relation) {
+	weight := 0
+	for _, field := range r.Rank.Fields {
+		weight += field.Read.Weight
+	}
+	for i := range r.Columns {
+		column := &r.Columns[i]
+		column.Read, column.IsProcTime = expr.Weighing(column.Read, weight), false
+		if r.Updating {
+			column.Timing = eventtime.Timing{}
+		}
+	}
+}
+
+// Regroup returns the table in under another key. A row that moves leaves one position and enters
+// another, in either order. An aggregate counts both changes, where a plain delete could come last.
+func Regroup(b *clause.Builder, in *relation.Relation, key []relation.Column) *relation.Relation {
+	var parts []*expr.Expr
+	for _, column := range key {
+		parts = append(parts, column.Read)
+	}
+	k := &relation.Rank{
+		Kind: relation.Last, Input: in, Limit: 1, Fields: relation.SortedByField(in.Columns),
+		Key: b.Apply(in.Pos, "ROW", expr.KeyParts(parts)...),
+	}
+	k.TTL = "1ms" // a key leaves with its last final row
+	storeVersion(b.Binder, k, in.Pos, expr.CastTo(expr.Null(), types.Of(types.Timestamp)), expr.IntLiteral(0))
+	r := &relation.Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
+	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches}
+	rankKeys(b, r, &relation.Numbering{Order: &syntax.Order{Pos: in.Pos}, Number: -1})
+	readFromList(r)
+	return r
+}

@@ -1,0 +1,35 @@
+package ranks
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// LimitInJoin applies a limit such as r.rn <= 3, from ON or WHERE, to a side of a join whose
+// ROW_NUMBER needs one. The condition also stays where it is. The result is nil after an error.
+func LimitInJoin(b *clause.Builder, q clause.Context, f *syntax.From, r *relation.Relation) *relation.Relation {
+	if r.Numbering.Number < 0 || withoutLimit(b, r) != nil {
+		return r
+	}
+
+	names := b.Aliased(f, r.Columns)
+	alias, number := cmp.Or(f.Alias.Text, f.Table.Text), names.Columns[r.Numbering.Number].Name
+	isOther := func(e *syntax.Expr) bool {
+		isNumber := e.Kind == syntax.Column && e.Name.Text == number && cmp.Or(e.Table.Text, alias) == alias
+		return !isNumber && e.Kind != syntax.Literal
+	}
+
+	limits := slices.DeleteFunc(slices.Concat(syntax.SplitAnd(q.Where), syntax.SplitAnd(q.On)), func(e *syntax.Expr) bool {
+		return e.Kind != syntax.Call || syntax.IsSubquery(e) || slices.ContainsFunc(e.Args, isOther)
+	})
+	if len(limits) == 0 {
+		return r
+	}
+
+	ranked, _ := LimitBy(b, r, names, syntax.AllOf(limits))
+	return ranked
+}

@@ -1,0 +1,94 @@
+package ranks
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// positionsField is the field of Relation.Hidden, and carriedPositions is the same in a Side.
+const positionsField, carriedPositions = "positions$", "positions"
+
+// positionDigits are enough for the elements of one record.
+const positionDigits = 8
+
+// arrivalOrder returns the values that order rows of r with one time: the offset, and then the
+// positions if UNNEST has made several rows of a record.
+func arrivalOrder(b *clause.Builder, r *relation.Relation) []*expr.Expr {
+	values := []*expr.Expr{expr.New(expr.Part, "METADATA", types.Of(types.BigInt), expr.StringLiteral("offset"))}
+	if p := positionsOf(b, r); p != nil {
+		values = append(values, p)
+	}
+	return values
+}
+
+// preferLater gives the ties of k to the later row.
+func preferLater(b *clause.Builder, k *relation.Rank) {
+	for _, value := range arrivalOrder(b, k.Input) {
+		k.By = append(k.By, relation.Term{Value: value, Descending: true})
+	}
+}
+
+// positionsOf makes the records of r carry a text that sorts by the positions of each UNNEST before
+// r. It returns the expression that reads the text, or nil without UNNEST.
+func positionsOf(b *clause.Builder, r *relation.Relation) *expr.Expr {
+	switch {
+	case r.Query != nil && r.Query.Group == nil:
+		return hidePositions(r, positionsOf(b, r.Query.Input))
+	case r.Over != nil:
+		return hidePositions(r, positionsOf(b, r.Over.Input))
+	case r.Rank != nil && r.Rank.Kind == relation.First:
+		return positionsOf(b, r.Rank.Input)
+	case r.Join != nil && r.Join.Kind != relation.Interval && r.Join.Kind != relation.Regular:
+		return carryPositions(b, r.Join.Left)
+	case r.WindowRows != nil && r.WindowRows.Table == nil:
+		return carryPositions(b, r.WindowRows.Rows)
+	case r.Unnest != nil && r.Unnest.Lookup != nil:
+		return carryPositions(b, r.Unnest.Parent)
+	case r.Unnest != nil:
+		text := expr.CastTo(expr.New(expr.Field, expr.PositionField, types.Of(types.Int)), types.Of(types.String))
+		parts := []*expr.Expr{
+			expr.StringLiteral(""), b.Apply(r.Pos, "LPAD", text, expr.IntLiteral(positionDigits), expr.StringLiteral("0")),
+		}
+		if outer := carryPositions(b, r.Unnest.Parent); outer != nil {
+			parts = slices.Insert(parts, 1, outer)
+		}
+		return b.Apply(r.Pos, "CONCAT_WS", parts...)
+	}
+	return unionPositions(b, r.Union)
+}
+
+// unionPositions gives the field to all branches if one needs it.
+func unionPositions(b *clause.Builder, branches []*relation.Relation) (read *expr.Expr) {
+	for _, branch := range branches {
+		if p := positionsOf(b, branch); p != nil {
+			read = p
+		}
+	}
+	for _, branch := range branches {
+		if read != nil && branch.Hidden == nil {
+			hidePositions(branch, expr.StringLiteral(""))
+		}
+	}
+	return read
+}
+
+func hidePositions(r *relation.Relation, positions *expr.Expr) *expr.Expr {
+	if positions == nil {
+		return nil
+	}
+	r.Hidden = []relation.Column{{Field: positionsField, Value: positions}}
+	return expr.Stored(positions, expr.Field, positionsField)
+}
+
+func carryPositions(b *clause.Builder, s *relation.Side) *expr.Expr {
+	p := positionsOf(b, s.Input)
+	if p == nil {
+		return nil
+	}
+	s.Used[carriedPositions] = relation.Column{Field: carriedPositions, Value: p}
+	return expr.Stored(p, expr.Field, carriedPositions)
+}

@@ -1,0 +1,47 @@
+package windows
+
+import (
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// cumulate completes w with the intervals of its call. It returns nil after an error.
+func cumulate(b *bind.Binder, w *eventtime.Window, at syntax.Pos, millis []int64) *eventtime.Window {
+	if !w.Measure(millis) || w.Size%w.Every != 0 {
+		b.Errorf(at, "expected CUMULATE(t, time, step, size [, offset]), with a size of 1 to %d whole steps",
+			function.MaxHops)
+		return nil
+	}
+	if len(millis) > 2 {
+		w.Offset = millis[2] % w.Size
+	}
+	if !align(b, w, at) {
+		return nil
+	}
+	start := periodOf(b, w, at, w.Of)
+	w.StartAt(start)
+	if w.NeedsGroup() {
+		end := expr.New(expr.Call, "CUMULATE_END", start.Type, start) // only GROUP BY can give its value
+		end.Traits |= expr.ReadsHop
+		w.SetBounds(start, end)
+	}
+	return w
+}
+
+// periodOf returns the common start of the windows that contain a time.
+func periodOf(b *bind.Binder, w *eventtime.Window, at syntax.Pos, time *expr.Expr) *expr.Expr {
+	return b.Apply(at, "WINDOW_START", time, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset))
+}
+
+// eachStep returns what copies a record into each of its windows, and makes the bounds read the copy.
+func eachStep(b *bind.Binder, w *eventtime.Window, at syntax.Pos) *relation.Unnest {
+	ends := b.Apply(at, "CUMULATE_ENDS", w.Of, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset),
+		expr.IntLiteral(w.Every))
+	end := expr.New(expr.Field, expr.ElementField, w.Start.Type)
+	w.SetBounds(periodOf(b, w, at, expr.Later(end, -1)), end)
+	return &relation.Unnest{Alias: "windows", Collection: ends}
+}

@@ -1,0 +1,37 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// StampRows makes the changing rows of in keep the timestamp of their last change, which is then
+// their PROCTIME(). A row that is taken back must have the value that it had when it was new.
+func StampRows(b *clause.Builder, q clause.Context, at syntax.Pos, in *clause.Input) {
+	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: at, Facts: in.Facts}
+	r.Query = &relation.Query{Input: in.Relation, Once: true}
+	r.Columns = append(b.Copies(at, in.Names.Columns), relation.Column{
+		Name: "proctime$", Value: b.Place(at, expr.ProcTime()),
+	})
+	b.Project(r, in.Names.Columns)
+
+	columns := slices.Clone(in.Names.Columns)
+	for i := range columns {
+		columns[i].Read, columns[i].Use = r.Columns[i].Read, nil
+	}
+
+	stamp := r.Columns[len(columns)]
+	in.Relation, in.Times = r, []relation.Column{stamp}
+	in.Names.Columns, in.Names.Stamp = columns, stamp.Read
+}
+
+// carryStamp makes s carry the stamp of its rows, and returns the expression that reads it.
+func carryStamp(s *relation.Side, stamp *expr.Expr) *expr.Expr {
+	field := s.Fields.Claim("proctime")
+	s.Used[field] = relation.Column{Field: field, Value: stamp}
+	return expr.Stored(stamp, expr.Field, field)
+}

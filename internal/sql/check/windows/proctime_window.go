@@ -1,0 +1,124 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// A window on PROCTIME() goes by the timestamps of the records. Behind a step with state, those are
+// event times, because the step itself may depend on them. The functions of this file turn
+// PROCTIME() into an ordinary time column for such a window. useKafkaTime handles all other inputs.
+
+// followRecordTime prepares in for a window, if that is one on PROCTIME() behind a step with state.
+func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause.Input) {
+	in.Names.Updating = in.Updating
+	trial := bind.Binder{Report: &syntax.Report{}, Weight: b.Weight, Zone: b.Zone}
+	by := trial.Bind(in.Names, call.Time)
+	if syntax.CallsProcTime(call.Time) { // changing rows have no stamp yet
+		by = expr.ProcTime()
+	}
+	if !relation.IsProcTime(by, in.Names.Columns) || ByKafkaTime(in.Relation) != nil || WithAnyTime(in.Relation) == nil {
+		return
+	}
+
+	b.Warnf(call.Time.Pos, "this window on PROCTIME() uses the event time of its input, or the Kafka timestamps "+
+		"of a table without a WATERMARK; on a quiet topic, the last window stays open unless 'weir.time.follow' is 'clock'")
+	in.Relation = WithAnyTime(in.Relation)
+
+	now := relation.Column{Read: expr.ProcTime().Args[0], Timing: eventtime.Exactly(0)}
+	switch {
+	case !in.Updating:
+		in.Times, in.Names.Stamp = append(slices.Clone(in.Times), now), now.Read
+	case relation.TimingOf(by, rowTimes{}.of(in.Relation)).Known:
+		return
+	default:
+		StampRows(b, q, call.Pos, in)
+		in.AddToNames("-" + in.Alias)
+		now = relation.Column{Read: in.Names.Stamp}
+	}
+
+	columns := slices.Clone(in.Names.Columns)
+	for i, column := range columns {
+		if column.IsProcTime {
+			columns[i].Read, columns[i].Timing, columns[i].IsProcTime = now.Read, now.Timing, false
+		}
+	}
+	in.Names.Columns = columns
+}
+
+// WithAnyTime returns r if that has event time, and otherwise a copy that has. Other readers of r
+// keep their steps. It returns nil if r has rows that come from no table.
+func WithAnyTime(r *relation.Relation) *relation.Relation {
+	switch {
+	case r.Timed:
+		return r
+	case ByKafkaTime(r) != nil:
+		return r.Retimed
+	case r.WithTime != nil:
+		return r.WithTime
+	}
+
+	second := *r
+	second.Timed, second.Loadable = true, false
+	second.AddToNames("-proctime")
+
+	inputs := detach(&second)
+	if inputs == nil && r.Table == nil {
+		return nil
+	}
+	for _, input := range inputs {
+		if *input = WithAnyTime(*input); *input == nil {
+			return nil
+		}
+	}
+
+	if t := second.Table; t != nil {
+		t.Time, t.Disorder = expr.ProcTime(), kafkaDisorder
+		t.Time.Pos = r.Pos
+	}
+	if second.Join != nil {
+		second.Join.OnArrival = false
+	}
+	r.WithTime = &second
+	return &second
+}
+
+// detach gives r its own copy of its step, and returns the inputs from which it gets event time.
+func detach(r *relation.Relation) (inputs []**relation.Relation) {
+	switch {
+	case r.Table != nil:
+		r.Table = new(*r.Table)
+	case r.Query != nil:
+		r.Query = new(*r.Query)
+		inputs = append(inputs, &r.Query.Input)
+	case r.Over != nil:
+		r.Over = new(*r.Over)
+		inputs = append(inputs, &r.Over.Input)
+	case r.Rank != nil:
+		r.Rank = new(*r.Rank)
+		inputs = append(inputs, &r.Rank.Input)
+	case r.Unnest != nil:
+		r.Unnest = new(*r.Unnest)
+		r.Unnest.Parent = new(*r.Unnest.Parent)
+		inputs = append(inputs, &r.Unnest.Parent.Input)
+	case r.Join != nil:
+		r.Join = new(*r.Join)
+		r.Join.Left, r.Join.Right = new(*r.Join.Left), new(*r.Join.Right)
+		inputs = append(inputs, &r.Join.Left.Input)
+		if r.Join.Kind != relation.Latest {
+			inputs = append(inputs, &r.Join.Right.Input)
+		}
+	default:
+		r.Union = slices.Clone(r.Union)
+		for i := range r.Union {
+			inputs = append(inputs, &r.Union[i])
+		}
+	}
+	return inputs
+}

@@ -1,0 +1,69 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// windowRows returns the columns of in followed by the bounds of w, or nil after an error. where
+// precedes the window, and may be nil.
+func windowRows(
+	b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input, where *syntax.Expr,
+) *clause.Input {
+	at := w.Call.Pos
+	if !b.Admit(at, len(in.Names.Columns)) {
+		return nil
+	}
+
+	s := &relation.WindowRows{Rows: clause.NewSide(in, "l_", at), Window: w}
+	if where != nil {
+		s.Where = b.PerRow(b.Condition(in.Names, where, "WHERE"), "WHERE")
+	}
+	if w.Timing.Nullable {
+		s.Where = b.And(s.Where, b.IsNotNull(w.By))
+	}
+
+	names := clause.ScopeOf(s.Rows.Columns)
+	if w.Gap > 0 {
+		var partition []*expr.Expr
+		for _, e := range w.Call.Partition {
+			partition = append(partition, b.PerRow(b.Storable(b.Bind(names, e)), "PARTITION BY"))
+		}
+		s.Rows.Key = b.Apply(at, "ROW", expr.KeyParts(partition)...)
+	}
+
+	columns := relation.WithoutTiming(s.Rows.Columns) // a session has no greatest length
+	for i := range columns {
+		columns[i].IsProcTime, columns[i].FromKey = false, nil
+	}
+
+	bounds := relation.WindowColumns(w, true)
+	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
+	bounds[0].Read, bounds[1].Read, bounds[2].Read = w.FromInstants(from, to)
+
+	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: at, WindowRows: s}
+	r.Facts = relation.Facts{Timed: true, Branches: in.Branches}
+	if q.Joined {
+		r.AddToNames("-" + in.Alias)
+	}
+	rows := &clause.Input{Relation: r, Names: clause.ScopeOf(slices.Concat(columns, bounds)), Alias: in.Alias}
+
+	time := b.Bind(names, w.Call.Time)
+	if !in.Updating {
+		s.Retime = eventtime.RetimeTo(time, w.Timing)
+		return rows
+	}
+
+	if syntax.CallsProcTime(w.Call.Time) {
+		time = carryStamp(s.Rows, b.Place(at, in.Names.Stamp))
+	}
+	s.Table = &relation.TableWindows{Time: time, Wait: tableWait(b, w, in.Relation)}
+	rows.Closed = &eventtime.Window{Start: bounds[0].Read, End: bounds[1].Read, Time: bounds[2].Read}
+	bounds[1].Timing.Window.OverTable = true
+	return rows
+}

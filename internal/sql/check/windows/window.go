@@ -1,0 +1,162 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// windowOf checks the time and the intervals of a window. It returns nil after an error.
+func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventtime.Window {
+	by := b.Bind(in.Names, call.Time)
+	w := &eventtime.Window{Kind: call.Kind, Call: call, Of: by, By: by, Timing: eventtime.Exactly(0)}
+	switch {
+	case in.Updating:
+		w.Timing = rowTime(b, by, in)
+	case !relation.IsProcTime(by, in.Names.Columns):
+		w.Timing = b.BoundedTime(by, slices.Concat(in.Names.Columns, in.Times)).ByValue()
+	case !useKafkaTime(b, by.Pos, in):
+		return nil
+	}
+	if !w.Timing.Known {
+		return nil
+	}
+
+	var millis []int64
+	for _, interval := range call.Intervals {
+		n, ok := expr.MillisOf(b.Bind(clause.NewScope("", nil), interval))
+		if !ok || n > expr.MaxShift {
+			b.Errorf(interval.Pos, "expected a literal such as INTERVAL '10' MINUTE, with a unit from MILLISECOND to WEEK")
+			return nil
+		}
+		millis = append(millis, n)
+	}
+	if w.Cumulates() {
+		return cumulate(b.Binder, w, call.Pos, millis)
+	}
+	if !w.Measure(millis) {
+		b.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
+			"or SESSION(t, time, gap), with 0 < slide <= size <= %d * slide", function.MaxHops)
+		return nil
+	}
+	if !align(b.Binder, w, call.Pos) {
+		return nil
+	}
+	for _, e := range call.Partition {
+		w.Partition = append(w.Partition, b.Bind(in.Names, e))
+	}
+	start := b.Apply(call.Pos, "WINDOW_START", w.Of, expr.IntLiteral(w.Every), expr.IntLiteral(w.Offset))
+	if w.NeedsGroup() {
+		start.Traits |= expr.ReadsHop
+	}
+	w.StartAt(start)
+	return w
+}
+
+// InFrom applies a window function in FROM. It returns nil after an error.
+func InFrom(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause.Input) *clause.Input {
+	followRecordTime(b, q, call, in)
+	w := windowOf(b, call, in)
+	if w == nil {
+		return nil
+	}
+
+	warnOfNullTimes(b, q, w, in)
+	if in.Updating || w.Gap > 0 && q.Joined {
+		return windowRows(b, q, w, in, nil)
+	}
+	return windowedStream(b, q, w, in)
+}
+
+// windowedStream is InFrom for a stream whose rows need not wait for their window.
+func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input) *clause.Input {
+	call := w.Call
+	perRow := !w.OnlyGroups() && (q.Joined || !q.Grouped || b.Forms.Expanded[call] && b.Forms.Take())
+	switch {
+	case w.OnlyGroups() && q.Joined:
+		b.RefuseUngrouped(call.Pos, w)
+	case perRow && w.Cumulates() && w.NeedsGroup():
+		return joins.Expand(b, q, in, eachStep(b.Binder, w, call.Pos), relation.WindowColumns(w, false))
+	case perRow && (w.NeedsGroup() || w.Timing.Nullable): // a null has no window
+		starts := b.Apply(call.Pos, "HOP_STARTS", w.Of, expr.IntLiteral(w.Every), expr.IntLiteral(w.Offset),
+			expr.IntLiteral(w.Size))
+		w.StartAt(expr.New(expr.Field, expr.ElementField, w.Start.Type))
+		return joins.Expand(b, q, in, &relation.Unnest{Alias: "windows", Collection: starts},
+			relation.WindowColumns(w, false))
+	default:
+		if w.Timing.Nullable && !w.NeedsGroup() { // the query may group by less than the window
+			in.Condition = b.IsNotNull(w.By)
+		}
+		if w.Gap > 0 {
+			plain := *in
+			in.SessionRows = func() *clause.Input { return windowRows(b, q, w, &plain, nil) }
+		}
+		in.Window, in.Names = w, clause.ScopeOf(slices.Concat(in.Names.Columns, relation.WindowColumns(w, false)))
+		return in
+	}
+	return nil
+}
+
+// InGroupBy checks a window in GROUP BY, if there is one, and reports whether it is valid.
+func InGroupBy(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.Select) bool {
+	for _, e := range s.GroupBy {
+		call, bound := syntax.WindowCall(e)
+		if call == nil || bound != "" {
+			continue
+		}
+		if in.Window != nil || in.Closed != nil {
+			b.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
+			return false
+		}
+		followRecordTime(b, q, call, in)
+		if in.Window = windowOf(b, call, in); in.Window == nil {
+			return false
+		}
+		warnOfNullTimes(b, clause.Context{Where: in.Where}, in.Window, in)
+		in.Names.Bound = func(call *syntax.Window, bound string) *expr.Expr { return boundOf(b, in, call, bound) }
+	}
+	return in.Window == nil || !in.Updating || groupTable(b, q, in, s)
+}
+
+// boundOf checks a call such as TUMBLE_START.
+func boundOf(b *clause.Builder, in *clause.Input, call *syntax.Window, bound string) *expr.Expr {
+	switch w := windowOf(b, call, in); {
+	case w == nil:
+		return expr.Invalid()
+	case w.Kind != in.Window.Kind || w.Gap != in.Window.Gap || w.End.Text != in.Window.End.Text:
+		return b.Fail(call.Pos, "this is not the window of GROUP BY; repeat its arguments")
+	default:
+		return w.Bound(bound)
+	}
+}
+
+// align moves a measured window into the session's zone, and reports whether that is possible.
+func align(b *bind.Binder, w *eventtime.Window, at syntax.Pos) bool {
+	if !b.Zone.Shifts(w.Of) {
+		return true
+	}
+	w.Clocks = eventtime.ClocksOf(b.Zone)
+	switch c := w.Clocks; {
+	case w.Gap > 0:
+	case c.KeepGrid(w.Period()):
+		w.Offset = (w.Offset - c.Offsets.Lower) % w.Period()
+	case w.Size%types.Day != 0, w.Period()%types.Day != 0, w.Every%types.Day != 0 && !c.KeepGrid(w.Every):
+		b.Unsupported(at, "a window that a change of the clocks in "+string(c.Zone)+" would shift",
+			"use whole days, intervals that divide the change, such as 30 minutes, or the time zone UTC")
+		return false
+	case c.JumpOver(w.Offset):
+		b.Unsupported(at, "a window that starts at a time which "+string(c.Zone)+" skips or repeats", "choose another offset")
+		return false
+	default:
+		w.Zone, w.Of = string(c.Zone), c.Zone.ToLocal(w.Of)
+	}
+	return true
+}

@@ -1,0 +1,170 @@
+package eventtime
+
+import "github.com/weirstream/weir/internal/sql/expr"
+
+// Timing relates a column of a stream to the event time of its record. The bounds of joins and the
+// windows of top-N follow from it.
+type Timing struct {
+	// Known is false for a column that has no such relation.
+	Known bool
+	// Lag holds the event time minus the column. For window_end after GROUP BY it is [-1, -1].
+	Lag Span
+	// Nullable is true on the side of an outer join that may be absent.
+	Nullable bool
+	// Absent is set if the column is null only where a full join lacks its side.
+	Absent Absence
+	// Inferred is true for the weaker bounds that follow from a union, a choice among times, a pattern
+	// or a top-N. They must not change the first form of a step; see clause.StreamForms.
+	Inferred bool
+	// Window is set if the column is the end of a fixed window plus FromEnd.
+	Window  *Window
+	FromEnd int64
+	// Local is set if the column is a bound of window on clocks that change. Lag and FromEnd then leave
+	// out the offset of those clocks.
+	Local *ZoneClocks
+}
+
+// Absence is a side of a full join.
+type Absence struct {
+	Join  *JoinID
+	Right bool
+}
+
+// JoinID stands for the results of one join. IDs are compared by address.
+type JoinID struct{ _ byte }
+
+// Exactly returns the timing of a column that is lag before the event time.
+func Exactly(lag int64) Timing { return Timing{Known: true, Lag: Span{lag, lag}} }
+
+// ClockChange is how far the instant of a local bound is uncertain.
+func (t Timing) ClockChange() int64 {
+	if t.Local == nil {
+		return 0
+	}
+	return t.Local.Offsets.Width()
+}
+
+// LongestWait bounds the time from a record to the last one with the same value of the column.
+func (t Timing) LongestWait() int64 { return t.Lag.Width() + t.ClockChange() }
+
+// Deadline returns Rank.Until for a bound with this timing, or nil if the windows of closeWith suffice.
+func (t Timing) Deadline(bound *expr.Expr) *expr.Expr {
+	if w := t.Window; t.Lag.Width() < w.Every && (w.Zone == "" || t.FromEnd+t.Lag.Upper+1 == 0) {
+		return nil
+	}
+	return t.End(bound)
+}
+
+// End computes the time that follows the last record with the same value of a column with this timing.
+func (t Timing) End(bound *expr.Expr) *expr.Expr {
+	switch w, afterEnd := t.Window, t.FromEnd+t.Lag.Upper+1; {
+	case t.Local == nil:
+		return expr.Later(bound, t.Lag.Upper+1)
+	case w.Zone == "":
+		return expr.Later(t.Local.lastInstant(bound), t.Lag.Upper+1)
+	default:
+		return expr.Later(t.Local.Zone.FromLocal(expr.Later(bound, -t.FromEnd)), afterEnd)
+	}
+}
+
+// IsFixed reports whether the column is always at the same distance from the event time.
+func (t Timing) IsFixed() bool { return t.Known && !t.Nullable && t.Local == nil && t.Lag.Width() == 0 }
+
+// IsExact reports whether the timing is fixed, and not inferred.
+func (t Timing) IsExact() bool { return t.IsFixed() && !t.Inferred }
+
+// IsTime reports whether the column holds the event time.
+func (t Timing) IsTime() bool { return t.IsExact() && t.Lag.Lower == 0 }
+
+// Moved returns the timing of a column that is later by some milliseconds.
+func (t Timing) Moved(by int64) Timing {
+	t.Lag, t.FromEnd = Span{t.Lag.Lower - by, t.Lag.Upper - by}, t.FromEnd+by
+	return t
+}
+
+// ByValue returns t with a lag that includes every offset of a local time.
+func (t Timing) ByValue() Timing {
+	if t.Local == nil {
+		return t
+	}
+	t.Lag = t.Lag.Plus(t.Local.Offsets.Reversed())
+	t.Window, t.FromEnd, t.Local = nil, 0, nil
+	return t
+}
+
+// PairsWindows reports whether an equality of two local bounds needs no margin for their offsets. The
+// event times then tell the two windows of a repeated hour apart.
+func (t Timing) PairsWindows(other Timing) bool {
+	if t.Local == nil || other.Local == nil || t.FromEnd != other.FromEnd || t.Window.Zone != other.Window.Zone {
+		return false
+	}
+	spread := t.Lag.Width() + other.Lag.Width()
+	return spread == 0 || t.Window.Zone == "" && spread < min(t.Window.Every, other.Window.Every)
+}
+
+// SharesWindow reports whether two columns of a row are bounds of the same window.
+func (t Timing) SharesWindow(other Timing) bool { return t.Window != nil && t.Window == other.Window }
+
+// HeldFor returns t after a step whose results are up to some milliseconds later than its records.
+func (t Timing) HeldFor(millis int64) Timing {
+	t.Lag.Upper += millis
+	t.Inferred = true
+	return t
+}
+
+// Either returns the timing of a value that comes from one of two columns.
+func (t Timing) Either(other Timing) Timing {
+	if !t.Known || !other.Known {
+		return Timing{}
+	}
+
+	merged := Timing{Known: true, Inferred: true, Nullable: t.Nullable || other.Nullable}
+	if !t.isSameBound(other) {
+		merged.Lag = t.ByValue().Lag.Hull(other.ByValue().Lag)
+		return merged
+	}
+
+	merged.Lag = t.Lag.Hull(other.Lag)
+	merged.Window, merged.FromEnd, merged.Local = new(*t.Window), t.FromEnd, t.Local
+	return merged
+}
+
+// isSameBound reports whether two columns are the same bound of windows with one grid.
+func (t Timing) isSameBound(other Timing) bool {
+	a, b := t.Window, other.Window
+	if a == nil || b == nil || t.FromEnd != other.FromEnd || (t.Local == nil) != (other.Local == nil) {
+		return false
+	}
+	return a.Size == b.Size && a.Every == b.Every && a.Offset == b.Offset && a.Zone == b.Zone
+}
+
+// Complements reports whether two columns are from the two sides of a full join, so that each row
+// has at least one of them.
+func (t Timing) Complements(other Timing) bool {
+	return t.Absent.Join != nil && t.Absent.Join == other.Absent.Join && t.Absent.Right != other.Absent.Right
+}
+
+// IsWindowBound reports whether the column is a bound of a window in every row.
+func (t Timing) IsWindowBound() bool { return t.Known && t.Window != nil && !t.Nullable }
+
+// ClosesLike reports whether equal values of two window bounds have ends that differ only by their lags.
+func (t Timing) ClosesLike(other Timing) bool {
+	inUTC := t.Local == nil && other.Local == nil
+	return t.IsWindowBound() && other.IsWindowBound() && (inUTC || t.isSameBound(other))
+}
+
+// Retime makes a time the event time of the records, just before the step that reads it.
+type Retime struct {
+	From *expr.Expr
+	// Earlier and Later bound the move, in milliseconds. The step waits by Earlier.
+	Earlier, Later int64
+}
+
+// RetimeTo returns the move to a time with the timing t, or nil if that is the event time already.
+func RetimeTo(time *expr.Expr, t Timing) *Retime {
+	lag := t.ByValue().Lag
+	if lag == (Span{}) && !t.Nullable {
+		return nil
+	}
+	return &Retime{From: time, Earlier: max(lag.Upper, 0), Later: max(-lag.Lower, 0)}
+}

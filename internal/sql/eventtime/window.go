@@ -1,0 +1,74 @@
+package eventtime
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Window has the milliseconds of TUMBLE, HOP or CUMULATE, or the Gap of SESSION.
+type Window struct {
+	Size, Every, Offset, Gap int64
+	// Zone is set if the windows are days of its calendar.
+	Zone string
+
+	// Kind is TUMBLE, HOP, CUMULATE or SESSION, and Of is the time, as a local time with a Zone.
+	Kind string
+	Of   *expr.Expr
+	// By is the time as it is written, and Timing is its distance from the event time.
+	By     *expr.Expr
+	Timing Timing
+	Call   *syntax.Window
+	// Clocks is set if the bounds are local times; see zone.go.
+	Clocks *ZoneClocks
+	// Start, End and Time stand for the columns window_start, window_end and window_time.
+	Start, End, Time *expr.Expr
+	// Partition has PARTITION BY of a SESSION in FROM.
+	Partition []*expr.Expr
+	// OverTable is true for a window over changing rows. A group by its bounds is always a stream.
+	OverTable bool
+}
+
+// Measure takes the intervals of the call, and reports whether they are valid.
+func (w *Window) Measure(millis []int64) bool {
+	switch w.Kind {
+	case "SESSION":
+		w.Gap = millis[0]
+		return len(millis) == 1 && w.Gap > 0
+	case "TUMBLE":
+		millis = slices.Insert(millis, 0, millis[0])
+	}
+	if len(millis) == 2 {
+		millis = append(millis, 0)
+	}
+	if len(millis) != 3 || millis[0] <= 0 || millis[1] < millis[0] || millis[1] > millis[0]*function.MaxHops {
+		return false
+	}
+	w.Every, w.Size, w.Offset = millis[0], millis[1], millis[2]%millis[0]
+	return true
+}
+
+// NeedsGroup reports whether a record does not determine a single window.
+func (w *Window) NeedsGroup() bool { return w.Gap > 0 || w.Every != w.Size }
+
+// StartAt sets the bounds of w from its start.
+func (w *Window) StartAt(start *expr.Expr) {
+	end := expr.Later(start, w.Size)
+	if w.Gap > 0 { // no expression of the start may equal the end
+		end = expr.New(expr.Call, "SESSION_END", start.Type, start)
+	}
+	w.SetBounds(start, end)
+}
+
+// Cumulates reports whether w is a CUMULATE, whose step is Every.
+func (w *Window) Cumulates() bool { return w.Kind == "CUMULATE" }
+
+// OnlyGroups reports whether the bounds of w have no value without GROUP BY. w may be nil.
+func (w *Window) OnlyGroups() bool { return w != nil && (w.Gap > 0 || w.HasElapsedSteps()) }
+
+// Bound returns the bound with a name that syntax.WindowCall has returned.
+func (w *Window) Bound(name string) *expr.Expr {
+	return map[string]*expr.Expr{"START": w.Start, "END": w.End, "ROWTIME": w.Time, "PROCTIME": expr.ProcTime()}[name]
+}

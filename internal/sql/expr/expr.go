@@ -1,0 +1,175 @@
+package expr
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Op tells what an Expr does.
+type Op uint8
+
+// The operations.
+const (
+	// Literal has its value in Name, as syntax.Expr.Text has.
+	Literal Op = iota
+	// Field reads the field Name of the record's value as Type.
+	Field
+	// Part reads another part of the record as Type. Name is KEY, VALUE or METADATA. A literal in Args
+	// selects an element of the key from 1, a member of the key, or the kind of metadata.
+	Part
+	// Cast converts its argument to Type. Name is CAST or TRY_CAST.
+	Cast
+	// Call applies the function Name.
+	Call
+	// AggregateCall occurs only while a query is being checked.
+	AggregateCall
+)
+
+// Expr is a checked expression over one record, in which all conversions are explicit.
+type Expr struct {
+	Op   Op
+	Name string
+	Type types.Type
+	Args []*Expr
+	Pos  syntax.Pos
+	// Text is the canonical text, from which Standalone builds the same expression. Checkpoints store
+	// it, and an upgrade compares the texts of keys, so its form must not change.
+	Text string
+
+	// Column is the name of the column that the expression is a reference to, if any.
+	Column string
+	Traits Traits
+	// Weight is the length that Text would have with the expressions of views in place of their columns.
+	// Those count up to MaxInherited.
+	Weight int
+}
+
+// Traits are facts about an expression or any of its parts.
+type Traits uint8
+
+// The traits.
+const (
+	ReadsRecord Traits = 1 << iota
+	HasAggregate
+	HasOver
+	// ReadsHop marks the bounds of a hopping window or a session, which have no value before GROUP BY.
+	ReadsHop
+	HasError
+	// FromClock marks a value that depends on the wall clock, also through the column of a view.
+	FromClock
+)
+
+// Has reports whether e has at least one of the traits in t.
+func (e *Expr) Has(t Traits) bool { return e.Traits&t != 0 }
+
+// Constant reports whether the expression has the same value for all records.
+func (e *Expr) Constant() bool { return !e.Has(ReadsRecord | HasAggregate) }
+
+// New returns an expression with its canonical text and its traits. It checks no types.
+func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
+	e := &Expr{Op: op, Name: name, Type: t, Args: args}
+	texts := make([]string, len(args))
+	for i, arg := range args {
+		texts[i] = arg.Text
+		e.Traits |= arg.Traits
+		e.Weight += arg.Weight - len(arg.Text)
+	}
+	switch op {
+	case Literal:
+		e.Text = literalText(name, t)
+	case Field:
+		e.Text, e.Traits = syntax.QuoteName(name)+"::"+t.String(), ReadsRecord
+	case Part:
+		e.Text, e.Traits = callText(name, texts)+"::"+t.String(), ReadsRecord
+	case Cast:
+		e.Text = fmt.Sprintf("%s(%s AS %s)", name, texts[0], t)
+	case Call:
+		e.Text = callText(name, texts)
+		if IsClock(e) { // it differs from one record to the next
+			e.Traits = ReadsRecord | FromClock
+		}
+		if e.Calls("secretEnv", "secretFile") { // a pipeline may be compiled without its secrets
+			e.Traits = ReadsRecord
+		}
+		if e.Calls(UserCall) { // it runs for each record, even with constant arguments
+			e.Text, e.Traits = e.Text+"::"+t.String(), e.Traits|ReadsRecord
+		}
+	case AggregateCall:
+		e.Text, e.Traits = callText(name, texts), e.Traits|HasAggregate
+	}
+	e.Weight += len(e.Text)
+	return e
+}
+
+// Invalid returns the expression that stands for an error which has been reported.
+func Invalid() *Expr { return &Expr{Traits: HasError} }
+
+// Null returns the literal NULL.
+func Null() *Expr { return New(Literal, "NULL", types.Of(types.Null)) }
+
+// StringLiteral returns a literal of type STRING.
+func StringLiteral(text string) *Expr { return New(Literal, text, types.Of(types.String)) }
+
+// IntLiteral returns a literal of type BIGINT.
+func IntLiteral[T int | int64](n T) *Expr {
+	return New(Literal, fmt.Sprint(n), types.Of(types.BigInt))
+}
+
+// Stored returns an expression that reads the result of e from the place that op, name and args give.
+func Stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
+	switch {
+	case e.Has(HasError):
+		return e
+	case e.Type.Kind == types.Null:
+		return Null()
+	}
+	read := New(op, name, e.Type, args...)
+	read.Weight += min(e.Weight, MaxInherited)
+	read.Traits |= e.Traits & FromClock
+	return read
+}
+
+// CastTo returns e as a value of another type.
+func CastTo(e *Expr, to types.Type) *Expr {
+	if e.Type == to {
+		return e
+	}
+	converted := New(Cast, "CAST", to, e)
+	converted.Pos = e.Pos
+	return converted
+}
+
+const (
+	// MaxWeight limits Expr.Weight.
+	MaxWeight = 1 << 20
+	// MaxInherited limits what earlier steps add to Expr.Weight. The stored meaning of a column quotes
+	// those steps and can double with each, but the compiler replaces a long one by its digest.
+	MaxInherited = 64 << 10
+)
+
+// Weighing returns e with the weight of a whole record, which its stored meaning quotes.
+func Weighing(e *Expr, weight int) *Expr {
+	heavy := *e
+	heavy.Weight = min(len(e.Text)+weight, MaxWeight+1)
+	return &heavy
+}
+
+// SameText reports whether two expressions have the same canonical text.
+func SameText(a, b *Expr) bool { return a.Text == b.Text }
+
+// ShortHash names a text in a field.
+func ShortHash(text string) string {
+	digest := sha256.Sum256([]byte(text))
+	return fmt.Sprintf("%x", digest[:6])
+}
+
+// KeyParts returns the different values that are not constant, sorted by their texts.
+func KeyParts(values []*Expr) []*Expr {
+	sorted := slices.SortedFunc(slices.Values(values), func(a, b *Expr) int { return strings.Compare(a.Text, b.Text) })
+	return slices.DeleteFunc(slices.CompactFunc(sorted, SameText), (*Expr).Constant)
+}

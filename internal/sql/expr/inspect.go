@@ -1,0 +1,83 @@
+package expr
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/internal/sql/function"
+)
+
+// Contains reports whether e or one of its parts passes a test. e may be nil.
+func (e *Expr) Contains(test func(*Expr) bool) bool {
+	return e != nil && (test(e) || slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.Contains(test) }))
+}
+
+// Calls reports whether e itself is a call of one of the named functions.
+func (e *Expr) Calls(names ...string) bool { return e.Op == Call && slices.Contains(names, e.Name) }
+
+// Walk calls f for e and all its parts.
+func (e *Expr) Walk(f func(*Expr)) {
+	f(e)
+	for _, arg := range e.Args {
+		arg.Walk(f)
+	}
+}
+
+// ReadsField reports whether any part of e reads a field.
+func ReadsField(e *Expr, field string) bool {
+	return e.Contains(func(part *Expr) bool { return part.Op == Field && part.Name == field })
+}
+
+// ReadsKey reports whether any part of e reads the key of the record.
+func ReadsKey(e *Expr) bool {
+	return e.Op == Part && e.Name == "KEY" || slices.ContainsFunc(e.Args, ReadsKey)
+}
+
+// Includes reports whether part occurs in e.
+func Includes(e, part *Expr) bool {
+	return e.Text == part.Text || slices.ContainsFunc(e.Args, func(arg *Expr) bool { return Includes(arg, part) })
+}
+
+// Repeatable reports whether the value of e depends only on the record.
+func (e *Expr) Repeatable() bool {
+	return !e.Contains(func(part *Expr) bool { return IsClock(part) || part.Calls("secretEnv", "secretFile", UserCall) })
+}
+
+// KeepsArguments reports whether different arguments give different results of e.
+func KeepsArguments(e *Expr) bool {
+	switch e.Name {
+	case "CAST":
+		return e.Op == Cast && unique.KeepsApart(withoutZone(e.Args[0]).Type, e.Type)
+	case "CONCAT":
+		return len(slices.DeleteFunc(slices.Clone(e.Args), (*Expr).Constant)) == 1
+	case "KEY_OBJECT", "ROW", "NAMED_ROW", "ARRAY", "JSON_OBJECT", "JSON_TIME", "TO_LOCAL", "FROM_LOCAL",
+		"MD5", "SHA256", "hmacSHA256", "uuid5":
+		return true
+	}
+	return false
+}
+
+// withoutZone returns the argument of FROM_LOCAL, whose result has the same digits of a second.
+func withoutZone(e *Expr) *Expr {
+	if e.Op == Call && e.Name == "FROM_LOCAL" {
+		return e.Args[0]
+	}
+	return e
+}
+
+// UserCall is the Name of a call to a function of the script. Its first argument is the function's
+// name, and the second is the ROW of the arguments, or TRUE. No pipeline file has such a call,
+// because the lowering replaces it; see Hoister.
+const UserCall = "USER_CALL"
+
+// IsUserCall reports whether e is a UserCall.
+func IsUserCall(e *Expr) bool { return e.Calls(UserCall) }
+
+// CallsFunction reports whether e calls a function of the script. e may be nil.
+func (e *Expr) CallsFunction() bool { return e.Contains(IsUserCall) }
+
+// IsSupplied reports whether e is a value that an operator supplies, such as the seed of RAND().
+func IsSupplied(e *Expr) bool {
+	names := []string{function.SuppliedRandom, function.SuppliedUUID, function.SuppliedWatermark}
+	return IsUserCall(e) && slices.Contains(names, e.Args[0].Name)
+}

@@ -1,0 +1,38 @@
+package expr
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+// Tombstone is the metadata that tells whether a record has no value.
+const Tombstone = "tombstone"
+
+// Headers is the metadata with the headers of a record.
+const Headers = "headers"
+
+// MetadataNames lists the keys of MetadataKinds for a message.
+const MetadataNames = "topic, partition, offset, headers or timestamp"
+
+// MetadataKinds has the kind of each attribute that a METADATA column can read.
+var MetadataKinds = map[string]types.Kind{
+	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
+	Headers: types.Map,
+}
+
+// MetadataType returns the type in which a column of the declared type gets metadata of a kind.
+func MetadataType(kind types.Kind, declared types.Type) types.Type {
+	if kind == types.Map && declared.Holds(types.Bytes) {
+		return types.Nest(kind, types.Member{Type: types.Of(types.Bytes)})
+	}
+	if kind == types.Map {
+		return types.Nest(kind, types.Member{Type: types.Of(types.String)})
+	}
+	return types.Of(kind)
+}
+
+// The fields that UNNEST_ROWS adds to those of the parent.
+const (
+	ElementField  = "element"
+	PositionField = "position"
+)
+
+// PlaceField is the field that the verb adds to rows with ties.
+const PlaceField = "place$"

@@ -1,0 +1,75 @@
+package expr
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+func literalText(value string, t types.Type) string {
+	switch t.Kind {
+	case types.String:
+		return syntax.QuoteString(value)
+	case types.Millis:
+		return "INTERVAL '" + value + "' MILLISECOND"
+	case types.Months:
+		return "INTERVAL '" + value + "' MONTH"
+	}
+	return value
+}
+
+func callText(name string, args []string) string {
+	switch name {
+	case "+", "-", "*", "/", "%", "=", "<>", "<", "<=", ">", ">=", "->>", "AND", "OR", "IS DISTINCT FROM",
+		"LIKE", "ILIKE", "SIMILAR TO":
+		if len(args) == 1 {
+			return "(" + name + "(" + args[0] + "))"
+		}
+		if name == "->>" { // it binds as tightly as ::
+			return "(" + args[0] + " ->> (" + args[1] + "))"
+		}
+		return "(" + args[0] + " " + name + " " + strings.Join(args[1:], " ESCAPE ") + ")"
+	case "NOT":
+		return "(NOT " + args[0] + ")"
+	case "IS NULL", "IS TRUE", "IS FALSE":
+		return "(" + args[0] + " " + name + ")"
+	case "IS JSON":
+		return "(" + args[0] + " IS JSON " + strings.Trim(args[1], "'") + ")"
+	case "IN":
+		return "(" + args[0] + " IN (" + strings.Join(args[1:], ", ") + "))"
+	case "BETWEEN":
+		return "(" + args[0] + " BETWEEN " + args[1] + " AND " + args[2] + ")"
+	case "JSON_OBJECT", "JSON_ARRAY":
+		return documentText(name, args)
+	case "CASE":
+		return "CASE" + branchesText(args)
+	case "CASE OF":
+		return "CASE " + args[0] + branchesText(args[1:])
+	}
+	return name + "(" + strings.Join(args, ", ") + ")"
+}
+
+func branchesText(args []string) string {
+	var b strings.Builder
+	for ; len(args) > 1; args = args[2:] {
+		b.WriteString(" WHEN " + args[0] + " THEN " + args[1])
+	}
+	return b.String() + " ELSE " + args[0] + " END"
+}
+
+// documentText is callText for JSON_OBJECT and JSON_ARRAY.
+func documentText(name string, args []string) string {
+	nulls, parts := " ABSENT ON NULL)", args[1:]
+	if args[0] == "TRUE" {
+		nulls = " NULL ON NULL)"
+	}
+	if name == "JSON_OBJECT" {
+		parts = nil
+		for pair := range slices.Chunk(args[1:], 2) {
+			parts = append(parts, "KEY ("+strings.Join(pair, ") VALUE "))
+		}
+	}
+	return name + "(" + strings.Join(parts, ", ") + nulls
+}

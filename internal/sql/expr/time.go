@@ -1,0 +1,49 @@
+package expr
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// IsClock reports whether e is the call that reads the wall clock.
+func IsClock(e *Expr) bool { return e.Calls("NOW") }
+
+// Later returns the time t plus some milliseconds.
+func Later(t *Expr, millis int64) *Expr {
+	return New(Call, "+", t.Type, t, New(Literal, strconv.FormatInt(millis, 10), types.Of(types.Millis)))
+}
+
+// ProcTime returns PROCTIME(). The cast tells its text from that of a METADATA column.
+func ProcTime() *Expr {
+	t := types.Of(types.TimestampLTZ)
+	return New(Cast, "CAST", t, New(Part, "METADATA", t, StringLiteral("timestamp")))
+}
+
+// MillisOf returns the value of an interval literal, and reports whether e is one without months.
+func MillisOf(e *Expr) (int64, bool) {
+	n, err := strconv.ParseInt(e.Name, 10, 64)
+	return n, err == nil && e.Op == Literal && e.Type.Kind == types.Millis
+}
+
+// ShiftOf splits a time plus or minus a literal interval. It returns nil for other expressions.
+func ShiftOf(e *Expr) (moved *Expr, by int64) {
+	switch {
+	case e.Op != Call || len(e.Args) < 2:
+	case e.Name == "+" || e.Name == "-":
+		if millis, ok := MillisOf(e.Args[1]); ok && e.Name == "+" {
+			return e.Args[0], millis
+		} else if ok {
+			return e.Args[0], -millis
+		}
+	case e.Name == "TIMESTAMPADD" && e.Args[1].Op == Literal:
+		unit, _ := types.UnitOf(e.Args[0].Name)
+		if n, err := strconv.ParseInt(e.Args[1].Name, 10, 32); err == nil && unit.Kind == types.Millis {
+			return e.Args[2], n * unit.Size
+		}
+	}
+	return nil, 0
+}
+
+// MaxShift limits the intervals that count as time bounds, so that their sums cannot overflow.
+const MaxShift = 36_500 * types.Day

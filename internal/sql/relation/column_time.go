@@ -1,0 +1,124 @@
+package relation
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+)
+
+// TimingOf returns the timing of an expression over inputs.
+func TimingOf(e *expr.Expr, inputs []Column) eventtime.Timing {
+	for _, in := range inputs {
+		if in.Timing.Known && in.Read.Text == e.Text {
+			return in.Timing
+		}
+	}
+	if e.Calls("COALESCE", "GREATEST", "LEAST") {
+		return timingOfChoice(e, inputs)
+	}
+	moved, by := expr.ShiftOf(e)
+	if moved == nil || by > expr.MaxShift || by < -expr.MaxShift {
+		return eventtime.Timing{}
+	}
+	return TimingOf(moved, inputs).ByValue().Moved(by)
+}
+
+// timingOfChoice returns the timing of a call of COALESCE, GREATEST or LEAST.
+func timingOfChoice(e *expr.Expr, inputs []Column) eventtime.Timing {
+	t := TimingOf(e.Args[0], inputs)
+	for _, arg := range e.Args[1:] {
+		next := TimingOf(arg, inputs)
+		merged := t.Either(next)
+		if e.Name == "COALESCE" {
+			merged.Nullable = t.Nullable && next.Nullable && !t.Complements(next)
+		}
+		t = merged
+	}
+
+	t.Inferred = true
+	return t
+}
+
+// IsProcTime reports whether e is PROCTIME(), or a column among inputs that copies it.
+func IsProcTime(e *expr.Expr, inputs []Column) bool {
+	for _, in := range inputs {
+		if in.IsProcTime && in.Read.Text == e.Text {
+			return true
+		}
+	}
+	return e.Op == expr.Cast && e.Text == expr.ProcTime().Text
+}
+
+// RetimeColumns is eventtime.RetimeTo, and also makes columns describe the records after the move.
+func RetimeColumns(columns []Column, time *expr.Expr, t eventtime.Timing) *eventtime.Retime {
+	move := eventtime.RetimeTo(time, t)
+	if move == nil {
+		return nil
+	}
+
+	for i := range columns {
+		switch own := &columns[i].Timing; {
+		case expr.SameText(columns[i].Read, time) && t.Local != nil:
+			*own = eventtime.Exactly(0)
+		case expr.SameText(columns[i].Read, time):
+			own.Lag, own.Nullable = eventtime.Span{}, false
+		case own.SharesWindow(t) && t.Local == nil:
+			own.Lag = eventtime.Exactly(t.FromEnd - own.FromEnd).Lag
+		default:
+			own.Lag = own.Lag.Plus(t.ByValue().Lag.Reversed())
+		}
+	}
+	return move
+}
+
+// WithoutTiming returns a copy of columns in which no timing is known.
+func WithoutTiming(columns []Column) []Column {
+	columns = slices.Clone(columns)
+	for i := range columns {
+		columns[i].Timing = eventtime.Timing{}
+	}
+	return columns
+}
+
+// ReadsRepeatedBound reports whether e reads one of inputs that has Column.Repeats.
+func ReadsRepeatedBound(e *expr.Expr, inputs []Column) bool {
+	return slices.ContainsFunc(inputs, func(in Column) bool { return in.Repeats && expr.Includes(e, in.Read) })
+}
+
+// WindowColumns returns the bounds, for the records in the window or for its results once it has closed.
+func WindowColumns(w *eventtime.Window, closed bool) []Column {
+	columns := windowColumnsInUTC(w, closed)
+	w.LocalTimings(&columns[0].Timing, &columns[1].Timing, &columns[2].Timing)
+	columns[0].Repeats, columns[1].Repeats = w.RepeatedBounds()
+	if !closed { // only a group moves its records to the time of the window
+		for i := range columns {
+			columns[i].Timing.Lag = columns[i].Timing.Lag.Plus(w.Timing.Lag)
+		}
+	}
+	return columns
+}
+
+func windowColumnsInUTC(w *eventtime.Window, closed bool) []Column {
+	columns := []Column{
+		{Name: "window_start", Read: w.Start}, {Name: "window_end", Read: w.End}, {Name: "window_time", Read: w.Time},
+	}
+	if w.Gap > 0 {
+		columns[1].Timing, columns[2].Timing = eventtime.Exactly(0), eventtime.Exactly(1)
+		ends := &eventtime.Window{Size: 1, Every: 1} // a session may end at any time
+		columns[1].Timing.Window, columns[2].Timing.Window, columns[2].Timing.FromEnd = ends, ends, -1
+		return columns
+	}
+	for i, fromEnd := range []int64{-w.Size, 0, -1} {
+		t := eventtime.Exactly(-1 - fromEnd)
+		t.Window, t.FromEnd = w, fromEnd
+		if !closed {
+			t.Lag.Lower -= w.Size - 1
+		}
+		columns[i].Timing = t
+	}
+	if w.Cumulates() && w.NeedsGroup() { // the start does not determine the end
+		columns[0].Timing = eventtime.Timing{Known: true, Lag: eventtime.Span{Lower: 0, Upper: w.Size - 1}}
+	}
+	return columns
+}

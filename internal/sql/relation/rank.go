@@ -1,0 +1,113 @@
+package relation
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// RankKind tells how the first rows of each partition are found.
+type RankKind uint8
+
+// The kinds of ranks.
+const (
+	// Top keeps the best rows by Rank.By.
+	Top RankKind = iota
+	// First passes the first row of a stream.
+	First
+	// Last keeps the last row of a stream in Rank.Aggregates.
+	Last
+	// Rekey gives a table the key of a sink. Rank.Key is that key, and no ROW.
+	Rekey
+)
+
+// Rank is a top-N or a deduplication.
+type Rank struct {
+	Kind RankKind
+	// Input has a Query. Fields are its columns that the state needs, sorted by field.
+	Input  *Relation
+	Fields []Column
+	// Key is a ROW of the partition. RowKey adds the rank to it, and is nil for a single row.
+	Key, RowKey *expr.Expr
+	By          []Term
+	Limit       int
+	Aggregates  []Aggregate
+	// Window is set if the partition has a bound of a window.
+	Window *eventtime.Window
+	// Until is set with a Window if a record may precede the last slide of its window. It computes
+	// the time at which the partition closes.
+	Until *expr.Expr
+	// Retime is set for a first row by another time than the event time.
+	Retime *eventtime.Retime
+	// Ties is "rank" or "dense_rank" for those functions. PlaceField then has their result.
+	Ties string
+	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
+	Deduplicates, OnArrival bool
+	// LatestWins is true if Key is that of a sink, which gets the latest of the rows that share it.
+	LatestWins bool
+	// UniqueKey is true if no two rows can share that key.
+	UniqueKey bool
+	// TTL is as in Group.
+	TTL string
+
+	// Number reads the result of ROW_NUMBER, RANK or DENSE_RANK.
+	Number *expr.Expr
+}
+
+// Several reports whether a partition may have more than one row.
+func (k *Rank) Several() bool { return k.Limit > 1 || k.Ties != "" }
+
+// Unpacked returns the expression that gives the rows in a result of the verb: a list of elements
+// with their positions for Top, and one row for Last.
+func (k *Rank) Unpacked() string {
+	if k.Kind == Last {
+		return "VERSION_ROW(" + syntax.QuoteName(k.Aggregates[0].Field) + "::STRING)"
+	}
+	return "RANKED_ROWS(top::STRING)"
+}
+
+// Term is an entry of top.by, which puts nulls last.
+type Term struct {
+	Value      *expr.Expr
+	Descending bool
+}
+
+// Numbering is the ROW_NUMBER or the ORDER BY of a query, before a limit makes a Rank of it.
+type Numbering struct {
+	*syntax.Order
+	// Candidates has the SELECT list, and then the further values of PARTITION BY and ORDER BY.
+	Candidates *Relation
+	// Unlimited has all rows with their numbers, once a reader has needed them.
+	Unlimited *Relation
+	// PartitionColumns and SortColumns have indexes of its columns.
+	PartitionColumns, SortColumns []int
+	// Number is the index of ROW_NUMBER, or -1.
+	Number int
+	TTL    string
+	// Ranks has the result for each limit.
+	Ranks map[int]*Relation
+}
+
+// HasTwoForms reports whether the rank that a reader makes of n may have two forms. n may be nil.
+func (n *Numbering) HasTwoForms() bool {
+	if n == nil {
+		return false
+	}
+
+	isInferredBound := func(i int) bool {
+		t := n.Candidates.Columns[i].Timing
+		return t.Window != nil && t.Inferred
+	}
+	return n.StartsByOtherTime() || slices.ContainsFunc(n.PartitionColumns, isInferredBound)
+}
+
+// StartsByOtherTime reports whether n numbers rows by an ascending time that needs a Retime.
+func (n *Numbering) StartsByOtherTime() bool {
+	if len(n.SortColumns) != 1 || n.By[0].Descending || n.Number < 0 {
+		return false
+	}
+	t := n.Candidates.Columns[n.SortColumns[0]].Timing
+	return t.Known && !t.IsTime()
+}

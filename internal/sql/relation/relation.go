@@ -1,0 +1,193 @@
+package relation
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+)
+
+// Relation is a table or the result of a query. It has one of Table, Query, Union, Join, Rank and
+// Unnest, or none for the single row that a query without FROM reads.
+type Relation struct {
+	// Name is that of the source, or the beginning of the names of the operators.
+	Name    string
+	Pos     syntax.Pos
+	Columns []Column
+	Facts
+	// Previously is the former Name, or empty.
+	Previously string
+	// Hidden are further fields of a Query, which SQL cannot name; see positionsOf in package ranks.
+	Hidden []Column
+
+	// Recognize is set in place of those below for MATCH_RECOGNIZE.
+	Recognize *Recognize
+	// WindowRows is set in their place for the single rows of a SESSION, or of a window over a table.
+	WindowRows *WindowRows
+
+	Table  *tabledef.Table
+	Query  *Query
+	Union  []*Relation
+	Join   *Join
+	Rank   *Rank
+	Over   *Over
+	Unnest *Unnest
+
+	// Numbering is set in place of all those while the relation waits for its limit.
+	Numbering *Numbering
+	// Pending is the input of a Query whose window waits for GROUP BY.
+	Pending *PendingWindow
+	// SessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
+	// after an error.
+	SessionRows func() *Relation
+	// Scan is the result of catalog.Tables.ScanOf.
+	Scan *Relation
+	// Untimed is the second source of a table, for lookups of its current rows.
+	Untimed *Relation
+	// Retimed is the result of windows.ByKafkaTime.
+	Retimed *Relation
+	// WithTime is the copy that windows.WithAnyTime has made.
+	WithTime *Relation
+}
+
+// PendingWindow is a window whose bounds have no value before GROUP BY, such as a SESSION.
+type PendingWindow struct {
+	Input *Relation
+	// Columns has those of the input, and then the bounds.
+	Columns []Column
+	Window  *eventtime.Window
+}
+
+// Inputs returns the relations that r reads directly.
+func (r *Relation) Inputs() []*Relation {
+	switch {
+	case r.Query != nil:
+		return []*Relation{r.Query.Input}
+	case r.Recognize != nil:
+		return []*Relation{r.Recognize.Input}
+	case r.WindowRows != nil:
+		return []*Relation{r.WindowRows.Rows.Input}
+	case r.Join != nil:
+		return []*Relation{r.Join.Left.Input, r.Join.Right.Input}
+	case r.Over != nil:
+		return []*Relation{r.Over.Input}
+	case r.Rank != nil:
+		return []*Relation{r.Rank.Input}
+	case r.Unnest != nil:
+		return []*Relation{r.Unnest.Parent.Input}
+	}
+	return r.Union
+}
+
+// Facts describe the records of a relation. WHERE and SELECT pass them on.
+type Facts struct {
+	// Updating is true for a table, in which a row replaces the previous one with its key.
+	Updating bool
+	// Key has the parts of the unique key of a table, each with its Name. SELECT may have
+	// dropped the columns.
+	Key UniqueKey
+	// Timed is true if the tables behind the relation have a WATERMARK.
+	Timed bool
+	// Grows is true behind a regular join or a set operation whose result can get a further row for
+	// each record of a stream.
+	Grows bool
+
+	// Branches counts the inputs of the unions and joins behind the relation, with all views written out.
+	Branches int
+	KeyForm  KeyForm
+	// Versioned is true for a table whose changes have the event times of their rows.
+	Versioned bool
+	// Loadable is true for a table that consists of topics with a PRIMARY KEY and no WATERMARK.
+	Loadable bool
+}
+
+// GrowsWithStream reports whether the relation is a stream, or a table that grows with one.
+func (f Facts) GrowsWithStream() bool { return !f.Updating || f.Grows }
+
+// KeyForm tells how the records of a table spell their unique key.
+type KeyForm uint8
+
+// The forms of keys.
+const (
+	// The zero value means a ROW of the parts.
+	_ KeyForm = iota
+	// TextKey is the text of the only part.
+	TextKey
+	// ObjectKey is a Table.KeyType.
+	ObjectKey
+	// ForeignKey is the key of a change event, which need not have the declared columns.
+	ForeignKey
+	// PairKey is the key of a regular join, from which no column can be read.
+	PairKey
+)
+
+// Query has the steps of a SELECT before its columns are computed. Each but Input may be nil.
+type Query struct {
+	Input  *Relation
+	Where  *expr.Expr
+	Group  *Group
+	Having *expr.Expr
+	// Once is true if the columns of a changing row are computed when it is new, and then stored.
+	Once bool
+}
+
+// AddToNames appends role to the current and the former name of r.
+func (r *Relation) AddToNames(role string) {
+	r.Name += role
+	if r.Previously != "" {
+		r.Previously += role
+	}
+}
+
+// Expressions returns what a query or a join computes. Some elements may be nil.
+func (r *Relation) Expressions() []*expr.Expr {
+	if j := r.Join; j != nil {
+		return slices.Concat([]*expr.Expr{j.On, j.Filter}, ValuesOf(j.Left.Carried()), ValuesOf(j.Right.Carried()))
+	}
+	if r.Query == nil {
+		return nil
+	}
+
+	all := []*expr.Expr{r.Query.Where, r.Query.Having}
+	if g := r.Query.Group; g != nil {
+		all = slices.Concat(all, ValuesOf(g.Inputs), g.Key.Args)
+		for _, a := range g.Aggregates {
+			all = append(all, a.Argument)
+		}
+	}
+	return append(all, ValuesOf(r.Columns)...)
+}
+
+// ReadsWatermark reports whether an expression of r calls CURRENT_WATERMARK.
+func (r *Relation) ReadsWatermark() bool {
+	isWatermark := func(e *expr.Expr) bool { return expr.IsUserCall(e) && e.Args[0].Name == function.SuppliedWatermark }
+	return slices.ContainsFunc(r.Expressions(), func(e *expr.Expr) bool { return e.Contains(isWatermark) })
+}
+
+// Output is an INSERT, or the result of a SELECT statement.
+type Output struct {
+	// Relation has a Query, and its columns are the fields of the records to write.
+	Relation *Relation
+	// Target is nil for a SELECT.
+	Target *tabledef.Table
+	// Key is nil if the target has no key columns, or if the records have their key already. For a table
+	// it reads the key alone, because a tombstone has no more. For a stream it has the same input as the
+	// columns.
+	Key *expr.Expr
+	// Order is set if the caller must sort and limit the final rows. The last column then has a list
+	// of the values to sort by, and is not part of the result.
+	Order *syntax.Order
+	// First is set instead of Order if the caller must apply LIMIT and OFFSET to a stream as it arrives.
+	First *syntax.Order
+	// Metadata has the columns of Relation that set the timestamp or the headers of a record.
+	Metadata []syntax.ColumnDef
+}
+
+// Result is the name of the output of a SELECT statement.
+const Result = "result"
+
+// MaxBranches limits Facts.Branches, which can double with each view.
+const MaxBranches = 1000

@@ -1,0 +1,81 @@
+package relation
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
+)
+
+// Side is an input of a join or of UNNEST. Its columns have the same fields before and after that
+// step, so one expression can read them in both places.
+type Side struct {
+	Input *Relation
+	// Key computes the join key from Carried. It is nil for a table that has that key already.
+	Key *expr.Expr
+	// TTL is as in Group, for a side of a regular join.
+	TTL string
+	// Until computes the last event time of the other side that a row can match. It may be nil.
+	Until *expr.Expr
+	// Retime is nil unless a temporal join reads its table at another time than the event time.
+	Retime *eventtime.Retime
+
+	// Alias names the side in a message.
+	Alias string
+	// Columns read the carried fields, and Used has those that an expression has named.
+	Columns []Column
+	Used    map[string]Column
+	Fields  FieldSet
+	// BeforeJoin has the columns with the timings that a regular join takes from them.
+	BeforeJoin []Column
+}
+
+// Carried returns the columns that the query uses, sorted by field. There is at least one.
+func (s *Side) Carried() (columns []Column) {
+	for _, c := range s.Used {
+		columns = append(columns, c)
+	}
+	if columns == nil {
+		return []Column{{Field: "present", Value: expr.IntLiteral(1)}}
+	}
+	return SortedByField(columns)
+}
+
+// Has reports whether e reads nothing but the columns of s.
+func (s *Side) Has(e *expr.Expr) bool {
+	if e.Op == expr.Field || e.Op == expr.Part {
+		return e.Op == expr.Field && s.Fields[e.Name]
+	}
+	return !slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return !s.Has(arg) })
+}
+
+// Holds reports whether e is a column with the given part of the unique key.
+func (s *Side) Holds(e *expr.Expr, part Column) bool {
+	return slices.ContainsFunc(s.Columns, func(c Column) bool {
+		return c.Read.Text == e.Text && c.holdsPart(part)
+	})
+}
+
+// Grows reports whether the side gets a further row for each record of a stream.
+func (s *Side) Grows() bool { return s.Input.GrowsWithStream() }
+
+// OpenParts returns the parts of the unique key that no value holds.
+func (s *Side) OpenParts(values []*expr.Expr) []Column {
+	if !s.Input.Updating {
+		return []Column{HiddenPart("row of " + s.Alias)}
+	}
+	parts := slices.Clone(s.Input.Key)
+	for i, part := range parts {
+		if s.Input.Join == nil && !isHiddenPart(part) {
+			parts[i].Name = s.Alias + "." + part.Name
+		}
+	}
+
+	given := slices.DeleteFunc(slices.Clone(s.Columns), func(c Column) bool {
+		return !slices.ContainsFunc(values, func(e *expr.Expr) bool { return expr.SameText(e, c.Read) })
+	})
+	return slices.DeleteFunc(parts, func(part Column) bool { return UniqueKey{part}.IsAmong(given) })
+}
+
+// IsUniqueBy reports whether no two rows of s agree in the values.
+func (s *Side) IsUniqueBy(values []*expr.Expr) bool { return len(s.OpenParts(values)) == 0 }

@@ -1,0 +1,62 @@
+package relation
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// UniqueKey has the parts of the unique key of a table. Columns with the same FromKey hold the same part.
+type UniqueKey []Column
+
+// IsDeterminedBy reports whether no two rows agree in all reads.
+func (k UniqueKey) IsDeterminedBy(reads []unique.Read) bool {
+	key := unique.List()
+	for _, part := range k {
+		key.Parts[part.FromKey.Text] = unique.Key{Type: part.FromKey.Type}
+	}
+	return key.Judge(reads...) == unique.Distinct
+}
+
+// IsAmong reports whether columns include every part of k.
+func (k UniqueKey) IsAmong(columns []Column) bool {
+	var reads []unique.Read
+	for _, c := range columns {
+		if c.FromKey != nil {
+			reads = append(reads, c.KeyRead(types.Type{}))
+		}
+	}
+	return k.IsDeterminedBy(reads)
+}
+
+// Index returns the position of the part that c holds, or -1.
+func (k UniqueKey) Index(c Column) int { return slices.IndexFunc(k, c.holdsPart) }
+
+// Has reports whether c holds a part of k.
+func (k UniqueKey) Has(c Column) bool { return k.Index(c) >= 0 }
+
+func (c Column) holdsPart(part Column) bool {
+	return c.FromKey != nil && part.FromKey != nil && expr.SameText(c.FromKey, part.FromKey)
+}
+
+// KeyRead returns c, which must have a FromKey, as a value of another type.
+func (c Column) KeyRead(as types.Type) unique.Read {
+	return unique.Read{Path: []string{c.FromKey.Text}, As: as}
+}
+
+// The records of a regular join have the identities of both rows as their key. Facts.Key lists the
+// columns that determine such a pair. Their FromKey only tells the parts apart, and is never computed.
+
+// KeyMark returns such a FromKey.
+func KeyMark(name string, t types.Type) *expr.Expr {
+	return expr.New(expr.Part, "KEY", t, expr.StringLiteral(expr.ShortHash(name)))
+}
+
+// HiddenPart returns a part of a key that no column holds.
+func HiddenPart(name string) Column {
+	return Column{Name: name, FromKey: KeyMark(name, types.Of(types.Row))}
+}
+
+func isHiddenPart(part Column) bool { return part.FromKey.Type.Kind == types.Row }

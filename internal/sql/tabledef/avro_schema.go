@@ -1,0 +1,113 @@
+package tabledef
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// A record of the format avro does not name its schema. Both sides derive the schema from the columns,
+// so the binary encoding of each type here is that of Flink, and must never change.
+var avroScalars = map[types.Kind]string{
+	types.Boolean: `"boolean"`, types.TinyInt: `"int"`, types.SmallInt: `"int"`, types.Int: `"int"`,
+	types.BigInt: `"long"`, types.Double: `"double"`, types.String: `"string"`, types.Bytes: `"bytes"`,
+	types.Date:         `{"type":"int","logicalType":"date"}`,
+	types.Time:         `{"type":"int","logicalType":"time-millis"}`,
+	types.Timestamp:    `{"type":"long","logicalType":"local-timestamp-millis"}`,
+	types.TimestampLTZ: `{"type":"long","logicalType":"timestamp-millis"}`,
+}
+
+// changesEncoding matches the words of a type that Avro needs, and that types.Type does not keep.
+var changesEncoding = regexp.MustCompile(`\b(FLOAT|REAL|NOT NULL)\b`)
+
+// isUndeclared reports whether the type of a column comes from a query, a schema or a sample.
+func isUndeclared(c syntax.ColumnDef) bool { return c.Spelling == "" }
+
+// DeriveAvroSchemas gives t the schemas that the format avro takes from the columns.
+func (t *Table) DeriveAvroSchemas(report *syntax.Report) {
+	if t.NeedsSchema() {
+		t.SetSchema(t.Pos, "schema", t.avroSchema(report, t.Fields, "", "'avro.schema' or 'weir.schema.file'"))
+	}
+	if t.PlainAvroKey && !t.NamesKeySchema() {
+		text := t.avroSchema(report, t.keyDefinitions(), t.KeyPrefix, "'key.avro.schema' or 'weir.key_schema.file'")
+		t.SetSchema(t.Pos, "key_schema", text)
+	}
+}
+
+// avroSchema returns the schema of a record with columns, whose names lose prefix. Its errors point to
+// options.
+func (t *Table) avroSchema(report *syntax.Report, columns []syntax.ColumnDef, prefix, options string) string {
+	nameOne := "give the schema in " + options
+	if slices.ContainsFunc(columns, isUndeclared) {
+		report.Unsupported(t.Pos, "deriving the format avro without declared columns", "declare them, or "+nameOne)
+	}
+
+	var w avroWriter
+	var fields []string
+	for _, c := range columns {
+		text := w.typeOf(c.Type)
+		switch {
+		case !changesEncoding.MatchString(c.Spelling):
+		case c.Type.IsNested():
+			report.Unsupported(c.Name.Pos, "deriving the format avro for a nested FLOAT or NOT NULL", nameOne)
+		default:
+			text = `"float"`
+		}
+
+		inPrimaryKey := t.Upsert && slices.Contains(t.KeyNames(), c.Name.Text)
+		if !c.NotNull && !inPrimaryKey {
+			text = avroNullable(text)
+		}
+		fields = append(fields, avroField(strings.TrimPrefix(c.Name.Text, prefix), text))
+	}
+	return w.record(fields)
+}
+
+// avroWriter gives each record of a schema its own name.
+type avroWriter struct{ records int }
+
+func (w *avroWriter) typeOf(t types.Type) string {
+	switch {
+	case t.Kind == types.Decimal:
+		return fmt.Sprintf(`{"type":"bytes","logicalType":"decimal","precision":%d,"scale":%d}`, t.Precision, t.Scale)
+	case t.IsTimestamp() && t.Precision > 6:
+		return strings.Replace(avroScalars[t.Kind], "millis", "nanos", 1)
+	case t.IsTimestamp() && t.Precision > 3:
+		return strings.Replace(avroScalars[t.Kind], "millis", "micros", 1)
+	case t.Kind == types.Array:
+		return `{"type":"array","items":` + avroNullable(w.typeOf(t.Element())) + `}`
+	case t.Kind == types.Map:
+		return `{"type":"map","values":` + avroNullable(w.typeOf(t.Element())) + `}`
+	case t.Kind == types.Struct:
+		var fields []string
+		for _, m := range t.Members() {
+			fields = append(fields, avroField(m.Name, avroNullable(w.typeOf(m.Type))))
+		}
+		return w.record(fields)
+	}
+	return avroScalars[t.Kind]
+}
+
+func (w *avroWriter) record(fields []string) string {
+	w.records++
+	return fmt.Sprintf(`{"type":"record","name":"row%d","fields":[%s]}`, w.records, strings.Join(fields, ","))
+}
+
+func avroNullable(text string) string { return `["null",` + text + `]` }
+
+func avroField(name, text string) string { return fmt.Sprintf(`{"name":%q,"type":%s}`, name, text) }
+
+// ForSchemaText returns a TIMESTAMP as an instant in UTC if the script has the schema. Flink's schemas
+// have timestamp-millis for such a column, and local-timestamp-millis takes that instant too.
+// section is schema or key_schema.
+func (t *Table) ForSchemaText(section string, value *expr.Expr) *expr.Expr {
+	if value.Type.Kind != types.Timestamp || t.SourceKey(section+".text") == "" {
+		return value
+	}
+	return expr.CastTo(value, types.Of(types.TimestampLTZ))
+}
