@@ -1,5 +1,11 @@
 package postgres
 
+import (
+	"context"
+
+	"github.com/weirstream/weir/record"
+)
+
 // RedriveOptions controls how the records in a table of rejects are written again.
 type RedriveOptions struct {
 	// DryRun rolls back each write.
@@ -21,4 +27,17 @@ type RedriveReport struct {
 	// Refused records still do not fit the table. FirstRefusal names one of them, with the reason.
 	Refused      int    `json:"refused"`
 	FirstRefusal string `json:"first_refusal,omitempty"`
+}
+
+// Redriver is the destination of a sink with a table of rejects.
+type Redriver interface {
+	// Redrive moves the rejected records of a topic to the sink's table.
+	Redrive(ctx context.Context, topic record.Position, log Log, o RedriveOptions) (RedriveReport, error)
+}
+
+// Log is the topic of a sink.
+type Log interface {
+	// Read visits the committed records in [from, to) that the topic still has, in order and in the
+	// form in which a writer gets them.
+	Read(ctx context.Context, partition int32, from, to int64, visit func(*record.Record)) error
 }

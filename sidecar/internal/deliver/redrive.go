@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/internal/remote/postgres/pgsink"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -21,11 +20,11 @@ func Redrive(
 		return postgres.RedriveReport{}, err
 	}
 
-	to := pgsink.New(sink.Postgres, slog.New(slog.DiscardHandler))
+	to := topology.DestinationOf(sink).Open(destination.Env{Logger: slog.New(slog.DiscardHandler)})
 	defer to.Close()
 
 	log := &topicLog{client: client, topic: topic, decoder: schemasOf(sink.SchemaWriters()).newDecoder()}
-	return to.Redrive(ctx, record.Position{Topic: topic.Name, TopicID: topic.ID}, log, o)
+	return to.(postgres.Redriver).Redrive(ctx, record.Position{Topic: topic.Name, TopicID: topic.ID}, log, o)
 }
 
 // topicLog reads a sink's topic outside a job.
@@ -35,7 +34,7 @@ type topicLog struct {
 	decoder *decoder
 }
 
-// Read implements pgsink.Log.
+// Read implements postgres.Log.
 func (l *topicLog) Read(ctx context.Context, partition int32, from, to int64, visit func(*record.Record)) error {
 	spans := scan.Only(partition, scan.Span{From: from, To: to})
 	return l.client.Each(ctx, l.topic, spans, func(fetched *scan.Record) error {

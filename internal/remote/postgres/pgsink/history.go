@@ -5,22 +5,16 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
+	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/record"
 )
-
-// Log is the topic of a sink.
-type Log interface {
-	// Read visits the committed records in [from, to) that the topic still has, in order and in the
-	// form in which a writer gets them.
-	Read(ctx context.Context, partition int32, from, to int64, visit func(*record.Record)) error
-}
 
 // history finds the last record of some keys in the topic.
 //
 // Retention and compaction remove the records of a key from its oldest on. So if a rejected record
 // is still there and none of its key follows, the sink has written nothing newer.
 type history struct {
-	log   Log
+	log   postgres.Log
 	table *table
 	// start is the first record that matters. read has the offset up to which each partition is read.
 	start place
@@ -49,7 +43,7 @@ type version struct {
 }
 
 // newHistory returns a history of the keys of rejects, which are sorted by place.
-func newHistory(log Log, t *table, rejects []reject) *history {
+func newHistory(log postgres.Log, t *table, rejects []reject) *history {
 	h := &history{log: log, table: t, start: rejects[0].place, last: map[string]*version{}}
 	h.read = map[int32]int64{h.start.partition: h.start.offset}
 	for _, r := range rejects {

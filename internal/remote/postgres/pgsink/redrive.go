@@ -37,11 +37,13 @@ type progress struct {
 	shared bool
 }
 
+var _ postgres.Redriver = (*Sink)(nil)
+
 // Redrive moves the rejected records of a topic to the sink's table, each in one transaction. That
 // transaction locks the table's offsets, so no writer can apply a newer record between the check for
 // one and the commit. The report is valid also beside an error.
 func (s *Sink) Redrive(
-	ctx context.Context, topic record.Position, log Log, o postgres.RedriveOptions,
+	ctx context.Context, topic record.Position, log postgres.Log, o postgres.RedriveOptions,
 ) (postgres.RedriveReport, error) {
 	d := &redrive{sink: s, options: o, topicID: topic.TopicID}
 	err := s.use(ctx, ctx, func(ctx context.Context, c *conn) error { return d.open(ctx, c, topic) })
@@ -86,7 +88,7 @@ func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err
 }
 
 // nextPage also reads the history of the page, so that little is left to read while writers wait.
-func (d *redrive) nextPage(ctx context.Context, log Log, after place) (page []reject, err error) {
+func (d *redrive) nextPage(ctx context.Context, log postgres.Log, after place) (page []reject, err error) {
 	err = d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
 		page, err = d.store.page(ctx, c, after)
 		return err
