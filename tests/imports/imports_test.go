@@ -117,7 +117,8 @@ var homes = map[string][]string{
 	"github.com/hashicorp/raft-wal": {"raftcoord"},
 	"github.com/hashicorp/go-hclog": {"raftcoord"},
 	"github.com/jackc": {
-		"internal/remote/postgres/pgsink", "internal/remote/postgres/pgdial", "internal/remote/postgres/pglookup", "tests",
+		"topology/internal/destinations/postgres/pgsink", "internal/remote/postgres/pgdial",
+		"internal/remote/postgres/pglookup", "tests",
 	},
 	"github.com/parquet-go":              {"internal/remote/files/parquetfile"},
 	"github.com/spf13/viper":             {"config"},

@@ -17,7 +17,7 @@ packages:
   - ./internal/remote/destination
   - ./internal/remote/files/filesink
   - ./internal/remote/files/parquetfile
-  - ./internal/remote/postgres/pgsink
+  - ./topology/internal/destinations/postgres/pgsink
 
 # The files whose tests run, with the build tag integration. They need Python, PostgreSQL and DuckDB, but no Kafka.
 tests:
@@ -46,7 +46,7 @@ tests:
   - sidecar/internal/deliver/*_test.go
   - sidecar/internal/deliver/*/*_test.go
   - internal/remote/files/*/*_test.go
-  - internal/remote/postgres/pgsink/*_test.go
+  - topology/internal/destinations/postgres/pgsink/*_test.go
   - sidecar/deliver*_test.go
   - sidecar/destinations*_test.go
   - sidecar/files*_test.go

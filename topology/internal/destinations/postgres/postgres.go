@@ -1,12 +1,12 @@
 // Package postgres is the destination that writes a PostgreSQL table. Its statements and connections
-// are in internal/remote/postgres/pgsink.
+// are in package pgsink.
 package postgres
 
 import (
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/internal/remote/postgres/pgsink"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
+	"github.com/weirstream/weir/topology/internal/destinations/postgres/pgsink"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/verb"
 )
