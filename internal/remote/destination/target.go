@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/remote/tracing"
 )
 
 // Target is all that an instance and the commands know about the destination of a sink.
@@ -28,14 +29,18 @@ type Target struct {
 	// NeedsAllKeys is true if a fill halts when the topic has lost its beginning. Otherwise it warns.
 	NeedsAllKeys bool
 
-	// Open returns a Destination whose writers are Resumers. It does no I/O. It is nil for a service,
-	// which package deliver calls itself, because checkpoints store those cursors.
+	// Open does no I/O. The writers of its result must be Resumers, because checkpoints store only
+	// the cursors of a sink with deliver.
 	Open func(Env) Destination
 }
 
 // Env is what an instance offers to the destination of one sink.
 type Env struct {
-	Logger *slog.Logger
+	// Sink and Topic are the names of the sink and of its topic.
+	Sink, Topic string
+	Logger      *slog.Logger
+	// Tracer may be nil.
+	Tracer *tracing.Tracer
 	// Files returns a writer of files that uses the instance's scratch directory, S3 server and
 	// checkpoint store. The compiler therefore links neither Parquet nor an S3 client.
 	Files func(*files.Target) Destination

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/files"
 	"github.com/weirstream/weir/internal/remote/files/filesink"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/layouts"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -85,12 +86,15 @@ func NewGroup(
 
 // targetOf opens the destination of a sink.
 func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) target {
-	described := topology.DestinationOf(sink)
-	if sink.Deliver != nil {
-		to := newServiceDestination(s, sink)
-		return target{Target: described, to: to, calls: &to.stats, acknowledged: g.acknowledged}
+	t := target{Target: topology.DestinationOf(sink)}
+	t.to = t.Open(envOf(s, catalog, sink))
+	if counted, ok := t.to.(interface{ Calls() *service.Stats }); ok {
+		t.calls = counted.Calls()
 	}
-	return target{Target: described, to: described.Open(envOf(s, catalog, sink))}
+	if sink.Deliver != nil {
+		t.acknowledged = g.acknowledged
+	}
+	return t
 }
 
 func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) destination.Env {
@@ -103,7 +107,7 @@ func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.Sin
 			Periods: layouts.Of(catalog).Periods,
 		})
 	}
-	return destination.Env{Logger: logger, Files: newFiles}
+	return destination.Env{Sink: sink.Name, Topic: sink.Topic, Logger: logger, Tracer: s.Tracer, Files: newFiles}
 }
 
 // Run delivers until ctx ends or Stop is called. It calls unsaved when the service has acknowledged

@@ -1,5 +1,5 @@
-// Package service is the destination deliver, which posts records over HTTP. The calls are in package
-// deliver, because checkpoints store their cursors.
+// Package service is the destination deliver, which posts records over HTTP. Checkpoints store its
+// cursors, so a service gets each record at least once.
 package service
 
 import (
@@ -41,7 +41,10 @@ type Compiled struct{ *Delivery }
 
 // Describe implements kind.Compiled.
 func (d Compiled) Describe() destination.Target {
-	return destination.Target{Label: "HTTP", Batch: d.Batch}
+	return destination.Target{
+		Label: "HTTP", Batch: d.Batch,
+		Open: func(env destination.Env) destination.Destination { return newServiceDestination(d.Delivery, env) },
+	}
 }
 
 func compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {

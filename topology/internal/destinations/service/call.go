@@ -1,4 +1,4 @@
-package deliver
+package service
 
 import (
 	"encoding/binary"
@@ -8,18 +8,17 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
 )
 
 // newCall returns a call with the first of records, and with as many more as fit. The values of a
 // call are either all JSON or all raw, so it ends before a record of the other kind.
-func newCall(sink *topology.SinkNode, records []record.Record) *service.Call {
-	call := &service.Call{Operator: sink.Name}
+func (d *serviceDestination) newCall(records []record.Record) *service.Call {
+	call := &service.Call{Operator: d.sink}
 	size := 0
 	for i := range records {
 		r := &records[i]
-		value, raw := encodeValue(sink.Deliver.Format, r.Value)
+		value, raw := encodeValue(d.Format, r.Value)
 		size += len(r.Key) + len(value)
 		for _, h := range r.Headers {
 			size += len(h.Key) + len(h.Value)
@@ -27,7 +26,7 @@ func newCall(sink *topology.SinkNode, records []record.Record) *service.Call {
 		if i > 0 && (raw != call.Raw || size > service.MaxCallBytes) {
 			break
 		}
-		id := service.ID{Topic: sink.Topic, Partition: r.Partition, Offset: r.Offset}
+		id := service.ID{Topic: d.topic, Partition: r.Partition, Offset: r.Offset}
 		event := service.Event{ID: id, Time: r.Timestamp, Due: r.Timestamp, Value: value, Headers: r.Headers}
 		call.Raw, call.Entries = raw, append(call.Entries, service.Entry{Key: r.Key, Events: []service.Event{event}})
 	}

@@ -1,4 +1,4 @@
-package deliver
+package service
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
 )
 
@@ -35,7 +34,7 @@ func TestValuesAreJSONOrRaw(t *testing.T) {
 }
 
 func TestACallEndsAtItsSizeOrAtAnotherKindOfValue(t *testing.T) {
-	sink := &topology.SinkNode{Name: "out", Topic: "t", Deliver: &topology.Delivery{Format: format.JSON}}
+	to := &serviceDestination{sink: "out", topic: "t", Delivery: &Delivery{Format: format.JSON}}
 	large := bytes.Repeat([]byte("1"), service.MaxCallBytes+1)
 	var rest []record.Record
 	for i, value := range [][]byte{[]byte("1"), nil, []byte("{"), []byte("}"), []byte("2"), large, []byte("3")} {
@@ -45,7 +44,7 @@ func TestACallEndsAtItsSizeOrAtAnotherKindOfValue(t *testing.T) {
 		records int
 		raw     bool
 	}{{2, false}, {2, true}, {1, false}, {1, false}, {1, false}} {
-		call := newCall(sink, rest)
+		call := to.newCall(rest)
 		if len(call.Entries) != want.records || call.Raw != want.raw ||
 			call.Entries[0].Events[0].ID.Offset != rest[0].Offset {
 			t.Fatalf("the call at offset %d has %d records, raw %v; want %+v", rest[0].Offset, len(call.Entries), call.Raw, want)

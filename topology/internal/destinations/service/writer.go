@@ -1,4 +1,4 @@
-package deliver
+package service
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/service"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
-	"github.com/weirstream/weir/topology"
 )
 
 const (
@@ -21,28 +19,32 @@ const (
 
 // serviceDestination posts records to the service of a sink with deliver.
 type serviceDestination struct {
-	sink     *topology.SinkNode
-	client   *service.Client
-	stats    service.Stats
-	throttle *service.Throttle
+	*Delivery
+	sink, topic string
+	client      *service.Client
+	stats       service.Stats
+	throttle    *service.Throttle
 }
 
-func newServiceDestination(s *settings.Settings, sink *topology.SinkNode) *serviceDestination {
+func newServiceDestination(to *Delivery, env destination.Env) *serviceDestination {
 	d := &serviceDestination{
-		sink:     sink,
-		throttle: service.NewThrottle(sink.Deliver.Endpoint.Timeout, maxCalls, sink.Deliver.Batch),
+		Delivery: to, sink: env.Sink, topic: env.Topic,
+		throttle: service.NewThrottle(to.Endpoint.Timeout, maxCalls, to.Batch),
 	}
-	d.client = service.NewClient(sink.Deliver.Endpoint, maxCalls, &d.stats)
-	d.client.Trace(s.Tracer)
+	d.client = service.NewClient(to.Endpoint, maxCalls, &d.stats)
+	d.client.Trace(env.Tracer)
 	return d
 }
 
 // Writer implements destination.Destination.
 func (d *serviceDestination) Writer(int32) destination.Writer {
-	w := &serviceWriter{to: d, turn: make(chan struct{}, 1), limit: d.sink.Deliver.Batch}
-	w.caller = d.throttle.NewCaller(func() { signal(w.turn) })
+	w := &serviceWriter{to: d, turn: make(chan struct{}, 1), limit: d.Batch}
+	w.caller = d.throttle.NewCaller(w.wake)
 	return w
 }
+
+// Calls returns the counters for the status of the sink.
+func (d *serviceDestination) Calls() *service.Stats { return &d.stats }
 
 // Close implements destination.Destination.
 func (d *serviceDestination) Close() { d.client.Close() }
@@ -66,7 +68,7 @@ func (w *serviceWriter) Write(ctx, calls context.Context, b destination.Batch) (
 	if err != nil {
 		return destination.Progress{}, err
 	}
-	call := newCall(w.to.sink, b.Records[:min(len(b.Records), size, w.limit)])
+	call := w.to.newCall(b.Records[:min(len(b.Records), size, w.limit)])
 	n, begin := len(call.Entries), time.Now()
 	err = w.to.client.Post(calls, call)
 	suspect := w.caller.End(n, time.Since(begin), err)
@@ -78,6 +80,14 @@ func (w *serviceWriter) Write(ctx, calls context.Context, b destination.Batch) (
 	}
 	w.succeeded()
 	return destination.Progress{Taken: n, Cursor: b.After(n)}, nil
+}
+
+// wake makes awaitTurn ask the throttle again.
+func (w *serviceWriter) wake() {
+	select {
+	case w.turn <- struct{}{}:
+	default:
+	}
 }
 
 // awaitTurn waits until the throttle admits a call, and returns the most records that it may have.
@@ -100,7 +110,7 @@ func (w *serviceWriter) succeeded() {
 	w.to.stats.SetAvailable()
 	w.successes++
 	if w.successes == growAfter {
-		w.limit, w.successes = min(2*w.limit, w.to.sink.Deliver.Batch), 0
+		w.limit, w.successes = min(2*w.limit, w.to.Batch), 0
 	}
 }
 
