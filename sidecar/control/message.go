@@ -65,13 +65,8 @@ type Deploy struct {
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// SecondForms names the operators with state form 2. It needs peer.LevelStateForms.
 	SecondForms []string `json:"second_forms,omitempty"`
-	// ExactSums is topology.Plan.ExactSums. It needs peer.LevelShortcuts.
-	ExactSums []string `json:"exact_sums,omitempty"`
-	// Shortcuts is topology.Plan.Shortcuts. It needs peer.LevelShortcuts.
-	Shortcuts []string `json:"shortcuts,omitempty"`
-	// KafkaKeys is topology.Plan.KafkaKeys. It needs no peer level, because a binary that lacks it
-	// cannot build a plan with a primary_key.
-	KafkaKeys []string `json:"kafka_keys,omitempty"`
+	// Features is topology.Plan.Features. It needs peer.LevelShortcuts, except for what SecondForms repeats.
+	Features map[topology.StateFeature][]string `json:"features,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
 	// Idleness is task.Options.Idleness. An instance that does not know this field counts from zero.

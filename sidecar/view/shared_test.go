@@ -28,7 +28,7 @@ func TestAnOperatorShowsTheStateThatItShares(t *testing.T) {
 		t.Fatal(err)
 	}
 	job, err := offline.Start(offline.Options{Graph: c.Graph})
-	if err != nil || job.Plan().Shortcuts() == nil {
+	if err != nil || job.Shortcuts() == nil {
 		t.Fatal("the job shares nothing: ", err)
 	}
 	if _, err := job.Append("a", record.Record{Value: []byte(`{"k":"a","n":17}`)}); err != nil {

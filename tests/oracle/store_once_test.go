@@ -85,7 +85,7 @@ func (k keptRanking) reference(events []event) (out, counts rows) {
 	return out, counts
 }
 
-func keepsTable(job *offline.Job) bool { return len(job.Plan().Shortcuts()) > 0 }
+func keepsTable(job *offline.Job) bool { return len(job.Shortcuts()) > 0 }
 
 // keptEdits are pairs of an old and a new text. An edit with the topic again writes the counts
 // there too.
@@ -157,7 +157,7 @@ func TestATopKeepsItsTableThroughCrashesAndEdits(t *testing.T) {
 					expect(t, "the new counts", output(t, job, "again").last(), counts)
 				}
 				if keepsTable(job) != edit.stays {
-					t.Errorf("after the edit, the shortcuts are %q", job.Plan().Shortcuts())
+					t.Errorf("after the edit, the shortcuts are %q", job.Shortcuts())
 				}
 			})
 		})

@@ -72,7 +72,7 @@ SELECT x.n, x.s FROM texts x JOIN texts y ON x.d = y.d JOIN texts z ON x.k = z.k
 
 	must(t, job.edit(load(t, "job.sql", strings.Replace(script, "= y.d", "= y.d + 1", 1)).Graph))
 	if job.Plan().Blueprint().Operator("v-join-z").Pruned == nil {
-		t.Errorf("the job has only the shortcuts %q", job.Plan().Shortcuts())
+		t.Errorf("the job has only the shortcuts %q", job.Shortcuts())
 	}
 }
 

@@ -83,13 +83,13 @@ func compareRules(t *testing.T, seed uint64, rule, text string) bool {
 	plain := startRuleJob(t, rulesOff+script, offline.Options{})
 	job := startRuleJob(t, script, offline.Options{Random: random, Subtasks: 2, Unaligned: random.IntN(2) == 0})
 	whole := startRuleGraph(t, offline.Options{Graph: job.Options().Graph})
-	taken := job.Plan().Shortcuts()
+	taken := job.Shortcuts()
 
 	for part := range slices.Chunk(records[:60], 20) {
 		job.send(part)
 		job.crash()
 	}
-	if got := job.Plan().Shortcuts(); !slices.Equal(got, taken) || plain.Plan().Shortcuts() != nil {
+	if got := job.Shortcuts(); !slices.Equal(got, taken) || plain.Shortcuts() != nil {
 		t.Errorf("the job has %q after its restarts, want %q, and none without rules", got, taken)
 	}
 
@@ -171,7 +171,7 @@ func TestEditsOfAJobWithRules(t *testing.T) {
 			}
 
 			must(t, err)
-			if got, old := job.Plan().Shortcuts(), plain.Plan().Shortcuts(); len(got) != c.shortcuts || old != nil {
+			if got, old := job.Shortcuts(), plain.Shortcuts(); len(got) != c.shortcuts || old != nil {
 				t.Errorf("the jobs have %q and %q, want %d shortcuts and none", got, old, c.shortcuts)
 			}
 			plain.send(after)
@@ -188,7 +188,7 @@ func TestStoredShortcutsContinue(t *testing.T) {
 	restored.commit(before)
 
 	must(t, restored.Restore(storedCheckpoint(t, "testdata/shortcuts-1.json", whole.Job), restored.Options()))
-	if got := restored.Plan().Shortcuts(); len(got) != 3 {
+	if got := restored.Shortcuts(); len(got) != 3 {
 		t.Errorf("the job continues with %q, want the three shortcuts of allRules", got)
 	}
 

@@ -43,7 +43,7 @@ const (
 	// LevelPreload adds control.Preload, control.Preloaded and control.Idleness. A coordinator plans
 	// moves only while all connected instances have it.
 	LevelPreload = 8
-	// LevelShortcuts adds control.Deploy.Shortcuts and ExactSums. An attempt that restores such state
+	// LevelShortcuts adds control.Deploy.Features. An attempt that restores shortcuts or exact sums
 	// leaves out the instances below it.
 	LevelShortcuts = 8
 	// level is that of this binary.

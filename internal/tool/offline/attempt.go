@@ -45,9 +45,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan.ChooseExactSums(from.transitions, !o.RoundedSums)
-	plan.ChooseStateForms(from.transitions, !o.FirstForms)
-	plan.ChooseShortcuts(from.transitions, !o.FirstForms)
+	plan.ChooseFeatures(from.transitions, o.mayStart)
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
 	limit := 1 << 20
 	if o.Random != nil {
@@ -234,4 +232,12 @@ func clone(r *record.Record) record.Record {
 		own.Headers = append(own.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}
 	return own
+}
+
+// mayStart reports whether an operator without stored state gets a feature.
+func (o *Options) mayStart(f topology.StateFeature) bool {
+	if f == topology.FeatureExactSums {
+		return !o.RoundedSums
+	}
+	return !o.FirstForms
 }

@@ -109,6 +109,9 @@ func (j *Job) Options() Options { return j.opts }
 // Plan returns the plan of the current attempt.
 func (j *Job) Plan() *topology.Plan { return j.attempt.plan }
 
+// Shortcuts names the shortcuts that Plan has taken.
+func (j *Job) Shortcuts() []string { return j.Plan().Features()[topology.FeatureShortcuts] }
+
 // Stats returns the counters of a subtask of the current attempt.
 func (j *Job) Stats(subtask int) *task.Stats { return j.attempt.subtasks[subtask].Stats() }
 

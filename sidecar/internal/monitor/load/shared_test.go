@@ -30,7 +30,7 @@ func TestAnOperatorWithoutStepsCountsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan.ChooseShortcuts(nil, true)
+	plan.ChooseFeatures(nil, func(f topology.StateFeature) bool { return f == topology.FeatureShortcuts })
 
 	steps := make([]task.StepStats, len(plan.Steps))
 	for i := range steps {

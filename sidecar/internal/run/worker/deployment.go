@@ -110,9 +110,7 @@ func (dep *Deployment) makePlan() (err error) {
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
 	dep.plan.SetSecondForms(d.SecondForms)
-	dep.plan.SetExactSums(d.ExactSums)
-	dep.plan.SetKafkaKeys(d.KafkaKeys)
-	dep.plan.SetShortcuts(d.Shortcuts)
+	dep.plan.SetFeatures(d.Features)
 	dep.plan.KeepSourceNames(d.Positions)
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {

@@ -19,7 +19,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	plan.ChooseShortcuts(nil, true)
+	plan.ChooseFeatures(nil, func(f topology.StateFeature) bool { return f == topology.FeatureShortcuts })
 	empty := topology.RemovedArrivalSteps(plan.Blueprint(), now.Blueprint())
 	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now), empty}
 	var cursors []record.Position
@@ -47,7 +47,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	for _, step := range empty {
 		c.Assumptions = append(c.Assumptions, "The step "+step+" is empty, because it has never sorted its records.")
 	}
-	if plan.Shortcuts() != nil {
+	if plan.Features()[topology.FeatureShortcuts] != nil {
 		c.Assumptions = append(c.Assumptions,
 			"The operators started empty with the rules that weir plan lists for "+name+".")
 	}

@@ -27,9 +27,9 @@ func floatSumsOf(stored *blueprint.OperatorBlueprint) floatSums {
 	return noSums
 }
 
-// ChooseExactSums lets each running aggregate add floats as its stored state has. Those without
+// chooseExactSums lets each running aggregate add floats as its stored state has. Those without
 // stored float sums add exactly if mayStart is true.
-func ChooseExactSums(p *physical.Plan, transitions []Transition, mayStart bool) {
+func chooseExactSums(p *physical.Plan, transitions []Transition, mayStart bool) {
 	stored := map[string]floatSums{}
 	for _, t := range continuing(transitions) {
 		stored[t.To] = t.sums
@@ -48,7 +48,7 @@ func ChooseExactSums(p *physical.Plan, transitions []Transition, mayStart bool) 
 	p.Forms().ExactSums = exact
 }
 
-// ContinuesExactSums reports whether an operator continues with stored exact sums.
-func ContinuesExactSums(transitions []Transition) bool {
+// continuesExactSums reports whether an operator continues with stored exact sums.
+func continuesExactSums(transitions []Transition) bool {
 	return slices.ContainsFunc(transitions, func(t Transition) bool { return t.continues && t.sums == exactSums })
 }

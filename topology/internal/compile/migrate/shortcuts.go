@@ -101,15 +101,15 @@ func StoredAs(t *Transition) string { return t.kept.holder(t.source()) }
 // source returns the stored step whose entries t converts.
 func (t *Transition) source() string { return cmp.Or(t.storedAs, t.From) }
 
-// ContinuesShortcut reports whether an operator continues with a stored shortcut, or may have
+// continuesShortcut reports whether an operator continues with a stored shortcut, or may have
 // in-flight records of one.
-func ContinuesShortcut(list []Transition) bool {
+func continuesShortcut(list []Transition) bool {
 	return slices.ContainsFunc(list, func(t Transition) bool { return t.shortcuts != nil || t.unpacks() })
 }
 
-// ChooseShortcuts makes p take the stored shortcuts that go on. With mayStart, it also takes those of
+// chooseShortcuts makes p take the stored shortcuts that go on. With mayStart, it also takes those of
 // the operators that start empty.
-func ChooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
+func chooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
 	var stored []string
 	hasState := map[string]bool{}
 	for _, t := range continuing(list) {

@@ -9,9 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// ChooseStateForms gives each operator that continues the form of its state. The other operators
+// chooseSecondForms gives each operator that continues the form of its state. The other operators
 // start in form 2 if mayStart is true.
-func ChooseStateForms(p *physical.Plan, transitions []Transition, mayStart bool) {
+func chooseSecondForms(p *physical.Plan, transitions []Transition, mayStart bool) {
 	p.ChooseSecondForms(func(operator string) bool {
 		i := slices.IndexFunc(transitions, func(t Transition) bool { return t.To == operator && t.continues })
 		if i < 0 {
@@ -19,18 +19,10 @@ func ChooseStateForms(p *physical.Plan, transitions []Transition, mayStart bool)
 		}
 		return transitions[i].secondForm
 	})
-
-	var kafkaKeys []string
-	for _, t := range continuing(transitions) {
-		if t.kafkaKeys {
-			kafkaKeys = append(kafkaKeys, t.To)
-		}
-	}
-	p.Forms().KafkaKeys = kafkaKeys
 }
 
-// ContinuesSecondForm reports whether an operator continues with state in form 2.
-func ContinuesSecondForm(transitions []Transition) bool {
+// continuesSecondForm reports whether an operator continues with state in form 2.
+func continuesSecondForm(transitions []Transition) bool {
 	return slices.ContainsFunc(transitions, func(t Transition) bool { return t.secondForm })
 }
 

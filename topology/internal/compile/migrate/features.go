@@ -1,0 +1,79 @@
+package migrate
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// Feature implements a topology.StateFeature.
+type Feature struct {
+	// Continues reports whether the restored state has the feature.
+	Continues func([]Transition) bool
+	// Choose gives the feature to the operators that have stored it, and with mayStart to the empty ones.
+	Choose func(p *physical.Plan, transitions []Transition, mayStart bool)
+	// Uses names the results of Choose.
+	Uses func(*physical.Plan) []string
+	// Set applies the Uses of another plan.
+	Set func(p *physical.Plan, uses []string)
+}
+
+// SecondForms returns the feature whose uses are the operators with state form 2.
+func SecondForms() Feature {
+	return Feature{
+		Continues: continuesSecondForm,
+		Choose:    chooseSecondForms,
+		Uses:      func(p *physical.Plan) []string { return slices.Clone(p.Forms().Second) },
+		Set: func(p *physical.Plan, operators []string) {
+			p.ChooseSecondForms(func(operator string) bool { return slices.Contains(operators, operator) })
+		},
+	}
+}
+
+// KafkaKeys returns the feature whose uses are the steps that keep rows under their Kafka keys.
+func KafkaKeys() Feature {
+	return Feature{
+		Continues: func(list []Transition) bool { return withKafkaKeys(list) != nil },
+		Choose:    func(p *physical.Plan, list []Transition, _ bool) { p.Forms().KafkaKeys = withKafkaKeys(list) },
+		Uses:      func(p *physical.Plan) []string { return slices.Clone(p.Forms().KafkaKeys) },
+		Set:       func(p *physical.Plan, steps []string) { p.Forms().KafkaKeys = slices.Clone(steps) },
+	}
+}
+
+func withKafkaKeys(transitions []Transition) (steps []string) {
+	for _, t := range continuing(transitions) {
+		if t.kafkaKeys {
+			steps = append(steps, t.To)
+		}
+	}
+	return steps
+}
+
+// ExactSums returns the feature whose uses are the aggregates with exact float sums.
+func ExactSums() Feature {
+	return Feature{
+		Continues: continuesExactSums,
+		Choose:    chooseExactSums,
+		Uses:      func(p *physical.Plan) []string { return slices.Clone(p.Forms().ExactSums) },
+		Set:       func(p *physical.Plan, operators []string) { p.Forms().ExactSums = slices.Clone(operators) },
+	}
+}
+
+// Shortcuts returns the feature whose uses are the IDs of shortcuts.
+func Shortcuts() Feature {
+	return Feature{Continues: continuesShortcut, Choose: chooseShortcuts, Uses: shortcutIDs, Set: setShortcuts}
+}
+
+func shortcutIDs(p *physical.Plan) (ids []string) {
+	for _, s := range p.Shortcuts() {
+		ids = append(ids, s.ID())
+	}
+	return ids
+}
+
+func setShortcuts(p *physical.Plan, ids []string) {
+	offered := slices.Clone(p.KeyRules().Graph.Shortcuts)
+	unused := func(s *dag.Shortcut) bool { return !slices.Contains(ids, s.ID()) }
+	p.TakeShortcuts(slices.DeleteFunc(offered, unused))
+}

@@ -1,0 +1,73 @@
+package topology
+
+import "github.com/weirstream/weir/topology/internal/compile/migrate"
+
+// StateFeature is a way to store state that is chosen when an attempt starts. An operator keeps the
+// features of its stored state. A plan has none until it gets them, which must precede building any step.
+type StateFeature string
+
+// The features. Instances exchange these names.
+const (
+	// FeatureSecondForm is state form 2.
+	FeatureSecondForm StateFeature = "second_form"
+	// FeatureKafkaKeys keeps the rows of a source with a primary_key under their Kafka keys. Only
+	// stored state can have it.
+	FeatureKafkaKeys StateFeature = "kafka_keys"
+	// FeatureShortcuts stands for the optimizer's rules that change what is stored.
+	FeatureShortcuts StateFeature = "shortcuts"
+	// FeatureExactSums makes a running aggregate round only the results of its float sums.
+	FeatureExactSums StateFeature = "exact_sums"
+)
+
+// stateFeatures is in the order in which a plan gets the features.
+var stateFeatures = []struct {
+	name StateFeature
+	migrate.Feature
+}{
+	{FeatureSecondForm, migrate.SecondForms()},
+	{FeatureKafkaKeys, migrate.KafkaKeys()},
+	{FeatureShortcuts, migrate.Shortcuts()},
+	{FeatureExactSums, migrate.ExactSums()},
+}
+
+// ChooseFeatures gives each operator the features of its stored state. An operator that starts empty
+// gets those for which mayStart is true. The call may replace the steps of p.
+func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeature) bool) {
+	for _, f := range stateFeatures {
+		f.Choose(p.inner(), transitions, mayStart(f.name))
+	}
+}
+
+// Features returns the features that p uses, each with the names of its uses.
+func (p *Plan) Features() map[StateFeature][]string {
+	features := map[StateFeature][]string{}
+	for _, f := range stateFeatures {
+		if uses := f.Uses(p.inner()); len(uses) > 0 {
+			features[f.name] = uses
+		}
+	}
+	return features
+}
+
+// SetFeatures gives p the Features of another plan. It leaves the features that the map lacks unchanged.
+func (p *Plan) SetFeatures(features map[StateFeature][]string) {
+	for _, f := range stateFeatures {
+		if uses, given := features[f.name]; given {
+			f.Set(p.inner(), uses)
+		}
+	}
+}
+
+// ContinuedFeatures returns the features of the stored state with which operators continue.
+func ContinuedFeatures(transitions []Transition) (features []StateFeature) {
+	for _, f := range stateFeatures {
+		if f.Continues(transitions) {
+			features = append(features, f.name)
+		}
+	}
+	return features
+}
+
+// StoredAs returns the step under whose name a checkpoint has the entries of t. That is t.From, unless
+// the operator has shared the state of another and now needs its own.
+func StoredAs(t *Transition) string { return migrate.StoredAs(t) }
