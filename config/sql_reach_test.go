@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,6 +20,9 @@ import (
 )
 
 const reachFile = "testdata/reach/pipeline.yaml"
+
+// reachSinks has a sink for each built-in destination.
+const reachSinks = "../topology/internal/destinations/*/testdata/sink.yaml"
 
 const reachScript = `sql: |
   CREATE TABLE events (n BIGINT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
@@ -39,12 +43,33 @@ func (items reachItems) expectKey(t *testing.T, section, key, value string) {
 			return
 		}
 	}
-	t.Errorf("nothing shows that a SQL job reaches %s.*.%s %s; use it in %s", section, key, value, reachFile)
+	t.Errorf("nothing shows that a SQL job reaches %s.*.%s %s; use it in %s or %s", section, key, value,
+		reachFile, reachSinks)
+}
+
+// reachPipeline returns reachFile, whose last section is sinks, followed by reachSinks.
+func reachPipeline() ([]byte, error) {
+	text, err := os.ReadFile(reachFile)
+	if err != nil {
+		return nil, err
+	}
+
+	names, _ := filepath.Glob(reachSinks) // the pattern is valid
+	for _, name := range names {
+		sink, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		for line := range strings.Lines(string(sink)) {
+			text = append(text, "  "+line...)
+		}
+	}
+	return text, nil
 }
 
 func TestSQLReachesAllOfYAML(t *testing.T) {
 	var file struct{ Sources, Operators, Sinks reachItems }
-	text, err := os.ReadFile(reachFile)
+	text, err := reachPipeline()
 	if err := errors.Join(err, yaml.Unmarshal(text, &file)); err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,3 @@ sinks:
   binary: {from: rows, topic: to-binary, headers_from: "{b: string(n)}", headers_from_base64: true}
   net: {from: totals, topic: to-net, emit: on_checkpoint}
   routed: {from: rows, topic_from: '"n-" + string(n)', topics: n-1, topic_pattern: "n-.*"}
-  deliver: {from: rows, topic: to-service, deliver: {url: "http://127.0.0.1:1/f"}}
-  postgres: {from: totals, topic: to-postgres, postgres: {url: "postgres://u@127.0.0.1:1/db", table: t, key: n}}
-  files: {from: rows, topic: to-files, files: {path: "file:///data", success: {after: 1h, name: _DONE}}}
-  destination: {from: rows, topic: to-own, destination: {name: own}}
