@@ -36,6 +36,8 @@ type Traits struct {
 	FunctionErrors bool
 	// Nondeterminism is set if the results can differ between two runs on the same input.
 	Nondeterminism *Nondeterminism
+	// Label names the kind of operator on the web page, such as top-N. The default is the verb's name.
+	Label string
 }
 
 // Results tells how the results of an operator relate to its input records.

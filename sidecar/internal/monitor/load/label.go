@@ -17,17 +17,11 @@ func sourceLabel(s *topology.SourceNode) string {
 	return "Kafka source"
 }
 
-// verbLabels has the verbs whose names mean little to the author of a script.
-var verbLabels = map[string]string{
-	"lookup": "PostgreSQL lookup", "sessions": "window", "window_rows": "window", "top": "top-N",
-	"over": "OVER window", "apply": "function", "last_row": "last row",
-}
-
 func operatorLabel(o *topology.OperatorNode) string {
 	if results := o.Traits().Results; results == verb.FinalRows || results == verb.ProvisionalRows {
 		return "window"
 	}
-	return cmp.Or(verbLabels[o.Verb], o.Verb)
+	return cmp.Or(o.Traits().Label, o.Verb)
 }
 
 func sinkLabel(s *topology.SinkNode) string {

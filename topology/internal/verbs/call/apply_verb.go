@@ -88,6 +88,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 		Does:   args.Describe("apply", verb.Arg{Items: described}),
 		Output: &verb.Output{Edits: []verb.Edit{a.result}}, Async: true,
 		Traits: verb.Traits{
+			Label:   "function",
 			Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: !c.In.Table, OpaqueValues: true,
 			FunctionErrors: true,
 			Nondeterminism: &verb.Nondeterminism{

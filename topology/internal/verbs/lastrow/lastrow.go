@@ -37,7 +37,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		State:        &State{Form: 1, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)},
 		PassesValues: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
 		Time:   latest.TimeUse(c),
-		Traits: verb.Traits{LatestWins: true, UniqueKey: c.Args.Get(Name).Text == latest.Unique},
+		Traits: verb.Traits{Label: "last row", LatestWins: true, UniqueKey: c.Args.Get(Name).Text == latest.Unique},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			table, err := ctx.Table(latest.Table)
 			if err != nil {

@@ -111,6 +111,7 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 			return fetcher.New(ctx, e)
 		},
 	}
+	compiled.Traits.Label = "PostgreSQL lookup"
 	compiled.Traits.OnlyReads = true
 	stage.StoreResults(&compiled, &c.In)
 	return compiled

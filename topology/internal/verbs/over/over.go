@@ -76,7 +76,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		Output: output, State: state, Time: verb.OnArrivalWithExpiry, Arrival: arrival, ReportsLate: p.ordered,
 		// RejectsCleanly does not hold, because a record whose formula fails counts for the others.
 		// Otherwise x - lag(x) would never get a first value.
-		Traits: verb.Traits{Results: verb.OneAtMost, OpaqueValues: true}, New: p.newOperator,
+		Traits: verb.Traits{Label: "OVER window", Results: verb.OneAtMost, OpaqueValues: true}, New: p.newOperator,
 	}
 }
 

@@ -47,6 +47,6 @@ func compile(c *verb.Compiler) verb.Compiled {
 
 	return verb.Compiled{
 		Output: output, State: &State{Form: 1, Input: keyed.ValuesOf(&c.In)}, Time: verb.OnArrival, ReportsLate: true,
-		Traits: verb.Traits{RejectsCleanly: true}, New: s.newOperator,
+		Traits: verb.Traits{Label: "window", RejectsCleanly: true}, New: s.newOperator,
 	}
 }

@@ -60,6 +60,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	input, time := c.In.Fields, c.Expression(section.Get("time"))
 	return verb.Compiled{
 		Output: window.RowsWithBounds(c, section), State: state, Time: verb.OnArrival, Tables: verb.Changes,
+		Traits: verb.Traits{Label: "window"},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			results := window.Bounder{Input: input, Output: ctx.Output}
 			return newOperator(&handler{State: state, ctx: ctx, time: ctx.Program(time), results: results, limit: limit})
