@@ -81,7 +81,7 @@ const Unaligned = "unaligned"
 type Optimizer struct {
 	Rules       bool `key:"rules" default:"true" doc:"Apply the rules that weir plan lists, such as not sorting a sorted stream, and use the fast path for records. They change no result. The value may change at any restart, and may differ between instances."`
 	PruneState  bool `key:"prune_state" default:"false" doc:"Let joins and buffers store only the fields that the pipeline reads, and new SQL joins only the rows that can match. A later change that needs other fields or rows is refused unless that state is dropped, and so is turning this off. It must be the same on all instances."`
-	PruneTables bool `key:"prune_tables" default:"false" doc:"Turn prune_state on, and let new tables of sources and joins store only the fields that the pipeline reads. State reads and backfills then lack the other fields."`
+	PruneTables bool `key:"prune_tables" default:"false" doc:"Turn prune_state on, and let new tables of sources and joins store only the fields that the pipeline reads. State reads and recomputations then lack the other fields."`
 	SQLRules    int  `key:"sql_rules" default:"0" min:"0" max:"1" doc:"Version of the rules that made this pipeline from SQL, or 0. A script sets it, EXPLAIN prints it, and checkpoints record it. With 1, all keys of the section compiler default to true."`
 }
 

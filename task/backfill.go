@@ -35,7 +35,7 @@ type tableScan struct {
 func attachScan(s *Subtask, i int) error {
 	table, ok := s.steps[i].operator.(scannable)
 	if !ok {
-		return errors.New("the backfill scans this step, which stores no table")
+		return errors.New("the recomputation scans this step, which stores no table")
 	}
 	t := &tableScan{subtask: s, step: i, table: table, passed: map[string][]record.Record{}}
 	if err := table.StartBackfill(s.opts.Plan.Steps[i].Backfill.Recomputed, &t.rows); err != nil {

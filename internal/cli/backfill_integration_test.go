@@ -42,13 +42,13 @@ func TestABackfillSurvivesAKillOnKafka(t *testing.T) {
 	var column string
 	for cost, halfway := 1, false; !halfway; cost *= 2 {
 		if cost > 64 {
-			t.Fatal("no checkpoint was committed during a backfill")
+			t.Fatal("no checkpoint was committed during a recomputation")
 		}
 		column = fmt.Sprintf(`, credit: 'sum(credit%s)'`, strings.Repeat(" + len(sha256(repeat(note, 10))) - 64", cost))
 		shows(t, "computed from the stored rows of in", "plan", file(column, 1), "--against", "checkpoint")
 		halfway = r.killDuringBackfill(file(column, 1), size)
 	}
-	shows(t, "its backfill is unfinished", "state", "get", file(column, 1), "count", "gold")
+	shows(t, "its recomputation is unfinished", "state", "get", file(column, 1), "count", "gold")
 	r.kafka.Produce(r.job+"-in", row(0, 11), row(size-1, 11))
 	r.start("run", file(column, 2))
 	for _, total := range r.awaitTotal(`{"n":3000,"credit":3020}`)[before:] {
@@ -92,5 +92,5 @@ func (r *rig) killDuringBackfill(file string, keys int64) bool {
 		r.t.Fatal(err)
 	}
 	_, plan, _ := weir(r.t, "plan", file, "--against", "checkpoint")
-	return begun != nil && strings.Contains(plan, "its unfinished backfill continues")
+	return begun != nil && strings.Contains(plan, "its unfinished recomputation continues")
 }

@@ -222,7 +222,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 func warningsOf(changes []topology.Change) []topology.Change {
 	if i := slices.IndexFunc(changes, func(c topology.Change) bool { return c.Fate == topology.Computed }); i >= 0 {
 		changes[i].Warning = true
-		changes[i].Reason += "; that is a backfill, which earlier releases of Weir cannot do"
+		changes[i].Reason += "; that is a recomputation, which earlier releases of Weir cannot do"
 	}
 	return slices.DeleteFunc(changes, func(c topology.Change) bool { return !c.Warning })
 }

@@ -12,7 +12,7 @@ import (
 var ErrTooLarge = errors.New("too much state for one lookup")
 
 // ErrBackfilling means that the state of an operator is only partly computed.
-var ErrBackfilling = errors.New("its backfill is unfinished; weir status shows the progress")
+var ErrBackfilling = errors.New("its recomputation is unfinished; weir status shows the progress")
 
 // OperatorError says that there is no state of an operator.
 type OperatorError struct {

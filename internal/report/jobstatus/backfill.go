@@ -31,7 +31,7 @@ func (s *Status) backfillWait(o *Operator) *Wait {
 		shared := slices.IndexFunc(table.Sources, func(name string) bool { return slices.Contains(o.Sources, name) })
 		if table.Backfill != nil && (shared >= 0 || table.Operator == o.Operator) {
 			w := &Wait{Reason: WaitBackfill, Partition: -1, Text: fmt.Sprintf(
-				"A backfill is passing the rows of %s to its new and changed readers: %d keys are left.",
+				"A recomputation is passing the rows of %s to its new and changed readers: %d keys are left.",
 				table.Operator, table.Backfill.KeysLeft)}
 			if shared >= 0 {
 				w.Source = table.Sources[shared]

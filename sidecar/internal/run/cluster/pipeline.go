@@ -47,7 +47,7 @@ func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, 
 		return "the job has state in a form that its version of Weir cannot read; upgrade this instance", true
 	}
 	if c.tooOld(m) {
-		return "the attempt began with a backfill, which its version of Weir cannot run; upgrade this instance", false
+		return "the attempt began with a recomputation, which its version of Weir cannot run; upgrade this instance", false
 	}
 	if full && m.level < peer.LevelRevisions { // without a reason it would wait for subtasks before it is ready
 		return "the job has no more subtasks", false

@@ -287,7 +287,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 		return nil, err
 	}
 	if w := b.Backfill; w != nil && w.Version != backfill.Version && w.Version != backfill.SecondVersion {
-		return nil, fmt.Errorf("the unfinished backfill has the unknown version %d: %w", w.Version, ErrVersion)
+		return nil, fmt.Errorf("the unfinished recomputation has the unknown version %d: %w", w.Version, ErrVersion)
 	}
 	for _, o := range b.Operators {
 		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {

@@ -50,7 +50,7 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 			"to avoid that, write to a new topic", k.Topic)
 	}
 	if in.replaces && !in.inherits && p.listsFormerKeys(in.Topic) {
-		p.warn(in, "the topic %s may keep keys that the unfinished backfill would have deleted; "+
+		p.warn(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
 			"to avoid that, let it end first", k.Topic)
 	}
 	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
@@ -122,7 +122,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	}
 	if in.delivered {
 		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, "+
-			"remove deliver until the backfill has ended", in.stream)
+			"remove deliver until the recomputation has ended", in.stream)
 	}
 }
 

@@ -27,7 +27,7 @@ func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 	for i := range list {
 		if t := &list[i]; work.Computes(t.To) || slices.Contains(work.Tables, t.To) {
 			t.backfill = work
-			t.note("its unfinished backfill continues")
+			t.note("its unfinished recomputation continues")
 		}
 	}
 	return true
@@ -54,7 +54,7 @@ func abandonBackfill(before *blueprint.Blueprint, list []Transition) {
 		switch t := &list[i]; {
 		case work == nil || !t.continues:
 		case halfComputed(before, t.From):
-			t.giveUp("its backfill is unfinished")
+			t.giveUp("its recomputation is unfinished")
 		case slices.Contains(work.Tables, t.From):
 			t.marking = stage.ClearMarks
 		}

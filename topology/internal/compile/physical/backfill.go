@@ -19,7 +19,7 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 	}
 	for _, name := range work.Tables {
 		if p.rowsStep(name) == nil {
-			return fmt.Errorf("the backfill scans %s, which the pipeline does not have", name)
+			return fmt.Errorf("the recomputation scans %s, which the pipeline does not have", name)
 		}
 		if err := errors.Join(p.setScan(name), p.setScan(name+stepname.Sorted)); err != nil {
 			return err
@@ -65,7 +65,7 @@ func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Ro
 		case ToEdge:
 			found, err = p.scanRoutes(stream, p.Edges[t.Index].Out)
 			if len(found) > 0 {
-				err = fmt.Errorf("the backfill cannot reach %s, because an edge precedes it", p.Steps[found[0].Step].Name)
+				err = fmt.Errorf("the recomputation cannot reach %s, because an edge precedes it", p.Steps[found[0].Step].Name)
 			}
 		}
 		if err != nil {
