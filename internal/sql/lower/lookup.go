@@ -48,7 +48,9 @@ func (l *lowering) lookup(r *relation.Relation) stream {
 		verb.setExpr("on", k.On)
 	}
 
-	if r.Updating && !k.Unique {
+	if k.Unique {
+		verb.set("unique", "true")
+	} else if r.Updating {
 		verb.set("into", matchesField)
 		l.operator(&s, r, role+"-each", r.Pos, describe(r.Facts)).set("flat_map", matchesField)
 	}

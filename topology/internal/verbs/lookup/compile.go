@@ -45,6 +45,8 @@ type lookup struct {
 
 	outer, collects, overTable bool
 	cache                      cacheLimits
+	// unique is true if a second match is an error.
+	unique bool
 }
 
 // compiler fills a lookup.
@@ -77,6 +79,7 @@ func newCompiler(vc *verb.Compiler) *compiler {
 	c := &compiler{Compiler: vc, section: section, lookup: &lookup{
 		outer: section.Get("type").Text == "left", collects: section.Get("into").Given(), overTable: vc.In.Table,
 	}}
+	c.unique = section.Get("unique").Text == "true" || c.overTable && !c.collects
 	if c.overTable && c.HasKey {
 		c.Errorf(c.Args.Get("key"), "the input is a table, whose rows keep their keys; remove key, and use lookup.by")
 	}
@@ -113,6 +116,9 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 	}
 	compiled.Traits.Label = "PostgreSQL lookup"
 	compiled.Traits.OnlyReads = true
+	if c.unique || c.collects {
+		compiled.Traits.Results = verb.OneAtMost
+	}
 	stage.StoreResults(&compiled, &c.In)
 	return compiled
 }

@@ -21,8 +21,9 @@ const maxResultBytes = 64 << 20
 
 var (
 	errTooLarge    = errors.New("the results of the record exceed 64 MiB; keep fewer fields, or match fewer rows")
-	errSeveralRows = errors.New("several rows match, but a changing row can have only one result; " +
-		"in SQL, correct the PRIMARY KEY of the jdbc table; in a pipeline file, use lookup.into and then flat_map")
+	errSeveralRows = errors.New("several rows match, but the lookup allows only one; " +
+		"in SQL, correct the PRIMARY KEY of the jdbc table; in a pipeline file, remove lookup.unique, " +
+		"and over a table use lookup.into and then flat_map")
 
 	// noKey is the key of a record that matches nothing.
 	noKey = []byte{}
@@ -173,10 +174,10 @@ func (e *enricher) compute(b *record.Batch, r *record.Record, answer []byte) (er
 	switch {
 	case err != nil:
 		return err
+	case e.unique && len(e.results) > 1:
+		return errSeveralRows
 	case e.collects && len(e.results) > 0:
 		return e.collect(b)
-	case e.overTable && len(e.results) > 1:
-		return errSeveralRows
 	}
 	return nil
 }

@@ -237,6 +237,21 @@ func TestAChangingRowThatFailsIsDeleted(t *testing.T) {
 	}
 }
 
+func TestASecondMatchOfAUniqueKeyIsAnError(t *testing.T) {
+	pipeline := strings.Replace(plain(byID+", unique: true"), "json", "json, on_error: dead_letter, dead_letter: dead", 1)
+	job := new(database).start(t, pipeline, offline.Options{})
+	for id := range 3 {
+		send(t, job, 9, id)
+	}
+	must(t, job.Commit(t.Context()))
+
+	for topic, want := range map[string]string{"out": `{"at":9,"id":1,"n":0}`, "dead": `{"at":9,"c":2}`} {
+		if got := values(job, topic); !slices.Equal(got, []string{want}) {
+			t.Errorf("%s has %s, want %s", topic, got, want)
+		}
+	}
+}
+
 func TestMistakes(t *testing.T) {
 	for want, edit := range map[string][2]string{
 		"postgres.url: is missing":      {`url: "postgres://127.0.0.1:1/d", `, ""},

@@ -41,6 +41,8 @@ func Verb() verb.Verb {
 			{Name: "on", Doc: "A further condition for a match, over the fields of the result."},
 			{Name: "type", Enum: []string{"inner", "left"},
 				Doc: "`inner`, the default, drops a record without a match. `left` gives it null in each column."},
+			{Name: "unique", Changeable: true, Enum: []string{"true", "false"},
+				Doc: "Declares that at most one row matches, as with a primary key. A second match is a record error."},
 			{Name: "into", Doc: "Emits one record with the list of all results in this field, " +
 				"instead of a record for each."},
 			{Name: "cache", Changeable: true, Form: verb.Section, Keys: cacheProperties(),
