@@ -1,4 +1,4 @@
-# A tag vX.Y.Z becomes a draft release. docs/start/installing.md describes the variables and the secret.
+# A tag vX.Y.Z becomes a draft release. CONTRIBUTING.md describes the variables and the secret.
 name: Release
 
 on:

@@ -15,7 +15,8 @@ func TestFirstJobsHaveNoWarnings(t *testing.T) {
 	env := []string{"PATH=" + buildWeir(t) + ":" + os.Getenv("PATH"), "MASK_KEY=only-an-example", "EU_BROKERS=127.0.0.1:1"}
 	pages := []string{
 		"README.md", "docs/start/getting-started.md", "docs/start/cookbook.md", "docs/build/sql.md",
-		"docs/build/sql-user-functions.md",
+		"docs/build/sql-user-functions.md", "docs/build/time.md", "docs/build/joins.md", "docs/build/over.md",
+		"docs/build/pipelines.md", "docs/build/totals-and-rankings.md", "docs/build/patterns.md", "docs/build/expiry.md",
 	}
 
 	for _, name := range pages {
