@@ -1,47 +1,69 @@
 package netchange
 
 import (
+	"encoding/binary"
+
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyindex"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// entryBytes is the memory of an entry beside its key and its value.
-const entryBytes = 128
+const (
+	// indexBytes is the most memory that the index takes for an entry.
+	indexBytes = 32
+	// A log is compacted once its removed entries exceed the others by slackBytes.
+	slackBytes = 64 << 10
+)
 
-// buffer has one value for each key. It returns those in memory in the order of their last put.
-// Beyond its limit, it spills the values that were put longest ago, and returns those first.
+// buffer has one value for each key, and returns them in the order of their last put. Beyond its
+// limit, it spills the values that were put longest ago.
 type buffer struct {
-	entries map[string]*entry
-	// ring is no entry itself. The oldest entry is its next one.
-	ring         *entry
-	bytes, limit int
-	spill        spill
-	// spare is the entry that left memory last. The next new key reuses it.
-	spare *entry
-	// key is scratch memory.
-	key []byte
+	// log has the entries in the order of their put. Those before the offset first are removed.
+	log   []byte
+	first int
+	// index has the offset of the last entry of each key, even if that is removed.
+	index *keyindex.Index
+	// bytes is the size of all entries, and live is that of the entries that are not removed.
+	bytes, live, limit int
+	spill              spill
 }
 
-type entry struct {
-	key            string
-	value          []byte
-	previous, next *entry
+// entry is a part of the log. Its head has the offset of the value (4 bytes), the length of the whole
+// entry (4 bytes), and a byte that is 1 if it is removed. The key and the value follow.
+type entry []byte
+
+const lengthAt, removedAt, headBytes = 4, 8, 9
+
+func (e entry) key() []byte     { return e[headBytes:binary.LittleEndian.Uint32(e)] }
+func (e entry) value() []byte   { return e[binary.LittleEndian.Uint32(e):] }
+func (e entry) isRemoved() bool { return e[removedAt] == 1 }
+func (e entry) size() int       { return len(e) + indexBytes }
+
+func newBuffer(limit int, table verb.Table, group record.KeyGroup) *buffer {
+	b := &buffer{limit: limit, spill: spill{table: table, group: group}}
+	b.index = keyindex.New(func(offset int) []byte { return b.entryAt(offset).key() })
+	return b
 }
 
-func (e *entry) size() int { return entryBytes + len(e.key) + cap(e.value) }
-
-func newBuffer(limit int, table verb.Table, group record.KeyGroup) buffer {
-	ring := new(entry)
-	ring.previous, ring.next = ring, ring
-	return buffer{entries: map[string]*entry{}, ring: ring, limit: limit, spill: spill{table: table, group: group}}
+func (b *buffer) entryAt(offset int) entry {
+	return b.log[offset:][:binary.LittleEndian.Uint32(b.log[offset+lengthAt:])]
 }
 
-func (b *buffer) isEmpty() bool { return len(b.entries) == 0 && b.spill.values == 0 }
+func (b *buffer) isEmpty() bool { return b.live == 0 && b.spill.values == 0 }
+
+// find returns the entry of key, or nil.
+func (b *buffer) find(key []byte) (entry, keyindex.Place) {
+	offset, place := b.index.Find(key)
+	if offset < 0 || b.entryAt(offset).isRemoved() {
+		return nil, place
+	}
+	return b.entryAt(offset), place
+}
 
 // get returns the value of key, or nil. The value is valid until the next call.
 func (b *buffer) get(key []byte) ([]byte, error) {
-	if e := b.entries[string(key)]; e != nil {
-		return e.value, nil
+	if e, _ := b.find(key); e != nil {
+		return e.value(), nil
 	}
 	_, value, err := b.spill.get(key)
 	return value, err
@@ -49,29 +71,56 @@ func (b *buffer) get(key []byte) ([]byte, error) {
 
 // put stores a copy of value, which is not empty.
 func (b *buffer) put(key, value []byte) error {
-	e := b.entries[string(key)]
-	if e != nil {
-		b.unlink(e)
-	} else {
-		if err := b.spill.remove(key); err != nil {
-			return err
-		}
-		e = b.newEntry(len(value))
-		e.key = string(key)
-		b.entries[e.key] = e
+	old, place := b.find(key)
+	if old != nil {
+		b.remove(old)
+	} else if err := b.spill.remove(key); err != nil {
+		return err
 	}
 
-	e.value = append(e.value[:0], value...)
-	e.previous, e.next = b.ring.previous, b.ring
-	e.previous.next, e.next.previous = e, e
-	b.bytes += e.size()
+	length := headBytes + len(key) + len(value)
+	b.index.Set(place, len(b.log))
+	b.log = binary.LittleEndian.AppendUint32(b.log, uint32(headBytes+len(key)))
+	b.log = binary.LittleEndian.AppendUint32(b.log, uint32(length))
+	b.log = append(append(append(b.log, 0), key...), value...)
+	b.bytes += length + indexBytes
+	b.live += length + indexBytes
 
-	for b.bytes > b.limit {
+	if b.bytes <= min(b.limit, 2*b.live+slackBytes) {
+		return nil
+	}
+	return b.shrink()
+}
+
+// shrink frees at least half of the limit.
+func (b *buffer) shrink() error {
+	for b.live > b.limit/2 {
 		if err := b.spill.push(b.takeFromMemory()); err != nil {
 			return err
 		}
 	}
+	b.compact()
 	return nil
+}
+
+// compact drops the removed entries.
+func (b *buffer) compact() {
+	b.index.Reset()
+	end := 0
+	for offset := b.first; offset < len(b.log); {
+		e := b.entryAt(offset)
+		offset += len(e)
+		if !e.isRemoved() {
+			_, place := b.index.Find(e.key())
+			b.index.Set(place, end)
+			end += copy(b.log[end:], e)
+		}
+	}
+
+	b.log, b.first, b.bytes = b.log[:end], 0, b.live
+	if cap(b.log) > 2*b.limit { // after a very large value
+		b.log = append([]byte(nil), b.log...)
+	}
 }
 
 // take removes the oldest value of a buffer that is not empty. It is valid until the next call.
@@ -79,30 +128,26 @@ func (b *buffer) take() (key, value []byte, err error) {
 	if b.spill.values > 0 {
 		return b.spill.take()
 	}
+
 	key, value = b.takeFromMemory()
+	if b.live == 0 {
+		b.compact() // which has nothing to copy over the results
+	}
 	return key, value, nil
 }
 
 func (b *buffer) takeFromMemory() (key, value []byte) {
-	e := b.ring.next
-	b.unlink(e)
-	delete(b.entries, e.key)
-	b.spare = e
-	b.key = append(b.key[:0], e.key...)
-	return b.key, e.value
-}
-
-// newEntry returns an entry for a value of the given size. It reuses none that is far too large.
-func (b *buffer) newEntry(size int) *entry {
-	e := b.spare
-	b.spare = nil
-	if e == nil || cap(e.value) > 2*size {
-		return new(entry)
+	for {
+		e := b.entryAt(b.first)
+		b.first += len(e)
+		if !e.isRemoved() {
+			b.remove(e)
+			return e.key(), e.value()
+		}
 	}
-	return e
 }
 
-func (b *buffer) unlink(e *entry) {
-	e.previous.next, e.next.previous = e.next, e.previous
-	b.bytes -= e.size()
+func (b *buffer) remove(e entry) {
+	e[removedAt] = 1
+	b.live -= e.size()
 }

@@ -43,7 +43,7 @@ type Options struct {
 
 type operator struct {
 	opts Options
-	held buffer
+	held *buffer
 	// merged and encoded are scratch memory.
 	merged, encoded []byte
 }
