@@ -5,6 +5,8 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
+	fast "github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // intPartIndex returns the index of the part if e reads an integer from a key that is a list, or -1.
@@ -43,4 +45,35 @@ func intPart(key []byte, index int) (part int64, found bool) {
 		n, start = 0, at+1
 	}
 	return part, found
+}
+
+// keyObject writes an object with constant names into the memory of its register.
+func (s site) keyObject() fast.Instruction {
+	if len(s.args) == 0 || len(s.args)%2 != 0 {
+		return s.general
+	}
+
+	var leads [][]byte
+	for i := 0; i < len(s.args); i += 2 {
+		name := s.args[i].Value
+		if !s.e.Args[i].Constant() || name.Kind() != row.IsString {
+			return s.general
+		}
+		lead, _ := name.AppendJSON([]byte{','}) // a string cannot fail
+		leads = append(leads, append(lead, ':'))
+	}
+	leads[0][0] = '{'
+
+	buf := s.out.Buffer()
+	return func() bool {
+		text := (*buf)[:0]
+		for i, lead := range leads {
+			var err error
+			if text, err = s.args[2*i+1].Value.AppendJSON(append(text, lead...)); err != nil {
+				return false
+			}
+		}
+		*buf = append(text, '}')
+		return s.out.Set(row.OfText(*buf), nil)
+	}
 }

@@ -35,7 +35,7 @@ var shortcuts = map[string]shortcut{
 
 	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between, "IN": site.in,
 	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime, "JSON_TIME": site.jsonTime,
-	"ROW": site.compose, "NAMED_ROW": site.compose, "SPLIT": site.split,
+	"ROW": site.compose, "NAMED_ROW": site.compose, "KEY_OBJECT": site.keyObject, "SPLIT": site.split,
 	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract,
 	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
 }
