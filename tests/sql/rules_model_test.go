@@ -29,7 +29,8 @@ const (
 	dropsRecords  = `'weir.on_error' = 'drop', 'weir.on_late' = 'drop'`
 	writesLetters = `'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'letters', 'weir.on_late' = 'dead_letter'`
 
-	prunesState  = "SET 'weir.optimizer.prune_state' = 'true'; " + prunesTables
+	prunesState  = prunesJoins + prunesTables
+	prunesJoins  = "SET 'weir.optimizer.prune_state' = 'true'; "
 	prunesTables = "SET 'weir.optimizer.prune_tables' = 'true';\n"
 	rulesOff     = "SET 'weir.optimizer.rules' = 'false';\n"
 	sharingOff   = "SET 'weir.compiler.share_operators' = 'false';\n"

@@ -52,9 +52,11 @@ func TestRulesKeepTheRowsOfRandomQueries(t *testing.T) {
 		t.Run(rule, func(t *testing.T) {
 			applied := 0
 			for seed := range testrun.Number(t, "WEIR_SEEDS", 10) {
-				if compareRules(t, seed, rule, queries[int(seed)%len(queries)]) {
+				query := queries[int(seed)%len(queries)]
+				if compareRules(t, seed, rule, prunesState, query) {
 					applied++
 				}
+				compareRules(t, seed, rule, prunesJoins, query)
 			}
 
 			t.Logf("the rule has saved work for %d seeds", applied)
@@ -66,10 +68,10 @@ func TestRulesKeepTheRowsOfRandomQueries(t *testing.T) {
 }
 
 // compareRules reports whether the rule has saved work in a query with results.
-func compareRules(t *testing.T, seed uint64, rule, text string) bool {
+func compareRules(t *testing.T, seed uint64, rule, pruning, text string) bool {
 	random := rand.New(rand.NewPCG(seed, 0))
 	policy := []string{writesLetters, dropsRecords, dropsRecords, dropsRecords, writesLetters}[seed%5]
-	script := prunesState + ruleScript(random, policy, ruleSettings+text)
+	script := pruning + ruleScript(random, policy, ruleSettings+text)
 	defer func() {
 		if t.Failed() {
 			t.Fatalf("seed %d:\n%s", seed, script)
