@@ -99,6 +99,9 @@ type Context struct {
 	ExactSums bool
 	// RowKeys, if set, tells a built-in verb to keep the table of its results, with this kind of keys.
 	RowKeys string
+	// NetColumns, if not nil, permits that verb to merge the changes of a row. The table then goes only
+	// to a sink with net changes, which writes these columns.
+	NetColumns []string
 	// Cutoff tells a built-in verb with windows where its input is incomplete. It may be nil.
 	Cutoff *cutoff.Cutoff
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be

@@ -24,6 +24,8 @@ type Shortcut struct {
 	Scope *expression.Scope
 	// Keeps names the reader whose table the operator keeps, and RowKeys is verb.Context.RowKeys.
 	Keeps, RowKeys string
+	// NetColumns is verb.Context.NetColumns. No stored state depends on it.
+	NetColumns []string
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that

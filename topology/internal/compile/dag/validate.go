@@ -79,10 +79,11 @@ type StepSetup struct {
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
 	Excused bool
-	// Immediate, Stamps, RowKeys, Lookup and LookupKeys are those of verb.Context.
+	// Immediate, Stamps, RowKeys, NetColumns, Lookup and LookupKeys are those of verb.Context.
 	Immediate  bool
 	Stamps     bool
 	RowKeys    string
+	NetColumns []string
 	Lookup     func(key []byte) []byte
 	LookupKeys func() []string
 }

@@ -3,6 +3,7 @@ package lower
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
@@ -21,13 +22,24 @@ func (p *planner) keepTables() {
 		for i := range p.plan.Steps {
 			switch st := &p.plan.Steps[i]; {
 			case st.Name == s.Operator && st.Role == dag.RoleVerb:
-				st.New = dag.Configure(st.New, func(setup *dag.StepSetup) { setup.RowKeys = s.RowKeys })
+				st.New = dag.Configure(st.New, keeperSetup(p.plan, s))
 			case st.Owner != table.Owner():
 			case st.Role == dag.RoleKey, st.Role == dag.RoleVerb:
 				st.New = func(dag.OperatorContext) (dag.Operator, error) { return unchanged{}, nil }
 			case st.Role == dag.RoleRows:
 				st.New = withStamps(relay.Operator, table.Out.Timed && table.Demand.Stamps)
 			}
+		}
+	}
+}
+
+// keeperSetup configures the operator of s. That merges no changes during a recomputation, in which the
+// sink treats the changes of scanned rows differently.
+func keeperSetup(plan *physical.Plan, s *dag.Shortcut) func(*dag.StepSetup) {
+	return func(setup *dag.StepSetup) {
+		setup.RowKeys = s.RowKeys
+		if plan.Backfill == nil {
+			setup.NetColumns = s.NetColumns
 		}
 	}
 }

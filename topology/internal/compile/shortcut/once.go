@@ -37,7 +37,9 @@ func storeOnce(g *graph, o *dag.OperatorNode) []offer {
 	if keys == "" {
 		return nil
 	}
-	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, Keeps: table.Name, RowKeys: string(keys)}}}
+	return []offer{{Shortcut: dag.Shortcut{
+		Operator: o.Name, Keeps: table.Name, RowKeys: string(keys), NetColumns: g.netColumns(o, table),
+	}}}
 }
 
 // runsAlone reports whether the results of the verb of o go to the readers of o, and nowhere else.

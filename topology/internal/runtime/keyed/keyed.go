@@ -82,6 +82,9 @@ type Operator struct {
 	handler   Handler
 	ahead     step.Ahead
 	validator *step.Validator
+	// finisher may be nil. defers is true while it can count on a call of Finish.
+	finisher Finisher
+	defers   bool
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
 	due           lookahead
@@ -108,6 +111,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 		ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime,
 	}
 	o.due.handler, _ = h.(step.Ahead)
+	o.finisher, _ = h.(Finisher)
 	o.due.timers, _ = h.(TimerPrefetcher)
 	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
 		o.ahead = o.due.handler
@@ -145,6 +149,7 @@ var ErrPaused = errors.New("the operator waits for a retry")
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
 	o.out, o.outBytes = o.out[:0], 0
+	o.defers = o.finisher != nil && !o.opts.Ordered
 	done := 0
 	for done < len(in) && o.outBytes < bytes {
 		if cause := o.arriveAll(b, in, &done, bytes); errors.Is(cause, ErrPaused) {
@@ -156,6 +161,10 @@ func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record
 			done++
 		}
 	}
+	if err := o.finish(); err != nil {
+		return nil, err
+	}
+
 	clear(in[:done])
 	if done < len(in) {
 		b.Records, o.out = o.out, nil

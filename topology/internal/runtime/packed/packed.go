@@ -37,7 +37,8 @@ var errCorrupt = errors.New("a packed row in the state is corrupt")
 type Codec struct {
 	schema row.Schema
 	// members are in the order in which they are written.
-	members []member
+	members   []member
+	nameBytes int
 	// normalizer is nil if values are written as a sink writes them.
 	normalizer *typed.Normalizer
 	// columns, text and compacted are scratch memory.
@@ -73,10 +74,14 @@ func NewCodec(schema row.Schema, normalized bool) *Codec {
 	for i, m := range c.members {
 		lead, _ := c.appendValue([]byte{','}, lazyjson.AppendQuoted(nil, []byte(name(m)))) // a string cannot fail
 		c.members[i].lead = append(lead, ':')
+		c.nameBytes += len(c.members[i].lead)
 	}
 	c.members[0].lead[0] = '{'
 	return c
 }
+
+// NameBytes returns the bytes that AppendJSON writes before the values of a row.
+func (c *Codec) NameBytes() int { return c.nameBytes }
 
 // Pack appends the packed form of a row whose numbers are finite.
 func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
@@ -173,4 +178,26 @@ func (c *Codec) locate(packed []byte) bool {
 		c.columns[i] = column{kind: int(head & (1<<kindBits - 1)), start: start, end: at}
 	}
 	return at == len(packed)
+}
+
+// Differ reports whether two packed rows differ in a column whose element of compared is true. A row
+// that is cut short differs from all.
+func Differ(a, b []byte, compared []bool) bool {
+	for _, counts := range compared {
+		m, n := columnSize(a), columnSize(b)
+		if m == 0 || n == 0 || counts && !bytes.Equal(a[:m], b[:n]) {
+			return true
+		}
+		a, b = a[m:], b[n:]
+	}
+	return false
+}
+
+// columnSize returns the bytes of the first column with its uvarint, or 0 if it is cut short.
+func columnSize(packed []byte) int {
+	head, n := binary.Uvarint(packed)
+	if n <= 0 || head>>kindBits > uint64(len(packed)-n) {
+		return 0
+	}
+	return n + int(head>>kindBits)
 }

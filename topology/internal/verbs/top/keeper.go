@@ -3,16 +3,14 @@ package top
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
-	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -72,13 +70,26 @@ func (c *candidate) beats(other *candidate) bool {
 type keeper struct {
 	*ranking
 	table verb.Table
-	keys  RowKeys
-	codec *packed.Codec
-	// offered is the row of the record, and beaten has the packed rows below it, worst first.
+	keys  keyWriter
+	// written is true for each of verb.Context.NetColumns. It is nil if the readers need every update.
+	written []bool
+	// open and updates are the work that Finish completes.
+	open    *openLists
+	updates []update
+	// offered has the rank and the origin of the record.
 	offered candidate
-	beaten  [][]byte
 	// These are scratch memory.
-	entry, key, before, after []byte
+	before, after []byte
+}
+
+func newKeeper(s *State, r *ranking, table verb.Table) *keeper {
+	h := &keeper{ranking: r, table: table, keys: keyWriter{kind: RowKeys(r.ctx.RowKeys)}, open: newOpenLists(s.tableCodec())}
+	if r.ctx.NetColumns != nil {
+		for _, c := range r.values.Schema().Columns {
+			h.written = append(h.written, slices.Contains(r.ctx.NetColumns, c.Name))
+		}
+	}
+	return h
 }
 
 // Ahead implements step.Ahead.
@@ -108,90 +119,64 @@ func (h *keeper) Record(c *keyed.Call, r *record.Record) error {
 
 // offer puts the row of r into the list of its key, unless the list is full of better rows.
 func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
-	list, _, err := h.table.Get(c.Group, c.Key)
+	used := len(h.open.memory)
+	l, err := h.openList(c)
 	if err != nil {
 		return err
 	}
-
-	count := 0
-	if len(list) > 0 {
-		count, list = int(list[0]), list[1:]
-	}
-	full := count == h.n
-	if full {
+	if l == nil || l.count == h.n {
 		h.ctx.Notices.Add(notice.TopCut, 1)
 	}
-
-	worse, better, err := h.divide(list, full)
-	if err != nil || full && len(h.beaten) == 0 {
-		return err
-	}
-	if h.offered.row, err = h.codec.Pack(h.offered.row[:0], r.Value); err != nil {
-		return err
+	if l == nil {
+		return nil
 	}
 
-	last := min(count+1, h.n)
-	if err := h.emitChanges(c, r, count+1-len(h.beaten), last); err != nil {
+	beaten, err := h.open.countBeaten(l, &h.offered)
+	if err != nil || l.count-beaten >= h.n {
 		return err
 	}
 
-	h.entry = append(append(h.entry[:0], byte(last)), worse...)
-	h.entry = append(h.offered.append(h.entry), better...)
-	return h.table.Put(c.Group, c.Key, h.entry)
+	row := h.open.addRow(&h.offered, r)
+	size := h.addUpdates(l, r, row, l.count-beaten+1)
+	l.insert(row, beaten, h.n)
+	if c.Defer(size + len(h.open.memory) - used) {
+		return nil
+	}
+	return h.Finish(c)
 }
 
-// divide sets h.beaten, and returns the candidates that stay on each side of the offered one.
-func (h *keeper) divide(list []byte, full bool) (worse, better []byte, err error) {
-	h.beaten = h.beaten[:0]
-	for better = list; len(better) > 0; {
-		var stored candidate
-		rest, err := stored.read(better)
-		if err != nil {
-			return nil, nil, err
-		}
-		if !h.offered.beats(&stored) {
-			break
-		}
-
-		if full && len(h.beaten) == 0 {
-			list = rest
-		}
-		h.beaten = append(h.beaten, stored.row)
-		better = rest
+// openList returns the list of the key. It returns nil for a stored list that refuses the offered row.
+func (h *keeper) openList(c *keyed.Call) (*openList, error) {
+	i, place := h.open.index.Find(c.Key)
+	if i >= 0 {
+		return &h.open.lists[i], nil
 	}
-	return list[:len(list)-len(better)], better, nil
+
+	entry, _, err := h.table.Get(c.Group, c.Key)
+	if err != nil {
+		return nil, err
+	}
+	if len(entry) > 0 && int(entry[0]) == h.n {
+		var worst candidate
+		if _, err := worst.read(entry[1:]); err != nil || !h.offered.beats(&worst) {
+			return nil, err
+		}
+	}
+
+	i = h.open.open(place, c.Group, c.Key, entry)
+	return &h.open.lists[i], nil
 }
 
-// emitChanges emits the positions from that of the offered row to the last one. The old row of each
-// position is the new row of the next.
-func (h *keeper) emitChanges(c *keyed.Call, r *record.Record, first, last int) (err error) {
-	if h.after, err = h.codec.AppendJSON(h.after[:0], h.offered.row); err != nil {
-		return err
+// Finish implements keyed.Finisher.
+func (h *keeper) Finish(c *keyed.Call) error {
+	if err := h.mergeUpdates(); err != nil {
+		return step.Fatal(err)
 	}
-	if h.key, err = h.keys.appendPrefix(h.key[:0], c.Key); err != nil {
-		return err
+	if err := h.emitUpdates(c); err != nil {
+		return step.Fatal(err)
 	}
 
-	result, prefix := *r, len(h.key)
-	result.Timestamp = c.Time
-	for position := first; position <= last; position++ {
-		var before []byte
-		if i := len(h.beaten) - 1 - (position - first); i >= 0 {
-			if h.before, err = h.codec.AppendJSON(h.before[:0], h.beaten[i]); err != nil {
-				return err
-			}
-			before = h.before
-		}
-
-		if h.changes {
-			h.key = h.keys.complete(h.key[:prefix], position)
-			result.Key, result.Group = format.Copy(c.Batch, h.key), record.NoGroup
-		}
-		if !h.changes || !bytes.Equal(before, h.after) {
-			result.Value = change.Pack(c.Batch, before, h.after)
-			c.EmitTo(stage.ChangeSide, result)
-		}
-		h.before, h.after = h.after, h.before
-	}
-	return nil
+	clear(h.updates)
+	h.updates = h.updates[:0]
+	return step.Fatal(h.open.store(h.table))
 }

@@ -54,6 +54,27 @@ func (k RowKeys) complete(prefix []byte, position int) []byte {
 	return append(strconv.AppendInt(prefix, int64(position), 10), ']')
 }
 
+// keyWriter makes the keys of rows. It remembers the prefix of the last list.
+type keyWriter struct {
+	kind RowKeys
+	// key begins with the prefix of list, which has prefixBytes.
+	list, key   []byte
+	prefixBytes int
+}
+
+// rowKey returns a key that is valid until the next call.
+func (w *keyWriter) rowKey(list []byte, position int) (_ []byte, err error) {
+	if w.key == nil || !bytes.Equal(list, w.list) {
+		if w.key, err = w.kind.appendPrefix(w.key[:0], list); err != nil {
+			return nil, err
+		}
+		w.list, w.prefixBytes = append(w.list[:0], list...), len(w.key)
+	}
+
+	w.key = w.kind.complete(w.key[:w.prefixBytes], position)
+	return w.key, nil
+}
+
 // listOf returns the key of the only list that can have a row with the given key, which may be any text.
 func (k RowKeys) listOf(key []byte) []byte {
 	end := bytes.LastIndexByte(key, ',')

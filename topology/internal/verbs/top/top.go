@@ -222,7 +222,7 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 	}
 	options := keyed.Options{Ordered: s.Timed && !arrival, Arrival: arrival}
 	if ctx.RowKeys != "" {
-		return keyed.New(ctx, options, &keeper{ranking: r, table: cells, keys: RowKeys(ctx.RowKeys), codec: s.tableCodec()})
+		return keyed.New(ctx, options, newKeeper(s, r, cells))
 	}
 
 	h := &running{lists: lists{ranking: r}, cells: cells}

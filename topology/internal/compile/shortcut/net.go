@@ -1,0 +1,94 @@
+package shortcut
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// netColumns returns verb.Context.NetColumns for the top o that keeps table. The maps between that table
+// and the sink may only copy, because a computation could fail for a row that the top leaves out.
+func (g *graph) netColumns(o, table *dag.OperatorNode) []string {
+	input := g.Operator(o.From[0])
+	if len(o.From) != 1 || !isMap(input) {
+		return nil
+	}
+
+	row := copies{}
+	for name, value := range columnsOf(input) {
+		row[name] = copied{value, name}
+	}
+
+	key, _ := keyParts(cmp.Or(table.Key, o.Key))
+	last := table
+	for row != nil && isMap(g.onlyReader(last)) {
+		last = g.onlyReader(last)
+		row = row.through(last, key)
+	}
+	if row == nil || last == table || !g.goesOnlyToNetSink(last) {
+		return nil
+	}
+
+	var names []string
+	for _, c := range row {
+		if c.of != "" {
+			names = append(names, c.of)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// goesOnlyToNetSink reports whether the only reader of o writes net changes to one topic.
+func (g *graph) goesOnlyToNetSink(o *dag.OperatorNode) bool {
+	return len(g.readers[o.Name]) == 1 && slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
+		return slices.Contains(k.From, o.Name) && k.Encoding.NetChanges && k.Route == nil
+	})
+}
+
+// copies describes the columns of a map behind a top, by their names.
+type copies map[string]copied
+
+// copied is a column that changes exactly when one column of the top does.
+type copied struct {
+	// value is nil if the column is not SQL.
+	value *expr.Expr
+	// of names the column of the top. It is empty if the key of the row determines the value.
+	of string
+}
+
+// through returns the columns of the map o over c, or nil if o does more than copy.
+func (c copies) through(o *dag.OperatorNode, key []*expr.Expr) copies {
+	next := copies{}
+	for name, value := range columnsOf(o) {
+		of, ok := c.original(value, key)
+		if !ok {
+			return nil
+		}
+		next[name] = copied{value, of}
+	}
+	return next
+}
+
+// original returns copied.of for e. It refuses a nested value, whose different texts may be equal.
+func (c copies) original(e *expr.Expr, key []*expr.Expr) (of string, ok bool) {
+	switch {
+	case e == nil || e.Type.IsNested():
+		return "", false
+	case e.Op == expr.Call && e.Name == "JSON_TIME":
+		return c.original(e.Args[0], key)
+	case e.Op == expr.Field:
+		read := c[e.Name]
+		return read.of, read.value != nil && read.value.Type.String() == e.Type.String()
+	}
+
+	for i, part := range key {
+		if e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Text == strconv.Itoa(i+1) {
+			return "", e.Type.String() == part.Type.String()
+		}
+	}
+	return "", e.Constant()
+}

@@ -1,0 +1,39 @@
+package keyed
+
+import "github.com/weirstream/weir/record"
+
+// Finisher is a Handler that leaves work until the end of a batch, to do it once for each key.
+type Finisher interface {
+	// Finish does that work. No barrier, timer or buffered record comes first. An error ends the attempt.
+	Finish(c *Call) error
+}
+
+// Defer reports whether the record of the call stays valid until a call of Finisher.Finish. If not,
+// the handler must finish at once. bytes estimates the memory that the deferred work and its results
+// take. The operator divides a batch by it.
+func (c *Call) Defer(bytes int) bool {
+	if c.op.defers {
+		c.op.outBytes += bytes
+	}
+	return c.op.defers
+}
+
+// ReturnTo makes c the call of a record whose work was deferred, so that the next results are those
+// of r. All results of one record must be emitted together.
+func (c *Call) ReturnTo(r *record.Record) {
+	if c.op.defers && r != c.cause {
+		c.cause, c.emitted = r, 0
+		c.Key, c.Group, c.Time = r.Key, c.op.ctx.Group(r), r.Due()
+	}
+}
+
+// finish lets the handler do what it has deferred.
+func (o *Operator) finish() error {
+	if !o.defers {
+		return nil
+	}
+
+	err := o.finisher.Finish(&o.call)
+	o.defers = false
+	return err
+}

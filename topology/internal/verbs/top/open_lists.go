@@ -1,0 +1,199 @@
+package top
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyindex"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// none is the index of no row and of no update.
+const none = -1
+
+// openLists has the lists of a keeper that the current batch changes. Each is read and stored once.
+type openLists struct {
+	codec *packed.Codec
+	index *keyindex.Index
+	lists []openList
+	// rows includes those that have left their lists.
+	rows []openRow
+	// memory has the bytes of lists and rows. Views stay valid when it grows.
+	memory []byte
+	// entry is scratch memory.
+	entry []byte
+}
+
+type openList struct {
+	key   []byte
+	group record.KeyGroup
+	count int
+	// members has the indexes of the worst rows, worst first. unread has the other rows as stored.
+	members []int
+	unread  []byte
+	// lastUpdates has the index of the last update of each position, from position 1 on.
+	lastUpdates []int
+}
+
+// openRow is a candidate that is packed only when that is needed.
+type openRow struct {
+	candidate
+	// from has the value while candidate.row is nil.
+	from *record.Record
+}
+
+func newOpenLists(codec *packed.Codec) *openLists {
+	o := &openLists{codec: codec}
+	o.index = keyindex.New(func(i int) []byte { return o.lists[i].key })
+	return o
+}
+
+func (o *openLists) keep(b []byte) []byte {
+	o.memory = append(o.memory, b...)
+	return o.memory[len(o.memory)-len(b):]
+}
+
+// open adds a list, and returns its index. entry is empty for a new key.
+func (o *openLists) open(place keyindex.Place, group record.KeyGroup, key, entry []byte) int {
+	i := len(o.lists)
+	o.index.Set(place, i)
+	o.lists = slices.Grow(o.lists, 1)[:i+1]
+
+	l := &o.lists[i]
+	l.key, l.group, l.count = key, group, 0
+	l.members, l.lastUpdates = l.members[:0], l.lastUpdates[:0]
+	if len(entry) > 0 {
+		l.count, l.unread = int(entry[0]), o.keep(entry[1:])
+	}
+	return i
+}
+
+// countBeaten returns the number of rows in l that are worse than c. They are then among l.members.
+func (o *openLists) countBeaten(l *openList, c *candidate) (beaten int, err error) {
+	for ; beaten < l.count; beaten++ {
+		if beaten == len(l.members) {
+			l.members = append(l.members, len(o.rows))
+			if l.unread, err = o.newRow().read(l.unread); err != nil {
+				return 0, err
+			}
+		}
+		if !c.beats(&o.rows[l.members[beaten]].candidate) {
+			break
+		}
+	}
+	return beaten, nil
+}
+
+func (o *openLists) newRow() *openRow {
+	o.rows = append(o.rows, openRow{})
+	return &o.rows[len(o.rows)-1]
+}
+
+// addRow returns the index of a new row with the rank and the origin of c, and the value of r.
+func (o *openLists) addRow(c *candidate, r *record.Record) int {
+	added := o.newRow()
+	added.rank, added.origin, added.from = o.keep(c.rank), o.keep(c.origin), r
+	return len(o.rows) - 1
+}
+
+// rowAt returns the row at a position that is among the members or beyond the end.
+func (l *openList) rowAt(position int) int {
+	if position > l.count {
+		return none
+	}
+	return l.members[l.count-position]
+}
+
+// insert puts a row above the beaten ones. A list that has n rows loses the worst one.
+func (l *openList) insert(row, beaten, n int) {
+	if l.count < n {
+		l.members = slices.Insert(l.members, beaten, row)
+		l.count++
+		return
+	}
+
+	copy(l.members, l.members[1:beaten])
+	l.members[beaten-1] = row
+}
+
+// noteUpdate makes an update the last one of its position, and returns the previous one.
+func (l *openList) noteUpdate(position, update int) (previous int) {
+	for len(l.lastUpdates) < position {
+		l.lastUpdates = append(l.lastUpdates, none)
+	}
+	previous, l.lastUpdates[position-1] = l.lastUpdates[position-1], update
+	return previous
+}
+
+// size estimates the bytes of a row as JSON.
+func (o *openLists) size(row int) int {
+	switch {
+	case row == none:
+		return 0
+	case o.rows[row].from != nil:
+		return o.codec.NameBytes() + len(o.rows[row].from.Value)
+	}
+	return o.codec.NameBytes() + len(o.rows[row].row)
+}
+
+// pack returns the packed form of a row.
+func (o *openLists) pack(row int) (_ []byte, err error) {
+	r := &o.rows[row]
+	if r.row == nil {
+		start := len(o.memory)
+		if o.memory, err = o.codec.Pack(o.memory, r.from.Value); err != nil {
+			return nil, err
+		}
+		r.row = o.memory[start:]
+	}
+	return r.row, nil
+}
+
+// appendJSON appends a row as the table has it.
+func (o *openLists) appendJSON(dst []byte, row int) ([]byte, error) {
+	stored, err := o.pack(row)
+	if err != nil {
+		return nil, err
+	}
+	return o.codec.AppendJSON(dst, stored)
+}
+
+// differ reports whether two rows differ in one of the given columns. a may be none.
+func (o *openLists) differ(a, b int, columns []bool) (bool, error) {
+	if a == none {
+		return true, nil
+	}
+
+	first, err := o.pack(a)
+	if err != nil {
+		return false, err
+	}
+	second, err := o.pack(b)
+	return err == nil && packed.Differ(first, second, columns), err
+}
+
+// store writes all lists to the table, and closes them.
+func (o *openLists) store(table verb.Table) error {
+	for i := range o.lists {
+		l := &o.lists[i]
+		o.entry = append(o.entry[:0], byte(l.count))
+		for _, row := range l.members {
+			if _, err := o.pack(row); err != nil {
+				return err
+			}
+			o.entry = o.rows[row].append(o.entry)
+		}
+
+		o.entry = append(o.entry, l.unread...)
+		if err := table.Put(l.group, l.key, o.entry); err != nil {
+			return err
+		}
+		l.key, l.unread = nil, nil
+	}
+
+	clear(o.rows)
+	o.lists, o.rows, o.memory = o.lists[:0], o.rows[:0], o.memory[:0]
+	o.index.Reset()
+	return nil
+}
