@@ -5,6 +5,8 @@ package keyindex
 import (
 	"bytes"
 	"hash/maphash"
+
+	"github.com/weirstream/weir/internal/base/prefetch"
 )
 
 const minSlots = 16
@@ -42,6 +44,11 @@ func (x *Index) Find(key []byte) (int, Place) {
 			return number, Place{hash, at}
 		}
 	}
+}
+
+// Prefetch asks the processor for the memory that Find will read first.
+func (x *Index) Prefetch(key []byte) {
+	prefetch.At(&x.slots[maphash.Bytes(x.seed, key)&uint64(len(x.slots)-1)])
 }
 
 // Set gives a number to the key for which Find has returned p.

@@ -60,6 +60,18 @@ func (b *buffer) find(key []byte) (entry, keyindex.Place) {
 	return b.entryAt(offset), place
 }
 
+// prefetch prepares get and put for the first records. A buffer that has not spilled is small enough
+// for the caches.
+func (b *buffer) prefetch(records []record.Record) {
+	if b.spill.values == 0 {
+		return
+	}
+	for i := range min(len(records), prefetchKeys) {
+		b.index.Prefetch(records[i].Key)
+		b.spill.pushed.prefetch(records[i].Key)
+	}
+}
+
 // get returns the value of key, or nil. The value is valid until the next call.
 func (b *buffer) get(key []byte) ([]byte, error) {
 	if e, _ := b.find(key); e != nil {
@@ -94,13 +106,30 @@ func (b *buffer) put(key, value []byte) error {
 
 // shrink frees at least half of the limit.
 func (b *buffer) shrink() error {
-	for b.live > b.limit/2 {
+	for n := 0; b.live > b.limit/2; n++ {
+		if n%prefetchKeys == 0 {
+			b.prefetchPushes()
+		}
 		if err := b.spill.push(b.takeFromMemory()); err != nil {
 			return err
 		}
 	}
 	b.compact()
 	return nil
+}
+
+// prefetchPushes prepares the spill for the oldest entries.
+func (b *buffer) prefetchPushes() {
+	for n, offset := 0, b.first; n < prefetchKeys && offset < len(b.log); {
+		e := b.entryAt(offset)
+		offset += len(e)
+		if !e.isRemoved() {
+			b.spill.pushed.prefetch(e.key())
+			b.spill.expect(e.key())
+			n++
+		}
+	}
+	b.spill.prefetch()
 }
 
 // compact drops the removed entries.

@@ -31,6 +31,10 @@ func (m mapTable) Delete(_ record.KeyGroup, key []byte) error {
 	return nil
 }
 
+func (mapTable) Warm(records []record.Record, _ func(*record.Record) record.KeyGroup) int {
+	return len(records)
+}
+
 func TestBufferSpillsAndKeepsTheOrderOfLastChanges(t *testing.T) {
 	const limit = 1000
 	random, table := rand.New(rand.NewPCG(1, 0)), mapTable{entries: map[string][]byte{}}
@@ -60,6 +64,21 @@ func TestBufferSpillsAndKeepsTheOrderOfLastChanges(t *testing.T) {
 		}
 		if !b.isEmpty() || b.bytes != 0 || len(table.entries) > 0 {
 			t.Fatalf("%d bytes and %d spilled entries are left", b.bytes, len(table.entries))
+		}
+	}
+}
+
+func TestUpdatesOfFewKeysTakeLittleMemory(t *testing.T) {
+	b := newBuffer(memoryBytes, nil, 0)
+	for n := range 100_000 {
+		if err := b.put([]byte{byte(n % 3)}, fmt.Append(nil, n)); err != nil || len(b.log) > slackBytes {
+			t.Fatalf("the log has %d bytes, and the error is %v", len(b.log), err)
+		}
+	}
+
+	for _, want := range []string{"99997", "99998", "99999"} {
+		if _, got, err := b.take(); err != nil || string(got) != want {
+			t.Fatalf("got %s and %v, want %s", got, err, want)
 		}
 	}
 }

@@ -1,6 +1,10 @@
 package netchange
 
-import "hash/maphash"
+import (
+	"hash/maphash"
+
+	"github.com/weirstream/weir/internal/base/prefetch"
+)
 
 // filterWords is the size of a keyFilter, 512 KiB. That is eight bits each for half a million keys.
 const filterWords = 1 << 16
@@ -31,6 +35,13 @@ func (f *keyFilter) add(key []byte) {
 func (f *keyFilter) mayHave(key []byte) bool {
 	word, bits := bitsOf(key)
 	return f.words != nil && f.words[word]&bits == bits
+}
+
+func (f *keyFilter) prefetch(key []byte) {
+	if f.words != nil {
+		word, _ := bitsOf(key)
+		prefetch.At(&f.words[word])
+	}
 }
 
 // forget says that no key is needed any more. A few stay, because clearing would cost more than they do.

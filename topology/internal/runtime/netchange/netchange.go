@@ -57,7 +57,11 @@ func New(o Options) verb.Operator {
 func (o *operator) Process(b *record.Batch) (err error) {
 	in := b.Records
 	b.Records = in[:0] // each record adds at most one
-	for _, r := range in {
+	for i, r := range in {
+		if i%prefetchKeys == 0 {
+			o.held.prefetch(in[i:])
+		}
+
 		switch {
 		case r.Key == nil:
 			b.Records = append(b.Records, r)

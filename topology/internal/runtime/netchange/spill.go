@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -13,6 +14,8 @@ const (
 	numberBytes = 8
 	// pageBytes is the size at which a page of keys is stored.
 	pageBytes = 4 << 10
+	// prefetchKeys is the number of keys whose waits for memory overlap.
+	prefetchKeys = 32
 )
 
 var errLost = step.Fatal(errors.New("a held change is missing from the state"))
@@ -38,6 +41,8 @@ type spill struct {
 	firstPage, nextPage uint64
 	head, tail          []byte
 
+	// upcoming has the keys for the next prefetch.
+	upcoming tables.Keys
 	// name, page and value are scratch memory. head is the unread part of page.
 	name, page, value []byte
 }
@@ -57,7 +62,11 @@ func (s *spill) get(key []byte) (number uint64, value []byte, err error) {
 	if s.values == 0 || !s.pushed.mayHave(key) {
 		return 0, nil, nil
 	}
+	return s.load(key)
+}
 
+// load is get for a key that was probably pushed.
+func (s *spill) load(key []byte) (number uint64, value []byte, err error) {
 	stored, found, err := s.table.Get(s.group, s.byKey(key))
 	if err != nil || !found {
 		return 0, nil, err
@@ -65,6 +74,11 @@ func (s *spill) get(key []byte) (number uint64, value []byte, err error) {
 	s.value = append(s.value[:0], stored[numberBytes:]...)
 	return binary.BigEndian.Uint64(stored), s.value, nil
 }
+
+// expect adds a key to the next prefetch.
+func (s *spill) expect(key []byte) { s.upcoming.Add(s.group, s.byKey(key)) }
+
+func (s *spill) prefetch() { s.upcoming.Warm(s.table) }
 
 // push adds a key that the queue does not have.
 func (s *spill) push(key, value []byte) error {
@@ -132,7 +146,7 @@ func (s *spill) take() ([]byte, []byte, error) {
 			return nil, nil, err
 		}
 
-		lastPush, value, err := s.get(key)
+		lastPush, value, err := s.load(key)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -152,11 +166,29 @@ func (s *spill) takePush() ([]byte, error) {
 		s.head = s.page
 	}
 
-	length, n := binary.Uvarint(s.head)
-	rest := s.head[n:]
-	s.head = rest[length:]
+	if s.first%prefetchKeys == 0 {
+		s.prefetchHead()
+	}
+
+	key, rest := cutKey(s.head)
+	s.head = rest
 	s.first++
-	return rest[:length], nil
+	return key, nil
+}
+
+// prefetchHead prefetches the values of the oldest pushes.
+func (s *spill) prefetchHead() {
+	for n, page := 0, s.head; n < prefetchKeys && len(page) > 0; n++ {
+		key, rest := cutKey(page)
+		s.expect(key)
+		page = rest
+	}
+	s.prefetch()
+}
+
+func cutKey(page []byte) (key, rest []byte) {
+	length, n := binary.Uvarint(page)
+	return page[n:][:length], page[n:][length:]
 }
 
 // takePage moves the oldest page into s.page.
