@@ -83,7 +83,8 @@ type keeper struct {
 }
 
 func newKeeper(s *State, r *ranking, table verb.Table) *keeper {
-	h := &keeper{ranking: r, table: table, keys: keyWriter{kind: RowKeys(r.ctx.RowKeys)}, open: newOpenLists(s.tableCodec())}
+	h := &keeper{ranking: r, table: table, open: newOpenLists(s.tableCodec())}
+	h.keys.kind = RowKeys(r.ctx.RowKeys)
 	if r.ctx.NetColumns != nil {
 		for _, c := range r.values.Schema().Columns {
 			h.written = append(h.written, slices.Contains(r.ctx.NetColumns, c.Name))
