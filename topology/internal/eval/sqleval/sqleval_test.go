@@ -10,7 +10,7 @@ import (
 	"testing"
 	_ "time/tzdata" // for the examples with zones
 
-	"github.com/weirstream/weir/internal/sql/bind"
+	sqlbind "github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -25,11 +25,11 @@ var update = flag.Bool("update", false, "rewrite docs/reference/sql-functions.md
 func evaluate(t *testing.T, text string) string {
 	t.Helper()
 	fields := func(string) (types.Type, error) { return types.Of(types.Int), nil }
-	e, invalid := bind.Standalone(syntax.Source(text), fields)
+	e, invalid := sqlbind.Standalone(syntax.Source(text), fields)
 	if invalid != nil {
 		return "invalid: " + invalid.Message
 	}
-	if again, err := bind.Standalone(syntax.Source(e.Text), fields); err != nil || again.Text != e.Text ||
+	if again, err := sqlbind.Standalone(syntax.Source(e.Text), fields); err != nil || again.Text != e.Text ||
 		again.Type != e.Type {
 		t.Fatalf("%s has the canonical text %s, which is read as %+v (%v)", text, e.Text, again, err)
 	}
