@@ -40,6 +40,7 @@ type ingesting interface {
 type DB struct {
 	db    ingesting
 	many  *multiget.Reader
+	point pointReader
 	write sstable.WriterOptions // for SSTables to ingest
 	key   []byte                // scratch of Get
 	value []byte
@@ -114,7 +115,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 		if err != nil {
 			return err
 		}
-		d.db, d.write = db, options.MakeWriterOptions(0, sstableFormat)
+		d.db, d.write = versioned{db, &d.point.version}, options.MakeWriterOptions(0, sstableFormat)
 		return d.ingestRestored(left)
 	})
 	if err != nil {
@@ -157,6 +158,7 @@ func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
 func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
 	return &pebble.EventListener{
 		TableIngested: d.noteIngested,
+		CompactionEnd: func(pebble.CompactionInfo) { d.point.version.Add(1) },
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			messages.damaged(dir, info.Path, info.Details)
 		},
@@ -184,17 +186,23 @@ func recovering(failed, call func() error) (err error) {
 // Get looks up one key. The value is valid until the next call. Only one goroutine may call Get.
 func (d *DB) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
 	d.key = append(layout.AppendPrefix(d.key[:0], table, group), key...)
-	grown, value, found, err := d.get(d.value[:0], d.key)
+	grown, value, found, err := d.get(d.value[:0], d.key, &d.point)
 	d.value = grown
 	return value, found, err
 }
 
-// get appends the value of a database key to buffer, and returns both. Any goroutine may call it.
-func (d *DB) get(buffer, key []byte) (grown, value []byte, found bool, err error) {
+// get appends the value of a database key to buffer, and returns both. Any goroutine may call it
+// with a nil point.
+func (d *DB) get(buffer, key []byte, point *pointReader) (grown, value []byte, found bool, err error) {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()
 	var held io.Closer // the entry, until the value is copied
 	grown, value, found, err = d.blobs.Get(buffer, key, func() (entry []byte, err error) {
+		if point != nil {
+			if entry, ok := point.get(d.db, d.many, key); ok {
+				return entry, nil
+			}
+		}
 		entry, held, err = d.db.Get(key)
 		if errors.Is(err, pebble.ErrNotFound) {
 			return nil, nil

@@ -35,7 +35,7 @@ func (s *Stored) Get(table string, group record.KeyGroup, key []byte) (value []b
 		return nil, false, nil
 	}
 	//nolint:gosec // tables are few
-	_, value, found, err = s.db.get(nil, append(layout.AppendPrefix(nil, uint32(id), group), key...))
+	_, value, found, err = s.db.get(nil, append(layout.AppendPrefix(nil, uint32(id), group), key...), nil)
 	if err != nil {
 		return nil, false, inPlaceError(err)
 	}
