@@ -76,29 +76,52 @@ func (v *Files) estimateSome(db Database) error {
 	return entries.Close()
 }
 
+// An estimate first looks up about fewSamples samples. It looks up all samples only if less than
+// clearlyLive of those are live, because only such a file may soon be collected.
+const fewSamples, clearlyLive = 16, 0.8
+
 func (v *Files) estimate(f *File, entries *pebble.Iterator) error {
 	offsets, _, err := v.samples(f)
 	if err != nil {
 		return err
 	}
-	used := 0
+
+	live := f.live
+	if live >= clearlyLive {
+		live, err = v.liveShare(f, offsets, max(1, len(offsets)/fewSamples), entries)
+	}
+	if err == nil && live < clearlyLive {
+		live, err = v.liveShare(f, offsets, 1, entries)
+	}
+	if err != nil {
+		return err
+	}
+
+	v.estimates++
+	f.live, f.estimated = live, v.estimates
+	return nil
+}
+
+// liveShare looks up one of every stride records at offsets, and returns the share of the live ones.
+// Successive estimates begin at different records.
+func (v *Files) liveShare(f *File, offsets []uint64, stride int, entries *pebble.Iterator) (float64, error) {
+	live, all := 0, 0
 	var buffer [sampleBytes]byte
-	for _, at := range offsets {
-		key, err := v.key(f, int64(at), buffer[:]) //nolint:gosec // an offset in a file
+	for i := v.estimates % stride; i < len(offsets); i += stride {
+		key, err := v.key(f, int64(offsets[i]), buffer[:]) //nolint:gosec // an offset in a file
 		if err != nil {
-			return err
+			return 0, err
 		}
-		inUse, err := v.liveAt(f, at, key, entries)
+		isLive, err := v.liveAt(f, offsets[i], key, entries)
 		if err != nil {
-			return err
+			return 0, err
 		}
-		if inUse {
-			used++
+		all++
+		if isLive {
+			live++
 		}
 	}
-	v.estimates++
-	f.live, f.estimated = float64(used)/float64(max(1, len(offsets))), v.estimates
-	return nil
+	return float64(live) / float64(max(1, all)), nil
 }
 
 // sampleBytes is enough for the header and the key of most values.
