@@ -49,3 +49,37 @@ func TestTombstonesDoNotFillALargeCache(t *testing.T) {
 	}
 	s.expect(t, "7", "kept")
 }
+
+func TestALargeCheckpointStoresSharedPrefixesOnce(t *testing.T) {
+	const keyBytes, perCheckpoint, checkpoints = 1 << 10, 22 << 10, 3 // 66 MiB of keys
+	padding := strings.Repeat("k", keyBytes)
+	for pattern, shares := range map[string]bool{padding + "%d": true, "%d" + padding: false} {
+		o, files := onDisk(t), new(storetest.Files)
+		o.CacheBytes = 2 << 30
+		l := &spilling{opened: open(t, o, files)}
+		for n := range checkpoints {
+			for i := range perCheckpoint {
+				l.put(t, fmt.Sprintf(pattern, n*perCheckpoint+i), "seen")
+			}
+			l.commit(t)
+		}
+		flushed := l.AwaitFlush()
+		h := l.commit(t)
+		l.close(t)
+
+		var size int64
+		for _, b := range h.Blobs {
+			size += b.Size
+		}
+		if flushed != shares || shares && size > 16<<20 {
+			t.Errorf("shared prefixes: %v, flushed: %v, the checkpoint has %d MiB", shares, flushed, size>>20)
+		}
+
+		o.Run = "run-2"
+		restored := open(t, o, files, h)
+		for n := range checkpoints {
+			restored.expect(t, fmt.Sprintf(pattern, n*perCheckpoint), "seen")
+		}
+		restored.close(t)
+	}
+}

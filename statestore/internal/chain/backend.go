@@ -116,12 +116,7 @@ func (b *Backend) Opened() { b.dbs.Opened() }
 // Freeze freezes the cache as the state of checkpoint n. The caller releases the view after the
 // function has succeeded.
 func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) {
-	s := &snapshot{n: n}
-	s.kind = b.planner.next(usage{
-		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
-		hasBase: b.hasBase.Load(), complete: b.complete.Load(), flushing: b.flushing.Load(),
-		garbage: b.cache.Bytes() >= smallState/2 && b.cache.MostlyGarbage(),
-	})
+	s := &snapshot{n: n, kind: b.planner.next(b.usage())}
 	if (s.kind == ingested || s.kind == flushedLater) && b.config.AlwaysBase {
 		s.kind = base
 	}
@@ -135,6 +130,18 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 		}
 		return b.handle(), nil
 	}
+}
+
+func (b *Backend) usage() usage {
+	u := usage{
+		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
+		hasBase: b.hasBase.Load(), complete: b.complete.Load(), flushing: b.flushing.Load(),
+		garbage: b.cache.Bytes() >= smallState/2 && b.cache.MostlyGarbage(),
+	}
+	if b.planner.wantsSaving(u) {
+		u.saving = b.cache.SharedKeyBytes(sstableOverhead)
+	}
+	return u
 }
 
 func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {

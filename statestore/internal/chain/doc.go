@@ -15,10 +15,10 @@
 // checkpoint store as long as a manifest names it.
 //
 // Only SSTables and bases pay for sorting, filters and compaction. A counter that changes in every
-// interval costs a few bytes of delta each time. While the state fits well into memory nothing is
-// flushed at all. Delta compaction then replaces all deltas with one that is written from memory,
-// at a tenth of the cost of an SSTable. While the deltas are smaller than that file would be, they
-// are only concatenated, in the background (merge.go).
+// interval costs a few bytes of delta each time. While the state fits well into memory, it is
+// flushed only if its keys share long prefixes. Otherwise delta compaction replaces all deltas with
+// one that is written from memory, at a tenth of the cost of an SSTable. While the deltas are smaller
+// than that file would be, they are only concatenated, in the background (merge.go).
 //
 // Pebble's compactions rewrite a key many times, and a base uploads their output. So a new base is
 // made only when the ingested SSTables are many, or hold three times what the base would upload.

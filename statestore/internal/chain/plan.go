@@ -48,6 +48,11 @@ const ingestShare, pendingShare = 8, 16
 // that is mostly tombstones is flushed, which frees them.
 const smallState, deltasPerState = 64 << 20, 4
 
+// A delta has every key in full. An SSTable stores a shared prefix once, but needs about
+// sstableOverhead more bytes for each entry. Large deltas are flushed if that saves one part in
+// savedShare, as it does for the values of count_distinct.
+const sstableOverhead, savedShare = 8, 3
+
 // planner decides the kind of each snapshot. It belongs to the owner goroutine.
 type planner struct {
 	// cacheBytes and deltaBytes are those of the Config.
@@ -74,6 +79,8 @@ type usage struct {
 	hasBase, complete, flushing bool
 	// garbage is true if memory is mostly tombstones.
 	garbage bool
+	// saving estimates the bytes that SSTables would save. It is 0 unless wantsSaving is true.
+	saving int64
 }
 
 // next returns the kind of the next snapshot. A flush lets memory evict entries and spares a
@@ -84,7 +91,8 @@ func (p *planner) next(u usage) kind {
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
 	unflushed := min(sinceFlush, u.bytes) // an upper bound
 	due := p.compactionDue(sinceCompaction, unflushed)
-	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || u.garbage && unflushed >= smallState/2
+	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || u.garbage && unflushed >= smallState/2 ||
+		savedShare*u.saving > sinceCompaction
 	switch {
 	case !u.hasBase:
 		p.growth = growth{}
@@ -99,6 +107,13 @@ func (p *planner) next(u usage) kind {
 		p.growth = growth{sinceFlush: sinceFlush, bytes: sinceCompaction, deltas: p.deltas + 1}
 	}
 	return delta
+}
+
+// wantsSaving reports whether usage.saving should be estimated. That is so whenever the deltas reach
+// a multiple of smallState. They must be a quarter of the state, so that a large one gets few SSTables.
+func (p *planner) wantsSaving(u usage) bool {
+	size := p.bytes + u.dirty
+	return size/smallState > p.bytes/smallState && size >= u.bytes/4
 }
 
 // flushKind puts a flush into the background if it is at least 2.5 times the snapshot's own changes.

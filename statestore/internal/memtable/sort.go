@@ -2,6 +2,7 @@ package memtable
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -90,68 +91,82 @@ func (o *sorter) gather(p frozenShard) {
 	}
 }
 
-// sort puts the list in the order of keys. It is a radix sort of their words, from the last byte to
-// the first, and passes over bytes that are the same in all.
-func (o *sorter) sort(chunks [][]byte) {
-	if len(o.order) < 2 {
+// A radix sort pays from radixFrom entries on. maxRounds limits its recursion.
+const radixFrom, maxRounds = 48, 8
+
+// sort puts the list in the order of keys.
+func (o *sorter) sort(chunks [][]byte) { o.sortPart(o.order, chunks, maxRounds) }
+
+// sortPart sorts entries by their words, and then each run of equal words in the same way. Composite
+// keys form long runs, because they begin with the record key.
+func (o *sorter) sortPart(part []sortable, chunks [][]byte, rounds int) {
+	if len(part) < 2 {
 		return
 	}
-	shared := o.sharedBytes(chunks)
-	var differ uint64
-	for i, s := range o.order {
-		o.order[i].word = firstBytes(s.key(chunks)[shared:])
-		differ |= o.order[i].word ^ o.order[0].word
-	}
-	for shift := 0; shift < 64; shift += 8 {
-		if differ>>shift&0xff != 0 {
-			o.sortByByte(shift)
-		}
-	}
-	o.sortTies(chunks)
-}
 
-// sharedBytes returns the length of the common prefix of all keys.
-func (o *sorter) sharedBytes(chunks [][]byte) int {
-	shared := o.order[0].key(chunks)
-	for _, s := range o.order {
-		for !bytes.HasPrefix(s.key(chunks), shared) {
-			shared = shared[:len(shared)-1]
-		}
+	differ := setWords(part, chunks)
+	if len(part) < radixFrom || differ == 0 || rounds == 0 {
+		slices.SortFunc(part, func(a, b sortable) int {
+			if a.word != b.word {
+				return cmp.Compare(a.word, b.word)
+			}
+			return bytes.Compare(a.key(chunks), b.key(chunks))
+		})
+		return
 	}
-	return len(shared)
-}
 
-// sortTies compares the keys that have the same word, which lie together.
-func (o *sorter) sortTies(chunks [][]byte) {
-	for rest := o.order; len(rest) > 0; {
+	o.sortByWords(part, differ)
+	for len(part) > 0 {
 		same := 1
-		for same < len(rest) && rest[same].word == rest[0].word {
+		for same < len(part) && part[same].word == part[0].word {
 			same++
 		}
-		if same > 1 {
-			slices.SortFunc(rest[:same], func(a, b sortable) int { return bytes.Compare(a.key(chunks), b.key(chunks)) })
-		}
-		rest = rest[same:]
+		o.sortPart(part[:same], chunks, rounds-1)
+		part = part[same:]
 	}
+}
+
+// setWords sets the words of part, and returns the bits in which they differ.
+func setWords(part []sortable, chunks [][]byte) (differ uint64) {
+	shared := part[0].key(chunks)
+	for _, s := range part[1:] {
+		shared = commonPrefix(shared, s.key(chunks))
+	}
+	for i, s := range part {
+		part[i].word = firstBytes(s.key(chunks)[len(shared):])
+		differ |= part[i].word ^ part[0].word
+	}
+	return differ
+}
+
+// sortByWords is a radix sort from the last byte to the first. It skips the bytes that do not differ.
+func (o *sorter) sortByWords(part []sortable, differ uint64) {
+	o.spare = slices.Grow(o.spare[:0], len(part))
+	from, to := part, o.spare[:len(part)]
+	for shift := 0; shift < 64; shift += 8 {
+		if differ>>shift&0xff != 0 {
+			sortByByte(to, from, shift)
+			from, to = to, from
+		}
+	}
+	copy(part, from)
 }
 
 // sortByByte is a stable counting sort on one byte of the words.
-func (o *sorter) sortByByte(shift int) {
+func sortByByte(to, from []sortable, shift int) {
 	var next [256]int
-	for _, s := range o.order {
+	for _, s := range from {
 		next[s.word>>shift&0xff]++
 	}
 	at := 0
 	for b, count := range next {
 		next[b], at = at, at+count
 	}
-	to := slices.Grow(o.spare[:0], len(o.order))[:len(o.order)]
-	for _, s := range o.order {
+	for _, s := range from {
 		b := s.word >> shift & 0xff
 		to[next[b]] = s
 		next[b]++
 	}
-	o.order, o.spare = to, o.order
 }
 
 // firstBytes are the first eight bytes of a key, filled up with zeros. Where those of two keys

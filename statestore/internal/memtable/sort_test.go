@@ -40,3 +40,30 @@ func TestKeysAreSortedAsBytes(t *testing.T) {
 		}
 	}
 }
+
+// Each part of these keys fills a word, so the runs of equal words are nested beyond maxRounds.
+func TestCompositeKeysAreSorted(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var o sorter
+	var a arena
+	for range 5000 {
+		var key []byte
+		for range random.IntN(2 * maxRounds) {
+			letter := "\x00bbbbbbc"[random.IntN(8)]
+			key = append(key, bytes.Repeat([]byte{letter}, 9)...)
+		}
+		ref, e, _, err := a.alloc(entrySize(len(key), 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		entry(e).init(1, key, 0)
+		o.order = append(o.order, sortable{ref: ref})
+	}
+	compare := func(x, y sortable) int { return bytes.Compare(x.key(a.chunks), y.key(a.chunks)) }
+	want := slices.SortedFunc(slices.Values(o.order), compare)
+
+	o.sort(a.chunks)
+	if slices.CompareFunc(o.order, want, compare) != 0 {
+		t.Error("the order differs from that of bytes.Compare")
+	}
+}

@@ -1,0 +1,66 @@
+package memtable
+
+import (
+	"bytes"
+	"slices"
+)
+
+// SharedKeyBytes looks at no more than sampledSlots slots of one index for each table.
+const sampledSlots = 2048
+
+// SharedKeyBytes estimates how many bytes the unflushed keys would share with their predecessors in
+// sorted order. It leaves out the first overhead bytes that each key shares.
+func (c *Cache) SharedKeyBytes(overhead int) (total int64) {
+	for _, t := range c.tables {
+		shards := slices.DeleteFunc(slices.Clone(t.shards), func(s *shard) bool { return s == nil })
+		if len(shards) == 0 {
+			continue
+		}
+
+		largest := slices.MaxFunc(shards, func(a, b *shard) int { return a.live - b.live })
+		perKey := largest.sharedPerKey(c.flushed.Load(), overhead)
+		for _, s := range shards {
+			total += int64(perKey * float64(s.live))
+		}
+	}
+	return total
+}
+
+// sharedPerKey returns the mean of SharedKeyBytes over a sample of the live keys. The index is in
+// the order of hashes, so its first slots are a random sample.
+func (s *shard) sharedPerKey(flushed uint32, overhead int) float64 {
+	var unflushed [][]byte
+	live := 0
+	for _, slot := range s.index[:min(len(s.index), sampledSlots)] {
+		if slot == 0 {
+			continue
+		}
+		e := s.arena.entry(uint32(slot))
+		if e.tombstone() {
+			continue
+		}
+		live++
+		if e.generation() > flushed {
+			unflushed = append(unflushed, e.key())
+		}
+	}
+
+	slices.SortFunc(unflushed, bytes.Compare)
+	shared := 0
+	for i := 1; i < len(unflushed); i++ {
+		shared += max(0, len(commonPrefix(unflushed[i-1], unflushed[i]))-overhead)
+	}
+	return float64(shared) / float64(max(live, 1))
+}
+
+// commonPrefix returns the longest prefix of a with which b begins.
+func commonPrefix(a, b []byte) []byte {
+	if bytes.HasPrefix(b, a) {
+		return a
+	}
+	n := 0
+	for n < len(b) && a[n] == b[n] {
+		n++
+	}
+	return a[:n]
+}
