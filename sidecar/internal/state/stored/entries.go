@@ -1,9 +1,11 @@
 package stored
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"slices"
 	"time"
@@ -26,16 +28,13 @@ type Entries struct {
 	Groups int
 	Taken  time.Time
 	Walk   Walker
-	// pin protects the files from a running job until release is called. It is nil for a savepoint.
-	pin func(context.Context) (release func())
+	// catalog has the files if State is a Checkpoint.
+	catalog *checkpoint.Catalog
 }
 
 // CheckpointEntries returns the entries of a checkpoint.
 func CheckpointEntries(c Checkpoint, s *settings.Settings, catalog *checkpoint.Catalog) Entries {
-	return Entries{
-		State: c, Groups: c.Groups, Taken: c.Created, Walk: WalkCheckpoint(c, s, catalog),
-		pin: func(ctx context.Context) func() { return tryPin(ctx, catalog, c) },
-	}
+	return Entries{State: c, Groups: c.Groups, Taken: c.Created, Walk: WalkCheckpoint(c, s, catalog), catalog: catalog}
 }
 
 // SavepointEntries returns the entries of a savepoint.
@@ -94,9 +93,9 @@ func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.
 	list = slices.DeleteFunc(slices.Clone(list), func(t topology.Transition) bool {
 		return !t.MayRefuse() || !topology.Restores(&t, e.Holds)
 	})
-	isCheckpoint := e.pin != nil
+	c, isCheckpoint := e.State.(Checkpoint)
 	if len(list) > 0 && isCheckpoint {
-		release := e.pin(ctx)
+		release := tryPin(ctx, e.catalog, c, cmp.Or(s.Logger, slog.Default()))
 		defer release()
 	}
 
@@ -123,15 +122,13 @@ func (e Entries) try(ctx context.Context, s *settings.Settings, t *topology.Tran
 	return errors.Join(err, scratch.Close())
 }
 
-// tryPin pins c if the store allows that. Without a pin, a read fails if the job deletes c meanwhile.
-func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint) (release func()) {
-	refs, err := catalog.List(ctx)
-	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Checkpoint == c.Checkpoint && r.Run == c.Run })
-	if err != nil || i < 0 {
-		return func() {}
-	}
-	pin, err := catalog.Pin(ctx, refs[i], time.Now())
+// tryPin protects c from a running job until release is called. A failure is only a warning, because
+// the check must also work with read-only access to the store.
+func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint, log *slog.Logger) (release func()) {
+	pin, err := pinCheckpoint(ctx, catalog, c)
 	if err != nil {
+		log.Warn("could not pin the checkpoint; the check of its state fails if a running job deletes it meanwhile",
+			"checkpoint", c.Checkpoint, "error", err)
 		return func() {}
 	}
 
@@ -140,6 +137,21 @@ func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint) (rel
 		stop()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeio.CleanupTimeout)
 		defer cancel()
-		_ = pin.Release(ctx) // the pin also expires
+		if err := pin.Release(ctx); err != nil {
+			log.Warn("could not release the pin of the checkpoint; its files stay until the pin expires",
+				"checkpoint", c.Checkpoint, "error", err)
+		}
 	}
+}
+
+func pinCheckpoint(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint) (*checkpoint.Pin, error) {
+	refs, err := catalog.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Checkpoint == c.Checkpoint && r.Run == c.Run })
+	if i < 0 {
+		return nil, fmt.Errorf("checkpoint.store no longer lists %s", c)
+	}
+	return catalog.Pin(ctx, refs[i], time.Now())
 }

@@ -1,6 +1,8 @@
 package stored
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -20,5 +22,24 @@ func TestAStepThatHasOnlyReadItsStateHoldsNothing(t *testing.T) {
 		if got := from.Holds(step); got != want {
 			t.Errorf("Holds(%q) = %v, want %v", step, got, want)
 		}
+	}
+}
+
+func TestAFailedPinIsReported(t *testing.T) {
+	store, err := checkpoint.NewDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	catalog, err := checkpoint.NewCatalog(store, "job")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var log strings.Builder
+	deleted := Checkpoint{&checkpoint.Manifest{Checkpoint: 7}}
+	release := tryPin(t.Context(), catalog, deleted, slog.New(slog.NewTextHandler(&log, nil)))
+	release()
+	if !strings.Contains(log.String(), "no longer lists checkpoint 7") {
+		t.Errorf("the log is %q", log.String())
 	}
 }
