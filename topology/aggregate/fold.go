@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/fastpath"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
-	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -29,8 +28,8 @@ type fold struct {
 	seen []Table
 	// allSeen is the table behind those of seen in form 2, and nil in form 1.
 	allSeen Table
-	// upcoming has the keys to prefetch in each table of seen.
-	upcoming []tables.Keys
+	// upcoming is nil without a table in seen.
+	upcoming *upcoming
 	// value is the state of the current key.
 	value value
 	// inPlace is nil if every record takes the general path.
@@ -76,6 +75,7 @@ func (f *fold) open() (err error) {
 		return f.opts.Columns[a].Function.rank() - f.opts.Columns[b].Function.rank()
 	})
 	f.arguments = accumulate.NewArguments(columns, f.opts.Frame, f.opts.notices)
+	f.upcoming = f.newUpcoming()
 	f.results, f.pending = make([]row.Value, len(f.order)), make([]int, len(f.order))
 	return nil
 }

@@ -85,7 +85,8 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 	return nil
 }
 
-// want notes a key that is not in memory and may be in the database.
+// want notes a key that is not in memory and may be in the database. It reads no entry, so a key
+// that has the hash of another one is left to a single lookup.
 func (t *Table) want(group record.KeyGroup, key []byte) {
 	s := t.shard(group)
 	if s == nil || !s.coldKeys.exist() {
@@ -95,7 +96,9 @@ func (t *Table) want(group record.KeyGroup, key []byte) {
 		s.round, s.brought = t.cache.round, s.arena.end()
 	}
 	hash := t.hash(key)
-	if _, ref := s.find(hash, key); ref == 0 && s.coldKeys.mayHave(hash) {
+	if place := s.likely(hash); s.index[place] != 0 {
+		s.prefetchSlot(place)
+	} else if s.coldKeys.mayHave(hash) {
 		t.fetcher.missing = append(t.fetcher.missing, Lookup{shard: s, Group: group, hash: hash, Key: key})
 	}
 }
