@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -71,6 +72,9 @@ type List struct {
 	sizes  map[record.KeyGroup]size
 	keys   int64
 	page   []byte
+	// scanned is the argument of PrefetchFrom, or nil.
+	scanned  tables.Warmer
+	upcoming tables.Keys
 }
 
 // Open restores the list in the table called name.
@@ -122,6 +126,19 @@ func (l *List) Push(group record.KeyGroup, key []byte) error {
 	return l.resize(group, s)
 }
 
+// PrefetchFrom makes Take prefetch the keys of each page in the table that its visitor reads.
+func (l *List) PrefetchFrom(table tables.Warmer) { l.scanned = table }
+
+func (l *List) prefetchPage(group record.KeyGroup) {
+	if l.scanned == nil {
+		return
+	}
+	for key, rest, ok := btree.Cut(l.page); ok; key, rest, ok = btree.Cut(rest) {
+		l.upcoming.Add(group, key)
+	}
+	l.upcoming.Warm(l.scanned)
+}
+
 // Take removes keys and passes them to visit, until visit returns false or the list is empty.
 // A key is valid during its call. visit must not call the list.
 func (l *List) Take(visit func(record.KeyGroup, []byte) (more bool, err error)) (err error) {
@@ -137,6 +154,7 @@ func (l *List) takePage(
 	if err := l.readTop(group); err != nil {
 		return false, err
 	}
+	l.prefetchPage(group)
 	s, rest := l.sizes[group], l.page
 	for more = true; more && len(rest) > 0; s.keys, l.keys = s.keys-1, l.keys-1 {
 		key, after, ok := btree.Cut(rest)

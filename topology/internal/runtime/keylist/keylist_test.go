@@ -75,3 +75,28 @@ func FuzzStoredList(f *testing.F) {
 		}
 	})
 }
+
+// prefetched has the key group of each key that Warm has seen.
+type prefetched map[string]record.KeyGroup
+
+func (p prefetched) Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int {
+	p[string(records[0].Key)] = group(&records[0])
+	return 1
+}
+
+func TestKeysArePrefetchedBeforeTheirVisit(t *testing.T) {
+	l, err := open(memstate.NewTable(), 2)
+	must(t, err)
+	seen := prefetched{}
+	l.PrefetchFrom(seen)
+	for n := range 100 {
+		must(t, l.Push(record.KeyGroup(n%2), bytes.Repeat([]byte{'k'}, n)))
+	}
+
+	must(t, l.Take(func(group record.KeyGroup, key []byte) (bool, error) {
+		if in, found := seen[string(key)]; !found || in != group {
+			t.Errorf("key %q was not prefetched in key group %d", key, group)
+		}
+		return true, nil
+	}))
+}

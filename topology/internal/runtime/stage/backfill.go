@@ -55,6 +55,7 @@ func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
 	}
 	keys, err := keylist.Open(o.ctx, unscannedTable)
 	if err == nil {
+		keys.PrefetchFrom(o.handler.table)
 		o.handler.scan = &scan{
 			ctx: o.ctx, keys: keys, out: out, recomputed: recomputed, filling: recomputed, dates: o.handler.dates,
 		}
