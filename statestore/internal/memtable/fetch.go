@@ -17,8 +17,10 @@ import (
 const (
 	// fetchAhead is the number of records whose misses are fetched together.
 	fetchAhead = 1024
-	// fetchWorth enables batched fetches if at least one in fetchWorth records misses.
+	// fetchWorth enables batched fetches if more than one in fetchWorth records misses.
 	fetchWorth = 32
+	// maxFetchCredit is the number of records without a miss after which batched fetches end.
+	maxFetchCredit = 4 * fetchAhead
 	// fetchReaders bounds the readers of one fetch, each of which has at least fetchShare keys.
 	fetchReaders = 8
 	fetchShare   = 32

@@ -40,8 +40,8 @@ type prefetcher struct {
 	ahead    int
 	misses   int64
 	failures seldom.Log
-	// fetching is the result of Fetching.
-	fetching bool
+	// credit is the number of records for which batched fetches continue without another miss.
+	credit int64
 }
 
 // Warm prefetches the keys of the first records: into the CPU caches, or from the cold tier into
@@ -52,9 +52,9 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	missed := t.cache.misses - w.misses
 	w.misses = t.cache.misses
 	t.cache.round++
-	w.fetching = missed > 0 && missed*fetchWorth >= int64(w.ahead)
+	w.credit = min(max(w.credit+missed*fetchWorth-int64(w.ahead), 0), maxFetchCredit)
 	switch {
-	case w.fetching:
+	case t.Fetching():
 		records = records[:min(len(records), fetchAhead)]
 		if err := t.fetch(records, group); err != nil { // a lasting error recurs in the single-key lookup
 			w.failures.Warn(t.cache.config.Log,
@@ -70,7 +70,7 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 
 // Fetching reports whether the last Warm has chosen to read from the cold tier, because the tables
 // of the store had many misses before it.
-func (t *Table) Fetching() bool { return t.prefetcher.fetching }
+func (t *Table) Fetching() bool { return t.prefetcher.credit > 0 }
 
 // touchAll asks for the slots of at most prefetchAhead keys, and then for the entries.
 func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {
