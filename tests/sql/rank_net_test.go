@@ -83,3 +83,32 @@ func timedRecords(records []record.Record) (texts []string) {
 	}
 	return texts
 }
+
+// Each record moves up to 100 rows, so the top divides the batch. The keys have characters that need escapes.
+func TestATopMergesChangesInEachPartOfADividedBatch(t *testing.T) {
+	const script = miniBatch + `SET 'pipeline.name' = 'parts';
+CREATE TABLE a (k STRING, n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
+CREATE VIEW ranked AS SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY n DESC) place FROM a) r
+WHERE place <= 100;
+CREATE TABLE o (k STRING, place BIGINT, n BIGINT, PRIMARY KEY (k, place) NOT ENFORCED) ` + upserts + `'o');
+INSERT INTO o SELECT k, place, n FROM ranked`
+
+	var records []record.Record
+	for n := range 400 {
+		value := fmt.Appendf(nil, `{"k":%q,"n":%d}`, []string{"<&>", "\"\u2028\n"}[n%2], n)
+		records = append(records, record.Record{Value: value, Timestamp: int64(n)})
+	}
+
+	job, plain := startRuleJob(t, script, offline.Options{}), startRuleJob(t, rulesOff+script, offline.Options{})
+	job.commit(records)
+	plain.commit(records)
+
+	const rows = 200
+	got, want := timedRecords(job.Output("o")), timedRecords(plain.Output("o"))
+	if len(got) != rows || !slices.Equal(got, want) {
+		t.Errorf("the sink has\n%q, want these %d rows:\n%q", got, rows, want)
+	}
+	if n := job.recordsInto("ranked-r-ranks.rows"); n <= rows || n > 10*rows {
+		t.Errorf("the table has got %d changes, want a few for each of its %d rows", n, rows)
+	}
+}
