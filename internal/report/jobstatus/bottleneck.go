@@ -82,7 +82,8 @@ func longestWait(s *Status) *Diagnosis {
 			"Make the service faster, or raise lanes or batch in the options of call or of CREATE FUNCTION.",
 			"it waits for its service %s of the time.", percent(l.ServiceWait))
 	default:
-		return bottleneck(s, l.Node, "Check the speed of the checkpoint store and of state.dir, or raise state.cache.",
+		return bottleneck(s, l.Node, "Check the speed of the checkpoint store and of state.dir, or raise state.cache. "+
+			"A memory.limit must leave room for that cache.",
 			"it waits for its state to be stored %s of the time.", percent(l.StateWait))
 	}
 }
