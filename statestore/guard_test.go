@@ -22,8 +22,8 @@ func (t *bare) add(key uint64) {
 	t.counts[at]++
 }
 
-// BenchmarkGuardUpsert counts in random keys of a million, which the table is told of before, as an
-// operator does. Its limit is a bare hash table of numbers.
+// BenchmarkGuardUpsert increments random keys among a million, after prefetching them as an
+// operator does. Its baseline is a bare hash table of numbers.
 func BenchmarkGuardUpsert(b *testing.B) {
 	_, t := openBench(b, statestore.Options{})
 	fill(b, t)

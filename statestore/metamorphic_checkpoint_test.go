@@ -107,8 +107,8 @@ func (p *play) wait() {
 	}
 }
 
-// moody is a checkpoint store of which uploads fail now and then, before they have taken effect or
-// after. Bases that are stored behind the stream have to wait.
+// moody is a checkpoint store whose uploads fail at random, before or after taking effect.
+// Background uploads of bases wait for behind.
 type moody struct {
 	*linkedFiles
 	mood   atomic.Uint64
@@ -138,8 +138,8 @@ func (m *moody) Upload(ctx context.Context, name, path string) (record.Blob, err
 	return blob, err
 }
 
-// shaky is a disk that now and then fails for files of values and layers: when they are written or
-// removed, and when the database takes them up.
+// shaky is a disk that fails at random when blob files and SSTables are written, removed or
+// ingested.
 type shaky struct {
 	vfs.FS
 	shakes atomic.Bool

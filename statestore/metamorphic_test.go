@@ -49,7 +49,7 @@ type play struct {
 	late   bool
 	shared *statestore.Shared
 	disk   *shaky
-	// behind is closed when bases behind the stream may go on.
+	// behind is closed when background uploads of bases may continue.
 	behind chan struct{}
 }
 
@@ -108,7 +108,7 @@ func (p *play) draw() act {
 	return a
 }
 
-// work does so many operations, in batches.
+// work does the given number of operations, in batches.
 func (p *play) work(many int) {
 	acts := make([]act, many)
 	for i := range acts {

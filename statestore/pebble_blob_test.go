@@ -23,7 +23,7 @@ func noise(r *rand.Rand, size int) string {
 	return string(b[:size])
 }
 
-// valuesIn returns the number and the size of the files of values of a checkpoint.
+// valuesIn returns the number and the size of the blob files of a checkpoint.
 func valuesIn(h record.StateHandle) (files int, size int64) {
 	for i, path := range h.Paths {
 		if filepath.Ext(path) == ".values" {
@@ -132,8 +132,8 @@ func TestManySmallFilesOfValuesArePutTogether(t *testing.T) {
 	}
 }
 
-// TestDamagedKeys have a key group that there is not. Whoever reads them says so, be it for an
-// estimate of what is in use or to take that over.
+// TestDamagedKeys gives keys an invalid key group. Both sampling and garbage collection must report
+// the corruption.
 func TestDamagedKeys(t *testing.T) {
 	t.Run("all", func(t *testing.T) { testDamagedKeys(t, 1) })
 	t.Run("one", func(t *testing.T) { testDamagedKeys(t, 1<<20) })

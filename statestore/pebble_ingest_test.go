@@ -25,7 +25,7 @@ type spilling struct {
 
 const spillingKeys = 5000
 
-// change changes so many keys, and deletes some.
+// change changes the given number of keys, and deletes some.
 func (l *spilling) change(t testing.TB, n, keys int) {
 	t.Helper()
 	for range keys {

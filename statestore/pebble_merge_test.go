@@ -182,7 +182,7 @@ func TestWhatIsMergedIsUsed(t *testing.T) {
 	t.Run("folds right after merges", func(t *testing.T) { mergeAll(t, 64<<20, 90, 400) })
 }
 
-// mergeAll makes so many checkpoints with so many changed keys each.
+// mergeAll takes the given number of checkpoints, and changes the given number of keys before each.
 func mergeAll(t *testing.T, cache int64, keys, checkpoints int) {
 	o := onDisk(t)
 	o.CacheBytes = cache

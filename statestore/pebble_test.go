@@ -132,8 +132,8 @@ func TestUploadsOnlyNewTables(t *testing.T) {
 	}
 }
 
-// TestRestartReusesLocalFiles restarts in the folder of the last run: what is there and right is not fetched, what was
-// damaged is.
+// TestRestartReusesLocalFiles restarts in the directory of the last run. Only damaged files may be
+// fetched again.
 func TestRestartReusesLocalFiles(t *testing.T) {
 	for _, suffix := range []string{".sst", ".layer", ".delta"} {
 		for _, damage := range []bool{false, true} {
@@ -331,7 +331,7 @@ func deltasOf(h record.StateHandle) (n int) {
 	return n
 }
 
-// TestFailedFsync is fatal to the store, from whatever file or folder it comes.
+// TestFailedFsync is fatal to the store, from whatever file or directory it comes.
 func TestFailedFsync(t *testing.T) {
 	for good := range int64(8) {
 		t.Run(fmt.Sprintf("after %d", good), func(t *testing.T) { testFailedFsync(t, good) })

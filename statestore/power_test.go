@@ -26,8 +26,8 @@ type stored struct {
 	state   map[string]string
 }
 
-// unplugged is a file system whose power fails before each fsync: what is left of the store's
-// folder then goes into a folder of its own.
+// unplugged simulates a power loss before each fsync. It copies the surviving files of the store to
+// a new directory each time.
 type unplugged struct {
 	t         *testing.T
 	dir, left string
@@ -35,7 +35,7 @@ type unplugged struct {
 		sync.Mutex
 		last   stored
 		losses []stored
-		named  bool // the names in the folder are durable
+		named  bool // the names in the directory are durable
 	}
 }
 
@@ -62,10 +62,10 @@ func (u *unplugged) stored(last stored) {
 	u.mu.last = last
 }
 
-// losePower copies the folder of a store as it may be when the machine has started again. That is
-// worse than a disk which keeps what was synced: any file may be gone, be shorter or have zeros in
-// it, while the lists of digests still know it as it was. Only the names in the folder itself stay,
-// if they are durable.
+// losePower copies a store's directory as it might be after a reboot. It is harsher than a disk
+// that keeps synced data: any file may be missing, truncated or partly zeroed, while the digest
+// lists still describe it as intact. Only the top-level names are sure to survive, if they are
+// durable.
 func losePower(from, to string, named bool, chance *rand.Rand) error {
 	var lists []string
 	known := []string{statestore.Boot(), "before"}
@@ -127,8 +127,8 @@ func torn(content []byte, chance *rand.Rand) []byte {
 	return content
 }
 
-// TestPowerLoss: whatever a power loss leaves of the folder of a store, a restart has exactly the
-// state of the checkpoint.
+// TestPowerLoss: whatever a power loss leaves of the directory of a store, a restart has exactly
+// the state of the checkpoint.
 func TestPowerLoss(t *testing.T) {
 	for name, o := range map[string]statestore.Options{"bases": onBases(t), "layers": onDisk(t), "deltas": onDisk(t)} {
 		switch name {

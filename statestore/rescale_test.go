@@ -48,8 +48,8 @@ func newCrew(t testing.TB) *crew {
 		tables:  []string{"a", "b"}, model: map[string]string{}}
 }
 
-// start ends the subtasks and starts others from the last checkpoint: so many, each with the next
-// key groups, or every so many-th.
+// start stops the subtasks, and starts the given number from the last checkpoint. Each gets a range
+// of key groups. With spread, the groups are assigned round-robin.
 func (c *crew) start(subtasks int, spread bool) {
 	c.Helper()
 	c.owner = func(g record.KeyGroup) int { return int(g) * subtasks / rescaleGroups }
@@ -166,8 +166,8 @@ func (c *crew) compare(keys int) {
 	}
 }
 
-// TestRescaleWritesNothingAgain: the tables in the first checkpoints after a change of the number
-// of subtasks are those of before.
+// TestRescaleWritesNothingAgain checks that the first checkpoints after rescaling reuse the earlier
+// SSTables.
 func TestRescaleWritesNothingAgain(t *testing.T) {
 	c := newCrew(t)
 	c.options = statestore.WithBases(c.options)
@@ -302,7 +302,7 @@ func TestRescaleOfManyDatabases(t *testing.T) {
 			c.put(fmt.Sprintf("b-%d", n), "old")
 		}
 		c.checkpoint()
-		if reorder { // the second subtask alone starts anew, with its tables the other way round
+		if reorder { // the second subtask alone starts from scratch, with its tables the other way round
 			first := c.handles[0]
 			c.handles = nil
 			c.tables = []string{"b", "a"}
@@ -453,7 +453,7 @@ func TestForeignEntriesStayGoneFromCheckpoints(t *testing.T) {
 }
 
 // TestFailuresInARestore lets each step fail in turn, of Pebble's files and of those that come from
-// the checkpoint store. What is left in the folders does not disturb the next try.
+// the checkpoint store. What is left in the directorys does not disturb the next try.
 func TestFailuresInARestore(t *testing.T) {
 	c := newCrew(t)
 	c.options.DeltaBytes = 5000
@@ -501,7 +501,7 @@ func TestFailuresInARestore(t *testing.T) {
 	c.stop()
 }
 
-// linkedFiles is a checkpoint store in a folder, on the disk of the state.
+// linkedFiles is a checkpoint store in a directory, on the disk of the state.
 type linkedFiles struct {
 	dir   string
 	bytes atomic.Int64 // uploaded, of files that were not there

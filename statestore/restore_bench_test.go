@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/statestore/storetest"
 )
 
-// BenchmarkRestart opens a store of 50 MB in the folder of its last run, or in an empty one.
+// BenchmarkRestart opens a store of 50 MB in the directory of its last run, or in an empty one.
 func BenchmarkRestart(b *testing.B) {
 	for _, c := range []struct {
 		name       string

@@ -3,10 +3,10 @@
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// The state of a subtask is a list of snapshot files, as a rule deltas, over Pebble databases. A
-// read tries the snapshot files from the newest on, and then the database of the key group. Stored
-// files never change, and consecutive checkpoints share most of them. A Cache therefore keeps what
-// it learns about a file for as long as an open State names that file:
+// The state of a subtask is a list of snapshot files, usually deltas, over Pebble databases. A read
+// tries the snapshot files from the newest on, and then the database of the key group. Stored files
+// never change, and consecutive checkpoints share most of them. A Cache therefore keeps what it
+// learns about a file for as long as an open State names that file:
 //
 //   - A snapshot file is unsorted. It is read once, divided into pages, and each page gets a hash
 //     index of five bytes per entry (index.go).

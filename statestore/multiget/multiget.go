@@ -173,7 +173,7 @@ func (r *Reader) table(info *pebble.SSTableInfo) *table {
 	return t
 }
 
-// forget lets go of a table whose file is gone.
+// forget closes a table whose file is gone.
 func (r *Reader) forget(number uint64) {
 	r.mu.Lock()
 	t := r.mu.tables[number]
@@ -184,7 +184,8 @@ func (r *Reader) forget(number uint64) {
 	}
 }
 
-// Close lets go of all files and of the cache. The database is closed before, and no look-up runs.
+// Close releases all files and the cache. The database must be closed first, and no lookup may be
+// running.
 func (r *Reader) Close() (err error) {
 	for _, t := range r.mu.tables {
 		err = errors.Join(err, t.close())

@@ -46,7 +46,7 @@ func newBed(t *testing.T, cacheBytes int64, compacts bool) *bed {
 		FS: vfs.NewMem(), Cache: cache, DisableWAL: true, FormatMajorVersion: pebble.FormatNewest,
 		Logger:                quiet{pebble.DefaultLogger},
 		L0CompactionThreshold: 12, LBaseMaxBytes: 4 << 10, MemTableSize: 64 << 10, DisableAutomaticCompactions: !compacts,
-		DisableTableStats: true, // whoever collects them keeps tables that are compacted away, for as long as it takes
+		DisableTableStats: true, // collecting them would delay the deletion of compacted tables
 	}
 	for i := range o.Levels {
 		o.Levels[i] = pebble.LevelOptions{BlockSize: 256, IndexBlockSize: 128, FilterPolicy: bloom.FilterPolicy(10)}

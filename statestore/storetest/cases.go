@@ -185,7 +185,8 @@ func testForeignFolder(t *testing.T, o statestore.Options) {
 	}
 }
 
-// testLeftovers opens a second store on the folder of one that was never closed, as after SIGKILL.
+// testLeftovers opens a second store in the directory of an earlier one. That directory has newer
+// state than the restored checkpoint, as after a crash.
 func testLeftovers(t *testing.T, o statestore.Options) {
 	files := new(Files)
 	o.Dir = filepath.Join(t.TempDir(), "state")

@@ -17,8 +17,8 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// Files is a checkpoint store in memory. It keeps the rules of statestore.Uploader and Fetcher, and
-// can be told to fail.
+// Files is a checkpoint store in memory. It follows the contracts of statestore.Uploader and
+// Fetcher, and can be told to fail.
 type Files struct {
 	mu      sync.Mutex
 	content map[string][]byte
@@ -56,8 +56,8 @@ func (f *Files) Names() []string {
 	return slices.Collect(maps.Keys(f.content))
 }
 
-// Damage changes a bit of every stored file whose name has the suffix, and lets downloads pass that nevertheless: what
-// comes after the digest's check must not rest on it.
+// Damage flips one bit in every stored file whose name has the suffix, and turns off the digest
+// check of downloads. Readers must detect corruption without that check.
 func (f *Files) Damage(suffix string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -131,5 +131,5 @@ func (f *Files) get(blob record.Blob) ([]byte, error) {
 	return content, nil
 }
 
-// Link implements statestore.Fetcher. Memory is no disk.
+// Link implements statestore.Fetcher. Files in memory cannot be linked.
 func (*Files) Link(context.Context, record.Blob, string) (bool, error) { return false, nil }

@@ -19,7 +19,7 @@ import (
 
 const groups = 8
 
-// Run checks the back end of the given options, of which Dir, Groups, Subtask, Operator and Run are chosen here.
+// Run tests the backend that o selects. It sets Dir, Groups, Subtask, Operator and Run itself.
 func Run(t *testing.T, o statestore.Options) {
 	t.Run("random operations", func(t *testing.T) { testRandom(t, []statestore.Options{o}) })
 	t.Run("failing uploads", func(t *testing.T) { testFailingUploads(t, o) })
@@ -185,7 +185,7 @@ func (m *machine) burst(t *rapid.T) {
 	}
 }
 
-// ahead tells the tables of keys, some of which exist, before they are read. That changes nothing.
+// ahead prefetches keys, some of which exist, and checks that reads are unaffected.
 func (m *machine) ahead(t *rapid.T) {
 	n, from := rapid.IntRange(0, 1).Draw(t, "table"), rapid.IntRange(0, 3).Draw(t, "from")
 	var records []record.Record
@@ -340,8 +340,8 @@ func (m *machine) join(t *rapid.T) {
 	}
 }
 
-// restore ends the run, which loses all that was not persisted, and goes on from a checkpoint with as many subtasks as
-// chance wants.
+// restore ends the run, which loses all unpersisted state. It continues from a random checkpoint,
+// with a random number of subtasks.
 func (m *machine) restore(t *rapid.T) {
 	m.stop(t)
 	if len(m.handles) == 0 {

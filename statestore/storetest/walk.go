@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// rewrite replaces the handles of a checkpoint by dumps of what Walk sees, so that a later restore goes on from those.
+// rewrite replaces the handles of a checkpoint by dumps of what Walk sees, so that a later restore
+// reads those.
 func (m *machine) rewrite(t *rapid.T) {
 	if len(m.handles) == 0 {
 		t.Skip("nothing is stored")
@@ -49,7 +50,7 @@ func (m *machine) rewrite(t *rapid.T) {
 	m.compareSorted(t, n)
 }
 
-// compareSorted looks into what rewrite has stored, where it lies.
+// compareSorted reads the dumps of rewrite in place, and compares them with the model.
 func (m *machine) compareSorted(t *rapid.T, n record.CheckpointID) {
 	ctx := context.Background()
 	s, err := statestore.OpenSorted(ctx, groups, m.handles[n][0].Blobs, m.files.Open)

@@ -79,7 +79,7 @@ func (v *Files) DropCollected() error {
 	return nil
 }
 
-// sorted returns the files in an order.
+// sorted returns the files sorted by order, and then by number.
 func (v *Files) sorted(order func(a, b *File) int) []*File {
 	v.Readers.RLock()
 	defer v.Readers.RUnlock()
@@ -95,7 +95,7 @@ func (v *Files) pick(most int) (chosen []*File) {
 	files, least := v.sorted(func(a, b *File) int { return cmp.Compare(a.live, b.live) }), 1
 	tooMuch := 0.0
 	for _, f := range files {
-		if f.estimated > 0 { // of the others nothing is known, as after a restart
+		if f.estimated > 0 { // the other files have no estimate yet, for example after a restart
 			tooMuch += float64(f.size) * (1 - spaceAmplification*f.live)
 		}
 	}
@@ -181,9 +181,10 @@ type liveReader struct {
 	in      *bufio.Reader
 	entries *pebble.Iterator
 	at, end int64
-	// stored is the current one as it lies in the file, key a part of it, nil at the end.
+	// stored is the current record, as encoded in the file. key points into it, and is nil at the
+	// end of the file.
 	stored, key []byte
-	value       []byte // scratch of stamp
+	value       []byte // scratch buffer for stamp
 	// known is how many of the next values have had their index slots prefetched by lookAhead.
 	known int
 }
@@ -253,7 +254,7 @@ func (r *liveReader) step() (used bool, err error) {
 // number. Corrupt records are reported later, by step.
 func (r *liveReader) lookAhead() (n int) {
 	var keys [prefetchAhead][]byte
-	b, _ := r.in.Peek(r.in.Buffered()) // it has as much
+	b, _ := r.in.Peek(r.in.Buffered()) // cannot fail: the bytes are buffered
 	for ; n < prefetchAhead && len(b) >= recordHeader; n++ {
 		size, end := recordSize(b), recordHeader+int(binary.LittleEndian.Uint32(b[4:]))
 		if end > len(b) || !r.values.index.possible(b[recordHeader:end]) {
@@ -273,7 +274,7 @@ func (r *liveReader) stamp() (stamp []byte, err error) {
 	return layout.StampIn(value), r.check(err)
 }
 
-// read appends what comes next in the file to stored.
+// read appends the next size bytes of the file to r.stored.
 func (r *liveReader) read(size int) error {
 	if int64(size) > r.end-r.at {
 		return r.check(io.ErrUnexpectedEOF)

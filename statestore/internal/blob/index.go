@@ -42,8 +42,8 @@ const (
 	// deleted is the location of a key that was deleted.
 	deleted = locationMask
 
-	// A location is the number of a file among those that are open (10 bits), the offset in units
-	// of recordAlign (32 bits) and the class of the size (6 bits).
+	// A location packs the file's handle (10 bits), the offset in units of recordAlign (32 bits)
+	// and the size class (6 bits).
 	fileBits, classBits = 10, 6
 	fileShift           = locationBits - fileBits
 )
@@ -71,8 +71,8 @@ type Move struct {
 	slot  Slot
 }
 
-// possible reports whether there can be such a key: one that was read without its checksum may be
-// anything.
+// possible reports whether key has a whole prefix and a valid key group. A key that was read
+// without verifying its checksum may be garbage.
 func (p *index) possible(key []byte) bool {
 	return len(key) >= layout.PrefixSize && int(layout.GroupOf(key)) < len(p.shards)
 }
@@ -95,8 +95,8 @@ func (p *index) hash(key []byte) Slot {
 // locationOf packs a location, without its file.
 func locationOf(at, size uint64) uint64 { return at/recordAlign<<classBits | classOf(size) }
 
-// classOf is the smallest class whose size is enough; sizes grow by a quarter or less. The last
-// class is for all that are larger, too.
+// classOf returns the smallest size class that holds size bytes. Each class is at most a quarter
+// larger than the previous one. The last class also stands for all larger sizes.
 func classOf(size uint64) uint64 {
 	if size <= 4*recordAlign {
 		return 0
@@ -106,7 +106,7 @@ func classOf(size uint64) uint64 {
 	return min(4*shift+units>>shift-3, 1<<classBits-1) // units >> shift is 4 to 7
 }
 
-// sizeOfClass is the most that a value of the class takes, but for the last.
+// sizeOfClass returns the largest record size in a class. Records in the last class may be larger.
 func sizeOfClass(class uint64) uint64 { return (4 + class%4) << (class / 4) * recordAlign }
 
 // find returns the location of key, deleted, or 0 if the index does not have the key.
@@ -120,13 +120,13 @@ func (p *index) find(key []byte) uint64 {
 	return s.slots[s.slot(wanted)].rest & locationMask
 }
 
-// home is where the search for a hash begins.
+// home returns the slot at which probing for hash begins.
 func (s *indexShard) home(hash uint64) int {
 	at, _ := bits.Mul64(hash, uint64(len(s.slots)))
 	return int(at) //nolint:gosec // less than the number of slots
 }
 
-// slot is where a hash is, or a free slot for it.
+// slot returns the index of the slot with wanted's hash, or else of the free slot where it belongs.
 func (s *indexShard) slot(wanted Slot) int {
 	for i := s.home(wanted.hash); ; i++ {
 		if i == len(s.slots) {
@@ -146,7 +146,7 @@ func (s *indexShard) prefetch(hash uint64) {
 	}
 }
 
-// prefetch does that for keys which are to be looked up next.
+// prefetch loads the home slots of keys into the CPU cache, ahead of their lookups.
 func (p *index) prefetch(keys [][]byte) {
 	for len(keys) > 0 {
 		group := layout.GroupOf(keys[0])
@@ -159,8 +159,8 @@ func (p *index) prefetch(keys [][]byte) {
 	}
 }
 
-// findAll copies the slot of each key, which is a free one where the key is not known. The waits
-// for memory overlap among those of one key group in a row.
+// findAll copies the slot of each key into slots. An unknown key gets a free slot. Consecutive keys
+// of one key group are prefetched together, so their cache misses overlap.
 func (p *index) findAll(keys []multiget.Key, slots []Slot) {
 	for len(keys) > 0 {
 		group, n := layout.GroupOf(keys[0].Bytes), 1
@@ -231,7 +231,8 @@ func (p *index) add(group record.KeyGroup, slots []Slot) {
 	}
 }
 
-// reserve makes sure that one more slot is free than is needed. Growing by a quarter wastes little memory.
+// reserve grows s if one more entry would make it more than 7/8 full. Growing by a quarter wastes
+// little memory.
 func (p *index) reserve(s *indexShard) {
 	if s.used+1 <= len(s.slots)/8*7 {
 		return

@@ -11,21 +11,22 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// recordHeader is the size of what precedes a key.
+// recordHeader is the size of the header before a record's key.
 const recordHeader = 12
 
 // recordAlign is what the offsets of records are multiples of.
 const recordAlign = 16
 
-// padded is what a value of a size takes in the file.
+// padded rounds size up to a multiple of recordAlign.
 func padded(size int) int { return (size + recordAlign - 1) &^ (recordAlign - 1) }
 
-// compressed is the bit of a value's length that says so.
+// compressed is set in a record's value length if the value is compressed.
 const compressed = 1 << 31
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// packer compresses values. After some in a row that did not get smaller only one of untried is tried, until one does.
+// packer compresses values. After a run of values that did not shrink enough, it tries only one
+// value in every untried, until one shrinks again.
 type packer struct{ failed int }
 
 const untried = 16
@@ -43,7 +44,7 @@ func (p *packer) pack(b, value []byte) ([]byte, bool) {
 	return append(b, value...), false
 }
 
-// appendRecord appends a value as it is stored.
+// appendRecord appends the record of key and value to b, without padding.
 func (p *packer) appendRecord(b, key, value []byte) []byte {
 	begin := len(b)
 	b = append(append(b, make([]byte, recordHeader)...), key...)
@@ -59,8 +60,8 @@ func (p *packer) appendRecord(b, key, value []byte) []byte {
 	return b
 }
 
-// recordValue returns the value of what is stored behind a key of so many bytes. It is appended to
-// the buffer where it was compressed.
+// recordValue returns the value of the record stored. key is the length of the record's key. A
+// compressed value is decompressed and appended to buffer.
 func recordValue(buffer, stored []byte, key int) (grown, value []byte, err error) {
 	value = stored[recordHeader+key:]
 	if binary.LittleEndian.Uint32(stored[8:])&compressed == 0 {
@@ -76,13 +77,13 @@ func recordValue(buffer, stored []byte, key int) (grown, value []byte, err error
 	return buffer, buffer[at:], err
 }
 
-// recordSize is what a value takes with its key, by its header.
+// recordSize reads a record's header, and returns the size of header, key and value together.
 func recordSize(stored []byte) uint64 {
 	return recordHeader + uint64(binary.LittleEndian.Uint32(stored[4:])) +
 		uint64(binary.LittleEndian.Uint32(stored[8:])&^compressed)
 }
 
-// recordKey returns the key of a value, nil where it is not as it was written.
+// recordKey returns the key of a record, or nil if the record's checksum does not match.
 func recordKey(stored []byte) []byte {
 	if binary.LittleEndian.Uint32(stored) != crc32.Checksum(stored[4:], castagnoli) {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Each entry of the database begins with what it is.
+// The first byte of a database entry gives its kind.
 const (
 	inlined  = 0 // the value follows
 	referred = 1 // a reference follows

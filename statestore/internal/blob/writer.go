@@ -20,8 +20,8 @@ type Writer struct {
 	packer
 	// written is the file once it is complete.
 	written *File
-	// samples are the offsets of the records that have every so many-th byte, see valueSamples; due
-	// is the next such byte.
+	// samples has the offsets of the records that contain a sampled byte; see valueSamples. every
+	// is the distance between sampled bytes, and due is the offset of the next one.
 	samples []uint64
 	due     uint64
 	every   uint64
@@ -41,8 +41,8 @@ func (w *Writer) Write(key, value []byte) (Reference, error) {
 	return w.add(w.stored)
 }
 
-// add adds a value as it is stored. What lies behind it up to the next aligned offset is
-// overwritten.
+// add writes an encoded record. It pads stored in place, which may overwrite the spare capacity of
+// the slice.
 func (w *Writer) add(stored []byte) (Reference, error) {
 	if w.file == nil {
 		w.files.last++
@@ -60,9 +60,9 @@ func (w *Writer) add(stored []byte) (Reference, error) {
 	return r, err
 }
 
-// sample notes the offset of the next value, of a size, once for each of the chosen bytes that it
-// has: a large value counts for more. Whenever there are twice as many as wanted, every second one
-// goes.
+// sample adds the offset of the next record, which has size bytes, once for each sampled byte in
+// that record. A large record therefore has more weight. At twice valueSamples, every second sample
+// is dropped.
 func (w *Writer) sample(size uint64) {
 	for ; w.due < w.at+size; w.due += w.every {
 		if len(w.samples) == 2*valueSamples {

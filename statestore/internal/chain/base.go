@@ -101,7 +101,7 @@ func (b *Backend) beginNextBase(n record.CheckpointID, up Uploader) error {
 	}
 	b.next = next
 	next.start(func(ctx context.Context) (chain, error) {
-		return b.uploads.uploadDir(ctx, up, n, next.dir, 1) // it has time, and the stream needs the CPUs
+		return b.uploads.uploadDir(ctx, up, n, next.dir, 1) // one at a time, to leave the CPUs to record processing
 	})
 	return nil
 }

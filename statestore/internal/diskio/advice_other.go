@@ -4,8 +4,8 @@ package diskio
 
 import "github.com/cockroachdb/pebble/v2/vfs"
 
-// disableAtime does nothing where there is no such thing.
+// disableAtime does nothing on this platform.
 func disableAtime(vfs.File) {}
 
-// startWriteback leaves all to the fsync.
+// startWriteback does nothing on this platform, so the fsync writes everything.
 func startWriteback(vfs.File, int64, int64) {}

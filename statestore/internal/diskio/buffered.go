@@ -12,7 +12,7 @@ import (
 // page cache, and finds pieces of this size one step faster when single values are read.
 const BufferSize = 256 << 10
 
-// buffered is a file that is written from its beginning to its end.
+// buffered is a file that is written sequentially through a buffer.
 type buffered struct {
 	vfs.File
 	out *bufio.Writer
@@ -23,7 +23,7 @@ func newBuffered(f vfs.File) buffered { return buffered{f, bufio.NewWriterSize(f
 // Write implements vfs.File.
 func (f buffered) Write(b []byte) (int, error) { return f.out.Write(b) }
 
-// flushed makes a call that needs all that was written.
+// flushed flushes the buffer, and then runs call.
 func (f buffered) flushed(call func() error) error {
 	if err := f.out.Flush(); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (f buffered) SyncTo(length int64) (full bool, err error) {
 	return full, err
 }
 
-// Close implements vfs.File. The file is closed whatever becomes of the rest.
+// Close implements vfs.File. The file is closed even if the flush fails.
 func (f buffered) Close() error {
 	return errors.Join(f.out.Flush(), f.File.Close())
 }
@@ -54,8 +54,8 @@ func (f buffered) Close() error {
 // eagerBytes is how much of a file is handed to the disk at a time.
 const eagerBytes = 4 << 20
 
-// eager is a file that goes to the disk while it is still being written. Otherwise the disk would
-// begin at the fsync, for which a checkpoint waits.
+// eager is a file whose writeback starts while it is still being written. Otherwise writeback would
+// start at the fsync, for which a checkpoint waits.
 type eager struct {
 	vfs.File
 	written, begun int64

@@ -12,8 +12,8 @@ import (
 type FileCache struct {
 	mu struct {
 		sync.Mutex
-		// slots are as many as there may be files, and more than there are readers. Each open file
-		// has one; that of a file which was closed is free.
+		// slots has one element for each file that may be open, and is longer than the number of
+		// readers. Each open file holds a slot. The slot of a closed file is free.
 		slots []*LazyFile
 		hand  int
 	}
@@ -33,7 +33,7 @@ func (o *FileCache) admit(f *LazyFile) {
 	}
 }
 
-// replace returns what is to be closed for it.
+// replace gives f a slot. It returns the evicted file, which the caller must close, or nil.
 func (o *FileCache) replace(f *LazyFile) vfs.File {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -60,11 +60,12 @@ type LazyFile struct {
 	// mu is held for reading while the file is read, so that nobody closes it.
 	mu     sync.RWMutex
 	file   vfs.File    // nil while it is closed
-	recent atomic.Bool // it was read lately
+	recent atomic.Bool // read since the last tryEvict
 }
 
-// tryEvict gives up the open file, if there is one, unless it is read just now or was since the
-// last call. It never waits: whoever asks has locked a file of its own.
+// tryEvict detaches and returns the open file, if there is one. free is false if f is being read,
+// or was read since the last call. It never blocks, because the caller holds the lock of another
+// file.
 func (f *LazyFile) tryEvict() (open vfs.File, free bool) {
 	if f.recent.Swap(false) || !f.mu.TryLock() {
 		return nil, false
@@ -76,7 +77,7 @@ func (f *LazyFile) tryEvict() (open vfs.File, free bool) {
 
 // ReadAt implements io.ReaderAt.
 func (f *LazyFile) ReadAt(b []byte, at int64) (int, error) {
-	if !f.recent.Load() { // a write would take the memory from the other processors each time
+	if !f.recent.Load() { // a store on every read would invalidate the cache line on other CPUs
 		f.recent.Store(true)
 	}
 	f.mu.RLock()

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// contextWriter writes as long as ctx lasts: what takes long must end with the attempt.
+// contextWriter fails once ctx is done, so that a long write ends with the attempt.
 type contextWriter struct {
 	ctx context.Context //nolint:containedctx // for one call
 	io.Writer

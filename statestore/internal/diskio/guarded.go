@@ -52,7 +52,7 @@ func (g *GuardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, erro
 	}
 	f, err = g.guard(f, err)
 	if err == nil && table {
-		f = newBuffered(f) // outside: a write that fails when the file is to be synced is no failed fsync
+		f = newBuffered(f) // outside the guard, so that a failed flush does not count as a failed fsync
 	}
 	return f, err
 }
@@ -83,7 +83,7 @@ type guardedFile struct {
 	dir     bool
 }
 
-// sync syncs, where that is of use.
+// sync runs call, which syncs the file, unless the store is still opening.
 func (f guardedFile) sync(call func() error) error {
 	if f.opening != nil && f.opening.Load() {
 		return nil
@@ -91,8 +91,9 @@ func (f guardedFile) sync(call func() error) error {
 	return f.check(call())
 }
 
-// check marks the store as failed when an fsync fails: the kernel may have dropped the pages, and the next fsync would
-// succeed. A file on a full disk is no such case: it is thrown away, and trying again writes another.
+// check marks the store as failed when an fsync fails: the kernel may have dropped the pages, and
+// the next fsync would succeed. A file on a full disk is an exception: it is discarded, and a retry
+// writes a new one.
 func (f guardedFile) check(err error) error {
 	if full := vfs.IsNoSpaceError(err) || errors.Is(err, syscall.EDQUOT); err != nil && (f.dir || !full) {
 		err = fmt.Errorf("%w: %w", ErrSync, err)
@@ -116,9 +117,9 @@ func (f guardedFile) SyncTo(length int64) (full bool, err error) {
 // errClosing ends a compaction whose result nobody will need.
 var errClosing = errors.New("the state database is being closed")
 
-// abortable is a table that a compaction writes. Once the database is being closed, writing fails:
-// Close would wait for the end otherwise. Files of values must not fail so: Pebble 2.1.7 panics
-// where the end of one cannot be written.
+// abortable is an SSTable that a compaction writes. Its writes fail once the database is closing,
+// so that Close need not wait for the compaction. Pebble's own blob files must not fail in this
+// way: Pebble 2.1.7 panics if it cannot finish one.
 type abortable struct {
 	vfs.File
 	closing *atomic.Bool

@@ -9,24 +9,25 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// compactions decides when a database compacts: one thing at a time, when it has a turn, and
-// nothing while the store is being opened or its tables must stay. Pebble would begin at once and
-// not come back from Open before that is done, which takes seconds. It implements
-// pebble.CompactionScheduler and pebble.CompactionGrantHandle.
+// compactions schedules the compactions of one database. It allows one at a time, and only if turns
+// has a free slot. It allows none while the store is opening or compactions are paused. By default
+// Pebble compacts during Open, which then takes seconds to return.
+//
+// It implements pebble.CompactionScheduler and pebble.CompactionGrantHandle.
 type compactions struct {
 	opening, paused *atomic.Bool
 	turns           *turns
 	db              pebble.DBForCompaction
-	// patient says that nobody waits for them.
+	// patient is true if nothing waits for the compactions, so that they may be throttled.
 	patient atomic.Bool
-	// since is when the running compaction began, or last looked whether it should give way.
+	// since is when the running compaction began, or last checked whether it should sleep.
 	since time.Time
-	// wake has the goroutine ask the database for work, stop ends it.
+	// wake makes the goroutine ask the database for work. stop ends the goroutine.
 	wake, stop, stopped chan struct{}
 	mu                  struct {
 		sync.Mutex
 		running bool
-		refused bool // since the goroutine last asked
+		refused bool // take has failed since it last succeeded
 		closed  bool
 	}
 }
@@ -61,7 +62,7 @@ func (c *compactions) run() {
 	}
 }
 
-// take gives leave for a compaction, if none is running.
+// take reports whether a compaction may start. If so, it takes a slot.
 func (c *compactions) take() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +76,8 @@ func (c *compactions) take() bool {
 
 func isSet(flag *atomic.Bool) bool { return flag != nil && flag.Load() }
 
-// giveBack takes back leave that was not used. Whoever was refused meanwhile is asked again.
+// giveBack releases a slot that was not used. If a compaction was refused in the meantime, it wakes
+// the goroutine to try again.
 func (c *compactions) giveBack() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,7 +88,7 @@ func (c *compactions) giveBack() {
 	}
 }
 
-// poke has the goroutine ask the database for work.
+// poke makes the goroutine ask the database for work.
 func (c *compactions) poke() {
 	select {
 	case c.wake <- struct{}{}:
@@ -103,7 +105,8 @@ func (c *compactions) Unregister() {
 	c.mu.closed = true
 }
 
-// abandon ends the goroutine where Pebble has failed to open the database, and will not do it.
+// abandon stops the goroutine after pebble.Open has failed. Pebble does not call Unregister in that
+// case.
 func (c *compactions) abandon() {
 	if c.db != nil {
 		c.Unregister()
@@ -131,9 +134,9 @@ func (c *compactions) Started() { c.since = time.Now() }
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// While SSTables are written, a patient compaction rests after each stretch of work: a checkpoint
-// waits for those. It keeps a fifth of the time, so that it ends also where SSTables are written
-// all the time.
+// A checkpoint waits for its SSTables. While they are written, a patient compaction sleeps for rest
+// after each stretch of work. It still runs a fifth of the time, so it finishes even if SSTables
+// are written continuously.
 const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
 
 // CumulativeStats implements pebble.CompactionGrantHandle. A compaction calls it every few keys,
@@ -148,15 +151,15 @@ func (c *compactions) CumulativeStats(pebble.CompactionGrantHandleStats) {
 	c.since = time.Now()
 }
 
-// turns bounds how many databases of one process compact at a time. Those of several subtasks have
-// much to compact at the same moments, and records would wait for processors meanwhile.
+// turns limits how many databases of one process compact at a time. The databases of several
+// subtasks tend to compact together, and would leave no CPU for records.
 type turns struct {
-	// urgent is the number of stores that write SSTables just now.
+	// urgent is the number of stores that are writing SSTables.
 	urgent atomic.Int32
 	mu     struct {
 		sync.Mutex
 		free    int
-		waiting []*compactions // refused since the last turn ended
+		waiting []*compactions // refused since a slot was last released
 	}
 }
 
@@ -166,7 +169,8 @@ func newTurns(most int) *turns {
 	return t
 }
 
-// take gives a turn to a database, if there is one. Otherwise the database is asked again when one ends.
+// take gives c a slot, and reports whether one was free. If none was, c is woken when a slot is
+// released.
 func (t *turns) take(c *compactions) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -180,7 +184,8 @@ func (t *turns) take(c *compactions) bool {
 	return true
 }
 
-// giveBack ends a turn. All that wait are asked: the first may have nothing to do any more.
+// giveBack releases a slot. It wakes all waiting databases, because the first may no longer have
+// anything to compact.
 func (t *turns) giveBack() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -29,8 +29,9 @@ type File = interface {
 	io.Closer
 }
 
-// inPlace is a file system under Pebble that has the files of a stored database: the small ones in
-// memory, the tables where they lie, so that a lookup reads the few blocks that it needs of them.
+// inPlace is a file system that lets Pebble read a database in the checkpoint store. Small files
+// are copied into memory. SSTables are read in place, so a lookup fetches only the blocks that it
+// needs.
 type inPlace struct {
 	vfs.FS
 	ctx   context.Context //nolint:containedctx // vfs.FS has no other way to get it
@@ -41,7 +42,7 @@ type inPlace struct {
 	}
 }
 
-// table is the table of a name, whatever its directory.
+// table returns the SSTable with the given name. It ignores the directory.
 func (f *inPlace) table(name string) (record.Blob, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -82,7 +83,7 @@ func inPlaceError(err error) error {
 	return layout.AsCorrupt(err)
 }
 
-// storeError is an error of Files on its way through Pebble.
+// storeError marks an error of Files, so that it is recognized after passing through Pebble.
 type storeError struct{ error }
 
 func (e *storeError) Unwrap() error { return e.error }
@@ -125,7 +126,7 @@ func (f *inPlace) Link(from, to string) error {
 	return nil
 }
 
-// Remove implements vfs.FS. The file itself stays.
+// Remove implements vfs.FS. It deletes nothing from the checkpoint store.
 func (f *inPlace) Remove(name string) error {
 	if _, ok := f.table(name); !ok {
 		return f.FS.Remove(name)
@@ -157,7 +158,8 @@ func (f *inPlace) Open(name string, o ...vfs.OpenOption) (vfs.File, error) {
 	return &tableInPlace{blob: blob, file: file}, nil
 }
 
-// tableInPlace is an open table. Pebble calls what reads parts of it; the rest of vfs.File has no use here.
+// tableInPlace is an open SSTable. It implements only the methods of vfs.File that Pebble needs for
+// random reads.
 type tableInPlace struct {
 	vfs.File
 	blob record.Blob

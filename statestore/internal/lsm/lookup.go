@@ -16,7 +16,7 @@ import (
 
 // batchLookup is the scratch memory of GetAll.
 type batchLookup struct {
-	// keys are as the database has them, and lie in names. Their IDs count from 0.
+	// keys are the database keys, whose bytes point into names. Their IDs count from 0.
 	keys  []multiget.Key
 	names []byte
 	// slots are the results of the index lookups, by ID.
@@ -25,7 +25,7 @@ type batchLookup struct {
 
 var batchLookups = sync.Pool{New: func() any { return new(batchLookup) }}
 
-// begin puts the keys together.
+// begin resets l and builds the database key of each lookup.
 func (l *batchLookup) begin(table uint32, keys []memtable.Lookup) {
 	l.keys, l.names, l.slots = l.keys[:0], l.names[:0], slices.Grow(l.slots[:0], len(keys))[:len(keys)]
 	for i := range keys {
@@ -35,9 +35,9 @@ func (l *batchLookup) begin(table uint32, keys []memtable.Lookup) {
 	}
 }
 
-// GetAll looks keys up that are in the order of the database, until the values take FetchBytes. It
-// appends them to the buffer, which it returns. After an error nothing is known of any key. Several
-// goroutines may call it.
+// getAll looks up keys, which must be sorted in database order. It appends their values to values,
+// until that has FetchBytes, and returns the result. After an error no key's result is valid.
+// Several goroutines may call it.
 func (d *DB) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	l := batchLookups.Get().(*batchLookup)
 	defer batchLookups.Put(l)
@@ -56,7 +56,7 @@ func (d *DB) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte
 	unindexed := l.keys[:0]
 	for i, k := range l.keys {
 		if slot := l.slots[i]; !slot.Known() {
-			keys[i].Asked = true // and absent, unless the database has it
+			keys[i].Asked = true // the key counts as absent unless the database has it
 			unindexed = append(unindexed, k)
 		} else if err := read(k, slot, nil); err != nil {
 			return values, err

@@ -86,7 +86,7 @@ func (w *fixture) database() *DB { return w.set.dbs[0] }
 
 func testKey(n int) []byte { return fmt.Append(nil, "key-", n) }
 
-// value is that of all keys as of a checkpoint, if it has so many bytes.
+// value returns the value of size bytes that all keys have in the current checkpoint.
 func (w *fixture) value(size int) string { return strings.Repeat(string(rune('a'+w.n)), size) }
 
 // change gives all keys another value, and ends with a barrier.

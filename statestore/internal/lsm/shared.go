@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
-// MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
+// MaxOpenFiles is the approximate limit of one store's open files, however many databases it has.
 const MaxOpenFiles = 2*maxTables + maxBlobFiles + MaxDatabases*otherFiles
 
 const (
@@ -21,8 +21,8 @@ const (
 	// maxBlobFiles limits the open blob files. It is the most that one database has, so files are
 	// closed only in a store with several databases.
 	maxBlobFiles = blob.FilesPerSSTable * MaxSSTables
-	// otherFiles is what a database has open beside those: its lock, manifest and directories, and
-	// what it writes just now.
+	// otherFiles is the number of a database's other open files: its lock, manifest and
+	// directories, and the files being written.
 	otherFiles = 10
 )
 

@@ -33,7 +33,7 @@ type entryWriter struct {
 	stored  []byte // scratch
 }
 
-// tally counts entries, and those with a large value.
+// tally counts all entries, and separately those with a large value.
 type tally struct{ all, large int }
 
 func (f *Flusher) newEntryWriter(

@@ -91,7 +91,7 @@ func readBlock(in io.Reader, block *bytes.Buffer) error {
 		return layout.AsTruncated(err)
 	}
 	block.Reset()
-	// The buffer grows with what arrives, not with what a broken length promises.
+	// Grow the buffer as data arrives, because a corrupt length could be huge.
 	if _, err := io.CopyN(block, in, int64(binary.BigEndian.Uint32(header[:]))); err != nil {
 		return layout.AsTruncated(err)
 	}
@@ -101,7 +101,8 @@ func readBlock(in io.Reader, block *bytes.Buffer) error {
 	return nil
 }
 
-// visitBlock visits the entries of a block and counts them; last tells that it is the final block, with the total.
+// visitBlock visits the entries of a block and counts them. last is true for the final block, which
+// holds the total.
 func visitBlock(b []byte, groups int, visit Visitor) (total uint64, last bool, entries uint64, err error) {
 	c := cursor{rest: b}
 	table := string(c.bytes(c.uvarint()))

@@ -29,7 +29,7 @@ func NewScanner(file io.ReadCloser, groups int) (*Scanner, error) {
 	return &Scanner{file: file, in: in, groups: groups}, nil
 }
 
-// headSize is the most that tells what a block is about.
+// headSize is the most bytes needed to read a block's table and key group.
 const headSize = blockHeader + layout.MaxTableName + 2*binary.MaxVarintLen64
 
 // Next returns the table and key group of the next block without consuming it. table is empty at

@@ -10,9 +10,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A base and the deltas that follow it stay in a directory of their own until a checkpoint on a
-// newer base is committed: a restart in the same place links these files instead of downloading
-// them. They are what a crash may have left: see localFiles for what of them is trusted.
+// A local copy is a directory with a base and the deltas that follow it. It is kept until a
+// checkpoint with a newer base is committed. A restart on the same disk links these files instead
+// of downloading them. A crash may have damaged them: digestList explains which ones are trusted.
 
 // LocalCopy returns the directory of the local copy that begins at checkpoint n. Deltas before the
 // first base are in that of checkpoint 0.

@@ -10,21 +10,22 @@ import (
 	"sync/atomic"
 )
 
-// trashPrefix begins the names of directories for what is no longer needed. Removing some GB takes
-// a file system seconds, for which nobody waits at a start: old files are moved there, and removed
-// while the store works.
+// trashPrefix begins the names of directories that hold obsolete files. Deleting a few GB takes
+// seconds, which would delay the start. Old files are therefore moved there, and deleted in the
+// background.
 const trashPrefix = "gone-"
 
 // Deleter removes the obsolete files of a store's directory in the background. The zero value is
 // ready for use.
 type Deleter struct {
-	trash   string // of what was moved away at this start; empty where there was nothing
+	trash   string // the trash directory of this start, or empty if nothing was discarded
 	stopped atomic.Bool
 	running sync.WaitGroup
 }
 
-// discard moves an entry of the store's directory away. What an earlier start has moved away goes
-// at once: where no start comes to its end, each would leave as much as the state has.
+// discard moves an entry of the store's directory to the trash. It begins to delete the trash of an
+// earlier start at once. Otherwise each start in a crash loop would leave another copy of the
+// state.
 func (s *Deleter) discard(dir, name string) error {
 	if strings.HasPrefix(name, trashPrefix) {
 		s.deleteInBackground(filepath.Join(dir, name))
@@ -53,7 +54,7 @@ func (s *Deleter) Start() {
 
 func (s *Deleter) deleteInBackground(folder string) { s.running.Go(func() { s.remove(folder) }) }
 
-// remove is os.RemoveAll that can be stopped. What stays behind goes at the next start.
+// remove is like os.RemoveAll, but can be stopped. The next start deletes the remaining files.
 func (s *Deleter) remove(folder string) {
 	entries, _ := os.ReadDir(folder)
 	for _, e := range entries {

@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// marker tells a directory of ours, which may be emptied, from one that a slip in the configuration
-// named.
+// marker is the file that marks a directory as Weir's, and so as safe to empty. It protects a
+// directory that was configured by mistake.
 const marker = "weir-state"
 
 // NextBaseDir is the subdirectory that holds a base while it is uploaded in the background.
@@ -23,7 +23,7 @@ const FlushDir = "flush"
 // ForeignError means that a store's directory has files that are not known to be Weir's.
 type ForeignError struct{ Dir string }
 
-// Error names the directory and both ways to go on.
+// Error names the directory and both remedies.
 func (e *ForeignError) Error() string {
 	return fmt.Sprintf("directory %s contains files that are not known to be Weir's, and Weir would delete them: "+
 		"set state.dir to another directory, "+
@@ -41,8 +41,8 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 		return err
 	}
 	marked := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == marker })
-	// Where somebody removed the directory of a store at work, it went on and left copies of
-	// checkpoints without the marker.
+	// If the directory of a running store is deleted, the store continues, and leaves local copies
+	// without the marker.
 	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		_, copied := copyOf(e.Name())
 		return !copied && e.Name() != NextBaseDir && e.Name() != FlushDir
@@ -65,7 +65,7 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 	if err != nil || marked && len(entries) > 1 {
 		return err
 	}
-	return syncDir(files, dir) // before there is anything else: what a power loss leaves without the marker is nobody's
+	return syncDir(files, dir) // first, or a power loss could leave files that look foreign
 }
 
 // syncDir makes the names in a directory durable.

@@ -24,7 +24,7 @@ type Fetcher interface {
 	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
 }
 
-// downloadsAtOnce bounds the parallel downloads of one restore: a store at a distance answers late,
+// downloadsAtOnce bounds the parallel downloads of one restore. A remote store has high latency,
 // and a chain has many small files.
 const downloadsAtOnce = 8
 
@@ -71,8 +71,8 @@ func (f *Downloader) Download(ctx context.Context, h record.StateHandle, dir str
 	return nil
 }
 
-// downloadFile brings one file: by a link where it is on this disk. What nobody writes to may share
-// its storage with the checkpoint store; the other files of Pebble must not.
+// downloadFile fetches one file, with a hard link if the file is on this disk. Only immutable files
+// may share their storage with the checkpoint store. Pebble's other files are copied.
 func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path string) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path st
 	return err
 }
 
-// logProgress says now and then how far it is.
+// logProgress counts size downloaded bytes, and logs the total at most every five seconds.
 func (f *Downloader) logProgress(size int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -19,25 +19,26 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// The directory of a local copy has a list of its files with their digests, as they were when the
-// files went into the checkpoint store or came out of it. A restore takes a file for what the list
-// says if it is the same file (inode), has the same size and time of change, and the machine was
-// not started since: whatever a process did when it was killed, the kernel has what it wrote. So a
-// restart need not read 10 GB. A file that is not in a list, or differs, is read and its digest
-// compared. What a list cannot tell is that the disk has lost something: that shows in the
-// checksums of Pebble's blocks and of the deltas, which are compared whenever they are read, and
-// then nothing is trusted any more (MarkSuspect).
+// digestList is the file in a local copy that lists the digests of its files, as of their upload or
+// download. With it, a restart need not read the whole state.
+//
+// A restore trusts a listed digest if the file has the same inode, size and modification time, and
+// the machine has not rebooted. The kernel keeps all writes of a process, even a killed one. Any
+// other file is read, and its digest is verified.
+//
+// The list cannot reveal disk corruption. The checksums of Pebble's blocks and of the deltas do, on
+// every read. After a mismatch no file is trusted (see MarkSuspect).
 const digestList = "digests"
 
 // localFiles are the files of checkpoints that earlier processes left in the directory of a store.
 type localFiles struct {
-	// listed are those whose digest is known, by it; named the others, by name without directory.
+	// listed has the files whose digest is known, by digest. named has the others, by base name.
 	listed map[string]string
 	named  map[string][]string
 }
 
-// localFilesIn looks through the local copies below a directory. Where something cannot be read,
-// there is less to reuse, no more.
+// localFilesIn scans the local copies in dir. It ignores read errors, which only leave fewer files
+// to reuse.
 func localFilesIn(dir string, trust bool) localFiles {
 	l := localFiles{listed: map[string]string{}, named: map[string][]string{}}
 	copies, _ := copies(dir)
@@ -113,8 +114,8 @@ func BootID() string {
 	return string(bytes.TrimSpace(id))
 }
 
-// readDigests reads a list into digests by identity. A line that was cut off, or is of an earlier
-// start of the machine, is left out.
+// readDigests adds the list at path to digests, keyed by FileIdentity. It skips truncated lines,
+// and lines from before the last reboot.
 func readDigests(path string, digests map[string]string) {
 	started := BootID()
 	content, err := os.ReadFile(path)
@@ -151,8 +152,7 @@ func ListDigests(dir string, files []string, blobs []record.Blob) {
 	_ = f.Close()
 }
 
-// suspectMarker is a file in the directory of a store that says that something read from its files
-// was damaged.
+// suspectMarker is a file in a store's directory. It records that a read found corruption.
 const suspectMarker = "doubtful"
 
 // MarkSuspect makes the next restore in dir verify the digests of all files, local or in the

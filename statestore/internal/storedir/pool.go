@@ -9,10 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Pool is a Fetcher for stores that are opened together, on one disk. What several of them need is
-// downloaded once, and what a local copy of any of them has is not downloaded at all: after a
-// change of the number of subtasks, new ones need the files of others. Its methods may be called by
-// any goroutine.
+// Pool is a Fetcher for stores that are opened together on one disk. After rescaling, new subtasks
+// need the files of former ones. A file that several stores need is downloaded once. A file in the
+// local copy of any store is not downloaded at all. Any goroutine may call its methods.
 type Pool struct {
 	fetch Fetcher
 	dir   string
@@ -30,9 +29,9 @@ type pooled struct {
 	err  error
 }
 
-// NewPool makes a pool in dir, an empty directory on the disk of the stores, before any of them is
-// opened. stores are their directories and those of stores that were there before. The caller
-// removes dir when all are open.
+// NewPool creates a pool in dir, which must be an empty directory on the same disk as the stores.
+// Call it before any store is opened. stores lists the directories of both the new and the former
+// stores. The caller removes dir once all stores are open.
 func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
 	p := &Pool{fetch: fetch, dir: dir, copies: map[string]bool{}}
 	p.mu.downloads = map[string]*pooled{}
@@ -84,7 +83,7 @@ func (p *Pool) Download(ctx context.Context, blob record.Blob, path string) erro
 	if !waits && d.err != nil {
 		return d.err
 	}
-	// What another store could not get may have been its own fault, as where it was given up.
+	// Another store's download may have failed for its own reasons, such as a canceled context.
 	if d.err != nil || os.Link(at, path) != nil {
 		return p.fetch.Download(ctx, blob, path)
 	}
