@@ -38,7 +38,7 @@ func packEntry[M ~map[string]V, V any](b *Blueprint, name string, values M) *Blu
 		return b
 	}
 
-	text, _ := json.Marshal(values) // nothing in it can fail to be written
+	text, _ := json.Marshal(values) // these types always marshal
 	packed := *b
 	packed.Operators = append(slices.Clip(b.Operators), OperatorBlueprint{Name: name, Does: string(text)})
 	return &packed

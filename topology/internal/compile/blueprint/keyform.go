@@ -12,16 +12,16 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// KeyForm says what the bytes of an operator's keys stand for. They are text as a rule: strings as
-// they are, all else as in JSON. The zero value knows nothing else.
+// KeyForm tells how to interpret the bytes of an operator's keys. Keys are usually text: strings
+// without quotes, and other values as JSON. The zero value assumes nothing more.
 type KeyForm struct {
-	// Type is that of the key's expression. Composed says that the keys are lists or maps.
+	// Type is the type of the key expression. Composed is true if the keys are lists or maps.
 	Type     row.Type
 	Composed bool
 }
 
-// KeyFormOf returns what the pipeline knows of the keys of a stored operator: nothing where it is
-// keyed by something else now.
+// KeyFormOf returns the KeyForm that g gives a stored operator. It returns the zero value if g
+// lacks the operator, or keys it by another expression.
 func KeyFormOf(g *dag.Graph, stored *OperatorBlueprint) KeyForm {
 	for _, o := range g.Operators {
 		if o.Name != stored.Name && o.Previously != stored.Name || !o.Keyed || o.KeyedBy != stored.Key {
@@ -74,7 +74,7 @@ func spellings(valid []byte) (keys [][]byte) {
 	return keys
 }
 
-// AppendJSON appends a key as a JSON value, and says whether it has one: others are no text.
+// AppendJSON appends key to dst as a JSON value. It reports false for a key that is not text.
 func (k KeyForm) AppendJSON(dst, key []byte) ([]byte, bool) {
 	if k.Composed && json.Valid(key) {
 		return append(dst, key...), true

@@ -116,7 +116,7 @@ func (c *compilation) refuseRejoinedTables() {
 // unknownBranch reports a name of the form OPERATOR.BRANCH that no operator has declared.
 func (c *compilation) unknownBranch(path, name string) {
 	owner, branch := stepname.Split(name)
-	if c.streams[owner] == nil { // a fault of the operator leaves its branches unknown
+	if c.streams[owner] == nil { // an error in the operator leaves its branches unknown
 		return
 	}
 	var names []string

@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Compile checks a spec with the verbs of r. It returns a graph, or else all faults.
+// Compile checks a spec with the verbs of r. It returns a graph, or else all validation errors.
 func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{
 		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places},
@@ -65,15 +65,15 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	return c.graph, nil
 }
 
-// compilation gathers the graph and the faults of one spec.
+// compilation collects the graph and the validation errors of one spec.
 type compilation struct {
 	spec   written.Spec
 	graph  *dag.Graph
 	faults []written.Fault
 	// schemas loads the schemas of sources and sinks.
 	schemas *schemas.Resolver
-	// streams are the shapes of sources and operators done so far; nil where a fault leaves the shape unknown, so that
-	// one fault does not cause others downstream.
+	// streams has the shapes of the sources and operators compiled so far. A shape is nil if an
+	// error left it unknown, so that one error does not cause others downstream.
 	streams map[string]*format.Shape
 	known   []string
 }
@@ -82,7 +82,8 @@ func (c *compilation) fault(path, message string, values ...any) {
 	c.faults = append(c.faults, written.Fault{Path: path, Message: fmt.Sprintf(message, values...)})
 }
 
-// names finds names that are used twice among sources and operators, and among sinks.
+// names collects the names of sources and operators, and reports an operator whose name is taken.
+// It also reports a pipeline without sources or sinks.
 func (c *compilation) names() {
 	for _, s := range c.spec.Sources {
 		c.known = append(c.known, s.Name)
@@ -145,7 +146,7 @@ func (c *compilation) sourceShape(path string, s written.SourceSpec) (format.Sha
 	return shape, ok
 }
 
-// policy reads on_error and dead_letter; nil where neither is given.
+// policy parses on_error and dead_letter. It returns nil if neither is set.
 func (c *compilation) policy(path, onError, topic string) *dag.ErrorPolicy {
 	i := slices.Index(dag.Policies(), onError)
 	switch {
@@ -161,8 +162,8 @@ func (c *compilation) policy(path, onError, topic string) *dag.ErrorPolicy {
 	return &dag.ErrorPolicy{Policy: dag.Policy(max(i, 0)), Topic: topic}
 }
 
-// inputs resolves from to the one shape that the streams have. It is nil where a fault, here or
-// upstream, leaves it open.
+// inputs returns the common shape of the streams in from. It returns nil if an error, here or
+// upstream, leaves the shape unknown.
 func (c *compilation) inputs(path string, from []string) *format.Shape {
 	var shape *format.Shape
 	complete := true
@@ -190,7 +191,7 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 	return shape
 }
 
-// eachInput checks from, and returns the shape of each stream. A shape is nil after a fault.
+// eachInput checks from, and returns the shape of each stream. A shape is nil after an error.
 func (c *compilation) eachInput(path string, from []string) (shapes []*format.Shape) {
 	if len(from) == 0 {
 		c.fault(path+".from", "is missing, expected the name of a source or an operator")
@@ -219,7 +220,7 @@ func (c *compilation) input(path, name string) *format.Shape {
 	return c.streams[name]
 }
 
-// merge returns the shape of two streams in one, nil where there is none.
+// merge returns the shape of the union of two streams, or nil if they are incompatible.
 func merge(a, b *format.Shape) *format.Shape {
 	both := *a
 	both.Types = a.Types.Or(b.Types)

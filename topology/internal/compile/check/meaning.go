@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// rekeyed notes what the key is from now on.
+// rekeyed records the lineage of the new key in the shape.
 func rekeyed(in *format.Shape, key *dag.KeyChange) {
 	made := maps.Clone(in.Made)
 	if made == nil {
@@ -18,7 +18,7 @@ func rekeyed(in *format.Shape, key *dag.KeyChange) {
 	in.Made = made
 }
 
-// makes notes what the operator has made of the names behind it.
+// makes records the lineage of the operator's output: the columns in made, and the key.
 func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 	if made == nil {
 		made = map[string]string{}

@@ -23,8 +23,9 @@ func (c *compilation) operators() {
 		node := &dag.OperatorNode{OperatorView: dag.OperatorView{
 			Name: o.Name, From: o.From, Previously: o.Previously, OnError: c.policy(path, o.OnError, o.DeadLetter),
 		}}
-		// Where a fault leaves the input's shape open, JSON stands for it: every name is known there.
-		// It has event time if any source has, so that one fault does not cause another at each window.
+		// If an error leaves the input's shape unknown, assume JSON, in which every name is valid.
+		// It has event time if any source has, so that one error does not cause another at each
+		// window.
 		timed := slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool { return s.Time.Given() })
 		node.In = format.Shape{Format: format.JSON, Timed: timed}
 		if in != nil {
@@ -42,8 +43,8 @@ func (c *compilation) operators() {
 	}
 }
 
-// previously refuses a former name that is in use, or claimed twice: whose state is meant would
-// depend on when the job starts.
+// previously refuses a former name that is still in use, or that two operators claim. The state
+// that such a name refers to would depend on when the job starts.
 func (c *compilation) previously(path string, o written.OperatorSpec) {
 	if o.Previously == "" {
 		return
@@ -118,7 +119,7 @@ func (c *compilation) keyChange(path, verbName, source string, in *format.Shape)
 	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program, nullParts)}
 }
 
-// compile compiles one expression, nil with a fault.
+// compile compiles one expression. On failure it records a validation error and returns nil.
 func (c *compilation) compile(path string, scope *expression.Scope, source string) *expression.Program {
 	if c.spec.SkipSecrets {
 		scope.SkipSecrets()
@@ -140,7 +141,7 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	return nil
 }
 
-// yields is the shape of an operator's results.
+// yields returns the shape of an operator's results.
 func (c *compilation) yields(
 	o written.OperatorSpec, node *dag.OperatorNode, f format.Format, fields row.Schema,
 ) format.Shape {
@@ -148,13 +149,14 @@ func (c *compilation) yields(
 	if node.Key != nil {
 		out.By = []string{node.Key.String()}
 	}
-	if f != format.JSON || !node.KeepsFields() || node.Key == nil { // else the values have the field still
+	if f != format.JSON || !node.KeepsFields() || node.Key == nil { // otherwise the values still have the field
 		out.Key = c.keyColumn(o, node)
 	}
 	return out
 }
 
-// keyColumn is the name under which the key goes on: that of the field it was set from.
+// keyColumn returns the column under which later operators see the key. It has the name of the
+// field that the key was set from.
 func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) row.Column {
 	if node.Key == nil {
 		return node.In.Key

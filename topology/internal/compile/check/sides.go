@@ -22,7 +22,7 @@ func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode
 }
 
 // resolveSides finds the second input of a verb that has one, and compiles its key. left is the
-// shape of the first input. resolveSides reports false if a fault leaves either shape unknown.
+// shape of the first input. resolveSides reports false if an error leaves either shape unknown.
 func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compiler) bool {
 	second, node := v.definition.Second, v.node
 	if second == nil {

@@ -57,7 +57,8 @@ func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool
 	return verdict != unique.Merges
 }
 
-// addLastRow adds the operator that gives the table from the key of s. It returns nil after a fault.
+// addLastRow adds the operator that gives the table from the key of s. It returns nil after an
+// error.
 func (c *compilation) addLastRow(path string, s written.SinkSpec, from string, in *format.Shape) *dag.OperatorNode {
 	name := s.Name + "-by-key"
 	if len(s.From) > 1 {

@@ -75,7 +75,7 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	}
 }
 
-// checkRowExpressions checks the expressions of an operator with one input. Their faults leave the
+// checkRowExpressions checks the expressions of an operator with one input. Their errors leave the
 // shape of its results known, so they cause no others downstream.
 func (c *compilation) checkRowExpressions(node *dag.OperatorNode) {
 	if !node.In.Table || node.Sides != nil || node.Compiled.Traits.StoresResults {

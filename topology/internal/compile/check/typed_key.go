@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// compileKey compiles a key with an optional type. It returns nil after a fault.
+// compileKey compiles a key with an optional type. It returns nil after an error.
 func (c *compilation) compileKey(path string, scope *expression.Scope, source string) *expression.Program {
 	key, typeName := dag.CutKeyType(source)
 	program := c.compile(path, scope, key)

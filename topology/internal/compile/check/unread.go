@@ -17,7 +17,7 @@ import (
 // markUnreadColumns lets aggregates leave the text columns null that nothing reads.
 func (c *compilation) markUnreadColumns() {
 	if c.keepsDeadLetters() {
-		return // they have the value as the operator got it
+		return // a dead letter holds the operator's whole input value
 	}
 	plan := c.graph.Logical
 	required := plan.Require(func(n *logical.Node, _ int) (columns needed.Columns) {

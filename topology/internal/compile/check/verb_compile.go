@@ -42,7 +42,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 			c.carryKey(path, node.Key, &node.In)
 		}
 		rekeyed(&node.In, node.Key)
-		node.In.Key = row.Column{} // the name of the key that records had before
+		node.In.Key = row.Column{} // forget the name of the previous key
 		node.In.Types.Key = node.Key.Program.StaticType()
 	}
 	node.Scope = expression.NewScope(node.In)

@@ -55,8 +55,8 @@ func (p *planner) refusable(sink string, output int, s *stream) {
 	}
 }
 
-// deadLetters fills in what becomes of rejected records. They all meet in one last chain, by the
-// routes of their topics.
+// deadLetters plans the handling of rejected records. All dead letters go to one final chain, each
+// by the route of its topic.
 func (p *planner) deadLetters() {
 	routes := deadLetterRoutes{planner: p, chain: -1, edges: map[deadLetterKey]physical.Target{}}
 	for _, r := range p.rejects {
@@ -179,7 +179,7 @@ func (d *deadLetterRoutes) fromStep(r rejecting, topic string) physical.Target {
 	if r.shape.Format != format.Row {
 		return edge
 	}
-	// A row is readable to nobody outside: it goes as JSON.
+	// Only Weir can read the row format, so the dead letter is encoded as JSON.
 	plan.Steps = append(plan.Steps, physical.Step{
 		Name: plan.Steps[r.step].Name + ".reject", Owner: plan.Steps[r.step].Owner, Role: dag.RoleReject,
 		Does: "write row as json", Chain: from, Out: []physical.Target{edge},

@@ -114,7 +114,8 @@ type planner struct {
 	sortedInputs []string
 	// nodes has the graph's source for each source of the plan.
 	nodes []*dag.SourceNode
-	// edges are those that lead to a chain of their own, for reuse by a second consumer of the same records.
+	// edges has the edges that lead to a new chain. A second consumer of the same records reuses
+	// them.
 	edges map[edgeKey]*stream
 	// rejects are the steps whose records a policy may send to a dead-letter topic.
 	rejects []rejecting
@@ -129,7 +130,7 @@ type edgeKey struct {
 	route int
 }
 
-// origin is what hands records on.
+// origin is a source, step or edge that emits records.
 type origin struct {
 	kind  originKind
 	index int
@@ -143,19 +144,19 @@ const (
 	fromEdge
 )
 
-// stream is the records that several origins of one chain hand on.
+// stream is the combined output of some origins in one chain.
 type stream struct {
 	origins []origin
 	chain   int
 	shape   format.Shape
-	// made says that an operator wrote the values, or some of them, and not a producer of a topic.
+	// made is true if an operator wrote some or all of the values, rather than a topic's producer.
 	made bool
 	// partial names the only fields that the values have, if a source has skipped the others.
 	partial string
-	// route is the partition count of the route by which each record lies with the owner of its key group, mainRoute, or
-	// unrouted.
+	// route tells how the records are distributed over subtasks: mainRoute, unrouted, or the
+	// partition count of an output that has its own route.
 	route int
-	// policies are what on_error says for the records of each source, and for those of none.
+	// policies has the on_error policy for the records of each source, and for physical.NoSource.
 	policies map[int32]dag.ErrorPolicy
 }
 
@@ -164,7 +165,7 @@ const (
 	mainRoute = 0
 )
 
-// routeTo is the route that brings records to the owners of the partitions of topic.
+// routeTo returns the route that brings records to the owners of the partitions of topic.
 func (p *planner) routeTo(topic string) int {
 	if n := p.partitions[topic]; !p.layout.follows(n) {
 		return n
@@ -200,9 +201,9 @@ func (p *planner) connect(s *stream, t physical.Target) {
 	}
 }
 
-// values describes those that do not tell how they are to be read: rows by their columns, and
-// others that an operator made by their format. It is empty for those of a topic, which stay what
-// they are when their source is said to have another format.
+// values describes the stream's values for Step.Takes. It gives the columns of rows, and the format
+// of other values that an operator wrote. It gives no format for values from a topic, because their
+// bytes stay the same when the source declares another format.
 func (s *stream) values() string {
 	if s.shape.Format != format.Row {
 		if s.made {
@@ -221,7 +222,7 @@ func (s *stream) values() string {
 	return " (" + strings.Join(columns, ", ") + ")"
 }
 
-// append adds a step behind s and returns the stream of its results.
+// append adds a step after s and returns the stream of its results.
 func (p *planner) append(s *stream, st physical.Step) *stream {
 	st.Owner = cmp.Or(st.Owner, p.owner)
 	st.Chain, st.Along = s.chain, p.route(s.route)
@@ -316,7 +317,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	return st
 }
 
-// inputs are the streams that an operator reads, those of one chain as one.
+// inputs returns the streams that an operator reads. Streams in the same chain are merged.
 func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
 	for i, from := range o.From {
@@ -355,8 +356,8 @@ func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validat
 	return s
 }
 
-// gather brings streams together in one chain, by the given route where that is one. A stream that lies right already
-// stays where it is, unless the consumer needs a chain that it does not share.
+// gather brings streams together in one chain, distributed by route unless that is unrouted. A
+// single stream that already has the route stays in its chain, unless ownChain is set.
 func (p *planner) gather(name string, inputs []*stream, route int, ownChain bool) *stream {
 	if len(inputs) == 1 && !ownChain {
 		if route == unrouted {
@@ -376,7 +377,7 @@ func (p *planner) gather(name string, inputs []*stream, route int, ownChain bool
 	return union(moved, chain)
 }
 
-// union is several streams of one chain as one.
+// union merges several streams of one chain.
 func union(inputs []*stream, chain int) *stream {
 	all := &stream{chain: chain, shape: inputs[0].shape, route: inputs[0].route, policies: map[int32]dag.ErrorPolicy{}}
 	for _, s := range inputs {
@@ -392,7 +393,8 @@ func union(inputs []*stream, chain int) *stream {
 	return all
 }
 
-// stricter settles what holds where records of one source arrive on two ways with different policies: what loses less.
+// stricter chooses the policy for a source whose records arrive by two paths with different
+// policies. It prefers the one that loses less: Fail, then DeadLetter, then Drop.
 func stricter(policies map[int32]dag.ErrorPolicy, source int32, other dag.ErrorPolicy) dag.ErrorPolicy {
 	rank := []int{dag.Fail: 0, dag.DeadLetter: 1, dag.Drop: 2}
 	if known, ok := policies[source]; ok && rank[known.Policy] <= rank[other.Policy] {
@@ -401,7 +403,8 @@ func stricter(policies map[int32]dag.ErrorPolicy, source int32, other dag.ErrorP
 	return other
 }
 
-// move sends a stream by a route to a chain of its own, which a second consumer of the same records shares.
+// move sends s by route to a new chain, unless s already has that route. A second consumer of the
+// same records shares the chain.
 func (p *planner) move(name string, s *stream, route int) *stream {
 	if s.route == route {
 		return s
@@ -426,7 +429,8 @@ func (p *planner) chain(name string) int {
 	return len(p.plan.Chains) - 1
 }
 
-// edge leads s into chain to, by a route or, unrouted, within the subtask.
+// edge adds an edge from s to the chain with index to. If route is unrouted, records stay in their
+// subtask.
 func (p *planner) edge(name string, s *stream, route, to int) *stream {
 	e := len(p.plan.Edges)
 	p.plan.Edges = append(p.plan.Edges, physical.Edge{

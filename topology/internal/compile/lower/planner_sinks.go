@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// sink leads each stream of a sink to the owners of the output's partitions, and encodes it there.
+// sink routes each stream of a sink to the owners of the output's partitions, and encodes it there.
 func (p *planner) sink(k *dag.SinkNode) {
 	p.owner = dag.Owner{Kind: dag.SinkOwner, Name: k.Name}
 	if k.Route != nil {

@@ -17,8 +17,8 @@ const (
 // layout is how key groups and partitions are spread over the subtasks.
 type layout struct {
 	groups, subtasks int
-	// common divides the partition counts of the topics that the main route follows: the groups that are equal modulo
-	// common belong to one subtask.
+	// common divides the partition count of each topic that the main route follows. Key groups that
+	// are equal modulo common belong to the same subtask.
 	common int
 }
 
@@ -26,7 +26,7 @@ type layout struct {
 func newLayout(inputs, outputs []int, subtasks int) (layout, error) {
 	groups := multiple(slices.Concat(inputs, outputs))
 	if groups > maxGroups {
-		// Not all keys of the inputs stay in their subtask then, which costs exchange and nothing else.
+		// Ignore the inputs. The only cost is that more records move between subtasks.
 		groups = multiple(outputs)
 	}
 	if groups > maxGroups {
@@ -36,7 +36,7 @@ func newLayout(inputs, outputs []int, subtasks int) (layout, error) {
 	return spread(groups, inputs, outputs, subtasks), nil
 }
 
-// spread is the layout with the given number of key groups.
+// spread returns the layout with the given number of key groups.
 func spread(groups int, inputs, outputs []int, subtasks int) layout {
 	l := layout{groups: groups, subtasks: subtasks, common: groups}
 	for _, n := range slices.Concat(outputs, inputs) {
@@ -47,9 +47,9 @@ func spread(groups int, inputs, outputs []int, subtasks int) layout {
 	return l
 }
 
-// multiple is a common multiple of counts that is at least minGroups, or something above maxGroups.
-// It is their least one, doubled as often as it takes: so an output can have twice as many
-// partitions some day.
+// multiple returns the least common multiple of counts, doubled until it reaches minGroups.
+// Doubling leaves room for an output to double its partitions later. A result above maxGroups means
+// that no multiple is small enough.
 func multiple(counts []int) int {
 	m := 1
 	for _, n := range counts {
@@ -79,13 +79,15 @@ func list(counts []int) string {
 	return strings.Join(s, ", ")
 }
 
-// follows says whether partition g mod n of each group g lies with the owner that the main route gives g.
+// follows reports whether the main route fits a topic with n partitions: for each key group g, the
+// owner of g also owns partition g mod n.
 func (l layout) follows(n int) bool { return n%l.common == 0 }
 
-// owner is the subtask of a group, or of a partition of a topic that the main route follows.
+// owner returns the subtask of a key group, or of a partition of a topic that the main route
+// follows.
 func (l layout) owner(group int) int32 { return int32(group % l.common * l.subtasks / l.common) }
 
-// main is the route of keyed state, and of the outputs that it can follow.
+// main returns the route of keyed state, and of the outputs that it can follow.
 func (l layout) main() []int32 {
 	route := make([]int32, l.groups)
 	for g := range route {
@@ -94,7 +96,7 @@ func (l layout) main() []int32 {
 	return route
 }
 
-// own is the route of an output of n partitions that the main route cannot follow.
+// own returns a separate route for an output with n partitions, which the main route cannot follow.
 func (l layout) own(n int) []int32 {
 	route := make([]int32, l.groups)
 	for g := range route {
@@ -103,9 +105,9 @@ func (l layout) own(n int) []int32 {
 	return route
 }
 
-// owners gives the subtask that owns each of n partitions of a topic. It reads those of an input,
-// the keys of which are its own where producers partition as Kafka's Java client does, and is the
-// only one to write to those of an output.
+// owners returns the subtask that owns each of a topic's n partitions. The owner reads an input
+// partition, and is the only writer of an output partition. If the main route follows an input, and
+// its producers partition like Kafka's Java client, each subtask reads its own keys.
 func (l layout) owners(n int) []int32 {
 	owners := make([]int32, n)
 	for p := range owners {

@@ -24,7 +24,7 @@ type Change struct {
 	Field    string    `json:"field,omitempty"`
 	Fate     verb.Fate `json:"fate"`
 	Reason   string    `json:"reason"`
-	// Loses says that state is given up by it.
+	// Loses is true if the change discards state.
 	Loses bool `json:"loses_state"`
 	// Warning is true if records will be late, missed or repeated, although the job starts. A warning
 	// with a Field is about the stored entries of the operator.
@@ -37,7 +37,7 @@ type Change struct {
 	Collateral bool `json:"collateral,omitempty"`
 }
 
-// String is the change for messages.
+// String formats the change for messages.
 func (c Change) String() string {
 	name := c.Operator
 	if c.Field != "" {
@@ -48,9 +48,10 @@ func (c Change) String() string {
 
 // Transition is what becomes of one operator.
 type Transition struct {
-	// From is the operator's name in the checkpoint, "" where it is new; To that in the pipeline, "" where it is gone.
+	// From is the operator's name in the checkpoint, or "" for a new operator. To is its name in
+	// the pipeline, or "" for a removed one.
 	From, To string
-	// Changes are one for the operator, and one for each field that does not simply go on.
+	// Changes has an entry for the operator, and one for each field that is not kept unchanged.
 	Changes []Change
 	// Migration migrates the state of an aggregate, and is nil if that stays as it is. Converter
 	// does the same for every verb.
@@ -107,14 +108,15 @@ type Transition struct {
 	// that starts from the entries of its original.
 	copying copying
 	shared  bool
-	// shortcuts has the IDs of the stored shortcuts that go on. storedAs is set if the step has shared
-	// the state of that step, and no longer does. shared is then true too, if the step continues.
+	// shortcuts has the IDs of the stored shortcuts that continue. storedAs is set if the step has
+	// shared the state of that step, and no longer does. shared is then true too, if the step
+	// continues.
 	shortcuts []string
 	storedAs  string
 	kept      keptTables
 }
 
-// Name is what the operator is called now, or was.
+// Name returns the operator's current name, or its stored name if it was removed.
 func (t *Transition) Name() string {
 	if t.To != "" {
 		return t.To
@@ -132,7 +134,7 @@ func continuing(list []Transition) (found []*Transition) {
 	return found
 }
 
-// Losses are the changes that give state up.
+// Losses returns the changes that discard state.
 func (t *Transition) Losses() []Change {
 	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Loses })
 }
@@ -158,9 +160,9 @@ func (t *Transition) warn(field string, fate verb.Fate, reason string) {
 	t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: fate, Reason: reason, Warning: true})
 }
 
-// Compare says for each operator what becomes of it, those of the pipeline first and then those
-// that are gone. sameKeys tells of which operators somebody has said that a new key expression
-// yields the same keys.
+// Compare returns a Transition for each operator of now, and then for each removed operator.
+// sameKeys reports whether the user has declared that an operator's new key expression yields the
+// same keys.
 //
 // Expressions and durations are compared by meaning, unless now comes from ParseBlueprint.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
@@ -252,7 +254,7 @@ func removal(
 	return t
 }
 
-// compareOperator says what becomes of one operator.
+// compareOperator returns the Transition of one operator.
 func compareOperator(p operatorPair, keys keyComparison) Transition {
 	was, is := p.was, p.is
 	t := Transition{To: is.Name}

@@ -17,7 +17,7 @@ import (
 type keptTables struct {
 	// stored is nil if the checkpoint has none.
 	stored *blueprint.Blueprint
-	// stays is true for both steps of a shortcut that goes on.
+	// stays is true for both steps of a shortcut that continues.
 	stays bool
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// Description is a plan for people and programs: everything in it that can be written down.
+// Description is the serializable part of a plan, for people and programs to read.
 type Description struct {
 	Job      string              `json:"job"`
 	Groups   int                 `json:"groups"`
@@ -18,7 +18,7 @@ type Description struct {
 	Outputs  []OutputDescription `json:"outputs"`
 }
 
-// ChainDescription is what one goroutine runs in a row.
+// ChainDescription describes the steps that one goroutine runs in sequence.
 type ChainDescription struct {
 	Name    string              `json:"name"`
 	Inputs  []InputDescription  `json:"inputs,omitempty"`
@@ -30,8 +30,8 @@ type ChainDescription struct {
 type InputDescription struct {
 	Name string `json:"name"`
 	From string `json:"from"`
-	// By is key for records that move to the owner of their key, forward for those that stay in their subtask.
-	// It is watermark for the edge that carries only watermarks.
+	// By is "key" for records that move to the owner of their key, and "forward" for those that
+	// stay in their subtask. It is "watermark" for the edge that carries only watermarks.
 	By string   `json:"by"`
 	To []string `json:"to"`
 }
@@ -52,7 +52,8 @@ type StepDescription struct {
 	Does  string   `json:"does"`
 	Keyed bool     `json:"keyed,omitempty"`
 	To    []string `json:"to"`
-	// Rejects gives for each source what becomes of records that cannot be processed, where that is not to fail.
+	// Rejects gives, by source, the policy for records that the step cannot process. It omits the
+	// sources whose policy is to fail.
 	Rejects map[string]string `json:"rejects,omitempty"`
 	// Late is Rejects for late records.
 	Late map[string]string `json:"late,omitempty"`
@@ -161,7 +162,7 @@ func (p *Plan) targets(targets []Target) []string {
 	return names
 }
 
-// Text writes the description for a terminal.
+// Text formats the description for a terminal.
 func (d Description) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "job %s: %d subtasks, %d key groups\n", d.Job, d.Subtasks, d.Groups)
@@ -202,7 +203,7 @@ func arrow(to []string) string {
 	return " -> " + strings.Join(to, ", ")
 }
 
-// partitions says which subtask reads what.
+// partitions lists the partitions that each subtask reads.
 func partitions(readers [][]int) string {
 	var parts []string
 	for subtask, list := range readers {

@@ -8,10 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// Destination is a step or an output that records are on their way to. Its name is the same in
-// every plan of a pipeline, while the edges before it are not: how many subtasks there are decides
-// which consumers of a stream share one. A changed pipeline has the name where it can go on with
-// the records.
+// Destination is the step or output that in-flight records are addressed to. Its name is the same
+// in every plan of a pipeline. The edges before it are not, because the number of subtasks decides
+// which consumers of a stream share an edge. A changed pipeline has the same name only if it can
+// process the records.
 type Destination struct {
 	Name   string
 	Target Target
@@ -25,15 +25,15 @@ const StepPrefix = "operator "
 
 const topicPrefix = "topic "
 
-// UnreadMark follows a column that is null in the rows.
+// UnreadMark follows a pruned column in Step.Takes. Such a column is null in every row.
 const UnreadMark = " unread"
 
 // UnsortedMark ends Step.Takes of a step whose changes must not be sorted by time, because they
 // were made in their order of arrival. Such a step also accepts changes without the mark.
 const UnsortedMark = " in arrival order"
 
-// Fits says whether what was on its way to a step can go on to one: they take the same, and what is
-// read has not been left out.
+// Fits reports whether in-flight records for the destination named was can go to the one named is.
+// Both must take the same input, and no column that is read now may have been pruned.
 func Fits(was, is string) bool {
 	if !strings.HasSuffix(was, UnsortedMark) {
 		is = strings.TrimSuffix(is, UnsortedMark)
@@ -48,7 +48,7 @@ func Fits(was, is string) bool {
 
 func (s *Step) destination() string { return StepPrefix + s.Name + s.Takes }
 
-// Destinations names where records for the given targets come to, behind the edges in between.
+// Destinations returns the names of the steps and outputs that targets lead to, following edges.
 func (p *Plan) Destinations(targets []Target) (names []string) {
 	for _, t := range targets {
 		switch t.Kind {
@@ -63,9 +63,9 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 	return names
 }
 
-// Destination finds a destination by its name; ok is false where the pipeline does not have it, or
-// has it where nothing is ever on its way: chain 0 takes what the sources read, and otherwise only
-// records that wait for a retry.
+// Destination looks up a destination by name. ok is false if the plan lacks it, or if it cannot
+// have in-flight records. Chain 0 is fed directly by the sources, so its only in-flight records are
+// those that wait for a retry.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	if strings.HasPrefix(name, PartialsPrefix) {
 		return p.partialsDestination(name)
@@ -86,7 +86,7 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	return d, i >= 0 && d.Chain > 0
 }
 
-// writes returns the first chain that hands records to an output, -1 where none does.
+// writes returns the first chain that hands records to an output, or -1 if none does.
 func (p *Plan) writes(t Target) int {
 	for _, e := range p.Edges {
 		if slices.Contains(e.Out, t) {
@@ -101,9 +101,9 @@ func (p *Plan) writes(t Target) int {
 	return -1
 }
 
-// Subtask returns the subtask in which r is to reach the destination. Where any may take it, it is
-// the one that reads what comes after r in its partition, so that the order stays; sure is false
-// then.
+// Subtask returns the subtask in which r must reach the destination. If any subtask may take r,
+// sure is false. Subtask then prefers the reader of r's partition, which keeps the records of that
+// partition in order.
 func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 	p, group := d.plan, int(dag.EnsureGroup(r, d.plan.Groups))
 	if d.Target.Kind == ToOutput {

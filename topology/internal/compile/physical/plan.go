@@ -14,12 +14,14 @@ import (
 // by index; the lists are in topological order.
 type Plan struct {
 	Job string
-	// Groups is the number of key groups, at least 128: a multiple of the partition counts of all outputs and, where that
-	// is within reach and for as long as no partitions are added, of all inputs.
+	// Groups is the number of key groups, at least 128. It is a multiple of every output's
+	// partition count. It is also a multiple of every input's, unless that would be too large or
+	// partitions were added later.
 	Groups int
 	// Subtasks is the number of subtasks over all instances.
 	Subtasks int
-	// Owners gives the subtask that owns each key group: its state of every keyed step is there.
+	// Owners gives the subtask that owns each key group. That subtask holds the group's state for
+	// every keyed step.
 	Owners  []int32
 	Sources []Source
 	Chains  []Chain
@@ -47,7 +49,7 @@ type Source struct {
 	Name, Topic string
 	// TopicID goes into dead letters. The job sets it before it runs the plan; zero means unknown.
 	TopicID record.TopicID
-	// Start is where a partition is read from that no checkpoint knows.
+	// Start is where reading begins in a partition without a checkpointed offset.
 	Start written.Start
 	// Owner is the subtask that reads each partition.
 	Owner []int32
@@ -69,8 +71,9 @@ type Source struct {
 	Writers []string
 }
 
-// Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where
-// streams meet or records change their subtask; barriers are aligned there.
+// Chain is a sequence of operators that pass batches by direct calls within one goroutine. A chain
+// has several inputs where streams meet or records change their subtask; barriers are aligned
+// there.
 type Chain struct {
 	Name string
 	// Inputs are the edges that end here. Chain 0 has none: it is fed by the sources.
@@ -85,22 +88,25 @@ type Step struct {
 	// Owner and Role tell programs what the step is for. They are neither stored nor sent to peers.
 	Owner dag.Owner
 	Role  dag.Role
-	// Does says for people what the step does.
+	// Does is a human-readable summary of the step.
 	Does  string
 	Chain int
 	// New builds the operator for one subtask.
 	New func(dag.OperatorContext) (dag.Operator, error)
 	Out []Target
-	// Keyed is set where the operator has state by key; its records then arrive in the subtask that owns their key group.
+	// Keyed is true if the operator has keyed state. Its records then arrive in the subtask that
+	// owns their key group.
 	Keyed bool
-	// Takes says what the records have to be like that reach the step, beyond the bytes that a
-	// source would give: what they are keyed by, and the columns of rows. Two plans whose steps
-	// differ in it cannot exchange records.
+	// Takes describes the step's input schema, beyond the bytes that a source delivers: what the
+	// records are keyed by, and the columns of rows. Two plans whose steps differ in Takes cannot
+	// exchange records.
 	Takes string
-	// Along gives the subtask in which the records of each key group reach the step; nil where it may be any.
+	// Along is the partitioning of the step's input: the subtask for each key group. It is nil if
+	// any subtask may get any record.
 	Along []int32
-	// Rejections say what becomes of a record that the step cannot process: first of one that comes
-	// from no source, as what is emitted at a checkpoint, and then by source.
+	// Rejections tells how to handle a record that the step cannot process. The first element is
+	// for records without a source, such as those emitted at a checkpoint. One element for each
+	// source follows.
 	Rejections []Rejection
 	// Timed is true if the operator implements Timed and is given watermarks.
 	Timed bool
@@ -149,7 +155,7 @@ func (s *Step) Late(source int32) Rejection { return rejectionOf(s.Lates, source
 // Rejection is what becomes of a record that a step cannot process.
 type Rejection struct {
 	Policy dag.Policy
-	// To is where the record goes, wrapped by Plan.DeadLetter, where the policy is DeadLetter.
+	// To is where the record goes if the policy is DeadLetter. Plan.DeadLetter wraps it first.
 	To []Target
 	// Overridden is true if the policy is Fail although the record's source has another on_error.
 	Overridden bool
@@ -162,7 +168,7 @@ type Rejection struct {
 }
 
 // Rejection returns what becomes of a record of the given source. For results that no single record
-// caused (source -1) the strictest of what is set for the sources holds.
+// caused (NoSource), the strictest policy of the sources applies.
 func (s *Step) Rejection(source int32) Rejection { return rejectionOf(s.Rejections, source) }
 
 func rejectionOf(list []Rejection, source int32) Rejection {
@@ -192,7 +198,7 @@ type Output struct {
 	Partitions  int32
 	// Owner is the subtask that writes each partition.
 	Owner []int32
-	// DeadLetter is set where only rejected records arrive.
+	// DeadLetter is true if the output gets only rejected records.
 	DeadLetter bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
@@ -237,7 +243,7 @@ type Target struct {
 	Index int
 }
 
-// NoSource is that of results which no single record caused.
+// NoSource is the source index of results that no single record caused.
 const NoSource = -1
 
 // Forms returns the chosen state forms. The steps share them, and read them when they are built.

@@ -70,7 +70,7 @@ func pruneState(p *logical.Plan, did func(*logical.Node, string)) {
 	}
 }
 
-// onlyStores reports whether n stores input values, and looks into them only through expressions.
+// onlyStores reports whether n stores input values, and reads them only through expressions.
 // Materialize also compares rows, and TopN shows them.
 func onlyStores(n *logical.Node) bool {
 	return n.Whole &&

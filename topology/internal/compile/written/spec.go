@@ -12,7 +12,7 @@ import (
 
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
 type Spec struct {
-	// Job names consumer group, transactional ids and ledger.
+	// Job is used to name the consumer group, the transactional IDs and the ledger.
 	Job       string
 	Sources   []SourceSpec
 	Operators []OperatorSpec
@@ -39,13 +39,13 @@ type SourceSpec struct {
 	Topic string
 	// TopicPattern is a regular expression that selects topics by their whole name, instead of Topic.
 	TopicPattern string
-	// Format is raw where it is empty.
+	// Format defaults to raw.
 	Format string
 	// Fields declares the types of members of JSON values; other members are of any type.
 	Fields []NamedText
-	// Start says where a partition is read from that no checkpoint knows.
+	// Start is where reading begins in a partition without a checkpointed offset.
 	Start Start
-	// OnError and DeadLetter hold for everything downstream, until an operator has its own.
+	// OnError and DeadLetter apply to everything downstream, until an operator has its own.
 	OnError, DeadLetter string
 	// Time holds the keys of TimeProperty. A source without it has no event time.
 	Time verb.Arg
@@ -64,20 +64,20 @@ type SourceSpec struct {
 // OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
 type OperatorSpec struct {
 	Name string
-	// Previously is a name that the operator had before, whose state it takes over.
+	// Previously is the operator's former name. The operator inherits the state stored under it.
 	Previously string
 	// From names sources and operators.
 	From []string
 	// Key is the expression of the new key, set before the verb is applied; empty keeps the record's key.
 	Key    string
 	Filter string
-	// Map is a row of named expressions, or with one entry without a name a single expression.
+	// Map is a row of named expressions, or a single expression without a name.
 	Map       []NamedText
 	FlatMap   string
 	Aggregate []NamedText
 	Emit      string
-	// TTL is how long an aggregate keeps a key after its last record, as a duration such as 24h,
-	// and TTLTime by which time: event (where it is empty) or processing.
+	// TTL is how long an aggregate keeps a key after its last record, as a duration such as 24h.
+	// TTLTime selects the clock: event (the default) or processing.
 	TTL, TTLTime        string
 	OnError, DeadLetter string
 	// Args holds the verb and the options that have no field above.
@@ -92,7 +92,7 @@ type SinkSpec struct {
 	From        []string
 	// Key is the expression of the key; empty keeps the record's key.
 	Key string
-	// Format is that of the stream where it is empty; rows become json.
+	// Format defaults to the format of the stream, or to json for rows.
 	Format string
 	// Deliver holds the keys of DeliverProperty.
 	Deliver verb.Arg
@@ -115,7 +115,7 @@ type NamedText struct {
 
 // Start says where to begin reading.
 type Start struct {
-	// Latest is the end of the partition; without it and with a zero At the beginning is meant.
+	// Latest starts at the end of the partition. The zero Start means the beginning.
 	Latest bool
 	// At is the time of the first record to read.
 	At time.Time
@@ -171,15 +171,17 @@ func (s Start) String() string {
 	return s.At.Format(time.RFC3339)
 }
 
-// Fault is one thing that is wrong with a spec.
+// Fault is one validation error in a spec.
 type Fault struct {
-	// Path is where it lies, from the top of the pipeline file: operators.valid.filter, or sinks.counts.from[1].
+	// Path locates the error in the pipeline file, as in operators.valid.filter or
+	// sinks.counts.from[1].
 	Path string
-	// Line and Column count from 1 within the expression at Path. They are 0 where the fault lies in no expression.
+	// Line and Column count from 1 within the expression at Path. They are 0 if the error is not in
+	// an expression.
 	Line, Column int
 	// Message says what is wrong and what is expected.
 	Message string
 }
 
-// String is the fault in one line.
+// String formats the error as one line.
 func (f Fault) String() string { return f.Path + ": " + f.Message }
