@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 )
 
-// TestTheAnswerToACommitIsWaitedFor by the next one, and by whoever uses its transactional id again.
+// TestTheAnswerToACommitIsWaitedFor checks that both the next commit and the reuse of the
+// transactional ID wait for the response.
 func TestTheAnswerToACommitIsWaitedFor(t *testing.T) {
 	answers := make(chan error)
 	a := &agreement{agree: func(context.Context, ...raftcoord.Command) error { return <-answers }}

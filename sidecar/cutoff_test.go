@@ -104,7 +104,7 @@ func (b *salesBench) refuseFetchesAt(offset int64) {
 func (b *salesBench) skip(seconds ...int) { b.write(b.startTime.Add(-time.Hour), seconds) }
 func (b *salesBench) sell(seconds ...int) { b.write(time.Now(), seconds) }
 
-// runUntil runs the job until it has committed a checkpoint, and so many rows in all.
+// runUntil runs the job until it has committed a checkpoint, and the given number of rows in all.
 func (b *salesBench) runUntil(rows int) {
 	b.t.Helper()
 	b.start()

@@ -22,7 +22,7 @@ func TestTheGuaranteeMayChange(t *testing.T) {
 	for _, transactions := range []int{0, 2, 0, 2} {
 		b.settings.Checkpoint.Transactions = transactions
 		b.process(300)
-		b.settings.Checkpoint.Transactions = 2 - transactions // as whoever makes a savepoint may have been told
+		b.settings.Checkpoint.Transactions = 2 - transactions // a savepoint may be created with other settings
 		refs, err := b.catalog().List(t.Context())
 		last, err2 := sidecar.LastCommitted(t.Context(), b.settings, b.catalog())
 		if err != nil || err2 != nil || last.Checkpoint != refs[0].Checkpoint {
@@ -64,9 +64,9 @@ func TestAPreparedCheckpointIsCommittedAlsoByAtLeastOnce(t *testing.T) {
 	b.check()
 }
 
-// watchful is an interval for an instance that is to find another one at work. It looks for two
-// intervals and ends at the first sign, so that a machine that stalls does not make the other one
-// look dead.
+// watchful is the checkpoint interval of an instance that must detect another one. It watches for
+// two intervals and stops at the first activity, so a stalled machine does not make the other
+// instance look dead.
 const watchful = 5 * time.Second
 
 // TestASecondInstanceWithoutTransactions is refused as well, and there is no taking over where
@@ -101,7 +101,8 @@ func TestASecondInstanceWithoutTransactions(t *testing.T) {
 	second.stop()
 }
 
-// TestBrokersOfAnotherCluster are left alone, where a job of the same name is at work.
+// TestBrokersOfAnotherCluster checks that a job does not disturb a running job with the same name
+// in another Kafka cluster.
 func TestBrokersOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	for _, transactions := range []int{2, 0} {
@@ -130,8 +131,8 @@ func TestBrokersOfAnotherCluster(t *testing.T) {
 	}
 }
 
-// TestAStoreThatIsNotMounted is no reason to begin anew, also where Kafka knows of no checkpoint,
-// and no file of it is left.
+// TestAStoreThatIsNotMounted checks that the job does not start from scratch, even if Kafka knows
+// of no checkpoint and the store has no file.
 func TestAStoreThatIsNotMounted(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
@@ -190,7 +191,8 @@ func TestTwoBeginAtOnceWithoutTransactions(t *testing.T) {
 	left.stop()
 }
 
-// TestALedgerOfAnotherNameKnowsNothing of what was committed, which is no reason to begin anew.
+// TestALedgerOfAnotherNameKnowsNothing checks that a job does not start from scratch because its
+// renamed ledger has no commit record.
 func TestALedgerOfAnotherNameKnowsNothing(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)

@@ -18,7 +18,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// journal is a log to look into while it is written.
+// journal is a log that can be read while it is written.
 type journal struct {
 	mu   sync.Mutex
 	text bytes.Buffer

@@ -117,7 +117,7 @@ func (b *bench) stop() {
 	}
 }
 
-// process has a run of the job copy so many records more, and ends it in order.
+// process starts the job, lets it copy n more records, and stops it gracefully.
 func (b *bench) process(n int) {
 	b.t.Helper()
 	b.produce(n)
@@ -253,9 +253,9 @@ func TestJobOnFake(t *testing.T) {
 	acceptJob(t, kafkatest.Fake(t).Endpoint)
 }
 
-// brittle has the checkpoint store fail and work again: a file is where the job's folder should be.
-// One store takes the place of the other in a single step, for in a moment without either the job
-// would end for a checkpoint that is lost. It is called before the start.
+// brittle returns functions that break and repair the checkpoint store. The broken store has a file
+// in place of the job's directory. The switch is atomic, because a job without any store would stop
+// for a lost checkpoint. Call brittle before the job starts.
 func (b *bench) brittle() (fail, mend func()) {
 	b.t.Helper()
 	good, bad, store := b.settings.Checkpoint.Store.Dir, b.t.TempDir(), filepath.Join(b.t.TempDir(), "store")
@@ -266,7 +266,7 @@ func (b *bench) brittle() (fail, mend func()) {
 	}
 	storeIs(good)
 	b.settings.Checkpoint.Store.Dir = store
-	_, err := checkpoint.NewDir(bad) // a store like the other, but for the job's folder
+	_, err := checkpoint.NewDir(bad) // a store like the other, but for the job's directory
 	if err := errors.Join(err, os.WriteFile(filepath.Join(bad, b.settings.Job), nil, 0o600)); err != nil {
 		b.t.Fatal(err)
 	}
@@ -274,8 +274,8 @@ func (b *bench) brittle() (fail, mend func()) {
 }
 
 // TestAStoreThatFailsForLongEndsTheAttempt: manifests and state cannot be written while a file is
-// where the job's folder should be. Checkpoints wait, the attempt ends when the transaction nears
-// its timeout, and says why; the job goes on once it can.
+// where the job's directory should be. Checkpoints wait, the attempt ends when the transaction
+// nears its timeout, and says why; the job goes on once it can.
 func TestAStoreThatFailsForLongEndsTheAttempt(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)

@@ -139,8 +139,8 @@ func TestLifetimesByProcessingTime(t *testing.T) {
 	}
 }
 
-// TestAProcessingTimeBeginsWithTheJob: no key is over by how long the job stood still, nor by how
-// old its input is, when the ttl is by processing time from now on.
+// TestAProcessingTimeBeginsWithTheJob switches to a TTL by processing time. No key may expire
+// because of the job's downtime, or the age of its input.
 func TestAProcessingTimeBeginsWithTheJob(t *testing.T) {
 	t.Parallel()
 	for name, before := range map[string]string{"without a ttl": "", "by event time": "5s"} {

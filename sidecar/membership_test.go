@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// wipe empties the folder of Raft's log.
+// wipe empties the directory of Raft's log.
 func (m *instance) wipe() {
 	m.e.t.Helper()
 	if err := os.RemoveAll(m.settings.Cluster.Dir); err != nil {
@@ -62,7 +62,7 @@ func (m *instance) remove(other *instance, want admin.Reason, says string) (r ad
 	return r
 }
 
-// leads waits until an instance leads the cluster of so many voters that answer.
+// leads waits until an instance leads the cluster of the given number of voters that answer.
 func (g *ensemble) leads(voters int) *instance {
 	g.t.Helper()
 	m := g.role(admin.RoleCoordinator)
@@ -147,7 +147,8 @@ func TestInstancesAreTakenOutOfAClusterForGood(t *testing.T) {
 	g.check()
 }
 
-// TestAJobGoesOnFromOneInstance loses two of three for good, the coordinator among them.
+// TestAJobGoesOnFromOneInstance loses two of three instances permanently, the coordinator among
+// them.
 func TestAJobGoesOnFromOneInstance(t *testing.T) {
 	t.Parallel()
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)

@@ -120,8 +120,8 @@ func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 	g.check()
 }
 
-// TestThePipelineChangesOneInstanceAfterTheOther, each restarted as soon as the one before is
-// ready, whoever coordinates.
+// TestThePipelineChangesOneInstanceAfterTheOther restarts each instance as soon as the previous one
+// is ready. It begins once with the coordinator, and once with a worker.
 func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 	t.Parallel()
 	for _, first := range []admin.Role{admin.RoleCoordinator, admin.RoleWorker} {

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// fewRights returns the bench of a job that runs as a user with no more rights than it needs.
+// fewRights returns the bench of a job that runs as a user with only the ACLs that it needs.
 func fewRights(t *testing.T) (*kafkatest.SecureCluster, *bench) {
 	t.Helper()
 	s := kafkatest.Secure(t)
@@ -37,9 +37,9 @@ func fewRights(t *testing.T) (*kafkatest.SecureCluster, *bench) {
 	return s, b
 }
 
-// TestFault38ARightLostMidTransaction takes the right to write to an output away while the job runs
-// as a user of few rights. The attempt ends and names the cure; when the right is back, the job
-// goes on by itself, and nothing is lost or repeated.
+// TestFault38ARightLostMidTransaction denies writes to an output while the job runs with minimal
+// ACLs. The attempt ends and names the remedy. Once writes are allowed again, the job continues by
+// itself, and nothing is lost or repeated.
 func TestFault38ARightLostMidTransaction(t *testing.T) {
 	s, b := fewRights(t)
 	b.produce(500)

@@ -31,7 +31,8 @@ func (b *bench) savepoint(name string) *checkpoint.Saved {
 	return saved
 }
 
-// fails waits for the end of the job and returns its error, which must be one that only an operator can mend.
+// fails waits for the job to end, and stores its error in as. The error must be one that needs an
+// administrator.
 func (b *bench) fails(as any) {
 	b.t.Helper()
 	err := <-b.done
@@ -111,7 +112,7 @@ func TestASavepointIsRestoredOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.savepoint("stopped") // made anew, while the command line stays as it is
+	b.savepoint("stopped") // recreated, while the command line stays the same
 	for _, b.settings.Restore.Savepoint = range []string{"", b.settings.Restore.Savepoint} {
 		b.process(100)
 	}

@@ -170,8 +170,8 @@ func TestMostOftenItIsTheFewest(t *testing.T) {
 	}
 }
 
-// TestLeadersInTurn has leaders as Kafka spreads them: each subtask writes so many partitions in a
-// row, whose leaders take turns.
+// TestLeadersInTurn assigns partition leaders round-robin, as Kafka does. Each subtask writes a
+// range of consecutive partitions.
 func TestLeadersInTurn(t *testing.T) {
 	for _, c := range []struct{ members, subtasks, each, without, with int }{
 		{members: 1, subtasks: 6, each: 1, without: 3, with: 3},
@@ -225,7 +225,8 @@ func check(t *rapid.T, in Input, now map[string][]int) {
 	}
 }
 
-// mustMove counts what the members of before have beyond a balanced share, with the larger shares where most was.
+// mustMove counts the subtasks that previous members have beyond a balanced share. The larger
+// shares go to the members that had the most.
 func mustMove(in Input, least, most int) (n int) {
 	had := map[string]int{}
 	for _, m := range in.Before {

@@ -265,7 +265,7 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 		return e.Acknowledged
 	case urgent:
 		if e.attempt != c.opts.Core.Attempt || e.seen < c.triggered {
-			return nil // the barrier that it asks for is on its way
+			return nil // the barrier that it asks for is in flight
 		}
 		return barrier.IntervalElapsed{}
 	case awoke:

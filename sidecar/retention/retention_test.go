@@ -82,7 +82,7 @@ func newLogs(keep kafka.Retention, records int64) *logs {
 
 const hour = 3600
 
-// until has no records after so many seconds.
+// until makes the logs stop growing after the given number of seconds.
 func (l *logs) until(seconds int) *logs {
 	l.stopped = l.start.Add(time.Duration(seconds) * time.Second)
 	return l

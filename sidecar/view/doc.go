@@ -1,4 +1,5 @@
-// Package view reads the keyed state in checkpoints and savepoints, for people and programs that want to look into it.
+// Package view reads the keyed state in checkpoints and savepoints, for people and programs that
+// want to inspect it.
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //

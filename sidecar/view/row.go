@@ -29,13 +29,13 @@ type Row struct {
 	LastRecord time.Time
 
 	result []byte // the member row, or nil
-	shown  []byte // the key as JSON, nil where it has none
+	shown  []byte // the key as JSON, or nil if the key is not text
 }
 
-// Origin says which state is read.
+// Origin identifies the checkpoint or savepoint that is read.
 type Origin struct {
 	Checkpoint record.CheckpointID
-	// Savepoint is its name, "" for a checkpoint.
+	// Savepoint is the savepoint's name, or "" for a checkpoint.
 	Savepoint string
 	// Taken is when the checkpoint was taken.
 	Taken time.Time

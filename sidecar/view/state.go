@@ -30,7 +30,7 @@ func (s *manifestState) options(operator string) statestore.Options {
 	}
 }
 
-// assemblyCache is the memory in which the state of one subtask is put together.
+// assemblyCache is the cache size of the temporary store that one subtask's state is restored to.
 const assemblyCache = 64 << 20
 
 // keyCache is the memory of one call of View.GetEach on a view that is not Cached.
@@ -66,7 +66,7 @@ func compositePrefix(key []byte) []byte {
 	return key[:len(key)-len(suffix)]
 }
 
-// scans puts together in dir what one subtask after the other has stored, each in the place of the one before.
+// scans restores the state of each subtask to dir in turn, replacing that of the previous subtask.
 func (s *manifestState) scans(ctx context.Context, operator, dir string, each func(scan) error) error {
 	handles := slices.SortedFunc(slices.Values(s.manifest.States), func(a, b record.StateHandle) int {
 		return cmp.Compare(a.Subtask, b.Subtask)

@@ -15,24 +15,24 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// View is the keyed state of one checkpoint or savepoint. Any goroutine may use it; where it is a
-// checkpoint, somebody has to keep that from being collected.
+// View is the keyed state of one checkpoint or savepoint. Any goroutine may use it. The caller must
+// protect a checkpoint from garbage collection while its view is in use.
 type View struct {
 	Origin
 	blueprint *topology.Blueprint
-	// graph is the pipeline of now, which knows what kinds of keys there are.
+	// graph is the current pipeline, which supplies the types of the keys.
 	graph  *topology.Graph
 	groups int
 	state  state
 }
 
-// state is how a checkpoint or savepoint keeps its entries.
+// state reads the entries of a checkpoint or savepoint.
 type state interface {
 	// keys returns the entries of an operator with the given tables. The caller calls done after its
 	// last read.
 	keys(ctx context.Context, operator string, tables []verb.TableSpec) (entries keyed, done func(), err error)
-	// scans calls each with one part of an operator's state after the other, which has all tables
-	// of its key groups. dir may be used for work in progress.
+	// scans calls each once for every part of an operator's state. A part has all tables of some
+	// key groups. dir may be used for temporary files.
 	scans(ctx context.Context, operator, dir string, each func(scan) error) error
 }
 
@@ -46,10 +46,10 @@ type keyed interface {
 	) error
 }
 
-// scan goes through a table in the order of key group and key.
+// scan iterates over a table, sorted by key group and key.
 type scan func(ctx context.Context, table string) iter.Seq2[statestore.Entry, error]
 
-// OfCheckpoint looks into a checkpoint with files in a catalog.
+// OfCheckpoint returns a view of the checkpoint m, which is read through files.
 func OfCheckpoint(m *checkpoint.Manifest, files Files, g *topology.Graph, logger *slog.Logger) (*View, error) {
 	return ofManifest(m, &manifestState{manifest: m, files: files, logger: logger}, g)
 }
@@ -59,13 +59,13 @@ func ofManifest(m *checkpoint.Manifest, s state, g *topology.Graph) (*View, erro
 	return v, v.describe([]byte(m.Plan))
 }
 
-// Files are those that checkpoints refer to.
+// Files gives access to the files of checkpoints.
 type Files interface {
 	statestore.Files
 	statestore.Fetcher
 }
 
-// OfSavepoint looks into a savepoint.
+// OfSavepoint returns a view of a savepoint.
 func OfSavepoint(s *checkpoint.Saved, g *topology.Graph) (*View, error) {
 	v := &View{
 		Origin: Origin{Checkpoint: s.Checkpoint, Savepoint: s.Name, Taken: s.Taken}, graph: g, groups: s.Groups,
@@ -81,7 +81,7 @@ func (v *View) describe(plan []byte) (err error) {
 	return nil
 }
 
-// Operators are those that keep state, in the order of the pipeline.
+// Operators returns the names of the operators with state, in pipeline order.
 func (v *View) Operators() []string {
 	var names []string
 	for _, o := range v.blueprint.Operators {
@@ -151,8 +151,8 @@ func (v *View) reader(name string) (*reader, error) {
 	return newReader(v, &step, described.Tables()), nil
 }
 
-// Get returns what an operator keeps for a key, given as text: a string as it is, all else as in
-// JSON. It fails with *OperatorError, *KeyError or *AbsentError where there is nothing to show.
+// Get returns an operator's state for one key. key is a string without quotes, or any other value
+// as JSON. If there is nothing to show, the error is an *OperatorError, *KeyError or *AbsentError.
 func (v *View) Get(ctx context.Context, operator, key string) (row *Row, err error) {
 	err = v.GetEach(ctx, operator, []string{key}, func(_ int, found *Row) error {
 		if row = found; row == nil {
@@ -192,9 +192,9 @@ func (v *View) Absent(operator, key string) *AbsentError {
 	return absent
 }
 
-// Dump calls visit for each entry of an operator. The row is valid until visit returns. The order
-// is that of subtask, table, key group and key. dir is a folder that is not there yet, in which the
-// state of a checkpoint is put together, one subtask after the other.
+// Dump calls visit for each entry of an operator. The row is valid until visit returns. Entries are
+// sorted by subtask, table, key group and key. dir is a directory that does not exist yet. The
+// state of a checkpoint is restored there, one subtask at a time.
 func (v *View) Dump(ctx context.Context, operator, dir string, visit func(*Row) error) error {
 	r, err := v.reader(operator)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error {
 	ends := map[*partition]int64{}
 	for _, r := range g.readers {
-		// A last stable offset may still be before the results whose commit marker is on its way.
+		// A last stable offset may still be before the results whose commit marker is in flight.
 		listed, err := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Latest, kafka.ReadUncommitted)
 		if err != nil {
 			return fmt.Errorf("sink %s: %w", r.sink.Name, err)

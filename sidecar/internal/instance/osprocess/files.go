@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// moreFiles is how a process is given more files.
+// moreFiles lists the ways to raise the open file limit.
 const moreFiles = "ulimit -n, LimitNOFILE= of systemd, --ulimit nofile= of docker run"
 
 // FileLimitHint returns advice to append to an error about too many open files, and "" for other
@@ -36,8 +36,9 @@ func FileLimit() (n int, known bool) {
 	return int(min(limit.Cur, 1<<30)), err == nil //nolint:gosec // bounded
 }
 
-// The most files beside those of databases: connections to a broker, to another instance and of
-// strangers at the port for those, and everything else, logs and HTTP among it.
+// Upper estimates of the open files outside databases: the connections to each broker, those to
+// each other instance, unauthenticated connections to the peer port, and everything else, such as
+// logs and HTTP.
 const (
 	brokerFiles   = 8
 	memberFiles   = 8

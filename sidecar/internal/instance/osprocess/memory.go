@@ -17,7 +17,7 @@ import (
 // Zero means no limit.
 func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
 	most, err := memlimit.FromCgroup()
-	contained := err == nil && most < 1<<50 // otherwise there is no container, or it may use everything
+	contained := err == nil && most < 1<<50 // otherwise there is no container, or it has no limit
 	if c.Memory.Limit > 0 {
 		if container := config.Size(most); contained && c.Memory.Limit > container { //nolint:gosec // bounded above
 			logger.Warn("memory.limit exceeds the memory limit of the container, so the process may be killed; "+
@@ -32,8 +32,8 @@ func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
 	return withinContainer(c, config.Size(most), logger) //nolint:gosec // bounded above
 }
 
-// withinContainer is what an instance may take of a container's memory. It warns where the settings
-// can come to need more.
+// withinContainer returns the part of a container's memory that an instance may use. It warns if
+// the settings may need more.
 func withinContainer(c *config.Config, most config.Size, logger *slog.Logger) config.Size {
 	limit := most / 10 * 9
 	if need := c.MemoryNeeded(); c.Origin("state.cache").Layer != "default" && need > limit {
@@ -44,28 +44,28 @@ func withinContainer(c *config.Config, most config.Size, logger *slog.Logger) co
 	return limit
 }
 
-// outsideHeap is what a process has in memory that the runtime does not count: its program, for the most part.
+// outsideHeap is the memory that the Go runtime does not count, mostly the executable.
 const outsideHeap = 32 << 20
 
-// collectAt is the growth of the heap at which it is collected, in percent, as Go has it.
+// collectAt is Go's default GC percentage, and the highest one used here.
 const collectAt = 100
 
-// That growth is what the process allocates in collectEach, between leastGarbage and mostGarbage
-// bytes. What Weir has in memory has hardly any pointers, so a collection costs about the same
-// however large the state is: what matters is how often there is one.
+// The heap may grow between collections by what the process allocates in collectEach, clamped to
+// [leastGarbage, mostGarbage] bytes. Weir's data has few pointers, so a collection costs about the
+// same for any size of state. Only the frequency matters.
 const (
 	collectEach               = 250 * time.Millisecond
 	leastGarbage, mostGarbage = 4 << 20, 32 << 20
 )
 
-// leastGrowth is the least percentage: a state of half a gigabyte that changes all over was
-// collected fifteen times a second, for a tenth of the processor time.
+// leastGrowth is the lowest GC percentage. Without it, a 0.5 GB state with updates throughout is
+// collected 15 times a second, which takes a tenth of the CPU time.
 const leastGrowth = 8
 
-// heap is what is known after a collection.
+// heap has the heap statistics after a collection.
 type heap struct {
 	at time.Time
-	// live is what is in use, allocated all that there ever was, in bytes.
+	// live is the bytes in use. allocated is the total bytes ever allocated.
 	live, allocated uint64
 }
 
@@ -75,18 +75,18 @@ func readHeap() heap {
 	return heap{time.Now(), samples[0].Value.Uint64(), samples[1].Value.Uint64()}
 }
 
-// growth is the percentage at which the heap is to be collected next.
+// growth returns the GC percentage for the next collection.
 func (h heap) growth(before heap) int {
 	rate := float64(h.allocated-before.allocated) / max(h.at.Sub(before.at), time.Millisecond).Seconds()
 	garbage := min(max(rate*collectEach.Seconds(), leastGarbage), mostGarbage)
 	return int(min(collectAt, max(leastGrowth, 100*garbage/float64(max(h.live, 1))+1)))
 }
 
-// cycle is left behind at each collection, and found by it. It has more than the 16 bytes below
-// which objects share memory.
+// cycle is a garbage object whose finalizer signals each collection. It is larger than 16 bytes,
+// because the tiny allocator combines smaller objects.
 type cycle struct{ _ [4]uint64 }
 
-// watchHeap sets the growth anew after each collection.
+// watchHeap adjusts the GC percentage after each collection.
 func watchHeap(before heap, percent int) {
 	runtime.SetFinalizer(new(cycle), func(*cycle) {
 		h := readHeap()
@@ -98,9 +98,9 @@ func watchHeap(before heap, percent int) {
 	})
 }
 
-// LimitMemory has the garbage collector keep the process small, and below a limit of so many bytes,
-// unless that is 0. A main calls it once, before New. GOGC and, without a limit, GOMEMLIMIT hold
-// where they are set.
+// LimitMemory tunes the garbage collector to keep the process small, and below limit bytes unless
+// limit is 0. Call it once from main, before the job is created. It respects GOGC, and also
+// GOMEMLIMIT if limit is 0.
 func LimitMemory(limit int64) {
 	if os.Getenv("GOGC") == "" {
 		watchHeap(readHeap(), collectAt)

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// hangsAfter is how long the parts of an attempt may take to end once it is over.
+// hangsAfter is how long the goroutines of an attempt may take to exit after it ends.
 const hangsAfter = 2 * time.Minute
 
-// HangError says that a part of an attempt does not end: a call to the operating system does not
-// return, as where a volume hangs.
+// HangError means that part of an attempt does not exit because a system call does not return, for
+// example on an unresponsive volume.
 type HangError struct{}
 
 // Error says what to look at.

@@ -16,7 +16,7 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 	for _, s := range p.Steps {
 		takes = append(takes, s.Takes)
 	}
-	text, _ := json.Marshal(struct { // nothing in it can fail to be written
+	text, _ := json.Marshal(struct { // these types always marshal
 		Plan      topology.Description
 		Blueprint *topology.Blueprint
 		Takes     []string

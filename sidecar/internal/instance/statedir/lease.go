@@ -32,7 +32,7 @@ type Lease struct {
 	died []time.Time
 }
 
-// leaseContent is what the file of a lease says.
+// leaseContent is the content of the lease file.
 type leaseContent struct {
 	ID string `json:"id"`
 	// PID and Instance are of the process that took the lease last.
@@ -45,7 +45,7 @@ type leaseContent struct {
 	Starts []time.Time `json:"starts,omitempty"`
 }
 
-// loopDeaths is how many processes in a row have to die for the next to expect the same.
+// loopDeaths is the number of consecutive crashes that indicates a crash loop.
 const loopDeaths = 2
 
 const leaseFile = "instance.lock"
@@ -81,7 +81,7 @@ func (l *Lease) take(s *settings.Settings) error {
 	err := syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	var content leaseContent
 	if text, readErr := io.ReadAll(l.file); readErr == nil {
-		_ = json.Unmarshal(text, &content) // what is not to be read is written anew
+		_ = json.Unmarshal(text, &content) // unreadable content is replaced
 	}
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return &failure.AnotherInstanceError{
@@ -111,14 +111,14 @@ func (l *Lease) NoteCommit() {
 		return
 	}
 	l.content.Committed = true
-	_ = l.write() // without it an empty store is not explained, no more
+	_ = l.write() // on failure, a later process just cannot explain an empty store
 }
 
 // NoteStop records a graceful shutdown. No other goroutine may use the lease by then.
 func (l *Lease) NoteStop() {
 	if l.file != nil {
 		l.content.Starts = nil
-		_ = l.write() // without it the stop counts as a death, no more
+		_ = l.write() // on failure, the stop just counts as a crash
 	}
 }
 
@@ -128,8 +128,8 @@ func (l *Lease) CrashLooping(now time.Time, apart time.Duration) bool {
 	return len(l.died) >= loopDeaths && now.Sub(l.died[0]) <= loopDeaths*apart
 }
 
-// write replaces the content with a single call, and blanks what was longer: a kill must not find
-// the file empty, for the id would be lost.
+// write overwrites the content in one call, and pads it with spaces to the old length. It does not
+// truncate, because a kill could then leave the file empty and lose the ID.
 func (l *Lease) write() error {
 	text, err := json.Marshal(l.content)
 	if err != nil {
@@ -149,7 +149,7 @@ func newLeaseID() string { return strings.ToLower(rand.Text()[:checkpoint.Instan
 // Release unlocks the state directory.
 func (l *Lease) Release() {
 	if l.file != nil {
-		_ = l.file.Close() // the lock goes with it
+		_ = l.file.Close() // releases the lock
 	}
 }
 

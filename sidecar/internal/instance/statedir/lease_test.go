@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// TestWhoKeepsDying: not who has died once, or long ago, or has stopped in order since.
+// TestWhoKeepsDying checks crash loop detection. A single crash, old crashes, and crashes before a
+// graceful stop do not count.
 func TestWhoKeepsDying(t *testing.T) {
 	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir()}}
 	for n, c := range []struct{ dying, stops bool }{

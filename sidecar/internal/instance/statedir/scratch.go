@@ -35,7 +35,7 @@ func NewScratch(s *settings.Settings) (*Scratch, error) {
 	return scratch, nil
 }
 
-// scratchBelow makes the directory, and removes what processes left beside it that are gone.
+// scratchBelow creates a scratch directory in parent, and removes those of dead processes.
 func scratchBelow(parent string) (*Scratch, error) {
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func createLocked(parent string) (*Scratch, error) {
 	return &Scratch{dir, lock}, nil
 }
 
-// lockDirectory fails where another process has the lock.
+// lockDirectory fails if another process has the lock.
 func lockDirectory(dir string) (*os.File, error) {
 	f, err := os.Open(dir)
 	if err != nil {

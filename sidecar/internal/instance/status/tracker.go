@@ -278,6 +278,6 @@ func (r *risks) set(list []jobstatus.InputRisk) {
 
 func (r *risks) fill(s *jobstatus.Status) {
 	r.mu.Lock()
-	s.Inputs = r.list // which is replaced and never changed
+	s.Inputs = r.list // safe to share: the list is replaced, never modified
 	r.mu.Unlock()
 }

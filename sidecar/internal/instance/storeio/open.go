@@ -15,8 +15,8 @@ import (
 
 var errSlowStore = errors.New("the checkpoint store did not respond within kafka.start_timeout")
 
-// Open opens the job's part of the checkpoint store, and waits for a server that does not answer
-// yet, for kafka.start_timeout at most.
+// Open opens the job's part of the checkpoint store. It waits up to kafka.start_timeout for the
+// server to respond.
 func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, errSlowStore)
 	defer cancel()
@@ -37,7 +37,7 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 	return catalog, err
 }
 
-// storeError names the key of a store that cannot be opened.
+// storeError adds the name of the setting to an error from opening the store.
 func storeError(err error) error {
 	if failure.OfStoreServer(err) {
 		return fmt.Errorf("checkpoint.store: %w", err)

@@ -11,11 +11,11 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 )
 
-// downloadTimeout is how long a file is asked for while the checkpoint store does not answer as it should.
+// downloadTimeout is how long a download is retried while the checkpoint store fails.
 const downloadTimeout = 2 * time.Minute
 
-// retryingFiles are those of a checkpoint store that may fail for a while: a restore that gave up
-// for one file would fetch all others again.
+// retryingFiles retries reads from the checkpoint store. A restore that failed on one file would
+// have to download all the others again.
 type retryingFiles struct {
 	Files
 	logger  *slog.Logger

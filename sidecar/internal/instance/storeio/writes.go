@@ -27,11 +27,11 @@ import (
 // which happens shortly before the checkpoint's transaction times out. Any goroutine may use it.
 type Writes struct {
 	path string
-	// state is state.dir, where state is put together before it goes to the store.
+	// state is state.dir, where snapshots are written before their upload.
 	state  string
 	logger *slog.Logger
-	// limit is how long a write may fail where nothing else ends the attempt, and another instance
-	// may do better. It is 0 for ever.
+	// limit is how long a write is retried, or 0 for no limit. It is set if nothing else would end
+	// the attempt, and another instance might succeed.
 	limit time.Duration
 	mu    struct {
 		sync.Mutex
@@ -54,13 +54,14 @@ func NewWrites(s *settings.Settings) *Writes {
 type failingWrite struct {
 	what  string
 	since time.Time
-	// tries is how many have failed, the last one with last. The writer changes them under the lock.
+	// tries counts the failed tries, and last is the latest error. The writer changes both under
+	// the lock.
 	tries int
 	last  error
 }
 
-// repeatable says whether a failed write may succeed when it is tried again: a full disk, a store
-// that is not mounted or only for reading, anything that is not known to last.
+// repeatable reports whether a retry of a failed write may succeed. That holds for any error not
+// known to be permanent, such as a full disk, or an unmounted or read-only store.
 func repeatable(err error) bool {
 	final := &failure.StoreError{Last: err}
 	var corrupt *checkpoint.CorruptError
@@ -68,7 +69,7 @@ func repeatable(err error) bool {
 		!errors.Is(err, checkpoint.ErrExists) && !errors.Is(err, checkpoint.ErrInvalid) && !errors.As(err, &corrupt)
 }
 
-// stateOf returns state.dir where an error comes from there, "" for one of the store.
+// stateOf returns state.dir if err comes from there, and "" if it comes from the store.
 func (s *Writes) stateOf(err error) string {
 	var path string
 	if at := (*fs.PathError)(nil); errors.As(err, &at) {
@@ -135,8 +136,8 @@ func (s *Writes) Write(ctx context.Context, what string, try func(context.Contex
 	}
 }
 
-// failed notes a failed try. The log tells of the first, not of each: what fails is the store, for
-// all that write to it.
+// failed records a failed try. It logs only if no write was already failing, because an outage of
+// the store affects all writers.
 func (s *Writes) failed(w *failingWrite, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -63,8 +63,8 @@ func TestAFullStoreIsTriedAgain(t *testing.T) {
 	}
 }
 
-// TestAWriteWithALimitIsGivenUp, for another instance may reach the store: that needs an error, and
-// it is not one for good.
+// TestAWriteWithALimitIsGivenUp expects an error that is not permanent, because another instance
+// may be able to reach the store.
 func TestAWriteWithALimitIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _ := newStoreWrites()

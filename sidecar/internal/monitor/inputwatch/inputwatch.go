@@ -39,11 +39,12 @@ type Options struct {
 // checkpoint and after each savepoint.
 type watcher struct {
 	Options
-	// guard looks at the checkpoint, savedGuard at savepoints, whose topics may be gone.
+	// guard checks the checkpoint. savedGuard checks the savepoints, whose topics may have been
+	// deleted.
 	guard, savedGuard *retention.Guard
-	// logged is what the log has said of each source of a checkpoint or savepoint.
+	// logged has the last logged risk for each source of a checkpoint or savepoint.
 	logged map[[2]string]logged
-	// committed is the checkpoint that a restart would go on from, as the store last told.
+	// committed is the checkpoint that a restart would restore, as last read from the store.
 	committed struct {
 		location  string
 		positions []record.Position
@@ -56,7 +57,8 @@ const (
 	// restartedWithin is how long a process that has died may wait for its next start. Kubernetes
 	// takes up to five minutes.
 	restartedWithin = 10 * time.Minute
-	// earlyCheck is when a process looks that may not live long. A start has had its first commit by then, as a rule.
+	// earlyCheck is the delay of the first check in a crash loop. A process usually has its first
+	// commit by then.
 	earlyCheck = time.Second
 )
 
@@ -93,11 +95,11 @@ func Start(ctx context.Context, o Options) (stop func()) {
 	return func() {
 		cancel()
 		watching.Wait()
-		o.Report(nil) // another instance tells from now on
+		o.Report(nil) // another instance reports from now on
 	}
 }
 
-// checkTimeout bounds one look at the logs.
+// checkTimeout bounds one retention check.
 const checkTimeout = 30 * time.Second
 
 func (w *watcher) check(ctx context.Context) error {
@@ -141,11 +143,12 @@ func riskOf(r retention.Risk) jobstatus.InputRisk {
 	return risk
 }
 
-// storeTimeout bounds what is asked of the checkpoint store for one look. That may be what holds the job up.
+// storeTimeout bounds the reads from the checkpoint store in one check. The store may be the reason
+// that the job is stuck.
 const storeTimeout = 10 * time.Second
 
-// needs are the last committed checkpoint, with no name, and the savepoints. What the store does
-// not tell now is as it was.
+// needs returns the positions of the last committed checkpoint, without a name, and then those of
+// the savepoints. If the store fails, it uses the positions that it read last.
 func (w *watcher) needs(ctx context.Context) ([]retention.Need, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
@@ -162,8 +165,8 @@ func (w *watcher) needs(ctx context.Context) ([]retention.Need, error) {
 	return needs, nil
 }
 
-// read are those of some positions whose source the pipeline has. The topics of others may be gone,
-// and are not asked for.
+// read returns the positions whose source is still in the pipeline. The other topics may have been
+// deleted, and are not queried.
 func (w *watcher) read(all []record.Position) (read []record.Position) {
 	for _, p := range all {
 		if inputs.Continues(w.Settings.Graph, p) {
@@ -173,8 +176,8 @@ func (w *watcher) read(all []record.Position) (read []record.Position) {
 	return read
 }
 
-// readCommitted finds out what a restart would go on from. Without transactions that may be any
-// checkpoint that is kept, so the oldest stands for them.
+// readCommitted reads the positions that a restart would continue from. Without transactions, any
+// retained checkpoint may be restored, so it uses the oldest.
 func (w *watcher) readCommitted(ctx context.Context) error {
 	ref, err := w.LastCommit()
 	if err == nil && !w.Settings.ExactlyOnce() {
@@ -194,7 +197,7 @@ func (w *watcher) readCommitted(ctx context.Context) error {
 	return err
 }
 
-// readSaved reads each savepoint anew: under the name of one that was deleted there may be another.
+// readSaved reads every savepoint again, because the name of a deleted one may have been reused.
 func (w *watcher) readSaved(ctx context.Context) error {
 	names, err := w.Catalog.Savepoints(ctx)
 	if err != nil {
@@ -217,22 +220,22 @@ func (w *watcher) readSaved(ctx context.Context) error {
 	return nil
 }
 
-// logged is what the log has said last of a source.
+// logged is the last risk that was logged for a source.
 type logged struct {
 	level retention.Level
 	at    time.Time
 }
 
-// remindAfter is how often the log repeats that input after the last committed checkpoint is about
-// to go, or has gone. That is what people look for hours later, and retention is set in hours and
-// days.
+// remindAfter is how often the log repeats that retention has deleted, or is about to delete, input
+// after the last committed checkpoint. People search for that message hours later, and retention is
+// measured in hours or days.
 const remindAfter = 10 * time.Minute
 
-// logRisk says once what has become worse or is over. What can cost results it goes on saying.
+// logRisk logs each change of a risk's level once. It repeats risks that can lose results.
 func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 	at := [2]string{r.Need, r.Source}
 	if r.Need != "" && r.Level == retention.Urgent {
-		r.Level = retention.Near // there is nothing more to say of a savepoint
+		r.Level = retention.Near // savepoints have no separate urgent message
 	}
 	before := w.logged[at]
 	remind := r.Need == "" && r.Level >= retention.Urgent && now.Sub(before.at) >= remindAfter
@@ -271,7 +274,8 @@ func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 
 const keepLonger = "raise the retention of the topic (retention.ms, retention.bytes)"
 
-// logSavepointRisk warns and no more: the job itself goes on, and each savepoint gets too old some day.
+// logSavepointRisk logs at most a warning. The job itself is unaffected, and every savepoint
+// eventually outlives its input.
 func logSavepointRisk(log *slog.Logger, r retention.Risk) {
 	switch r.Level {
 	case retention.Near:

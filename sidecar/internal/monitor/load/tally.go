@@ -9,7 +9,8 @@ import (
 // tally counts the samples of one subtask.
 type tally struct {
 	reading int
-	// steps counts the samples that found each step at work, and chains the obstacles of each chain.
+	// steps counts the samples that found each step running, and chains the obstacles of each
+	// chain.
 	steps  []int
 	chains [][task.PendingCalls + 1]int
 }

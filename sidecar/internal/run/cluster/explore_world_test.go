@@ -43,7 +43,7 @@ const (
 )
 
 // faults are how often each kind of fault may happen on one path: an instance crashes; a connection
-// breaks; another leader is elected while the one before is at work and does not know.
+// breaks; another leader is elected while the previous one is still active and does not know.
 type faults struct{ crashes, cuts, elections uint8 }
 
 // size bounds a world. Each subtask has one input record for each checkpoint.
@@ -322,7 +322,7 @@ func (w *world) fate(s step) {
 	}
 }
 
-// connect has worker j call coordinator i, where it takes the place of a connection of before.
+// connect connects worker j to coordinator i, replacing any earlier connection.
 func (w *world) connect(i, j int) {
 	if w.nodes[i].lead.remotes[j].present {
 		w.lose(i, j)

@@ -51,7 +51,8 @@ var (
 	errAnother = errors.New("another instance coordinates the job now")
 )
 
-// run follows whoever coordinates until ctx ends, a stop is carried out, or this instance cannot work any more.
+// run follows the current coordinator until ctx ends, a stop is carried out, or this instance
+// cannot work any more.
 func (f *follower) run(ctx context.Context) error {
 	defer f.runs.Wait()
 	stop := f.node.opts.Shutdown

@@ -100,7 +100,7 @@ func (f *follower) look(view []byte) error {
 	case f.viewed <- struct{}{}:
 	default:
 	}
-	if own.LeftOut != "" && told == "" { // once, whoever coordinates
+	if own.LeftOut != "" && told == "" { // log once, even if the coordinator changes
 		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
 	}
 	if own.Role == jobstatus.RoleSpare && f.current().over() {

@@ -273,7 +273,7 @@ func (m *remote) awaitConfirmation(ctx context.Context) {
 	}
 }
 
-// awaitsReport reports whether the first report on the instance's services is on its way.
+// awaitsReport reports whether the first report on the instance's services is in flight.
 func (m *remote) awaitsReport() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// openStates starts the keyed state of one operator in so many subtasks.
+// openStates starts the keyed state of one operator in the given number of subtasks.
 func openStates(
 	t *testing.T, s *settings.Settings, catalog *checkpoint.Catalog, subtasks int, restore []record.StateHandle,
 ) *states {

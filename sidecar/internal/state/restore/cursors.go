@@ -84,8 +84,8 @@ func (a *attempt) storedCursors(t checkpoint.Topic) (cursors []record.Position) 
 }
 
 // completeCursors adds a cursor for each partition that has none. A partition that was added since
-// the checkpoint starts at its beginning. A topic without cursors starts at its high watermarks: the
-// last stable offset could be before earlier results whose commit marker is still on its way.
+// the checkpoint starts at its beginning. A topic without cursors starts at its high watermarks:
+// the last stable offset could be before earlier results whose commit marker is still in flight.
 func (a *attempt) completeCursors(
 	ctx context.Context, t checkpoint.Topic, cursors []record.Position,
 ) ([]record.Position, error) {

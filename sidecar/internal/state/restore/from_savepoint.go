@@ -40,7 +40,7 @@ func (a *attempt) savepointOrCheckpoint(ctx context.Context, m *checkpoint.Manif
 	saved, err := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)
 	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
 		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
-		again := r.Replay != 0 && r.Replay != m.Savepoint.Replayed // and not a restart after that was done
+		again := r.Replay != 0 && r.Replay != m.Savepoint.Replayed // a new replay, not a restart after one
 		if !again && (claimed || err == nil && m.Savepoint.Digest == saved.Digest) {
 			return a.useCheckpointAfterSavepoint(ctx, m, manifest, saved)
 		}
@@ -69,10 +69,10 @@ func (a *attempt) savepointOrCheckpoint(ctx context.Context, m *checkpoint.Manif
 	return a.useSavepoint(ctx, stored.Savepoint{Saved: saved})
 }
 
-// replaceLostCheckpoint goes on from the savepoint that the settings name where the store does not
-// have the last checkpoint, as after a move to another store: if the savepoint was made of that
-// one, or its results since may be written again. Otherwise it returns err, which says what is
-// lost.
+// replaceLostCheckpoint restores the configured savepoint if the store lacks the last checkpoint,
+// for example after a move to another store. The savepoint must have been taken from that
+// checkpoint, or --replay must allow the later results to be written again. Otherwise it returns
+// err, which describes the loss.
 func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witness, err error) error {
 	r := a.Settings.Restore
 	var lost *failure.LostCheckpointError
@@ -93,8 +93,8 @@ func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witnes
 	return a.useSavepoint(ctx, stored.Savepoint{Saved: saved})
 }
 
-// newerResults fails where the job has results since the savepoint that nobody has agreed to write
-// again. m is its last checkpoint, nil for a new job.
+// newerResults fails if the job has written results since the savepoint, unless --replay allows
+// writing them again. m is the job's last checkpoint, or nil for a new job.
 func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) error {
 	r := a.Settings.Restore
 	if m != nil && r.Replay == m.Checkpoint {
@@ -125,7 +125,8 @@ func sameResults(m *checkpoint.Manifest, saved *checkpoint.Savepoint) bool {
 	return samePositions(m.Positions, saved.Positions)
 }
 
-// samePositions says whether two sets of positions have read the same records, under whatever names of sources.
+// samePositions reports whether a and b have the same offsets in the same partitions. It ignores
+// the names of sources.
 func samePositions(a, b []record.Position) bool {
 	type place struct {
 		topic     record.TopicID
@@ -154,8 +155,8 @@ func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) error {
 	return a.restoreSavepoint(ctx, s, r.Savepoint)
 }
 
-// restoreSavepoint makes a savepoint the state and the positions of the attempt. The next checkpoint
-// is the one after the job's last. name is for messages.
+// restoreSavepoint gives the attempt the state and positions of a savepoint. Checkpoint IDs
+// continue from the job's last checkpoint. name is used in messages.
 func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name string) (err error) {
 	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
 		return err
@@ -212,8 +213,8 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	return failure.WrapSavepoint(name, err)
 }
 
-// useCheckpointAfterSavepoint goes on from the last checkpoint, which has come from the savepoint
-// of the settings. saved is nil where the job has claimed and deleted that.
+// useCheckpointAfterSavepoint continues from the last checkpoint, which descends from the
+// configured savepoint. saved is nil if the job has claimed and deleted that savepoint.
 func (a *attempt) useCheckpointAfterSavepoint(
 	ctx context.Context, m *checkpoint.Manifest, manifest record.Blob, saved *checkpoint.Saved,
 ) error {
@@ -222,7 +223,7 @@ func (a *attempt) useCheckpointAfterSavepoint(
 		a.point.Claimed = saved
 	}
 	origin := *m.Savepoint
-	origin.Name = r.Savepoint // the instances are told this name now
+	origin.Name = r.Savepoint // the name that the instances are now configured with
 	m.Savepoint = &origin
 	err := a.useCheckpoint(ctx, m, manifest)
 	if loss := (*failure.StateLossError)(nil); saved != nil && errors.As(err, &loss) {

@@ -65,15 +65,15 @@ func (a *attempt) recover(ctx context.Context) error {
 	return a.chooseBase(ctx, m, last.Manifest)
 }
 
-// sameKafka fails where the brokers are of another cluster than the job's newest checkpoint, before
-// anything is done to a job of this name there.
+// sameKafka fails if the job's newest checkpoint was taken against another Kafka cluster. It runs
+// first, so that a job with the same name in this cluster is not disturbed.
 func (a *attempt) sameKafka(ctx context.Context) error {
 	if a.kafkaVerified {
 		return nil
 	}
 	m, _, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
 	if errors.Is(err, checkpoint.ErrVersion) {
-		return nil // what that means depends on whether it is committed
+		return nil // the version matters only if the checkpoint is committed
 	}
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 	return nil
 }
 
-// emptyStore fails where a job without transactions has lost its checkpoints.
+// emptyStore fails if a job without transactions has lost its checkpoints.
 func (a *attempt) emptyStore(ctx context.Context) error {
 	s := a.Settings
 	if s.Restore.Savepoint != "" || settings.AcceptsLoss(s, failure.Checkpoints) {
@@ -127,9 +127,9 @@ func (a *attempt) damagedStore(ctx context.Context) error {
 	return err
 }
 
-// resolveTimeoutFactor is how many times kafka.start_timeout the transactions of before may take,
-// which as a rule are ended within a second. A partition may be without a leader for some time, or
-// the coordinator of a transactional id be loading its log.
+// resolveTimeoutFactor times kafka.start_timeout is the time allowed for resolving the previous
+// attempt's transactions. That usually takes under a second. But a partition may have no leader for
+// a while, or a transaction coordinator may be loading its log.
 const resolveTimeoutFactor = 6
 
 var errResolveTimeout = errors.New("timed out committing or aborting the previous attempt's transactions")
@@ -239,8 +239,8 @@ func (a *attempt) assignNumber(ctx context.Context, last *txsink.Witness) error 
 	return nil
 }
 
-// newest returns the newest checkpoint in the store that can be read, is later than another, and
-// fits; nil where there is none.
+// newest returns the newest readable checkpoint that fits accepts, or nil. It considers only IDs
+// above than.
 func (a *attempt) newest(
 	ctx context.Context, than record.CheckpointID, fits func(*checkpoint.Manifest) bool,
 ) (*checkpoint.Manifest, record.Blob, error) {

@@ -17,9 +17,9 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// takeover writes state of before in the form that the attempt's subtasks restore: by their key
-// groups, and in the layout of the pipeline. The files belong to the run of the attempt. When it
-// ends before its first checkpoint, the next one does it again.
+// takeover migrates stored state to the attempt's key groups and the pipeline's state layout. It
+// writes files that the subtasks restore, which belong to the attempt's run. If the attempt ends
+// before its first checkpoint, the next attempt repeats the migration.
 type takeover struct {
 	attempt *attempt
 	scratch *statedir.Scratch
@@ -28,10 +28,10 @@ type takeover struct {
 	told    time.Time
 }
 
-// collectOrphans removes what attempts have left in the store that failed before their first
-// checkpoint. That may be all of the state, each time, and nothing else removes it before this one
-// has had a checkpoint, for which there may be no room. Without transactions nobody knows whether
-// they are over.
+// collectOrphans deletes the files of attempts that failed before their first checkpoint. Each may
+// have left a full copy of the state. Nothing else deletes them until this attempt has a
+// checkpoint, and the store may have no space for one. Without transactions it does nothing,
+// because the earlier attempts might still be running.
 func (a *attempt) collectOrphans(ctx context.Context) {
 	if !a.failedBefore || !a.Settings.ExactlyOnce() {
 		return
@@ -50,7 +50,7 @@ func (a *attempt) collectOrphans(ctx context.Context) {
 	}
 }
 
-// operator takes one operator over, and returns its state for the subtasks.
+// operator migrates the state of one operator, and returns the handles for the subtasks.
 func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handles []record.StateHandle, err error) {
 	dumps := make([]*statestore.DumpFile, o.attempt.plan.Subtasks)
 	defer func() { err = errors.Join(err, o.scratch.Empty()) }()
@@ -84,7 +84,7 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 	return handles, nil
 }
 
-// tell says now and then how far it is.
+// tell counts one entry, and updates the progress in the status at most once a second.
 func (o *takeover) tell() {
 	o.done++
 	if o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
@@ -94,8 +94,8 @@ func (o *takeover) tell() {
 	}
 }
 
-// migrateState returns the state of a checkpoint of this job for the pipeline of now. What stays as
-// it is is restored as it is.
+// migrateState returns the state of one of this job's checkpoints, migrated to the current
+// pipeline. State that needs no migration keeps its files.
 func (a *attempt) migrateState(
 	ctx context.Context, c stored.Checkpoint, list []topology.Transition,
 ) (handles []record.StateHandle, err error) {

@@ -18,10 +18,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// lookForTopic is the time between two looks for a topic that is gone.
+// lookForTopic is the interval between checks for a missing topic.
 const lookForTopic = time.Second
 
-// topic waits for a topic that is gone for a while.
+// topic returns a topic's metadata. It waits up to Timeouts.Missing for a missing topic.
 func (r *Resolver) topic(ctx context.Context, name string) (*kafka.Topic, error) {
 	for begin := time.Now(); ; {
 		exists, err := r.Kafka.Exists(ctx, name)
@@ -40,7 +40,8 @@ func (r *Resolver) topic(ctx context.Context, name string) (*kafka.Topic, error)
 	}
 }
 
-// sameOutputs compares the topics that a checkpoint's results are in with those of now.
+// sameOutputs compares the output topics of a checkpoint with the current ones. It fails for a
+// recreated topic, unless the loss is accepted, and warns of a changed partition count.
 func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 	for _, was := range m.Outputs {
 		i := slices.IndexFunc(a.outputs, func(t checkpoint.Topic) bool { return t.Topic == was.Topic })
@@ -65,9 +66,9 @@ func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 	return nil
 }
 
-// newestWithoutCommitRecord returns the newest checkpoint after the last witness that counts
-// without one, nil where there is none: it was taken without a transaction, and counts since it was
-// stored. One whose witness is missing was not committed, unless that was in another ledger.
+// newestWithoutCommitRecord returns the newest checkpoint after last that is valid without a commit
+// record, or nil. A checkpoint taken without a transaction is valid once it is stored. Any other
+// checkpoint without a commit record was not committed, unless the record was in another ledger.
 func (a *attempt) newestWithoutCommitRecord(ctx context.Context, last *txsink.Witness) (
 	*checkpoint.Manifest, record.Blob, error,
 ) {
@@ -99,9 +100,9 @@ func (a *attempt) newestWithoutCommitRecord(ctx context.Context, last *txsink.Wi
 	return m, manifest, nil
 }
 
-// orOfLostLedger detects a recreated ledger without topic IDs. The ledger holds no witness, and base
-// is the newest checkpoint without a transaction, or nil. It returns the newest checkpoint if that
-// proves that the ledger once had more records, and base otherwise. There are two proofs:
+// orOfLostLedger detects a recreated ledger without topic IDs. The ledger holds no commit record,
+// and base is the newest checkpoint without a transaction, or nil. It returns the newest checkpoint
+// if that proves that the ledger once had more records, and base otherwise. There are two proofs:
 //
 //   - More checkpoints follow base than can be uncommitted at one time.
 //   - The ledger is empty, although every transaction that ends writes a marker to it.
@@ -127,7 +128,7 @@ func (a *attempt) orOfLostLedger(
 	return m, manifest, nil
 }
 
-// lostLedger says how the ledger of a checkpoint got lost.
+// lostLedger returns an error value that describes how the ledger of a checkpoint was lost.
 func (a *attempt) lostLedger(ctx context.Context, m *checkpoint.Manifest) (*failure.LostLedgerError, error) {
 	lost := &failure.LostLedgerError{Topic: a.Settings.Ledger, Newest: m.Checkpoint}
 	var err error
@@ -140,8 +141,8 @@ func (a *attempt) lostLedger(ctx context.Context, m *checkpoint.Manifest) (*fail
 	return lost, err
 }
 
-// lostWithLedger are the outputs of a checkpoint but for the ledger, and its sources, as far as the
-// pipeline still has them.
+// lostWithLedger returns the checkpoint's output topics and sources that the pipeline still has,
+// except for the ledger.
 func (a *attempt) lostWithLedger(m *checkpoint.Manifest) (names []string) {
 	for _, t := range m.Outputs {
 		if t.Topic != a.Settings.Ledger &&
@@ -157,8 +158,8 @@ func (a *attempt) lostWithLedger(m *checkpoint.Manifest) (names []string) {
 	return names
 }
 
-// isOtherCluster says that no topic of a checkpoint is the same now: some have other ids, and the
-// others are missing. One that this user may not look at tells nothing.
+// isOtherCluster reports whether at least one topic of a checkpoint now has another ID, and all the
+// others have one too or are missing. It ignores topics that this user may not describe.
 func (a *attempt) isOtherCluster(ctx context.Context, m *checkpoint.Manifest) (bool, error) {
 	was := map[string]record.TopicID{}
 	for _, t := range m.Outputs {

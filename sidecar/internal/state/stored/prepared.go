@@ -38,7 +38,7 @@ func Prepared(
 		}
 		m, err := catalog.Read(ctx, r.Location, "")
 		var corrupt *checkpoint.CorruptError
-		if errors.As(err, &corrupt) { // torn: it was never decided upon
+		if errors.As(err, &corrupt) { // a torn write, so the commit was never decided
 			logger.Warn("a manifest is damaged; its checkpoint is not rolled forward", "location", r.Location, "error", err)
 			break
 		}

@@ -52,7 +52,8 @@ func (c Checkpoint) Offsets() []record.Position { return c.Positions }
 // Walker visits the stored entries of one operator. dir is a path that only this call uses.
 type Walker func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error
 
-// WalkCache is the memory in which state is put together, of a process beside the job as a rule.
+// WalkCache is the cache size for reading a checkpoint's state, usually in a process that runs
+// beside the job.
 const WalkCache = 64 << 20
 
 // WalkCheckpoint returns the Walker of a checkpoint.

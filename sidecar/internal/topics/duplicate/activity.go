@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// pollInterval is the time between two looks at transactions that may move.
+	// pollInterval is the interval at which the states of the transactions are polled.
 	pollInterval = 100 * time.Millisecond
-	// An instance at work begins a transaction at each checkpoint, so looking for two intervals
-	// shows it. Bounded from above, so that a job with long intervals is not down for longer than
-	// that when it moves to another machine.
+	// An active instance begins a transaction at each checkpoint, so watching for two intervals
+	// detects it. watchMax limits the downtime of a job with long intervals that moves to another
+	// machine.
 	watchMin = 2 * time.Second
 	watchMax = 30 * time.Second
-	// fencedWaitMax bounds the wait after being fenced again and again, which doubles each time,
-	// watchDoublings times at most.
+	// fencedWaitMax bounds the wait after repeated fencing. The wait doubles each time, at most
+	// watchDoublings times.
 	fencedWaitMax  = time.Minute
 	watchDoublings = 8
 )
@@ -77,8 +77,9 @@ func watchFrom(ctx context.Context, txns *txsink.Transactions, before []txsink.T
 	return "", nil
 }
 
-// moved names the first transaction that began between two looks. That is the one change that no
-// broker makes by itself: one that aborts a transaction for its age gives out a new epoch as well.
+// moved describes the first transaction that began between two polls, or returns "". Only that
+// change proves an active producer. A new epoch does not, because a broker also bumps the epoch
+// when it aborts a timed-out transaction.
 func moved(before, now []txsink.TransactionState) string {
 	for _, n := range now {
 		i := slices.IndexFunc(before, func(b txsink.TransactionState) bool { return b.TransactionalID == n.TransactionalID })

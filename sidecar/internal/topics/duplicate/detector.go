@@ -58,7 +58,7 @@ func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transacti
 	}
 	m, err := d.opts.Catalog.Read(ctx, last, "")
 	if err == nil && checkpoint.RunInstance(m.Run) == d.opts.Owner() {
-		return nil // the last one at work has held the lease that this process holds now
+		return nil // the last active instance held the lease that this process now holds
 	}
 	d.opts.Status.SetState(jobstatus.Recovering, "checking whether another instance is active")
 	what, err := Activity(ctx, txns, WatchPeriod(s), d.opts.Shutdown)
@@ -131,7 +131,7 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 	}
 	var m *checkpoint.Manifest
 	if hint, err := txns.Hint(ctx); err == nil && hint != nil {
-		m, _ = d.opts.Catalog.Read(ctx, hint.Manifest.Name, "") // it only has the name
+		m, _ = d.opts.Catalog.Read(ctx, hint.Manifest.Name, "") // needed only for the instance's name
 	}
 	return d.anotherInstance(m, what, true)
 }
@@ -154,7 +154,8 @@ func (d *Detector) awaitTakeover(ctx context.Context, txns *txsink.Transactions)
 // complete reports whether a takeover has reached all transactional IDs.
 func complete(t txsink.Takeover) bool { return t == txsink.TookAll || t == txsink.TookBack }
 
-// anotherInstance names the other instance by the manifest that was committed last, where that is its.
+// anotherInstance returns the error for a duplicate instance. It takes the name from m, the last
+// committed manifest, if another instance wrote that.
 func (d *Detector) anotherInstance(m *checkpoint.Manifest, evidence string, fenced bool) error {
 	e := &failure.AnotherInstanceError{Job: d.opts.Settings.Job, Evidence: evidence, Fenced: fenced}
 	if m != nil && m.Instance != "" && checkpoint.RunInstance(m.Run) != d.opts.Owner() {
