@@ -297,7 +297,8 @@ func TestRule17OnKafkaACommitWaitsForTheLeader(t *testing.T) {
 		}
 	}
 	w := Witness{Manifest: record.Blob{Name: "chk-1", Digest: "00"}}
-	// The witness may be on its way at that moment, and is the one to say that the commit was given up.
+	// The commit record may be in flight at that moment. Its write then reports that the commit was
+	// abandoned.
 	if err := l.txns.Commit(ctx, PermitFor(t, 1, id), w); err == nil || !errors.Is(context.Cause(ctx), kafka.ErrNoLeader) {
 		t.Fatalf("a commit without a leader: %v", err)
 	}

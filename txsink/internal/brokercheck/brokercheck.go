@@ -21,10 +21,10 @@ type Options struct {
 	Inputs, Outputs []string
 	// ReadBack are the Outputs that the job also reads.
 	ReadBack []string
-	// Ledger is the topic of the witness, which Check creates where it is absent.
+	// Ledger is the topic of the commit records. Check creates it if it is missing.
 	Ledger             string
 	TransactionTimeout time.Duration
-	// Transactional says that results are written in transactions; otherwise there is no ledger.
+	// Transactional is true if results are written in transactions; otherwise there is no ledger.
 	Transactional bool
 	// AllowUnverified turns the refusal of brokers that do not verify transactional writes
 	// (KIP-890) into a warning.
@@ -32,9 +32,11 @@ type Options struct {
 }
 
 // Check verifies, before anything is read or written, that the cluster fits the job: topics,
-// leaders, ACLs, the ledger, and the brokers' settings that transactions depend on. err joins all
-// faults, each of one line with its cure; warnings tell what can lose results on a bad day. What a
-// broker does not report is no fault. err is an *UnreadyError where all of it may pass by itself.
+// leaders, ACLs, the ledger, and the brokers' settings that transactions depend on.
+//
+// err joins all problems, each as one line with its remedy. It is an *UnreadyError if they all may
+// be transient. warnings name the risks of losing results in a failure. A setting that a broker
+// does not report is not an error.
 func Check(ctx context.Context, cluster *kafka.Cluster, o Options) (warnings []string, err error) {
 	p := &checker{cluster: cluster, opts: o}
 	if o.Transactional && !p.checkBrokers(ctx) {
@@ -58,14 +60,14 @@ func Check(ctx context.Context, cluster *kafka.Cluster, o Options) (warnings []s
 	return p.warnings, err
 }
 
-// UnreadyError says that nothing is wrong with the cluster but what may pass by itself: brokers did
-// not answer, topics did not exist yet, or partitions had no leader.
+// UnreadyError means that all problems found may be transient: brokers did not respond, topics did
+// not exist yet, or partitions had no leader.
 type UnreadyError struct{ Faults error }
 
-// Error is that of the faults.
+// Error returns the text of e.Faults.
 func (e *UnreadyError) Error() string { return e.Faults.Error() }
 
-// Unwrap returns the faults.
+// Unwrap returns e.Faults.
 func (e *UnreadyError) Unwrap() error { return e.Faults }
 
 // checker gathers what Check finds.
@@ -74,7 +76,7 @@ type checker struct {
 	opts     Options
 	warnings []string
 	faults   []error
-	// lasting is how many of the faults no waiting mends.
+	// lasting counts the errors in faults that waiting cannot fix.
 	lasting int
 	// present are the topics that exist.
 	present []*kafka.Topic
@@ -93,12 +95,12 @@ func (p *checker) fault(format string, args ...any) {
 	p.passing(format, args...)
 }
 
-// passing is fault for what may pass by itself.
+// passing records an error that may be transient.
 func (p *checker) passing(format string, args ...any) {
 	p.faults = append(p.faults, fmt.Errorf(format, args...))
 }
 
-// failed records a request that failed with err, as a fault that passes if err may.
+// failed records a request that failed with err. The failure counts as transient if err may be.
 func (p *checker) failed(err error, format string, args ...any) {
 	if kafka.MayPass(err) {
 		p.passing(format, args...)
@@ -107,12 +109,12 @@ func (p *checker) failed(err error, format string, args ...any) {
 	}
 }
 
-// unusable is a fault of a topic that cannot be looked up.
+// unusable records an error for a topic that cannot be looked up.
 func (p *checker) unusable(role, name string, err error) {
 	p.failed(err, "%s topic %s: %w", role, name, err)
 }
 
-// unread says why something was not checked: an error of the check, not of what it looks at.
+// unread warns that a check could not be made, unless err is nil.
 func (p *checker) unread(what string, err error) {
 	if err != nil {
 		p.warn("%s not checked: %v", what, err)
@@ -159,7 +161,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 	for _, w := range p.wanted() {
 		names = append(names, w.name)
 	}
-	_ = p.cluster.Look(ctx, names...) // what is wrong with a topic is said below, for each
+	_ = p.cluster.Look(ctx, names...) // the loop reports the error of each topic
 	granted, err := p.cluster.Rights(ctx, names...)
 	p.unread("the ACLs on topics were", err)
 	for _, w := range p.wanted() {
@@ -179,7 +181,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 	}
 }
 
-// topicMissing says once why a topic cannot be used; the ledger's creation may have told already.
+// topicMissing reports why a topic cannot be used, unless createLedger has already done so.
 func (p *checker) topicMissing(w topicWanted, err error) {
 	if w.role != "ledger" || !p.ledgerFailed {
 		p.unusable(w.role, w.name, err)
@@ -209,14 +211,14 @@ const (
 	replicasSetting     = "default.replication.factor"
 )
 
-// finding is what is wrong with some brokers, or some topics, all in the same way.
+// finding is one problem, with all brokers or topics that have it.
 type finding struct {
 	text  string
 	fault bool
 	where []string
 }
 
-// findings are those of all brokers or topics, in the order in which they came up.
+// findings lists the problems of all brokers or topics, in the order of discovery.
 type findings []*finding
 
 func (f *findings) add(where string, fault bool, format string, args ...any) {
@@ -230,7 +232,7 @@ func (f *findings) add(where string, fault bool, format string, args ...any) {
 	*f = append(*f, &finding{text, fault, []string{where}})
 }
 
-// tell has a line for each finding, which names all that it is about.
+// tell records one error or warning for each finding, which names all affected brokers or topics.
 func (p *checker) tell(kind string, found findings) {
 	for _, f := range found {
 		tell := p.warn
@@ -245,7 +247,7 @@ func (p *checker) tell(kind string, found findings) {
 	}
 }
 
-// What topics of a job should have.
+// The recommended replication of a job's topics.
 const (
 	goodReplicas = 3
 	goodMinISR   = 2
@@ -254,7 +256,8 @@ const (
 // transactionLog is where the brokers keep the state of transactions.
 const transactionLog = "__transaction_state"
 
-// checkReplication warns of topics that lose results, or the knowledge of them, with one broker or two.
+// checkReplication warns of topics in which losing one or two brokers can lose results, or the
+// record that they were committed.
 func (p *checker) checkReplication(ctx context.Context) {
 	var topics []*kafka.Topic
 	for _, t := range p.present {
@@ -281,7 +284,7 @@ func (p *checker) checkReplication(ctx context.Context) {
 	p.tell("topic", found)
 }
 
-// addTransactionLog adds the brokers' own topic where it exists already and may be seen.
+// addTransactionLog appends transactionLog to topics, if it exists and this user may describe it.
 func (p *checker) addTransactionLog(ctx context.Context, topics []*kafka.Topic) []*kafka.Topic {
 	t, err := p.cluster.Topic(ctx, transactionLog)
 	switch {

@@ -13,11 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
-// createLedger creates the ledger where it is absent and waits until it can be written.
+// createLedger creates the ledger if it is missing, and waits until it can be written.
 func (p *checker) createLedger(ctx context.Context) {
 	_, err := p.cluster.Topic(ctx, p.opts.Ledger)
 	if !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-		return // there, or its error is told with the other topics
+		return // it exists, or checkTopics reports the error
 	}
 	if err := p.create(ctx); err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
 		p.failed(err, "ledger topic %s does not exist and could not be created: %w; "+
@@ -31,9 +31,9 @@ func (p *checker) createLedger(ctx context.Context) {
 	}
 }
 
-// ledgerSettings keep the ledger small: only the last witness of each job counts, so old segments
-// are closed and compacted early. Its age is no reason to delete anything, even if somebody adds
-// that to its policy.
+// ledgerSettings returns the topic settings that keep the ledger small. Only the last commit record
+// of each job matters, so segments are rolled and compacted early. Retention is unlimited, in case
+// somebody adds delete to cleanup.policy.
 func ledgerSettings() kafka.Settings {
 	return kafka.Settings{
 		"cleanup.policy":            "compact",
@@ -46,8 +46,8 @@ func ledgerSettings() kafka.Settings {
 	}
 }
 
-// create leaves the replication factor to the brokers' default, and takes what the cluster allows
-// where that is refused.
+// create creates the ledger with the brokers' default replication factor. If that is refused, it
+// uses one replica for each broker, up to goodReplicas.
 func (p *checker) create(ctx context.Context) error {
 	t := kafka.NewTopic{Name: p.opts.Ledger, Partitions: 1, Replicas: -1, Settings: ledgerSettings()}
 	safe := kafka.NewTopic{Name: t.Name, Partitions: 1, Replicas: -1, Settings: maps.Clone(t.Settings)}
@@ -85,7 +85,7 @@ func (p *checker) createWithFallback(ctx context.Context, t kafka.NewTopic) erro
 	return nil
 }
 
-// defaultReplicas is the brokers' default replication factor, 0 where they do not tell.
+// defaultReplicas returns the brokers' default replication factor, or 0 if no broker reports it.
 func (p *checker) defaultReplicas(ctx context.Context) int {
 	for _, id := range p.cluster.BrokerIDs() {
 		s, err := p.cluster.BrokerSettings(ctx, id, replicasSetting)
@@ -96,8 +96,8 @@ func (p *checker) defaultReplicas(ctx context.Context) int {
 	return 0
 }
 
-// checkLedger refuses a topic that could not serve as ledger: with several partitions there is no
-// order of the witnesses, and without compaction the last witness of a job that rests is deleted
+// checkLedger refuses a topic that cannot serve as the ledger. With several partitions, commit
+// records have no order. Without compaction, the last commit record of a stopped job is deleted
 // with its segment.
 func (p *checker) checkLedger(ctx context.Context) {
 	for _, t := range p.present {
