@@ -167,7 +167,8 @@ func (r *rig) run(name, file, text string, port int) figures {
 	return f
 }
 
-// profile has perf sample the process into BENCH_PERF/NAME.data until that ends, where BENCH_PERF names a folder.
+// profile samples the process with perf into BENCH_PERF/NAME.data until it exits, if BENCH_PERF
+// names a directory.
 func (r *rig) profile(name string, pid int) {
 	dir := os.Getenv("BENCH_PERF")
 	if dir == "" {

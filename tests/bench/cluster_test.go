@@ -48,7 +48,7 @@ type running struct {
 	address string
 }
 
-// startInstances starts so many of one job, on the cores given.
+// startInstances starts n instances of one job, on the cores given.
 func (r *rig) startInstances(n int, cores string) (all []*running) {
 	r.t.Helper()
 	dir, section := r.t.TempDir(), ""
@@ -125,8 +125,8 @@ func sourceRecords(address string) (n int64) {
 	return n
 }
 
-// stages runs the job with so many instances over the topic, and returns records per second and µs
-// of CPU per record between 20 % and 95 %.
+// stages runs the job with n instances over the topic, and returns records per second and µs of CPU
+// per record between 20 % and 95 %.
 func (r *rig) stages(n int, cores string) (rate, us float64) {
 	r.t.Helper()
 	all := r.startInstances(n, cores)

@@ -42,8 +42,8 @@ type profileLoad struct {
 	value   []byte
 	written []uint32 // by key
 	total   int64
-	// filling are the batches that records are added to, by partition. Those in sending are on
-	// their way; sent gets the outcome.
+	// filling are the batches that records are added to, by partition. Those in sending are in
+	// flight; sent gets the outcome.
 	filling, sending *[partitions]wire.Builder
 	sent             chan error
 	// seen has the counts in the output by key, results is their sum, and judged where to read on.
@@ -160,7 +160,7 @@ func (l *profileLoad) flush() {
 }
 
 // judge reads the committed output up to what was written so far, which must have the counts 1, 2,
-// 3 and so on of each key, and has the broker let go of it: it lies in memory.
+// 3 and so on of each key. It then deletes those records, because the broker keeps them in memory.
 func (l *profileLoad) judge(topic string) {
 	l.t.Helper()
 	reader, err := kgo.NewClient(kgo.SeedBrokers(l.broker),

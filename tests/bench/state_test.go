@@ -19,7 +19,7 @@ import (
 )
 
 // profiles keeps a text of about a kilobyte for each key, and how many records the key has had:
-// each record reads all that, and writes it anew.
+// each record reads all that, and writes it back.
 const profiles = `version: 1
 job: %s
 kafka: {brokers: ["%s"]}
@@ -36,9 +36,9 @@ operators:
 sinks: {out: {from: changes, topic: %s, format: int64}}
 `
 
-// brokerOptions are those of a broker that leaves the disk to the job. One has disks and a page cache of its own, as a
-// rule. Here its log would go to the job's disk, and take the place of the state in the page cache. So it keeps that in
-// memory where it can, and of the input little more than is ahead of the job.
+// brokerOptions returns the options of a broker that leaves the disk to the job. A broker usually
+// has its own disks and page cache. Here its log would push the job's state out of the page cache.
+// So the log is kept in memory if possible, and retains little more than the job's backlog.
 func brokerOptions() []kafkatest.Option {
 	options := []kafkatest.Option{kafkatest.Private(), kafkatest.Properties("log.retention.check.interval.ms=1000")}
 	if _, err := os.Stat("/dev/shm"); err == nil {
@@ -185,7 +185,7 @@ func (j *profileJob) read() reading {
 	return r
 }
 
-// until waits until the process has read so many records, and returns that reading.
+// until waits until the process has read the given number of records, and returns that reading.
 func (j *profileJob) until(records int64, within time.Duration) reading {
 	j.t.Helper()
 	r := j.read()
@@ -267,7 +267,8 @@ func (j *profileJob) steady(load *profileLoad) (from, to reading) {
 	j.t.Helper()
 	from = j.read()
 	from.phases = phases(j.port)
-	// A job that is so many seconds behind gets nothing for a moment, and what is due by then afterwards.
+	// behind is the lag in seconds at which the input pauses. The records due meanwhile are sent
+	// afterwards.
 	const steps, behind = 10, 2
 	ticker := time.NewTicker(time.Second / steps)
 	defer ticker.Stop()

@@ -66,9 +66,10 @@ type pipeline struct {
 	Job, Dir, Backend string
 	Listen            string
 	Brokers           []string
-	// S3 is the URL of the server of the checkpoint store, which is a folder in Dir where it is empty.
+	// S3 is the URL of the checkpoint store's server. If it is empty, the store is a directory in
+	// Dir.
 	S3 string
-	// KafkaStore replaces that folder by a topic.
+	// KafkaStore replaces that directory by a topic.
 	KafkaStore bool
 	// Peers are the addresses of the instances; none for a job of one.
 	Peers              []string
@@ -263,7 +264,7 @@ func (b *bed) newMember(i int, program, file string) *member {
 	return m
 }
 
-// keepLog saves an instance's log from the test's folder, which goes with the test.
+// keepLog copies an instance's log out of the test's directory, which is deleted after the test.
 func (b *bed) keepLog(m *member, log string) {
 	kept := filepath.Join(os.TempDir(), b.Job+"-"+m.id+".log")
 	text, err := os.ReadFile(log)

@@ -87,7 +87,7 @@ func TestDebeziumTotalsSurviveKills(t *testing.T) {
 	// The deleted row is the last of its status, and only the checkpoint knows its amount.
 	db.remove(draft)
 	for round := range 3 {
-		for range 5 + db.random.IntN(20) { // the job is at work on these when it is killed
+		for range 5 + db.random.IntN(20) { // the job is processing these when it is killed
 			db.change(20)
 		}
 		db.must(job.Kill())

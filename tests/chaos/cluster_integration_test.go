@@ -24,7 +24,7 @@ type member struct {
 	id, http string
 }
 
-// several makes the job one of so many instances.
+// several gives the job n instances.
 func several(t *testing.T, n int) func(*pipeline) {
 	return func(p *pipeline) {
 		for range n {

@@ -37,7 +37,8 @@ func (b *bed) resumed(l *ledger, attempt int64, began time.Time) time.Duration {
 	}
 }
 
-// load feeds ballast: so many entries of 1 KB of state, and waits until they are in checkpoints.
+// load adds the given number of 1 KB state entries as ballast, and waits until they are
+// checkpointed.
 func (b *bed) load(entries int) {
 	b.t.Helper()
 	random, noise := rand.NewChaCha8([32]byte{}), make([]byte, 750)

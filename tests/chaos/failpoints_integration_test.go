@@ -62,7 +62,8 @@ func (b *bed) later(p failpoint.Point) int {
 	return 1 + b.random.IntN(12)
 }
 
-// killItself has the job end at a failpoint, and start with its disk of before or without.
+// killItself kills the job at a failpoint and restarts it. If wiped is set, the local state is
+// deleted first.
 func (b *bed) killItself(p failpoint.Point, after int, wiped bool) {
 	b.t.Helper()
 	b.must(b.job.Kill())

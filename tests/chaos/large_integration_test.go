@@ -19,9 +19,9 @@ func large(p *pipeline) {
 	p.Cache, p.Users, p.Text, p.Rate, p.MaxBacklog = "4MiB", 20_000, 500, 2000, 40_000
 }
 
-// awaitLarge waits until a large state is there and used as such: memory has the smaller part of
-// the keys, others are looked up on disk, and the last checkpoint has layers and files of values.
-// It returns how many of these were given up before.
+// awaitLarge waits until the state is large: most keys are not in memory, lookups go to disk, and
+// the last checkpoint has ingested SSTables and blob files. It returns the number of blob files
+// that were garbage-collected.
 func (b *bed) awaitLarge() (givenUp int) {
 	b.t.Helper()
 	b.kafka.Until("state that is mostly on disk", func(ctx context.Context) error {
@@ -57,8 +57,8 @@ func (b *bed) awaitLarge() (givenUp int) {
 	return givenUp
 }
 
-// filesOf counts what a checkpoint has of the users' state. Files of values are numbered in each
-// database, and those that are missing were given up.
+// filesOf counts the files of the per-user state in a checkpoint. Blob files are numbered in each
+// database, so a missing number is a garbage-collected file.
 func (b *bed) filesOf(m *checkpoint.Manifest) (layers, values, givenUp int) {
 	for _, h := range m.States {
 		if h.Operator != b.perUser {

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// builds is the folder of the programs that the tests of this process share.
+// builds is the directory of the programs that the tests of this process share.
 var builds string
 
 func TestMain(m *testing.M) {

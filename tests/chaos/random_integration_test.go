@@ -180,7 +180,7 @@ func chosen(all []fault, part string) []fault {
 	return slices.DeleteFunc(all, func(f fault) bool { return !strings.Contains(f.name, part) })
 }
 
-// draw returns so many faults: each kind once before any comes again, and then by weight.
+// draw returns count faults: each kind once before any repeats, and then by weight.
 func draw(all []fault, count int, random *rand.Rand) (drawn []fault) {
 	for _, i := range random.Perm(len(all)) {
 		drawn = append(drawn, all[i])

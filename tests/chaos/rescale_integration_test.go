@@ -14,9 +14,9 @@ import (
 
 // TestRescaleUnderLoad changes the number of subtasks again and again while the input flows. Each
 // time the job is killed while it restores, several times at random and once when it is about to
-// begin, and once more at work. The first state is of the back end fs, since what is restored from
-// that goes into databases at once, which the others take over from each other. Most of it has no
-// room in memory.
+// begin, and once more while it runs. The first step uses the fs backend. Its state goes straight
+// into databases on restore, and the later steps inherit those. Most of the state does not fit in
+// memory.
 func TestRescaleUnderLoad(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, testrun.Number(t, "SEED", 1), large)
@@ -55,8 +55,8 @@ func TestRescaleUnderLoad(t *testing.T) {
 
 // TestOtherInstancesUnderLoad changes the number of instances, and with it that of the subtasks,
 // while the input flows. Each time all of them are killed: at random moments of the first starts,
-// when one of them has restored its share, and one more at work. An instance that was left out for
-// a while comes back with the disk of before.
+// when one of them has restored its subtasks, and one more while it runs. An instance that was left
+// out for a while comes back with its old disk.
 func TestOtherInstancesUnderLoad(t *testing.T) {
 	t.Parallel()
 	var addresses pipeline

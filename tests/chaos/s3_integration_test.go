@@ -19,8 +19,8 @@ import (
 // failing is the share of requests to the S3 server that fail or are slow.
 const failing = 0.1
 
-// TestCheckpointsInS3 kills a job whose S3 server answers slowly and fails now and then, and with
-// it whoever makes a savepoint.
+// TestCheckpointsInS3 kills a job whose S3 server answers slowly and fails now and then. It also
+// kills a process that creates a savepoint.
 func TestCheckpointsInS3(t *testing.T) {
 	t.Parallel()
 	server := s3test.Start(t)
@@ -44,8 +44,7 @@ func TestCheckpointsInS3(t *testing.T) {
 	b.weir("checkpoint", "inspect", file)
 }
 
-// halfSavepoint kills whoever makes a savepoint when all its files are written, and what makes a
-// savepoint of them is not.
+// halfSavepoint kills weir savepoint create after it has written all files except savepoint.json.
 func (b *bed) halfSavepoint(proxy *s3test.Proxy, file string) {
 	b.t.Helper()
 	ready := proxy.Hold("/half/savepoint.json")

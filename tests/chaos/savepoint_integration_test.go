@@ -68,8 +68,8 @@ func TestSavepointUnderLoad(t *testing.T) {
 	b.judge()
 }
 
-// badChanges are changes to the pipeline with which a start would lose state or read input again,
-// by what it says of them: old and new text in turns.
+// badChanges returns pipeline edits that would lose state or read input again, keyed by the
+// expected message. Each is a list of pairs of old and new text.
 func (b *bed) badChanges() map[string][]string {
 	other := b.kafka.CreateTopic(b.Job+"-other", 1)
 	return map[string][]string{
@@ -129,7 +129,8 @@ func (b *bed) written() map[string]map[int32]kafkatest.Offsets {
 	return ends
 }
 
-// change replaces texts in a pipeline file, each of which must be there: old and new in turns.
+// change replaces texts in a pipeline file. texts has pairs of old and new text, and each old text
+// must occur.
 func (b *bed) change(file string, texts ...string) {
 	b.t.Helper()
 	content, err := os.ReadFile(file)

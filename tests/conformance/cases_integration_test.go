@@ -21,8 +21,8 @@ type aCase struct {
 	kafka, fake string
 }
 
-// rounds is how often a race is run that Kafka has to lose once. Kafka does within a few as a rule,
-// which ends the case.
+// rounds limits the repetitions of a race that Kafka must lose once. That usually happens within a
+// few rounds, and ends the case.
 const rounds = 200
 
 func cases() []aCase {

@@ -1,11 +1,12 @@
-// Package faultnet stands between the instances of a job and does what networks do: connections
-// break, bytes wait, one way or both, for a while or for ever.
+// Package faultnet injects network faults between the instances of a job. It breaks connections,
+// and delays or holds bytes in one or both directions, temporarily or permanently.
 //
-// Each instance is reached at an address of the network, which it must advertise; the port it
-// listens on is nobody else's business. Who calls is read from the hello that begins each
-// connection (see internal/remote/peer), so a fault can hit two instances and no other. It does not
-// look into TLS.
+// Each instance must advertise the address that Network.Attach returns, not the port that it
+// listens on. The hello that begins each connection identifies the caller (see
+// internal/remote/peer), so a fault can affect just one pair of instances. TLS connections are not
+// inspected.
 //
-// Nothing is lost in the middle of a connection that goes on: TCP would send it again. Bytes of a
-// route that fails are held, and go on when it is back, if the connection is still there.
+// A connection that stays open loses no bytes, because TCP would retransmit them. The bytes of a
+// failed route are held. They are delivered when the route recovers, if the connection still
+// exists.
 package faultnet

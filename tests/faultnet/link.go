@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// link is one connection: the caller's, and the one to the called that it is carried to.
+// link is a caller's connection, and the connection to the called instance that it is forwarded to.
 type link struct {
 	network        *Network
 	caller, called string
-	// frozen says that nothing goes through any more, ended that there is no connection any more.
+	// frozen is closed when the link stops forwarding, and ended when its connections are closed.
 	frozen, ended  chan struct{}
 	freezing, once sync.Once
 	mu             sync.Mutex
@@ -34,7 +34,7 @@ func (l *link) between(a, b string) bool {
 
 func (l *link) freeze() { l.freezing.Do(func() { close(l.frozen) }) }
 
-// greet reads the hello and learns from it who calls.
+// greet reads the hello, and sets l.caller from it.
 func (l *link) greet() ([]byte, error) {
 	buf := make([]byte, helloHeader+maxHello)
 	if _, err := io.ReadFull(l.ends[0], buf[:helloHeader]); err != nil {
@@ -52,7 +52,7 @@ func (l *link) greet() ([]byte, error) {
 	if err := json.Unmarshal(hello[helloHeader:], &says); err != nil || says.Instance == "" {
 		return nil, errHello
 	}
-	l.network.mu.Lock() // Cut looks at it
+	l.network.mu.Lock() // Cut reads l.caller
 	defer l.network.mu.Unlock()
 	l.caller = says.Instance
 	return hello, nil
@@ -85,8 +85,8 @@ func (l *link) end() {
 	})
 }
 
-// pump carries one direction. When it ends so does the link: a connection that is closed on one
-// side is of no use to its instances.
+// pump forwards one direction. It ends the whole link when it returns, because instances do not use
+// half-closed connections.
 func (l *link) pump(from, to net.Conn, r route) {
 	defer l.end()
 	buf := make([]byte, 32<<10)
@@ -96,7 +96,7 @@ func (l *link) pump(from, to net.Conn, r route) {
 			return
 		}
 		if err != nil {
-			_ = to.Close() // in order, so that what was sent arrives
+			_ = to.Close() // a graceful close, so that the bytes already sent arrive
 			return
 		}
 		if _, err := to.Write(buf[:n]); err != nil {
@@ -105,7 +105,8 @@ func (l *link) pump(from, to net.Conn, r route) {
 	}
 }
 
-// wait waits as long as a route takes, and says whether the link is still there.
+// wait applies the route's delay, and blocks while the route is held or the link is frozen. It
+// reports whether forwarding should continue.
 func (l *link) wait(r route) bool {
 	s := l.network.on(r)
 	if s.delay > 0 && !l.sleep(s.delay) {
@@ -138,7 +139,7 @@ func (l *link) sleep(d time.Duration) bool {
 	}
 }
 
-// reset ends a connection so that the peer sees a reset and not an end.
+// reset closes c with a TCP reset, so that the peer does not see EOF.
 func reset(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // fails only on a closed connection

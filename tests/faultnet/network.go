@@ -22,10 +22,10 @@ type Network struct {
 	}
 }
 
-// route is the way from one instance to another, whichever of the two has called.
+// route is one direction between two instances, whichever of them opened the connection.
 type route struct{ from, to string }
 
-// state is what happens on a route. changed is closed, and replaced, when that changes.
+// state has the faults of a route. changed is closed and replaced whenever they change.
 type state struct {
 	held    bool
 	delay   time.Duration
@@ -39,7 +39,7 @@ func New() *Network {
 	return n
 }
 
-// Attach gives an instance that listens at target an address, host:port, at which the others reach it.
+// Attach returns the host:port at which other instances reach an instance that listens at target.
 func (n *Network) Attach(instance, target string) (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -52,7 +52,7 @@ func (n *Network) Attach(instance, target string) (string, error) {
 	return l.Addr().String(), nil
 }
 
-// Close ends all connections and waits until nothing of the network runs.
+// Close ends all connections and waits for the network's goroutines.
 func (n *Network) Close() {
 	n.mu.Lock()
 	n.mu.closed = true
@@ -66,13 +66,13 @@ func (n *Network) Close() {
 	n.running.Wait()
 }
 
-// Hold stops what is on its way from one instance to another, until it is called with false.
+// Hold holds back the bytes from one instance to another, until it is called with false.
 // Connections that are opened meanwhile wait as well.
 func (n *Network) Hold(from, to string, on bool) {
 	n.change(route{from, to}, func(s *state) { s.held = on })
 }
 
-// Delay makes all that goes from one instance to another take d longer. 0 ends it.
+// Delay delays all traffic from one instance to another by d. A d of 0 removes the delay.
 func (n *Network) Delay(from, to string, d time.Duration) {
 	n.change(route{from, to}, func(s *state) { s.delay = d })
 }
@@ -82,9 +82,9 @@ func (n *Network) Cut(a, b string) int {
 	return n.cut(func(l *link) bool { return l.between(a, b) })
 }
 
-// Freeze stops all that goes over the present connections between two instances, for ever, and
-// returns how many there were. They stay open, and new ones work: as when a middlebox has forgotten
-// them.
+// Freeze permanently stops the traffic on the current connections between two instances, and
+// returns their number. They stay open and new connections work, as when a middlebox drops its
+// state.
 func (n *Network) Freeze(a, b string) (count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -158,14 +158,14 @@ func (n *Network) serve(from net.Conn, called, target string) {
 	defer l.end()
 	hello, err := l.greet()
 	if err != nil {
-		return // nobody of ours, or gone
+		return // the caller is not an instance, or has disconnected
 	}
 	if !l.wait(route{l.caller, called}) {
 		return
 	}
 	to, err := net.DialTimeout("tcp", target, 2*time.Second)
 	if err != nil {
-		return // nobody is there: the caller's connection is reset
+		return // the target is down, so the caller's connection is reset
 	}
 	if !l.joined(to) {
 		reset(to)

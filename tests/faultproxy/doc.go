@@ -1,10 +1,10 @@
-// Package faultproxy stands between a Kafka client and one broker and does what networks do: it
-// delays, swallows one direction, resets connections, and loses a request, half of it, or its
-// answer.
+// Package faultproxy injects network faults between a Kafka client and one broker. It delays
+// frames, drops one direction, resets connections, and loses a request, half of it, or its
+// response.
 //
-// It reads the frames of Kafka's protocol (a length, then for a request its kind and version), so
-// that a fault can hit a chosen kind of request at a chosen moment: the answer of an EndTxn that
-// the broker has carried out, say. It does not look into TLS.
+// It reads the frames of Kafka's protocol (a length, then for a request its API key and version),
+// so that a fault can hit a chosen kind of request at a chosen moment, such as the response to an
+// EndTxn that the broker has executed. It does not inspect TLS.
 //
 // Emulate makes the broker appear to support only the request versions of another product.
 //

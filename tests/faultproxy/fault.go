@@ -16,31 +16,32 @@ const (
 	LoseRequest Kind = "request lost"
 	// HalfRequest gives the broker half of the request, then resets both sides.
 	HalfRequest Kind = "half a request"
-	// LoseAnswer lets the broker carry the request out and resets the client's side in place of the answer.
+	// LoseAnswer lets the broker execute the request, and resets the client's connection instead of
+	// forwarding the response.
 	LoseAnswer Kind = "answer lost"
-	// HalfAnswer does the same after half of the answer.
+	// HalfAnswer does the same after half of the response.
 	HalfAnswer Kind = "half an answer"
 	// Late resets the client's side at once, and gives the request to the broker after Fault.Delay,
-	// when the client may long have tried again elsewhere.
+	// by which time the client may have retried elsewhere.
 	Late Kind = "request late"
-	// Slow keeps the request, and all behind it on its connection, for Fault.Delay.
+	// Slow holds the request, and all later ones on its connection, for Fault.Delay.
 	Slow Kind = "request slow"
 )
 
-// Fault is something to happen to requests.
+// Fault describes a fault to inject into requests.
 type Fault struct {
 	Kind Kind
-	// Requests are the kinds of request that it happens to; none means all.
+	// Requests are the API keys that the fault applies to. An empty list means all.
 	Requests []kmsg.Key
 	// After lets that many matching requests pass first.
 	After int
-	// Count ends the fault after so many hits; 0 means never.
+	// Count is the number of hits after which the fault ends. 0 means never.
 	Count int
 	// Delay is for Late and Slow.
 	Delay time.Duration
 }
 
-// Armed is a fault in force.
+// Armed is an active fault.
 type Armed struct {
 	fault Fault
 	proxy *Proxy
@@ -66,7 +67,7 @@ func (a *Armed) Disarm() {
 	a.proxy.mu.armed = slices.DeleteFunc(a.proxy.mu.armed, func(b *Armed) bool { return a == b })
 }
 
-// Inject puts a fault into force. Where several match a request, the oldest happens.
+// Inject activates a fault. If several match a request, the oldest applies.
 func (p *Proxy) Inject(f Fault) *Armed {
 	a := &Armed{fault: f, proxy: p, hit: make(chan struct{})}
 	p.mu.Lock()

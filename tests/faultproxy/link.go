@@ -18,13 +18,14 @@ const maxFrame = 100 << 20
 type link struct {
 	proxy          *Proxy
 	client, broker net.Conn
-	// torn says that something was swallowed; the proxy's lock guards it.
+	// torn is true if Swallow has dropped a frame. The proxy's lock guards it.
 	torn bool
 
 	mu sync.Mutex
-	// pending are the requests that the broker has and has not answered, in order: so it answers them.
+	// pending are the forwarded requests without a response, oldest first. The broker responds in
+	// that order.
 	pending []pending
-	// detached says that the client is gone while a request of its is still on the way.
+	// detached is true if the client was disconnected while one of its requests is still in flight.
 	detached bool
 }
 
@@ -73,7 +74,8 @@ func (l *link) requests() error {
 	}
 }
 
-// late gives a request to the broker when its client is gone, and waits for the answer, which tells that it is done.
+// late resets the client, and sends its request to the broker after fault.Delay. The connection to
+// the broker stays open until the response arrives.
 func (l *link) late(frame []byte, key kmsg.Key, correlation uint32, fault Fault) error {
 	l.mu.Lock()
 	l.detached = true
@@ -84,7 +86,7 @@ func (l *link) late(frame []byte, key kmsg.Key, correlation uint32, fault Fault)
 	if _, err := l.broker.Write(frame); err != nil {
 		return err
 	}
-	<-l.proxy.closing // answers ends the link before that
+	<-l.proxy.closing // l.answers resets the link when the response arrives
 	return nil
 }
 
@@ -161,7 +163,7 @@ func (l *link) reset() {
 	reset(l.broker)
 }
 
-// reset ends a connection so that the peer sees a reset and not an end.
+// reset closes c with a TCP reset, so that the peer does not see EOF.
 func reset(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // fails only on a closed connection

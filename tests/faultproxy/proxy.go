@@ -19,7 +19,8 @@ const (
 
 // Proxy forwards connections to one broker. Its methods may be called from any goroutine.
 //
-// It runs one goroutine that accepts, and two for each connection, one a direction. Close waits for all.
+// It runs one goroutine that accepts, and two for each connection, one per direction. Close waits
+// for all.
 type Proxy struct {
 	listener net.Listener
 	target   string
@@ -31,7 +32,8 @@ type Proxy struct {
 		armed []*Armed
 		hits  map[Kind]int
 		links map[*link]struct{}
-		// delay is what every frame of a direction waits; swallow says that a direction's frames vanish.
+		// delay and swallow are indexed by Direction: how long each frame waits, and whether frames
+		// are dropped.
 		delay   [2]time.Duration
 		swallow [2]bool
 		refuse  bool
@@ -57,7 +59,7 @@ func Listen(addr, target string) (*Proxy, error) {
 // Addr is where clients connect.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// Close resets all connections and waits until nothing of the proxy runs. Closing again does nothing.
+// Close resets all connections and waits for the proxy's goroutines. Closing again does nothing.
 func (p *Proxy) Close() {
 	p.mu.Lock()
 	again := p.mu.closed
@@ -72,16 +74,17 @@ func (p *Proxy) Close() {
 	p.running.Wait()
 }
 
-// Delay makes every frame of a direction wait, one after the other, on top of what the network takes. 0 ends it.
+// Delay holds each frame of a direction for d. The delays of consecutive frames add up. A d of 0
+// removes the delay.
 func (p *Proxy) Delay(way Direction, d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.mu.delay[way] = d
 }
 
-// Swallow makes the frames of a direction vanish while the connections stay: a route that fails one
-// way. When it ends, the connections that have lost something are reset, as their peers would do in
-// the end.
+// Swallow drops the frames of one direction while the connections stay open, like a one-way
+// partition. Turning it off resets the connections that lost a frame, as their peers eventually
+// would.
 func (p *Proxy) Swallow(way Direction, on bool) {
 	p.mu.Lock()
 	p.mu.swallow[way] = on
@@ -115,7 +118,7 @@ func (p *Proxy) Cut() int {
 	return len(links)
 }
 
-// Hits counts what Inject has made happen, by kind.
+// Hits returns how often each kind of injected fault has occurred.
 func (p *Proxy) Hits() map[Kind]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -186,7 +189,7 @@ func (p *Proxy) remove(l *link) {
 	delete(p.mu.links, l)
 }
 
-// pass waits as long as frames of this direction must, and says whether the frame goes on at all.
+// pass applies the direction's delay, and reports whether the frame is to be forwarded.
 func (p *Proxy) pass(l *link, way Direction) bool {
 	p.mu.Lock()
 	delay, swallow := p.mu.delay[way], p.mu.swallow[way]

@@ -15,12 +15,11 @@ import (
 	"time"
 )
 
-// Records is what limit and path process in one turn.
+// Records is the number of records that limit and path each process in one call.
 const Records = 1 << 16
 
-// Check fails b where path takes more than bound times the CPU of limit. Both process Records
-// records at each call, and begin with a call that does not count. The ratio is reported as
-// x-limit.
+// Check fails b if path takes more than bound times the CPU of limit. Both process Records records
+// at each call, and their first call is not measured. The ratio is reported as x-limit.
 func Check(b *testing.B, bound float64, limit, path func()) {
 	b.Helper()
 	CheckTurns(b, Records, bound, limit, path)
@@ -58,14 +57,14 @@ func median[T cmp.Ordered](turns []T) T {
 	return turns[len(turns)/2]
 }
 
-// cpu is the processor time that this process spends while f runs.
+// cpu returns the CPU time that this process spends while f runs.
 func cpu(f func()) time.Duration {
 	before := Processor()
 	f()
 	return Processor() - before
 }
 
-// Processor is the time that this process has spent on processors, its part of the kernel's included.
+// Processor returns the user and system CPU time of this process.
 func Processor() time.Duration {
 	var r syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r) // it cannot fail for the process itself

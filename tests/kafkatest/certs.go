@@ -39,7 +39,7 @@ func (a *authority) certificate() *pem.Block {
 	return &pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw}
 }
 
-// issue makes a certificate for both ends of a connection on this machine.
+// issue creates a certificate for localhost, which is valid for both servers and clients.
 func (a *authority) issue(t testing.TB, name string) (cert, key *pem.Block) {
 	t.Helper()
 	k, template := newKey(t), certificate(name)

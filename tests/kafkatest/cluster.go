@@ -17,7 +17,8 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
-// Cluster is a running Apache Kafka of one or three nodes, each broker and controller. Nodes count from 1.
+// Cluster is a running Apache Kafka of one or three nodes, each both a broker and a controller.
+// Nodes count from 1.
 type Cluster struct {
 	*Endpoint
 	script script
@@ -47,7 +48,7 @@ func Properties(lines ...string) Option {
 	return func(s *settings) { s.properties = append(s.properties, lines...) }
 }
 
-// In has the cluster keep its data below a folder, such as one in memory. The default is that for temporary files.
+// In sets the directory for the cluster's data, such as a tmpfs. The default is os.TempDir.
 func In(folder string) Option { return func(s *settings) { s.folder = folder } }
 
 // Private gives the test a cluster of its own, which ends with the test.
@@ -71,8 +72,7 @@ func (s settings) plain() bool {
 }
 
 // Start returns a cluster with every node up and ready. Tests of one process that ask for the same
-// options share it, so a test that must not meet what others left behind, or that leaves nodes
-// unusable, asks for Private.
+// options share it. Use Private if a test needs a clean cluster, or leaves nodes unusable.
 func Start(t testing.TB, opts ...Option) *Cluster {
 	t.Helper()
 	s := settings{nodes: 1}
@@ -108,7 +108,7 @@ func (c *Cluster) Resume(node int) { c.t.Helper(); c.script.must(c.t, "resume", 
 // Addr is the address of a node.
 func (c *Cluster) Addr(node int) string { return c.brokers[node-1] }
 
-// Pid is the process of a node, which runs.
+// Pid returns the process ID of a node, which must be running.
 func (c *Cluster) Pid(node int) int {
 	c.t.Helper()
 	lines := strings.Split(strings.TrimSpace(c.script.must(c.t, "status")), "\n")
@@ -123,7 +123,7 @@ func (c *Cluster) Pid(node int) int {
 // Nodes is the number of nodes.
 func (c *Cluster) Nodes() int { return len(c.brokers) }
 
-// addresses are those of a listener, by node.
+// addresses returns a listener's address on each node.
 func (c *Cluster) addresses(listener string) []string {
 	c.t.Helper()
 	var all []string
@@ -169,17 +169,20 @@ func (s script) must(t testing.TB, name string, args ...any) string {
 	return string(out)
 }
 
-// clusters are those that the tests of this process share; `go test` has no other place for what outlives a test.
+// clusters has the clusters that the tests of this process share. It is global because they outlive
+// a single test.
 var clusters = registry{byKey: make(map[string]script)}
 
 type registry struct {
 	sync.Mutex
 	byKey map[string]script
-	// guarded are the ends of the pipes whose closing, with this process, wipes the clusters.
+	// guarded keeps the pipes to the guard processes open. When this process exits, the pipes close
+	// and the guards wipe the clusters.
 	guarded []io.Closer
 }
 
-// get returns the cluster with these settings, which may not run yet, and puts it under guard.
+// get returns the cluster with these settings, which may not be running yet. It starts a guard
+// process for a new cluster.
 func (r *registry) get(s settings) (script, error) {
 	if dir := os.Getenv("WEIR_TEST_CLUSTERS"); dir != "" && s.plain() && !s.private {
 		return script{s.env(filepath.Join(dir, fmt.Sprintf("nodes-%d", s.nodes)))}, nil
@@ -207,7 +210,8 @@ func (r *registry) get(s settings) (script, error) {
 	return run, nil
 }
 
-// start brings up the nodes that are down, for one test after the other: several may want the same cluster at once.
+// start starts the nodes that are down. Calls are serialized, because several tests may want the
+// same cluster at once.
 func (r *registry) start(t testing.TB, run script) (brokers string) {
 	t.Helper()
 	r.Lock()
@@ -223,7 +227,7 @@ func (r *registry) guard(run script) error {
 	defer ours.Close()
 	cmd := run.command("guard")
 	cmd.Stdin = ours
-	// An interrupt at the terminal must not reach it before its work is done.
+	// An interrupt at the terminal must not kill the guard before it has wiped the cluster.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return err

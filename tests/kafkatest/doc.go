@@ -18,8 +18,8 @@
 // # Who ends the brokers
 //
 // The tests of one package share a cluster for each set of options, because a start takes seconds.
-// It ends with the process of the tests, however that ends: a guard process holds the other end of
-// a pipe and wipes the cluster when the pipe breaks. WEIR_TEST_CLUSTERS names a folder where
-// clusters started with kafka.sh are kept running between runs, as NAME/ with the name that Nodes
-// gives (nodes-1, nodes-3); Start uses those, with no guard, where no other option is asked for.
+// The cluster stops when the test process exits, even after a crash: a guard process holds the
+// other end of a pipe, and wipes the cluster when the pipe closes. To keep clusters running between
+// runs, start them with kafka.sh in the subdirectories nodes-1 and nodes-3 of the directory that
+// WEIR_TEST_CLUSTERS names. Start uses those, without a guard, if Nodes is the only option.
 package kafkatest

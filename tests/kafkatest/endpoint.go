@@ -13,12 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Patience is how long the helpers wait for a broker to do what it should, elections included,
-// before they fail the test.
+// Patience is how long the helpers wait for a broker, including elections, before they fail the
+// test.
 const Patience = 60 * time.Second
 
-// Endpoint is a Kafka that a test talks to. Its methods fail the test that it was made for; they are for the goroutine
-// of that test.
+// Endpoint is a Kafka that a test talks to. Its methods fail the test that it was made for, and
+// must be called on that test's goroutine.
 type Endpoint struct {
 	t       testing.TB
 	brokers []string
@@ -80,7 +80,7 @@ func (e *Endpoint) Until(what string, try func(context.Context) error) {
 }
 
 // CreateTopic creates a topic and waits until each of its partitions has a leader. The name gets a
-// random end, so that tests that share a cluster share no topic; the whole name is returned.
+// random suffix, so that tests that share a cluster share no topic; the whole name is returned.
 // Settings are "name=value"; replication is the cluster's default unless a setting "replication=n"
 // says otherwise.
 func (e *Endpoint) CreateTopic(name string, partitions int, settings ...string) string {
@@ -90,7 +90,7 @@ func (e *Endpoint) CreateTopic(name string, partitions int, settings ...string) 
 	return topic
 }
 
-// CreateExactTopic is CreateTopic without the random end.
+// CreateExactTopic is CreateTopic without the random suffix.
 func (e *Endpoint) CreateExactTopic(topic string, partitions int, settings ...string) {
 	e.t.Helper()
 	req, want := kmsg.NewPtrCreateTopicsRequest(), kmsg.NewCreateTopicsRequestTopic()
@@ -114,8 +114,8 @@ func (e *Endpoint) CreateExactTopic(topic string, partitions int, settings ...st
 	e.awaitLeaders(topic, partitions)
 }
 
-// ask sends a request and fails the test where there is no answer or the code in it is an error.
-// what is for the message.
+// ask sends a request, and fails the test if there is no response or it has an error code. what
+// describes the request in the message.
 func ask[R any](e *Endpoint, what string, send func(context.Context, kmsg.Requestor) (R, error), code func(R) int16) {
 	e.t.Helper()
 	ctx, cancel := e.context()
@@ -129,8 +129,8 @@ func ask[R any](e *Endpoint, what string, send func(context.Context, kmsg.Reques
 	}
 }
 
-// awaitLeaders waits until every broker knows a leader of each of a topic's partitions: each hears
-// of a new topic by itself.
+// awaitLeaders waits until every broker knows a leader of each of a topic's partitions. Brokers
+// learn of a new topic independently.
 func (e *Endpoint) awaitLeaders(topic string, partitions int) {
 	e.t.Helper()
 	e.Until("leaders of "+topic, func(ctx context.Context) error {
@@ -157,7 +157,7 @@ func (e *Endpoint) AddPartitions(topic string, total int) {
 	ask(e, "add partitions to "+topic, req.RequestWith,
 		func(resp *kmsg.CreatePartitionsResponse) int16 { return resp.Topics[0].ErrorCode })
 	e.awaitLeaders(topic, total)
-	e.client = e.open() // the client before goes on believing in the old count for a while
+	e.client = e.open() // the old client caches the partition count
 	e.t.Cleanup(e.client.Close)
 }
 
@@ -176,7 +176,7 @@ func (e *Endpoint) DeleteTopic(topic string) {
 		}
 		return nil
 	})
-	e.client = e.open() // the client before goes on believing in the old topic's id for a while
+	e.client = e.open() // the old client caches the topic ID
 	e.t.Cleanup(e.client.Close)
 }
 
@@ -219,8 +219,8 @@ func (e *Endpoint) InSync() {
 	})
 }
 
-// leaders returns the leaders of a topic's partitions, of which there must be at least the number
-// given, each with a leader.
+// leaders returns the leader of each partition of a topic. It fails if one has no leader, or if the
+// topic has fewer than the given number of partitions.
 func (e *Endpoint) leaders(ctx context.Context, topic string, partitions int) (map[int32]int32, error) {
 	return leaders(ctx, e.client, topic, partitions)
 }

@@ -9,15 +9,15 @@ import (
 // proxyListener is the listener that advertises the address of a fault proxy.
 const proxyListener = "FAULTY:PLAINTEXT:PROXY"
 
-// ProxiedCluster is a cluster with a fault proxy before each node. The Endpoint's own client, and
-// the nodes among themselves, do not pass through them.
+// ProxiedCluster is a cluster with a fault proxy in front of each node. The Endpoint's own client,
+// and the nodes among themselves, do not pass through them.
 type ProxiedCluster struct {
 	*Cluster
-	// Proxies are those before nodes 1, 2, …; Proxy gives one by node.
+	// Proxies has the proxy of node n at index n-1.
 	Proxies []*faultproxy.Proxy
 }
 
-// Proxied starts a cluster with a fault proxy before each node. The proxies end with the test.
+// Proxied starts a cluster with a fault proxy in front of each node. The proxies end with the test.
 func Proxied(t testing.TB, opts ...Option) *ProxiedCluster {
 	t.Helper()
 	c := &ProxiedCluster{
@@ -35,7 +35,7 @@ func Proxied(t testing.TB, opts ...Option) *ProxiedCluster {
 	return c
 }
 
-// Proxy is the one before a node.
+// Proxy returns the proxy of a node.
 func (c *ProxiedCluster) Proxy(node int) *faultproxy.Proxy { return c.Proxies[node-1] }
 
 // ProxyBrokers are the bootstrap addresses that lead through the proxies.
@@ -47,7 +47,7 @@ func (c *ProxiedCluster) ProxyBrokers() []string {
 	return all
 }
 
-// Hits counts the faults that all proxies have made happen, by kind.
+// Hits counts the faults that all proxies have injected, by kind.
 func (c *ProxiedCluster) Hits() map[faultproxy.Kind]int {
 	all := make(map[faultproxy.Kind]int)
 	for _, p := range c.Proxies {

@@ -16,7 +16,8 @@ import (
 type Offsets struct {
 	// Start is the first offset kept.
 	Start int64
-	// LastStable is the offset up to which every transaction is settled: read_committed readers stop there.
+	// LastStable is the offset up to which every transaction is committed or aborted:
+	// read_committed readers stop there.
 	LastStable int64
 	// High is the high watermark, the offset of the next record.
 	High int64
@@ -63,7 +64,8 @@ func (e *Endpoint) offsets(ctx context.Context, topic string) (map[int32]Offsets
 		}
 		return nil
 	}
-	// The last stable offset first: a write between two requests must not make it seem to have caught up.
+	// Read the last stable offset first. Otherwise a write between the two requests could make it
+	// appear to have reached the high watermark.
 	if err := list(latest, 1, func(o *Offsets, v int64) { o.LastStable = v }); err != nil {
 		return nil, err
 	}
@@ -91,8 +93,9 @@ func (e *Endpoint) Settled(topic string) map[int32]Offsets {
 	return found
 }
 
-// ReadCommitted returns all committed records of a topic by partition and offset. It waits until every transaction is
-// settled and then reads to the high watermark: reading to either limit alone would cut the end off.
+// ReadCommitted returns all committed records of a topic by partition and offset. It waits until no
+// transaction is open, and then reads to the high watermark: reading to either limit alone would
+// cut the end off.
 func (e *Endpoint) ReadCommitted(topic string) []Record {
 	e.t.Helper()
 	return e.read(topic, e.Settled(topic), kgo.ReadCommitted())

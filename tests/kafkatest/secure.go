@@ -20,8 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// SecureCluster is a cluster of its own that also listens with TLS and with logins, and checks
-// rights. Its plain listener stays open with every right.
+// SecureCluster is a private cluster that also has TLS and SASL listeners, and enforces ACLs. Its
+// plaintext listener stays open, with all permissions.
 type SecureCluster struct {
 	*Cluster
 	// TLS, MutualTLS, Login and LoginTLS are bootstrap addresses: TLS alone, TLS with a client
@@ -32,19 +32,19 @@ type SecureCluster struct {
 	CA, OtherCA string
 	// ClientCert and ClientKey are the PEM files of a client; its principal is User:CN=weir.
 	ClientCert, ClientKey string
-	// Tokens gives tokens for OAUTHBEARER against client credentials.
+	// Tokens issues OAUTHBEARER tokens in exchange for client credentials.
 	Tokens TokenServer
 }
 
-// The logins of a SecureCluster. User has every right, Guest has none until Allow gives it some.
-// Both have the password.
+// The logins of a SecureCluster. User is a super user. Guest has no permissions until Allow grants
+// some. Both use Password.
 const (
 	User     = "weir"
 	Guest    = "guest"
 	Password = `p@ss "word"\1`
 )
 
-// Secure starts a cluster of its own with listeners for every kind of connection.
+// Secure starts a private cluster with listeners for every kind of connection.
 func Secure(t testing.TB, opts ...Option) *SecureCluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -128,13 +128,14 @@ func (s *SecureCluster) scramUser(name string, mechanism int8, h func() hash.Has
 		func(resp *kmsg.AlterUserSCRAMCredentialsResponse) int16 { return resp.Results[0].ErrorCode })
 }
 
-// Allow gives a user a right on what has exactly this name, or on everything of the kind where name is "*".
+// Allow adds an ACL that allows user the operation op on the named resource. The name "*" matches
+// every resource of that kind.
 func (s *SecureCluster) Allow(user string, kind kmsg.ACLResourceType, name string, op kmsg.ACLOperation) {
 	s.t.Helper()
 	s.rule(user, kind, name, op, kmsg.ACLPermissionTypeAllow)
 }
 
-// Deny takes a right away, whatever is allowed, until the function that it returns is called.
+// Deny adds an ACL that denies an operation, which overrides Allow. Calling lift removes the ACL.
 func (s *SecureCluster) Deny(user string, kind kmsg.ACLResourceType, name string, op kmsg.ACLOperation) (lift func()) {
 	s.t.Helper()
 	s.rule(user, kind, name, op, kmsg.ACLPermissionTypeDeny)
@@ -176,7 +177,7 @@ func newTokenServer(t testing.TB) TokenServer {
 	return s
 }
 
-// give answers with an unsigned token, good for an hour, whose subject is the client.
+// give responds with an unsigned token, valid for an hour, whose subject is the client.
 func (s TokenServer) give(w http.ResponseWriter, r *http.Request) {
 	id, secret, ok := r.BasicAuth()
 	if !ok {
@@ -193,5 +194,5 @@ func (s TokenServer) give(w http.ResponseWriter, r *http.Request) {
 	token := base64.RawURLEncoding.EncodeToString([]byte(`{"alg": "none"}`)) + "." +
 		base64.RawURLEncoding.EncodeToString([]byte(claims)) + "."
 	answer := map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": 3600}
-	_ = json.NewEncoder(w).Encode(answer) // the client that went away gets no token
+	_ = json.NewEncoder(w).Encode(answer) // fails only if the client has disconnected
 }

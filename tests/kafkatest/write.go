@@ -17,7 +17,7 @@ type Record struct {
 	Offset     int64
 	Key, Value []byte
 	Headers    []record.Header
-	// Time is the timestamp, now where it is zero.
+	// Time is the timestamp. The zero value means now.
 	Time time.Time
 }
 
@@ -55,7 +55,7 @@ func (e *Endpoint) Produce(topic string, records ...Record) {
 	e.write(e.client, topic, records)
 }
 
-// Txn is a transactional producer with an id of its own. Several of them, used in turns, interleave
+// Txn is a transactional producer with its own transactional ID. Several of them can interleave
 // their transactions in a partition.
 type Txn struct {
 	e  *Endpoint
@@ -63,8 +63,8 @@ type Txn struct {
 	id string
 }
 
-// Transactional opens a producer; it is closed, and what it left open aborted, when the test ends.
-// Opening it fences an older producer with the same id.
+// Transactional opens a producer, which is closed when the test ends. It fences an older producer
+// with the same ID.
 func (e *Endpoint) Transactional(id string) *Txn {
 	e.t.Helper()
 	c := e.open(kgo.TransactionalID(id), kgo.TransactionTimeout(Patience))

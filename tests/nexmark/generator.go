@@ -129,7 +129,7 @@ func (g *generator) bid(n int, at int64) Bid {
 	return b
 }
 
-// id chooses one of so many existing IDs: the hot one with the given probability, else an active one.
+// id chooses one of the existing IDs: the hot one with the given probability, else an active one.
 func (g *generator) id(existing, active int, hot float64) int64 {
 	if g.random.Float64() < hot {
 		return firstID + int64((existing-1)/hotEvery*hotEvery)

@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/tests/servicetest"
 )
 
-// A call is not polled while its earlier results wait in the replay queue. If those waited for the call
-// to have room, the job would stand still for ever.
+// A call is not polled while its earlier results wait in the replay queue. If those waited for the
+// call to have capacity, the job would deadlock.
 func TestAFullCallDoesNotBlockItsOwnResults(t *testing.T) {
 	t.Parallel()
 	locked := func(e try) bool { return e.key == "stuck" && e.tries == 0 }

@@ -1,4 +1,4 @@
-// Package planted shows that the checker is sharp: it runs a weir with each planted bug (package
-// internal/testhook/planted), a job with it under kills and faults, and demands that the check is
-// red, as it is green under the same for weir itself.
+// Package planted shows that the checker detects bugs. It runs a job under kills and faults with
+// each planted bug (package internal/testhook/planted), and expects the check to fail. The same run
+// without a bug must pass.
 package planted

@@ -60,8 +60,8 @@ type job struct {
 	instances []*instance.Instance
 	topics    verify.Topics
 	kills     int
-	// outages is how often all instances were killed; commits has whoever waits for it know that a
-	// transaction is about to be committed.
+	// outages counts the kills of all instances. commits signals that a transaction is about to be
+	// committed.
 	outages int
 	commits chan struct{}
 	// stateDirs are those of a cluster's instances that lose them once.
@@ -70,7 +70,7 @@ type job struct {
 	store string
 }
 
-// newJob prepares a job that so many instances of the binary run, all with the same bug.
+// newJob prepares a job with the given number of instances, which all run binary with the same bug.
 func newJob(t *testing.T, binary string, instances int, bug string) *job {
 	t.Helper()
 	j := &job{cluster: kafkatest.Fake(t), commits: make(chan struct{}),

@@ -1,5 +1,5 @@
-// Package ports gives tests addresses to listen at that stay theirs while nobody listens there, as
-// between two starts of an instance.
+// Package ports gives tests listen addresses that stay reserved while nothing listens on them, for
+// example between two starts of an instance.
 package ports
 
 import (
@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// The ports lie below those of the brokers (tests/broker/kafka.sh), and below the range that
-// outgoing connections get theirs from. Each process of tests has a block of its own, and keeps
-// others from it by listening at the first port.
+// The ports lie below those of the brokers (tests/broker/kafka.sh), and below the ephemeral range.
+// Each test process reserves a block of ports by listening on its first port.
 const (
 	lowest = 10_000
 	blocks = 25
@@ -25,7 +24,8 @@ var block struct {
 	given int
 }
 
-// Free returns an address that no other test has. It comes again when all others of the block have been given.
+// Free returns an address that no other test has. An address is reused only after the rest of the
+// block.
 func Free(t testing.TB) string {
 	t.Helper()
 	block.Lock()
@@ -55,7 +55,7 @@ func claim(t testing.TB) {
 	t.Fatalf("all ports from %d to %d are taken", lowest, lowest+blocks*size-1)
 }
 
-// listen returns nil where somebody else listens.
+// listen returns nil if the port is in use.
 func listen(port int) net.Listener {
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {

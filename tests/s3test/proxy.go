@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Proxy stands before a server and has some requests fail, in ways that a client must live with.
+// Proxy forwards requests to a server, and fails some in ways that a client must tolerate.
 type Proxy struct {
 	// URL is its address.
 	URL  string
@@ -25,13 +25,14 @@ type Proxy struct {
 		random *rand.Rand
 		share  float64
 		faults map[string]int
-		// held is the end of the name of an object whose next write is kept back; came is closed then.
+		// held is the name suffix given to Hold. came is closed when a matching write arrives.
 		held string
 		came chan struct{}
 	}
 }
 
-// Fail starts a proxy before the server. Each request fails with the probability share, drawn from seed.
+// Fail starts a proxy in front of the server. Each request fails with the probability share, drawn
+// from seed.
 func (s *Server) Fail(t testing.TB, seed uint64, share float64) *Proxy {
 	t.Helper()
 	to, err := url.Parse(s.URL)
@@ -41,7 +42,7 @@ func (s *Server) Fail(t testing.TB, seed uint64, share float64) *Proxy {
 	p := &Proxy{next: &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(to)
-			r.Out.Host = r.In.Host // which is signed
+			r.Out.Host = r.In.Host // the signature covers the host
 		},
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo),
 	}}
@@ -61,7 +62,7 @@ func (p *Proxy) Set(share float64) {
 	p.mu.share = share
 }
 
-// Faults says how often each fault came.
+// Faults returns how often each fault has occurred.
 func (p *Proxy) Faults() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,8 +73,8 @@ func (p *Proxy) Faults() map[string]int {
 	return all
 }
 
-// Hold keeps the next write of an object back whose name ends so, and tells when it has come:
-// whoever sent it gets no answer.
+// Hold blocks the next write of an object whose name ends with name. The sender gets no response.
+// came is closed when that write arrives.
 func (p *Proxy) Hold(name string) (came <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,7 +102,7 @@ const (
 	halfAnswer  = "connection cut in the middle of the answer"
 )
 
-// slowness is how late an answer can come.
+// slowness is the maximum delay of a slow response.
 const slowness = 500 * time.Millisecond
 
 func (p *Proxy) draw() (fault string, delay time.Duration) {
@@ -116,10 +117,10 @@ func (p *Proxy) draw() (fault string, delay time.Duration) {
 	return fault, time.Duration(p.mu.random.Int64N(int64(slowness)))
 }
 
-// ServeHTTP passes a request on, or has it fail.
+// ServeHTTP forwards a request, or injects a fault.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if p.holds(r) {
-		_, _ = io.Copy(io.Discard, r.Body) // the end of the connection is noticed after that only
+		_, _ = io.Copy(io.Discard, r.Body) // the server notices a disconnect only after the body is read
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	}
@@ -148,7 +149,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.next.ServeHTTP(w, r)
 }
 
-// wait keeps an answer back; that it comes late is what is tried.
+// wait delays a response. The delay is the fault under test.
 func wait(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):

@@ -30,14 +30,14 @@ const (
 type Server struct {
 	// URL is its address.
 	URL string
-	// Dir is the bucket as a folder.
+	// Dir is the directory that holds the bucket.
 	Dir string
 }
 
-// startTime is what a start may take on a busy machine.
+// startTime is the startup timeout, which allows for a busy machine.
 const startTime = 30 * time.Second
 
-// Start installs the server at the first call on a machine, and starts one.
+// Start starts a server. The first call on a machine installs versitygw.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	install := exec.Command(testrun.File("tests/s3test/versitygw.sh"))
@@ -74,7 +74,8 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// Objects returns the names of all objects as they are on the server's disk, and of what uploads have left there.
+// Objects returns the names of all objects on the server's disk, including the leftovers of
+// uploads.
 func (s *Server) Objects(t testing.TB) (names []string) {
 	t.Helper()
 	err := filepath.WalkDir(s.Dir, func(path string, entry fs.DirEntry, err error) error {

@@ -4,10 +4,10 @@
 //
 // The instances are real (sidecar.Job), the broker is kfake, the connections between instances go
 // through faultnet. A seed draws the plan of faults; it is printed with a failure, and the same
-// seed gives the same plan. What the scheduler makes of it is not the same each time: a seed that
-// has failed may have to run a few times to fail again.
+// seed gives the same plan. Goroutine scheduling still varies, so a seed that has failed may have
+// to run a few times to fail again.
 //
-// kfake is kinder than Kafka, so what is tested is membership, control, exchange and recovery;
-// tests/chaos does the same with processes and real brokers. `make sim SEED=7 ROUNDS=200` runs
-// long.
+// kfake is more lenient than Kafka, so these tests cover membership, control, exchange and
+// recovery; tests/chaos does the same with processes and real brokers. `make sim SEED=7 ROUNDS=200`
+// runs long.
 package sim

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// TestTwoWorkersThatDoNotReachEachOther, for good, while the coordinator reaches both: it goes on with one of them.
+// TestTwoWorkersThatDoNotReachEachOther permanently separates two workers that the coordinator
+// still reaches. The job must continue with one of them.
 func TestTwoWorkersThatDoNotReachEachOther(t *testing.T) {
 	t.Parallel()
 	j := newJob(t, scene{instances: 3, backend: statestore.Pebble}, logFile(t, 1<<32))

@@ -185,7 +185,7 @@ sinks:
 		process := j.start()
 		write()
 		awaitRows(t, e, topic, n)
-		write() // the kill meets these records on their way
+		write() // these records are in flight at the kill
 		must(t, process.Kill())
 	}
 	process := j.start()

@@ -83,7 +83,7 @@ type loop struct {
 	inFlight          chan struct{}
 	sent              sync.WaitGroup
 	pending           [][]*sarama.Record
-	// failed is the first answer that was no success.
+	// failed is the first error in a produce response.
 	failed atomic.Pointer[error]
 }
 
@@ -130,7 +130,7 @@ func (l *loop) load() error {
 	return l.finish(l.topic)
 }
 
-// finish writes what is left and waits for the answers.
+// finish writes the remaining records and waits for the responses.
 func (l *loop) finish(topic string) error {
 	for {
 		more, err := l.flush(topic, 1)
@@ -152,7 +152,8 @@ func (l *loop) failure() error {
 	return nil
 }
 
-// flush writes, in one request, a batch of each partition that has gathered enough.
+// flush sends one request, with a batch for each partition whose pending records number least or
+// more.
 func (l *loop) flush(topic string, least int) (more bool, err error) {
 	req := &sarama.ProduceRequest{Version: 8, RequiredAcks: sarama.WaitForAll, Timeout: 10_000}
 	for p, rs := range l.pending {
@@ -200,7 +201,7 @@ func (l *loop) answered(resp *sarama.ProduceResponse, err error) {
 	l.sent.Done()
 }
 
-// warm is the share of the records after which the clock starts.
+// warm sets the warm-up: timing starts after 1/warm of the records.
 const warm = 5
 
 // run is the bare loop. It returns µs of CPU per record.
@@ -257,7 +258,7 @@ func (l *loop) read(offsets []int64, counts *table) (n int, err error) {
 	return n, nil
 }
 
-// cpu is what this process has used.
+// cpu returns the CPU time that this process has used.
 func cpu() time.Duration {
 	var r syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r) // it cannot fail for the process itself

@@ -19,19 +19,19 @@ type bench struct {
 	*broker
 	gate
 	outlook
-	// dir is for what a run leaves behind, and goes when all is done.
+	// dir holds the files of the runs, and is deleted at the end.
 	dir string
-	// logs is the broker's.
+	// logs is the broker's directory.
 	logs string
-	// warm says that the broker has had many records, practised that it has had many commits.
+	// warm is true once warmRecords has run, and practised once warmCommits has.
 	warm, practised bool
 }
 
-// task is a workload as far as it is still to be done.
+// task is the part of a workload that remains to be measured.
 type task struct {
 	workload
 	about session
-	// had are results of before that count.
+	// had are the earlier results that are kept.
 	had   []result
 	cells []cell
 }
@@ -60,7 +60,7 @@ func (b *bench) all(ctx context.Context, chosen []workload) error {
 	return nil
 }
 
-// task finds out what is left of a workload.
+// task returns the part of w that remains to be measured.
 func (b *bench) task(ctx context.Context, w workload) (t task, err error) {
 	t.workload = w
 	if t.about, err = b.session(ctx, w); err != nil {
@@ -75,7 +75,7 @@ func (b *bench) task(ctx context.Context, w workload) (t task, err error) {
 	return t, nil
 }
 
-// missing are the cells of all turns without those that have run.
+// missing returns the cells of all repetitions, except those with a result in had.
 func (o options) missing(w workload, had []result) (all []cell) {
 	type run struct {
 		system   string
@@ -99,7 +99,7 @@ func (o options) missing(w workload, had []result) (all []cell) {
 	return all
 }
 
-// workload measures what is left of one and publishes what came out, even where it is cut off.
+// workload measures the cells of t and publishes the results, even if it is interrupted.
 func (b *bench) workload(ctx context.Context, t task) (err error) {
 	r := &report{session: t.about, results: t.had, dir: b.out}
 	if len(t.cells) > 0 {
@@ -136,7 +136,7 @@ func (b *bench) systems(ctx context.Context, t task, r *report) error {
 				return err
 			}
 		}
-		began := time.Now() // without the wait for others
+		began := time.Now() // excludes the wait for the lock
 		one, err := b.one(ctx, in, c)
 		if err == nil {
 			b.did(c, time.Since(began))
@@ -150,7 +150,7 @@ func (b *bench) systems(ctx context.Context, t task, r *report) error {
 	return b.remove(ctx, in)
 }
 
-// provide makes the input of a workload.
+// provide creates and fills the input topic of a workload.
 func (b *bench) provide(ctx context.Context, in string, w workload) error {
 	if err := b.create(ctx, in, w.partitions()); err != nil {
 		return err
@@ -175,8 +175,8 @@ func (b *bench) session(ctx context.Context, w workload) (session, error) {
 	return s, nil
 }
 
-// one measures one cell with topics and folders of its own. What goes wrong with the system makes
-// the result void; an error is the bench's own.
+// one measures one cell, with its own topics and directories. A failure of the system under test
+// makes the result void. An error means that the harness failed.
 func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 	defer b.leave()
 	app := fmt.Sprintf("peers-%08x", rand.Uint32())
@@ -216,7 +216,7 @@ func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 	return r, errors.Join(ctx.Err(), proc.Pin(ctx, os.Getpid(), proc.AllCores), b.remove(ctx, app))
 }
 
-// preloaded measures a cell whose input waits for it.
+// preloaded measures a cell whose whole input is already in the topic.
 func (b *bench) preloaded(ctx context.Context, c cell, j job, r *result) error {
 	p, err := b.start(ctx, c, j)
 	if err != nil {
@@ -227,7 +227,8 @@ func (b *bench) preloaded(ctx context.Context, c cell, j job, r *result) error {
 	return b.conclude(ctx, c, j, r, w, p.end(err))
 }
 
-// conclude makes a result of what was watched until a fault, if any, and has the oracle judge the output.
+// conclude fills r from the observations in w, and checks the output with the oracle. If the run
+// failed with fault, it returns that without checking.
 func (b *bench) conclude(ctx context.Context, c cell, j job, r *result, w watched, fault error) (err error) {
 	r.PeakMB = w.peakMB
 	if len(w.moments) > 0 {
@@ -241,7 +242,7 @@ func (b *bench) conclude(ctx context.Context, c cell, j job, r *result, w watche
 	}
 	o := newOracle(c.workload)
 	if counts, ok := o.(*countOracle); ok {
-		counts.cut = w.cut // nothing else is cut short
+		counts.cut = w.cut // only counting runs are cut short
 	}
 	if err := b.judge(ctx, j.out, o); err != nil {
 		return err

@@ -26,27 +26,29 @@ type broker struct {
 	addr   string
 	pid    int
 	client *kgo.Client
-	// data has a folder for each partition.
+	// data has a directory for each partition.
 	data string
-	// guard wipes the broker once its input ends, with this process or before.
+	// guard is a process that wipes the broker when guardInput closes, at the latest when this
+	// process exits.
 	guard      *exec.Cmd
 	guardInput io.Closer
-	// partitions has the number of them by topic.
+	// partitions maps each topic to its partition count.
 	partitions sync.Map
 }
 
 // width is the number of partitions of a topic.
 func (b *broker) width(topic string) int {
 	n, _ := b.partitions.Load(topic)
-	return n.(int) // it was created here
+	return n.(int) // create has stored it
 }
 
-// brokerJava has the broker stand still for well under a hundredth of the time, or that would be
-// everybody's 99th percentile. On one core a collection takes more than the goal of 20 ms in
-// Kafka's own start script, so with that G1 makes its young generation as small as it may, and
-// collects ten times as often. There is one thread for it, as the broker is pinned once it has
-// started, and all of the heap from the start: a virtual machine has to get each new page from its
-// host.
+// brokerJava has the JVM flags that keep the broker's GC pauses well under 1% of the time.
+// Otherwise the pauses would set every system's 99th percentile.
+//
+// The young generation has a fixed size. On one core a collection exceeds the 20 ms goal of Kafka's
+// start script, so G1 would shrink that generation and collect ten times as often. There is one GC
+// thread, because the broker is pinned to a core after it starts. The whole heap is touched at the
+// start, because a virtual machine must get each new page from its host.
 const brokerJava = "-Xms" + brokerHeap +
 	" -Xmn512m -XX:-UseSerialGC -XX:+UseG1GC -XX:ParallelGCThreads=1 -XX:+AlwaysPreTouch"
 
@@ -61,7 +63,7 @@ func startBroker(ctx context.Context, root, dir string) (*broker, error) {
 		return cmd
 	}
 	b := &broker{data: filepath.Join(dir, "1", "data"), guard: script("guard")}
-	b.guard.Cancel = func() error { return nil } // its input ends anyway, and then it has work to do
+	b.guard.Cancel = func() error { return nil } // it must survive to wipe the broker
 	b.guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	var err error
 	if b.guardInput, err = b.guard.StdinPipe(); err != nil {
@@ -96,7 +98,7 @@ func (b *broker) close() error {
 	return errors.Join(b.guardInput.Close(), b.guard.Wait())
 }
 
-// patience bounds what the broker has to do between two runs.
+// patience is the timeout for the broker's work between two runs.
 const patience = time.Minute
 
 // create makes a topic, with settings such as "retention.bytes=1000", and waits until all its partitions answer.
@@ -131,8 +133,8 @@ func (b *broker) create(ctx context.Context, topic string, partitions int, setti
 	return fmt.Errorf("create topic %s: %w", topic, err)
 }
 
-// remove deletes all topics whose names begin with prefix, and waits until their files are gone:
-// the next run may need the room, and is not to pay for that.
+// remove deletes all topics whose names begin with prefix, and waits until their files are gone.
+// The next run may need the disk space, and must not be charged for the deletion.
 func (b *broker) remove(ctx context.Context, prefix string) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -169,7 +171,7 @@ func (b *broker) remove(ctx context.Context, prefix string) error {
 	return fmt.Errorf("delete topics %s*: %w", prefix, err)
 }
 
-// committed are the offsets of a topic's partitions up to which a read_committed reader gets.
+// committed returns the last stable offset of each partition of a topic.
 func (b *broker) committed(ctx context.Context, topic string) ([]int64, error) {
 	req, one := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopic()
 	req.ReplicaID, req.IsolationLevel, one.Topic = -1, 1, topic

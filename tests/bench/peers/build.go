@@ -16,17 +16,17 @@ import (
 	"strings"
 )
 
-// built is where the programs are.
+// built has the paths of the compiled programs.
 type built struct {
 	weir, franz string
-	// runs is the Weir that is measured.
+	// runs is the Weir binary that is measured.
 	runs string
-	// jvm is the folder with a folder for each module of java/.
+	// jvm is a directory with a subdirectory for each module of java/.
 	jvm string
 }
 
-// build makes the programs from root, the project's folder, and puts them below dir. A Weir that is
-// to be profiled has symbols as well, which make its file larger and nothing else.
+// build compiles the programs from the project in root into dir. If profiled is set, it also builds
+// a Weir with symbols, which affect only the file size.
 func build(ctx context.Context, root, dir string, profiled bool) (*built, error) {
 	b := &built{weir: filepath.Join(dir, "weir"), franz: filepath.Join(dir, "franz"), jvm: filepath.Join(dir, "java")}
 	b.runs = b.weir
@@ -51,7 +51,7 @@ func compile(ctx context.Context, root, file, pkg, flags string) error {
 	return loud(cmd)
 }
 
-// loud runs a command whose output is for whoever waits.
+// loud runs a command with its output on standard error.
 func loud(cmd *exec.Cmd) error {
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if err := cmd.Run(); err != nil {
@@ -60,8 +60,8 @@ func loud(cmd *exec.Cmd) error {
 	return nil
 }
 
-// installed is the size of all that a program needs to run, in megabytes: its libraries, and a
-// runtime of Java for some.
+// installed returns the megabytes that a program needs to run, including its libraries and any Java
+// runtime.
 func (b *built) installed(ctx context.Context, p program) (mb float64, err error) {
 	switch p {
 	case runsStreams, runsFlink:
@@ -77,7 +77,7 @@ func (b *built) installed(ctx context.Context, p program) (mb float64, err error
 	}
 }
 
-// javaHome is where the Java lies that runs.
+// javaHome returns the home directory of the java command.
 func javaHome(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "java", "-XshowSettings:properties", "-version").CombinedOutput()
 	for line := range strings.Lines(string(out)) {
@@ -88,7 +88,8 @@ func javaHome(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("java does not say where it is: %w", err)
 }
 
-// size is that of a file, or of all below a folder but for what only a compiler needs, in megabytes.
+// size returns the megabytes of a file or a directory tree. It omits the files that only a Java
+// compiler needs.
 func size(at string) (mb float64, err error) {
 	err = filepath.WalkDir(at, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() || d.Name() == "ct.sym" || d.Name() == "src.zip" {
@@ -103,12 +104,12 @@ func size(at string) (mb float64, err error) {
 	return mb, err
 }
 
-// sources names the last commit that changed Weir itself, and says if there is more than that.
+// sources names the last commit that changed Weir itself, and notes any uncommitted changes.
 func sources(ctx context.Context, root string) string {
 	git := func(args ...string) string {
 		cmd := exec.CommandContext(ctx, "git", append(args, "--", ".", ":!docs", ":!tests", ":!*.md", ":!Makefile")...)
 		cmd.Dir = root
-		out, _ := cmd.Output() // sources without a history have no name
+		out, _ := cmd.Output() // outside a git repository the name is empty
 		return strings.TrimSpace(string(out))
 	}
 	name := git("log", "-1", "--format=%h")
@@ -118,16 +119,16 @@ func sources(ctx context.Context, root string) string {
 	return name
 }
 
-// telling are the libraries whose versions results name.
+// telling lists the libraries whose versions are recorded with the results.
 var telling = []string{
 	"kafka-streams-", "flink-runtime-", "flink-connector-kafka-", "kafka-clients-", "rocksdbjni-", "frocksdbjni-",
 }
 
-// linked names the releases of modules that a Go program was built with.
+// linked returns the versions of the given modules in a Go binary.
 func linked(file string, modules ...string) (all []string) {
 	info, err := buildinfo.ReadFile(file)
 	if err != nil {
-		return nil // as for a library that is not there
+		return nil // treated like a missing library
 	}
 	for _, d := range info.Deps {
 		if slices.Contains(modules, d.Path) {
@@ -137,7 +138,7 @@ func linked(file string, modules ...string) (all []string) {
 	return all
 }
 
-// versions names what took part: the sources that Weir was built from, and the releases of everything else.
+// versions returns Weir's commit, and the versions of the other programs and runtimes.
 func (b *built) versions(ctx context.Context, root string) (all []string) {
 	all = append(all, "Weir "+sources(ctx, root), runtime.Version())
 	all = append(all, linked(b.franz, "github.com/twmb/franz-go")...)

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// checkpoints are how many a system has completed, and what they took in seconds, as it says
-// itself: in all, and until each subtask had acknowledged them.
+// checkpoints is a system's own report of its completed checkpoints: their number, their total
+// duration, and the total time until all subtasks had acknowledged. Times are in seconds.
 type checkpoints struct{ n, seconds, acknowledged float64 }
 
-// mean is what one took since an earlier reading.
+// mean returns the mean durations of the checkpoints since an earlier reading.
 func (c checkpoints) mean(before checkpoints) (seconds, acknowledged float64) {
 	n := c.n - before.n
 	if n == 0 {
@@ -23,7 +23,7 @@ func (c checkpoints) mean(before checkpoints) (seconds, acknowledged float64) {
 	return (c.seconds - before.seconds) / n, (c.acknowledged - before.acknowledged) / n
 }
 
-// checkpoints asks the system. Kafka Streams has none.
+// checkpoints queries the system's checkpoint statistics. Kafka Streams has none.
 func (j job) checkpoints(ctx context.Context, of program) (c checkpoints, err error) {
 	switch of {
 	case runsWeir:
@@ -39,7 +39,7 @@ func (j job) checkpoints(ctx context.Context, of program) (c checkpoints, err er
 	return c, nil
 }
 
-// metrics are the values of those of Weir whose names end like this.
+// metrics returns the values of the Weir metrics whose names end with the given strings.
 func (j job) metrics(ctx context.Context, names ...string) (values []float64, err error) {
 	text, err := j.get(ctx, "/metrics")
 	if err != nil {
@@ -73,7 +73,7 @@ func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
 	return checkpoints{stats.Counts.Completed, seconds, seconds}, err
 }
 
-// getJSON is get for an answer in JSON.
+// getJSON calls get and decodes the JSON response into answer.
 func (j job) getJSON(ctx context.Context, path string, answer any) error {
 	text, err := j.get(ctx, path)
 	if err != nil {
@@ -82,7 +82,7 @@ func (j job) getJSON(ctx context.Context, path string, answer any) error {
 	return json.Unmarshal(text, answer)
 }
 
-// get asks the system over HTTP.
+// get sends a GET request to the system and returns the response body.
 func (j job) get(ctx context.Context, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

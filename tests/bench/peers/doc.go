@@ -12,13 +12,11 @@
 //
 // # The parts
 //
-// A workload has systems and intervals; each combination is a cell, and a run of it a result
-// (bench.go). Where the input waits for the system, the committed end of the output is watched
-// against processor time (watch.go); where it comes at a pace, latencies are taken (stream.go,
-// latency.go). Where a workload has steps, Weir does each of them alone: they tell what there being
-// more of something costs. An oracle judges the output of every run (oracle.go). Results are lines
-// of JSON (result.go), of which tables and plots are made.
+// A workload has systems and commit intervals. Each combination is a cell, and each run of a cell
+// gives a result (bench.go). With preloaded input, the harness samples the committed output and the
+// CPU time (watch.go). With paced input, it measures latency (stream.go, latency.go). The steps of
+// a scaling workload vary one parameter, and only Weir runs them. An oracle checks the output of
+// every run (oracle.go). Results are JSON lines (result.go), from which tables and plots are made.
 //
-// Another system is another case in built.command (system.go): a program that copies or counts, and
-// that is all it has to know.
+// To add a system, write a program that copies or counts, and extend built.command (system.go).
 package main

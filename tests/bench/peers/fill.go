@@ -9,14 +9,15 @@ import (
 )
 
 const (
-	// linger is how long a record waits for others, the default of Kafka's Java client since release 4.0.
+	// linger is how long a record waits for its batch to fill. It is the default of Kafka's Java
+	// client since release 4.0.
 	linger = 5 * time.Millisecond
 	// batchBytes is the size of a full record batch.
 	batchBytes = 256 << 10
 )
 
-// producer writes as Kafka's Java client does, into a partition by murmur2 of the key. Batches may
-// be larger than its own.
+// producer returns a client that partitions by the murmur2 hash of the key, like Kafka's Java
+// client. Its batches may be larger than that client's.
 func (b *broker) producer(topic string) (*kgo.Client, error) {
 	return kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic(topic),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)),

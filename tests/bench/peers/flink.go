@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// flinkRecovery has a lost process noticed at the first heartbeat that does not reach it, a silent
-// one when the others give it up, and the job started again at once, from the survivors' own copies
-// of their state.
+// flinkRecovery tunes Flink for fast recovery. A dead process is detected at the first failed
+// heartbeat, and a silent one after the same timeout as in the other systems. The job restarts at
+// once, from the survivors' local state.
 var flinkRecovery = []string{
 	"flink.heartbeat.interval=250ms", "flink.heartbeat.rpc-failure-threshold=1", "flink.heartbeat.timeout=6s",
 	"flink.restart-strategy.type=fixed-delay", "flink.restart-strategy.fixed-delay.delay=100ms",
@@ -17,14 +17,15 @@ var flinkRecovery = []string{
 	"flink.execution.state-recovery.from-local=true",
 }
 
-// clusterHeap is that of each process of a cluster, which has a part of the work.
+// clusterHeap is the heap size of each process in a Flink cluster, which does only part of the
+// work.
 const clusterHeap = "512m"
 
-// managed says whether the instances are Flink's task managers. Their job manager is one more
+// managed reports whether the instances are Flink's task managers. Their job manager is one more
 // process, the last one, and is not killed.
 func (s system) managed() bool { return s.program == runsFlink && s.instances > 1 }
 
-// processes are all that a system has where one is killed.
+// processes returns the number of processes in a kill workload.
 func (s system) processes() int {
 	if s.managed() {
 		return s.instances + 1
@@ -32,7 +33,7 @@ func (s system) processes() int {
 	return s.instances
 }
 
-// role tells a process of Flink's cluster what it is there.
+// role returns the arguments that give a process its role in the Flink cluster.
 func (j job) role() []string {
 	workers := len(j.peers) - 1
 	args := []string{"manager=" + j.peers[workers], fmt.Sprint("workers=", workers)}

@@ -45,7 +45,8 @@ func TestTheLastProcessManages(t *testing.T) {
 	}
 }
 
-// TestManyCountsGetSmallTables, without which Flink all but stands still. Other states are left as Flink has them.
+// TestManyCountsGetSmallTables checks that workloads with many keys get small SSTables, without
+// which Flink nearly stalls. The others keep Flink's default.
 func TestManyCountsGetSmallTables(t *testing.T) {
 	const setting = "flink.state.backend.rocksdb.compaction.level.target-file-size-base=16mb"
 	for _, w := range workloads() {

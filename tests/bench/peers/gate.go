@@ -9,19 +9,19 @@ import (
 	"time"
 )
 
-// gate lets those who measure on one machine take turns, as far as they heed the same lock file.
+// gate serializes the benchmarks on one machine that use the same lock file.
 type gate struct {
-	// path is the lock file, empty where there is none.
+	// path is the lock file, or empty for no locking.
 	path  string
 	held  *os.File
 	since time.Time
 }
 
-// stay is how long the lock is kept over several runs: others should not wait for long, and not
-// come between any two runs either.
+// stay is how long the lock is held across consecutive runs. Other benchmarks should neither wait
+// long nor cut in after every run.
 const stay = 3 * time.Minute
 
-// enter waits until nobody else measures.
+// enter acquires the lock, unless it is already held.
 func (g *gate) enter(ctx context.Context) error {
 	if g.path == "" || g.held != nil {
 		return nil
@@ -34,7 +34,7 @@ func (g *gate) enter(ctx context.Context) error {
 	go func() { got <- syscall.Flock(int(f.Fd()), syscall.LOCK_EX) }()
 	select {
 	case err = <-got:
-	case <-ctx.Done(): // the process ends, and what waits with it
+	case <-ctx.Done(): // the goroutine ends when the process exits
 		return ctx.Err()
 	}
 	if err != nil {
@@ -44,12 +44,13 @@ func (g *gate) enter(ctx context.Context) error {
 	return nil
 }
 
-// leave ends a run. The lock ends with the process at the latest.
+// leave is called after a run, and releases the lock if it has been held for stay. The exit of the
+// process also releases it.
 func (g *gate) leave() {
 	if g.held == nil || time.Since(g.since) < stay {
 		return
 	}
-	_ = g.held.Close()                 // which releases it
-	time.Sleep(500 * time.Millisecond) // whoever waits must get it before this process asks again
+	_ = g.held.Close()                 // releases the lock
+	time.Sleep(500 * time.Millisecond) // let a waiting process get the lock first
 	g.held = nil
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
-// growth writes the input of a state that is built and then changed, as far as the system keeps up.
+// growth writes input that first builds a large state and then updates it. It slows down if the
+// system does not keep up.
 type growth struct {
 	*bench
 	cell
@@ -22,19 +23,19 @@ type growth struct {
 	records *input
 	client  *kgo.Client
 	written int64
-	// from and to are the checkpoints at the begin and the end of the changes.
+	// from and to are the checkpoint statistics at the start and the end of the updates.
 	from, to checkpoints
-	// built is when the changes begin, from the start of the process.
+	// built is the time from the start of the process to the first update.
 	built time.Duration
 }
 
-// ahead is how many records wait at most while a state is built.
+// ahead returns the maximum backlog, in records, while the state is built.
 func (c cell) ahead() int64 { return 400_000 * int64(1+c.interval/(5*time.Second)) }
 
-// grown measures a cell whose state is built first: of interest is what changes cost then.
+// grown builds the state of a cell, and then measures the cost of updating it.
 func (b *bench) grown(ctx context.Context, c cell, j job, r *result) error {
-	// Of the input the broker keeps little more than is waiting. All of it would take the place of
-	// the state in the page cache, which brokers have for themselves as a rule.
+	// The broker retains little more than the backlog. The whole input would push the state out of
+	// the page cache, which a job does not usually share with a broker.
 	kept := 3 * c.ahead() * largeBytes / int64(c.partitions())
 	if err := b.create(ctx, j.in, c.partitions(), fmt.Sprint("retention.bytes=", kept), "segment.bytes=16777216",
 		"file.delete.delay.ms=1000"); err != nil {
@@ -94,7 +95,8 @@ func (g *growth) send(ctx context.Context) (err error) {
 	defer ticks.Stop()
 	for end := time.Now().Add(g.changes()); g.written < g.cell.records && time.Now().Before(end); {
 		<-ticks.C
-		// Results come once in an interval. Whoever is seconds behind that is given nothing for a moment.
+		// Results appear once per interval. The input pauses if the system lags by some seconds
+		// more.
 		behind := each * steps * int64(3+2*g.interval/time.Second)
 		if err := g.caughtUp(ctx, behind); err != nil {
 			return err
@@ -102,18 +104,18 @@ func (g *growth) send(ctx context.Context) (err error) {
 		g.write(ctx, min(each, g.cell.records-g.written))
 	}
 	g.to, err = g.checkpoints(ctx, g.program)
-	g.over.Store(g.written < g.cell.records) // it does not keep up, and what is left tells nothing more
+	g.over.Store(g.written < g.cell.records) // the system lags, and the rest would show nothing new
 	return errors.Join(err, g.client.Flush(ctx))
 }
 
 func (g *growth) write(ctx context.Context, n int64) {
 	for range n {
-		g.client.Produce(ctx, g.records.next(), nil) // one that fails is missing in the end
+		g.client.Produce(ctx, g.records.next(), nil) // a failed write shows up as a missing result
 	}
 	g.written += n
 }
 
-// caughtUp waits until no more than so many records lack a committed result.
+// caughtUp waits until the number of records without a committed result is at most behind.
 func (g *growth) caughtUp(ctx context.Context, behind int64) error {
 	for {
 		ends, err := g.committed(ctx, g.out)

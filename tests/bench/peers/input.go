@@ -10,7 +10,8 @@ import (
 type input struct {
 	keys   *draw
 	number int64
-	// noise is what large values are cut out of, so that a state store cannot compress them.
+	// noise is random text. Large values are slices of it, so that a state store cannot compress
+	// them.
 	noise []byte
 	cuts  draw
 }
@@ -20,7 +21,7 @@ func newInput(w workload) *input {
 	if w.work == keeping {
 		const enough = 1 << 20 // more than a block of any store
 		for range enough {
-			in.noise = append(in.noise, ' '+byte(in.cuts.random()%95)) // text, which all systems take
+			in.noise = append(in.noise, ' '+byte(in.cuts.random()%95)) // printable, so that all systems accept it
 		}
 	}
 	return in
@@ -37,7 +38,7 @@ func (in *input) next() *kgo.Record {
 	return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, key), Value: value}
 }
 
-// newRecord is a record with a small value, which begins with its number.
+// newRecord returns a record with a small value that begins with number.
 func newRecord(key uint64, number int64) *kgo.Record {
 	b := make([]byte, 8+valueBytes)
 	binary.BigEndian.PutUint64(b, key)

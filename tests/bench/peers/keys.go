@@ -1,10 +1,12 @@
 package main
 
-// draw is a stream of keys from 0 to n-1 that is the same at each run, so that the oracle can draw it again.
+// draw generates keys from 0 to n-1. The sequence is the same in each run, so the oracle can
+// reproduce it.
 type draw struct {
 	state uint64
 	n     uint64
-	// first is the next of the keys that come once before any comes again, n where there are none of those.
+	// first is the next key of an initial pass through all keys. It is n after that pass, or if
+	// there is none.
 	first uint64
 }
 

@@ -12,25 +12,27 @@ import (
 	"github.com/weirstream/weir/tests/bench/proc"
 )
 
-// outage is what it costs that a process is killed, in seconds from then.
+// outage is the time without results after a process is killed, in seconds since the kill.
 type outage struct {
-	// Back is when every partition had the result of a record that came after the kill, those of the victim at last.
+	// Back is when every partition, including the victim's, had the result of a record sent after
+	// the kill.
 	Back float64 `json:"back_s,omitempty"`
 	// First is when the first partition had one.
 	First float64 `json:"first_back_s,omitempty"`
 }
 
-// killing kills a process amid a stream, once results come steadily, and sees when they come again.
+// killing kills a process once results arrive steadily, and measures when they resume.
 type killing struct {
-	// usual is how old a result may be while everything is well.
+	// usual is the highest latency of a healthy system.
 	usual time.Duration
-	// after is the time from a result to the kill. Results come right behind a commit, when there
-	// is least to be done again.
+	// after is the delay from a result to the kill. Results appear just after a commit, when a kill
+	// would leave the least work to repeat.
 	after time.Duration
-	// aim finds the victim, which must not count as time without it.
+	// aim chooses the victim. It is separate from kill, so that its duration is not part of the
+	// outage.
 	aim, kill func()
 	at        time.Time
-	// fresh is when the record was due whose result came last, by partition.
+	// fresh has, for each partition, the scheduled send time of the record with the latest result.
 	fresh [partitions]time.Time
 	back  [partitions]time.Duration
 }
@@ -69,7 +71,7 @@ type members struct {
 	victim int
 }
 
-// join starts all processes, each with a folder of its own.
+// join starts all processes, each with a directory of its own.
 func (m *members) join(ctx context.Context, j job) error {
 	for i := range m.processes() {
 		own := j
@@ -117,7 +119,7 @@ func (m *members) aim(ctx context.Context) error {
 	return errors.New("no instance has the role of the victim")
 }
 
-// lose kills the victim. One that is alone comes back at once.
+// lose kills the victim. A single instance is restarted at once.
 func (m *members) lose(ctx context.Context) error {
 	_ = m.all[m.victim].end(nil)
 	if m.instances > 1 {
@@ -131,7 +133,8 @@ func (m *members) lose(ctx context.Context) error {
 	return err
 }
 
-// survived fails where a process has ended that was not killed: its loss would be in the outage.
+// survived fails if a process has exited without being killed, because that would distort the
+// outage.
 func (m *members) survived() error {
 	for i, p := range m.all {
 		if _, running := proc.Used(p.cmd.Process.Pid); !running && (i != m.victim || m.instances == 1) {
@@ -141,13 +144,14 @@ func (m *members) survived() error {
 	return nil
 }
 
-// killed measures a cell of which a process is killed.
+// killed measures a cell in which a process is killed.
 func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 	if err := b.create(ctx, j.in, c.partitions()); err != nil {
 		return err
 	}
 	if c.managed() {
-		// four JVMs on one core compile for so long that results may not come steadily before the usual input ends
+		// Four JVMs on one core compile for so long that the usual input may end before results are
+		// steady.
 		c.records *= 2
 	}
 	m := &members{bench: b, cell: c}

@@ -10,51 +10,51 @@ import (
 )
 
 const (
-	// pace is how many records are sent each second as a rule, whatever comes back.
+	// pace is the default input rate in records per second. The sender does not wait for results.
 	pace = 20_000
-	// shortest is the least number of records, for a JVM takes its time to start.
+	// shortest is the minimum number of records, because a JVM starts slowly.
 	shortest = 15 * pace
 )
 
-// latency is what a record takes from the moment that it was to be sent to the moment that a
-// read_committed reader has its result.
+// latency is the time from a record's scheduled send time until a read_committed consumer has its
+// result.
 type latency struct {
 	P50  float64 `json:"p50_ms,omitempty"`
 	P99  float64 `json:"p99_ms,omitempty"`
 	P999 float64 `json:"p999_ms,omitempty"`
-	// Offered is how many records came each second.
+	// Offered is the input rate in records per second.
 	Offered float64 `json:"offered_per_s,omitempty"`
-	// Cores is how much of one the system used, while latencies were taken. BrokerCores is the same
-	// of the broker, for load and reader as well.
+	// Cores is the share of a core that the system used during the measurement. BrokerCores is the
+	// broker's share, including its work for the sender and the receiver.
 	Cores       float64 `json:"cores,omitempty"`
 	BrokerCores float64 `json:"broker_cores,omitempty"`
-	// Late is how long a record waited to be sent at worst, which is in the latencies.
+	// Late is the longest delay in sending a record. The latencies include it.
 	Late float64 `json:"sender_late_ms,omitempty"`
-	// Behind says that latencies grew all along, so that they tell how long the run was.
+	// Behind is true if latency kept growing. The figures then reflect only the length of the run.
 	Behind bool `json:"fell_behind,omitempty"`
 }
 
-// latencies are those of the records that count, in milliseconds.
+// latencies has the latency of each measured record, in milliseconds.
 type latencies struct{ ms []float64 }
 
 func (l *latencies) take(_ int32, due, now time.Time) {
 	l.ms = append(l.ms, now.Sub(due).Seconds()*1000)
 }
 
-// grow says that the last quarter of the results took a second longer than the first.
+// grow reports whether the median of the last quarter exceeds that of the first by over a second.
 func (l *latencies) grow() bool {
 	quarter := max(1, len(l.ms)/4)
 	return newSpread(l.ms[len(l.ms)-quarter:]).median > newSpread(l.ms[:quarter]).median+1000
 }
 
-// quantiles are the latencies that 50, 99 and 99.9 % of the records kept.
+// quantiles returns the 50th, 99th and 99.9th percentiles.
 func (l *latencies) quantiles() (p50, p99, p999 float64) {
 	sorted := slices.Sorted(slices.Values(l.ms))
 	at := func(share float64) float64 { return sorted[int(share*float64(len(sorted)-1))] }
 	return at(0.5), at(0.99), at(0.999)
 }
 
-// paced measures a cell whose input comes while it runs.
+// paced measures a cell whose input arrives at a fixed rate during the run.
 func (b *bench) paced(ctx context.Context, c cell, j job, r *result) error {
 	if err := b.create(ctx, j.in, c.partitions()); err != nil {
 		return err

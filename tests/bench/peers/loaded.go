@@ -13,27 +13,28 @@ import (
 )
 
 const (
-	// loadShare is how much a loaded system has to do of what it can.
+	// loadShare is the input rate of a loaded system, as a share of its peak rate.
 	loadShare = 0.8
-	// leads is how much of its load a system gets at once before that begins. A JVM compiles
-	// meanwhile; under the load it would fall behind by that, and take minutes to catch up with
-	// what is left of its core.
+	// leads is how much input a system gets in one burst before the paced load begins. A JVM
+	// compiles during the burst. Compiling under load would leave a backlog that takes minutes to
+	// clear.
 	leads = 30 * time.Second
-	// loadLasts is how long the load lasts then, of which the first third does not count.
+	// loadLasts is the duration of the paced load. Its first third is not measured.
 	loadLasts = 30 * time.Second
 )
 
-// loading is how many records a paced workload brings.
+// loading determines the input rate of a paced workload.
 type loading struct {
-	// loaded names the workload whose results tell that: each system gets a share of its own rate
-	// there, or all alike half of that of the slowest.
+	// loaded names the workload whose results give the peak rates. Each system gets a share of its
+	// own peak. If alike is set, all get half the peak of the slowest system.
 	loaded string
 	alike  bool
-	// rate is in records a second, once it is known. lead is how many records are worked off before.
+	// rate is in records per second, once it is known. lead is the number of records in the initial
+	// burst.
 	rate, lead int64
 }
 
-// at is the workload with a load of so many records a second.
+// at returns the workload with an input of rate records per second.
 func (w workload) at(rate float64) workload {
 	w.rate = int64(rate)
 	w.lead = min(w.rate*int64(leads/time.Second), warm)
@@ -41,7 +42,7 @@ func (w workload) at(rate float64) workload {
 	return w
 }
 
-// withLoads gives cells their loads, where results of before tell those.
+// withLoads sets the input rate of the cells that derive it from earlier results.
 func (o options) withLoads(cells []cell) error {
 	for i, c := range cells {
 		if c.loaded == "" {
@@ -56,7 +57,7 @@ func (o options) withLoads(cells []cell) error {
 	return nil
 }
 
-// offered is how many records a second a cell gets.
+// offered returns the input rate of a cell, in records per second.
 func (o options) offered(c cell) (float64, error) {
 	if !c.alike {
 		peak, err := o.peak(c)
@@ -73,7 +74,7 @@ func (o options) offered(c cell) (float64, error) {
 	return slowest / 2, nil
 }
 
-// peak is how many records a second a system has done of the same work, by the results of the longest interval.
+// peak returns the system's records per second in the workload c.loaded, at the longest interval.
 func (o options) peak(c cell) (float64, error) {
 	r, err := readReport(o.out, c.loaded)
 	if err != nil {

@@ -74,7 +74,7 @@ func run(ctx context.Context, args []string) error {
 	return errors.Join(b.all(ctx, chosen), b.broker.close(), os.RemoveAll(b.dir), os.RemoveAll(b.logs))
 }
 
-// chosen are the workloads that were asked for, in that order.
+// chosen returns the requested workloads, in the order given.
 func (o options) chosen() (chosen []workload, err error) {
 	all, names := workloads(), []string(nil)
 	for _, w := range all {
@@ -136,7 +136,7 @@ func (o options) redrawn(all []workload) error {
 	return nil
 }
 
-// measures says whether there is anything to do in a workload.
+// measures reports whether the flags select any cell of w.
 func (o options) measures(w workload) bool {
 	return len(o.missing(w, nil)) > 0
 }
@@ -147,7 +147,7 @@ func (o options) wanted(s system) bool {
 		func(part string) bool { return strings.Contains(name, part) })
 }
 
-// open builds what is measured and starts the broker.
+// open builds the programs and starts the broker.
 func (o options) open(ctx context.Context) (*bench, error) {
 	cache, err := filepath.Abs(filepath.Join(o.root, ".cache", "peers"))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 type oracle interface {
 	// see takes the next record of a partition.
 	see(*kgo.Record)
-	// verdict is nil where every record had its effect exactly once and in order.
+	// verdict returns nil if every record took effect exactly once and in order.
 	verdict() error
 }
 
@@ -24,7 +24,7 @@ func newOracle(w workload) oracle {
 	return &copyOracle{records: w.records, seen: make([]uint64, w.records/64+1), last: make([]int64, w.partitions())}
 }
 
-// judge reads all of a topic that is committed and has the oracle judge it.
+// judge passes all committed records of a topic to the oracle, and returns its verdict.
 func (b *broker) judge(ctx context.Context, topic string, o oracle) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*patience)
 	defer cancel()
@@ -71,7 +71,8 @@ func (b *broker) read(ctx context.Context, topic string, see func(*kgo.Record)) 
 	return nil
 }
 
-// copyOracle wants each number of the input once, and in order within a partition, for copies keep theirs.
+// copyOracle expects each record number of the input once. Numbers must ascend within a partition,
+// because a copy keeps its partition.
 type copyOracle struct {
 	records, lost, doubled, late, strange int64
 	// seen has a bit for each number.
@@ -110,10 +111,11 @@ func (o *copyOracle) verdict() error {
 		o.lost, o.doubled, o.late, o.strange)
 }
 
-// countOracle wants the counts 1, 2, 3 and so on of each key, up to the number of its records in the input.
+// countOracle expects the counts 1, 2, 3 and so on of each key, up to the number of its records in
+// the input.
 type countOracle struct {
 	w workload
-	// cut says that the system was ended before all records were done: the last counts of a key may not have come then.
+	// cut is true if the system was stopped early. The last counts of a key may then be missing.
 	cut bool
 	// seen is the last count of each key.
 	seen  []uint32
@@ -147,7 +149,7 @@ func (o *countOracle) verdict() error {
 	return o.surplus()
 }
 
-// left takes the records of the input from the counts, and returns how many had none.
+// left subtracts the input records from the counts seen, and returns how many were not counted.
 func (o *countOracle) left() (missing int64) {
 	keys := newDraw(o.w)
 	for range o.w.records {

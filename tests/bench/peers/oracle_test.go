@@ -72,7 +72,7 @@ func TestACountThatWasCutShort(t *testing.T) {
 	}
 }
 
-// one is a record with a count that is larger by so many.
+// one returns a copy of r with more added to its count.
 func one(r *kgo.Record, more uint64) *kgo.Record {
 	return &kgo.Record{Key: r.Key, Value: binary.BigEndian.AppendUint64(nil, binary.BigEndian.Uint64(r.Value)+more)}
 }

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// outlook tells whoever waits how much is left to be done.
+// outlook estimates the remaining time for progress messages.
 type outlook struct {
 	runs, done int
-	// left is what the other runs take by guess; took is what those that are done took, and guessed what they were to.
+	// left is the estimate for the remaining runs. took is the actual time of the finished runs,
+	// and guessed was their estimate.
 	left, took, guessed time.Duration
 }
 
-// guess is about how long a run takes on a machine that does nothing else, its start and the check
-// of its output included.
+// guess estimates the duration of a run on an idle machine, including startup and the output check.
 func (c cell) guess() time.Duration {
 	each := 2 * time.Microsecond
 	switch {
@@ -48,7 +48,8 @@ func (o *outlook) did(c cell, took time.Duration) {
 	o.took += took
 }
 
-// String corrects the guess by what runs have taken so far; the first ones say little of the others.
+// String formats the progress. It corrects the estimate by the finished runs, and damps the
+// correction while they are few.
 func (o outlook) String() string {
 	const trust = time.Minute
 	left := float64(o.left) * float64(o.took+trust) / float64(o.guessed+trust)

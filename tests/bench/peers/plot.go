@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// drawing is an SVG that grows.
+// drawing is an SVG under construction.
 type drawing struct{ bytes.Buffer }
 
 const (
 	plotWidth = 760
-	// labels is the room at the left of bars.
+	// labels is the width of the labels to the left of the bars.
 	labels   = 270
 	ink      = "#24292f"
 	faint    = "#d0d7de"
@@ -31,7 +31,7 @@ func (d *drawing) line(x1, y1, x2, y2 float64, colour string, width float64) {
 
 func (d *drawing) text(x, y float64, anchor, colour, text string) {
 	fmt.Fprintf(d, "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\" fill=\"%s\">", x, y, anchor, colour)
-	_ = xml.EscapeText(d, []byte(text)) // a buffer takes everything
+	_ = xml.EscapeText(d, []byte(text)) // writing to a buffer cannot fail
 	d.WriteString("</text>\n")
 }
 
@@ -42,7 +42,7 @@ func (d *drawing) save(file string, height float64) error {
 	return os.WriteFile(file, []byte(head+d.String()+"</svg>\n"), 0o644)
 }
 
-// plot draws what matters most of a workload next to its results.
+// plot draws the main metric of a workload into file.
 func (r *report) plot(file string) error {
 	var rows []*row
 	for _, one := range r.rows() {
@@ -56,7 +56,7 @@ func (r *report) plot(file string) error {
 	return bars(file, r.possible()[0], rows)
 }
 
-// bars has one for each row, with the least and the most as a thin line.
+// bars draws a bar for each row, with a thin line from the minimum to the maximum.
 func bars(file string, c column, rows []*row) error {
 	const step, top = 22, 40
 	most := 0.0
@@ -88,7 +88,7 @@ func bars(file string, c column, rows []*row) error {
 	return d.save(file, y+10)
 }
 
-// lines has one for each system, over the interval. Both axes are logarithmic.
+// lines draws a line for each system, against the commit interval. Both axes are logarithmic.
 func lines(file string, c column, rows []*row) error {
 	const left, right, top, bottom = 60, plotWidth - 190, 40, 380
 	d := &drawing{}

@@ -43,7 +43,7 @@ func (b *bench) start(ctx context.Context, c cell, j job) (*process, error) {
 
 var errEnded = errors.New("the process has ended")
 
-// during does work that waits for the process, and ends that when the process does.
+// during runs work with a context that is canceled if the process exits.
 func (p *process) during(ctx context.Context, work func(context.Context) error) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -62,7 +62,7 @@ func (p *process) during(ctx context.Context, work func(context.Context) error) 
 // resting is the share of a core that a process without input stays below, checkpoints included.
 const resting = 0.3
 
-// awaitRest returns when the process has rested for so long.
+// awaitRest waits until the CPU use of the process averages less than resting over span.
 func (p *process) awaitRest(ctx context.Context, span time.Duration) error {
 	err := awaitBelow(ctx, span, resting, func() float64 {
 		seconds, _ := proc.Used(p.cmd.Process.Pid)
@@ -84,10 +84,11 @@ func awaitBelow(ctx context.Context, span time.Duration, rate float64, counter f
 	}
 }
 
-// end kills the process, for what counts is committed, and adds what it said to a fault.
+// end kills the process, which is safe because only committed results count. If fault is not nil,
+// end returns it with the last output of the process.
 func (p *process) end(fault error) error {
 	_ = p.cmd.Process.Kill() // it may have ended by itself
-	_ = p.cmd.Wait()         // killed is what it is
+	_ = p.cmd.Wait()         // the error only reports the kill
 	if fault == nil {
 		return nil
 	}
@@ -95,7 +96,7 @@ func (p *process) end(fault error) error {
 	return fmt.Errorf("%w; it said: %s", fault, said[max(0, len(said)-1000):])
 }
 
-// profile has perf sample Weir until that ends.
+// profile starts perf, which samples Weir until Weir exits.
 func (b *bench) profile(c cell, pid int) {
 	if b.perf == "" || c.program != runsWeir {
 		return
@@ -110,7 +111,7 @@ func (b *bench) profile(c cell, pid int) {
 	go func() { _ = cmd.Wait() }() // it ends with the process that it watches
 }
 
-// freePort is one that a program may listen at.
+// freePort returns an unused TCP port on loopback.
 func freePort(ctx context.Context) (int, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// receiver reads results as a read_committed consumer, to tell when they come. Whether they are
-// right the oracle says afterwards, with another client.
+// receiver reads results as a read_committed consumer, to time their arrival. The oracle checks
+// them afterwards, with another client.
 type receiver struct {
 	endpoint
 	next    wire.FetchRequest
@@ -23,11 +23,11 @@ type receiver struct {
 	records []record.Record
 	// seen is how many results have come.
 	seen int64
-	// markers are the times at which transactions were seen to have ended in the first partition.
+	// markers are the arrival times of the transaction markers in the first partition.
 	markers []time.Time
 }
 
-// between is the mean time from one of the markers to the next, 0 without two.
+// between returns the mean time between markers, or 0 if there are fewer than two.
 func (r *receiver) between() time.Duration {
 	gaps := len(r.markers) - 1
 	if gaps < 1 {
@@ -46,7 +46,7 @@ func newReceiver(from endpoint, w workload) *receiver {
 	return r
 }
 
-// receive hands results to take, with the time at which they came, until so many are seen.
+// receive passes results and their arrival time to take. It returns when r.seen reaches until.
 func (r *receiver) receive(ctx context.Context, until int64, take func([]record.Record, time.Time)) error {
 	for r.seen < until {
 		resp, err := kafka.CallConn(ctx, r.cluster, kafka.Fetch, r.addr,

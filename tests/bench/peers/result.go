@@ -26,23 +26,25 @@ type session struct {
 	Installed map[string]float64 `json:"installed_mb,omitempty"`
 }
 
-// result is one run, and one line.
+// result describes one run. It is one line of the results file.
 type result struct {
 	System string `json:"system"`
-	// Asked is the time between two commits that the system was told, in milliseconds.
+	// Asked is the configured commit interval, in milliseconds.
 	Asked int64 `json:"interval_ms,omitempty"`
 	// Void says why the run does not count.
 	Void string `json:"void,omitempty"`
-	// Done is the share of the records after which the run was cut short, 0 where it was not.
+	// Done is the share of the records after which the run was cut short, or 0 for a complete run.
 	Done float64 `json:"done,omitempty"`
 	figures
 	latency
 	outage
-	// PeakMB is the most memory that was resident, FirstCommit the seconds from exec to the first committed record.
+	// PeakMB is the peak resident memory. FirstCommit is the seconds from exec to the first
+	// committed record.
 	PeakMB      float64 `json:"peak_mb,omitempty"`
 	FirstCommit float64 `json:"first_commit_s,omitempty"`
-	// Checkpoint is what one takes in seconds, by the system's own account. Weir's ends with its
-	// commit, Flink's when all subtasks have acknowledged it; Acknowledged is that for both.
+	// Checkpoint is the mean checkpoint duration in seconds, as the system reports it. Weir's ends
+	// with the commit, and Flink's when all subtasks have acknowledged. Acknowledged uses Flink's
+	// definition for both.
 	Checkpoint   float64 `json:"checkpoint_s,omitempty"`
 	Acknowledged float64 `json:"acknowledged_s,omitempty"`
 	// Stolen is how many cores the host of a virtual machine took away during the run.
@@ -52,7 +54,7 @@ type result struct {
 	At   time.Time `json:"at"`
 }
 
-// report is the results of a workload, in a file of the folder.
+// report has the results of a workload, which are stored in a file in dir.
 type report struct {
 	session
 	results []result
@@ -61,9 +63,8 @@ type report struct {
 
 func resultFile(dir, workload string) string { return filepath.Join(dir, "w"+workload+".jsonl") }
 
-// before returns the results of a workload to go on with, and their session. Those of another
-// machine or of other versions are not to be mixed with: instead of them there are none, and the
-// new session.
+// before returns the stored session and results of a workload, so that runs can be added. If their
+// machine, record count or versions differ from those of s, it returns s and no results.
 func before(dir string, s session) (session, []result, error) {
 	r, err := readReport(dir, s.Workload)
 	switch {
@@ -79,7 +80,8 @@ func before(dir string, s session) (session, []result, error) {
 	return r.session, r.results, nil
 }
 
-// add keeps one more result. Until the first one there, the file is that of an earlier session.
+// add appends a result and rewrites the file. The file of an earlier session stays until the first
+// call.
 func (r *report) add(one result) error {
 	r.results = append(r.results, one)
 	var text bytes.Buffer
@@ -95,7 +97,7 @@ func (r *report) add(one result) error {
 	if err := os.WriteFile(file+".part", text.Bytes(), 0o644); err != nil {
 		return err
 	}
-	return os.Rename(file+".part", file) // so that there is a whole file, whatever happens
+	return os.Rename(file+".part", file) // atomic, so the file is always complete
 }
 
 // readReport reads what was measured before.
@@ -122,6 +124,6 @@ func readReport(dir, workload string) (*report, error) {
 // load is the machine's load average over a minute.
 func load() (v float64) {
 	text, _ := os.ReadFile("/proc/loadavg")
-	_, _ = fmt.Sscan(strings.TrimSpace(string(text)), &v) // 0 where the system has none
+	_, _ = fmt.Sscan(strings.TrimSpace(string(text)), &v) // 0 without /proc/loadavg
 	return v
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// endpoint is a topic on the broker, for requests in Weir's encoding. A client library takes more
-// for a record than the broker does, on the core that they share.
+// endpoint is a topic on the broker, accessed with Weir's wire codec. A client library would use
+// more CPU per record than the broker, on the core that they share.
 type endpoint struct {
 	cluster     *kafka.Cluster
 	addr, topic string
@@ -34,7 +34,8 @@ func newSender(to endpoint, w workload) *sender {
 	return &sender{endpoint: to, keys: newDraw(w), batches: make([]wire.Builder, w.partitions())}
 }
 
-// send writes the next records in one request: until so many are sent, or a batch is full.
+// send writes the next records in one request. It stops at the record number until, or when a batch
+// is full.
 func (s *sender) send(ctx context.Context, until int64) error {
 	req, records, err := s.request(until)
 	if err == nil {
@@ -46,7 +47,7 @@ func (s *sender) send(ctx context.Context, until int64) error {
 	return err
 }
 
-// request seals the next records, and says how many it has.
+// request builds a produce request with the next records, and also returns their number.
 func (s *sender) request(until int64) (req *wire.ProduceRequest, records int64, err error) {
 	s.gather(until)
 	req = &wire.ProduceRequest{Timeout: int32(patience.Milliseconds())}
@@ -64,7 +65,7 @@ func (s *sender) request(until int64) (req *wire.ProduceRequest, records int64, 
 	return req, records, nil
 }
 
-// produce returns when the broker has all of a request.
+// produce sends req and waits until the broker has acknowledged every partition.
 func (e endpoint) produce(ctx context.Context, req *wire.ProduceRequest) error {
 	resp, err := kafka.CallConn(ctx, e.cluster, kafka.Produce, e.addr,
 		func(c *kafka.Conn) (*wire.ProduceResponse, error) { return c.ProduceAndWait(req) })

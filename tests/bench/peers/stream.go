@@ -13,21 +13,23 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// stream is an input that comes at its pace, and the reader of what becomes of it.
+// stream sends input at a fixed rate and reads the results.
 type stream struct {
 	workload
 	begin time.Time
-	// timed is of how many keys one has its records timed, so that about as many are as come at the usual pace.
+	// timed is the sampling factor: one key in timed has its latency measured. That gives about as
+	// many samples as the default pace would.
 	timed uint64
-	// numbers tell which record a count is the result of. They have no pointers: the collector
-	// would go through those on the broker's core.
+	// numbers maps a key's count to the number of the record that caused it. It has no pointers,
+	// which the garbage collector would scan on the broker's core.
 	numbers map[keyCount]int64
-	// late is by how much the sender was behind at worst, with records that count. It may be read after flow.
+	// late is the sender's longest delay after the warm-up. It may be read after flow returns.
 	late time.Duration
-	// between is the mean time between two commits, with records that count. It may be read after flow.
+	// between is the mean time between commits after the warm-up. It may be read after flow
+	// returns.
 	between time.Duration
-	// each is called by one goroutine for the timed results of records that count, with the time at
-	// which the record was to be sent.
+	// each is called for each sampled result after the warm-up, always from the same goroutine. due
+	// is the record's scheduled send time.
 	each func(partition int32, due, now time.Time)
 }
 
@@ -48,12 +50,12 @@ func newStream(w workload, each func(partition int32, due, now time.Time)) *stre
 	return s
 }
 
-// due is when a record is to be sent.
+// due returns the scheduled send time of a record.
 func (s *stream) due(number int64) time.Time { return s.begin.Add(s.workload.due(number)) }
 
-// flow sends the input and reads what becomes of it, until there is a result for each record. The
-// pace begins with the results of the lead, or of the first record: a system that takes long to
-// start would have a backlog otherwise, and little of its core left to work that off.
+// flow sends the input, and reads until each record has a result. Pacing starts once the initial
+// burst, or else the first record, has its results. Otherwise a system that starts slowly would
+// have a backlog, and little spare CPU to clear it.
 func (s *stream) flow(ctx context.Context, j job) error {
 	ctx, cancel := context.WithTimeout(ctx, s.lasts()+3*patience)
 	defer cancel()
@@ -89,7 +91,8 @@ func (s *stream) receive(ctx context.Context, out *receiver) error {
 	return err
 }
 
-// send writes what is due whenever the first of that has lingered, and without a pause while it is behind.
+// send writes all due records once the oldest has waited for linger. It does not pause while it is
+// behind schedule.
 func (s *stream) send(ctx context.Context, in *sender) error {
 	for in.sent < s.records {
 		if err := sleep.For(ctx, time.Until(s.due(in.sent))+linger); err != nil {
@@ -107,7 +110,7 @@ func (s *stream) send(ctx context.Context, in *sender) error {
 	return nil
 }
 
-// take times results. What is no result of a record it leaves to the oracle.
+// take measures the latency of results. It skips malformed ones, which the oracle reports.
 func (s *stream) take(results []record.Record, now time.Time) {
 	counts, from := s.counts(), s.settles()
 	for i := range results {

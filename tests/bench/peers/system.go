@@ -9,26 +9,27 @@ import (
 	"strings"
 )
 
-// system is what is measured.
+// system is a program under test, with its configuration.
 type system struct {
-	// name is how results call it.
+	// name identifies the system in the results.
 	name    string
 	program program
-	// memory keeps the state of a peer on the JVM in its heap instead of in RocksDB.
+	// memory makes a JVM system keep its state on the heap instead of in RocksDB.
 	memory bool
-	// heap is the size of the JVM's where it is not the usual one.
+	// heap overrides the JVM's heap size.
 	heap string
-	// instances are the processes of which one is killed. One that is alone is started again.
+	// instances is the number of processes in a kill workload. A single one is restarted after the
+	// kill.
 	instances int
-	// follower has an instance of Weir killed that does not coordinate, instead of the one that does.
+	// follower makes the victim a Weir follower instead of the coordinator.
 	follower bool
-	// tables is Weir's memory for state in bytes, where that is not its default.
+	// tables overrides Weir's memory for state, in bytes.
 	tables int64
 	// settings go to the end of the command line.
 	settings []string
-	// once is for a system that runs at the first interval, in the first turn.
+	// once limits the system to the first interval and the first repetition.
 	once bool
-	// share is how much of its own rate it gets as a load, where that is not loadShare.
+	// share overrides loadShare.
 	share float64
 }
 
@@ -55,27 +56,27 @@ var (
 
 const usualHeap = "2g"
 
-// within is the system with a heap of so many megabytes: a JVM takes what it is given, so its
-// memory says something only with a small one. One run tells that.
+// within returns the system with a heap of mb megabytes, to be run once. A JVM uses all the heap
+// that it is given, so its memory use is meaningful only with a small heap.
 func (s system) within(mb int) system {
 	s.name, s.heap, s.once = fmt.Sprintf("%s, %d MB heap", s.name, mb), fmt.Sprint(mb, "m"), true
 	return s
 }
 
-// caching is Weir with so many mebibytes for its tables.
+// caching returns Weir with mib MiB of memory for state.
 func (s system) caching(mib int64) system {
 	s.name, s.tables = fmt.Sprintf("%s, %d MiB for state", s.name, mib), mib<<20
 	return s
 }
 
-// following is Weir when it loses another instance than its coordinator.
+// following returns Weir with a follower as the victim.
 func (s system) following() system {
 	s.name, s.follower = s.name+", a follower", true
 	return s
 }
 
-// eased is the system with half of its own rate as a load: the core of the broker and the load may
-// not manage more of Weir's.
+// eased returns the system loaded at half its peak rate. With Weir, the core that runs the broker
+// and the sender may not sustain more.
 func (s system) eased() system {
 	s.name, s.share = s.name+easedName, 0.5
 	return s
@@ -83,52 +84,52 @@ func (s system) eased() system {
 
 const easedName = ", at half of its rate"
 
-// as is the system under another name.
+// as returns the system under another name.
 func (s system) as(name string) system {
 	s.name = name
 	return s
 }
 
-// of is the system in so many processes that share the work.
+// of returns the system with the given number of instances.
 func (s system) of(instances int) system {
 	s.instances = instances
 	return s
 }
 
-// restarted is the system in one process, which comes back when it is killed.
+// restarted returns the system as one process, which is restarted after the kill.
 func (s system) restarted() system {
 	s.name, s.instances = s.name+", restarted", 1
 	return s
 }
 
-// tuned is the system with settings for quick recovery.
+// tuned returns the system with settings for quick recovery.
 func (s system) tuned(settings ...string) system {
 	s.name, s.settings = s.name+", tuned", settings
 	return s
 }
 
-// streamsSession has a lost process noticed as early as brokers allow, its transaction given up by
-// then, and its state kept by another one too.
+// streamsSession tunes Kafka Streams for fast recovery. A dead process is detected as early as the
+// brokers allow, its transaction has timed out by then, and a standby has its state.
 var streamsSession = []string{
 	"x.consumer.session.timeout.ms=6000", "x.consumer.heartbeat.interval.ms=1500",
 	"x.producer.transaction.timeout.ms=6000", "x.num.standby.replicas=1",
 }
 
-// job is what a system is told.
+// job has the parameters of one process of a system.
 type job struct {
 	app, broker, in, out string
-	// dir is an empty folder of its own, store one for checkpoints, which instances share; port is
-	// one that it may listen at.
+	// dir is the process's own empty directory. store is the checkpoint directory, which instances
+	// share. port is a free port to listen on.
 	dir, store string
 	port       int
-	// instance is its number among those at the addresses in peers, which is empty where there is one.
+	// instance is the process's index in peers, which is empty for a single instance.
 	instance int
 	peers    []string
-	// resumes has it go on from the last checkpoint.
+	// resumes makes the process continue from the last checkpoint.
 	resumes bool
 }
 
-// more is the name of a topic beside out, from 1 on.
+// more returns the name of the i-th additional output topic, counting from 1.
 func (j job) more(i int) string { return fmt.Sprint(j.out, "-", i) }
 
 const pipeline = `version: 1
@@ -141,7 +142,7 @@ http: {listen: "127.0.0.1:%d"}
 log: {level: warn}
 `
 
-// works are the rest of the pipeline, without topics.
+// works has the rest of the pipeline for each kind of work, with placeholders for the topics.
 var works = map[work]string{
 	copying: `sources: {in: {topic: %s}}
 sinks:
@@ -159,7 +160,7 @@ sinks: {out: {from: changes, topic: %s, format: int64}}
 `,
 }
 
-// pipeline writes what Weir is to do, and returns the file.
+// pipeline writes Weir's pipeline file and returns its path.
 func (j job) pipeline(c cell) (string, error) {
 	file := filepath.Join(j.dir, "pipeline.yaml")
 	text := fmt.Sprintf(pipeline, j.app, j.broker, c.interval, j.store, j.dir, j.port) +
@@ -201,10 +202,10 @@ func (b *built) words(c cell, j job) ([]string, error) {
 	return nil, fmt.Errorf("no program %s", c.program)
 }
 
-// oneTable is the number of counts that Flink's RocksDB may have in one table. Its cache has 64
-// shards of 7 MB, and at ten bits a key the filter of 5.6M keys fits into none: it is read from the
-// file for each record. A table of the usual 64 MB has more, so those of larger states are kept
-// smaller.
+// oneTable is the most keys that one SSTable of Flink's RocksDB should have. The block cache has 64
+// shards of 7 MB. At ten bits per key, the filter of 5.6M keys fits in no shard, and is read from
+// disk for each record. A default SSTable of 64 MB has more keys than that, so larger states get
+// smaller SSTables.
 const oneTable = 5_000_000
 
 func (b *built) java(module, class string, c cell, j job) []string {
@@ -228,7 +229,7 @@ func (b *built) java(module, class string, c cell, j job) []string {
 		"store=" + store,
 		fmt.Sprint("interval=", c.interval.Milliseconds()), fmt.Sprint("port=", j.port), "checkpoints=" + j.store,
 	}
-	if c.grown && module == "flink" { // it does not keep up, and barriers would wait behind full buffers
+	if c.grown && module == "flink" { // Flink falls behind, and barriers would wait behind full buffers
 		args = append(args, "flink.taskmanager.network.memory.buffer-debloat.enabled=true",
 			"flink.taskmanager.network.memory.buffer-debloat.target=50ms")
 	}
@@ -244,7 +245,7 @@ func (b *built) java(module, class string, c cell, j job) []string {
 	return args
 }
 
-// lastCheckpoint is the folder of the last one that Flink has completed, empty where there is none.
+// lastCheckpoint returns the directory of Flink's last completed checkpoint, or "".
 func lastCheckpoint(store string) (last string) {
 	all, _ := filepath.Glob(filepath.Join(store, "*", "chk-*", "_metadata")) // the pattern is well formed
 	most := -1

@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// column is what a table says of each system.
+// column is one metric in the results table.
 type column struct {
 	title string
 	of    func(result) float64
-	// digits after the point.
+	// digits is the number of decimal places.
 	digits int
-	// better is -1 where less is better than Weir, 1 where more is, and 0 where neither.
+	// better is -1 if lower values are better, 1 if higher ones are, and 0 if they are not ranked.
 	better int
 }
 
 var intervalSeen = column{"interval seen, ms", func(r result) float64 { return r.Interval }, 0, 0}
 
-// held is how much longer than asked an interval may be.
+// held is the factor by which the observed interval may exceed the configured one.
 const held = 1.1
 
-// columns are the first one of a workload, and those for which any run has a figure.
+// columns returns the workload's first column, and the others in which any run has a value.
 func (r *report) columns() []column {
 	all := r.possible()
 	return append(all[:1], slices.DeleteFunc(all[1:], func(c column) bool {
@@ -30,7 +30,7 @@ func (r *report) columns() []column {
 	})...)
 }
 
-// possible are the columns of a workload.
+// possible returns all columns that a workload can have.
 func (s session) possible() []column {
 	cpu := column{"CPU µs per record", func(r result) float64 { return r.CPU }, 2, -1}
 	broker := column{"broker's CPU µs", func(r result) float64 { return r.BrokerCPU }, 2, -1}
@@ -41,7 +41,7 @@ func (s session) possible() []column {
 	if s.scales() {
 		all := []column{cpu, broker, rate, intervalSeen, memory}
 		for i := range all {
-			all[i].better = 0 // it is all Weir
+			all[i].better = 0 // every row is Weir
 		}
 		return all
 	}
@@ -83,12 +83,12 @@ func (s session) possible() []column {
 	}
 }
 
-// scales says whether the lines are steps of one workload.
+// scales reports whether the rows are the steps of a scaling workload.
 func (s session) scales() bool { return strings.HasPrefix(s.Workload, "scale") }
 
 func (s session) paced() bool { return strings.HasPrefix(s.Workload, "9") }
 
-// spread is what repeated runs gave.
+// spread is the median, minimum and maximum of repeated runs.
 type spread struct{ median, least, most float64 }
 
 func newSpread(values []float64) spread {
@@ -107,7 +107,7 @@ func (s spread) text(digits int) string {
 	return fmt.Sprintf("%.*f (%.*f–%.*f)", digits, s.median, digits, s.least, digits, s.most)
 }
 
-// row is a system at an interval.
+// row has the runs of one system at one commit interval.
 type row struct {
 	system   string
 	interval int64
@@ -123,13 +123,13 @@ func (r *row) spread(c column) spread {
 	return newSpread(values)
 }
 
-// behind says that latencies grew all along in a run, so that a ratio of them says nothing.
+// behind reports whether latency kept growing in any run, which makes a ratio meaningless.
 func (r *row) behind() bool {
 	return slices.ContainsFunc(r.good, func(one result) bool { return one.Behind })
 }
 
-// rows puts the runs of a system together: by interval, and then in the order of the first turn,
-// which is that of the workload.
+// rows groups the runs by system and interval. The longest interval comes first. Systems keep the
+// order of the first repetition, which is their order in the workload.
 func (r *report) rows() (all []*row) {
 	for _, one := range r.results {
 		at := slices.IndexFunc(all, func(o *row) bool { return o.system == one.System && o.interval == one.Asked })
@@ -146,7 +146,7 @@ func (r *report) rows() (all []*row) {
 	return all
 }
 
-// markdown is the table, with the circumstances before it and what Weir loses after it.
+// markdown returns the conditions of the runs, the table, and the metrics in which Weir loses.
 func (r *report) markdown() string {
 	var b strings.Builder
 	records := "records"
@@ -176,7 +176,7 @@ func (r *report) markdown() string {
 	return b.String()
 }
 
-// voids says why runs do not count.
+// voids lists the void runs with their reasons.
 func (r *report) voids() string {
 	var b strings.Builder
 	for _, one := range r.results {
@@ -191,7 +191,7 @@ func (r *report) voids() string {
 	return "\nRuns that do not count:\n\n" + b.String()
 }
 
-// wrapped is a sentence of facts, in lines that are not too long.
+// wrapped joins facts with commas, and wraps the lines.
 func wrapped(facts []string) string {
 	var b strings.Builder
 	for i, line := 0, 0; i < len(facts); i++ {
@@ -207,7 +207,7 @@ func wrapped(facts []string) string {
 	return strings.TrimSuffix(b.String(), ",") + "."
 }
 
-// base is the row that others are compared with, nil where it has no run that counts.
+// base returns the row that others are compared with, or nil if it has no valid run.
 func (r *report) base(rows []*row, interval int64) *row {
 	if !r.scales() {
 		return weirAt(rows, interval)
@@ -218,7 +218,7 @@ func (r *report) base(rows []*row, interval int64) *row {
 	return rows[0]
 }
 
-// weirAt is Weir's row at an interval, nil where it has none that counts.
+// weirAt returns Weir's row at an interval, or nil if it has no valid run.
 func weirAt(rows []*row, interval int64) *row {
 	at := slices.IndexFunc(rows, func(o *row) bool {
 		return o.system == weir.name && o.interval == interval && len(o.good) > 0
@@ -300,7 +300,7 @@ func (r *report) line(b *strings.Builder, system, weirs *row) {
 	b.WriteString("\n")
 }
 
-// circumstances says what else the machine did.
+// circumstances describes the other load on the machine during the runs.
 func (r *report) circumstances() string {
 	var others, loads []float64
 	for _, one := range r.results {
@@ -318,7 +318,7 @@ func (r *report) circumstances() string {
 		newSpread(others).text(2), newSpread(loads).text(1))
 }
 
-// progress is a run in a line for whoever waits.
+// progress formats a run as a one-line progress message.
 func (r *report) progress(one result) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "W%s %s, %d ms:", r.Workload, one.System, one.Asked)

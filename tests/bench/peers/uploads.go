@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// uploads adds up what is written to where checkpoints go. Files leave again: each counts with the
-// most that it has had.
+// uploads tracks the bytes written to checkpoint storage. Files get deleted, so it keeps the
+// largest size seen for each path.
 type uploads map[string]int64
 
-// look reads folders and returns all bytes so far.
+// look scans the directories in roots, and returns the total bytes written so far.
 func (u uploads) look(roots []string) (sum int64) {
 	for _, root := range roots {
 		_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() && !unfinished(path) {
-				if info, err := d.Info(); err == nil { // what leaves meanwhile was seen before
+				if info, err := d.Info(); err == nil { // a file deleted meanwhile was seen by an earlier scan
 					u[path] = max(u[path], info.Size())
 				}
 			}
@@ -28,7 +28,8 @@ func (u uploads) look(roots []string) (sum int64) {
 	return sum
 }
 
-// unfinished tells files that get another name once they are complete, and those that Kafka keeps beside a log.
+// unfinished reports whether path is a temporary file that will be renamed, or one of the files
+// that Kafka keeps beside a log segment.
 func unfinished(path string) bool {
 	switch ext := filepath.Ext(path); {
 	case strings.Contains(path, "-changelog-"):
@@ -38,7 +39,8 @@ func unfinished(path string) bool {
 	}
 }
 
-// durable are the folders with what a system goes on from. For Kafka Streams those are the partitions of its changelog.
+// durable returns the directories that a system recovers from. For Kafka Streams those are the
+// partitions of its changelog.
 func (b *bench) durable(c cell, j job) []string {
 	if !c.counts() {
 		return nil

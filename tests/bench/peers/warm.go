@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// warmUp has the broker compile what a workload needs of it. Its clients wait for that: whoever
-// came first would look worst.
+// warmUp exercises the broker until its JIT has compiled the code that w needs. Otherwise the first
+// system measured would look worst.
 func (b *bench) warmUp(ctx context.Context, w workload) (err error) {
 	if !b.warm {
 		b.warm, err = true, b.warmRecords(ctx)
@@ -24,16 +24,16 @@ func (b *bench) warmUp(ctx context.Context, w workload) (err error) {
 	return nil
 }
 
-// The broker is warm when it has copied a topic steadyRuns times, none of which took less than
-// cheaper times the processor time of the best before.
+// The broker is warm after steadyRuns consecutive copies without an improvement. An improvement
+// uses less than cheaper times the best CPU time so far.
 const (
 	steadyRuns  = 3
 	cheaper     = 0.97
 	mostWarmUps = 24
 )
 
-// warmRecords has the broker copy a topic until that gets no cheaper. At first it takes up to three
-// times the processor time for a record.
+// warmRecords copies a topic until the broker's CPU time per record stops falling. A cold broker
+// needs up to three times as much.
 func (b *bench) warmRecords(ctx context.Context) error {
 	const in = "in-warm"
 	w := workload{work: copying, records: 10_000_000, keys: 1_000_000}
@@ -55,8 +55,8 @@ func (b *bench) warmRecords(ctx context.Context) error {
 	return b.remove(ctx, in)
 }
 
-// warmCommits has the broker commit thousands of transactions, where copying topics brings some
-// hundred: those of consumer groups in Go and in Java, and Weir's.
+// warmCommits makes the broker commit thousands of transactions, from Weir and from Go and Java
+// consumer groups. warmRecords commits only a few hundred.
 func (b *bench) warmCommits(ctx context.Context) error {
 	w := workload{work: copying, records: 40 * pace, keys: 1_000_000, paced: true}
 	for _, s := range []system{weir, franz, streams, weir} {
@@ -69,7 +69,7 @@ func (b *bench) warmCommits(ctx context.Context) error {
 	return nil
 }
 
-// rehearse runs a cell whose result is not kept, so that a void one is an error.
+// rehearse runs a cell for the warm-up. The result is not stored, so a void one is an error.
 func (b *bench) rehearse(ctx context.Context, in string, c cell) (result, error) {
 	if err := b.enter(ctx); err != nil {
 		return result{}, err

@@ -12,25 +12,25 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
-// moment is what was read when more of the output had become visible to read_committed readers.
+// moment is a sample taken when more output became visible to read_committed consumers.
 type moment struct {
 	// at counts from the start of the process.
 	at time.Duration
 	// committed is how many records have results.
 	committed int64
-	// system, broker and machine are seconds on processors so far.
+	// system, broker and machine are CPU seconds so far.
 	system, broker, machine float64
 	// durable is how many bytes have gone into checkpoints, where that is measured.
 	durable int64
 }
 
-// watched is a run from outside.
+// watched has the external observations of a run.
 type watched struct {
 	moments []moment
 	peakMB  float64
 	// taken are the checkpoints from the start to the last result.
 	taken checkpoints
-	// cut says that the run was ended before all records were done.
+	// cut is true if the run was ended before all records were done.
 	cut bool
 }
 
@@ -61,8 +61,9 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 			}
 			w.moments, last = append(w.moments, m), now
 			if sum >= c.records {
-				// Asking costs the system time, so that it is not done earlier, and later checkpoints are empty.
-				w.taken, _ = j.checkpoints(ctx, c.program) // the table has no figure then
+				// Query only now: an earlier query would cost the system CPU, and later checkpoints
+				// are empty.
+				w.taken, _ = j.checkpoints(ctx, c.program) // on error the table omits the figure
 			}
 		}
 		before = sum
@@ -82,9 +83,9 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 	}
 }
 
-// suffices says whether a run that has lasted so long may be cut short. Where costs count from a
-// full state on, it goes on until it has that, and half as long as others from there: its start is
-// behind it by then.
+// suffices reports whether a run may be cut short after the duration lasted. If the measurement
+// begins at a full state, the run must also have continued for enough/2 from there. Half is
+// sufficient, because startup is over by then.
 func (w watched) suffices(of workload, lasted time.Duration) bool {
 	if !of.shortens() || lasted <= enough {
 		return false
@@ -96,21 +97,21 @@ func (w watched) suffices(of workload, lasted time.Duration) bool {
 	return full >= 0 && lasted-w.moments[full].at > enough/2
 }
 
-// pause is the time between two looks at a run that has lasted so long. The broker pays for each,
-// so a slow system gets no more of them for its records than a fast one, as far as each commit is
-// still seen within a third of its interval, and of a second.
+// pause returns the polling interval for a run of the duration lasted. Each poll costs the broker
+// CPU. The interval therefore grows, so that a slow system gets no more polls per record than a
+// fast one. It is capped at a third of the commit interval, and at a third of a second.
 func pause(lasted, interval time.Duration) time.Duration {
 	return max(10*time.Millisecond, min(lasted/200, interval/3, time.Second/3))
 }
 
-// figures are what a run costs once it has got going.
+// figures are the steady-state costs of a run.
 type figures struct {
-	// CPU and BrokerCPU are microseconds on a processor for each record.
+	// CPU and BrokerCPU are CPU microseconds per record.
 	CPU       float64 `json:"cpu_us,omitempty"`
 	BrokerCPU float64 `json:"broker_cpu_us,omitempty"`
 	// Rate is records a second.
 	Rate float64 `json:"rate,omitempty"`
-	// Interval is the time between two commits that was seen, in milliseconds.
+	// Interval is the observed time between commits, in milliseconds.
 	Interval float64 `json:"seen_interval_ms,omitempty"`
 	// Durable is how many bytes go into checkpoints for each record.
 	Durable float64 `json:"durable_bytes,omitempty"`
@@ -118,12 +119,12 @@ type figures struct {
 	Others float64 `json:"others_cores,omitempty"`
 }
 
-// others is Others for a page. As a difference of counters that are read one after the other, that
-// can be a little below 0.
+// others returns Others for display, clamped to 0. Others is a difference of counters that are not
+// read simultaneously, so it can be slightly negative.
 func (f figures) others() float64 { return max(0, f.Others) }
 
-// steady measures from the first commit after some of the records to the last but one: the last
-// waits for its interval, with less to do.
+// steady computes the figures from the first commit whose record count reaches after, to the
+// second-to-last commit. The last one has fewer records, but still waits for its whole interval.
 func steady(all []moment, after int64, interval time.Duration) (figures, error) {
 	from, to := 0, len(all)-2
 	for from < len(all) && all[from].committed < after {

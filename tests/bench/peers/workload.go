@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// partitions are those of a topic, unless the workload has others.
+	// partitions is the default partition count of a topic.
 	partitions = 8
-	// A value has valueBytes, where state is large largeBytes.
+	// valueBytes is the size of a value. Workloads with large state use largeBytes.
 	valueBytes, largeBytes = 100, 1024
 )
 
@@ -32,31 +32,33 @@ type workload struct {
 	work
 	// id is how the command line and the results name it. What follows a dash is a variant.
 	id, title string
-	// records wait in the input topic before a system starts, with keys of 8 bytes below keys.
+	// records is the size of the input, which by default is written before the system starts. Each
+	// record's key is an 8-byte number below keys.
 	records, keys int64
-	// paced records do not wait: they come while a system runs, and latency is measured.
+	// paced sends the records at a fixed rate during the run, and measures latency.
 	paced bool
-	// loading says how many come, where that is not the usual pace.
+	// loading overrides the default pace.
 	loading
-	// killed has a process killed while records come, and measures how long results fail to come.
+	// killed kills a process during the run, and measures the time without results.
 	killed bool
-	// full says that each key comes once before any comes again, and that costs count from then on.
-	// As many random records as keys bring only 63 % of them.
+	// full sends each key once before any repeats, and measures only after that. The same number of
+	// random records would cover only 63% of the keys.
 	full bool
-	// grown state is full, and is changed at a pace then.
+	// grown fills the state as full does, and then updates it at a fixed rate.
 	grown bool
-	// intervals are those between two commits.
+	// intervals are the commit intervals to measure.
 	intervals []time.Duration
 	// systems is nil in a workload with steps.
 	systems []system
-	// once is for what takes the peers too long to be done again and again.
+	// once runs the other systems only once, because they take too long to repeat.
 	once bool
-	// steps are what becomes of the workload when one thing about it is changed, for Weir alone; step says what.
+	// steps are variants of the workload that differ in one parameter. Only Weir runs them. step is
+	// the name of such a variant.
 	steps []workload
 	step  string
-	// width is the number of partitions where it is not the usual one.
+	// width overrides the default partition count.
 	width int
-	// sinks are the topics that get all results, in sinks of their own.
+	// sinks is the number of sinks. Each writes all results to its own topic.
 	sinks int
 }
 
@@ -109,7 +111,7 @@ func workloads() []workload {
 	}, scaling()...)
 }
 
-// changed is the workload as a step, with a change.
+// changed returns a copy of w as the named step, with change applied.
 func (w workload) changed(step string, change func(*workload)) workload {
 	w.step = step
 	change(&w)
@@ -119,7 +121,7 @@ func (w workload) changed(step string, change func(*workload)) workload {
 // partitions is the number of partitions of its topics.
 func (w workload) partitions() int { return cmp.Or(w.width, partitions) }
 
-// scaling are the workloads that tell what a record costs when there is more of something.
+// scaling returns the workloads that measure the cost of a record with more partitions or sinks.
 func scaling() []workload {
 	second := []time.Duration{time.Second}
 	copies := workload{
@@ -137,13 +139,13 @@ func scaling() []workload {
 	return []workload{copies, sinks}
 }
 
-// counts says whether results are counts by key.
+// counts reports whether results are counts by key.
 func (w workload) counts() bool { return w.work != copying }
 
-// fills says whether each key comes once before any comes again.
+// fills reports whether each key is sent once before any repeats.
 func (w workload) fills() bool { return w.full || w.grown }
 
-// cache is the memory for the state of a system that has the rest on disk, in bytes.
+// cache returns the cache size in bytes for a system that keeps its state on disk.
 func (w workload) cache() int64 {
 	if w.work == keeping {
 		return max(w.keys*largeBytes/20, 128<<20)
@@ -151,8 +153,8 @@ func (w workload) cache() int64 {
 	return 512 << 20
 }
 
-// start is the number of records after which costs count: a JVM has compiled what matters, and a
-// state is as large as it gets.
+// start returns the number of records after which the measurement begins. By then a JVM has
+// compiled its hot code, and a full state has all its keys.
 func (w workload) start() int64 {
 	switch {
 	case w.grown:
@@ -163,15 +165,15 @@ func (w workload) start() int64 {
 	return min(w.records/5, warm)
 }
 
-// warm is the number of records after which a JVM has compiled what matters.
+// warm is the number of records after which a JVM has compiled its hot code.
 const warm = 5_000_000
 
-// changes is how long the records of a grown state come once it is built.
+// changes returns the duration of the update phase of a grown workload.
 func (w workload) changes() time.Duration {
 	return time.Duration(w.records-w.keys) * time.Second / time.Duration(max(1, w.keys/100))
 }
 
-// longest is how long a run may take. A system that is slower is not measured with this many records.
+// longest returns the timeout of a run. A slower system gets no result for this number of records.
 func (w workload) longest() time.Duration {
 	if w.grown {
 		return 4*time.Minute + time.Duration(w.records)*100*time.Microsecond
@@ -179,17 +181,17 @@ func (w workload) longest() time.Duration {
 	return 4*time.Minute + time.Duration(w.records)*30*time.Microsecond
 }
 
-// enough is how long a count may take before it is cut short: what a record costs is known by then.
+// enough is the time after which a counting run is cut short. The cost per record is known by then.
 const enough = 150 * time.Second
 
-// shortens says whether a run may end before all records are done. The numbers of a key tell what
-// is lost of a count; a copy is judged as a whole.
+// shortens reports whether a run may be cut short. Gaps in a key's counts reveal a loss even in
+// partial output, but a copy can only be checked as a whole.
 func (w workload) shortens() bool { return w.counts() && !w.grown && !w.paced }
 
-// scaled is the workload with a share of its records.
+// scaled returns the workload with a share of its records.
 func (w workload) scaled(share float64) workload {
 	if w.killed || w.loaded != "" {
-		return w // processes must have settled before what is measured, and that takes as long as it takes
+		return w // processes need a fixed time to become steady before the measurement
 	}
 	w.records = int64(float64(w.records) * share)
 	for i := range w.steps {
@@ -204,15 +206,16 @@ func (w workload) scaled(share float64) workload {
 	return w
 }
 
-// due is when a record of a paced workload comes, from the end of the lead on.
+// due returns the send time of a paced record, relative to the end of the initial burst.
 func (w workload) due(number int64) time.Duration {
 	return time.Duration(number-w.lead) * time.Second / time.Duration(cmp.Or(w.rate, pace))
 }
 
-// lasts is how long the records of a paced workload come.
+// lasts returns the duration of a paced workload's input.
 func (w workload) lasts() time.Duration { return w.due(w.records) }
 
-// settles is the record of a paced workload from which on it counts: a JVM starts and compiles until then.
+// settles returns the number of the first measured record of a paced workload. The earlier records
+// let a JVM start and compile.
 func (w workload) settles() int64 {
 	if w.lead == 0 {
 		return w.records / 2
@@ -220,23 +223,23 @@ func (w workload) settles() int64 {
 	return w.lead + (w.records-w.lead)/3
 }
 
-// cell is one figure to come: a system that does a workload at an interval.
+// cell is one combination to measure: a workload, a system and a commit interval.
 type cell struct {
 	workload
 	system
 	interval time.Duration
-	// over is set when a grown state has been changed for long enough, whatever has become of that.
+	// over is set if the update phase of a grown workload ends before all records are sent.
 	over *atomic.Bool
 }
 
-// onDisk says whether counts go through a database for each record. That takes minutes, and so many
-// times what Weir takes that one run tells it.
+// onDisk reports whether each record goes through RocksDB. Such a run takes minutes, and is so much
+// slower than Weir's that one run is enough.
 func (c cell) onDisk() bool {
 	return c.counts() && !c.memory && (c.program == runsStreams || c.program == runsFlink)
 }
 
-// runsIn says whether a cell takes part in a turn. Weir does in all, for each ratio depends on it;
-// peers are repeated at the first interval alone.
+// runsIn reports whether a cell runs in the given repetition. Weir runs in all, because every ratio
+// depends on it. Other systems are repeated only at the first interval.
 func (c cell) runsIn(turn int) bool {
 	first := c.interval == c.intervals[0]
 	if c.system.once {
@@ -245,8 +248,8 @@ func (c cell) runsIn(turn int) bool {
 	return turn == 0 || c.program == runsWeir || first && !c.workload.once && !c.onDisk()
 }
 
-// group returns the cells of an interval. They run one after the other, so that what the machine
-// does meanwhile meets all alike; every other turn goes backwards.
+// group returns the cells of an interval. They run one after the other, so that background load
+// affects them alike. Every second repetition reverses their order.
 func (w workload) group(interval time.Duration, turn int) (all []cell) {
 	for _, changed := range w.steps {
 		all = append(all, cell{workload: changed, system: weir.as(changed.step), interval: interval})

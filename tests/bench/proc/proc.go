@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// The system under test has a core to itself. Broker, monitor and load share the other.
+// The system under test has a core to itself. The broker, the monitor and the load generator share
+// the other.
 const (
 	SystemCore = "0"
 	BrokerCore = "1"
@@ -26,10 +27,10 @@ func Pin(ctx context.Context, pid int, cores string) error {
 	return nil
 }
 
-// ticks of /proc are hundredths of a second.
+// ticks is the number of clock ticks per second in /proc.
 const ticks = 100
 
-// Used is the processor time of a process in seconds. It has ended where running is false.
+// Used returns the CPU time of a process in seconds. running is false if the process has exited.
 func Used(pid int) (seconds float64, running bool) {
 	return usedBy(fmt.Sprintf("/proc/%d", pid))
 }
@@ -44,8 +45,8 @@ func usedBy(dir string) (seconds float64, running bool) {
 	return sum(f[11:13]), f[0] != "Z"
 }
 
-// times are those of all processors, in the order of proc_stat(5): user, nice, system, idle,
-// iowait, irq, softirq, steal.
+// times returns the times summed over all CPUs, in the order of proc_stat(5): user, nice, system,
+// idle, iowait, irq, softirq, steal.
 func times() []string {
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
@@ -54,13 +55,14 @@ func times() []string {
 	return strings.Fields(string(stat[:bytes.IndexByte(stat, '\n')]))[1:]
 }
 
-// Busy is the processor time of the whole machine in seconds.
+// Busy returns the CPU time of the whole machine in seconds.
 func Busy() float64 {
 	t := times()
 	return sum(t[:3]) + sum(t[5:7])
 }
 
-// Stolen is the time for which the host of a virtual machine has kept its processors waiting, in seconds.
+// Stolen returns the steal time in seconds: how long the host has kept this virtual machine's CPUs
+// waiting.
 func Stolen() float64 { return sum(times()[7:8]) }
 
 func sum(fields []string) (seconds float64) {
@@ -71,13 +73,13 @@ func sum(fields []string) (seconds float64) {
 	return seconds
 }
 
-// PeakMB is the most memory that a process had resident, native memory included.
+// PeakMB returns the peak resident memory of a process, including native memory.
 func PeakMB(pid int) float64 {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // one that has ended has none
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // missing if the process has exited
 	return Kilobytes(status, "VmHWM:") * 1024 / 1e6
 }
 
-// Kilobytes is the value of a field in what /proc says of memory.
+// Kilobytes returns the value of a memory field, such as "VmHWM:", in the text of a /proc file.
 func Kilobytes(text []byte, field string) float64 {
 	for l := range strings.Lines(string(text)) {
 		if v, ok := strings.CutPrefix(l, field); ok {

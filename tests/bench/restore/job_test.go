@@ -25,7 +25,7 @@ const (
 	groups    = 128
 	// cache is the memory for the tables of all subtasks.
 	cache = 512 << 20
-	// changing is the share of the keys that change between two restores, as one in so many.
+	// changing sets the share of keys that change between two restores to 1/changing.
 	changing = 100
 )
 
@@ -51,8 +51,8 @@ type subtask struct {
 	key, value []byte
 }
 
-// open ends the subtasks and starts so many from the last checkpoint. It returns how long it took
-// until each had answered.
+// open ends the subtasks and starts the given number from the last checkpoint. It returns how long
+// it took until each had answered.
 func (j *job) open(subtasks int) time.Duration {
 	j.Helper()
 	j.close()

@@ -45,8 +45,8 @@ func jsonOf(t *testing.T, v any) []byte {
 	return text
 }
 
-// TestManifest prints the cost of a manifest, and of the message that starts an attempt from it.
-// A store has up to 256 ingested SSTables and, as a rule, up to 64 deltas beside its base.
+// TestManifest prints the cost of a manifest, and of the message that starts an attempt from it. A
+// store has up to 256 ingested SSTables and usually up to 64 deltas beside its base.
 func TestManifest(t *testing.T) {
 	_, plan := job(t, windowedCount, instances)
 	fmt.Println("| files per store | manifest, kB | encode, ms of CPU | decode, ms of CPU | Deploy per instance, " +

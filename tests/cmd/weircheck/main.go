@@ -5,9 +5,9 @@
 //	weircheck -brokers localhost:9092 -input views -passed passed -by-user by-user -by-page by-page \
 //		-duration 1h -restart 20s
 //
-// It exits with 0 where every effect is there once, with 1 where not, with 2 on bad usage. Without
-// -duration and -count it feeds nothing and judges what is there. SIGTERM or SIGINT ends the input,
-// and a second signal exits without a verdict.
+// The exit status is 0 if every record took effect exactly once, 1 if not, and 2 on bad usage.
+// Without -duration and -count it writes no input and checks the existing records. SIGTERM or
+// SIGINT ends the input, and a second signal exits without a verdict.
 package main
 
 import (

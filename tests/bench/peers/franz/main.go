@@ -1,5 +1,5 @@
-// Command franz copies a topic exactly once with franz-go, as somebody would write it who needs no
-// more than that: it is what Weir's pass-through is measured against.
+// Command franz is a minimal franz-go program that copies a topic exactly once. It is the baseline
+// for Weir's pass-through.
 package main
 
 import (
@@ -42,14 +42,15 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	defer session.Close()
-	for began := time.Now(); ; { // on the beat, however long a commit takes
+	for began := time.Now(); ; { // keep a fixed schedule, however long a commit takes
 		if err := transaction(ctx, session, *interval-time.Since(began)%*interval); err != nil {
 			return err
 		}
 	}
 }
 
-// transaction copies what comes within some time and commits it. A write that fails makes the commit fail.
+// transaction copies records for the duration within, and commits them. A write that fails makes
+// the commit fail.
 func transaction(ctx context.Context, s *kgo.GroupTransactSession, within time.Duration) error {
 	if err := s.Begin(); err != nil {
 		return err
