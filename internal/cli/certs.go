@@ -67,7 +67,7 @@ the authority. Anyone who has ca.key can issue more certificates: keep it away f
 	return cmd
 }
 
-// madeCerts is what weir certs init leaves in its folder.
+// madeCerts lists the files that weir certs init leaves in its directory.
 type madeCerts struct {
 	Authority certs.Pair   `json:"authority"`
 	Instances []certs.Pair `json:"instances"`

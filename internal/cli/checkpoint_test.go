@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// aStore makes a pipeline file and a store with checkpoints 1 to 3, and returns the file and the store's folder.
+// aStore makes a pipeline file and a store with checkpoints 1 to 3, and returns the file and the
+// store's directory.
 func aStore(t *testing.T) (file, dir string) {
 	t.Helper()
 	dir, file = filepath.Join(t.TempDir(), "checkpoints"), filepath.Join(t.TempDir(), "pipeline.yaml")

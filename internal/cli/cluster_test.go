@@ -220,7 +220,7 @@ func follower(t *testing.T, addresses []string) string {
 	return ""
 }
 
-// TestAJobOfTwoGoesOnWithOne loses one of two instances for good, which leaves no majority.
+// TestAJobOfTwoGoesOnWithOne loses one of two instances permanently, which leaves no majority.
 func TestAJobOfTwoGoesOnWithOne(t *testing.T) {
 	r := newRig(t)
 	ports := freePorts(t, 4)

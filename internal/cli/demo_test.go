@@ -49,8 +49,8 @@ func TestDemoProvesExactlyOnce(t *testing.T) {
 var committed = regexp.MustCompile(`views in, [1-9][0-9,]* effects`)
 
 // TestDemoThatIsInterruptedLeavesNothing sends what a terminal sends at ^C and at its end, and what
-// a service manager sends, to the whole process group: neither the folder nor the process that the
-// demo started is there afterwards.
+// a service manager sends, to the whole process group: neither the directory nor the process that
+// the demo started is there afterwards.
 func TestDemoThatIsInterruptedLeavesNothing(t *testing.T) {
 	for _, sent := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP} {
 		t.Run(sent.String(), func(t *testing.T) {

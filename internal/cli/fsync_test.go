@@ -12,8 +12,8 @@ import (
 )
 
 // TestFault29AFailedFsyncEndsTheProcess has the kernel answer EIO to the n-th fsync of a job,
-// wherever that is: of state, of a manifest or of a folder. The process ends and says why, and the
-// next start loses and repeats nothing.
+// wherever that is: of state, of a manifest or of a directory. The process ends and says why, and
+// the next start loses and repeats nothing.
 func TestFault29AFailedFsyncEndsTheProcess(t *testing.T) {
 	strace, err := exec.LookPath("strace")
 	testrun.Require(t, "strace to make an fsync fail", err)

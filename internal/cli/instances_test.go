@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/tests/ports"
 )
 
-// elsewhere writes a pipeline file of the same job with a state folder of its own, as on another machine.
-// replace is as for file.
+// elsewhere writes a pipeline file of the same job with a state directory of its own, as on another
+// machine. replace is as for file.
 func (r *rig) elsewhere(name string, replace ...string) string {
 	r.t.Helper()
 	state := r.state
@@ -121,8 +121,9 @@ func secondInstance(t *testing.T, r *rig) {
 	}
 }
 
-// TestInstancesThatStartTogetherComeToOne starts two at the same moment on a job without a
-// checkpoint: neither can see the other at work, so they fence each other, and one must be left.
+// TestInstancesThatStartTogetherComeToOne starts two instances at the same moment on a job without
+// a checkpoint: neither can see that the other is active, so they fence each other, and one must be
+// left.
 func TestInstancesThatStartTogetherComeToOne(t *testing.T) { togetherToOne(t, newRig(t)) }
 
 func togetherToOne(t *testing.T, r *rig) {
@@ -157,7 +158,7 @@ func togetherToOne(t *testing.T, r *rig) {
 }
 
 // TestAKilledInstanceIsNotTakenForAnother measures the start after SIGKILL: it must not wait to see
-// whether somebody is at work.
+// whether another instance is active.
 func TestAKilledInstanceIsNotTakenForAnother(t *testing.T) {
 	r := newRig(t)
 	file := r.file("interval: 100ms", "interval: 10s") // another instance would be watched for 20 s

@@ -36,7 +36,7 @@ func override(command string, err error) string {
 
 var numbered = regexp.MustCompile(`^(.*)-([0-9]{1,9})$`)
 
-// anew is the option that begins a job again under another name, with empty state.
+// anew returns the option that starts a job again under another name, with empty state.
 func anew(job string) string {
 	if parts := numbered.FindStringSubmatch(job); parts != nil {
 		if n, err := strconv.Atoi(parts[2]); err == nil {

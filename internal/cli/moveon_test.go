@@ -75,7 +75,8 @@ func ranOnce(t *testing.T) (*rig, string) {
 func TestThePrintedCommandMovesOn(t *testing.T) {
 	for name, c := range map[string]struct {
 		lose func(*rig) (text string)
-		// copies is how many there must be in the end: 100 of before, 10 new ones, and what the loss makes of them.
+		// copies is the expected final count: 100 earlier copies and 10 new ones, adjusted for the
+		// loss.
 		copies int
 	}{
 		"input recreated": {func(r *rig) string { r.recreate("in"); return "was deleted and created again" }, 110},

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestS3RefusesTheKey: a job and a look into its checkpoints end with one line that names the key, and not the secret.
+// TestS3RefusesTheKey: a job and a command that inspects its checkpoints end with one line that
+// names the key, and not the secret.
 func TestS3RefusesTheKey(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)

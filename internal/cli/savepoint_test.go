@@ -113,8 +113,8 @@ func TestTheNewerResultsHaveTwoWays(t *testing.T) {
 	}
 }
 
-// TestBackToASavepoint changes a pipeline, and changes it back: the savepoint of before is what the
-// printed command restores, and not the state of the changed pipeline without what does not fit.
+// TestBackToASavepoint changes a pipeline, and changes it back. The printed command must restore
+// the earlier savepoint, not the compatible part of the changed pipeline's state.
 func TestBackToASavepoint(t *testing.T) {
 	r, file := ranOnce(t)
 	if status, _, errOut := weir(t, "savepoint", "create", file, "v1"); status != exitFine {
@@ -176,7 +176,7 @@ func TestStopWithASavepoint(t *testing.T) {
 	if status != exitUsage || !strings.Contains(errOut, "savepoint taken already exists") {
 		t.Errorf("with a name that is taken: status %d: %s%s", status, out, errOut)
 	}
-	r.produce(40) // on their way
+	r.produce(40) // in flight during the stop
 	status, out, errOut = weir(t, "stop", file, "--address", address, "--savepoint", "last")
 	if status != exitFine || !strings.Contains(out, "has ended\nsavepoint last of checkpoint") {
 		t.Fatalf("status %d: %s%s", status, out, errOut)

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// TestStateCommands look into a job that runs and one that does not, by Kafka, by HTTP, and offline.
+// TestStateCommands inspects the state of a running job and a stopped one: through Kafka, over
+// HTTP, and offline.
 func TestStateCommands(t *testing.T) {
 	r, file := ranOnce(t)
 	must := func(status int, says string, args ...string) string {

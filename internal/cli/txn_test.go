@@ -125,7 +125,7 @@ func (b *txnBed) txn(args ...string) (int, txnReport, string) {
 	return status, r, errOut
 }
 
-// wantOpen fails unless weir txn list shows so many open transactions.
+// wantOpen fails unless the number of open transactions in weir txn list is between least and most.
 func (b *txnBed) wantOpen(least, most int) txnReport {
 	b.t.Helper()
 	status, r, errOut := b.txn("list")
@@ -227,7 +227,7 @@ func acceptTxnCommit(t *testing.T, e *kafkatest.Endpoint, brokers []string, hold
 		!strings.Contains(errOut, "cannot be read") {
 		t.Errorf("abort where nobody knows what is prepared: status %d, %s", status, errOut)
 	}
-	release() // not sooner: a request of the dead process may have been on its way
+	release() // not sooner: a request of the dead process may have been in flight
 	status, r, errOut := b.txn("commit")
 	if status != exitFine || r.Open != 0 || r.Committed < 1 || len(r.Ended) == 0 {
 		t.Fatalf("commit: status %d, %+v, %s", status, r, errOut)

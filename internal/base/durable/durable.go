@@ -1,4 +1,4 @@
-// Package durable names the failure of a disk that everybody who writes files has to tell in the same way.
+// Package durable defines the fsync error that all packages that write files report.
 package durable
 
 import "errors"

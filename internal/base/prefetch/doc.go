@@ -1,3 +1,3 @@
-// Package prefetch asks the processor for memory that is needed soon. Work goes on while it comes,
-// which a load would hold up. Go's runtime has the same, and keeps it to itself.
+// Package prefetch exposes the CPU's prefetch instruction. Unlike a load, a prefetch does not stall
+// execution while the memory arrives. Go's runtime has such a function, but does not export it.
 package prefetch

@@ -4,8 +4,8 @@ package prefetch
 
 import "unsafe"
 
-// At asks for the 32 bytes from p on, which may lie in two lines of the caches. It reads nothing,
-// so they may reach beyond what p points at, and others may write to them meanwhile.
+// At prefetches the 32 bytes at p, which may span two cache lines. It reads nothing, so the bytes
+// may extend beyond *p, and other goroutines may write to them meanwhile.
 func At[T any](p *T) { at(unsafe.Pointer(p)) } //nolint:gosec // nothing is read or written through it
 
 //go:noescape

@@ -34,7 +34,8 @@ func TestMemoryIsUsedAgain(t *testing.T) {
 	t.Error("what is given back never comes again")
 }
 
-// TestMemoryOfAnotherSizeIsLeftAlone, for whoever took it would write behind its end.
+// TestMemoryOfAnotherSizeIsLeftAlone checks that a slice of an unpooled size is not reused. Its
+// next user would write past its end.
 func TestMemoryOfAnotherSizeIsLeftAlone(t *testing.T) {
 	for _, n := range []int{0, least - 1, 1000, most + 1} {
 		all := make([]byte, 2*n)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For waits for d or until ctx ends, and returns why it ended then.
+// For waits for d. If ctx ends first, it returns the cause.
 func For(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

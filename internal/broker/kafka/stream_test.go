@@ -40,7 +40,8 @@ func (n narrowConn) Write(p []byte) (written int, err error) {
 	return written, err
 }
 
-// TestALargeRequestIsWrittenSlowly: it may take longer than the connection may stand still.
+// TestALargeRequestIsWrittenSlowly checks that a write that makes progress may take longer than the
+// connection's stall timeout.
 func TestALargeRequestIsWrittenSlowly(t *testing.T) { synctest.Test(t, writeSlowly) }
 
 func writeSlowly(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// Cluster writes the document of a cluster for a person.
+// Cluster writes the state of a cluster as human-readable text.
 func Cluster(w io.Writer, sc Screen, c admin.Cluster) error {
 	var b strings.Builder
 	line := func(name, format string, args ...any) {
@@ -45,7 +45,8 @@ func leaderText(sc Screen, c admin.Cluster) string {
 	return c.Leader
 }
 
-// votes counts voters, and those that answer, which is known only where the leader was asked.
+// votes counts the voters, and those that respond. The second count is known only if c came from
+// the leader.
 func votes(c admin.Cluster) (voters, answering int, known bool) {
 	known = true
 	for _, s := range c.Servers {
@@ -63,7 +64,7 @@ func votes(c admin.Cluster) (voters, answering int, known bool) {
 	return voters, answering, known
 }
 
-// Quorum says how many voters there are, and what more may happen.
+// Quorum describes how many voters there are, and how many more may fail.
 func Quorum(voters, answering int) string {
 	need := admin.Majority(voters)
 	spare := answering - need

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Progress shows how far long work is: on a terminal in one line that changes, elsewhere with a line now and then.
+// Progress shows the progress of a long operation. On a terminal it updates one line. Otherwise it
+// prints a new line periodically.
 type Progress struct {
 	screen Screen
 	last   time.Time

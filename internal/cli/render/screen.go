@@ -10,7 +10,8 @@ import (
 	"golang.org/x/term"
 )
 
-// Table writes rows in columns, the first row being the head. Nothing is written where there are no other rows.
+// Table writes rows in columns. The first row is the header. Without further rows it writes
+// nothing.
 func Table(w io.Writer, rows [][]string) error {
 	if len(rows) < 2 {
 		return nil
@@ -24,7 +25,8 @@ func Table(w io.Writer, rows [][]string) error {
 	return t.Flush()
 }
 
-// Screen knows what the output can show: colours and clearing only on a terminal, colours only without NO_COLOR.
+// Screen describes what the output supports. Colors and clearing need a terminal, and NO_COLOR
+// turns colors off.
 type Screen struct {
 	w               io.Writer
 	Terminal, Color bool

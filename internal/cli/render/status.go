@@ -111,7 +111,7 @@ func tables(b *strings.Builder, all ...[][]string) error {
 	return nil
 }
 
-// inputText says which input leaves Kafka too early.
+// inputText describes needed input that retention has deleted, or will soon delete.
 func inputText(sc Screen, r jobstatus.InputRisk) string {
 	what, of := "the job is", "the last committed checkpoint"
 	if r.Savepoint != "" {
@@ -131,7 +131,7 @@ func inputText(sc Screen, r jobstatus.InputRisk) string {
 	return fmt.Sprintf("%s %s%s: %s", r.Source, sc.Paint(Yellow, "leaves Kafka"), left, where)
 }
 
-// attemptText is "" as long as a job does not know how many attempts there were.
+// attemptText formats the attempt number. It returns "" until the job knows that number.
 func attemptText(s jobstatus.Status) string {
 	if s.Attempt == 0 {
 		return ""
@@ -179,7 +179,7 @@ func waitedFor(s jobstatus.Status, p jobstatus.InProgress) string {
 	return ", waiting for " + strings.Join(late, ", ")
 }
 
-// memberRows lists the instances of a job of several.
+// memberRows lists the instances of a cluster.
 func memberRows(s jobstatus.Status) [][]string {
 	rows := [][]string{
 		{"INSTANCE", "ROLE", "ADDRESS", "SUBTASK IDS", "PARTITIONS", "KEY GROUPS", "RECORDS", "REVISION", "VERSION"},
@@ -203,7 +203,7 @@ func memberRows(s jobstatus.Status) [][]string {
 	return rows
 }
 
-// age is the time from t until the picture was taken.
+// age formats the time from t until the status was taken.
 func age(s jobstatus.Status, t time.Time) string {
 	if t.IsZero() {
 		return "?"
@@ -243,7 +243,7 @@ func storeText(s jobstatus.Status) string {
 	return text
 }
 
-// lastRetry names the latest error that was tried again, while it is news.
+// lastRetry describes the latest retried error, if it occurred within the last minute.
 func lastRetry(s jobstatus.Status) string {
 	if s.LastRetry == nil || s.Time.Sub(s.LastRetry.Time) > time.Minute {
 		return ""
@@ -338,7 +338,8 @@ func sorted(flows map[[2]string]flow) []keyedFlow {
 	return list
 }
 
-// rates adds a column of records per second to head if there is an earlier picture, and returns what fills it.
+// rates adds a column of records per second to head if there is an earlier status. It returns a
+// function that gives the column's cell for a row.
 func rates(
 	head *[]string, s jobstatus.Status, before *jobstatus.Status, flows func(*jobstatus.Status) map[[2]string]flow,
 ) func([2]string) []string {
@@ -353,7 +354,8 @@ func rates(
 	}
 }
 
-// channelRows lists the edges, with how many of their channels are full: those hold the work before them back.
+// channelRows lists the edges, with how many of their channels are full. Full channels cause
+// backpressure.
 func channelRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"EDGE", "CHANNELS", "FULL", "BYTES", "LIMIT", "FULLEST"}}
 	type sum struct {

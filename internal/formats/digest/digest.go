@@ -1,6 +1,6 @@
-// Package digest computes the digests that files of checkpoints are known by: BLAKE3 with 256 bits,
-// in hexadecimal, as b3sum prints it. It is as hard to forge as SHA-256, which took a fifth of the
-// processor time of a large state where the processor has no instructions for it.
+// Package digest computes the digests that identify checkpoint files: BLAKE3 with 256 bits, in
+// hexadecimal, as b3sum prints it. It is as hard to forge as SHA-256. On a CPU without SHA
+// instructions, SHA-256 takes a fifth of the CPU time of a job with large state.
 package digest
 
 import (
@@ -13,7 +13,7 @@ import (
 
 const size = 32
 
-// New returns the hash of a file that is about to be read. Its digest is Hex.
+// New returns an empty hash. Hex gives its digest.
 func New() hash.Hash { return blake3.New(size, nil) }
 
 // Hex returns the digest of what was written to a hash so far.
@@ -27,5 +27,5 @@ func Of(content []byte) string {
 
 var form = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// Valid says whether a text can be a digest.
+// Valid reports whether text has the form of a digest.
 func Valid(text string) bool { return form.MatchString(text) }

@@ -13,9 +13,9 @@ const maxDepth = 200
 
 // SyntaxError tells where a text stops being JSON.
 type SyntaxError struct {
-	// Offset is the byte at which the fault lies, from 0.
+	// Offset is the byte offset of the error, from 0.
 	Offset int
-	// Want says what could stand there.
+	// Want describes what was expected there.
 	Want string
 }
 
@@ -24,9 +24,10 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("not JSON: expected %s at byte %d", e.Want, e.Offset)
 }
 
-// Fields finds members of the JSON object data: out[i] becomes the text of the member called names[i], as a view into
-// data, or nil where there is none. Of members with one name the last counts, as in encoding/json. A text that is
-// JSON but no object has no members. A leading byte order mark is skipped.
+// Fields finds members of the JSON object data: out[i] becomes the text of the member called
+// names[i], as a view into data, or nil if there is none. The last of duplicate members wins, as in
+// encoding/json. A text that is JSON but not an object has no members. A leading byte order mark is
+// skipped.
 func Fields(data []byte, names []string, out [][]byte) error {
 	clear(out)
 	s := scanner{data: data, at: len(data) - len(TrimBOM(data))}

@@ -18,7 +18,7 @@ const maxKeptBytes = 4 << 20
 
 var requestBodies = sync.Pool{New: func() any { return new([]byte) }}
 
-// request is an encoded call on its way to the service.
+// request is an encoded call in flight to the service.
 type request struct {
 	client *Client
 	// configured has the headers of the Endpoint, and header has all that are sent.

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// stallGrace is the least time for which a stalled watermark has stood still, and the least event
-// time by which it is behind the input.
+// stallGrace has two uses. A watermark is stalled only if it has not advanced for at least this
+// long, and is at least this far behind the input in event time.
 const stallGrace = 30 * time.Second
 
-// Stall is an operator whose watermark stands still although its input has moved on.
+// Stall is an operator whose watermark does not advance although its input does.
 type Stall struct {
 	Operator string  `json:"operator"`
 	Seconds  float64 `json:"seconds"`
@@ -96,8 +96,8 @@ func heldByBackpressure(s *Status, o Operator) bool {
 	return waitsForReads && sourceBackpressure(s) >= waitShare
 }
 
-// patience is how long a healthy watermark can stand still. A quiet partition needs one idle period
-// to become idle, and follows the others after another.
+// patience is how long a healthy watermark can stay unchanged. A quiet partition needs one idle
+// period to become idle, and follows the others after another.
 func (in *timedInput) patience() time.Duration { return stallGrace + 2*in.idle }
 
 func (in *timedInput) add(c *SourceClock) {

@@ -17,9 +17,9 @@ func Match(name string, known []string) string {
 	return best
 }
 
-// extended returns the known name that name extends or shortens.
+// extended returns the first known name that is a prefix of name, or that begins with name.
 func extended(name string, known []string) string {
-	const enough = 2 // characters in common that tell something
+	const enough = 2 // the shortest meaningful common prefix
 	for _, k := range known {
 		if min(len(name), len(k)) >= enough && (strings.HasPrefix(name, k) || strings.HasPrefix(k, name)) {
 			return k
@@ -31,7 +31,7 @@ func extended(name string, known []string) string {
 // Hint returns ", did you mean x?" for the nearest known name, or "".
 func Hint(name string, known []string) string { return HintBehind("", name, known) }
 
-// HintBehind is Hint for names that all begin with a prefix, which says nothing of what was meant.
+// HintBehind is Hint for names with a common prefix, which it ignores in the comparison.
 func HintBehind(prefix, name string, known []string) string {
 	short := make([]string, len(known))
 	for i, k := range known {

@@ -1,8 +1,8 @@
-// Package failpoint names moments at which a test may have the process killed. Only a build with
-// the tag failpoints can be killed so; in any other Pass does nothing and is inlined away.
+// Package failpoint names the points at which a test can kill the process. This needs the build tag
+// failpoints. Without the tag, Pass does nothing and is inlined away.
 //
-// Such a process kills itself with SIGKILL when it passes the moment that WEIR_FAILPOINT names,
-// after WEIR_FAILPOINT_AFTER passes that it survives.
+// The process kills itself with SIGKILL at the point that WEIR_FAILPOINT names. It survives the
+// first WEIR_FAILPOINT_AFTER passes.
 package failpoint
 
 // Point is a moment.
@@ -12,7 +12,8 @@ type Point string
 const (
 	// BarriersOut is after the first subtask got its barrier and before the others did.
 	BarriersOut Point = "barriers-out"
-	// FileUnpublished is when a file of the checkpoint store is whole and does not have its name yet.
+	// FileUnpublished is when a file of the checkpoint store is complete, but does not have its
+	// final name yet.
 	FileUnpublished Point = "file-unpublished"
 	// StateStored is when a subtask's state is in the store and the coordinator does not know.
 	StateStored Point = "state-stored"
@@ -22,9 +23,10 @@ const (
 	AllAcknowledged Point = "all-acknowledged"
 	// ManifestWritten is when the manifest is in the store and the coordinator does not know.
 	ManifestWritten Point = "manifest-written"
-	// WitnessWritten is when witness and offsets are in the transaction, before it is committed.
+	// WitnessWritten is when the commit record and the offsets are in the transaction, before it is
+	// committed.
 	WitnessWritten Point = "witness-written"
-	// TransactionCommitted is when Kafka has committed and nobody here knows.
+	// TransactionCommitted is when Kafka has committed and the job does not know yet.
 	TransactionCommitted Point = "transaction-committed"
 	// ManifestsRemoved is while old checkpoints are collected: their manifests are gone, their files are not.
 	ManifestsRemoved Point = "manifests-removed"

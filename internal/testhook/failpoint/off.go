@@ -2,5 +2,5 @@
 
 package failpoint
 
-// Pass is called at a moment.
+// Pass does nothing without the build tag failpoints.
 func Pass(Point) {}

@@ -4,7 +4,7 @@ package planted
 
 import "os"
 
-// active is the bug of this process. A name that is not there plants none, and the test that gave it finds nothing.
+// active is the bug of this process. An unknown name plants no bug.
 var active = map[string]Bug{
 	"commit_before_durable": CommitBeforeDurable, "skip_alignment": SkipAlignment, "drop_buffered": DropBuffered,
 	"reuse_local_store": ReuseLocalStore,

@@ -1,7 +1,7 @@
 // Package planted holds the switches of bugs that are planted on purpose, to show that the checks
 // find them. A binary that is built with the tag planted has the one that WEIR_PLANTED names;
 // without the tag Is is constant and false, so nothing of a bug is left in the binary.
-// tests/planted runs each until the checker is red.
+// tests/planted runs each bug until the checker detects it.
 package planted
 
 import (
@@ -25,19 +25,21 @@ const (
 	SkipAlignment
 	// DropBuffered loses a record on its way between subtasks now and then.
 	DropBuffered
-	// ReuseLocalStore goes on with the state that a killed process left, instead of the checkpoint's.
+	// ReuseLocalStore continues with the state that a killed process left, instead of the
+	// checkpoint's.
 	ReuseLocalStore
 	// IgnoreFencing takes new transactional ids at each start and leaves the old ones alone.
 	IgnoreFencing
-	// InvalidStateIsSuccess takes any answer to EndTxn for a commit.
+	// InvalidStateIsSuccess treats any response to EndTxn as a commit.
 	InvalidStateIsSuccess
 	// LoseDelta leaves the last change out of a snapshot.
 	LoseDelta
-	// WriteAhead sends what belongs to the next transaction before this one's is acknowledged.
+	// WriteAhead sends records of the next transaction before those of the current one are
+	// acknowledged.
 	WriteAhead
-	// StaleBase goes on with the old base where a new one is due.
+	// StaleBase keeps the old base when a new one is due.
 	StaleBase
-	// RemoveShared removes the files of a checkpoint with it, whoever else needs them.
+	// RemoveShared deletes the files of a removed checkpoint, even if other checkpoints need them.
 	RemoveShared
 	// ForgetWatermark restores a partition without its watermark.
 	ForgetWatermark
@@ -49,10 +51,11 @@ const (
 	WindowEndInclusive
 )
 
-// Is says whether bug b is planted in this binary.
+// Is reports whether bug b is planted in this binary.
 func Is(b Bug) bool { return active == b }
 
-// Later does something after a while, too late for a kill that comes first, and returns the blob that it will be.
+// Later runs do after two seconds, so that a kill can come first. It returns at once, with the blob
+// that content will become.
 func Later(name string, content []byte, do func()) record.Blob {
 	time.AfterFunc(2*time.Second, do)
 	return record.Blob{Name: name, Size: int64(len(content)), Digest: digest.Of(content)}

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Number returns a number such as SEED or ROUNDS, or otherwise where there is none. What is no number fails the test.
+// Number returns the value of an environment variable such as SEED or ROUNDS. The default is
+// otherwise. A value that is not a number fails the test.
 func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(name)
@@ -55,7 +56,7 @@ func File(name string) string {
 			return filepath.Join(dir, name)
 		}
 	}
-	return name // whoever opens it reports that it is missing
+	return name // the caller reports the missing file
 }
 
 // packageDir is the working directory at the start, before a test can change it.

@@ -1,6 +1,6 @@
-// Package certs makes an authority and a certificate for each instance of a job, for trying out:
-// whoever has a company's authority at hand takes that. What it makes is what peers ask of each
-// other: a certificate for both ends of a connection whose DNS names hold the role.
+// Package certs creates a certificate authority (CA) and a certificate for each instance of a job.
+// It is meant for trials: use your organization's CA if there is one. Each certificate is valid for
+// both servers and clients and has the role among its DNS names, as peers require.
 package certs
 
 import (
@@ -15,14 +15,14 @@ import (
 	"time"
 )
 
-// DefaultRole is the DNS name that certificates carry where no other is wanted.
+// DefaultRole is the default for Options.Role.
 const DefaultRole = "weir"
 
 // Limits of a certificate's life.
 const (
 	// MaxLife is the longest life of an instance's certificate.
 	MaxLife = 10 * year
-	// authorityLife is that of an authority, which is to outlast several certificates.
+	// authorityLife is the validity of a CA, which should outlast several certificates.
 	authorityLife = 10 * year
 	year          = 365 * 24 * time.Hour
 )
@@ -32,13 +32,14 @@ const authorityName = "ca"
 
 // Options say what to make.
 type Options struct {
-	// Dir is the folder of all files; it is made where it is missing. An authority in it is used, and never replaced.
+	// Dir is the directory of all files, and is created if necessary. An existing CA in it is used,
+	// and never replaced.
 	Dir string
 	// Names are the instances, each by its host name or IPv4 address.
 	Names []string
-	// Role is the DNS name that each certificate carries besides.
+	// Role is an additional DNS name in every certificate.
 	Role string
-	// Life is how long certificates are good for, up to MaxLife.
+	// Life is how long certificates are valid, up to MaxLife.
 	Life time.Duration
 	// Now is the time at which they are made.
 	Now time.Time
@@ -51,18 +52,18 @@ type Pair struct {
 	Cert  string    `json:"cert"`
 	Key   string    `json:"key"`
 	Until time.Time `json:"until"`
-	// Made says that the files are new; they were there otherwise, and stayed as they are.
+	// Made is true if the files are new, and false if existing files were kept.
 	Made bool `json:"made"`
 }
 
 var (
-	// ErrOptions is in the errors of Validate.
+	// ErrOptions is wrapped by the errors of Validate.
 	ErrOptions = errors.New("no certificates were made")
 
 	dnsName = regexp.MustCompile(`^` + label + `(\.` + label + `)*$`)
 )
 
-// label is one part of a name of DNS.
+// label matches one label of a DNS name.
 const label = `[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?`
 
 // longestName is what DNS allows (RFC 1035, 2.3.4), without the root's dot.
@@ -95,9 +96,8 @@ func (o Options) Validate() error {
 
 func isName(text string) bool { return len(text) <= longestName && dnsName.MatchString(text) }
 
-// Make makes the authority, unless there is one, and the certificates of those instances that have
-// none. It looks at all that is there before it writes: what does not fit is an error, and then
-// nothing has changed.
+// Make creates the CA, unless it exists, and the missing certificates of the instances. It checks
+// all existing files before it writes any. If one is unsuitable, Make fails and changes nothing.
 func Make(o Options) (authority Pair, instances []Pair, err error) {
 	if err := o.Validate(); err != nil {
 		return authority, nil, err
@@ -129,7 +129,7 @@ func Make(o Options) (authority Pair, instances []Pair, err error) {
 	return ca.pair, instances, nil
 }
 
-// files are where the pair of a name is, or is to be.
+// files returns the paths of the certificate and the key for name.
 func (o Options) files(name string) Pair {
 	return Pair{Name: name, Cert: filepath.Join(o.Dir, name+".crt"), Key: filepath.Join(o.Dir, name+".key")}
 }

@@ -16,7 +16,7 @@ import (
 
 const day = 24 * time.Hour
 
-// options are those for some instances in a folder that is not there yet.
+// options returns the options for the named instances, with a directory that does not exist yet.
 func options(t *testing.T, names ...string) Options {
 	t.Helper()
 	return Options{
@@ -131,7 +131,7 @@ func TestInstancesMeet(t *testing.T) {
 	}
 }
 
-// contents are the files of a folder.
+// contents are the files of a directory.
 func contents(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}

@@ -23,7 +23,7 @@ type issued struct {
 	key  *ecdsa.PrivateKey
 }
 
-// clockSkew is by how much the clock of another machine may be late.
+// clockSkew is how far another machine's clock may be behind.
 const clockSkew = time.Hour
 
 // authority reads the authority, or makes one.
@@ -37,7 +37,7 @@ func (o Options) authority() (*issued, error) {
 		template := &x509.Certificate{
 			Subject:  pkix.Name{CommonName: "Weir authority for trying out"},
 			NotAfter: o.Now.Add(authorityLife), KeyUsage: x509.KeyUsageCertSign,
-			// It signs instances alone, no further authority.
+			// The CA signs only instances, and no intermediate CAs.
 			IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
 		}
 		return o.issue(o.files(authorityName), template, nil)
@@ -70,7 +70,7 @@ func (o Options) instance(ca *issued, name string) (*issued, error) {
 	return o.issue(files, o.template(ca, name), ca)
 }
 
-// template is what the certificate of an instance says.
+// template returns the contents of an instance's certificate.
 func (o Options) template(ca *issued, name string) *x509.Certificate {
 	t := &x509.Certificate{
 		NotAfter: o.Now.Add(o.Life), KeyUsage: x509.KeyUsageDigitalSignature,
@@ -99,7 +99,8 @@ func (o Options) template(ca *issued, name string) *x509.Certificate {
 // longestCommonName is ub-common-name of RFC 5280.
 const longestCommonName = 64
 
-// fits says whether a certificate that is there is what would be made, but for its dates.
+// fits checks that an existing certificate is currently valid for the CA, the role and the
+// instance's name.
 func (o Options) fits(ca, leaf *issued) error {
 	roots := x509.NewCertPool()
 	roots.AddCert(ca.cert)
@@ -150,14 +151,15 @@ func (c *issued) write() error {
 	return writeNew(c.pair.Cert, 0o644, &pem.Block{Type: "CERTIFICATE", Bytes: c.cert.Raw})
 }
 
-// writeNew writes a file that is not there. One that came up meanwhile is another's, and stays.
+// writeNew creates a file. It fails rather than overwrite one that another process has created
+// meanwhile.
 func writeNew(path string, mode fs.FileMode, block *pem.Block) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	if err := errors.Join(pem.Encode(f, block), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path)) // half a file would be taken for damaged the next time
+		return errors.Join(err, os.Remove(path)) // the next run would report a partial file as damaged
 	}
 	return nil
 }

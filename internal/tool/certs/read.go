@@ -14,7 +14,7 @@ var (
 	errKind = errors.New("has no ECDSA key")
 )
 
-// read reads a certificate and its key; nil where neither is there.
+// read reads a certificate and its key. It returns nil if neither file exists.
 func read(files Pair) (*issued, error) {
 	cert, err := readFile(files.Cert)
 	if err != nil {
@@ -43,7 +43,7 @@ func read(files Pair) (*issued, error) {
 	return &issued{pair: files, cert: pair.Leaf, key: private}, nil
 }
 
-// readFile is the content of a file, nil where it is not there.
+// readFile returns the content of a file, or nil if the file does not exist.
 func readFile(path string) ([]byte, error) {
 	content, err := secret.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {

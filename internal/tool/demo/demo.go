@@ -28,16 +28,17 @@ import (
 type Options struct {
 	// Brokers is the cluster to use; empty for one inside the process.
 	Brokers []string
-	// Duration is how long views are generated, Rate how many a second, KillEvery about how often the instance is killed.
+	// Duration is how long page views are generated, at Rate per second. KillEvery is the mean time
+	// between kills of the instance.
 	Duration, KillEvery time.Duration
 	Rate                int
 	// Command runs an instance with the pipeline file that is appended to it: weir run -f.
 	Command []string
-	// Out gets the live view. Live says that it is a terminal whose lines can be written over;
-	// Color that it shows colours.
+	// Out receives the live view. Live is true for a terminal whose lines can be overwritten. Color
+	// is true if Out shows colors.
 	Out         io.Writer
 	Live, Color bool
-	// Keep leaves the instance's folder behind, to look at.
+	// Keep preserves the instance's directory for inspection.
 	Keep bool
 }
 
@@ -47,7 +48,7 @@ type Result struct {
 	Verdict verify.Verdict
 	Sales   sales.Verdict
 	Kills   int64
-	// Dir is the instance's folder, where it was kept.
+	// Dir is the instance's directory, if it was kept.
 	Dir string
 }
 
@@ -62,8 +63,8 @@ const (
 	replication = 3
 )
 
-// Run runs the demo. The result is worth something even where there is an error, unless ctx ended:
-// then the demo was cut short, and all that is left to tell is a fault in taking away what it made.
+// Run runs the demo. The result is meaningful even with an error. If ctx ends during the run, there
+// is no verdict, and only cleanup errors are returned.
 func Run(ctx context.Context, o Options) (r Result, err error) {
 	brokers, stop, err := brokersOf(o)
 	if err != nil {
@@ -92,7 +93,7 @@ func Run(ctx context.Context, o Options) (r Result, err error) {
 	return r, errors.Join(p.cleanUp(o), os.RemoveAll(p.Dir))
 }
 
-// brokersOf starts a broker where no cluster is given.
+// brokersOf returns o.Brokers, or starts an embedded broker if there are none.
 func brokersOf(o Options) (brokers []string, stop func(), err error) {
 	if len(o.Brokers) > 0 {
 		return o.Brokers, func() {}, nil
@@ -104,7 +105,7 @@ func brokersOf(o Options) (brokers []string, stop func(), err error) {
 	return b.Brokers(), b.Close, nil
 }
 
-// cleanUp deletes the topics from a cluster that stays.
+// cleanUp deletes the demo's topics from an external cluster.
 func (p pipeline) cleanUp(o Options) error {
 	if len(o.Brokers) == 0 {
 		return nil

@@ -54,7 +54,7 @@ func (p pipeline) partitions() map[string]int32 {
 	return all
 }
 
-// write writes the pipeline file into the pipeline's folder and returns its path.
+// write writes the pipeline file into the pipeline's directory and returns its path.
 func (p pipeline) write() (path string, err error) {
 	t, err := template.New("pipeline").Parse(pipelineText)
 	if err != nil {

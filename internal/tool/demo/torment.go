@@ -15,7 +15,8 @@ type victim struct {
 	kills atomic.Int64
 }
 
-// torment kills the instance and starts it again, about once in every, until ctx ends. It leaves a running instance.
+// torment kills and restarts the instance until ctx ends. every is the mean time between kills. It
+// leaves the instance running.
 func (v *victim) torment(ctx context.Context, every time.Duration, seed uint64) error {
 	random := rand.New(rand.NewPCG(seed, 0x6b696c6c))
 	for {

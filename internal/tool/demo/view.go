@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/tool/verify"
 )
 
-// view shows how the demo comes along: a block that is written over on a terminal, plain lines elsewhere.
+// view shows the demo's progress. On a terminal it redraws one block. Otherwise it prints plain
+// lines.
 type view struct {
 	o       Options
 	kills   *atomic.Int64
@@ -40,7 +41,7 @@ func newView(o Options, kills *atomic.Int64) *view {
 	return &view{o: o, kills: kills, start: time.Now()}
 }
 
-// progress takes note of p, and shows it where it is time.
+// progress records p, and shows it if an update is due.
 func (v *view) progress(p verify.Progress) {
 	now := time.Now()
 	v.last = p
@@ -107,7 +108,7 @@ func (v *view) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-// rate is the number of effects a second lately.
+// rate returns the effects per second over the last rateOver.
 func (v *view) rate() int64 {
 	if len(v.effects) < 2 {
 		return 0

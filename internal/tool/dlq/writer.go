@@ -59,7 +59,7 @@ func (r *run) openWriter(ctx context.Context, limits map[string]int) (*writer, e
 }
 
 // takeOver fences other runs and reads the entries that they have committed. It reads up to the
-// high watermark, because the marker of a committed transaction may be still on its way.
+// high watermark, because the marker of a committed transaction may still be in flight.
 func (w *writer) takeOver(ctx context.Context, c *scan.Client, t *scan.Topic) error {
 	asking, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()

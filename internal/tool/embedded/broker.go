@@ -1,7 +1,7 @@
 // Package embedded runs a Kafka broker inside the process, for trying things out: weir demo and
 // weir playground. It speaks Kafka's protocol on a loopback port and keeps everything in memory. It
-// is kinder than Kafka (transactions never time out, EndTxn completes at once), so what works here
-// is a demonstration and not a proof.
+// is more lenient than Kafka (transactions never time out, EndTxn completes at once), so what works
+// here is a demonstration and not a proof.
 package embedded
 
 import (
@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// partitionBytes bounds the memory of one partition: what is older than so many bytes is dropped.
+	// partitionBytes bounds the memory of one partition. The oldest records beyond it are dropped.
 	partitionBytes = 256 << 20
 	// retentionEvery is how often old data is dropped.
 	retentionEvery = 5 * time.Second
@@ -33,7 +33,7 @@ func Start() (*Broker, error) { return StartAt(0) }
 func StartAt(port uint16) (*Broker, error) {
 	c, err := kfake.NewCluster(kfake.Ports(int(port)), kfake.ClusterID("embedded"), kfake.BrokerConfigs(map[string]string{
 		"log.retention.bytes": strconv.Itoa(partitionBytes),
-		"log.retention.ms":    "-1", // it would hold for compacted topics too, and a record may tell an old time or none
+		"log.retention.ms":    "-1", // it would apply to compacted topics too, and timestamps may be old or missing
 	}))
 	if err != nil {
 		return nil, fmt.Errorf("starting the embedded broker: %w", err)
@@ -54,7 +54,7 @@ func (b *Broker) CreateTopic(name string, partitions int32, configs map[string]s
 	return nil
 }
 
-// retain drops old data now and then: the broker by itself does so once an hour.
+// retain applies retention periodically. By itself, kfake does so only once an hour.
 func (b *Broker) retain() {
 	defer close(b.stopped)
 	tick := time.NewTicker(retentionEvery)

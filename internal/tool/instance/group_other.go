@@ -4,5 +4,5 @@ package instance
 
 import "syscall"
 
-// ofItsOwnGroup makes a process the first of a group.
+// ofItsOwnGroup makes a child the leader of a new process group.
 func ofItsOwnGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

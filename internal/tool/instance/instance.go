@@ -14,9 +14,8 @@ import (
 	"time"
 )
 
-// Instance is a process that is started, perhaps again and again, in a process group of its own:
-// what a terminal sends at ^C reaches the process that started it, which decides. One goroutine
-// uses it.
+// Instance is a process that can be started repeatedly. It has its own process group, so Ctrl-C at
+// a terminal reaches only the parent. One goroutine uses an Instance.
 type Instance struct {
 	command []string
 	env     []string
@@ -24,7 +23,7 @@ type Instance struct {
 	// logStart is the offset in log at which the output of the process started last begins.
 	logStart atomic.Int64
 	process  *exec.Cmd
-	// exited delivers how the process ended, once; it is nil while there is none.
+	// exited delivers the result of Wait once. It is nil while there is no process.
 	exited chan error
 }
 
@@ -58,7 +57,8 @@ func (i *Instance) Start(env ...string) error {
 	return nil
 }
 
-// Exited delivers how the process ended by itself; pass what it delivers to Ended.
+// Exited returns a channel that receives the result if the process exits by itself. Pass that
+// result to Ended.
 func (i *Instance) Exited() <-chan error { return i.exited }
 
 // Ended notes that the process ended by itself, and returns an error that says how, with the last lines of its log.
@@ -75,7 +75,8 @@ var errExitedZero = errors.New("exit status 0")
 // Pid is the id of the process that was started last, and of its group.
 func (i *Instance) Pid() int { return i.process.Process.Pid }
 
-// Signal sends a signal to the running process: SIGSTOP and SIGCONT pause it.
+// Signal sends a signal to the running process, such as SIGSTOP to pause it or SIGCONT to resume
+// it.
 func (i *Instance) Signal(s os.Signal) error {
 	if err := i.process.Process.Signal(s); err != nil {
 		return fmt.Errorf("sending %v to the instance: %w", s, err)
@@ -83,8 +84,8 @@ func (i *Instance) Signal(s os.Signal) error {
 	return nil
 }
 
-// Kill ends the process with SIGKILL, wherever it is, and what it started in its group: the job,
-// where the process is a tool that runs one.
+// Kill sends SIGKILL to the whole process group. That includes the job, if the process is a tool
+// that runs one.
 func (i *Instance) Kill() error {
 	if i.exited == nil {
 		return nil
@@ -97,8 +98,8 @@ func (i *Instance) Kill() error {
 	return nil
 }
 
-// Stop asks the process to end by itself, and kills it where it does not within the given time. It is no error if the
-// process has ended before.
+// Stop sends SIGTERM, and kills the process if it has not exited within the given time. Stop does
+// nothing if the process is already known to have ended.
 func (i *Instance) Stop(within time.Duration) error {
 	if i.exited == nil {
 		return nil

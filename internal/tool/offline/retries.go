@@ -48,7 +48,7 @@ func (j *Job) Elapse(ctx context.Context, d time.Duration) error {
 }
 
 // CommitAll is Commit for an input that has ended. It skips the pauses of waiting events until none
-// is left. The clock of timers stands still, as at the end of a bounded run.
+// is left. The clock of timers does not advance, as at the end of a bounded run.
 func (j *Job) CommitAll(ctx context.Context) error {
 	for {
 		if err := j.Commit(ctx); err != nil {

@@ -48,7 +48,8 @@ func (f *fingerprint) add(n *node) {
 // versions holds the encodings of one value: the original, and those before and after an edit.
 type versions [3][]byte
 
-// Merge implements schema.Lossy. It descends into records. An edited array or map is written anew.
+// Merge implements schema.Lossy. It descends into records. An edited array or map is replaced as a
+// whole.
 func (m *message) Merge(dst, original, before, after []byte) []byte {
 	return mergeEdit(dst, m.root, versions{original, before, after})
 }

@@ -28,7 +28,8 @@ func (m *message) Fingerprint() (sum uint64, ok bool) {
 	return h.Sum64(), true
 }
 
-// Merge implements schema.Lossy. It descends into messages. An edited list or map is written anew.
+// Merge implements schema.Lossy. It descends into messages. An edited list or map is replaced as a
+// whole.
 func (m *message) Merge(dst, original, before, after []byte) []byte {
 	return merge(dst, m.descriptor, original, before, after)
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// File is a file of a store that is read in parts.
+// File is a file of a store, opened for random access.
 type File = interface {
 	io.ReaderAt
 	io.Closer
 }
 
-// Verify copies from to to and checks that it is blob.
+// Verify copies from to to, and checks the size and digest against blob.
 func Verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer) error {
 	sum := digest.New()
 	size, err := Copy(ctx, io.MultiWriter(to, sum), from)
@@ -46,7 +46,7 @@ func Download(ctx context.Context, blob record.Blob, from io.Reader, path string
 	return nil
 }
 
-// Copy is io.Copy that looks at ctx between pieces.
+// Copy is like io.Copy, but checks ctx between chunks.
 func Copy(ctx context.Context, to io.Writer, from io.Reader) (total int64, err error) {
 	piece := reuse.Take(64 << 10)
 	defer reuse.GiveBack(piece)

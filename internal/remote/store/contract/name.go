@@ -9,8 +9,8 @@ const (
 	maxElementLength = 200
 )
 
-// ValidName says whether name may be used in a store: elements of letters, digits, dots, dashes and underscores that do
-// not begin with a dot, separated by slashes.
+// ValidName reports whether name may be used in a store: elements of letters, digits, dots, dashes
+// and underscores that do not begin with a dot, separated by slashes.
 func ValidName(name string) bool {
 	if len(name) > maxNameLength {
 		return false

@@ -60,7 +60,7 @@ func newView(log topicLog, partition int32, topic *atomic.Pointer[topicInfo]) *v
 	}
 }
 
-// age returns the time since t. The monotonic clock stands still while a machine is suspended.
+// age returns the time since t. The monotonic clock pauses while a machine is suspended.
 func age(t time.Time) time.Duration { return max(time.Since(t), time.Since(t.Round(0))) }
 
 // use updates the index and calls f with it. If prove is false it writes nothing, and so has to

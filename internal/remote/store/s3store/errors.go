@@ -132,7 +132,7 @@ func passing(err error) bool {
 	}
 	switch answer.Code {
 	case "BadDigest", "IncompleteBody", "RequestTimeout", "XAmzContentSHA256Mismatch":
-		// status 400: the request was damaged on its way
+		// status 400: the request was damaged in transit
 		return true
 	case "InternalError", "ServiceUnavailable", "SlowDown":
 		// status 200, where the server began to answer before it was done

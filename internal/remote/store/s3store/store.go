@@ -198,7 +198,7 @@ func (s *S3) list(ctx context.Context, prefix string) ([]string, error) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
-		if name := strings.TrimPrefix(o.Key, s.prefix); s.validName(name) { // some tools make an object for a folder
+		if name := strings.TrimPrefix(o.Key, s.prefix); s.validName(name) { // some tools make an object for a directory
 			names = append(names, name)
 		}
 	}
