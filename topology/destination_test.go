@@ -8,7 +8,7 @@ import (
 )
 
 // TestDestinationsOutliveEdges: with two subtasks an output shares the edge of an operator, with
-// three it has its own. Records on their way find both in either plan, in the subtask that may take
+// three it has its own. In-flight records find both in either plan, in the subtask that may take
 // them.
 func TestDestinationsOutliveEdges(t *testing.T) {
 	graph, faults := Compile(Spec{
@@ -60,8 +60,8 @@ func TestDestinationsOutliveEdges(t *testing.T) {
 	}
 }
 
-// TestDestinationsOfAChangedPipeline: where a changed step would misread the records, or takes none
-// that are on their way, it is another one.
+// TestDestinationsOfAChangedPipeline checks that a changed step is another destination if it would
+// misread the in-flight records, or cannot have any.
 func TestDestinationsOfAChangedPipeline(t *testing.T) {
 	plan := func(change func(*Spec)) *Plan {
 		t.Helper()

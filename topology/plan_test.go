@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestPlans compares how pipelines are laid out with testdata/plans, which -rewrite writes anew.
+// TestPlans compares how pipelines are laid out with testdata/plans, which -rewrite regenerates.
 func TestPlans(t *testing.T) {
 	specs := map[string]Spec{"count": countSpec(), "views": viewsSpec(), "wide": wideSpec(), "pass": {
 		Job: "pass", Sources: []SourceSpec{{Name: "in", Topic: "a"}},

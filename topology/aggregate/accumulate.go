@@ -13,7 +13,7 @@ import (
 
 var errOverflow = accumulate.ErrOverflow
 
-// addTo folds v, which is not null, into a column of the value at work. For count_distinct and the
+// addTo folds v, which is not null, into a column of the current value. For count_distinct and the
 // summaries, v must be the column's element of f.args.
 func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte) error {
 	acc := f.value.accumulator(f.value.fixed, column)

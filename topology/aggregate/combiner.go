@@ -168,7 +168,7 @@ func (f *fold) merge(r *record.Record) error {
 	return step.Fatal(f.store(group, r.Key, stored))
 }
 
-// addPartial folds a partial result into the value at work.
+// addPartial folds a partial result into the current value.
 func (f *fold) addPartial(partial []byte) (err error) {
 	defer step.Recover(&err)
 	for i, c := range f.opts.Columns {

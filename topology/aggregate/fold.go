@@ -145,7 +145,7 @@ func (f *fold) create(group record.KeyGroup, r *record.Record, stored []byte) er
 	return step.Fatal(f.store(group, r.Key, stored))
 }
 
-// update folds the arguments into the stored value, which becomes the value at work.
+// update folds the arguments into the stored value, which becomes the current value.
 func (f *fold) update(group record.KeyGroup, r *record.Record, stored []byte) error {
 	if err := f.value.load(stored); err != nil {
 		return step.Fatal(err)

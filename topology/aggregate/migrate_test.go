@@ -19,7 +19,7 @@ func (b *bench) layout() *Layout {
 	return LayoutOf(b.op.fold.opts.Columns, b.op.fold.opts.OnCheckpoint, b.op.fold.opts.Lifetime)
 }
 
-// stored is when the state of before was stored.
+// stored is the time at which the old state was stored.
 const stored = 5_000
 
 // takeOver fills the tables with the state of another operator.
@@ -53,8 +53,8 @@ func drawFunctions(t *rapid.T, of []string, label string) []string {
 	return all[:rapid.IntRange(1, len(all)).Draw(t, label+" count")]
 }
 
-// TestStateGoesOnInAnotherLayout changes random aggregates into others. A field of before must go
-// on as if nothing had happened, a new one as if the records of before had never been.
+// TestStateGoesOnInAnotherLayout changes random aggregates into others. A kept field must continue
+// unaffected. A new field must cover only the later records.
 func TestStateGoesOnInAnotherLayout(t *testing.T) {
 	numbers := []string{"count()", "sum(v)", "min(v)", "max(v)", "avg(v)", "first(v)", "last(v)", "count_distinct(v)",
 		"approx_distinct(v)", "percentile(v, 50)", "stddev(v)", "collect(v, 3)"}

@@ -50,7 +50,7 @@ func TestAChangedKeyOutlivesTheBarrierThatEmitsIt(t *testing.T) {
 	}
 }
 
-// One recent timestamp in a backlog raises the estimate of the source for good.
+// One recent timestamp in a backlog raises the estimate of the source permanently.
 func TestAPauseRestartsAKeyBehindAStrayTimestamp(t *testing.T) {
 	m := &mortals{by: EventTime, now: 1e12}
 	m.open(t)

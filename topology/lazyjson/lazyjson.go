@@ -22,9 +22,9 @@ func NewFinder(names []string) *Finder {
 }
 
 // Fields finds members of the JSON object data: out[i] becomes the text of the member called
-// names[i], as a view into data, or nil where there is none. Of members with one name the last
-// counts, as in encoding/json. A text that is JSON but no object has no members. A leading byte
-// order mark is skipped.
+// names[i], as a view into data, or nil if there is none. The last of duplicate members wins, as in
+// encoding/json. A text that is JSON but not an object has no members. A leading byte order mark is
+// skipped.
 func Fields(data []byte, names []string, out [][]byte) error {
 	return lazyjson.Fields(data, names, out)
 }

@@ -92,7 +92,7 @@ func (h *fixed) reportLate(c *keyed.Call, r *record.Record, s *span) (open int64
 	}))
 }
 
-// addToPane adds the record to the pane at work, whose cell has the given key.
+// addToPane adds the record to the current pane, whose cell has the given key.
 func (h *fixed) addToPane(c *keyed.Call, key []byte) error {
 	if created, err := h.add(key); err != nil || !created {
 		return err
@@ -149,7 +149,7 @@ func (h *fixed) emitWindow(c *keyed.Call, window int64) error {
 	return h.emit(c, h.grid.start(window), end, end-1)
 }
 
-// seal moves the pane at work into the tree of its key.
+// seal moves the current pane into the tree of its key.
 func (h *fixed) seal(c *keyed.Call) error {
 	cell, err := h.cell()
 	if err == nil {

@@ -102,7 +102,7 @@ type store struct {
 	// longestWait is the longest time so far from a record to an end that it has named; see NewUntil.
 	// It stands for the unknown length of such windows, and serves only to report them.
 	longestWait int64
-	// pane is the pane at work, and key is its key in cells.
+	// pane is the current pane, and key is its key in cells.
 	pane Pane
 	key  []byte
 }
@@ -112,7 +112,7 @@ func openStore(ctx *verb.Context, contents Contents) (store, error) {
 	return store{ctx: ctx, contents: contents, cells: cells, emptySize: contents.EmptySize()}, err
 }
 
-// choose selects the pane at work.
+// choose selects the current pane.
 func (s *store) choose(c *keyed.Call, first, last int64) {
 	s.pane.Group, s.pane.Key, s.pane.First, s.pane.Last = c.Group, c.Key, first, last
 	s.key = s.pane.appendKey(s.key[:0])

@@ -70,7 +70,7 @@ func (h *packed) Record(c *keyed.Call, r *record.Record) (err error) {
 	return step.Fatal(h.addToPack(c, h.ahead.keyOf(r)))
 }
 
-// addToPack adds the record to the pane at work. key is the key of the pack.
+// addToPack adds the record to the current pane. key is the key of the pack.
 func (h *packed) addToPack(c *keyed.Call, key []byte) error {
 	stored, found, err := h.packs.Upsert(c.Group, key, packHeader+paneHeader+h.emptySize)
 	if err != nil {
@@ -119,13 +119,14 @@ func (h *packed) addToAbsent(c *keyed.Call, key []byte, k pack, at int) error {
 	return h.place(c, key, k, at, at, cell)
 }
 
-// chooseOutside notes that the pane at work is in cellsTable, and sets its key there.
+// chooseOutside notes that the current pane is in cellsTable, and sets its key there.
 func (h *packed) chooseOutside(k pack) {
 	k.setHeader(max(k.cellsUntil(), h.pane.First), max(k.treeUntil(), h.pane.Last))
 	h.key, h.usedCells = h.pane.appendKey(h.key[:0]), true
 }
 
-// place stores the pane at work between two offsets of its pack, or in cellsTable if it does not fit.
+// place stores the current pane between two offsets of its pack, or in cellsTable if it does not
+// fit.
 func (h *packed) place(c *keyed.Call, key []byte, k pack, from, to int, cell []byte) error {
 	if size := len(k) - (to - from) + paneHeader + len(cell); size <= packBytes && len(cell) <= cellBytes {
 		h.buf = append(appendPaneHeader(h.buf[:0], &h.pane, len(cell)), cell...)

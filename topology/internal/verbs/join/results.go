@@ -14,7 +14,8 @@ import (
 // filters reports whether the results are left rows, and never pairs.
 func (s *State) filters() bool { return s.Type == semiJoin || s.Type == antiJoin }
 
-// standsAlone reports whether a row with so many matches has a result without the other side.
+// standsAlone reports whether a row with the given number of matches has a result without the other
+// side.
 func (s *State) standsAlone(side uint8, matches uint64) bool {
 	if s.filters() {
 		return side == verb.Left && (matches > 0) == (s.Type == semiJoin)

@@ -18,7 +18,7 @@ import (
 // taken back.
 type retracting struct {
 	*ranking
-	// key and text are those of the row at work.
+	// key and text are those of the current row.
 	key, text []byte
 	// rankSize is the length of the rank with which key begins.
 	rankSize int
@@ -130,8 +130,8 @@ func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error
 	return step.Fatal(h.ctx.Reject(r, cause))
 }
 
-// retract removes the row at work. A row with an infinite number was either rejected, or stored by an
-// earlier release with null in place of the number.
+// retract removes the current row. A row with an infinite number was either rejected, or stored by
+// an earlier release with null in place of the number.
 func (h *retracting) retract(c *keyed.Call, value []byte) error {
 	if h.values.CheckFinite(value) == nil {
 		return h.count(-1)
@@ -150,7 +150,7 @@ func (h *retracting) retract(c *keyed.Call, value []byte) error {
 	return h.count(-1)
 }
 
-// countRejected changes the number of rejected rows that equal the row at work. It reports whether
+// countRejected changes the number of rejected rows that equal the current row. It reports whether
 // there was one.
 func (h *retracting) countRejected(c *keyed.Call, delta int64) (found bool, err error) {
 	h.tree.SelectKey(c.Group, c.Key, []byte{rejectedTree})
@@ -171,14 +171,14 @@ func (h *retracting) read(r *record.Record, value []byte) (err error) {
 	return h.identify(value)
 }
 
-// identify sets the text of the row at work, and completes its key.
+// identify sets the text of the current row, and completes its key.
 func (h *retracting) identify(value []byte) (err error) {
 	h.text, err = h.values.AppendJSON(h.text[:0], value)
 	h.key = appendIdentity(h.key, h.text)
 	return err
 }
 
-// count changes the number of rows that equal the row at work.
+// count changes the number of rows that equal the current row.
 func (h *retracting) count(delta int64) error {
 	if len(h.first) == 0 || bytes.Compare(h.key, h.first) < 0 {
 		h.first = append(h.first[:0], h.key...)
@@ -187,7 +187,7 @@ func (h *retracting) count(delta int64) error {
 	return err
 }
 
-// add changes the count of the row at work in a tree, and reports whether it had one.
+// add changes the count of the current row in a tree, and reports whether it had one.
 func (h *retracting) add(tree *btree.Tree, delta int64) (found bool, err error) {
 	var count uint64
 	stored, found, err := tree.Get(h.key)

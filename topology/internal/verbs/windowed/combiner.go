@@ -24,7 +24,7 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *ve
 	case slices.ContainsFunc(columns, func(c accumulate.Column) bool { return c.Function.FoldsDistinct() }):
 		combine.Refuse(c, "a sum or a variance of distinct values needs every value; remove pre_aggregate")
 	default:
-		spec, _ := json.Marshal(s.Window.Spec) // nothing in it can fail to be written
+		spec, _ := json.Marshal(s.Window.Spec) // these types always marshal
 		return &verb.Combiner{
 			Form: "window 1 " + string(spec) + s.Fields.Form(), Enabled: c.Args.Get(combine.Option).Text != "false",
 			New: func(ctx *verb.Context) (verb.Operator, error) { return newCombiner(ctx, columns, s) },
