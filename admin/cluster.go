@@ -91,7 +91,7 @@ const (
 	NoQuorum Reason = "no_quorum"
 	// NotReady: this instance takes part in no cluster yet, or another change is under way.
 	NotReady Reason = "not_ready"
-	// NotAllowed: whoever asks may not change anything.
+	// NotAllowed: the caller may not change anything.
 	NotAllowed Reason = "not_allowed"
 	// Unauthorized: the server has a token, and the request has none or another.
 	Unauthorized Reason = "unauthorized"

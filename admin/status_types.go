@@ -58,7 +58,7 @@ type Recent = jobstatus.Recent
 // RecordCount counts the records of one node that had the same fate.
 type RecordCount = jobstatus.RecordCount
 
-// Stall is an operator whose watermark stands still although its input has moved on.
+// Stall is an operator whose watermark does not advance although its input does.
 type Stall = jobstatus.Stall
 
 // Drift is an operator whose watermark falls ever further behind its input.

@@ -59,8 +59,8 @@ func (p *process) transfer(from, to int) {
 	*out = (*out)[1:]
 }
 
-// overtake loses patience with the oldest barrier that has not overtaken: it passes the last chain,
-// and everything that is on its way out.
+// overtake applies the alignment timeout to the oldest barrier that is still aligned. That barrier
+// passes the last chain, and all outgoing in-flight records.
 func (p *process) overtake(cfg *config, i int) {
 	s := &p.subs[i]
 	at := slices.IndexFunc(s.snapshots, func(sn snapshot) bool { return sn.checkpoint > s.flow.overdue })

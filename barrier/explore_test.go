@@ -91,7 +91,7 @@ var (
 	subtaskKinds = []kind{stepPoll, stepPass, stepMark}
 )
 
-// alignment is a world about barriers between so many subtasks.
+// alignment returns a model of the barriers between the given number of subtasks.
 func alignment(subtasks int, records, checkpoints uint8) config {
 	return config{subtasks: subtasks, slots: 2, inFlight: 2, records: records, checkpoints: checkpoints, attempts: 1,
 		eager: commitKinds}

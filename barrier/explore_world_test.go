@@ -163,7 +163,7 @@ func (w *world) restart(at int) {
 	w.processes[at] = &process{attempt: w.attempts}
 }
 
-// alive counts the processes that are at work.
+// alive counts the processes that are recovering or running.
 func (w *world) alive() (n int) {
 	for _, p := range w.processes {
 		if p != nil && (p.mode == recovering || p.mode == running) {

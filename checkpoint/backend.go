@@ -24,7 +24,8 @@ type backend interface {
 	createUnreferencedFrom(ctx context.Context, name, path string) (record.Blob, error)
 	// openBlob is Store.OpenAt for a file whose size is known.
 	openBlob(ctx context.Context, blob record.Blob) (File, error)
-	// listManifests is Store.List for a job's folder, but may leave out all names except manifests.
+	// listManifests is Store.List for a job's directory, but may leave out all names except
+	// manifests.
 	listManifests(ctx context.Context, job string) ([]string, error)
 	// removeAll is Store.Remove for each name, in any order. It counts those known to be removed.
 	removeAll(ctx context.Context, names []string) (int, error)

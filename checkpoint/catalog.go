@@ -81,7 +81,7 @@ func (c *Catalog) Ref(id record.CheckpointID, run string) Ref {
 
 const (
 	manifestFile = "manifest.json"
-	// checkpointPrefix begins the name of the folder of a manifest.
+	// checkpointPrefix begins the name of the directory of a manifest.
 	checkpointPrefix = "chk-"
 )
 
@@ -235,7 +235,7 @@ func (c *Catalog) verify(ctx context.Context, blob record.Blob) (err error) {
 	return contract.Verify(ctx, blob, f, io.Discard)
 }
 
-// shared is the folder of the files that checkpoints refer to.
+// shared is the directory of the files that checkpoints refer to.
 func (c *Catalog) shared() string { return c.job + "/shared" }
 
 // Upload stores the file at path, which never changes again, under a name that begins with the run and a slash.

@@ -66,7 +66,7 @@ func (s *Saved) token() string {
 	return token
 }
 
-// copyFiles copies the files to a folder in the store of pin, each through the path local.
+// copyFiles copies the files to a directory in the store of pin, each through the path local.
 func (s *Saved) copyFiles(ctx context.Context, pin *Pin, folder, local string) error {
 	ctx, stop := pin.Keep(ctx)
 	defer stop()

@@ -21,7 +21,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Dir is a Store in a folder of a file system with hard links, local or shared.
+// Dir is a Store in a directory of a file system with hard links, local or shared.
 type Dir struct {
 	root string
 	disk disk
@@ -30,7 +30,7 @@ type Dir struct {
 // temporary is where files are written before they get their name.
 const temporary = ".tmp"
 
-// NewDir returns the store in a folder, which is made if it is not there.
+// NewDir returns the store in the directory root, which it creates if necessary.
 func NewDir(root string) (*Dir, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {

@@ -58,7 +58,8 @@ func TestSweepLeavesYoungFiles(t *testing.T) {
 	}
 }
 
-// TestAStoreThatIsNotMounted takes nothing, also where a folder could be made in its place.
+// TestAStoreThatIsNotMounted checks that writes to a missing store fail, even if its directory
+// could be created.
 func TestAStoreThatIsNotMounted(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "store")
 	d, path := newDir(t, root), filepath.Join(t.TempDir(), "f")

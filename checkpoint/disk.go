@@ -14,9 +14,9 @@ type disk interface {
 	sync(f *os.File) error
 	link(from, to string) error
 	mkdir(path string) error
-	// remove removes a file, or a folder that is empty.
+	// remove removes a file, or a directory that is empty.
 	remove(path string) error
-	// syncFolder makes the names in a folder durable.
+	// syncFolder makes the names in a directory durable.
 	syncFolder(path string) error
 }
 

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// FaultyDir returns a store in a folder, where each call to the operating system is announced before it is made. An
-// error from before is what the call then answers, without being made.
+// FaultyDir returns a directory store that calls before ahead of each system call. If before
+// returns an error, the system call is skipped and fails with that error.
 func FaultyDir(root string, before func(call string) error) (*Dir, error) {
 	return newDir(root, faulty{before})
 }

@@ -21,12 +21,12 @@ type FragileDisk struct {
 	root   inode
 }
 
-// inode is a file or a folder.
+// inode is a file or a directory.
 type inode struct {
 	content []byte // of a file, when it was synced: nobody writes to one after that
 	synced  bool
-	entries map[string]*inode // of a folder; nil in a file
-	durable map[string]*inode // the entries when the folder was synced last
+	entries map[string]*inode // of a directory; nil in a file
+	durable map[string]*inode // the entries when the directory was synced last
 }
 
 // NewFragileDisk announces each call to the operating system, as FaultyDir does. A disk that lies
@@ -35,11 +35,11 @@ func NewFragileDisk(lies bool, before func() error) *FragileDisk {
 	return &FragileDisk{before: before, lies: lies}
 }
 
-// Dir returns a store in a folder of the disk.
+// Dir returns a store in a directory of the disk.
 func (d *FragileDisk) Dir(root string) (*Dir, error) { return newDir(root, d) }
 
 // SlowDir is Dir on a disk where the fsync of a file takes effect after one delay, and that of a
-// folder after another. Unless links is true, files from outside the store must be copied.
+// directory after another. Unless links is true, files from outside the store must be copied.
 func (d *FragileDisk) SlowDir(root string, file, folder time.Duration, links bool) (*Dir, error) {
 	return newDir(root, slow{d, root, file, folder, links})
 }
@@ -68,9 +68,9 @@ func (s slow) link(from, to string) error {
 	return s.disk.link(from, to)
 }
 
-// Lose writes to a new folder what a power loss leaves of one: all that is durable and, unless
-// chance is nil, some of the rest. It may be called while a call is announced, or where none is
-// made.
+// Lose copies the files of folder that would survive a power loss to a new directory. Those are all
+// durable data and, unless chance is nil, some of the rest. Call it from the before hook, or while
+// the disk is idle.
 func (d *FragileDisk) Lose(folder, to string, chance *rand.Rand) error {
 	from := d.at(folder)
 	if from.entries == nil { // nothing was made in it yet
@@ -123,7 +123,8 @@ func (n *inode) left(chance *rand.Rand) []byte {
 	return content
 }
 
-// at returns what is under a path. What nobody has made through the disk was there before, as the folder of a test.
+// at returns the inode of a path. A path that was not created through d, such as a test's
+// directory, is assumed to exist already.
 func (d *FragileDisk) at(path string) *inode {
 	n := &d.root
 	for name := range strings.SplitSeq(strings.Trim(path, "/"), "/") {

@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/remote/store/s3store"
 )
 
-// Location says where a store is and how it is reached: in a folder, a bucket or a topic.
+// Location says where a store is and how it is reached: in a directory, a bucket or a topic.
 type Location struct {
-	// Dir is the folder, absolute, of a store on a file system.
+	// Dir is the absolute path of a store on a file system.
 	Dir string
 	// S3 is the store on an S3 server, or nil.
 	S3 *S3Options
@@ -21,7 +21,7 @@ type Location struct {
 // IsDir reports whether the store is on a file system.
 func (l Location) IsDir() bool { return l.S3 == nil && l.Kafka == nil }
 
-// String is the folder, or the URL of the bucket or the topic.
+// String returns the directory, or the URL of the bucket or the topic.
 func (l Location) String() string {
 	if l.Kafka != nil {
 		return "kafka://" + l.Kafka.Topic

@@ -186,7 +186,8 @@ func TestManifestFaultsAreAllReported(t *testing.T) {
 	}
 }
 
-// TestDamagedManifest cuts the manifest anywhere and flips each of its bits: no reader may take it for good.
+// TestDamagedManifest cuts the manifest anywhere and flips each of its bits: no reader may accept
+// it.
 func TestDamagedManifest(t *testing.T) {
 	root := t.TempDir()
 	catalog := newCatalog(t, newDir(t, root))

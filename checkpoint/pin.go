@@ -110,7 +110,7 @@ type pins struct {
 	over              []string
 }
 
-// pinsAmong finds the pins among the names below the folder of the job.
+// pinsAmong finds the pins among the names below the directory of the job.
 func (c *Catalog) pinsAmong(names []string, now time.Time) pins {
 	found := pins{manifests: map[string]bool{}, tokens: map[string]bool{}}
 	for _, name := range names {

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// TestAPinIsKept for an hour in which its owner does something else, and is lost some time after
-// the store has failed for good.
+// TestAPinIsKept checks that a pin lasts for an hour while its owner does other work, and is lost
+// some time after the store fails permanently.
 func TestAPinIsKept(t *testing.T) {
 	store := &dying{Store: newStore(t), left: 45, kills: true} // one write for the pin, and two every three minutes
 	synctest.Test(t, func(t *testing.T) {

@@ -61,8 +61,8 @@ type Savepoint struct {
 	States    []SavedState      `json:"states"`
 	// Cursors are those of the checkpoint, since version 4.
 	Cursors []record.Position `json:"cursors,omitempty"`
-	// InFlight are the in-flight records of the checkpoint, since version 5. Their files have the same
-	// format as there, and are named relative to the savepoint's folder.
+	// InFlight are the in-flight records of the checkpoint, since version 5. Their files have the
+	// same format as there, and are named relative to the savepoint's directory.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// TableFiles are those of the checkpoint, since version 6. They are named like the other files.
 	TableFiles []TableFile `json:"table_files,omitempty"`
@@ -74,7 +74,7 @@ type SavedState struct {
 	Entries  int64  `json:"entries"`
 	// Format is the version of the files' blocks.
 	Format int `json:"format"`
-	// Files are named relative to the savepoint's folder.
+	// Files are named relative to the savepoint's directory.
 	Files []record.Blob `json:"files"`
 }
 

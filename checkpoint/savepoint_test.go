@@ -141,9 +141,9 @@ func leftOver(t *testing.T, store checkpoint.Store, savepoints ...string) (left 
 	return left
 }
 
-// TestKillsAroundASavepoint kills whoever makes a savepoint, and then deletes it, at each call to
-// the store, or only has that fail. What is listed is whole, and what is not listed is swept once
-// nobody can be at work on it any more.
+// TestKillsAroundASavepoint creates and deletes a savepoint, with a kill or an error at each store
+// call in turn. A listed savepoint must be complete. The files of an unlisted one must be swept
+// once no process can still be writing them.
 func TestKillsAroundASavepoint(t *testing.T) {
 	later := time.Now().Add(time.Hour)
 	for _, mode := range []struct{ after, kills bool }{{kills: true}, {kills: true, after: true}, {after: true}, {}} {

@@ -29,13 +29,13 @@ type Saved struct {
 	*Savepoint
 	// Digest is the digest of savepoint.json, which contains the digests of all other files.
 	Digest string
-	// Folder is its name in the store.
+	// Folder is the savepoint's directory in the store.
 	Folder string
 	store  Store
 }
 
-// ReadSavepoint reads the savepoint in a folder of a store; ErrNotFound if there is none,
-// CorruptError if it is not what was written.
+// ReadSavepoint reads the savepoint in a directory of a store. It returns ErrNotFound if there is
+// none, and a CorruptError if it is damaged.
 func ReadSavepoint(ctx context.Context, store Store, folder string) (*Saved, error) {
 	name := folder + "/" + savepointFile
 	content, err := readAll(ctx, store, name)
@@ -61,7 +61,8 @@ func readAll(ctx context.Context, store Store, name string) (content []byte, err
 	return io.ReadAll(io.LimitReader(f, maxManifest))
 }
 
-// ReadSavepointFolder reads a savepoint in a folder of a file system, to which it may have been copied.
+// ReadSavepointFolder reads a savepoint in a directory of a file system, to which it may have been
+// copied.
 func ReadSavepointFolder(ctx context.Context, folder string) (*Saved, error) {
 	folder, err := filepath.Abs(folder)
 	if err != nil {
@@ -320,7 +321,7 @@ func (c *Catalog) savedFiles(ctx context.Context, names []string) (needed, unkno
 		case errors.Is(err, ErrNotFound): // deleted just now
 			continue
 		case errors.As(err, &corrupt), errors.Is(err, ErrVersion), errors.Is(err, ErrName):
-			// The last is no savepoint, but somebody's folder.
+			// ErrName means that the directory is not a savepoint.
 			unknown[name] = true
 			continue
 		case err != nil:

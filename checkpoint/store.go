@@ -52,7 +52,7 @@ type Store interface {
 	// whether it did. It checks the size alone, so it is for files whose content is checked when it
 	// is read.
 	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
-	// List returns the names below a folder, sorted; none if there is no such folder.
+	// List returns the sorted names below a directory. A missing directory has none.
 	List(ctx context.Context, folder string) ([]string, error)
 	// Remove durably deletes a file. A missing file is not an error.
 	Remove(ctx context.Context, name string) error

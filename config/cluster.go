@@ -163,7 +163,7 @@ func (c *Config) validatePermanent(check checker) {
 			"empties; expected a directory outside it", c.Cluster.Dir)
 }
 
-// within says whether a path is a folder or something in it.
+// within reports whether path equals folder or is below it.
 func within(path, folder string) bool {
 	rel, err := filepath.Rel(folder, path)
 	return path != "" && folder != "" && err == nil && filepath.IsLocal(rel)

@@ -6,7 +6,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestMistakes compares what is said of wrong files with testdata/mistakes, which -rewrite writes anew.
+// TestMistakes compares the errors for invalid files with testdata/mistakes, which -rewrite
+// regenerates.
 func TestMistakes(t *testing.T) {
 	wrong := 0
 	datadriven.RunTest(t, "testdata/mistakes", func(t *testing.T, d *datadriven.TestData) string {

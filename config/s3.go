@@ -40,14 +40,14 @@ var (
 const hasCredentials = "has a user name or a password; remove them from the URL, " +
 	"and set checkpoint.s3.access_key and secret_key"
 
-// Bucket returns where the checkpoints are in an S3 server; ok is false where they are in a folder.
+// Bucket returns the S3 location of the checkpoints. ok is false if the store is not on S3.
 func (c *Checkpoint) Bucket() (bucket, prefix string, ok bool) {
 	rest, ok := strings.CutPrefix(c.Store, "s3://")
 	bucket, prefix, _ = strings.Cut(rest, "/")
 	return bucket, strings.TrimSuffix(prefix, "/"), ok
 }
 
-// Dir is the folder of the checkpoints, where they are in one.
+// Dir returns the directory of a store on a file system.
 func (c *Checkpoint) Dir() string { return strings.TrimPrefix(c.Store, "file://") }
 
 // validateLocation checks Store, which is the value of key. It reports whether that names a bucket.

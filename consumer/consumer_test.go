@@ -461,8 +461,8 @@ func TestAStartByTimeMissesNothing(t *testing.T) {
 	f.read(t, c, map[int32]int64{0: 1, 1: 1})
 }
 
-// TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks is left to whoever waits for the topic, and
-// tells then what has become of it.
+// TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks expects a metadata refresh. The code that
+// waits for the topic then reports what happened to it.
 func TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks(t *testing.T) {
 	c := &Consumer{cluster: newFixture(t).cluster}
 	if class, err := c.gap(t.Context(), &partition{topic: "deleted"}); class != kafka.Refresh {

@@ -80,8 +80,8 @@ func benchWire(b *testing.B, size, perBatch int) float64 {
 	return cpu
 }
 
-// produceWire sends the records so many times, and closes first when that is acknowledged once. It
-// returns when all are.
+// produceWire sends list once for each batch, and closes first at the first acknowledgement. It
+// returns when all batches are acknowledged.
 func produceWire(b *testing.B, to *sarama.Broker, list []*sarama.Record, batches int, first chan struct{}) {
 	window := make(chan struct{}, wireWindow)
 	for n := range batches {
@@ -110,7 +110,7 @@ func produceWire(b *testing.B, to *sarama.Broker, list []*sarama.Record, batches
 	}
 }
 
-// fetchWire fetches so many records and looks at each.
+// fetchWire fetches n records and reads each.
 func fetchWire(b *testing.B, from *sarama.Broker, n int) {
 	var bytes int
 	for offset := int64(0); offset < int64(n); {
@@ -199,8 +199,8 @@ func TestPeer(t *testing.T) {
 
 // peer answers a producer and, once that has sent something, a consumer.
 type peer struct {
-	// answer is the body of a response to a fetch at offset 0, and batches where its batches begin,
-	// each of so many records.
+	// answer is the body of a response to a fetch at offset 0. batches has the position of each
+	// batch in it, and records is the number of records per batch.
 	answer  []byte
 	batches []int
 	records int64

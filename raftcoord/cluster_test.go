@@ -272,7 +272,7 @@ func (c *cluster) voters(want int) {
 	})
 }
 
-// attempts begins the next n attempts at whoever leads.
+// attempts begins the next n attempts on the current leader.
 func (c *cluster) attempts(n int) record.Attempt {
 	c.t.Helper()
 	_, in := c.leader()
@@ -284,7 +284,7 @@ func (c *cluster) attempts(n int) record.Attempt {
 	return last
 }
 
-// apply has a command applied, whoever leads.
+// apply applies a command on the current leader, and retries if the leader changes.
 func (c *cluster) apply(command Command) {
 	c.t.Helper()
 	c.eventually("a command is applied", func() bool {

@@ -120,7 +120,8 @@ func newContact() *contact {
 	return c
 }
 
-// promiseTime is how long a promise holds. Whoever has gathered promises must use them within half of it.
+// promiseTime is how long a promise holds. An instance that has gathered promises must use them
+// within half of it.
 const promiseTime = 5 * time.Second
 
 // promises ensures that an instance without a cluster takes part in only one bootstrap at a time.

@@ -39,7 +39,8 @@ func TestTwoFormACluster(t *testing.T) {
 	c.allAt(c.attempts(1))
 }
 
-// seen waits until an instance has answers of so many others, of which none says that it is in a cluster.
+// seen waits until an instance has responses from the given number of others. None of them may be
+// in a cluster.
 func (c *cluster) seen(by string, others int) {
 	c.t.Helper()
 	c.eventually(by+" sees the others", func() bool {

@@ -325,7 +325,7 @@ func TestRecoverGoesOnAlone(t *testing.T) {
 	if got := c.attempts(1); got != begun+1 {
 		t.Errorf("attempt %d after %d", got, begun)
 	}
-	// One of before comes back: it is told, and joins once its directory is cleared.
+	// A member of the old cluster returns. It is refused, and joins once its directory is cleared.
 	old := c.start(id(1), c.addresses[1])
 	delete(c.instances, id(1))
 	var refusal *RefusedError

@@ -440,7 +440,7 @@ func TestAHungDiskEndsTheLeader(t *testing.T) {
 	}
 	c.leader()
 	c.attempts(1)
-	close(hold) // the process would have ended; here it lets go of its goroutines
+	close(hold) // a real process would have exited; release the goroutines
 	c.eventually("the end of the hung server", func() bool { return in.raft.State() == raft.Shutdown })
 }
 

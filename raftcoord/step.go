@@ -7,7 +7,8 @@ import (
 )
 
 var (
-	// ErrStale means that a command belongs to an attempt that is not the newest: whoever sent it no longer coordinates.
+	// ErrStale means that a command belongs to an attempt that is not the newest: its sender no
+	// longer coordinates.
 	ErrStale = errors.New("the attempt is over")
 	// ErrOrder means that a command is invalid in the current state, which indicates a bug in the
 	// coordinator.

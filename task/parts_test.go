@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// runAlone has one subtask process the records of a partition, so many at a time, and returns what
-// it has written by output.
+// runAlone has one subtask process the records of a partition, in batches of the given size, and
+// returns what it has written by output.
 func runAlone(
 	t *testing.T, plan *topology.Plan, keys []string, batch int, restored []Restored,
 ) map[int][]record.Record {

@@ -172,7 +172,7 @@ type script struct {
 	keys    [][]string
 	read    []int
 	polled  int
-	trigger map[int]func() // after so many polls
+	trigger map[int]func() // by the number of polls
 }
 
 type scriptSource struct {
@@ -333,7 +333,7 @@ func run(t *rapid.T, subtasks, limit, batch, barriers int, keys [][]string) ([]R
 	defer cancel()
 	g, ctx := errgroup.WithContext(ctx)
 	first := in.trigger[1]
-	in.trigger[1] = func() { // the others begin when the first one is at work already, as in other instances
+	in.trigger[1] = func() { // the others begin when the first one is already running, as in other instances
 		for _, s := range subs[1:] {
 			s.Begin(record.Identity{TransactionalID: "t"})
 		}

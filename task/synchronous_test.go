@@ -34,7 +34,8 @@ func (w *watched) Freeze(record.CheckpointID) Snapshot { return w }
 
 func (w *watched) Persist(context.Context) (record.StateHandle, error) {
 	before := w.polls.Load()
-	// Time is only given to a subtask that does what it must not: one that stands still passes however long this takes.
+	// The wait only gives a faulty subtask time to poll. A correctly paused one passes however long
+	// this takes.
 	for end := time.Now().Add(20 * time.Millisecond); w.polls.Load() == before && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Run checks a store, which open returns empty.
+// Run tests a Store implementation. open must return an empty store.
 func Run(t *testing.T, open func(t *testing.T) checkpoint.Store) {
 	for name, test := range map[string]func(*testing.T, checkpoint.Store){
 		"create once":      testCreateOnce,
@@ -93,7 +93,7 @@ func testCreateFrom(t *testing.T, s checkpoint.Store) {
 			t.Fatalf("got %+v, %v, want %+v", blob, err, want)
 		}
 	}
-	// The owner of the file takes its name away; the store keeps the content.
+	// The store must keep the content after the original file is deleted.
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func testListRemove(t *testing.T, s checkpoint.Store) {
 	list("job", "job/a/1", "job/b")
 }
 
-// testRacingRemovers empties folders with several goroutines at once, which must not be in each other's way.
+// testRacingRemovers empties directories from several goroutines at once. No removal may fail.
 func testRacingRemovers(t *testing.T, s checkpoint.Store) {
 	const folders, files = 20, 4
 	for f := range folders {
@@ -265,7 +265,7 @@ func testParts(t *testing.T, s checkpoint.Store) {
 	}
 }
 
-// testLink: a store links what lies on the disk of the caller, or says that it cannot.
+// testLink checks that a store either links a file on the caller's disk, or reports that it cannot.
 func testLink(t *testing.T, s checkpoint.Store) {
 	ctx, dir := context.Background(), t.TempDir()
 	good := create(t, s, "job/f", "abc")

@@ -408,7 +408,7 @@ func (p *producer) deliver() {
 	}
 }
 
-// producer returns a producer that starts so many days in the past.
+// producer returns a producer that starts the given number of days in the past.
 func (s *simulation) producer(days, spread int64, sources ...int32) *producer {
 	return &producer{
 		sim: s, partitions: s.of(sources...), spread: spread, time: simEpoch - days*86_400_000,
