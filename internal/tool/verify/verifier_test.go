@@ -48,7 +48,7 @@ func simulate(w Workload, n, size int) (inputs [][]byte, outputs []effectOf) {
 	return inputs, outputs
 }
 
-// witnessFor is the ledger record of a checkpoint after so many input records.
+// witnessFor is the ledger record of a checkpoint after the given number of input records.
 func witnessFor(txn Txn, checkpoint, records int) []byte {
 	return fmt.Appendf(nil, `{"checkpoint":%d,"attempt":1,"transaction":{"producer_id":%d,"epoch":%d},`+
 		`"positions":[{"partition":0,"offset":%d}]}`,
