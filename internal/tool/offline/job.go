@@ -182,8 +182,8 @@ func (j *Job) End() {
 	}
 }
 
-// Step lets random subtasks do so many turns. It requires Options.Random. A turn is much faster than a
-// call to a service, so some turns first give the replies a moment to arrive.
+// Step lets random subtasks do the given number of turns. It requires Options.Random. A turn is
+// much faster than a call to a service, so some turns first give the replies a moment to arrive.
 func (j *Job) Step(ctx context.Context, turns int) error {
 	for range turns {
 		if j.attempt.waiting() && j.opts.Random.IntN(3) == 0 {
