@@ -14,17 +14,17 @@ var ErrTooLarge = errors.New("too much state for one lookup")
 // ErrBackfilling means that the state of an operator is only partly computed.
 var ErrBackfilling = errors.New("its recomputation is unfinished; weir status shows the progress")
 
-// OperatorError says that there is no state of an operator.
+// OperatorError means that the checkpoint or savepoint has no state for an operator.
 type OperatorError struct {
 	Operator string
-	// Stateless says that there is such an operator, which keeps nothing.
+	// Stateless is true if the operator exists, but keeps no state.
 	Stateless bool
 	// Known are the operators that keep state.
 	Known []string
 	From  Origin
 }
 
-// Error names the operator that was most likely meant, or all that there are.
+// Error suggests the nearest name, or else lists the operators with state.
 func (e *OperatorError) Error() string {
 	if e.Stateless {
 		return fmt.Sprintf("operator %s keeps no state%s", e.Operator, e.others())
@@ -43,7 +43,7 @@ func (e *OperatorError) others() string {
 	return "; those that do are " + strings.Join(e.Known, ", ")
 }
 
-// KeyError says that a text cannot be a key of an operator.
+// KeyError means that a text is not a valid key for an operator.
 type KeyError struct {
 	// KeyedBy is the expression of the keys.
 	Operator, KeyedBy string
@@ -58,7 +58,7 @@ func (e *KeyError) Error() string {
 // Unwrap returns the cause.
 func (e *KeyError) Unwrap() error { return e.Cause }
 
-// AbsentError says that an operator keeps nothing for a key.
+// AbsentError means that an operator has no state for a key.
 type AbsentError struct {
 	Operator, Key string
 	From          Origin
