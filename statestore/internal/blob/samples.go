@@ -13,14 +13,14 @@ import (
 // The live share of a file is not tracked. It is estimated by looking up a sample of its records,
 // which is cheap and also works right after a restart or a rescale.
 
-// valueSamples is about how many values of a file are looked up.
+// valueSamples is the approximate number of records in a file's sample.
 const valueSamples = 128
 
 // valuesVersion ends each file.
 const valuesVersion = "weirval1"
 
-// appendSamples appends the end of a file: offsets of values all over it, their number, a checksum
-// of both, and the version.
+// appendSamples appends the footer of a file: the offsets of the sampled records, their count, a
+// checksum of both, and the version.
 func appendSamples(b []byte, offsets []uint64) []byte {
 	begin := len(b)
 	for _, at := range offsets {
@@ -127,8 +127,8 @@ func (v *Files) liveShare(f *File, offsets []uint64, stride int, entries *pebble
 // sampleBytes is enough for the header and the key of most values.
 const sampleBytes = 64
 
-// key reads the key of the record at an offset, into a buffer if that is large enough. Its checksum
-// would need all of the value: only a key that there cannot be is damage here.
+// key reads the key of the record at an offset, into buffer if it fits. Verifying the checksum
+// would need the whole value, so only a malformed key is reported as corruption.
 func (v *Files) key(f *File, at int64, buffer []byte) (key []byte, err error) {
 	b := buffer[:max(recordHeader, min(sampleBytes, f.size-at))]
 	if err := v.read(f, b, at); err != nil {
@@ -152,7 +152,7 @@ func (v *Files) liveAt(f *File, at uint64, key []byte, entries *pebble.Iterator)
 	v.Readers.RLock()
 	defer v.Readers.RUnlock()
 	r, found, err := v.find(key, func() ([]byte, error) {
-		if !entries.SeekPrefixGE(key) { // unlike SeekGE it asks filters, instead of reading a block of each SSTable
+		if !entries.SeekPrefixGE(key) { // unlike SeekGE, this uses Bloom filters to skip SSTables
 			return nil, entries.Error()
 		}
 		return entries.ValueAndErr()
