@@ -26,8 +26,8 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
-// ingesting is what is used of *pebble.DB. Nothing here writes to its memtable, which neither
-// checkpoints nor lookups of many keys would see.
+// ingesting is the part of *pebble.DB that this package uses. No method writes to Pebble's
+// memtable, because checkpoints and batch lookups would not see such writes.
 type ingesting interface {
 	pebble.Reader
 	multiget.Database
@@ -130,22 +130,22 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 	return d, nil
 }
 
-// settings are those of Pebble that are the same for each database.
+// settings returns the Pebble options that all databases have in common.
 func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
 	options := &pebble.Options{
 		Cache:              shared.blocks,
 		FileCache:          shared.tables,
 		DisableWAL:         true,
 		FormatMajorVersion: pebbleMajorVersion,
-		// Each ingested SSTable is spread over all keys, and so is a compaction of it: the price is
-		// that of the level below, for many or few.
+		// Each ingested SSTable spans the whole key range. A compaction therefore rewrites the
+		// whole level below, however few SSTables it merges.
 		L0CompactionThreshold: compactAfter,
 		L0StopWritesThreshold: math.MaxInt32, // nothing is written, and ingestion has its own pace
 		Logger:                messages,
-		MemTableSize:          256 << 10, // nothing is written there
+		MemTableSize:          256 << 10, // the memtable is never written
 	}
-	// Values stay in the tables (no ValueSeparationPolicy): with Pebble 2.1.7 a disk that fails or
-	// is full while it finishes one of its blob files ends the process.
+	// No ValueSeparationPolicy is set. Pebble 2.1.7 crashes the process if the disk fails or is
+	// full while Pebble finishes one of its own blob files.
 	options.Experimental.CompactionScheduler = d.compactions
 	for i := range options.Levels {
 		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
@@ -154,7 +154,7 @@ func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
 	return options
 }
 
-// listener hears of what Pebble does.
+// listener returns the handlers of Pebble's events.
 func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
 	return &pebble.EventListener{
 		TableIngested: d.noteIngested,
@@ -196,7 +196,7 @@ func (d *DB) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool,
 func (d *DB) get(buffer, key []byte, point *pointReader) (grown, value []byte, found bool, err error) {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()
-	var held io.Closer // the entry, until the value is copied
+	var held io.Closer // keeps the entry valid until the value is copied
 	grown, value, found, err = d.blobs.Get(buffer, key, func() (entry []byte, err error) {
 		if point != nil {
 			if entry, ok := point.get(d.db, d.many, key); ok {
@@ -217,7 +217,7 @@ func (d *DB) get(buffer, key []byte, point *pointReader) (grown, value []byte, f
 	return grown, value, found, err
 }
 
-// scan calls f for each key from lower on, below upper.
+// scan calls f for each key in [lower, upper).
 func (d *DB) scan(lower, upper []byte, f func(key, value []byte) error) (err error) {
 	it, err := d.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {
@@ -264,8 +264,8 @@ func (d *DB) Close() error {
 	return errors.Join(d.db.Close(), d.many.Close(), d.blobs.Close())
 }
 
-// logger passes on what Pebble has to say. Its own default for a fatal error is to end the process; here the store is
-// marked as failed, and whoever asks for Err decides.
+// logger forwards Pebble's log messages. Pebble's default logger exits the process on a fatal
+// error. This one marks the store as failed, and the caller of Err handles the failure.
 type logger struct {
 	log  *slog.Logger
 	fail func(error)
@@ -279,7 +279,7 @@ func (l logger) Errorf(format string, args ...any) {
 	l.log.Warn("pebble: " + fmt.Sprintf(format, args...))
 }
 
-// damaged says that a file of the store in dir is not as it was written. No file there is trusted any more then.
+// damaged reports a corrupt file of the store in dir. The next restore there verifies every file.
 func (l logger) damaged(dir, path string, details error) {
 	storedir.MarkSuspect(dir, details)
 	l.Fatalf("%s is corrupt: %v", path, details)
