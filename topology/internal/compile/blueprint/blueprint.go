@@ -22,8 +22,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
-// Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed
-// pipeline can take over. It depends on neither partitions nor parallelism.
+// Blueprint is the job graph that checkpoints and savepoints store. It has enough detail to decide
+// which state a changed pipeline can restore. It depends on neither partitions nor parallelism.
 type Blueprint struct {
 	Sources   []SourceBlueprint   `json:"sources"`
 	Operators []OperatorBlueprint `json:"operators"`
@@ -83,7 +83,7 @@ type OperatorBlueprint struct {
 	// describes the state of an aggregate.
 	Key   string            `json:"key,omitempty"`
 	State *aggregate.Layout `json:"state,omitempty"`
-	// KeyMeans is the key in the words of the sources; earlier versions did not note it.
+	// KeyMeans is the lineage of the key, in terms of source fields. Older blueprints lack it.
 	KeyMeans string `json:"key_means,omitempty"`
 	// Previously is a name that the operator had before.
 	Previously string `json:"previously,omitempty"`
@@ -264,18 +264,18 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 	return times
 }
 
-// Text is the form in which a blueprint is kept.
+// Text returns the stored form of the blueprint, which is JSON.
 func (b *Blueprint) Text() string {
-	text, _ := json.Marshal(b.packed()) // nothing in it can fail to be written
+	text, _ := json.Marshal(b.packed()) // these types always marshal
 	return string(text)
 }
 
-// ErrVersion means that another version of Weir wrote the description of a pipeline, with more in
-// it than this one knows.
+// ErrVersion means that another version of Weir wrote a blueprint with contents that this version
+// does not know.
 var ErrVersion = errors.New("use the version of Weir that wrote it")
 
-// ParseBlueprint reads what Text returned, of this version or one before. It refuses what it does
-// not know, with ErrVersion: state of which half is understood would be lost without a word.
+// ParseBlueprint parses the result of Text, from this version or an earlier one. It returns
+// ErrVersion for anything unknown, because partly understood state would be lost silently.
 func ParseBlueprint(text []byte) (*Blueprint, error) {
 	b := new(Blueprint)
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -364,7 +364,7 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 // Predecessor returns the operator of b that one of a later pipeline continues, or nil.
 func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
-	// Once the state has gone on under its new name, there is none under the old one.
+	// After the first checkpoint with the new name, the old name has no state.
 	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {
 		return old
 	}
@@ -393,7 +393,7 @@ func (b *Blueprint) Source(name string) *SourceBlueprint {
 
 // ofStage describes the state of the stage as that of an operator.
 func ofStage(s *dag.StageNode, owner, previously string, from []string) OperatorBlueprint {
-	spec, _ := json.Marshal(s.State) // nothing in it can fail to be written
+	spec, _ := json.Marshal(s.State) // these types always marshal
 	b := OperatorBlueprint{
 		Name: owner + s.Suffix, From: from, Does: s.Does, Key: s.In.KeyedBy(), KeyMeans: dag.Meaning(&s.In, dag.RecordKey),
 		KeyForm: CanonicalKeyForm, StateKind: s.State.Kind, StateSpec: spec,
