@@ -93,7 +93,7 @@ func divideInts(a, b int64) (int64, error) {
 	return a / b, nil
 }
 
-// divideDecimals computes so many places that rounding again, to the scale of any type, is exact. A
+// divideDecimals computes enough places that rounding again, to the scale of any type, is exact. A
 // divisor of n digits cannot give a run of more than n nines.
 func divideDecimals(a, b []byte) ([]byte, error) {
 	a, err := decimal.Round(a, 2*types.MaxPrecision+2, decimal.Down)
