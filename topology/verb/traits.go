@@ -21,7 +21,7 @@ type Traits struct {
 	// Filters declares that the operator drops the records that fail a condition. If the condition
 	// reads the value, the pipeline is taken to drop tombstones on purpose.
 	Filters bool
-	// OpaqueValues declares that the operator looks into values only through its expressions. Unlike
+	// OpaqueValues declares that the operator reads values only through its expressions. Unlike
 	// with [Compiled.OnlyExpressions], it may store or copy them whole.
 	OpaqueValues bool
 	// LatestWins is for the built-in verbs that keep the latest row of each key of a table.
