@@ -453,7 +453,7 @@ func TestForeignEntriesStayGoneFromCheckpoints(t *testing.T) {
 }
 
 // TestFailuresInARestore lets each step fail in turn, of Pebble's files and of those that come from
-// the checkpoint store. What is left in the directorys does not disturb the next try.
+// the checkpoint store. What is left in the directories does not disturb the next try.
 func TestFailuresInARestore(t *testing.T) {
 	c := newCrew(t)
 	c.options.DeltaBytes = 5000
