@@ -77,8 +77,7 @@ func (b *buffer) get(key []byte) ([]byte, error) {
 	if e, _ := b.find(key); e != nil {
 		return e.value(), nil
 	}
-	_, value, err := b.spill.get(key)
-	return value, err
+	return b.spill.get(key)
 }
 
 // put stores a copy of value, which is not empty.

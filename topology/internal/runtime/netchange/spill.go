@@ -58,11 +58,12 @@ func (s *spill) byKey(key []byte) []byte {
 }
 
 // get returns the value of key, or nil. The value is valid until the next get or push.
-func (s *spill) get(key []byte) (number uint64, value []byte, err error) {
+func (s *spill) get(key []byte) ([]byte, error) {
 	if s.values == 0 || !s.pushed.mayHave(key) {
-		return 0, nil, nil
+		return nil, nil
 	}
-	return s.load(key)
+	_, value, err := s.load(key)
+	return value, err
 }
 
 // load is get for a key that was probably pushed.
@@ -102,7 +103,7 @@ func (s *spill) push(key, value []byte) error {
 
 // remove deletes key if the queue has it.
 func (s *spill) remove(key []byte) error {
-	_, value, err := s.get(key)
+	value, err := s.get(key)
 	if err != nil || value == nil {
 		return err
 	}
