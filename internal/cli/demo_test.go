@@ -10,6 +10,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/programs"
 )
 
 // asCommand makes the test's own binary be weir: demo and dev start themselves again.
@@ -94,14 +96,26 @@ func TestDemoThatIsInterruptedLeavesNothing(t *testing.T) {
 	}
 }
 
-// processes are the command lines of all processes.
+// processes returns the command lines of all processes, one per line. On Linux it reads /proc,
+// because a minimal system has no ps.
 func processes(t *testing.T) string {
 	t.Helper()
-	text, err := exec.CommandContext(t.Context(), "ps", "-axwwo", "args=").Output()
+	if runtime.GOOS != "linux" {
+		return programs.Output(t, exec.CommandContext(t.Context(), "ps", "-axwwo", "args="))
+	}
+	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
+	var lines []string
+	for _, file := range files {
+		args, err := os.ReadFile(file)
+		if err != nil {
+			continue // the process has ended, or it belongs to another user
+		}
+		lines = append(lines, strings.ReplaceAll(string(args), "\x00", " "))
+	}
+	return strings.Join(lines, "\n")
 }
 
 // await waits until something is so.
