@@ -26,6 +26,7 @@ func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error
 		}
 		with.functions = append(with.functions, f)
 	}
+	with.all = with.Verbs()
 	return &with, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/topology/aggregate"
@@ -76,9 +77,15 @@ func builtIn(functions []invoke.Function) (verbs []verb.Verb) {
 	return verbs
 }
 
+// Building the definitions costs more than most of their uses, so lookups share these read-only ones.
+var (
+	sharedRegistrations = sync.OnceValue(func() []registration { return registrations(nil) })
+	sharedVerbs         = sync.OnceValue(func() []verb.Verb { return builtIn(nil) })
+)
+
 // OpOf returns the kind of node that the verb with the given name is registered with.
 func OpOf(name string) logical.Op {
-	for _, r := range registrations(nil) {
+	for _, r := range sharedRegistrations() {
 		if r.verb.Name == name {
 			return r.op
 		}
@@ -96,6 +103,8 @@ var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dea
 type Registry struct {
 	added     []verb.Verb
 	functions []invoke.Function
+	// all is the read-only result of Verbs. It may be nil if there are no added verbs or functions.
+	all []verb.Verb
 	// destinations are those that a sink can select.
 	destinations []custom.Kind
 	// kinds follow the built-in destinations.
@@ -121,6 +130,7 @@ func NewRegistry(added ...verb.Verb) (*Registry, error) {
 			}
 		}
 	}
+	r.all = all
 	return r, nil
 }
 
@@ -147,6 +157,14 @@ func (r *Registry) Verbs() []verb.Verb {
 	return append(slices.DeleteFunc(all, func(v verb.Verb) bool { return r.Replaces(v.Name) }), r.added...)
 }
 
+// readOnlyVerbs is Verbs for a caller that does not change the result.
+func (r *Registry) readOnlyVerbs() []verb.Verb {
+	if r == nil || r.all == nil {
+		return sharedVerbs()
+	}
+	return r.all
+}
+
 // reservedVerbs are the verbs of release 049076b. The list must not grow, because programs could use
 // the name of any later verb before that verb existed.
 var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
@@ -162,9 +180,9 @@ func hasOwnOrder(v verb.Verb) bool {
 	return p != nil && !reflect.DeepEqual(*p, ordering.Property())
 }
 
-// Find returns the verb called name, or nil.
+// Find returns the verb called name, or nil. The caller must not change it.
 func (r *Registry) Find(name string) *verb.Verb {
-	all := r.Verbs()
+	all := r.readOnlyVerbs()
 	if i := slices.IndexFunc(all, func(v verb.Verb) bool { return v.Name == name }); i >= 0 {
 		return &all[i]
 	}
@@ -173,7 +191,7 @@ func (r *Registry) Find(name string) *verb.Verb {
 
 // SelectedBy returns the verb that has one of the given keys as an option that selects it, or nil.
 func (r *Registry) SelectedBy(given []verb.Arg) *verb.Verb {
-	for _, v := range r.Verbs() {
+	for _, v := range r.readOnlyVerbs() {
 		for _, a := range given {
 			if p := args.Property(v.Options, a.Name); p != nil && p.Selects {
 				return &v
@@ -185,7 +203,7 @@ func (r *Registry) SelectedBy(given []verb.Arg) *verb.Verb {
 
 // Names returns the names of the verbs that have a key, or of all verbs if key is empty.
 func (r *Registry) Names(key string) (names []string) {
-	for _, v := range r.Verbs() {
+	for _, v := range r.readOnlyVerbs() {
 		if key == "" || args.Property(v.Properties(), key) != nil {
 			names = append(names, v.Name)
 		}
