@@ -43,6 +43,8 @@ type document struct {
 	pipelineOnly bool
 	// verbs are the verbs that operators may use.
 	verbs *topology.Registry
+	// ownSections caches the result of sections if verbs is not nil.
+	ownSections map[string][]property
 	// skipSecrets is Options.SkipSecrets.
 	skipSecrets bool
 	// script is nil for a pipeline without SQL.

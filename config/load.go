@@ -223,7 +223,7 @@ func (l *layers) bind(path, env, flag string) {
 // fileEntry takes a key of the file, and what is below it, into the file's layer.
 func (l *layers) fileEntry(e entry, path string) {
 	at := join(path, e.name)
-	if path == "" && (e.name == "version" || sections(l.doc.verbs)[e.name] != nil) {
+	if path == "" && (e.name == "version" || l.doc.sections()[e.name] != nil) {
 		return
 	}
 	if at == clustersSection {

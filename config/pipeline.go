@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
@@ -135,6 +136,19 @@ func sections(verbs *topology.Registry) map[string][]property {
 	}
 }
 
+// sections returns the sections for the verbs of d. The result is read-only.
+func (d *document) sections() map[string][]property {
+	if d.verbs == nil {
+		return builtInSections()
+	}
+	if d.ownSections == nil {
+		d.ownSections = sections(d.verbs)
+	}
+	return d.ownSections
+}
+
+var builtInSections = sync.OnceValue(func() map[string][]property { return sections(nil) })
+
 var itemName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
 
 // identifier matches the field names that an expression can use without value["NAME"].
@@ -247,7 +261,7 @@ func fieldNameProblem(name string) string {
 func (d *document) pipeline(entries []entry) topology.Spec {
 	var spec topology.Spec
 	for _, e := range entries {
-		properties, ok := sections(d.verbs)[e.name]
+		properties, ok := d.sections()[e.name]
 		if !ok {
 			continue
 		}
