@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	_ "time/tzdata" // for date and timezone, where the machine has none: the image is empty but for the binary
 
 	"github.com/expr-lang/expr"
@@ -156,7 +157,10 @@ func (s *Scope) attributes() types.Map {
 
 // Attribute reports whether name is a record attribute, such as key or offset, which every record
 // has.
-func Attribute(name string) bool { return (&Scope{}).attributes()[name] != nil }
+func Attribute(name string) bool { return recordAttributes()[name] != nil }
+
+// recordAttributes is read-only. The compiler calls Attribute for each name in each expression.
+var recordAttributes = sync.OnceValue((&Scope{}).attributes)
 
 // environment gives the type of every name. Where values are JSON and the source declares no fields, any name may be a
 // member, of any type.
