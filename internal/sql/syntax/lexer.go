@@ -130,7 +130,7 @@ func (l *lexer) quoted(kind tokenKind) *Error {
 }
 
 func (l *lexer) numberOrSymbol(rest string, first rune) *Error {
-	if number := numberPattern.FindString(rest[:min(len(rest), maxName+3)]); number != "" {
+	if number := leadingNumber(rest); number != "" {
 		if next, _ := utf8.DecodeRuneInString(rest[len(number):]); startsWord(next) {
 			return Errorf(Pos(l.at), "a number runs into a name; add a space, or put the name in backquotes")
 		}
@@ -150,4 +150,12 @@ func (l *lexer) numberOrSymbol(rest string, first rune) *Error {
 	}
 	l.inHint = symbol == "/*+" || l.inHint && symbol != "*/"
 	return l.emit(token{kind: symbolToken, text: symbol, key: symbol}, len(symbol))
+}
+
+// leadingNumber returns the number at the start of text, or "". text is not empty.
+func leadingNumber(text string) string {
+	if c := text[0]; c != '.' && (c < '0' || c > '9') {
+		return "" // most calls are for symbols, and the pattern is slow
+	}
+	return numberPattern.FindString(text[:min(len(text), maxName+3)])
 }
