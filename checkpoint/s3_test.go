@@ -33,7 +33,9 @@ func TestS3(t *testing.T) {
 
 // TestS3Faults has each request fail once, in one way and another, before it is answered.
 func TestS3Faults(t *testing.T) {
+	t.Parallel()
 	checkpointtest.Run(t, func(t *testing.T) checkpoint.Store {
+		t.Parallel() // each case has its own server, and mostly waits between retries
 		s := newS3Server(t)
 		store := s.open(t, s.options())
 		var mu sync.Mutex
