@@ -12,8 +12,8 @@ import (
 )
 
 // backend is what differs between the ways to keep state. The owner goroutine calls Restore, Settle
-// and Opened once and in this order, then Freeze, and finally Close. Any goroutine may call
-// Committed and Discarded.
+// and Opened once and in this order, then Freeze and Resize, and finally Close. Any goroutine may
+// call Committed and Discarded.
 type backend interface {
 	// Restore fills the cache from handles.
 	Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error
@@ -24,6 +24,8 @@ type backend interface {
 	// Freeze freezes the cache as the state of checkpoint n, and returns the function that stores
 	// it.
 	Freeze(n record.CheckpointID) (*memtable.Frozen, chain.PersistFunc)
+	// Resize replaces Options.CacheBytes and Options.DeltaBytes for the next snapshots.
+	Resize(cacheBytes, deltaBytes int64)
 	Committed(n record.CheckpointID) error
 	Discarded() []record.Blob
 	Close() error

@@ -14,6 +14,8 @@ import (
 type Metrics struct {
 	// Entries and Bytes are the size of the in-memory tables. Bytes includes unused space.
 	Entries, Bytes int64
+	// CacheBytes is the current size of the cache. Only a Budget makes it differ from Options.CacheBytes.
+	CacheBytes int64
 	// DirtyBytes is the size of the changes that the last Freeze froze. FrozenBytes is the current
 	// size of the frozen changes that are not yet persisted.
 	DirtyBytes, FrozenBytes int64
@@ -31,6 +33,8 @@ type Metrics struct {
 
 type figures struct {
 	entries, bytes, dirtyBytes, hits, misses, freezeNanos, persistNanos, changed, uploaded atomic.Int64
+
+	cacheBytes atomic.Int64
 	// reloadShare holds the bits of a float64. The owner goroutine computes it with reloads.
 	reloadShare atomic.Uint64
 	reloads     reloadMeter
@@ -55,7 +59,7 @@ func (c counting) Upload(ctx context.Context, name, path string) (record.Blob, e
 func (s *Store) publish(freeze time.Duration, dirty int64) {
 	stats := s.cache.Stats()
 	s.figures.entries.Store(stats.Entries)
-	s.figures.bytes.Store(s.cache.Bytes() + s.options.CacheBytes - s.cache.Limit())
+	s.figures.bytes.Store(s.cache.Used())
 	s.figures.dirtyBytes.Store(dirty)
 	s.figures.changed.Add(dirty)
 	s.figures.hits.Store(stats.Hits)
@@ -68,7 +72,7 @@ func (s *Store) publish(freeze time.Duration, dirty int64) {
 func (s *Store) Metrics() Metrics {
 	f := &s.figures
 	return Metrics{
-		Entries: f.entries.Load(), Bytes: f.bytes.Load(),
+		Entries: f.entries.Load(), Bytes: f.bytes.Load(), CacheBytes: f.cacheBytes.Load(),
 		DirtyBytes: f.dirtyBytes.Load(), FrozenBytes: s.cache.FrozenBytes(),
 		Hits: f.hits.Load(), Misses: f.misses.Load(), Changed: f.changed.Load(), Uploaded: f.uploaded.Load(),
 		ReloadShare: math.Float64frombits(f.reloadShare.Load()),

@@ -66,6 +66,9 @@ type Options struct {
 	// Shared holds the resources shared with the other stores of the process. If it is nil, the
 	// store creates its own.
 	Shared *Shared
+	// Budget, if not nil, is shared with the other stores of the subtask. CacheBytes is then the
+	// store's share of it.
+	Budget *Budget
 	// Log is slog.Default() by default.
 	Log *slog.Logger
 

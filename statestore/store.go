@@ -102,6 +102,8 @@ func openStore(
 		err = fmt.Errorf("%s: %w", o, err)
 		return nil, errors.Join(err, s.Close())
 	}
+	s.figures.cacheBytes.Store(o.CacheBytes)
+	o.Budget.join(s)
 	return s, nil
 }
 
@@ -130,6 +132,7 @@ func (s *Store) Refill() (more bool, err error) { return s.cache.WarmUp() }
 // the key groups, not to the entries.
 func (s *Store) Freeze(n record.CheckpointID) *Snapshot {
 	begin := time.Now()
+	s.options.Budget.divide(n)
 	snap := &Snapshot{store: s, n: n}
 	snap.frozen, snap.write = s.backend.Freeze(n)
 	s.queue.Lock()

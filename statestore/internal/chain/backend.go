@@ -132,6 +132,11 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 	}
 }
 
+// Resize replaces Config.CacheBytes and Config.DeltaBytes in the choice of the next snapshots.
+func (b *Backend) Resize(cacheBytes, deltaBytes int64) {
+	b.planner.cacheBytes, b.planner.deltaBytes = cacheBytes, deltaBytes
+}
+
 func (b *Backend) usage() usage {
 	u := usage{
 		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),

@@ -146,6 +146,15 @@ func (c *Cache) Limit() int64 {
 	return c.config.CacheBytes - c.cold.IndexBytes()
 }
 
+// Resize replaces Config.CacheBytes and Config.DirtyBytes. Maintain evicts what no longer fits.
+func (c *Cache) Resize(cacheBytes, dirtyBytes int64) {
+	c.shrunk = c.shrunk || cacheBytes < c.config.CacheBytes
+	c.config.CacheBytes, c.config.DirtyBytes = cacheBytes, dirtyBytes
+}
+
+// Used returns the memory of the tables and of the cold tier's index.
+func (c *Cache) Used() int64 { return c.Bytes() + c.config.CacheBytes - c.Limit() }
+
 // Bytes returns the memory of all tables, including their unused capacity.
 func (c *Cache) Bytes() int64 { return int64(c.bytes) }
 

@@ -13,6 +13,8 @@ type eviction struct {
 		flushed uint32
 		spared  bool
 	}
+	// shrunk is true from a Resize that lowers the limit until memory is under that limit.
+	shrunk bool
 	// evicted is true once a shard may have dropped keys.
 	evicted bool
 	// marks is scratch memory for the fingerprints that noteCold adds.
@@ -37,7 +39,8 @@ func (c *Cache) Maintain() error {
 	if expired, err := c.expireShard(); expired || err != nil {
 		return err
 	}
-	if len(c.grown) == 0 {
+	c.shrunk = c.shrunk && int64(c.bytes) > c.Limit()
+	if len(c.grown) == 0 && !c.shrunk {
 		return nil
 	}
 	for _, g := range c.grown {

@@ -32,6 +32,8 @@ type Frozen struct {
 	expired    []int64
 	shards     []frozenShard
 	groups     layout.GroupSet
+	// dirtyLimit is Config.DirtyBytes, which only the owner may read.
+	dirtyLimit int64
 }
 
 // frozenShard is what a snapshot reads of one shard. Its slices are those of the moment of
@@ -50,6 +52,7 @@ type frozenShard struct {
 // key groups, not on the number of entries.
 func (c *Cache) Freeze(scope Scope) *Frozen {
 	f := &Frozen{cache: c, generation: c.generation, scope: scope, bytes: c.dirtyBytes, tables: c.TableNames()}
+	f.dirtyLimit = c.config.DirtyBytes
 	c.spare.Lock()
 	f.shards, c.spare.shards = c.spare.shards, nil
 	c.spare.Unlock()

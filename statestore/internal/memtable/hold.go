@@ -39,5 +39,5 @@ func (f *Frozen) EndHold() {
 // FitsHold reports whether the view may be released during a hold. If not, the hold must end first,
 // because too little of the dirty limit would remain for new changes.
 func (f *Frozen) FitsHold() bool {
-	return f.cache.hold.bytes.Load()+int64(f.bytes) < f.cache.config.DirtyBytes/4*3
+	return f.cache.hold.bytes.Load()+int64(f.bytes) < f.dirtyLimit/4*3
 }

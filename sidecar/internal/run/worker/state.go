@@ -37,6 +37,8 @@ type states struct {
 	shared *statestore.Shared
 	mu     sync.Mutex
 	open   []*operatorState
+	// budgets has the cache that the stores of each subtask share. mu guards open and budgets.
+	budgets map[int]*statestore.Budget
 	// cleanup removes old files, once.
 	cleanup sync.WaitGroup
 }
@@ -133,7 +135,7 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 	o := statestore.Options{
 		Backend: s.settings.State.Backend, Dir: s.dir(st.Name, subtask),
 		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
-		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Ahead: s.files,
+		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
 	}
 	fetch := statestore.Fetcher(s.files)
 	if s.pool != nil {
@@ -151,6 +153,18 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 	s.open = append(s.open, state)
 	s.mu.Unlock()
 	return state, nil
+}
+
+func (s *states) budgetOf(subtask int) *statestore.Budget {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.budgets == nil {
+		s.budgets = map[int]*statestore.Budget{}
+	}
+	if s.budgets[subtask] == nil {
+		s.budgets[subtask] = new(statestore.Budget)
+	}
+	return s.budgets[subtask]
 }
 
 // minCache is the smallest cache with which a store opens.

@@ -126,7 +126,7 @@ func (s *states) fill(to *jobstatus.Status) {
 		m := o.Metrics()
 		to.States = append(to.States, jobstatus.OperatorState{
 			Operator: o.operator, Subtask: o.subtask, Entries: m.Entries, Bytes: m.Bytes,
-			LimitBytes: s.settings.State.Cache / int64(s.stores()),
+			LimitBytes: m.CacheBytes,
 			DirtyBytes: m.DirtyBytes, FrozenBytes: m.FrozenBytes, StoredBytes: o.stored.Load(),
 			Hits: m.Hits, Misses: m.Misses, ReloadShare: m.ReloadShare, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,
 		})

@@ -1,0 +1,85 @@
+package statestore
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	// A store lends its cache down to leastLent bytes, and borrows up to mostBorrowed bytes.
+	leastLent, mostBorrowed = 256 << 10, 8 << 20
+	// headroom is the cache that a store asks for, as a multiple of the memory that it uses. Changes
+	// of a quarter of the cache request a checkpoint, so the store has room to double before that.
+	headroom = 8
+)
+
+// Budget lets the stores of one subtask lend each other the cache that they do not use. A plan has
+// many stores that stay almost empty, so an equal share can be too small for the busy ones.
+//
+// The sum of the caches never exceeds that of Options.CacheBytes, and a store that needs its own share
+// gets it back at the next checkpoint. Stores with 8 MiB or more take no part.
+//
+// The zero value is ready for use. It belongs to the goroutine that owns the stores.
+type Budget struct {
+	stores []*Store
+	// total is the sum of Options.CacheBytes.
+	total int64
+	// divided is the checkpoint of the last division.
+	divided record.CheckpointID
+}
+
+// join adds a store that has been opened, if it can take part. b may be nil.
+func (b *Budget) join(s *Store) {
+	if b == nil || s.options.Backend != Pebble || s.options.CacheBytes >= mostBorrowed {
+		return
+	}
+	b.stores = append(b.stores, s)
+	b.total += s.options.CacheBytes
+}
+
+// divide resizes all caches, once for each checkpoint. b may be nil.
+func (b *Budget) divide(n record.CheckpointID) {
+	if b == nil || b.divided == n || len(b.stores) < 2 {
+		return
+	}
+	b.divided = n
+
+	demands := make([]int64, len(b.stores))
+	for i, s := range b.stores {
+		demands[i] = s.demand()
+	}
+	for i, size := range fairShares(b.total, demands) {
+		b.stores[i].resize(size)
+	}
+}
+
+// fairShares divides total by max-min fairness: the smallest demands are met, and the others get
+// equal parts of the rest. What is left after all demands is divided equally, up to mostBorrowed.
+func fairShares(total int64, demands []int64) []int64 {
+	level, left := int64(mostBorrowed), total
+	for i, demand := range slices.Sorted(slices.Values(demands)) {
+		if equal := left / int64(len(demands)-i); demand > equal {
+			level, left = equal, 0
+			break
+		}
+		left -= demand
+	}
+
+	shares := make([]int64, len(demands))
+	for i, demand := range demands {
+		shares[i] = min(demand+left/int64(len(demands)), level)
+	}
+	return shares
+}
+
+// demand returns the cache that the store can use until the next checkpoint.
+func (s *Store) demand() int64 { return min(max(headroom*s.cache.Used(), leastLent), mostBorrowed) }
+
+// resize changes the cache, and the limits of changes and deltas in proportion.
+func (s *Store) resize(size int64) {
+	part := float64(size) / float64(s.options.CacheBytes)
+	s.cache.Resize(size, int64(part*float64(s.options.DirtyBytes)))
+	s.backend.Resize(size, int64(part*float64(s.options.DeltaBytes)))
+	s.figures.cacheBytes.Store(size)
+}
