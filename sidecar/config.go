@@ -32,6 +32,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		}
 	}
 	memory := osprocess.MemoryLimit(c, logger)
+	c = c.Within(memory)
 	s := Settings{
 		Job: c.Job, Instance: instance, Version: version, Kafka: Connection(c),
 		Timeouts: Timeouts{

@@ -2,6 +2,7 @@ package sidecar
 
 import (
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/config"
@@ -32,5 +33,20 @@ func TestTheLimitOfMemoryReachesTheCache(t *testing.T) {
 	status := New(s).Own()
 	if m := status.Memory; m.LimitBytes != 1<<30 || m.Bytes < 1<<20 {
 		t.Errorf("the status says %+v", m)
+	}
+}
+
+func TestATightLimitLowersTheDefaultBuffers(t *testing.T) {
+	pipeline := strings.Replace(boundPipeline, "1GiB", "152MiB", 1)
+	c, err := config.Parse("p.yaml", []byte(pipeline), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := FromConfig(c, "test", slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.State.Cache < 8<<20 || s.Buffers.Exchange >= int(c.Exchange.Buffer) {
+		t.Errorf("two stores share %d bytes, and the buffers are %+v", s.State.Cache, s.Buffers)
 	}
 }
