@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -16,20 +17,9 @@ var groups = map[string]builder{
 
 func sortedValues(e *expr.Expr) body {
 	members, directions := e.Args[0].Type.Element().Members(), e.Args[2].Name
+	first := len(members) - len(directions)
 	return func(v []row.Value) (row.Value, error) {
-		var items [][]row.Value
-		err := entries(v[0], func(_, text []byte) error {
-			item := make([]row.Value, len(members))
-			items = append(items, item)
-			object, err := row.FromJSON(text)
-			if err != nil || object.IsNull() {
-				return err
-			}
-			return fields(object, members, func(i int, text []byte) (err error) {
-				item[i], err = parse(text, members[i].Type)
-				return err
-			})
-		})
+		items, err := readItems(v[0], members)
 		if err != nil || items == nil {
 			return null, err
 		}
@@ -37,14 +27,41 @@ func sortedValues(e *expr.Expr) body {
 			return null, fmt.Errorf("a group has %d values for a list such as LISTAGG, and the limit is %d; "+
 				"group by more columns, or keep the first rows with ROW_NUMBER", count, function.MaxListed)
 		}
-		first := len(members) - len(directions)
+
 		slices.SortStableFunc(items, func(a, b []row.Value) int { return compareTerms(a[first:], b[first:], directions) })
-		var values composer
+		values := composer{text: make([]byte, 0, len(v[0].Text()))}
 		for _, item := range items {
 			values.add("", item[0])
 		}
 		return values.value()
 	}
+}
+
+// readItems returns the fields of each ROW in list. All fields of a null ROW are null.
+func readItems(list row.Value, members []types.Member) ([][]row.Value, error) {
+	reader := newFieldReader(members)
+	var values []row.Value
+	err := entries(list, func(_, text []byte) error {
+		return reader.visit(text, func(i int, text []byte) error {
+			v, err := readMember(text, members[i].Type)
+			values = append(values, v)
+			return err
+		})
+	})
+	if err != nil || values == nil {
+		return nil, err
+	}
+
+	items := make([][]row.Value, 0, len(values)/len(members))
+	return slices.AppendSeq(items, slices.Chunk(values, len(members))), nil
+}
+
+// readMember is parse for a part of a nested value. A nested part already has the text of its type.
+func readMember(text []byte, t types.Type) (row.Value, error) {
+	if t.IsNested() {
+		return row.FromJSON(text)
+	}
+	return parse(text, t)
 }
 
 // compareTerms compares by the letters of SORTED_VALUES.

@@ -90,15 +90,29 @@ type conversion func(v row.Value, from, to types.Type) (row.Value, error)
 // rebuild reads the members of v as those of from. Unless change is nil, it then converts them to
 // the members of to at the same positions.
 func rebuild(v row.Value, from, to types.Type, change conversion) (row.Value, error) {
+	if result, ok := rebuildInOnePass(v, from, to, change); ok {
+		return result, nil
+	}
+	return rebuildAny(v, from, to, change)
+}
+
+// changeMember is rebuild for the text of one member.
+func changeMember(text []byte, from, to types.Type, change conversion) (row.Value, error) {
+	member, err := parse(text, from)
+	if err != nil || change == nil || member.IsNull() {
+		return member, err
+	}
+	return change(member, from, to)
+}
+
+// rebuildAny is rebuild for any JSON text.
+func rebuildAny(v row.Value, from, to types.Type, change conversion) (row.Value, error) {
 	if v.Kind() != row.IsJSON || (v.Text()[0] == '[') != (from.Kind == types.Array) {
 		return null, cannotRead(v, from)
 	}
 	c := composer{isObject: from.Kind != types.Array}
 	add := func(name string, text []byte, from, to types.Type) error {
-		member, err := parse(text, from)
-		if err == nil && change != nil && !member.IsNull() {
-			member, err = change(member, from, to)
-		}
+		member, err := changeMember(text, from, to, change)
 		c.add(name, member)
 		return err
 	}
@@ -110,7 +124,9 @@ func rebuild(v row.Value, from, to types.Type, change conversion) (row.Value, er
 		err = sortedEntries(v, func(key string, text []byte) error { return add(key, text, from.Element(), to.Element()) })
 	default:
 		was, is := from.Members(), to.Members()
-		err = fields(v, was, func(i int, text []byte) error { return add(is[i].Name, text, was[i].Type, is[i].Type) })
+		err = newFieldReader(was).visit(v.Text(), func(i int, text []byte) error {
+			return add(is[i].Name, text, was[i].Type, is[i].Type)
+		})
 	}
 	if err != nil {
 		return null, err
@@ -133,18 +149,29 @@ func sortedEntries(v row.Value, visit func(key string, text []byte) error) error
 	return err
 }
 
-// fields visits the given members of an object, including the missing ones.
-func fields(v row.Value, members []types.Member, visit func(i int, text []byte) error) error {
-	names, texts := make([]string, len(members)), make([][]byte, len(members))
+// fieldReader finds the fields of objects of one ROW type. It belongs to one goroutine.
+type fieldReader struct {
+	names []string
+	// texts is scratch memory.
+	texts [][]byte
+}
+
+func newFieldReader(members []types.Member) fieldReader {
+	r := fieldReader{make([]string, len(members)), make([][]byte, len(members))}
 	for i, m := range members {
-		names[i] = m.Name
+		r.names[i] = m.Name
 	}
-	if err := lazyjson.Fields(v.Text(), names, texts); err != nil {
+	return r
+}
+
+// visit calls f for each field of object, including the missing ones.
+func (r fieldReader) visit(object []byte, f func(i int, text []byte) error) error {
+	if err := lazyjson.Fields(object, r.names, r.texts); err != nil {
 		return err
 	}
-	for i, text := range texts {
-		if err := visit(i, text); err != nil {
-			return fmt.Errorf("%s: %w", names[i], err)
+	for i, text := range r.texts {
+		if err := f(i, text); err != nil {
+			return fmt.Errorf("%s: %w", r.names[i], err)
 		}
 	}
 	return nil
