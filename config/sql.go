@@ -65,6 +65,15 @@ func (c *Config) ScriptTable(source string) *tabledef.Table {
 	return nil
 }
 
+// ScriptUpserts returns the names of the sinks whose SQL tables have a PRIMARY KEY. It is for Weir's
+// commands.
+func (c *Config) ScriptUpserts() []string {
+	if c.doc == nil || c.doc.script == nil {
+		return nil
+	}
+	return slices.Clone(c.doc.script.pipeline.Upserts)
+}
+
 // ScriptBound returns the end that 'scan.bounded.mode' gives the input of a script, as weir run --until
 // takes it. A pipeline that fills all its topics ends with them. The result is empty for others.
 func (c *Config) ScriptBound() string {

@@ -45,7 +45,8 @@ func newTopicsCreate() *cobra.Command {
 		Use:   "create FILE",
 		Short: "Create the missing topics of a pipeline",
 		Long: `Creates the inputs, sinks, dead-letter topics and late topics that do not exist. Existing topics are never changed.
-A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact.
+A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact. A SQL table with a
+PRIMARY KEY counts as a table, even if a stream feeds it.
 The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
 min.insync.replicas applies to it. The job creates its ledger itself.`,
 		Example: `  weir topics create pipeline.yaml --dry-run
@@ -105,6 +106,7 @@ func (t *topicsCreate) run(cmd *cobra.Command, args []string) error {
 	}
 	defer cluster.Close()
 	t.options.CheckpointTopic, _ = c.Checkpoint.Topic()
+	t.options.Upserts = c.ScriptUpserts()
 	topics, err := provision.Plan(ctx, cluster, c.Graph, t.options)
 	if err != nil {
 		return err

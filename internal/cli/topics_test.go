@@ -126,3 +126,49 @@ func TestAMissingTopicNamesTheCommand(t *testing.T) {
 		t.Errorf("status %d, %s", status, errOut)
 	}
 }
+
+func TestTopicsCreateCompactsATableWithAPrimaryKey(t *testing.T) {
+	const stream = " (k STRING, n INT) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = "
+	const upserts = " (k STRING PRIMARY KEY, n INT) WITH ('connector' = 'upsert-kafka', " +
+		"'key.format' = 'json', 'value.format' = 'json', 'topic' = "
+	const script = `SET 'pipeline.name' = 'upserts';
+CREATE TABLE events` + stream + `'events');
+CREATE TABLE latest` + upserts + `'latest');
+INSERT INTO latest SELECT * FROM events;
+INSERT INTO latest SELECT k, -n FROM events WHERE n < 0;
+
+CREATE TABLE keyed` + stream + `'keyed', 'key.format' = 'json', 'key.fields' = 'k');
+INSERT INTO keyed SELECT * FROM events;
+
+CREATE TABLE mixed_rows` + upserts + `'mixed');
+CREATE TABLE mixed_events` + stream + `'mixed');
+INSERT INTO mixed_rows SELECT * FROM events;
+INSERT INTO mixed_events SELECT * FROM events;
+
+CREATE TABLE reread_rows` + upserts + `'reread');
+CREATE TABLE reread_events` + stream + `'reread');
+INSERT INTO reread_rows SELECT * FROM events;
+INSERT INTO keyed SELECT * FROM reread_events;
+
+CREATE TABLE posted` + upserts + `'posted', 'weir.deliver.url' = 'http://127.0.0.1:1');
+INSERT INTO posted SELECT * FROM events;`
+
+	file := filepath.Join(t.TempDir(), "job.sql")
+	if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	broker := kafkatest.Fake(t).Endpoint.Brokers()[0]
+	status, out, errOut := weir(t, "topics", "create", file, "--brokers", broker, "--dry-run", "-o", "json")
+	var report struct{ Topics []provision.Topic }
+	if err := json.Unmarshal([]byte(out), &report); err != nil || status != exitFine {
+		t.Fatalf("status %d and %v\n%s%s", status, err, out, errOut)
+	}
+
+	policies := map[string]string{}
+	for _, topic := range report.Topics {
+		policies[topic.Name] = topic.Config["cleanup.policy"]
+	}
+	if got := fmt.Sprint(policies); got != "map[events: keyed: latest:compact mixed: posted: reread:]" {
+		t.Errorf("the cleanup policies are %s", got)
+	}
+}

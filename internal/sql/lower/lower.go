@@ -50,6 +50,8 @@ type Pipeline struct {
 	// Sources are in the order of their first use.
 	Sources []Source
 	Lookups []Lookup
+	// Upserts names the sinks whose tables have a PRIMARY KEY.
+	Upserts []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
 }

@@ -158,6 +158,9 @@ func (l *lowering) output(out *relation.Output) {
 	l.requireOptions(t)
 	sink := l.add(l.sinks, l.sinks, itemName(t.Name), t.Pos, describe(r.Facts))
 	sink.setFrom(s.names)
+	if t.Upsert {
+		l.Upserts = append(l.Upserts, sink.key.Value)
+	}
 	l.sinkOptions(sink, out)
 	writeMetadata(sink, out)
 	l.encodeKeys(sink, t)

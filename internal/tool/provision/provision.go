@@ -20,6 +20,8 @@ type Options struct {
 	Config            map[string]string
 	// CheckpointTopic is the topic of a checkpoint store in Kafka, or empty.
 	CheckpointTopic string
+	// Upserts names the sinks that declare a primary key. Their topics hold tables, whatever feeds them.
+	Upserts []string
 }
 
 // State says whether a topic exists.
@@ -55,7 +57,7 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 			return nil, err
 		}
 	}
-	topics := wanted(g, existing)
+	topics := wanted(g, existing, o.Upserts)
 	for i := range topics {
 		if err := topics[i].lookUp(ctx, cluster); err != nil {
 			return nil, err

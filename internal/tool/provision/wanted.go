@@ -20,7 +20,8 @@ const (
 const tombstoneRetention = "604800000"
 
 // wanted returns the topics that g names and those of existing that it matches, each once and Missing.
-func wanted(g *topology.Graph, existing []string) (topics []Topic) {
+// upserts is Options.Upserts.
+func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 	outputs := g.Outputs(existing)
 	inputs := slices.DeleteFunc(g.Inputs(existing), func(name string) bool { return slices.Contains(outputs, name) })
 	for _, name := range slices.Concat(inputs, outputs) {
@@ -28,7 +29,7 @@ func wanted(g *topology.Graph, existing []string) (topics []Topic) {
 		if !slices.Contains(inputs, name) {
 			t.Role = outputRole(g, name)
 		}
-		if holdsOnlyTables(g, name) {
+		if holdsOnlyTables(g, name, upserts) {
 			t.Config["cleanup.policy"] = "compact"
 			if isUpserted(g, name) {
 				t.Config["delete.retention.ms"] = tombstoneRetention
@@ -64,7 +65,7 @@ func takesLateRecords(g *topology.Graph, topic string) bool {
 
 // holdsOnlyTables reports whether compaction cannot remove a record that the pipeline needs. A sink
 // that delivers needs every change, because it reads its topic back.
-func holdsOnlyTables(g *topology.Graph, topic string) bool {
+func holdsOnlyTables(g *topology.Graph, topic string, upserts []string) bool {
 	for _, s := range g.Sources {
 		if s.Reads(topic) && !s.Shape.Table {
 			return false
@@ -72,7 +73,8 @@ func holdsOnlyTables(g *topology.Graph, topic string) bool {
 	}
 	isStream := func(in topology.SinkInput) bool { return !in.Shape.Table }
 	for _, s := range g.Sinks {
-		needsEveryRecord := s.Deliver != nil || slices.ContainsFunc(s.Inputs, isStream)
+		appends := slices.ContainsFunc(s.Inputs, isStream) && !slices.Contains(upserts, s.Name)
+		needsEveryRecord := s.Deliver != nil || appends
 		if s.Writes(topic) && needsEveryRecord && !isUpserted(g, topic) {
 			return false
 		}

@@ -23,7 +23,7 @@ sinks:
 	}
 
 	got := map[string]map[string]string{}
-	for _, topic := range wanted(c.Graph, nil) {
+	for _, topic := range wanted(c.Graph, nil, nil) {
 		if len(topic.Config) > 0 {
 			got[topic.Name] = topic.Config
 		}
@@ -40,7 +40,7 @@ func TestAnIntermediateTopicIsWantedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got := wanted(c.Graph, nil); len(got) != 3 || got[1].Role != sink {
+	if got := wanted(c.Graph, nil, nil); len(got) != 3 || got[1].Role != sink {
 		t.Errorf("the topics are %v, want b once, as a sink", got)
 	}
 }
