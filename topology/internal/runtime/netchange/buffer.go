@@ -51,16 +51,7 @@ func (b *buffer) entryAt(offset int) entry {
 
 func (b *buffer) isEmpty() bool { return b.live == 0 && b.spill.values == 0 }
 
-// find returns the entry of key, or nil.
-func (b *buffer) find(key []byte) (entry, keyindex.Place) {
-	offset, place := b.index.Find(key)
-	if offset < 0 || b.entryAt(offset).isRemoved() {
-		return nil, place
-	}
-	return b.entryAt(offset), place
-}
-
-// prefetch prepares get and put for the first records. A buffer that has not spilled is small enough
+// prefetch prepares find and put for the first records. A buffer that has not spilled is small enough
 // for the caches.
 func (b *buffer) prefetch(records []record.Record) {
 	if b.spill.values == 0 {
@@ -72,25 +63,40 @@ func (b *buffer) prefetch(records []record.Record) {
 	}
 }
 
-// get returns the value of key, or nil. The value is valid until the next call.
-func (b *buffer) get(key []byte) ([]byte, error) {
-	if e, _ := b.find(key); e != nil {
-		return e.value(), nil
-	}
-	return b.spill.get(key)
+// slot is what a buffer has for a key. It is valid until the next call of the buffer.
+type slot struct {
+	// value is nil for a new key.
+	key, value []byte
+	// inMemory is nil if the value is in the spill.
+	inMemory entry
+	place    keyindex.Place
 }
 
-// put stores a copy of value, which is not empty.
-func (b *buffer) put(key, value []byte) error {
-	old, place := b.find(key)
-	if old != nil {
-		b.remove(old)
-	} else if err := b.spill.remove(key); err != nil {
-		return err
+// find looks key up in memory, and then in the spill.
+func (b *buffer) find(key []byte) (slot, error) {
+	offset, place := b.index.Find(key)
+	if offset >= 0 && !b.entryAt(offset).isRemoved() {
+		e := b.entryAt(offset)
+		return slot{key: key, value: e.value(), inMemory: e, place: place}, nil
+	}
+
+	value, err := b.spill.get(key)
+	return slot{key: key, value: value, place: place}, err
+}
+
+// put stores a copy of value, which is not empty, in the slot that find has just returned.
+func (b *buffer) put(s *slot, value []byte) error {
+	key := s.key
+	if s.inMemory != nil {
+		b.remove(s.inMemory)
+	} else if s.value != nil {
+		if err := b.spill.drop(key); err != nil {
+			return err
+		}
 	}
 
 	length := headBytes + len(key) + len(value)
-	b.index.Set(place, len(b.log))
+	b.index.Set(s.place, len(b.log))
 	b.log = binary.LittleEndian.AppendUint32(b.log, uint32(headBytes+len(key)))
 	b.log = binary.LittleEndian.AppendUint32(b.log, uint32(length))
 	b.log = append(append(append(b.log, 0), key...), value...)

@@ -46,13 +46,14 @@ func TestBufferSpillsAndKeepsTheOrderOfLastChanges(t *testing.T) {
 		want := map[string]string{}
 		for n := range random.IntN(80) {
 			key := strings.Repeat("k", keyUnit*random.IntN(20))
-			if got, err := b.get([]byte(key)); err != nil || string(got) != want[key] {
-				t.Fatalf("%q: got %q and %v, want %q", key, got, err, want[key])
+			at, err := b.find([]byte(key))
+			if err != nil || string(at.value) != want[key] {
+				t.Fatalf("%q: got %q and %v, want %q", key, at.value, err, want[key])
 			}
 
 			want[key] = fmt.Sprintf("%*d", 1<<random.IntN(11), n)
 			order = append(slices.DeleteFunc(order, func(k string) bool { return k == key }), key)
-			if err := b.put([]byte(key), []byte(want[key])); err != nil || b.bytes > limit {
+			if err := b.put(&at, []byte(want[key])); err != nil || b.bytes > limit {
 				t.Fatalf("%d bytes are in memory, and the error is %v", b.bytes, err)
 			}
 		}
@@ -71,7 +72,11 @@ func TestBufferSpillsAndKeepsTheOrderOfLastChanges(t *testing.T) {
 func TestUpdatesOfFewKeysTakeLittleMemory(t *testing.T) {
 	b := newBuffer(memoryBytes, nil, 0)
 	for n := range 100_000 {
-		if err := b.put([]byte{byte(n % 3)}, fmt.Append(nil, n)); err != nil || len(b.log) > slackBytes {
+		at, err := b.find([]byte{byte(n % 3)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := b.put(&at, fmt.Append(nil, n)); err != nil || len(b.log) > slackBytes {
 			t.Fatalf("the log has %d bytes, and the error is %v", len(b.log), err)
 		}
 	}

@@ -66,7 +66,7 @@ func (o *operator) Process(b *record.Batch) (err error) {
 		case r.Key == nil:
 			b.Records = append(b.Records, r)
 		case !o.opts.Table:
-			err = o.hold(&r, always)
+			err = o.replace(&r)
 		case !change.IsFinal(r.Value): // the topic keeps a final row
 			err = o.merge(b, &r)
 		}
@@ -86,10 +86,19 @@ const (
 	always
 )
 
-func (o *operator) hold(r *record.Record, when byte) error {
+// replace holds r in place of the held record of its key.
+func (o *operator) replace(r *record.Record) error {
+	at, err := o.held.find(r.Key)
+	if err != nil {
+		return err
+	}
+	return o.hold(&at, r, always)
+}
+
+func (o *operator) hold(at *slot, r *record.Record, when byte) error {
 	o.encoded = binary.BigEndian.AppendUint32(o.encoded[:0], uint32(r.Group))
 	o.encoded = keyed.AppendRecord(append(o.encoded, when), r, o.opts.Sources)
-	return o.held.put(r.Key, o.encoded)
+	return o.held.put(at, o.encoded)
 }
 
 // merge holds r with the old row of its key's held change. If one change cannot stand for both, it
@@ -100,12 +109,13 @@ func (o *operator) merge(b *record.Batch, r *record.Record) error {
 		when = always
 	}
 
-	earlier, err := o.held.get(r.Key)
+	at, err := o.held.find(r.Key)
 	if err != nil {
 		return err
 	}
+	earlier := at.value
 	if earlier == nil {
-		return o.hold(r, when)
+		return o.hold(&at, r, when)
 	}
 
 	first, last, err := heldRows(earlier)
@@ -123,12 +133,12 @@ func (o *operator) merge(b *record.Batch, r *record.Record) error {
 		if err := o.release(b, r.Key, earlier); err != nil {
 			return err
 		}
-		return o.hold(r, when)
+		return o.hold(&at, r, when)
 	}
 
 	o.merged = change.Append(o.merged[:0], first, after)
 	r.Value = o.merged
-	return o.hold(r, max(when, earlier[groupBytes]))
+	return o.hold(&at, r, max(when, earlier[groupBytes]))
 }
 
 func heldRows(held []byte) (before, after []byte, err error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -91,7 +92,7 @@ func (s *spill) push(key, value []byte) error {
 	s.values++
 	s.pushed.add(key)
 
-	s.tail = append(binary.AppendUvarint(s.tail, uint64(len(key))), key...)
+	s.tail = btree.AppendField(s.tail, key)
 	if len(s.tail) < pageBytes {
 		return nil
 	}
@@ -99,15 +100,6 @@ func (s *spill) push(key, value []byte) error {
 	s.nextPage++
 	s.tail = s.tail[:0]
 	return err
-}
-
-// remove deletes key if the queue has it.
-func (s *spill) remove(key []byte) error {
-	value, err := s.get(key)
-	if err != nil || value == nil {
-		return err
-	}
-	return s.drop(key)
 }
 
 // drop deletes a key that the queue has.
@@ -171,7 +163,10 @@ func (s *spill) takePush() ([]byte, error) {
 		s.prefetchHead()
 	}
 
-	key, rest := cutKey(s.head)
+	key, rest, ok := btree.Cut(s.head)
+	if !ok {
+		return nil, errLost
+	}
 	s.head = rest
 	s.first++
 	return key, nil
@@ -180,16 +175,11 @@ func (s *spill) takePush() ([]byte, error) {
 // prefetchHead prefetches the values of the oldest pushes.
 func (s *spill) prefetchHead() {
 	for n, page := 0, s.head; n < prefetchKeys && len(page) > 0; n++ {
-		key, rest := cutKey(page)
+		key, rest, _ := btree.Cut(page) // takePush reports a damaged page
 		s.expect(key)
 		page = rest
 	}
 	s.prefetch()
-}
-
-func cutKey(page []byte) (key, rest []byte) {
-	length, n := binary.Uvarint(page)
-	return page[n:][:length], page[n:][length:]
 }
 
 // takePage moves the oldest page into s.page.
