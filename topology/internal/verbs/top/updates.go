@@ -36,6 +36,8 @@ func (h *keeper) addUpdates(l *openList, cause *record.Record, row, first int) (
 		size += updateBytes
 		if previous == none {
 			size += len(l.key) + h.open.size(before) + h.open.size(row)
+		} else { // row takes the place of before in the merged update
+			size += max(h.open.size(row)-h.open.size(before), 0)
 		}
 		h.updates = append(h.updates, update{cause, position, before, row, previous})
 		row = before
