@@ -74,7 +74,13 @@ func fairShares(total int64, demands []int64) []int64 {
 }
 
 // demand returns the cache that the store can use until the next checkpoint.
-func (s *Store) demand() int64 { return min(max(headroom*s.cache.Used(), leastLent), mostBorrowed) }
+func (s *Store) demand() int64 {
+	least := int64(leastLent)
+	if s.cache.WarmingUp() { // a warm-up that runs out of memory does not resume
+		least = s.options.CacheBytes
+	}
+	return min(max(headroom*s.cache.Used(), least), mostBorrowed)
+}
 
 // resize changes the cache, and the limits of changes and deltas in proportion.
 func (s *Store) resize(size int64) {

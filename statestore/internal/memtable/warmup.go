@@ -135,3 +135,6 @@ func (c *Cache) loadFrom(at tableGroup, from []byte) (next []byte, err error) {
 }
 
 var errEnough = errors.New("cache warm-up step is complete")
+
+// WarmingUp reports whether WarmUp has more to load.
+func (c *Cache) WarmingUp() bool { return len(c.warmUp.groups) > 0 }
