@@ -218,6 +218,7 @@ type decoder struct {
 	body    []byte
 	at      int
 	headers []record.Header
+	stamps  record.Stamps
 	failed  bool
 }
 
@@ -244,7 +245,8 @@ func (d *decoder) record(r, last *record.Record) {
 		r.Side = d.byte()
 	}
 	if flags&hasStamp != 0 {
-		r.Stamp = &record.Stamp{Due: r.Timestamp + d.varint(), Origin: string(d.bytes(d.uvarint()))}
+		due := r.Timestamp + d.varint()
+		r.Stamp = d.stamps.New(due, d.bytes(d.uvarint()))
 	}
 	if flags&^allFlags != 0 {
 		d.failed = true

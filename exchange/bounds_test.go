@@ -418,3 +418,25 @@ func FuzzFrames(f *testing.F) {
 		}
 	})
 }
+
+// The pool may drop buffers, and does so on purpose with the race detector.
+func TestFramesReuseTheirMemory(t *testing.T) {
+	const frames, size = 400, frameSize / 2
+	left, right := linked(t, 1<<20)
+	from, to := left.mesh.Channel(0, 0, 1), right.mesh.Channel(0, 0, 1)
+	value := make([]byte, size)
+
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range frames {
+		from.Send(Message{Batch: batchOf(record.Record{Value: value})})
+		right.await(func() bool { return !to.Empty() })
+		m, _ := to.Receive()
+		right.mesh.Recycle(m.Batch)
+	}
+	runtime.ReadMemStats(&after)
+
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > frames*size*3/4 {
+		t.Errorf("%d frames of %d bytes have allocated %d bytes", frames, size, allocated)
+	}
+}

@@ -9,6 +9,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/internal/base/reuse"
 )
 
 const (
@@ -86,13 +88,13 @@ func (r *linkReader) next() error {
 	return fmt.Errorf("%w: a frame of unknown kind %d", ErrProtocol, h.kind)
 }
 
-// body reads the body of a frame. A batch gets its own allocation of the exact size, which only its
-// records retain. If batches shared a chunk, a small one could retain more memory than its channel
-// accounts for.
+// body reads the body of a frame. A batch gets its own buffer from the pool, which only its records
+// retain. If batches shared a buffer, a small one could retain more memory than its channel accounts
+// for.
 func (r *linkReader) body(h header) ([]byte, error) {
 	body := r.small[:min(h.size, len(r.small))]
 	if h.kind == frameBatch || h.size > len(body) {
-		body = make([]byte, min(h.size, firstPiece))
+		body = reuse.Take(min(h.size, firstPiece))
 	}
 	for at := 0; ; body = enlarged(body, h.size) {
 		if err := r.frames.read(body[at:]); err != nil {
@@ -124,6 +126,7 @@ func (r *linkReader) batch(to *half, body []byte) error {
 	if err := r.link.mesh.known.check(b.Records); err != nil {
 		return err
 	}
+	b.Adopt(body)
 	to.received += int64(b.Bytes)
 	r.link.stats.BatchesIn.Add(1)
 	to.channel.Send(Message{Batch: b})
