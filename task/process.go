@@ -87,7 +87,7 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 		if m.HasWatermark {
 			c.inputs[input].watermark = m.Watermark // no step sees it before the records are through
 		}
-		err := s.deliver(c.index, c.inputs[input].targets, m.Batch)
+		err := s.deliverReceived(c.index, c.inputs[input].targets, m.Batch)
 		s.opts.Mesh.Recycle(m.Batch)
 		return err
 	}
@@ -99,6 +99,17 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 		return err
 	}
 	return s.pass(c, m.Barrier)
+}
+
+// deliverReceived is deliver for a batch from a channel. The targets get its records in a slice of
+// the subtask, because an operator may keep the slice of its input and return another. The short
+// slice of a frame would then reach the source, which would have to allocate a long one again.
+func (s *Subtask) deliverReceived(chain int, targets []topology.Target, b *record.Batch) error {
+	s.received.Records = append(s.received.Records, b.Records...)
+	s.received.Bytes = b.Bytes
+	defer s.received.Reset()
+
+	return s.deliver(chain, targets, &s.received)
 }
 
 // deliver passes b on to each target in a chain. It leaves b to the caller, whatever the targets did with its records.

@@ -26,6 +26,8 @@ type Subtask struct {
 	sinks, sunk int
 	// keyless is the buffer of toSink.
 	keyless []record.Record
+	// received is the buffer of deliverReceived.
+	received record.Batch
 	// leaving are the channels to other instances.
 	leaving []leaving
 	// owed is true if an input may have a barrier outstanding.
