@@ -144,6 +144,46 @@ func TestRandomPipelinesGiveTheSameBytesOnTheFastPath(t *testing.T) {
 	}
 }
 
+// With several subtasks and aligned checkpoints, the key change also drops the unread fields.
+func TestAKeyChangeThatPrunesTakesTheFastPath(t *testing.T) {
+	const pipeline = `
+sources:
+  in: {topic: in, format: json, on_error: drop}
+operators:
+  o1: {from: in, key: "[n, t]", aggregate: {records: count(), latest: last(e)}}
+sinks:
+  out: {from: o1, topic: out}
+`
+	run := func(rules bool) (results rows, fused int64) {
+		job, err := offline.Start(offline.Options{
+			Graph: compile(t, optimizer(rules, false)+pipeline), Partitions: topology.Partitions{"in": 1, "out": 1},
+			Start: wallClock, Subtasks: 2,
+		})
+		must(t, err)
+
+		random := rand.New(rand.NewPCG(1, 0))
+		for range 500 {
+			_, err := job.Append("in", record.Record{Value: oddinput.Document(random)})
+			must(t, err)
+		}
+		must(t, job.Commit(t.Context()))
+
+		results = rows{}
+		for _, r := range job.Output("out") {
+			results[string(r.Key)] = append(results[string(r.Key)], string(r.Value))
+		}
+		key := slices.IndexFunc(job.Plan().Steps, func(s topology.Step) bool { return s.Name == "o1.key" })
+		return results, job.Stats(0).Steps[key].Fused.Load() + job.Stats(1).Steps[key].Fused.Load()
+	}
+
+	got, fused := run(true)
+	want, _ := run(false)
+	expect(t, "with pruning", got, want)
+	if len(want) == 0 || fused < 250 {
+		t.Errorf("%d of 500 records took the fast path, and %d keys have results", fused, len(want))
+	}
+}
+
 // The second sum overflows for some records, after last and the first sum have changed in place.
 func TestUpdatesInPlaceKeepSharedDistinctValues(t *testing.T) {
 	const pipeline = `

@@ -1,11 +1,9 @@
 package dag
 
 import (
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/eval/prune"
 	"github.com/weirstream/weir/topology/step"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // pruner returns verb.Context.Prune for a step with the frame f.
@@ -25,11 +23,5 @@ func (ctx *OperatorContext) pruning(rekey *step.Rekey) step.Func {
 	if pruned == nil {
 		return rekey
 	}
-	return verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
-		keep, err := rekey.Apply(b, r)
-		if keep {
-			r.Value = pruned(b, r.Value)
-		}
-		return keep, err
-	})
+	return &prune.KeyChange{Rekey: rekey, Prune: pruned}
 }

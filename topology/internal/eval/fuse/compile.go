@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/fastpath"
+	"github.com/weirstream/weir/topology/internal/eval/prune"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -44,6 +45,10 @@ func funcOf(op verb.Operator) step.Func {
 func (r *Run) Add(op verb.Operator) bool { return r.add(op, funcOf(op)) }
 
 func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
+	if r.prunes {
+		return false
+	}
+
 	s := &stage{operator: op}
 	switch f := apply.(type) {
 	case *step.Filter:
@@ -54,6 +59,8 @@ func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 		}
 	case *step.Rekey:
 		ok = r.rekey(r.compile(f.Key, r.input(f.Frame)))
+	case *prune.KeyChange:
+		ok = r.rekeyAndPrune(f)
 	case *step.Project:
 		ok = r.rename(f)
 	}
@@ -157,4 +164,20 @@ func (r *Run) rekey(key *typed.Register) bool {
 			return err == nil && !key.Value.IsNull()
 		}
 	}, key) != nil
+}
+
+// rekeyAndPrune compiles a key change that prunes. Only the first step qualifies, because its frame
+// has the scan of the value. The run ends there, because the general path needs the whole value.
+func (r *Run) rekeyAndPrune(k *prune.KeyChange) bool {
+	if len(r.stages) > 0 || !r.rekey(r.compile(k.Rekey.Key, r.input(k.Rekey.Frame))) {
+		return false
+	}
+
+	r.prunes = true
+	return r.builder.Emit("", func(*typed.Register) typed.Instruction {
+		return func() bool {
+			r.record.Value = k.Prune(r.batch, r.record.Value)
+			return true
+		}
+	}) != nil
 }

@@ -26,6 +26,8 @@ type Run struct {
 	stages    []*stage
 	// working are the stages that have an instruction or a condition.
 	working []*stage
+	// prunes is true if the run's only step changes the key and prunes the value.
+	prunes bool
 	// writer has no columns if the run has no map, and so leaves the values as they are.
 	writer
 	// encoder and isLocal are nil unless Encode has succeeded.
