@@ -97,7 +97,7 @@ type State struct {
 
 // Exchange limits the in-flight data between subtasks.
 type Exchange struct {
-	Buffer Size `key:"buffer" default:"1MiB" min:"4KiB" doc:"Memory for the batches in one channel between two subtasks; beyond it the sender pauses."`
+	Buffer Size `key:"buffer" default:"1MiB" min:"4KiB" doc:"Memory for the batches in one channel between two subtasks; beyond it the sender pauses. A tight memory.limit lowers the default."`
 }
 
 // Restart is the pause between two attempts of a job.
