@@ -44,8 +44,10 @@ demo: build ## a job that is killed again and again, and the proof that nothing 
 
 # Many tests wait for most of their time, so that two cores have room for more than two.
 AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
-# These start first. They wait or use one core, so the run would otherwise end with idle processors, and the linker would compete with their deadlines.
-LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./txsink
+# Two more packages link meanwhile. The linker runs with a low priority, so it takes the time that the tests leave.
+PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
+# These start first. They wait or use one core, so the run would otherwise end with idle processors.
+LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./raftcoord ./tests/docs ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
 # "make race" and "make integration" use the disk, except in tests/compat.
@@ -55,7 +57,7 @@ TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
 test: export GOGC ?= 400
 test: ## all tests that need nothing but Go
-	$(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
+	$(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
