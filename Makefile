@@ -44,7 +44,7 @@ demo: build ## a job that is killed again and again, and the proof that nothing 
 
 # Many tests wait for most of their time, so that two cores have room for more than two.
 AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
-# Two more packages link meanwhile. The linker runs with a low priority, so it takes the time that the tests leave.
+# Packages also spend much of their time in the linker, so two more run at once. The linker has a low priority, and so delays no test.
 PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors.
 LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./raftcoord ./tests/docs ./txsink
