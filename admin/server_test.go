@@ -8,12 +8,15 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -203,6 +206,17 @@ func TestStatusHasNoNullLists(t *testing.T) {
 		if v, ok := doc[name]; !ok || v == nil {
 			t.Errorf("%s is %v in a job without any", name, v)
 		}
+	}
+}
+
+// A coordinator has no subtasks until it takes some from the workers.
+func TestNestedListsAreNotNull(t *testing.T) {
+	s := Status{State: Starting, Members: []Member{{Role: RoleCoordinator, Preload: &jobstatus.Preload{}}}}
+	s.Checkpoints.InProgress = []InProgress{{}}
+	_, body := get(t, serve(t, jobWith(s))+"/api/v1/job")
+
+	if lists := regexp.MustCompile(`"(subtasks|acknowledged)":\s*\[\]`).FindAllString(body, -1); len(lists) != 4 {
+		t.Errorf("the empty lists are %q, want four, in %s", lists, body)
 	}
 }
 

@@ -538,23 +538,7 @@ func (s *Status) derive(now time.Time) {
 	spreadBackpressure(s)
 	s.Diagnosis = diagnose(s)
 	s.Verdict = judge(s)
-	s.Checkpoints.InProgress, s.Transactions = OrEmpty(s.Checkpoints.InProgress), OrEmpty(s.Transactions)
-	s.Sources, s.Outputs, s.Subtasks = OrEmpty(s.Sources), OrEmpty(s.Outputs), OrEmpty(s.Subtasks)
-	s.Channels, s.States, s.Failures = OrEmpty(s.Channels), OrEmpty(s.States), OrEmpty(s.Failures)
-	if s.Retries == nil {
-		s.Retries = map[string]int64{}
-	}
-	if s.Restarts == nil {
-		s.Restarts = map[Cause]int64{}
-	}
-}
-
-// OrEmpty returns an empty list for nil, so that a JSON document has [] and not null.
-func OrEmpty[T any](list []T) []T {
-	if list == nil {
-		return []T{}
-	}
-	return list
+	s.replaceNulls()
 }
 
 // Complete adds the time and all derived fields, such as the diagnosis, to the status of a job.
