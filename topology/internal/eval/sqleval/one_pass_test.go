@@ -40,6 +40,9 @@ func TestOnePassGivesTheResultOfTheGeneralPath(t *testing.T) {
 	for _, c := range []struct{ from, to, text string }{
 		{"ARRAY<BIGINT>", "ARRAY<DOUBLE>", `[0,-1,null,7,999999999999999999]`},
 		{"ARRAY<INT>", "ARRAY<TINYINT>", `[12]`},
+		// The general path takes one pass for nested values, so only the outermost level is compared.
+		{"ROW<a INT, sku STRING>", "ROW<n INT, `\"` STRING>", `{"a":1,"sku":"é"}`},
+		{"ARRAY<TINYINT>", "ARRAY<INT>", `[127]`},
 		{"ARRAY<ROW<a INT, sku STRING>>", "ARRAY<ROW<n INT, `\"` STRING>>", `[{"a":1,"sku":"é"},null,{"a":0,"sku":""}]`},
 		{"ARRAY<MAP<STRING, ARRAY<BOOLEAN>>>", "ARRAY<MAP<STRING, ARRAY<INT>>>", `[{"b":[],"a":[true,null]}]`},
 		{"ROW<d DECIMAL(4,2), f DOUBLE, b BYTES>", "ROW<d INT, f STRING, b BYTES>", `{"d":10.50,"f":0.25,"b":null}`},
