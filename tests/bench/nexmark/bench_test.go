@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/bench/proc"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/nexmark"
@@ -60,25 +61,38 @@ func TestNexmark(t *testing.T) {
 	all := loadResults(t, r.setup)
 	for _, names := range rounds {
 		for _, q := range queries() {
-			want := q.Expected(r.events)
-			for _, name := range names {
-				if name == "flink-rocksdb" && stateless(q) {
-					continue
-				}
-				t.Run(name+"/"+q.Name, func(t *testing.T) {
-					form := q
-					if kindOf(name) != "weir" {
-						form = q.InSQL()
-					}
-					got := r.measure(t, systems[name], form, want)
-					t.Logf("%.2f µs per event, busy for %.1f s, %.0f MB of memory, a checkpoint of %.1f MB",
-						got.Micros, got.BusySeconds, got.PeakMB, got.CheckpointMB)
-					all.set(t, q.Name, name, got)
-				})
-			}
+			r.takeTurns(t, q, names, systems, all)
 		}
 	}
 	fmt.Print(all.tables())
+}
+
+// takeTurns runs q on each of the named systems, as often as RUNS says. It keeps the median run of each.
+func (r *rig) takeTurns(t *testing.T, q nexmark.Query, names []string, systems map[string]system, all *results) {
+	if stateless(q) {
+		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "flink-rocksdb" })
+	}
+	if len(names) == 0 {
+		return
+	}
+
+	want := q.Expected(r.events)
+	runs := map[string][]result{}
+	for range testrun.Number(t, "RUNS", 1) {
+		for _, name := range names {
+			t.Run(name+"/"+q.Name, func(t *testing.T) {
+				form := q
+				if kindOf(name) != "weir" {
+					form = q.InSQL()
+				}
+				got := r.measure(t, systems[name], form, want)
+				t.Logf("%.2f µs per event, busy for %.1f s, %.0f MB of memory, a checkpoint of %.1f MB",
+					got.Micros, got.BusySeconds, got.PeakMB, got.CheckpointMB)
+				runs[name] = append(runs[name], got)
+				all.set(t, q.Name, name, median(runs[name]))
+			})
+		}
+	}
 }
 
 func chosen(variable, otherwise string) []string {
@@ -126,7 +140,7 @@ func (r *rig) measure(t *testing.T, s system, q nexmark.Query, want nexmark.Rows
 		got = result{
 			Micros: j.used() * 1e6 / float64(r.eventsOf(q)), PeakMB: j.sum(proc.PeakMB), BusySeconds: busy().Seconds(),
 		}
-		err := want.Diff(r.read(t, q, name))
+		err := r.verify(t, q, name, want)
 		if err == nil {
 			break
 		} else if tries == 3 {
@@ -135,6 +149,14 @@ func (r *rig) measure(t *testing.T, s system, q nexmark.Query, want nexmark.Rows
 		time.Sleep(interval)
 	}
 	return got
+}
+
+// verify compares a result topic with want. It may use both cores, because the job is at rest.
+func (r *rig) verify(t *testing.T, q nexmark.Query, topic string, want nexmark.Rows) error {
+	must(t, proc.Pin(t.Context(), os.Getpid(), proc.AllCores))
+	err := want.Diff(r.read(t, q, topic))
+	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))
+	return err
 }
 
 func (r *rig) start(t *testing.T, s system, q nexmark.Query) (j job, name string) {

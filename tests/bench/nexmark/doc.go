@@ -12,6 +12,7 @@
 //	             weir runs the pipeline files of examples/nexmark, and the others the views of its
 //	             queries.sql. weir@049076b and weir-sql@23b9540 are commits of the git history
 //	MEMORY_MIB   memory.limit for Weir; a run that exceeds it fails
+//	RUNS         how often each system runs each query, 1 by default; the median run counts
 //	BENCH_PERF   a directory for CPU profiles of the working tree's Weir
 //
 // A run replaces its own results in bench-results/nexmark-EVENTS.json, keeps the others, and writes

@@ -3,6 +3,7 @@
 package nexmark
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +27,12 @@ type result struct {
 	BusySeconds  float64 `json:"busy_seconds"`
 	PeakMB       float64 `json:"peak_mb"`
 	CheckpointMB float64 `json:"checkpoint_mb"`
+}
+
+// median returns the run with the median CPU time. Of two in the middle, it takes the slower one.
+func median(runs []result) result {
+	sorted := slices.SortedFunc(slices.Values(runs), func(a, b result) int { return cmp.Compare(a.Micros, b.Micros) })
+	return sorted[len(sorted)/2]
 }
 
 // results holds the latest result of each query and system.
