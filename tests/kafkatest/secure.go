@@ -44,7 +44,8 @@ const (
 	Password = `p@ss "word"\1`
 )
 
-// Secure starts a private cluster with listeners for every kind of connection.
+// Secure starts a private cluster with listeners for every kind of connection. It returns when each
+// of them has served a client.
 func Secure(t testing.TB, opts ...Option) *SecureCluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -72,6 +73,7 @@ func Secure(t testing.TB, opts ...Option) *SecureCluster {
 		s.scramUser(name, 1, sha256.New)
 		s.scramUser(name, 2, sha512.New)
 	}
+	s.awaitListeners()
 	return s
 }
 
@@ -177,7 +179,7 @@ func newTokenServer(t testing.TB) TokenServer {
 	return s
 }
 
-// give responds with an unsigned token, valid for an hour, whose subject is the client.
+// give responds with an unsigned token whose subject is the client.
 func (s TokenServer) give(w http.ResponseWriter, r *http.Request) {
 	id, secret, ok := r.BasicAuth()
 	if !ok {
@@ -189,10 +191,14 @@ func (s TokenServer) give(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, `{"error": "invalid_client"}`)
 		return
 	}
-	now := time.Now().Unix()
-	claims := `{"sub": ` + strconv.Quote(id) + fmt.Sprintf(`, "iat": %d, "exp": %d}`, now, now+3600)
-	token := base64.RawURLEncoding.EncodeToString([]byte(`{"alg": "none"}`)) + "." +
-		base64.RawURLEncoding.EncodeToString([]byte(claims)) + "."
-	answer := map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": 3600}
+	answer := map[string]any{"access_token": unsignedToken(id), "token_type": "Bearer", "expires_in": 3600}
 	_ = json.NewEncoder(w).Encode(answer) // fails only if the client has disconnected
+}
+
+// unsignedToken returns a token that is valid for an hour.
+func unsignedToken(subject string) string {
+	now := time.Now().Unix()
+	claims := `{"sub": ` + strconv.Quote(subject) + fmt.Sprintf(`, "iat": %d, "exp": %d}`, now, now+3600)
+	return base64.RawURLEncoding.EncodeToString([]byte(`{"alg": "none"}`)) + "." +
+		base64.RawURLEncoding.EncodeToString([]byte(claims)) + "."
 }

@@ -35,7 +35,7 @@ func TestShortSASLSessionsAreRenewed(t *testing.T) {
 		"PLAIN": 20 * time.Millisecond, "SCRAM-SHA-256": lifetime + time.Second,
 	} {
 		c, err := kafka.Open(t.Context(), kafka.Options{
-			Brokers: s.LoginTLS, TLS: kafka.TLS{Enable: true, CA: s.CA, ServerName: "localhost"}, DialTimeout: 10 * time.Second,
+			Brokers: s.LoginTLS, TLS: kafka.TLS{Enable: true, CA: s.CA, ServerName: "localhost"},
 			SASL: kafka.SASL{Mechanism: mechanism, Username: kafkatest.User, Password: kafkatest.Password},
 		})
 		if err != nil {
