@@ -13,7 +13,7 @@
 //	             queries.sql. weir@049076b and weir-sql@23b9540 are commits of the git history
 //	MEMORY_MIB   memory.limit for Weir; a run that exceeds it fails
 //	RUNS         how often each system runs each query, 1 by default; the median run counts
-//	BENCH_PERF   a directory for CPU profiles of the working tree's Weir
+//	BENCH_PERF   a directory for CPU profiles of Weir
 //
 // A run replaces its own results in bench-results/nexmark-EVENTS.json, keeps the others, and writes
 // tables and a plot beside that file. The other variables of the setup extend the file's name.

@@ -49,11 +49,12 @@ func newWeir(t *testing.T, r *rig, name string) weir {
 		run(t, "git", "-C", w.source, "archive", "--output", archive, commit)
 		w.source = t.TempDir()
 		run(t, "tar", "-C", w.source, "-xf", archive)
-	} else if profiles := os.Getenv("BENCH_PERF"); profiles != "" {
+	}
+	if profiles := os.Getenv("BENCH_PERF"); profiles != "" {
 		dir, err := filepath.Abs(profiles)
 		must(t, err)
 		w.profiles = dir
-		w.binary = filepath.Join(dir, "weir") // perf report needs the symbols
+		w.binary = filepath.Join(dir, name, "weir") // perf report needs the symbols
 	}
 	run(t, "env", "CGO_ENABLED=0", "go", "-C", w.source, "build", "-trimpath", "-o", w.binary, "./cmd/weir")
 	return w
