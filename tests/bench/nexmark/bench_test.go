@@ -69,9 +69,8 @@ func TestNexmark(t *testing.T) {
 
 // takeTurns runs q on each of the named systems, as often as RUNS says. It keeps the median run of each.
 func (r *rig) takeTurns(t *testing.T, q nexmark.Query, names []string, systems map[string]system, all *results) {
-	if stateless(q) {
-		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "flink-rocksdb" })
-	}
+	isNeedless := func(name string) bool { return name == "flink-rocksdb" && stateless(q) }
+	names = slices.DeleteFunc(slices.Clone(names), isNeedless)
 	if len(names) == 0 {
 		return
 	}
@@ -92,6 +91,7 @@ func (r *rig) takeTurns(t *testing.T, q nexmark.Query, names []string, systems m
 				all.set(t, q.Name, name, median(runs[name]))
 			})
 		}
+		slices.Reverse(names) // the first run of a query tends to be the slowest
 	}
 }
 
