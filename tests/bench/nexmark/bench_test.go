@@ -44,30 +44,27 @@ type rig struct {
 func TestNexmark(t *testing.T) {
 	r := newRig(t, readSetup(t))
 	systems := map[string]system{}
-	// The systems of one round take turns at each query. The builds of Weir share the first round, so
-	// that a drift of the machine affects them alike.
-	rounds := [][]string{nil}
-	for _, name := range chosen("SYSTEMS", "weir-sql,weir,flink-heap,flink-rocksdb") {
+	names := chosen("SYSTEMS", "weir-sql,weir,flink-heap,flink-rocksdb")
+	for _, name := range names {
 		switch {
 		case kindOf(name) == "weir" || kindOf(name) == sqlSystem:
-			systems[name], rounds[0] = newWeir(t, r, name), append(rounds[0], name)
+			systems[name] = newWeir(t, r, name)
 		case name == "flink-heap" || name == "flink-rocksdb":
-			systems[name], rounds = &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"}, append(rounds, []string{name})
+			systems[name] = &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"}
 		default:
 			t.Fatalf("SYSTEMS: unknown system %q; use weir[@COMMIT], weir-sql[@COMMIT], flink-heap or flink-rocksdb", name)
 		}
 	}
 	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))
 	all := loadResults(t, r.setup)
-	for _, names := range rounds {
-		for _, q := range queries() {
-			r.takeTurns(t, q, names, systems, all)
-		}
+	for _, q := range queries() {
+		r.takeTurns(t, q, names, systems, all)
 	}
 	fmt.Print(all.tables())
 }
 
 // takeTurns runs q on each of the named systems, as often as RUNS says. It keeps the median run of each.
+// The speed of a virtual machine drifts within minutes, so the runs that are compared follow each other.
 func (r *rig) takeTurns(t *testing.T, q nexmark.Query, names []string, systems map[string]system, all *results) {
 	isNeedless := func(name string) bool { return name == "flink-rocksdb" && stateless(q) }
 	names = slices.DeleteFunc(slices.Clone(names), isNeedless)
