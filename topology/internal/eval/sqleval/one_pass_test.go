@@ -1,6 +1,8 @@
 package sqleval
 
 import (
+	"bytes"
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +17,16 @@ func jsonValue(t *testing.T, text string) row.Value {
 		t.Fatal(err)
 	}
 	return v
+}
+
+// indented returns text with spaces at every level. One pass refuses spaces, so rebuildAny cannot
+// hand the nested values back to it.
+func indented(t *testing.T, text string) row.Value {
+	var spaced bytes.Buffer
+	if err := json.Indent(&spaced, []byte(text), "", " "); err != nil {
+		t.Fatalf("%q: %v", text, err)
+	}
+	return jsonValue(t, spaced.String())
 }
 
 // edits returns the texts in which one byte after the first is removed, replaced or inserted.
@@ -40,7 +52,6 @@ func TestOnePassGivesTheResultOfTheGeneralPath(t *testing.T) {
 	for _, c := range []struct{ from, to, text string }{
 		{"ARRAY<BIGINT>", "ARRAY<DOUBLE>", `[0,-1,null,7,999999999999999999]`},
 		{"ARRAY<INT>", "ARRAY<TINYINT>", `[12]`},
-		// The general path takes one pass for nested values, so only the outermost level is compared.
 		{"ROW<a INT, sku STRING>", "ROW<n INT, `\"` STRING>", `{"a":1,"sku":"é"}`},
 		{"ARRAY<TINYINT>", "ARRAY<INT>", `[127]`},
 		{"ARRAY<ROW<a INT, sku STRING>>", "ARRAY<ROW<n INT, `\"` STRING>>", `[{"a":1,"sku":"é"},null,{"a":0,"sku":""}]`},
@@ -65,7 +76,7 @@ func compareRebuilds(t *testing.T, text string, from, to types.Type, change conv
 		if !ok && edited != text {
 			continue
 		}
-		if want, err := rebuildAny(v, from, to, change); err != nil || got != want {
+		if want, err := rebuildAny(indented(t, edited), from, to, change); err != nil || got != want {
 			t.Errorf("%q from %s to %s: got %q, want %q and %v", edited, from, to, got.Text(), want.Text(), err)
 		}
 	}
