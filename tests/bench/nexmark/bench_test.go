@@ -151,9 +151,8 @@ func (r *rig) measure(t *testing.T, s system, q nexmark.Query, want nexmark.Rows
 // verify compares a result topic with want. It may use both cores, because the job is at rest.
 func (r *rig) verify(t *testing.T, q nexmark.Query, topic string, want nexmark.Rows) error {
 	must(t, proc.Pin(t.Context(), os.Getpid(), proc.AllCores))
-	err := want.Diff(r.read(t, q, topic))
-	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))
-	return err
+	defer func() { must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore)) }()
+	return want.Diff(r.read(t, q, topic))
 }
 
 func (r *rig) start(t *testing.T, s system, q nexmark.Query) (j job, name string) {

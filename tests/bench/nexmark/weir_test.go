@@ -128,7 +128,7 @@ func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
 	var waits []func() error
 	for i := range peers {
 		configureInstance(t, peers, i)
-		pid, wait := w.launch(t, fmt.Sprintf("%s-%s-%d.data", w.name, q.Name, i), w.binary, "run", file)
+		pid, wait := w.launch(t, fmt.Sprintf("%s-%s-%d.data", w.name, name, i), w.binary, "run", file)
 		j.pids = append(j.pids, pid)
 		waits = append(waits, wait)
 	}
