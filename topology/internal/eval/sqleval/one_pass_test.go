@@ -26,7 +26,8 @@ func indented(t *testing.T, text string) row.Value {
 	if err := json.Indent(&spaced, []byte(text), "", " "); err != nil {
 		t.Fatalf("%q: %v", text, err)
 	}
-	return jsonValue(t, spaced.String())
+	// Indent leaves an empty array as it is. No string of these tests holds both brackets.
+	return jsonValue(t, strings.ReplaceAll(spaced.String(), "[]", "[ ]"))
 }
 
 // edits returns the texts in which one byte after the first is removed, replaced or inserted.
