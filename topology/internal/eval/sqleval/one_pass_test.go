@@ -19,8 +19,7 @@ func jsonValue(t *testing.T, text string) row.Value {
 	return v
 }
 
-// indented returns text with spaces at every level. One pass refuses spaces, so rebuildAny cannot
-// hand the nested values back to it.
+// indented returns text with spaces at every level. One pass refuses such a text.
 func indented(t *testing.T, text string) row.Value {
 	var spaced bytes.Buffer
 	if err := json.Indent(&spaced, []byte(text), "", " "); err != nil {
@@ -28,6 +27,21 @@ func indented(t *testing.T, text string) row.Value {
 	}
 	// Indent leaves an empty array as it is. No string of these tests holds both brackets.
 	return jsonValue(t, strings.ReplaceAll(spaced.String(), "[]", "[ ]"))
+}
+
+// rebuildByLevel is the reference. It calls rebuildAny for each nested ARRAY and ROW, because change
+// would hand them to the one pass.
+func rebuildByLevel(t *testing.T, v row.Value, from, to types.Type, change conversion) (row.Value, error) {
+	spaced := indented(t, string(v.Text()))
+	if change == nil {
+		return rebuildAny(spaced, from, to, nil)
+	}
+	return rebuildAny(spaced, from, to, func(member row.Value, from, to types.Type) (row.Value, error) {
+		if haveOneShape(from, to) {
+			return rebuildByLevel(t, member, from, to, change)
+		}
+		return change(member, from, to)
+	})
 }
 
 // edits returns the texts in which one byte after the first is removed, replaced or inserted.
@@ -77,7 +91,7 @@ func compareRebuilds(t *testing.T, text string, from, to types.Type, change conv
 		if !ok && edited != text {
 			continue
 		}
-		if want, err := rebuildAny(indented(t, edited), from, to, change); err != nil || got != want {
+		if want, err := rebuildByLevel(t, v, from, to, change); err != nil || got != want {
 			t.Errorf("%q from %s to %s: got %q, want %q and %v", edited, from, to, got.Text(), want.Text(), err)
 		}
 	}
