@@ -5,11 +5,9 @@ package kafkatest
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"os"
 	"testing"
 	"time"
 
@@ -28,13 +26,8 @@ func TestSecureListeners(t *testing.T) {
 	testrun.OnlyLong(t, "TestLoginsAndCertificates in internal/broker/kafka")
 	s := Secure(t)
 	topic := s.CreateTopic("secure", 1)
-	trust := func(ca string) *tls.Config { return &tls.Config{RootCAs: pool(t, ca), ServerName: "localhost"} }
-	withCert := trust(s.CA)
-	pair, err := tls.LoadX509KeyPair(s.ClientCert, s.ClientKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	withCert.Certificates = []tls.Certificate{pair}
+	trust := s.trusting
+	withCert := s.clientTLS()
 	login := func(user, password string) sasl.Mechanism {
 		return plain.Auth{User: user, Pass: password}.AsMechanism()
 	}
@@ -95,16 +88,6 @@ func describes(t *testing.T, at []string, conf *tls.Config, mechanism sasl.Mecha
 		return err
 	}
 	return kerr.ErrorForCode(resp.Topics[0].ErrorCode)
-}
-
-func pool(t *testing.T, file string) *x509.CertPool {
-	b, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := x509.NewCertPool()
-	p.AppendCertsFromPEM(b)
-	return p
 }
 
 func token(t *testing.T, s TokenServer) string {

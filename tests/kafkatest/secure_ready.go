@@ -49,16 +49,25 @@ func (s *SecureCluster) awaitListener(kind string, addresses []string, opts ...k
 // clientTLS returns the settings of a client that trusts the brokers and has a certificate.
 func (s *SecureCluster) clientTLS() *tls.Config {
 	s.t.Helper()
-	authority, err := os.ReadFile(s.CA)
+	pair, err := tls.LoadX509KeyPair(s.ClientCert, s.ClientKey)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	pair, err := tls.LoadX509KeyPair(s.ClientCert, s.ClientKey)
+
+	config := s.trusting(s.CA)
+	config.Certificates = []tls.Certificate{pair}
+	return config
+}
+
+// trusting returns the settings of a client that trusts the authority in a PEM file.
+func (s *SecureCluster) trusting(file string) *tls.Config {
+	s.t.Helper()
+	authority, err := os.ReadFile(file)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(authority)
-	return &tls.Config{RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{pair}}
+	return &tls.Config{RootCAs: roots, ServerName: "localhost"}
 }
