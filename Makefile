@@ -47,7 +47,7 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # Packages also spend much of their time in the linker, so two more run at once. The linker has a low priority, and so delays no test.
 PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors.
-LONGEST := ./sidecar ./internal/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./raftcoord ./tests/docs ./txsink
+LONGEST := ./sidecar ./internal/app/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./raftcoord ./tests/docs ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
 # "make race" and "make integration" use the disk, except in tests/compat.

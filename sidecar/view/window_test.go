@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/app/offline"
 )
 
 func TestCSVTopics(t *testing.T) {

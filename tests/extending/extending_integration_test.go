@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/cli"
+	"github.com/weirstream/weir/internal/app/cli"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"

@@ -43,7 +43,7 @@ var direction = map[string][]string{
 	"admin":     {},
 	"sdk":       {},
 	"sidecar":   {everything},
-	".":         {"internal/cli", "internal/remote/custom", "internal/formats/typedjson", "record", "topology"},
+	".":         {"internal/app/cli", "internal/remote/custom", "internal/formats/typedjson", "record", "topology"},
 	"cmd":       {everything},
 	"examples":  {everything},
 	"tests":     {everything},
@@ -65,26 +65,26 @@ var leaves = map[string][]string{
 	"internal/tool/embedded":      {"internal/formats/schema"},
 	"internal/tool/instance":      {},
 	"internal/tool/memstate":      {"record"},
-	"internal/tool/offline":       {"record", "topology", "task", "exchange", "internal/tool/memstate"},
+	"internal/app/offline":        {"record", "topology", "task", "exchange", "internal/tool/memstate"},
 	"internal/broker/scan":        {"record", "internal/broker/kafka"},
-	"internal/tool/dlq": {
-		"admin", "record", "topology", "internal/broker/kafka", "internal/broker/scan", "internal/tool/recent",
+	"internal/app/dlq": {
+		"admin", "record", "topology", "internal/broker/kafka", "internal/broker/scan", "internal/app/recent",
 	},
-	"internal/tool/recent": {
-		"admin", "internal/broker/kafka", "internal/broker/scan", "internal/formats/schema", "internal/tool/tail",
+	"internal/app/recent": {
+		"admin", "internal/broker/kafka", "internal/broker/scan", "internal/formats/schema", "internal/app/tail",
 	},
-	"internal/tool/tail": {"record", "topology", "internal/broker/scan", "internal/formats/schema"},
-	"internal/tool/scaffold": {
-		"topology", "config", "internal/broker/scan", "internal/formats/schema", "internal/tool/tail",
+	"internal/app/tail": {"record", "topology", "internal/broker/scan", "internal/formats/schema"},
+	"internal/app/scaffold": {
+		"topology", "config", "internal/broker/scan", "internal/formats/schema", "internal/app/tail",
 	},
-	"internal/tool/pipelinetest": {
-		"record", "topology", "config", "task", "internal/tool/offline", "internal/tool/trialschema",
+	"internal/app/pipelinetest": {
+		"record", "topology", "config", "task", "internal/app/offline", "internal/app/trialschema",
 	},
-	"internal/tool/query": {
+	"internal/app/query": {
 		"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema",
-		"internal/tool/offline", "internal/tool/scaffold", "internal/tool/tail", "internal/remote/fill",
+		"internal/app/offline", "internal/app/scaffold", "internal/app/tail", "internal/remote/fill",
 	},
-	"internal/tool/trialschema":   {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
+	"internal/app/trialschema":    {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
 	"internal/remote/destination": {"record", "internal/remote/files"},
 	"internal/remote/postgres":    {"record", "internal/formats/schema", "internal/remote/destination"},
 	"internal/remote/files": {
@@ -96,18 +96,18 @@ var leaves = map[string][]string{
 	"internal/remote/peer":       {"internal/report/seldom"},
 	"internal/testhook/planted":  {"record"},
 	"internal/broker/rendezvous": {"internal/broker/kafka"},
-	"internal/tool/provision": {
+	"internal/app/provision": {
 		"topology", "internal/broker/kafka", "internal/broker/ledgertopic", "internal/remote/store", "internal/remote/fill",
 	},
-	"internal/tool/produce": {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan"},
-	"internal/tool/generate": {
-		"topology", "internal/tool/dev", "internal/tool/embedded", "internal/formats/schema", "internal/tool/trialschema",
+	"internal/app/produce": {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan"},
+	"internal/app/generate": {
+		"topology", "internal/app/dev", "internal/tool/embedded", "internal/formats/schema", "internal/app/trialschema",
 	},
-	"internal/cli":       {everything},
-	"internal/tool/demo": {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
-	"internal/tool/dev": {
-		"record", "task", "topology", "internal/report/observe", "internal/tool/embedded", "internal/tool/offline",
-		"internal/tool/trialschema", "internal/remote/fill",
+	"internal/app/cli":  {everything},
+	"internal/app/demo": {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
+	"internal/app/dev": {
+		"record", "task", "topology", "internal/report/observe", "internal/tool/embedded", "internal/app/offline",
+		"internal/app/trialschema", "internal/remote/fill",
 	},
 }
 
@@ -132,15 +132,15 @@ var homes = map[string][]string{
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/tool/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/tool/embedded", "internal/formats/schema/registry", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr": {
-		"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan", "internal/tool/dlq",
+		"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan", "internal/app/dlq",
 		"internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
 	},
 	"go.opentelemetry.io": {"tests"},
 	"github.com/aws":      {"internal/broker/kafka"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
 	"github.com/twmb/franz-go": {
-		"internal/tool/embedded", "internal/tool/produce", "internal/broker/kafka", "internal/broker/scan",
-		"internal/tool/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
+		"internal/tool/embedded", "internal/app/produce", "internal/broker/kafka", "internal/broker/scan",
+		"internal/app/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
 	},
 }
 
@@ -274,15 +274,12 @@ func checkOurs(pkg, imported string) string {
 	return pkg + " may not import " + imported
 }
 
-// unit is the part of the project that a package belongs to: its first directory, internal/cli,
+// unit is the part of the project that a package belongs to: its first directory,
 // or a directory in one of the groups under internal.
 func unit(pkg string) string {
 	parts := strings.Split(pkg, "/")
-	switch {
-	case parts[0] != "internal":
+	if parts[0] != "internal" {
 		return parts[0]
-	case within(pkg, "internal/cli"):
-		return "internal/cli"
 	}
 	return path.Join(parts[:min(3, len(parts))]...)
 }

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/tool/offline"
-	"github.com/weirstream/weir/internal/tool/query"
 )
 
 // TestQueriesInSQL is TestQueries for the views of queries.sql.

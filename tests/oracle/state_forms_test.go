@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/app/offline"
 )
 
 // formsPipeline returns a pipeline with the operator o. extra is a further column of the stream rows.

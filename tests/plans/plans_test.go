@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/trialschema"
+	"github.com/weirstream/weir/internal/app/trialschema"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"

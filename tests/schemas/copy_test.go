@@ -12,9 +12,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/protobuf"
-	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/tool/embedded"
-	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

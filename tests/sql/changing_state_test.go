@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/internal/tool/offline"
 )
 
 // lastOfEachLife returns the rows of a deduplication whose keys expire, in the order of their times.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/topology"
 )
 

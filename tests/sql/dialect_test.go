@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/internal/tool/query"
 )
 
 const verdictsFile, gapsFile = "testdata/flink/verdicts.json", "testdata/flink/gaps"

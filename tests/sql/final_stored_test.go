@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/app/offline"
 )
 
 // finalPipeline has each step that stores something about final rows.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/tool/offline"
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/record"
 )
 

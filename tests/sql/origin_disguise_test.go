@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/query"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/report/notice"
-	"github.com/weirstream/weir/internal/tool/offline"
 )
 
 func TestAFieldThatDoesNotFitIsNull(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/generate"
-	"github.com/weirstream/weir/internal/tool/offline"
-	"github.com/weirstream/weir/internal/tool/query"
-	"github.com/weirstream/weir/internal/tool/trialschema"
+	"github.com/weirstream/weir/internal/app/generate"
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/app/trialschema"
 	"github.com/weirstream/weir/record"
 )
 

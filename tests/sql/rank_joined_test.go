@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/query"
 )
 
 func TestAJoinLimitsARowNumber(t *testing.T) {

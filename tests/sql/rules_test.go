@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/internal/tool/offline"
-	"github.com/weirstream/weir/internal/tool/query"
 	"github.com/weirstream/weir/record"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/tool/offline"
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/query"
 )
 
 func TestAComparisonWithTheClockWarnsIfRowsLast(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/query"
 )
 
 func TestAQueryReadsAFilesystemTable(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
-	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/record"
 )
 

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/internal/tool/offline"
-	"github.com/weirstream/weir/internal/tool/query"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"
 )

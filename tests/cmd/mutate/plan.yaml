@@ -42,8 +42,8 @@ tests:
   - internal/report/observe/*_test.go
   - internal/sql/*/*_test.go
   - internal/sql/check/*/*_test.go
-  - internal/tool/pipelinetest/*_test.go
-  - internal/tool/query/*_test.go
+  - internal/app/pipelinetest/*_test.go
+  - internal/app/query/*_test.go
   - sidecar/internal/deliver/*_test.go
   - sidecar/internal/deliver/*/*_test.go
   - internal/remote/files/*/*_test.go

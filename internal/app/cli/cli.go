@@ -1,0 +1,152 @@
+// Package cli holds the commands of the weir binary.
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/dev"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
+)
+
+// Program describes the binary that the commands run in.
+type Program struct {
+	// Version and Commit come from the Go build information if they are empty.
+	Version, Commit string
+	// Verbs are the verbs that pipelines may use; nil stands for the built-in ones.
+	Verbs *topology.Registry
+}
+
+type programKey struct{}
+
+// programOf returns the program of the command that ctx belongs to.
+func programOf(ctx context.Context) Program {
+	p, _ := ctx.Value(programKey{}).(Program) // the zero value if a test runs one command alone
+	return p
+}
+
+// Run executes one command line and returns the exit status.
+func Run(ctx context.Context, p Program, args []string, out, errOut io.Writer) int {
+	p = p.withBuildInfo()
+	ctx = context.WithValue(ctx, programKey{}, p)
+	root := newRoot(p)
+	root.SetArgs(args)
+	root.SetOut(out)
+	root.SetErr(errOut)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return exitFine
+	}
+	report(errOut, err, args)
+	return status(err)
+}
+
+// report prints an error. Each validation error gets its own line, which starts with its position.
+// If an option overrides the error, the full command with that option follows.
+func report(w io.Writer, err error, args []string) {
+	var invalid *config.InvalidError
+	text := "weir: " + err.Error()
+	if errors.As(err, &invalid) {
+		text = invalid.Error()
+	}
+	command := ""
+	if len(args) > 0 {
+		command = args[0]
+	}
+	if option := override(command, err); option != "" {
+		if strings.HasPrefix(option, "--job=") {
+			text += "\nweir: to restore a backup: " + continueHint(args, "--from-savepoint=NAME") +
+				"\nweir: without a backup, the next command starts a new job with empty state"
+		}
+		text += "\nweir: to continue anyway: " + continueHint(args, option)
+	}
+	// Where the error cannot be written either, the exit status is left to tell.
+	_, _ = fmt.Fprintln(w, text)
+}
+
+// continueHint says how to repeat a command line with one more option. It does not print a line with
+// a command after --, whose arguments may hold secrets.
+func continueHint(args []string, option string) string {
+	if dash := slices.Index(args, "--"); dash >= 0 && dash < len(args)-1 {
+		return "run the same command with " + commandLine([]string{option}) + " before the --"
+	}
+	return commandLine(slices.Concat([]string{"weir"},
+		slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == "--" }), []string{option}))
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)
+
+// commandLine joins words into a command line, with shell quoting.
+func commandLine(words []string) string {
+	quoted := make([]string, len(words))
+	for i, w := range words {
+		quoted[i] = w
+		if !plainWord.MatchString(w) {
+			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}
+
+// given returns the setting flags that were passed to cmd. A suggested command for the same job
+// needs them too.
+func given(cmd *cobra.Command) (flags []string) {
+	for _, k := range config.Keys() {
+		if f := cmd.Flags().Lookup(k.Flag); f != nil && f.Changed {
+			flags = append(flags, "--"+k.Flag+"="+f.Value.String())
+		}
+	}
+	return flags
+}
+
+// sameJob returns the arguments that make another command refer to the same job as cmd.
+func sameJob(cmd *cobra.Command, file string) []string { return append([]string{file}, given(cmd)...) }
+
+// The exit statuses.
+const (
+	exitFine = iota
+	// exitFailed: it went wrong at run time.
+	exitFailed
+	// exitUsage: the command line or the configuration is wrong.
+	exitUsage
+	// exitDecide: an administrator must decide how to continue.
+	exitDecide
+	// exitUndrained: it ended as asked, without a last checkpoint.
+	exitUndrained
+)
+
+// usageError is a wrong command line.
+type usageError struct{ error }
+
+// Unwrap returns the error itself.
+func (e usageError) Unwrap() error { return e.error }
+
+// status is the exit status for an error.
+func status(err error) int {
+	var usage usageError
+	var invalid *config.InvalidError
+	var decide interface{ OperatorDecides() bool }
+	var stop *sidecar.StopError
+	var undrained undrainedError
+	var job *dev.JobError
+	switch {
+	case errors.As(err, &job):
+		return status(job.Cause)
+	case errors.As(err, &usage), errors.As(err, &invalid):
+		return exitUsage
+	case errors.As(err, &decide) && decide.OperatorDecides():
+		return exitDecide
+	case errors.As(err, &stop), errors.As(err, &undrained), errors.Is(err, errHurried):
+		return exitUndrained
+	}
+	return exitFailed
+}

@@ -1,0 +1,198 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/app/dev"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/report/printable"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// result is a record that the pipeline wrote, for programs.
+type result struct {
+	Topic   string            `json:"topic"`
+	Key     *string           `json:"key"`
+	Value   *string           `json:"value"`
+	Headers map[string]string `json:"headers,omitempty"`
+	// Timestamp and Partition are present if a sink of the topic sets them.
+	Timestamp string `json:"timestamp,omitempty"`
+	Partition *int32 `json:"partition,omitempty"`
+}
+
+// attributes tells what the sinks of a topic set beside the key and the value.
+type attributes struct {
+	headers              []string
+	timestamp, partition bool
+}
+
+// namesTopic reports whether the topic, topics or topic_pattern of a valid sink covers a topic.
+func namesTopic(s *topology.SinkSpec, topic string) bool {
+	keys := verb.Arg{Items: s.Routing}
+	pattern, _ := subscription.Compile(keys.Get("topic_pattern").Text)
+	listed := slices.ContainsFunc(keys.Get("topics").Items, func(a verb.Arg) bool { return a.Text == topic })
+	return s.Topic == topic || listed || pattern.Matches(topic)
+}
+
+func attributesOf(spec topology.Spec, topic string) (a attributes) {
+	for _, s := range spec.Sinks {
+		if !namesTopic(&s, topic) {
+			continue
+		}
+		keys := verb.Arg{Items: s.Encoding}
+		for _, h := range keys.Get("headers").Items {
+			a.headers = append(a.headers, h.Name)
+		}
+		a.timestamp = a.timestamp || keys.Get("timestamp").Given()
+		a.partition = a.partition || keys.Get("partitioner").Given()
+	}
+	return a
+}
+
+func (a attributes) result(topic string, r *embedded.Record) result {
+	line := result{Topic: topic, Key: text(r.Key), Value: text(r.Value), Headers: map[string]string{}}
+	for _, h := range r.Headers {
+		line.Headers[h.Key] = *text(append([]byte{}, h.Value...))
+	}
+	if a.timestamp {
+		line.Timestamp = r.Timestamp.UTC().Format(time.RFC3339Nano)
+	}
+	if a.partition {
+		line.Partition = &r.Partition
+	}
+	return line
+}
+
+// column returns the attributes of r for the end of its line. It is empty if there are none.
+func (a attributes) column(r *embedded.Record) string {
+	var b strings.Builder
+	if a.timestamp {
+		b.WriteString("  timestamp=" + r.Timestamp.UTC().Format(time.RFC3339Nano))
+	}
+	if a.partition {
+		fmt.Fprintf(&b, "  partition=%d", r.Partition)
+	}
+	for _, h := range r.Headers {
+		if slices.Contains(a.headers, h.Key) {
+			fmt.Fprintf(&b, "  headers.%s=%s", oneLine(h.Key), readable(h.Value))
+		}
+	}
+	return b.String()
+}
+
+func writeResults(
+	w io.Writer, spec topology.Spec, topics []string, results map[string][]embedded.Record, output string,
+) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, topic := range topics {
+		set := attributesOf(spec, topic)
+		for _, r := range results[topic] {
+			if output != "json" {
+				fmt.Fprintf(table, "%s\t%s\t%s%s\n", topic, readable(r.Key), readable(r.Value), set.column(&r))
+			} else if err := json.NewEncoder(w).Encode(set.result(topic, &r)); err != nil {
+				return err
+			}
+		}
+	}
+	return table.Flush()
+}
+
+// readable returns bytes for the text output. Invalid UTF-8 and text with a C0 control character are
+// in hexadecimal. Other characters that a terminal may act on are escaped as in weir tail.
+func readable(b []byte) string {
+	switch {
+	case b == nil:
+		return "-"
+	case !utf8.Valid(b) || slices.ContainsFunc(b, func(c byte) bool { return c < ' ' }):
+		return *text(b)
+	case json.Valid(b):
+		return string(printable.JSON(b))
+	}
+	return printable.Text(string(b))
+}
+
+// text returns b as text, in hexadecimal if it is not printable, or nil if b is nil.
+func text(b []byte) *string {
+	if b == nil {
+		return nil
+	}
+	s := string(b)
+	if !utf8.Valid(b) || strings.ContainsFunc(s, unicode.IsControl) {
+		s = fmt.Sprintf("0x%x", b)
+	}
+	return &s
+}
+
+// writeDeadLetters writes one line per dead letter or late record, with its input line and the reason.
+func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results map[string][]embedded.Record) {
+	dead, late := map[string]bool{}, map[string]bool{}
+	for _, s := range spec.Sources {
+		dead[s.DeadLetter], late[s.LateTopic] = true, true
+	}
+	for _, op := range spec.Operators {
+		dead[op.DeadLetter] = true
+	}
+	for _, topic := range o.Outputs {
+		for _, r := range results[topic] {
+			d, ok := o.Explain(r)
+			if !ok || !dead[topic] && !late[topic] {
+				continue
+			}
+			kind := "dead letter" // in a topic that takes both kinds, the reason tells them apart
+			if !dead[topic] {
+				kind = "late record"
+			}
+			fmt.Fprintf(w, "%s: %s: %s (operator %s, topic %s)\n",
+				kind, cmp.Or(d.Place, "no single input record"), oneLine(d.Reason), oneLine(d.Operator), topic)
+		}
+	}
+}
+
+// writeWarnings writes each warning once.
+func writeWarnings(w io.Writer, warnings []string) {
+	for i, warning := range warnings {
+		if !slices.Contains(warnings[:i], warning) {
+			writeWarning(w, warning)
+		}
+	}
+}
+
+// writeSummary writes each line of the summary, and below it its example.
+func writeSummary(w io.Writer, summary []dev.SummaryLine) {
+	if len(summary) > 0 {
+		fmt.Fprintln(w, "summary:")
+	}
+	for _, line := range summary {
+		level := "note"
+		if line.Warning {
+			level = "warning"
+		}
+		fmt.Fprintf(w, "  %s: %s\n", level, oneLine(line.Text))
+		if parts := slices.DeleteFunc([]string{line.Place, oneLine(line.Example)},
+			func(s string) bool { return s == "" }); len(parts) > 0 {
+			fmt.Fprintf(w, "    example: %s\n", strings.Join(parts, ": "))
+		}
+	}
+}
+
+func writeWarning(w io.Writer, warning string) { fmt.Fprintln(w, "warning:", oneLine(warning)) }
+
+// oneLine quotes a message that has control characters or invalid UTF-8, which come from records.
+func oneLine(message string) string {
+	if !utf8.ValidString(message) || strings.ContainsFunc(message, unicode.IsControl) {
+		return strconv.Quote(message)
+	}
+	return message
+}

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/app/dlq"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
+)
+
+// sinksWithRejects returns the names of the sinks that have postgres.rejects.
+func sinksWithRejects(g *topology.Graph) (names []string) {
+	for _, s := range g.ReadingBack() {
+		if s.Postgres != nil && s.Postgres.Rejects.Table != "" {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// checkSink checks the flags of a redrive with --sink.
+func (d *dlqCommand) checkSink(cmd *cobra.Command) error {
+	for _, name := range []string{"topic", "cause", "to", "again", "batch"} {
+		if cmd.Flags().Changed(name) {
+			return fmt.Errorf("--%s applies only to dead letters; remove it or --sink", name)
+		}
+	}
+
+	switch names := sinksWithRejects(d.conf.Graph); {
+	case len(names) == 0:
+		return errors.New("--sink needs a sink with postgres.rejects, and the pipeline has none")
+	case !slices.Contains(names, d.sink):
+		return fmt.Errorf("--sink %q is not a sink with postgres.rejects, expected %s",
+			d.sink, strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// redriveRejects runs a redrive with --sink.
+func (d *dlqCommand) redriveRejects(ctx context.Context, o dlq.Options) error {
+	defer d.conf.CloseSchemas()
+	if err := d.conf.LoadSchemas(ctx, slog.New(slog.DiscardHandler)); err != nil {
+		return asUsage(err)
+	}
+
+	options := sidecar.RedriveOptions{DryRun: o.DryRun, Overwrite: slices.Contains(o.Accept, dlq.Overwrites)}
+	report, err := sidecar.RedriveRejects(ctx, d.conf, d.sink, options)
+
+	if *d.output == "json" {
+		return errors.Join(rejectsOutcome(report, err), writePrintableJSON(d.out, report))
+	}
+	return errors.Join(rejectsOutcome(report, err), writeRejectsReport(d.out, report, o.DryRun))
+}
+
+func writeRejectsReport(out io.Writer, r sidecar.RedriveReport, dryRun bool) error {
+	written := "written"
+	if dryRun {
+		written = "would be written"
+	}
+
+	_, err := fmt.Fprintf(out, "%d %s, %d superseded, %d unverified, %d refused\n",
+		r.Written, written, r.Superseded, r.Unverified, r.Refused)
+	return err
+}
+
+// rejectsOutcome returns the error that decides the exit status.
+func rejectsOutcome(r sidecar.RedriveReport, err error) error {
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w; running the command again continues without repeating a record", err)
+	case r.Unverified > 0:
+		return refuse("the topic does not tell whether %s would replace or repeat a row; "+
+			"add --accept %s to write anyway",
+			render.Count(r.Unverified, "record"), dlq.Overwrites)
+	case r.Refused > 0:
+		return fmt.Errorf("the table still refuses %s, such as %s", render.Count(r.Refused, "record"), r.FirstRefusal)
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
+)
+
+// refusalAheadError means that weir run would refuse to start the pipeline.
+type refusalAheadError struct {
+	refusals []error
+	// from names what the pipeline was compared with. savepoint is the option of the start, "" for the last checkpoint.
+	from, savepoint string
+	// job is the pipeline file, with the flags of settings that go with it.
+	job []string
+}
+
+// Error names the command that would continue, unless a table would lose its rows by it.
+func (e *refusalAheadError) Error() string {
+	command := append([]string{"weir", "run"}, e.job...)
+	if e.savepoint != "" {
+		command = append(command, "--from-savepoint="+e.savepoint)
+	}
+	var reasons []string
+	rebuild, remedy := "", ""
+	for _, r := range e.refusals {
+		reason := r.Error()
+		if loss := (*sidecar.StateLossError)(nil); errors.As(r, &loss) {
+			reason, rebuild = "it gives state up", loss.Rebuild() // the listing of the changes has the details
+			remedy = loss.Remedy
+		}
+		if errors.As(r, new(*sidecar.NullsError)) {
+			reason = "stored rows lack a field that it reads"
+		}
+		reasons, command = append(reasons, reason), append(command, override("run", r))
+	}
+	refused := fmt.Sprintf("a start from %s would be refused: %s. ", e.from, strings.Join(reasons, "; "))
+	if rebuild != "" {
+		return refused + "A table would lose its rows, and the job would not read them again. Undo the change, or " + rebuild
+	}
+	if !slices.ContainsFunc(e.refusals, func(r error) bool { return override("run", r) != "" }) {
+		return strings.TrimSuffix(refused, ". ")
+	}
+	if remedy != "" {
+		refused += "You can " + remedy + ". "
+	}
+	return refused + commandLine(command) + " would continue anyway"
+}
+
+// OperatorDecides makes it status 3, as that of the start would be.
+func (e *refusalAheadError) OperatorDecides() bool { return true }
+
+// planAgainst shows the state compatibility of each operator with a checkpoint or savepoint.
+func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output string) error {
+	settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
+	if err != nil {
+		return err
+	}
+	catalog, err := openCatalog(c)
+	if err != nil {
+		return err
+	}
+	defer catalog.Close()
+	comparison, err := sidecar.Compare(cmd.Context(), settings, catalog, against)
+	if errors.Is(err, sidecar.ErrAgainst) {
+		return usageError{fmt.Errorf("--against %w", err)}
+	}
+	if err != nil {
+		return err
+	}
+	return reportComparison(cmd, comparison, file, against, output)
+}
+
+// reportComparison prints a comparison, and returns an error if a start would be refused.
+func reportComparison(cmd *cobra.Command, comparison *sidecar.Comparison, file, against, output string) (err error) {
+	if output == "json" {
+		err = writeJSON(cmd.OutOrStdout(), comparison)
+	} else {
+		err = writeComparison(cmd.OutOrStdout(), comparison)
+	}
+	if len(comparison.Refusals) > 0 {
+		savepoint, _ := strings.CutPrefix(against, "savepoint:")
+		if savepoint == against {
+			savepoint = ""
+		}
+		err = errors.Join(err, &refusalAheadError{comparison.Refusals, comparison.Against, savepoint, sameJob(cmd, file)})
+	}
+	return err
+}
+
+func writeComparison(w io.Writer, c *sidecar.Comparison) error {
+	s := render.NewScreen(w)
+	rows := [][]string{{"OPERATOR", "FIELD", "FATE", "REASON"}}
+	hasCause := slices.ContainsFunc(c.Changes, func(c topology.Change) bool { return c.Loses && !c.Collateral })
+	for _, change := range c.Changes {
+		switch {
+		case change.Collateral && hasCause:
+			rows = append(rows, []string{change.Operator, change.Field, "-", "it continues if its tables do"})
+		case !change.Warning:
+			rows = append(rows, []string{change.Operator, change.Field, fate(s, change), change.Reason})
+		}
+	}
+	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
+		return err
+	}
+	if err := render.Table(w, rows); err != nil {
+		return err
+	}
+	render.ChangeWarnings(w, c.Changes)
+	if c.Conversion != "" {
+		fmt.Fprintf(w, "\n%s\n", c.Conversion)
+	}
+	if len(c.Assumptions) == 0 {
+		return nil
+	}
+	_, err := fmt.Fprintf(w, "\nAssumed, because no checkpoint was read:\n  %s\n", strings.Join(c.Assumptions, "\n  "))
+	return err
+}
+
+// fate marks the changes that need a flag.
+func fate(s render.Screen, c topology.Change) string {
+	if c.Loses || c.Nulls {
+		return s.Paint(render.Red, string(c.Fate))
+	}
+	return s.Paint(render.Green, string(c.Fate))
+}

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/topology"
+)
+
+// plannedFileTable is a source with a file. The plan does not depend on the content, so a file that this
+// machine cannot use is no error.
+type plannedFileTable struct {
+	Source  string   `json:"source"`
+	Path    string   `json:"path"`
+	Key     []string `json:"key"`
+	Rows    int      `json:"rows"`
+	Problem string   `json:"problem,omitempty"`
+}
+
+func plannedFileTables(g *topology.Graph) (list []plannedFileTable) {
+	for _, f := range g.Files() {
+		p := plannedFileTable{Source: f.Name, Path: f.Path, Key: f.Key}
+		if table, err := f.Read(); err != nil {
+			p.Problem = err.Error()
+		} else {
+			p.Rows = table.Len()
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
+func fileTablesText(list []plannedFileTable) (text string) {
+	for _, f := range list {
+		content := render.Count(f.Rows, "row")
+		if f.Problem != "" {
+			content = "unusable here: " + oneLine(f.Problem)
+		}
+		text += fmt.Sprintf("\nsource %s: file %s by %s, in the memory of each instance, %s\n",
+			f.Source, f.Path, strings.Join(f.Key, ", "), content)
+	}
+	return text
+}

@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/sidecar/upgrade"
+)
+
+// minRequestLifetime is the time for which a rollback request holds, unless --timeout is longer.
+const minRequestLifetime = time.Hour
+
+// rollbackCommand is one run of weir rollback.
+type rollbackCommand struct {
+	rollCommand
+	savepoint   string
+	yes, cancel bool
+}
+
+func newRollback() *cobra.Command {
+	var c rollbackCommand
+	cmd := &cobra.Command{
+		Use:   "rollback FILE [-- COMMAND...]",
+		Short: "Return to the savepoint of an upgrade; results since then are written twice",
+		Long: `Returns a job to the savepoint that weir upgrade took. FILE is the pipeline from before that upgrade. The command shows
+what will be written twice, asks for confirmation, and stores a request in the checkpoint store. It then runs COMMAND, or asks
+you to roll FILE out, and waits. The first coordinator with FILE restores the savepoint.
+
+A request takes effect once. It expires after an hour, or after --timeout if that is longer. After an interruption, run the
+same command again.`,
+		Example: `  weir rollback old.yaml --dry-run
+  weir rollback old.yaml --address orders:8470 --yes -- kubectl apply -f orders-old.yaml
+  weir rollback old.yaml --cancel`,
+	}
+	f := cmd.Flags()
+	f.StringVar(&c.savepoint, "savepoint", "", "savepoint of an earlier upgrade from FILE (default the newest)")
+	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
+	f.BoolVar(&c.cancel, "cancel", false, "withdraw the job's rollback request")
+	return c.bind(cmd, c.run)
+}
+
+func (c *rollbackCommand) run(ctx context.Context) (any, error) {
+	if c.cancel {
+		return c.withdraw(ctx)
+	}
+	r, err := c.job.PlanRollback(ctx, c.savepoint)
+	if err != nil {
+		return nil, err
+	}
+	if r.Stage == upgrade.Restored {
+		fmt.Fprintf(c.text, "Savepoint %s is restored already, and is not restored again.\n", r.Savepoint.Name)
+	} else if err := render.RollbackPlan(c.text, r); err != nil {
+		return r, err
+	}
+	if len(r.Refusals) > 0 {
+		return r, &refusedStartError{"savepoint " + r.Savepoint.Name, r.Refusals[0]}
+	}
+	if r.Stage == upgrade.Manual {
+		render.ManualRollback(c.text, r, commandLine(sameJob(c.cmd, c.file)))
+	}
+	if r.Stage == upgrade.Requested {
+		fmt.Fprintf(c.text, "\nThis rollback is requested already, until %s.\n", r.Expires.Format(time.RFC3339))
+	}
+	if c.dryRun {
+		fmt.Fprintln(c.text, "\nThis is a dry run: nothing is changed.")
+		return r, nil
+	}
+	return r, c.carryOut(ctx, r)
+}
+
+func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) error {
+	if r.Stage == upgrade.Manual {
+		return &upgrade.RefusedError{Reason: "nothing is changed: follow the steps above"}
+	}
+	if err := c.findInstances(); err != nil {
+		return err
+	}
+	if r.Stage == upgrade.Planned {
+		if err := c.request(ctx, r); err != nil {
+			return err
+		}
+	}
+	prompt := rollPrompt("old")
+	if r.Stage == upgrade.Restored {
+		prompt = "Checking that every instance has the old release.\n"
+	}
+	err := c.watch(ctx, prompt, r.Await)
+	if err != nil && r.Stage == upgrade.Requested {
+		return fmt.Errorf("%w; the request holds until %s: the same command resumes the rollback, and --cancel withdraws it",
+			err, r.Expires.Format(time.RFC3339))
+	}
+	if err != nil {
+		return err
+	}
+	return render.RolledBack(c.text, r)
+}
+
+func (c *rollbackCommand) request(ctx context.Context, r *upgrade.Rollback) error {
+	if !c.yes {
+		if err := confirmByName(ctx, c.cmd.InOrStdin(), c.text, "Write these results twice? Type the name of the job",
+			r.Job); err != nil {
+			return err
+		}
+	}
+	if err := r.Request(ctx, max(minRequestLifetime, c.timeout)); err != nil {
+		return err
+	}
+	if r.Stage == upgrade.Requested {
+		fmt.Fprintf(c.text, "\nThe rollback is requested until %s.\n", r.Expires.Format(time.RFC3339))
+	}
+	return nil
+}
+
+func (c *rollbackCommand) withdraw(ctx context.Context) (any, error) {
+	if c.dryRun || len(c.roll) > 0 || c.savepoint != "" {
+		return nil, usageError{errors.New("--cancel takes no --dry-run, --savepoint or command")}
+	}
+	found, err := c.job.Cancel(ctx)
+	if err != nil {
+		return nil, err
+	}
+	render.Canceled(c.text, found)
+	return found, nil
+}

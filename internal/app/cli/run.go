@@ -1,0 +1,211 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/dlq"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/tool/certs"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
+)
+
+func newRun() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "run FILE",
+		Short: "Run a pipeline",
+		Long: `Runs a pipeline until it is stopped. SIGTERM and SIGINT start a graceful shutdown, which commits a last checkpoint and
+leaves no transaction open. After shutdown_timeout, or at a second signal, the process exits with status 4. Nothing is lost
+then: the next start resumes from the last committed checkpoint.
+
+With --until, the job processes its input up to a fixed end, closes its windows, waits for its destinations and exits with
+status 0. If it is stopped earlier, the status is 4 and the same command continues it.
+
+State and checkpoints are below /var/lib/weir by default. If you cannot write there, set checkpoint.store.
+With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
+		Example: `  weir init pipeline.yaml
+  weir run pipeline.yaml --brokers localhost:9092`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+	}
+	fileFlag(cmd)
+	takeOver := cmd.Flags().Bool("take-over", false,
+		"skip the check for another active instance of the job; that instance is fenced and exits")
+	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil,
+		"continue although the job reported data loss in these sources or topics")
+	state, until := stateFlags(cmd), untilFlag(cmd)
+	config.AddFlags(cmd.Flags())
+	requireSecrets(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, _, err := loadNamed(cmd, args)
+		if err != nil {
+			return err
+		}
+		settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
+		if err != nil {
+			return err
+		}
+		settings.TakeOver, settings.AcceptLoss = *takeOver, *acceptLoss
+		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings), until(&settings, c.ScriptBound())); err != nil {
+			return err
+		}
+		defer c.CloseSchemas()
+		if err := awaitSchemas(cmd.Context(), c, &settings); errors.Is(err, errStopped) {
+			return unfinished(&settings)
+		} else if err != nil {
+			return err
+		}
+		return explainDefaultDirs(runJob(cmd.Context(), c, settings), c, canCreate)
+	}
+	return cmd
+}
+
+// knownLosses checks that each name is one of a source, SOURCE/TOPIC, an output topic or the ledger.
+func knownLosses(c *config.Config, names []string) error {
+	known := c.Graph.Outputs(names)
+	known = append(known, c.LedgerTopic())
+	for _, s := range c.Spec.Sources {
+		known = append(known, s.Name)
+	}
+	for _, n := range names {
+		source, topic := subscription.Split(n)
+		ofPattern := slices.ContainsFunc(c.Graph.Sources, func(s topology.SourceNode) bool {
+			return s.Name == source && s.Reads(topic)
+		})
+		if !ofPattern && !slices.Contains(known, n) && n != sidecar.InFlight && n != sidecar.Checkpoints {
+			return usageError{fmt.Errorf("--accept-loss %s: the pipeline has no such source or output topic, "+
+				"expected one of %s; --drop-state is for operators", n,
+				strings.Join(known, ", "))}
+		}
+	}
+	return nil
+}
+
+// newLogger writes lines of the configured form.
+func newLogger(c config.Log, w io.Writer) *slog.Logger {
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(c.Level)); err != nil {
+		level = slog.LevelInfo // validation lets no other in
+	}
+	o := &slog.HandlerOptions{Level: level}
+	if c.Format == "json" {
+		return slog.New(slog.NewJSONHandler(w, o))
+	}
+	return slog.New(slog.NewTextHandler(w, o))
+}
+
+// runJob runs the job until it is drained or fails permanently.
+func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) error {
+	sidecar.LimitMemory(settings.Memory)
+	logger := settings.Logger
+	job := sidecar.New(settings)
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	defer signal.Stop(signals)
+	hurried := make(chan struct{})
+	ended := make(chan error, 1)
+	go func() { ended <- supervise(ctx, c, job, &stopper{signals, hurried, logger}, func(string) {}) }()
+	var err error
+	select {
+	case err = <-ended:
+	case err = <-job.Hangs():
+	case <-hurried:
+		select {
+		case err = <-ended:
+		case <-time.After(hurriedWait):
+			err = errHurried // something hangs, and the process is to end now
+		}
+	}
+	if !errors.Is(err, errStopped) {
+		return err
+	}
+	logger.Info("stopped; " + job.Ending())
+	if job.Finished() {
+		return nil
+	}
+	return unfinished(&settings)
+}
+
+// hurriedWait is how long the end may take after a second signal.
+const hurriedWait = time.Second
+
+// supervise runs a job with what is around it. HTTP answers before Kafka does. listening gets
+// the address of the HTTP server.
+func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *stopper, listening func(string)) error {
+	defer job.Close()
+	if err := job.Claim(); err != nil {
+		return err
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	tellEnd := func(context.Context) {}
+	if c.HTTP.Listen != "off" {
+		server, err := listen(ctx, c, served(c, job), stop.logger)
+		if err != nil {
+			return err
+		}
+		g.Go(func() error { return server.Run(ctx) })
+		tellEnd = server.TellEnd
+		listening(server.Addr())
+	}
+	g.Go(func() error {
+		err := job.Run(ctx)
+		tellEnd(ctx)
+		if err == nil {
+			err = errStopped
+		}
+		return err
+	})
+	g.Go(func() error { return stop.obey(ctx, job.Stop) })
+	return g.Wait()
+}
+
+// served returns the options with which the HTTP server shows and controls a job.
+func served(c *config.Config, job *sidecar.Job) admin.Options {
+	o := admin.Options{Job: job, State: job, Handover: job, Savepoints: job, Metrics: job.Metrics()}
+	o.DeadLetters = dlq.NewRecent(sidecar.Connection(c), c.Graph)
+	o.Sinks = sinkReader(c)
+	o.Script = c.ScriptOutline()
+	if c.Cluster.Enabled {
+		o.Group = job
+	} else {
+		o.Stop = job.Stop
+	}
+	return o
+}
+
+// listen completes o from the configuration, and binds the HTTP server.
+func listen(
+	ctx context.Context, c *config.Config, o admin.Options, logger *slog.Logger,
+) (server *admin.Server, err error) {
+	o.Listen, o.Token, o.TokenFile, o.Logger = c.HTTP.Listen, c.HTTP.Token, c.HTTP.TokenFile, logger
+	o.ReadyWithin = max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval)
+	if c.HTTP.TLS.Cert != "" {
+		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {
+			return nil, fmt.Errorf("http.tls: %w", err)
+		}
+	}
+	if server, err = admin.Listen(ctx, o); err == nil {
+		logger.Info("serving the web page, probes, metrics and status", "address", server.URL())
+	}
+	return server, err
+}
+
+// readyIntervals is the number of checkpoint intervals without a commit from which on a job is not ready.
+const readyIntervals = 3
+
+// errStopped stops the job's auxiliary goroutines after the job is drained.
+var errStopped = errors.New("stopped")

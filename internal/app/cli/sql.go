@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/app/query/display"
+	"github.com/weirstream/weir/internal/app/query/shell"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sidecar"
+)
+
+// sqlCommand is the command line of weir sql.
+type sqlCommand struct {
+	file   string
+	inputs []string
+	final  bool
+	output *string
+}
+
+func newSQL() *cobra.Command {
+	var c sqlCommand
+	cmd := &cobra.Command{
+		Use:   "sql [QUERY | -f FILE]",
+		Short: "Run a SQL query on files or topics",
+		Long: `Runs the last SELECT of a script in this process, or prints the pipeline file for its last EXPLAIN. A QUERY
+beside -f is added to the end of the file. The command writes nothing to the brokers; weir run runs INSERT statements.
+
+Without a query it is a shell, which also takes its statements from a pipe.
+
+A query follows its topics until Ctrl-C, unless --final is given. A table without CREATE TABLE is the file
+or the topic of that name, with the columns of its schema or of a sample. docs/build/sql-shell.md has examples, and
+docs/build/sql.md describes the language.
+
+Exit status: 0 success, 1 failed at run time, 2 wrong query or command line, 3 record error.`,
+		Example: `  weir sql "SELECT 0.1 + 0.2 AS total" --final`,
+		Args:    arguments(cobra.MaximumNArgs(1)),
+		RunE:    c.run,
+	}
+	f := cmd.Flags()
+	f.StringVarP(&c.file, "file", "f", "", "file with the script")
+	f.StringArrayVar(&c.inputs, "input", nil, "TABLE=FILE reads a table from a JSON or CSV file; - is standard input")
+	f.BoolVar(&c.final, "final", false,
+		"read topics up to their current end, and print the rows that remain instead of the changes")
+	connectionFlags(cmd)
+	c.output = outputFlag(cmd, "table", "jsonl")
+	return cmd
+}
+
+func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
+	o := query.Options{
+		Final: c.final, JSON: *c.output == "jsonl", Out: cmd.OutOrStdout(), Screen: display.SizeOf(cmd.OutOrStdout()),
+		Verbs: programOf(cmd.Context()).Verbs,
+		Warn:  func(text string) { writeWarning(cmd.ErrOrStderr(), text) },
+	}
+	if o.Parts, err = c.parts(args); err != nil {
+		return usageError{err}
+	}
+	if display.SizeOf(cmd.ErrOrStderr()) != nil {
+		o.Progress = cmd.ErrOrStderr()
+	}
+	if o.Parts == nil && slices.ContainsFunc(c.inputs, func(input string) bool { return strings.HasSuffix(input, "=-") }) {
+		return usageError{
+			errors.New("the shell reads its statements from standard input; give a query beside --input TABLE=-"),
+		}
+	}
+	if o.Files, err = c.files(cmd.InOrStdin(), o.Warn); err != nil {
+		return usageError{err}
+	}
+	if o.Cluster, err = openSQLCluster(cmd); err != nil {
+		return err
+	}
+	defer o.Close()
+	err = runSQL(cmd, o)
+	if errors.As(err, new(query.InputError)) {
+		return usageError{err}
+	}
+	return err
+}
+
+// runSQL runs the script of o, or the shell if there is none.
+func runSQL(cmd *cobra.Command, o query.Options) error {
+	if o.Parts == nil && render.NewScreen(o.Out).Terminal && term.IsTerminal(int(os.Stdin.Fd())) {
+		return shell.New(o).Interact(cmd.Context(), shell.HistoryFile(), cmd.ErrOrStderr())
+	}
+	ctx, stop := interruptible(cmd.Context())
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends a process whose output is blocked
+	if o.Parts == nil {
+		return shell.New(o).Pipe(ctx, "stdin", cmd.InOrStdin())
+	}
+	return query.Run(ctx, o)
+}
+
+// openSQLCluster returns nil without --brokers.
+func openSQLCluster(cmd *cobra.Command) (*query.Cluster, error) {
+	if !cmd.Flags().Changed("brokers") {
+		return nil, nil
+	}
+	settings, err := loadConnection(cmd, "")
+	if err != nil {
+		return nil, err
+	}
+	schemas, closeSchemas, err := openSchemas(settings)
+	if err != nil {
+		return nil, err
+	}
+	client, err := scan.Open(cmd.Context(), sidecar.Connection(settings))
+	if err != nil {
+		closeSchemas()
+		return nil, err
+	}
+	return &query.Cluster{Client: client, Schemas: schemas}, nil
+}
+
+func (c *sqlCommand) parts(args []string) (parts []query.Part, err error) {
+	if c.file != "" {
+		text, err := syntax.ReadFile(c.file)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, query.Part{Name: c.file, Text: text})
+	}
+	switch {
+	case len(args) == 0:
+		return parts, nil
+	case strings.HasSuffix(args[0], ".sql") && len(strings.Fields(args[0])) == 1:
+		return nil, fmt.Errorf("the argument is a query; to run a file, write -f %s", args[0])
+	}
+	return append(parts, query.Part{Name: "query", Text: syntax.Source(args[0])}), nil
+}
+
+func (c *sqlCommand) files(stdin io.Reader, warn func(string)) (files map[string]*query.Input, err error) {
+	files = map[string]*query.Input{}
+	for _, input := range c.inputs {
+		var stream io.Reader
+		table, path, _ := strings.Cut(input, "=")
+		switch {
+		case table == "" || path == "":
+			return nil, fmt.Errorf("--input %s is incomplete, expected TABLE=FILE", input)
+		case files[table] != nil, path == "-" && stdin == nil:
+			return nil, fmt.Errorf("--input %s: each table, and standard input, may be given once", input)
+		case path == "-":
+			path, stream, stdin = "stdin", stdin, nil
+		}
+		if files[table], err = query.ReadFile(path, stream, warn); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}

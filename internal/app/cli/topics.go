@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/app/provision"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar"
+)
+
+func newTopics() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "topics",
+		Short:   "Create the topics of a pipeline",
+		Example: "  weir topics create pipeline.yaml",
+		Args:    arguments(cobra.NoArgs),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(newTopicsCreate())
+	return cmd
+}
+
+// topicsCreate is the command line of weir topics create.
+type topicsCreate struct {
+	options provision.Options
+	configs []string
+	dryRun  bool
+	output  *string
+}
+
+func newTopicsCreate() *cobra.Command {
+	var t topicsCreate
+	cmd := &cobra.Command{
+		Use:   "create FILE",
+		Short: "Create the missing topics of a pipeline",
+		Long: `Creates the inputs, sinks, dead-letter topics and late topics that do not exist. Existing topics are never changed.
+A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact. A SQL table with a
+PRIMARY KEY counts as a table, even if a stream feeds it.
+The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
+min.insync.replicas applies to it. The same holds for the job's ledger, which has one partition. Without
+--replication-factor or min.insync.replicas, the job creates its ledger itself.`,
+		Example: `  weir topics create pipeline.yaml --dry-run
+  weir topics create pipeline.yaml --partitions 12 --replication-factor 3 --config min.insync.replicas=2`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+		RunE: t.run,
+	}
+	fileFlag(cmd)
+	f := cmd.Flags()
+	config.AddFlags(f)
+	f.BoolVar(&t.dryRun, "dry-run", false, "list the topics and create none")
+	f.Int32Var(&t.options.Partitions, "partitions", 0,
+		"partitions of each new topic (default: as many as the largest input)")
+	f.Int16Var(&t.options.ReplicationFactor, "replication-factor", 0,
+		"replicas of each new topic (default: that of the brokers)")
+	f.StringArrayVar(&t.configs, "config", nil, "setting of each new topic, KEY=VALUE; may be repeated")
+	t.output = outputFlag(cmd, "text", "json")
+	return cmd
+}
+
+// parse checks the flags and completes t.options.
+func (t *topicsCreate) parse(cmd *cobra.Command) error {
+	for flag, n := range map[string]int32{
+		"partitions": t.options.Partitions, "replication-factor": int32(t.options.ReplicationFactor),
+	} {
+		if cmd.Flags().Changed(flag) && n < 1 {
+			return usageError{fmt.Errorf("--%s %d is too few, expected at least 1", flag, n)}
+		}
+	}
+	t.options.Config = map[string]string{}
+	for _, setting := range t.configs {
+		key, value, found := strings.Cut(setting, "=")
+		if !found || key == "" {
+			return usageError{
+				fmt.Errorf("--config %s is not a topic setting, expected KEY=VALUE, such as retention.ms=86400000", setting),
+			}
+		}
+		t.options.Config[key] = value
+	}
+	return nil
+}
+
+func (t *topicsCreate) run(cmd *cobra.Command, args []string) error {
+	if err := t.parse(cmd); err != nil {
+		return err
+	}
+	c, _, err := loadNamed(cmd, args)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), c.Kafka.StartTimeout,
+		errors.New("the brokers did not respond within kafka.start_timeout"))
+	defer cancel()
+	cluster, err := kafka.Open(ctx, sidecar.Connection(c))
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+	t.options.CheckpointTopic, _ = c.Checkpoint.Topic()
+	if c.Checkpoint.Guarantee == "exactly_once" {
+		t.options.Ledger = c.LedgerTopic()
+	}
+	t.options.Upserts = c.ScriptUpserts()
+	topics, err := provision.Plan(ctx, cluster, c.Graph, t.options)
+	if err != nil {
+		return err
+	}
+	if !t.dryRun {
+		err = provision.Create(ctx, cluster, topics)
+	}
+	return errors.Join(err, t.write(cmd.OutOrStdout(), topics))
+}
+
+func (t *topicsCreate) write(w io.Writer, topics []provision.Topic) error {
+	if *t.output == "json" {
+		return writeJSON(w, map[string]any{"dry_run": t.dryRun, "topics": topics})
+	}
+	count := func(n int) string {
+		if n == 0 {
+			return "default"
+		}
+		return strconv.Itoa(n)
+	}
+	rows := [][]string{{"TOPIC", "ROLE", "PARTITIONS", "REPLICAS", "STATE"}}
+	for _, topic := range topics {
+		state := string(topic.State)
+		for _, key := range slices.Sorted(maps.Keys(topic.Config)) {
+			state += " " + key + "=" + topic.Config[key]
+		}
+		rows = append(rows, []string{
+			topic.Name, topic.Role, count(int(topic.Partitions)), count(int(topic.ReplicationFactor)), state,
+		})
+	}
+	return render.Table(w, rows)
+}

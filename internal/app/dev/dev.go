@@ -1,0 +1,110 @@
+// Package dev reads files of records and runs a pipeline on them. Run uses the engine of weir test
+// (package offline) and returns the output. Options.Fill writes the records to an embedded broker
+// instead, for the job of weir playground.
+package dev
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/trialschema"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/task"
+)
+
+// Options of a run.
+type Options struct {
+	// Inputs holds the records of each input topic.
+	Inputs map[string]*Input
+	// Outputs are the topics to return.
+	Outputs []string
+	// Schemas decodes the records of the outputs. It may be nil.
+	Schemas *trialschema.Schemas
+	// Partitions is the number of partitions of each topic. An input may name more.
+	Partitions int32
+	// Advance is how far the clock moves after the last record.
+	Advance time.Duration
+}
+
+// Result is the outcome of a run.
+type Result struct {
+	// Records holds the committed records of each output topic, partition by partition. They are
+	// as the job wrote them; see Options.Decode.
+	Records map[string][]embedded.Record
+	// Warnings are the job's warnings after the last record.
+	Warnings []string
+	// Summary tells which records were late, dropped, unmatched or cut.
+	Summary []SummaryLine
+}
+
+// SummaryLine is one line of the summary.
+type SummaryLine struct {
+	notice.Line
+	// Place is FILE:LINE of the example. It is empty if no single input record is the example.
+	Place string
+}
+
+// JobError reports a job that has failed.
+type JobError struct {
+	Cause error
+	// Place is FILE:LINE of the input record that caused the failure, if any.
+	Place string
+	// Summary is Result.Summary up to the error.
+	Summary []SummaryLine
+}
+
+// Error returns the job's message, after the position of the record that caused it.
+func (e *JobError) Error() string {
+	text := "the job ended: " + e.Cause.Error()
+	if e.Place != "" {
+		return e.Place + ": " + text
+	}
+	return text
+}
+
+// Failure returns the error of a job on o.Inputs that has ended with cause.
+func (o Options) Failure(cause error) *JobError {
+	e := &JobError{Cause: cause}
+	if r, ok := errors.AsType[*task.RecordError](cause); ok && o.Inputs[r.Topic] != nil {
+		e.Place = o.Inputs[r.Topic].place(int(r.Partition), int(r.Offset))
+	}
+	return e
+}
+
+// DeadLetter explains a record of a dead-letter topic.
+type DeadLetter struct {
+	// Place is FILE:LINE of the input record, or TOPIC/PARTITION/OFFSET if it is from no file. It is
+	// empty if no single input record is the cause.
+	Place            string
+	Operator, Reason string
+}
+
+// Explain reads the headers of a dead letter. It reports false if r has no weir.error header.
+func (o Options) Explain(r embedded.Record) (DeadLetter, bool) {
+	// The job appends its headers, starting with weir.error, after those of the input record.
+	headers := map[string]string{}
+	for _, h := range slices.Backward(r.Headers) {
+		headers[h.Key] = string(h.Value)
+		if h.Key == "weir.error" {
+			place := o.place(headers["weir.topic"], headers["weir.partition"], headers["weir.offset"])
+			if at := headers["weir.offset"]; place == "" && at != "" && at[0] != '-' {
+				place = headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + at
+			}
+			return DeadLetter{place, headers["weir.operator"], string(h.Value)}, true
+		}
+	}
+	return DeadLetter{}, false
+}
+
+// place returns FILE:LINE of an input record, or "" if there is no such record.
+func (o Options) place(topic, partition, offset string) string {
+	p, badPartition := strconv.Atoi(partition)
+	at, badOffset := strconv.Atoi(offset)
+	if in := o.Inputs[topic]; in != nil && badPartition == nil && badOffset == nil {
+		return in.place(p, at)
+	}
+	return ""
+}

@@ -1,0 +1,124 @@
+package pipelinetest
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/trialschema"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// pipeline is the pipeline under test.
+type pipeline struct {
+	spec    topology.Spec
+	verbs   *topology.Registry
+	schemas *trialschema.Schemas
+	// graph is for looking things up. Each attempt of a job compiles its own.
+	graph   *topology.Graph
+	outputs []*output
+}
+
+// output is a topic that the pipeline writes.
+type output struct {
+	// name is that of the topic's first sink, or else the topic.
+	name, topic string
+	// formats are those that the topic's values may have.
+	formats []format.Format
+}
+
+// loadPipeline reads a pipeline with its schemas, which the caller must close.
+func loadPipeline(ctx context.Context, name string, verbs *topology.Registry, files schemaFiles) (*pipeline, error) {
+	local, err := config.LoadLocalWith(name, verbs)
+	if err != nil {
+		return nil, err
+	}
+	schemas, err := trialschema.Start(ctx, local, trialschema.Options{
+		Files: files, Advice: "schemas: {%s: FILE} in the test file",
+	})
+	if err != nil {
+		return nil, err
+	}
+	p := &pipeline{spec: local.Config.Spec, verbs: verbs, schemas: schemas, graph: local.Config.Graph}
+	p.withoutFills()
+	for _, sink := range p.graph.Sinks {
+		for _, topic := range sink.NamedTopics() {
+			p.addSink(&sink, topic)
+		}
+	}
+	_, topics := p.graph.Topics()
+	for _, topic := range topics {
+		name := topic
+		if other := p.output(topic); other != nil && other.topic != topic {
+			name = topicPrefix + topic
+		}
+		// A rejected record has the format in which an operator received it.
+		if o := p.addOutput(name, topic); len(o.formats) == 0 {
+			o.formats = []format.Format{format.JSON, format.String, format.Int64}
+		}
+	}
+	return p, nil
+}
+
+// topicPrefix marks the name of a topic, in case a sink for another topic has that name.
+const topicPrefix = "topic/"
+
+func (p *pipeline) addOutput(name, topic string) *output {
+	if o := p.output(topicPrefix + topic); o != nil {
+		return o
+	}
+	p.outputs = append(p.outputs, &output{name: name, topic: topic})
+	return p.outputs[len(p.outputs)-1]
+}
+
+// output returns the output with the name of a sink or of a topic, or nil.
+func (p *pipeline) output(name string) *output {
+	if i := slices.IndexFunc(p.graph.Sinks,
+		func(s topology.SinkNode) bool { return s.Name == name && s.Route == nil }); i >= 0 {
+		name = p.graph.Sinks[i].Topic
+	}
+	if i := slices.IndexFunc(p.outputs, func(o *output) bool {
+		return o.topic == name || topicPrefix+o.topic == name
+	}); i >= 0 {
+		return p.outputs[i]
+	}
+	return nil
+}
+
+func (p *pipeline) outputNames() (names []string) {
+	for _, o := range p.outputs {
+		names = append(names, o.name)
+	}
+	return names
+}
+
+// compile returns a new graph, so that memory which a verb allocates when it compiles is lost in a
+// crash, as it is in a real one.
+func (p *pipeline) compile(ctx context.Context, spec topology.Spec) (*topology.Graph, error) {
+	return p.schemas.Compile(ctx, p.verbs, spec)
+}
+
+// decode returns the records of a topic in the form in which a test file lists them.
+func (p *pipeline) decode(ctx context.Context, topic string, records []record.Record) (plain []record.Record) {
+	for _, r := range records {
+		plain = append(plain, p.schemas.Decode(ctx, topic, r))
+	}
+	return plain
+}
+
+// dependsOnSchedule reports whether a keyed operator without event time can get several records for
+// one input record, by way of different subtasks. Their order then depends on the parallelism.
+func (p *pipeline) dependsOnSchedule() bool {
+	multiplies := map[string]bool{}
+	for _, o := range p.graph.Operators {
+		several := len(o.Inputs()) > 1 || slices.ContainsFunc(o.From, func(name string) bool { return multiplies[name] })
+		if several && o.Keyed && !o.In.Timed {
+			return true
+		}
+		multiplies[o.Name] = several || o.In.Table || o.Traits().Results != verb.OneAtMost
+	}
+	return false
+}

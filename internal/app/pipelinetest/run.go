@@ -1,0 +1,183 @@
+package pipelinetest
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+)
+
+// mode tells what happens after each record. Every mode takes a checkpoint after each step.
+type mode uint8
+
+const (
+	plain mode = iota
+	// checkpointing takes a checkpoint.
+	checkpointing
+	// crashing also crashes the job and restores the checkpoint.
+	crashing
+	// rescaling also changes the parallelism.
+	rescaling
+)
+
+// outcome is what a run of a test produced.
+type outcome struct {
+	// received has, for each expect step by its index, the new records of each output.
+	received map[int]map[*output][]record.Record
+	// failure is the error that ended the job, in the step failedStep and at the line failedLine.
+	failure                error
+	failedStep, failedLine int
+}
+
+// trial is a test that is ready to run, in any mode and any number of times.
+type trial struct {
+	*test
+	path     string
+	pipeline *pipeline
+	timeline *timeline
+}
+
+// run is one execution of a trial.
+type run struct {
+	*trial
+	mode    mode
+	job     *offline.Job
+	crashes int
+	// line is that of the current record or step.
+	line int
+	// lines has the line of each record that was sent.
+	lines map[position]int
+}
+
+type position struct {
+	topic     string
+	partition int32
+	offset    int64
+}
+
+// execute runs the steps. A failure of the job is part of the outcome, and not an error.
+func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
+	graph, err := t.pipeline.compile(ctx, t.pipeline.spec)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{trial: t, mode: m, lines: map[position]int{}}
+	r.job, err = offline.Start(offline.Options{
+		Graph: graph, Partitions: t.partitions, Start: time.UnixMilli(t.timeline.start), IdleByWaiting: true, Scripted: true,
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer r.job.Close()
+	if err := r.sendConstants(ctx); err != nil {
+		return nil, err
+	}
+	out, seen := &outcome{received: map[int]map[*output][]record.Record{}}, map[*output]int{}
+	for i := range t.steps {
+		if s := &t.steps[i]; s.kind == expectStep {
+			out.received[i] = map[*output][]record.Record{}
+			for _, o := range t.pipeline.outputs {
+				all := r.job.Output(o.topic)
+				out.received[i][o], seen[o] = t.pipeline.decode(ctx, o.topic, all[seen[o]:]), len(all)
+			}
+		} else if out.failure == nil {
+			if out.failure = r.step(ctx, s); out.failure != nil {
+				out.failedStep, out.failedLine = i, r.lineOf(out.failure)
+			}
+		}
+	}
+	return out, context.Cause(ctx)
+}
+
+// lineOf returns the line of the record that caused a failure, or else that of the current step.
+func (r *run) lineOf(failure error) int {
+	if cause, ok := errors.AsType[*task.RecordError](failure); ok && cause.Source != "" {
+		if line, found := r.lines[position{cause.Topic, cause.Partition, cause.Offset}]; found {
+			return line
+		}
+	}
+	return r.line
+}
+
+func (r *run) step(ctx context.Context, s *step) error {
+	r.line = s.line
+	switch s.kind {
+	case sendStep:
+		return r.send(ctx, s.inputs)
+	case advanceStep:
+		return r.advance(ctx, s.advance)
+	default:
+		r.job.End()
+		return r.job.CommitAll(ctx)
+	}
+}
+
+// advance moves the clock. The clock of a processing-time TTL moves only between two checkpoints, and
+// by less than the TTL each time, so the wait has a checkpoint at its start, middle and end.
+func (r *run) advance(ctx context.Context, d time.Duration) error {
+	half := (d / 2).Truncate(time.Millisecond)
+	for _, part := range []time.Duration{0, half, d - half} {
+		if err := r.job.Elapse(ctx, part); err != nil {
+			return err
+		}
+		if err := r.job.Commit(ctx); err != nil {
+			return err
+		}
+	}
+	return r.disturb(ctx)
+}
+
+// send appends all records before the job reads the first. No partition with a record in the step is
+// idle meanwhile, and tables count the records of the first step as their initial content.
+func (r *run) send(ctx context.Context, inputs []input) error {
+	clocks, now := make([]int64, len(inputs)), r.job.Now().UnixMilli()
+	for i := range inputs {
+		in, sent := &inputs[i], inputs[i].record
+		sent.Timestamp, now = r.timeline.stamp(in, now, r.manual)
+		offset, err := r.job.AppendHeld(in.source.Topic, sent)
+		if err != nil {
+			return err
+		}
+		clocks[i], r.lines[position{in.source.Topic, sent.Partition, offset}] = now, in.line
+	}
+	for i, in := range inputs {
+		r.line = in.line
+		r.job.SetClock(time.UnixMilli(clocks[i]))
+		r.job.Deliver(in.source.Topic, in.record.Partition)
+		if err := r.job.Settle(ctx); err != nil {
+			return err
+		}
+		if err := r.disturb(ctx); err != nil {
+			return err
+		}
+	}
+	return r.job.Commit(ctx)
+}
+
+// disturb does what the mode demands after a record.
+func (r *run) disturb(ctx context.Context) (err error) {
+	if r.mode == plain {
+		return nil
+	}
+	if err := r.job.Commit(ctx); err != nil {
+		return err
+	}
+	if r.mode >= crashing {
+		o := r.job.Options()
+		if o.Graph, err = r.pipeline.compile(ctx, r.pipeline.spec); err != nil {
+			return err
+		}
+		if parallelism := [...]int{3, 2, 4, 1}; r.mode == rescaling {
+			o.Subtasks = parallelism[r.crashes%len(parallelism)]
+		}
+		r.crashes++
+		if err := r.job.Restart(o); err != nil {
+			return err
+		}
+	}
+	// Processing time pauses from a crash until the next checkpoint.
+	return r.job.Commit(ctx)
+}

@@ -1,0 +1,71 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/datagen"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/record"
+)
+
+// generatedReader delivers a datagen table as one partition.
+type generatedReader struct {
+	name  string
+	table *datagen.Table
+	lane  lane
+	// paced is true if each row waits for its time.
+	paced bool
+	// keyed is true for a table with a PRIMARY KEY.
+	keyed bool
+}
+
+func (in *inputs) generate(t *tabledef.Table, f *feed) reader {
+	r := &generatedReader{name: t.Name, table: datagen.New(t.Name, t.Generator, in.started), paced: !in.Final}
+	r.keyed = t.LineKey != nil
+	if r.paced {
+		f.live = true
+	} else {
+		r.table.Bound(in.Warn)
+	}
+
+	if r.table.Rows == connector.Endless {
+		f.endless = true
+	} else {
+		r.lane.end = r.table.Rows
+	}
+	return r
+}
+
+func (r *generatedReader) fill(_ context.Context, now time.Time) error {
+	l := &r.lane
+	if !l.hungry() {
+		return nil
+	}
+
+	for n, size := 0, 0; n < chunkRows && size < chunkBytes; n++ {
+		if r.table.Ended() || r.paced && r.table.Due().After(now) {
+			break
+		}
+		object, at := r.table.Next()
+		if r.keyed {
+			object = withDeleted(object, false)
+		}
+		l.queue = append(l.queue, record.Record{Value: object, Offset: l.next, Timestamp: at.UnixMilli()})
+		l.next++
+		size += len(object)
+	}
+
+	l.end, l.ended = max(l.end, l.next), r.table.Ended()
+	return nil
+}
+
+func (r *generatedReader) place(_ int32, offset int64) string {
+	return fmt.Sprintf("row %d of %s", offset+1, r.name)
+}
+
+func (r *generatedReader) lanes() []*lane { return []*lane{&r.lane} }
+func (r *generatedReader) share() float64 { return float64(r.lane.next+1) / float64(r.lane.end+1) }
+func (*generatedReader) close()           {}

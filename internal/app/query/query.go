@@ -1,0 +1,247 @@
+// Package query runs the last SELECT of a script in this process, on files, streams or topics. It
+// also prints EXPLAIN.
+//
+// One goroutine does the work: it fills a lane for each partition, lets an offline job process the
+// lanes, and prints the results. A lane is filled only while it has at most a chunk, so the memory
+// depends on the state and not on the size of the input. Further goroutines read the streams and
+// watch the memory; see pipe and limitMemory.
+package query
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/query/display"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/topology"
+)
+
+// Part is a piece of a script, with its name for messages.
+type Part struct {
+	Name string
+	Text syntax.Source
+	// lines and columns count what precedes Text in its file and in its first line.
+	lines, columns int
+}
+
+// Fault returns an error at a position in p.Text.
+func (p Part) Fault(e syntax.Error) config.Fault {
+	at := min(e.Pos, syntax.Pos(len(p.Text)))
+	line, column := p.Text.Position(at)
+	if line == 1 {
+		column += p.columns
+	}
+	return config.Fault{
+		Place: p.Name, Line: p.lines + line, Column: column, Message: e.Message, Excerpt: p.Text.Excerpt(at),
+	}
+}
+
+// Next returns an empty part that starts where p ends.
+func (p Part) Next() Part {
+	end := p.Fault(syntax.Error{Pos: syntax.Pos(len(p.Text))})
+	return Part{Name: p.Name, lines: end.Line - 1, columns: end.Column - 1}
+}
+
+// Options describe a run.
+type Options struct {
+	// Parts form the script. There is at least one.
+	Parts []Part
+	// Files has the inputs by table name.
+	Files map[string]*Input
+	// Verbs has the Go functions of the program. It may be nil.
+	Verbs *topology.Registry
+	// Cluster is nil without brokers.
+	Cluster *Cluster
+	// Final reads topics up to their current end, and prints the remaining rows. Otherwise the query
+	// follows its topics until the context ends, and prints the changes.
+	Final bool
+	// JSON prints an object for each row instead of a table.
+	JSON bool
+	Out  io.Writer
+	Warn func(string)
+	// Screen is set if Out is a terminal. The table of a query that follows then updates in place.
+	Screen display.Size
+	// Progress is the terminal that shows the progress of a long query, or nil.
+	Progress io.Writer
+}
+
+// Close closes Files and Cluster.
+func (o Options) Close() {
+	for _, in := range o.Files {
+		in.Close()
+	}
+	if o.Cluster == nil {
+		return
+	}
+	o.Cluster.Client.Close()
+	if o.Cluster.Schemas != nil {
+		o.Cluster.Schemas.Close()
+	}
+}
+
+// session is a run.
+type session struct {
+	Options
+	text   syntax.Source
+	script *check.Script
+	report syntax.Report
+	inputs inputs
+}
+
+// separator ends a comment and a statement between two parts.
+const separator = "\n;\n"
+
+// Run runs a script. A mistake in it is a *config.InvalidError, and a record error is a *RecordError.
+func Run(ctx context.Context, o Options) error {
+	s, err := checked(ctx, o)
+	if err == nil {
+		err = s.run(ctx)
+	}
+	if err != nil && ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	return err
+}
+
+// Describe checks a script, and returns the columns of its tables and views.
+func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColumn, error) {
+	s, err := checked(ctx, o)
+	if err == nil {
+		err = s.flush()
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if s.inputs.asText && s.inputs.hasParsedText {
+		if typed := newSession(ctx, o, false); typed.script != nil {
+			s = typed
+		}
+	}
+	return s.script.Describe(), nil
+}
+
+// checked returns a session whose report has the mistakes of the script. Sampled times and nested
+// values get their types only if the script needs them: a string also holds what the sample missed.
+func checked(ctx context.Context, o Options) (*session, error) {
+	s := newSession(ctx, o, true)
+	if s.inputs.failure == nil && s.inputs.hasParsedText && !s.compiles() {
+		if typed := newSession(ctx, o, false); typed.script != nil || s.script == nil {
+			s = typed
+		}
+	}
+	return s, s.inputs.failure
+}
+
+// compiles reports whether the script is valid.
+func (s *session) compiles() bool {
+	if s.script == nil || s.script.Last == nil || s.script.Explain {
+		return s.script != nil
+	}
+
+	trial := *s
+	trial.report, trial.Warn = syntax.Report{}, func(string) {}
+	_, _, err := trial.compile(&lower.Local{})
+	return err == nil
+}
+
+func newSession(ctx context.Context, o Options, asText bool) *session {
+	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{
+		Options: &o, topics: map[string]*topic{}, inserted: map[syntax.Pos]*Input{}, started: time.Now(), asText: asText,
+	}}
+	for _, part := range o.Parts[1:] {
+		s.text += separator + part.Text
+	}
+	if connector.IsBatch(s.text) {
+		o.Final, s.Final = true, true
+	}
+	s.script = check.Check(s.text, s.inputs.catalog(ctx), o.Final, &s.report)
+	return s
+}
+
+func (s *session) run(ctx context.Context) error {
+	if s.script != nil && s.script.Last == nil {
+		last := syntax.Pos(len(s.text) - len(strings.TrimLeft(string(s.Parts[len(s.Parts)-1].Text), " \n")))
+		s.report.Errorf(max(s.script.LastPos, last),
+			"there is nothing to run; add a SELECT or an EXPLAIN, or run INSERT statements with weir run")
+	}
+	if err := s.flush(); err != nil {
+		return err
+	}
+	if s.script.Explain {
+		return s.explain()
+	}
+	s.warnOfInserts()
+	return s.answer(ctx)
+}
+
+// fault returns an error with its position in its part.
+func (s *session) fault(e syntax.Error) config.Fault {
+	parts := s.Parts
+	for len(parts) > 1 && int(e.Pos) >= len(parts[0].Text)+len(separator) {
+		e.Pos, parts = e.Pos-syntax.Pos(len(parts[0].Text)+len(separator)), parts[1:]
+	}
+	return parts[0].Fault(e)
+}
+
+// flush returns the errors of the report. If there are none, it prints and forgets the warnings.
+func (s *session) flush() error {
+	var invalid config.InvalidError
+	for _, e := range s.report.Errors {
+		invalid.Faults = append(invalid.Faults, s.fault(e))
+	}
+	if invalid.Faults != nil {
+		return &invalid
+	}
+	for _, w := range s.report.Warnings {
+		s.Warn(s.fault(w).String())
+	}
+	s.report.Warnings = nil
+	return nil
+}
+
+// compile lowers the last statement, and loads the result as any pipeline file is loaded. Without
+// local, an error in an option is only a warning, because it may need another environment.
+func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, error) {
+	p := lower.Lower(lower.Options{Text: s.text, Script: s.script, Outputs: s.script.Last, Job: "query", Local: local},
+		&s.report)
+	if p == nil {
+		return nil, nil, s.flush()
+	}
+	text, err := p.YAML()
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := config.ParseWith("", text, s.Verbs)
+	if invalid := new(config.InvalidError); errors.As(err, &invalid) {
+		for _, f := range invalid.Faults {
+			if f.Key == "memory.limit" && c.Memory.Limit == 0 { // a size that a job finds too small is fine
+				return nil, nil, &config.InvalidError{Faults: []config.Fault{f}}
+			}
+			s.reportFault(p, f, local != nil)
+		}
+	}
+	return p, c, s.flush()
+}
+
+// reportFault moves a fault of the lowered file to the script. It ignores those of the environment.
+func (s *session) reportFault(p *lower.Pipeline, f config.Fault, strict bool) {
+	at, found := p.Locate(f.Key)
+	switch message, _, _ := strings.Cut(f.Message, " (at character "); {
+	case !strict && strings.Contains(f.Key, ".lookup.postgres."):
+		s.report.Warnf(at, "%s: %s", f.Key, message)
+	case f.Key == "", strings.HasPrefix(f.Key, "operators"):
+		s.report.Errorf(at, "%s", message)
+	case strict && lower.IsPipeline(f.Key):
+		s.report.Errorf(at, "%s: %s", f.Key, message)
+	case found:
+		s.report.Warnf(at, "%s: %s", f.Key, message)
+	}
+}

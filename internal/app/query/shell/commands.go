@@ -1,0 +1,225 @@
+package shell
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/app/query/display"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+const help = `A statement ends with a semicolon, and may have several lines.
+  SELECT ...; EXPLAIN SELECT ...;            run a query, or print its pipeline file
+  CREATE TABLE ...; CREATE VIEW ...;         define a name for this session
+  DROP TABLE name; DROP VIEW name;           remove a definition; the topic stays
+  SHOW TABLES; SHOW VIEWS; DESCRIBE name;    list tables, topics and columns
+  SHOW FUNCTIONS; SHOW USER FUNCTIONS;       list all functions, or your own
+  SET 'execution.runtime-mode' = 'batch';    stop at the end; 'streaming' follows
+  SET 'key' = 'value'; RESET 'key';          change another setting
+Tab completes, Ctrl-R searches the history, Ctrl-C ends a query, and Ctrl-D ends the shell.
+`
+
+func (s *Shell) command(ctx context.Context, part query.Part, c *syntax.Command) error {
+	switch c.Action {
+	case syntax.ShowTables, syntax.ShowViews:
+		return s.show(ctx, c.Action == syntax.ShowViews)
+	case syntax.ShowFunctions:
+		return s.showFunctions(function.Callable())
+	case syntax.ShowUserFunctions:
+		return s.showFunctions(nil)
+	case syntax.Describe:
+		return s.describe(ctx, part, c.Name)
+	case syntax.DropTable, syntax.DropView:
+		return s.drop(ctx, part, c)
+	case syntax.DropFunction:
+		return s.dropFunction(ctx, part, c)
+	case syntax.Reset:
+		if c.Name.Text == "" || c.Name.Text == modeKey {
+			s.options.Final = s.final
+		}
+		return s.redefine(ctx, s.without(syntax.Reset, c.Name.Text))
+	case syntax.Help:
+		_, err := io.WriteString(s.options.Out, help)
+		return err
+	}
+	return errQuit
+}
+
+// The kinds of the names that SHOW TABLES lists.
+const (
+	topicKind = "topic"
+	fileKind  = "file"
+	tableKind = "table"
+	viewKind  = "view"
+)
+
+var declaredKinds = map[syntax.Action]string{syntax.DropTable: tableKind, syntax.DropView: viewKind}
+
+// tables returns the kind of each name that a query can read. After an error it lacks the topics.
+func (s *Shell) tables(ctx context.Context) (map[string]string, error) {
+	topics, err := s.options.Cluster.Topics(ctx)
+	kinds := map[string]string{}
+	for _, name := range topics {
+		kinds[name] = topicKind
+	}
+	for name := range s.options.Files {
+		kinds[name] = fileKind
+	}
+	for _, d := range s.definitions {
+		if kind := declaredKinds[d.removedBy]; kind != "" {
+			kinds[d.name] = kind
+		}
+	}
+	return kinds, err
+}
+
+// resolve returns the name that matches exactly, or else the only one that differs in case.
+func resolve(name syntax.Name, kinds map[string]string) (string, *syntax.Error) {
+	known := slices.Sorted(maps.Keys(kinds))
+	alike := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return !strings.EqualFold(k, name.Text) })
+	switch {
+	case kinds[name.Text] != "":
+		return name.Text, nil
+	case len(alike) == 1 && !name.Quoted:
+		return alike[0], nil
+	}
+	hint := cmp.Or(nearest.Hint(name.Text, known), "; SHOW TABLES lists the tables")
+	return "", syntax.Errorf(name.Pos, "unknown table %s%s", name.Text, hint)
+}
+
+// print prints rows of strings. An empty string is null.
+func (s *Shell) print(columns []string, rows [][]string) error {
+	p := display.NewPrinter(s.options.Out, columns, s.options.JSON)
+	for _, values := range rows {
+		var members []string
+		for i, v := range values {
+			text := []byte("null")
+			if v != "" {
+				text = lazyjson.AppendQuoted(nil, []byte(v))
+			}
+			members = append(members, fmt.Sprintf("%q:%s", columns[i], text))
+		}
+		p.Row("", []byte("{"+strings.Join(members, ",")+"}"))
+	}
+	return p.Close()
+}
+
+func (s *Shell) show(ctx context.Context, onlyViews bool) error {
+	kinds, err := s.tables(ctx)
+	if err != nil {
+		return err
+	}
+	var rows [][]string
+	for _, name := range slices.Sorted(maps.Keys(kinds)) {
+		if !onlyViews || kinds[name] == viewKind {
+			rows = append(rows, []string{name, kinds[name]})
+		}
+	}
+	return s.print([]string{"name", "kind"}, rows)
+}
+
+// showFunctions lists the given built-in functions, and those of the session.
+func (s *Shell) showFunctions(builtIn []string) error {
+	var rows [][]string
+	for _, name := range builtIn {
+		f, kind := function.Find(name), "scalar"
+		if f.Aggregate != "" {
+			kind = "aggregate"
+		}
+		rows = append(rows, []string{name, kind})
+	}
+	for _, d := range s.definitions {
+		if d.removedBy == syntax.DropFunction {
+			rows = append(rows, []string{d.name, "user"})
+		}
+	}
+
+	slices.SortFunc(rows, slices.Compare)
+	return s.print([]string{"name", "kind"}, rows)
+}
+
+// columns returns the columns of all definitions and files, and of name if that is a topic.
+func (s *Shell) columns(ctx context.Context, name, kind string) (map[string][]check.DescribedColumn, error) {
+	last := query.Part{Name: name}
+	if kind == topicKind {
+		last.Text = syntax.Source("CREATE TABLE " + syntax.QuoteName(name))
+	}
+	o := s.script(s.definitions, last)
+	o.Warn = func(string) {}
+	return query.Describe(ctx, o)
+}
+
+func (s *Shell) describe(ctx context.Context, part query.Part, given syntax.Name) error {
+	kinds, err := s.tables(ctx)
+	if err != nil {
+		return err
+	}
+	name, unknown := resolve(given, kinds)
+	if unknown != nil {
+		return mistake(part, unknown)
+	}
+	columns, err := s.columns(ctx, name, kinds[name])
+	if invalid, ok := errors.AsType[*config.InvalidError](err); ok {
+		return mistake(part, &syntax.Error{Pos: given.Pos, Message: invalid.Faults[0].Message})
+	} else if err != nil {
+		return err
+	}
+	var rows [][]string
+	for _, c := range columns[name] {
+		role := ""
+		if c.Key {
+			role = "key"
+		} else if c.Time {
+			role = "event time"
+		}
+		rows = append(rows, []string{c.Name, c.Type.String(), role})
+	}
+	return s.print([]string{"name", "type", "role"}, rows)
+}
+
+func (s *Shell) drop(ctx context.Context, part query.Part, c *syntax.Command) error {
+	kinds, _ := s.tables(ctx) // the topics serve only a message
+	name, unknown := resolve(c.Name, kinds)
+	switch kind := kinds[name]; {
+	case kind == declaredKinds[c.Action]:
+	case kind == tableKind, kind == viewKind:
+		return mistake(part, syntax.Errorf(c.Name.Pos, "%s is a %s; write DROP %s", name, kind, strings.ToUpper(kind)))
+	case c.IfExists:
+		return nil
+	case unknown != nil:
+		return mistake(part, unknown)
+	default:
+		return mistake(part, syntax.Errorf(c.Name.Pos, "%s is a %s; DROP removes only what CREATE has defined", name, kind))
+	}
+	rest := s.without(c.Action, name)
+	if s.redefine(ctx, rest) == nil {
+		return nil
+	}
+	if s.redefine(ctx, s.definitions) == nil {
+		return mistake(part, syntax.Errorf(c.Name.Pos, "a view reads %s; drop that view first", name))
+	}
+	if ctx.Err() == nil { // the definitions are invalid anyway, as after a topic was deleted
+		s.definitions = rest
+	}
+	return ctx.Err()
+}
+
+func (s *Shell) dropFunction(ctx context.Context, part query.Part, c *syntax.Command) error {
+	rest := s.without(syntax.DropFunction, strings.ToUpper(c.Name.Text))
+	if len(rest) == len(s.definitions) && !c.IfExists {
+		return mistake(part, syntax.Errorf(c.Name.Pos, "unknown function %s", c.Name.Text))
+	}
+	return s.redefine(ctx, rest)
+}

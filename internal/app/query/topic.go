@@ -1,0 +1,129 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/app/scaffold"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+)
+
+// Cluster is where topics and their schemas are read. A query changes neither.
+type Cluster struct {
+	Client *scan.Client
+	// Schemas is nil without a registry.
+	Schemas *serde.Catalog
+}
+
+// Topics returns the sorted names of the topics, without Kafka's own. c may be nil.
+func (c *Cluster) Topics(ctx context.Context) ([]string, error) {
+	if c == nil {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	names, err := c.Client.Cluster.TopicNames(ctx)
+	slices.Sort(names)
+	return slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(name, "__") }), err
+}
+
+// topic is a topic at the start of a query.
+type topic struct {
+	*scan.Topic
+	cluster *Cluster
+	// dir is where the paths of schema files start.
+	dir string
+	// inspect sets the other fields. schema is nil for plain JSON.
+	inspected bool
+	schema    *serde.Reader
+	columns   []syntax.ColumnDef
+}
+
+// mistake is an error that the script or the command line must fix.
+type mistake struct{ error }
+
+var errNoRegistry = mistake{errors.New("reading avro-confluent needs the registry; give --schema-registry")}
+
+func (c *Cluster) topic(ctx context.Context, name string) (*topic, error) {
+	names, err := c.Topics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(names, name) {
+		return nil, mistake{fmt.Errorf("topic %s %w%s", name, scan.ErrNoTopic, nearest.Hint(name, names))}
+	}
+	if err := c.refresh(ctx, name); err != nil {
+		return nil, err
+	}
+	described, err := c.Client.Describe(ctx, name)
+	return &topic{Topic: described, cluster: c}, err
+}
+
+// refresh replaces the cached metadata of a topic.
+func (c *Cluster) refresh(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	return c.Client.Cluster.Look(ctx, name)
+}
+
+// inspect finds the schema and the columns from the last records.
+func (t *topic) inspect(ctx context.Context) error {
+	if t.inspected {
+		return nil
+	}
+	records, err := scaffold.Sample(ctx, t.cluster.Client, t.Name)
+	if err != nil {
+		return err
+	}
+	t.schema, err = scaffold.ValueSchema(ctx, t.cluster.Schemas, t.Name, records)
+	if registry.Unavailable(err) {
+		return err
+	} else if err != nil {
+		return mistake{err}
+	}
+	t.inspected = true
+	if t.schema != nil {
+		t.columns = sqlcolumns.Of(t.schema.Type())
+		return nil
+	}
+	// The order of the columns must not depend on that of the fetches.
+	slices.SortStableFunc(records, func(a, b *scan.Record) int { return cmp.Compare(a.Partition, b.Partition) })
+	var s sample
+	for _, r := range records {
+		s.add(r.Value, false)
+	}
+	t.columns = s.result()
+	return nil
+}
+
+// schemaFor returns the schema with which a table reads the topic, or nil for other formats.
+func (t *topic) schemaFor(ctx context.Context, table *tabledef.Table) (*serde.Reader, error) {
+	catalog := t.cluster.Schemas
+	switch {
+	case table.Format == "":
+		err := t.inspect(ctx)
+		return t.schema, err
+	case table.Format != connector.Avro && !table.AvroEvents:
+		return nil, nil
+	case t.cluster.Schemas == nil && table.SourceKey("schema.framing") == serde.NoFraming:
+		catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close
+	case t.cluster.Schemas == nil:
+		return nil, errNoRegistry
+	}
+	r, err := catalog.Reader(ctx, sqlcolumns.Options(t.Name, &table.Table, t.dir))
+	if errors.As(err, new(*serde.OptionError)) {
+		err = mistake{err}
+	}
+	return r, err
+}

@@ -1,0 +1,206 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/tail"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/record"
+)
+
+// partitionCheck is the time between two looks for added partitions.
+const partitionCheck = 10 * time.Second
+
+// topicReader delivers the committed records of a topic.
+type topicReader struct {
+	*topic
+	table  *tabledef.Table
+	follow bool
+	// spans has the initial content of each partition.
+	spans      []scan.Span
+	partitions []*lane
+	// keys and values are nil for a format without schemas.
+	keys, values *tail.Decoder
+	checked      time.Time
+	// startsLater is true if the topic has records before the start of the query.
+	startsLater bool
+}
+
+func newTopicReader(ctx context.Context, t *topic, table *tabledef.Table, follow bool) (reader, error) {
+	r := &topicReader{topic: t, table: table, follow: follow && table.Until == "", checked: time.Now()}
+	if err := r.openDecoders(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.findSpans(ctx); err != nil {
+		return nil, err
+	}
+
+	for p, s := range r.spans {
+		if follow && table.SourceKey("start") == "latest" {
+			s.From = s.To
+		}
+		r.startsLater = r.startsLater || s.From > t.Spans[p].From
+		ended := !r.follow && s.From >= s.To
+		r.partitions = append(r.partitions, &lane{polled: s.From, next: s.From, end: s.To, ended: ended})
+	}
+	return r, nil
+}
+
+func (r *topicReader) openDecoders(ctx context.Context) error {
+	values, err := r.schemaFor(ctx, r.table)
+	if err != nil {
+		return err
+	}
+	if values != nil {
+		r.values = tail.NewSchemaDecoder(r.cluster.Schemas, values)
+	}
+
+	switch {
+	case r.table.AvroEvents: // a connector has its own converter for keys, so each key tells its format
+		r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, serde.Options{Topic: r.Name, Key: true})
+		return err
+	case r.table.PlainAvroKey:
+		r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, sqlcolumns.KeyOptions(r.Name, &r.table.Table, r.dir))
+		return err
+	case r.table.KeyFormat != connector.Avro:
+		return nil
+	case r.cluster.Schemas == nil:
+		return errNoRegistry
+	}
+	r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, serde.Options{Topic: r.Name, Format: serde.Avro, Key: true})
+	return err
+}
+
+// findSpans sets r.spans, within the times at which the table starts and ends.
+func (r *topicReader) findSpans(ctx context.Context) (err error) {
+	r.spans = slices.Clone(r.Spans)
+	if since, invalid := time.Parse(time.RFC3339Nano, r.table.SourceKey("start")); invalid == nil {
+		if r.spans, err = r.cluster.Client.Since(ctx, r.Topic, since); err != nil {
+			return err
+		}
+	}
+
+	var later []scan.Span
+	if until, invalid := time.Parse(time.RFC3339Nano, r.table.Until); invalid == nil {
+		later, err = r.cluster.Client.Since(ctx, r.Topic, until)
+	}
+	for p, s := range later {
+		r.spans[p].To = max(r.spans[p].From, min(s.From, s.To))
+	}
+	return err
+}
+
+func (r *topicReader) lanes() []*lane { return r.partitions }
+func (*topicReader) close()           {}
+
+func (r *topicReader) fill(ctx context.Context, now time.Time) error {
+	wanted := make([]scan.Span, len(r.partitions))
+	for p, l := range r.partitions {
+		if l.hungry() && r.follow {
+			wanted[p] = scan.Span{From: l.next, To: scan.Forever}
+		} else if l.hungry() {
+			wanted[p] = scan.Span{From: l.next, To: l.end}
+		}
+	}
+	records, progress, err := r.cluster.Client.Poll(ctx, r.Topic, wanted)
+	if err != nil {
+		return err
+	}
+	for p, l := range r.partitions {
+		switch got := progress[p]; {
+		case !l.hungry():
+		case !r.follow:
+			l.next, l.ended = got.Next, got.Next >= l.end
+		case got.AtEnd:
+			l.next, l.end, l.atEnd = got.Next, got.Next, now
+			l.sight.See(now)
+		default:
+			l.next, l.end, l.atEnd = got.Next, max(l.end, got.Stable), time.Time{}
+			l.sight.Lose()
+		}
+	}
+	if err := r.enqueue(ctx, records); err != nil {
+		return err
+	}
+	return r.checkPartitions(ctx)
+}
+
+func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error {
+	for _, decoder := range []*tail.Decoder{r.keys, r.values} {
+		if decoder == nil {
+			continue
+		}
+		if err := decoder.Prepare(ctx, records); err != nil {
+			return err
+		}
+	}
+	for _, in := range records {
+		if in.Value == nil && r.table.Format == "" { // a table without options expects no tombstones
+			continue
+		}
+		key, err := r.decode(r.keys, in, in.Key)
+		if err != nil {
+			return err
+		}
+		value, err := r.decode(r.values, in, in.Value)
+		if err != nil {
+			return err
+		}
+		out := record.Record{Key: key, Value: value, Offset: in.Offset, Timestamp: in.Timestamp.UnixMilli()}
+		for _, h := range in.Headers {
+			out.Headers = append(out.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
+		}
+		l := r.partitions[in.Partition]
+		l.queue = append(l.queue, out)
+	}
+	return nil
+}
+
+// decode returns data, the key or the value of a record, as JSON. Without a decoder it stays as it is.
+func (r *topicReader) decode(decoder *tail.Decoder, in *scan.Record, data []byte) ([]byte, error) {
+	if decoder == nil {
+		return data, nil
+	}
+	d := decoder.Decode(in)
+	if d.Err == nil {
+		return d.Bytes, nil
+	}
+	if policy := r.table.SourceKey("on_error"); policy != "" && policy != "fail" {
+		return []byte{0}, nil // no JSON, so the job applies the policy and counts the record
+	}
+	message := fmt.Sprintf("the record at %s fails: %v", r.place(in.Partition, in.Offset), d.Err)
+	return nil, &RecordError{config.Fault{Place: r.table.Name, Message: message}}
+}
+
+// checkPartitions ends a query that would miss the records of an added partition.
+func (r *topicReader) checkPartitions(ctx context.Context) error {
+	if !r.follow || time.Since(r.checked) < partitionCheck {
+		return nil
+	}
+	r.checked = time.Now()
+	_ = r.cluster.refresh(ctx, r.Name) // the next fetch reports a lasting error
+	if meta, err := r.cluster.Client.Cluster.Topic(ctx, r.Name); err == nil && len(meta.Partitions) > len(r.partitions) {
+		return fmt.Errorf("topic %s has new partitions; run the query again", r.Name)
+	}
+	return nil
+}
+
+func (r *topicReader) place(partition int32, offset int64) string {
+	return fmt.Sprintf("offset %d of %s-%d", offset, r.Name, partition)
+}
+
+func (r *topicReader) share() float64 {
+	var left, all int64
+	for p, s := range r.spans {
+		left, all = left+max(s.To-r.partitions[p].polled, 0), all+s.To-s.From
+	}
+	return 1 - float64(left)/float64(max(all, 1))
+}
