@@ -47,10 +47,10 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # Packages also spend much of their time in the linker, so two more run at once. The linker has a low priority, and so delays no test.
 PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors.
-LONGEST := ./sidecar ./internal/app/cli ./tests/sim ./tests/oracle ./tests/sql ./statestore ./checkpoint ./raftcoord ./tests/docs ./txsink
+LONGEST := ./sidecar ./internal/app/cli ./tests/suites/sim ./tests/suites/oracle ./tests/suites/sql ./statestore ./checkpoint ./raftcoord ./tests/suites/docs ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
-# "make race" and "make integration" use the disk, except in tests/compat.
+# "make race" and "make integration" use the disk, except in tests/suites/compat.
 TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 	awk '{ fits = $$1 > 6e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
 .PHONY: test
@@ -76,11 +76,11 @@ RACE_STORES := $(RACE_STORES)|TestMissesAreFetchedTogether|TestClosingEndsCompac
 RACE_CALLS := TestCallOnTheWallClock|TestCallWithoutKey|TestCallTakesCheckpointsDuringAnOutage|TestCallIsolatesAPoisonRecord
 .PHONY: race race-all
 race: ## the race detector on the packages in which goroutines share data; needs a C compiler
-	$(RACE_TEST) -timeout 10m -run '^($(RACE_JOBS)|$(RACE_STORES)|$(RACE_CALLS))$$' ./sidecar ./statestore ./tests/oracle; selected=$$?; \
+	$(RACE_TEST) -timeout 10m -run '^($(RACE_JOBS)|$(RACE_STORES)|$(RACE_CALLS))$$' ./sidecar ./statestore ./tests/suites/oracle; selected=$$?; \
 	$(RACE_TEST) -timeout 10m $(RACE_PACKAGES) && exit $$selected
 
 race-all: ## the race detector on all tests of those packages
-	$(RACE_TEST) -timeout 60m ./sidecar ./statestore ./tests/oracle ./tests/sim ./checkpoint $(RACE_PACKAGES)
+	$(RACE_TEST) -timeout 60m ./sidecar ./statestore ./tests/suites/oracle ./tests/suites/sim ./checkpoint $(RACE_PACKAGES)
 
 # The tags in .golangci.yml exclude some files, such as internal/testhook/failpoint/off.go. A second run covers their packages.
 OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(!failpoints|!planted|purego)' . | xargs -n1 dirname | sort -u)
@@ -99,16 +99,16 @@ $(LINT):
 .PHONY: sdk
 sdk: ## the Python and TypeScript SDKs: linters, tests, installation, examples; needs Python 3.11, Node.js 20, Java 17 and Maven
 	sdk/check.sh python install & python=$$!; sdk/check.sh typescript & typescript=$$!; \
-	$(GO) test -count=1 -timeout 15m -tags sdk -run '^TestService' ./tests/docs; failed=$$?; \
+	$(GO) test -count=1 -timeout 15m -tags sdk -run '^TestService' ./tests/suites/docs; failed=$$?; \
 	wait $$python || failed=1; wait $$typescript || failed=1; exit $$failed
 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')
 INTEGRATION_PACKAGES = $(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u)
 # go test starts packages in the order given. These come first, so that the run does not end with one of them alone.
-SLOWEST := ./txsink ./tests/planted ./sidecar ./tests/docs ./consumer
+SLOWEST := ./txsink ./tests/suites/planted ./sidecar ./tests/suites/docs ./consumer
 
 # Only the tests that need Kafka or another server: the others of their packages are part of "make test". Three run at a time, packages first and
-# then those of tests/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
+# then those of tests/suites/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
 .PHONY: integration integration-packages integration-compat integration-chaos
 integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run; KAFKA_VERSION= chooses the release, LONG=1 the long form
 	$(MAKE) --no-print-directory --keep-going --jobs=1 integration-packages integration-compat integration-chaos
@@ -116,22 +116,22 @@ integration: ## the tests on a real Apache Kafka and a real S3 server, which are
 # These tests build programs of their own, which link faster without debug information.
 INTEGRATION_TEST = GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -parallel 3 -tags integration
 integration-packages: servers
-	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/chaos ./tests/compat,$(INTEGRATION_PACKAGES))
+	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/suites/chaos ./tests/suites/compat,$(INTEGRATION_PACKAGES))
 
 # These tests fill two cores alone.
 integration-compat: servers
-	$(INTEGRATION_TEST) -v -timeout 20m -run '^TestEachReleaseBuilds$$' ./tests/compat
-	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -timeout 20m ./tests/compat
+	$(INTEGRATION_TEST) -v -timeout 20m -run '^TestEachReleaseBuilds$$' ./tests/suites/compat
+	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -timeout 20m ./tests/suites/compat
 
 integration-chaos: servers
-	$(INTEGRATION_TEST) -v -timeout 40m ./tests/chaos
+	$(INTEGRATION_TEST) -v -timeout 40m ./tests/suites/chaos
 
 .PHONY: servers
 servers:
 	tests/broker/kafka.sh fetch
 	tests/s3test/versitygw.sh
-	tests/registry/registry.sh fetch
-	tests/debezium/debezium.sh fetch
+	tests/suites/registry/registry.sh fetch
+	tests/suites/debezium/debezium.sh fetch
 	tests/postgrestest/postgres.sh fetch
 	tests/duckdbtest/duckdb.sh
 
@@ -144,13 +144,13 @@ TEST_ON_OLD_KAFKA = $(GO) test -count=1 -v -timeout 5m -tags integration
 integration-old: export WEIR_BROKER_ARCHIVE = no
 integration-old: ## kill-and-count on the oldest Kafka that exactly_once supports, and the refusal of the release before it
 	KAFKA_VERSION=$(OLDEST_KAFKA) tests/broker/kafka.sh fetch
-	KAFKA_VERSION=$(OLDEST_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKillAndCount$$' ./tests/chaos & oldest=$$!; \
-	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/chaos ./txsink; refused=$$?; \
+	KAFKA_VERSION=$(OLDEST_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKillAndCount$$' ./tests/suites/chaos & oldest=$$!; \
+	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/suites/chaos ./txsink; refused=$$?; \
 	wait $$oldest && exit $$refused
 
 .PHONY: flink-test
-flink-test: ## checks the rows in tests/sql/testdata/flink on a real Flink; RECORD=1 records them; needs Java 17 and Maven
-	$(GO) test -count=1 -v -timeout 30m -tags flink -run '^TestFlink' ./tests/sql $(if $(RECORD),-rewrite)
+flink-test: ## checks the rows in tests/suites/sql/testdata/flink on a real Flink; RECORD=1 records them; needs Java 17 and Maven
+	$(GO) test -count=1 -v -timeout 30m -tags flink -run '^TestFlink' ./tests/suites/sql $(if $(RECORD),-rewrite)
 
 .PHONY: deploy-test $(DEPLOY_TESTS)
 deploy-test: ## the next five targets, three at a time; they install their tools with micromamba and apt
@@ -158,19 +158,19 @@ deploy-test: ## the next five targets, three at a time; they install their tools
 
 DEPLOY_TEST = $(GO) test -count=1 -v -timeout 20m -parallel 4 -tags deploy
 compose-test: ## deploy/compose under kills and an upgrade, as local processes; COMPOSE_ENGINE=docker uses containers
-	$(DEPLOY_TEST) ./tests/compose
+	$(DEPLOY_TEST) ./tests/suites/deploy/compose
 
 kubernetes-test: ## the Helm chart and the sidecar patch, on a real kube-apiserver
-	$(DEPLOY_TEST) ./tests/kubernetes
+	$(DEPLOY_TEST) ./tests/suites/deploy/kubernetes
 
 web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLUTE/DIR keeps pictures
-	$(DEPLOY_TEST) ./tests/web
+	$(DEPLOY_TEST) ./tests/suites/deploy/web
 
 monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scrapes running jobs
-	$(DEPLOY_TEST) ./tests/monitoring
+	$(DEPLOY_TEST) ./tests/suites/deploy/monitoring
 
 release-test: ## builds this platform's archive, deb and image, and runs the demo from them; checks the unit and the workflows
-	$(DEPLOY_TEST) ./tests/release
+	$(DEPLOY_TEST) ./tests/suites/deploy/release
 
 # GORELEASER has options for goreleaser, and DIST must be the directory that its configuration names.
 DIST := dist
@@ -189,12 +189,12 @@ SEED ?= 1
 .PHONY: chaos
 chaos: ## a long run of faults against a job on three brokers; FAULTS=, SEED= and ONLY=word choose how many and which, ALIGNMENT=unaligned how barriers align
 	tests/broker/kafka.sh fetch
-	FAULTS=$(FAULTS) SEED=$(SEED) ONLY=$(ONLY) ALIGNMENT=$(ALIGNMENT) BROKERS=3 ROUNDS=5 LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 12h -tags integration ./tests/chaos
+	FAULTS=$(FAULTS) SEED=$(SEED) ONLY=$(ONLY) ALIGNMENT=$(ALIGNMENT) BROKERS=3 ROUNDS=5 LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 12h -tags integration ./tests/suites/chaos
 
 ROUNDS ?= 200
 .PHONY: sim
 sim: ## a long run of faults against three instances in one process; SEED= and ROUNDS= choose which and how many
-	SEED=$(SEED) ROUNDS=$(ROUNDS) $(GO) test -count=1 -race -v -timeout 12h -run 'TestSimulation|TestTheHistory' ./tests/sim
+	SEED=$(SEED) ROUNDS=$(ROUNDS) $(GO) test -count=1 -race -v -timeout 12h -run 'TestSimulation|TestTheHistory' ./tests/suites/sim
 
 .PHONY: metamorphic
 metamorphic: ## random operations on keyed state, whose answers no option may change; SEED= and ROUNDS= choose which and how many
@@ -212,7 +212,7 @@ PAUSE ?= 30
 .PHONY: cluster
 cluster: ## three instances on a real Kafka: kills, a pause, a rolling restart, and how long there was no commit
 	tests/broker/kafka.sh fetch
-	KILLS=$(KILLS) STATE_MB=$(STATE_MB) RATE=$(RATE) PAUSE=$(PAUSE) LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 2h -tags integration -run 'TestFailover|TestFault15|TestRollingRestart' ./tests/chaos
+	KILLS=$(KILLS) STATE_MB=$(STATE_MB) RATE=$(RATE) PAUSE=$(PAUSE) LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 2h -tags integration -run 'TestFailover|TestFault15|TestRollingRestart' ./tests/suites/chaos
 
 W ?=
 REPEAT ?= 3
@@ -262,7 +262,7 @@ bench-guard: ## what a record costs on each hot path, against the least that it 
 .PHONY: bench-postgres
 bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY and Debezium's JDBC sink; the machine should be idle
 	$(GO) test -tags integration -run '^$$' -bench AgainstCopy -benchtime 1000000x -count 3 ./topology/internal/destinations/postgres/pgsink
-	$(GO) test -tags integration -run '^$$' -bench Upserts -benchtime 3x ./tests/debezium
+	$(GO) test -tags integration -run '^$$' -bench Upserts -benchtime 3x ./tests/suites/debezium
 
 .PHONY: bench-reads
 bench-reads: ## latency of state reads at an instance that does not own the keys, under load; the machine should be idle

@@ -8,7 +8,7 @@ import (
 )
 
 // TestReplicationIsNotPipelined, for the library's pipeline can hang; see start. Without it a stop
-// of a deposed leader hangs once in some hundred times, which the histories of tests/sim show.
+// of a deposed leader hangs once in some hundred times, which the histories of tests/suites/sim show.
 func TestReplicationIsNotPipelined(t *testing.T) {
 	c := started(t, 1)
 	_, in := c.leader()

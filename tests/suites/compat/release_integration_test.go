@@ -1,0 +1,189 @@
+//go:build integration
+
+package compat
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// release is a commit whose interface and stored data the working tree must keep.
+type release struct {
+	commit string
+	// commands is the directory of the release's commands and of its starter.yaml.
+	commands string
+	// reference is the directory of the release's pages on metrics and functions.
+	reference string
+	// operators lists the files of testdata whose operators the release adds to verbs.yaml.
+	operators []string
+	// scripts names the scripts of testdata/sql that the release runs, and that write only to topics.
+	scripts []string
+	// probe lists the files of testdata/probe that compile with the release.
+	probe []string
+	// removals check that the tests notice a removal from this release.
+	removals []removal
+
+	once sync.Once
+	tree *tree
+	err  error
+}
+
+var (
+	// first has no event time, no verb with state other than aggregate, no revisions, no SDK and no chart.
+	first = &release{
+		commit: "3763dbf", commands: "cmd/sidecar", reference: "docs", removals: firstRemovals,
+		probe: []string{"probe/main.go"},
+	}
+	// second has no SQL, no state in form 2, and no sinks for PostgreSQL and files.
+	second = &release{
+		commit: "049076b", commands: "internal/cli", reference: "docs", removals: secondRemovals,
+		probe: []string{"probe/main.go", "probe/second.go"},
+	}
+
+	// sqlReleases are the releases after second, oldest first. Add a new release here.
+	sqlReleases = []*release{{
+		commit: "23b9540", commands: "internal/cli", reference: "docs/reference", removals: thirdRemovals,
+		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go"},
+		operators: []string{"verbs_third.yaml"},
+		scripts:   []string{"defaults", "settings"},
+	}, {
+		commit: "d4beb77", commands: "internal/cli", reference: "docs/reference", removals: fourthRemovals,
+		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go", "probe/fourth.go"},
+		operators: []string{"verbs_third.yaml", "verbs_fourth.yaml"},
+		scripts:   []string{"defaults", "settings", "fourth"},
+	}}
+	// sinceFourth are the releases with checkpoint topics and retries.
+	sinceFourth = sqlReleases[1:]
+	newest      = sqlReleases[len(sqlReleases)-1]
+
+	// laterReleases are the releases after first.
+	laterReleases = append([]*release{second}, sqlReleases...)
+
+	releases = append([]*release{first}, laterReleases...)
+)
+
+// forEach runs a parallel subtest for each release.
+func forEach(t *testing.T, list []*release, test func(*testing.T, *release)) {
+	for _, r := range list {
+		t.Run(r.commit, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+func (r *release) hasSQL() bool { return slices.Contains(sqlReleases, r) }
+
+// source returns the directory of the release's source code.
+func (r *release) source() string {
+	// The build cache of Go only helps if the source has the same path in every run.
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = scratch
+	}
+	return filepath.Join(cache, "weir", r.version())
+}
+
+// version is the version that the release's binary reports in these tests.
+func (r *release) version() string { return "released-" + r.commit }
+
+// trees returns the release and the working tree. It builds each of them once.
+func (r *release) trees(t *testing.T) (released, current *tree) {
+	t.Helper()
+	r.once.Do(func() {
+		r.tree = &tree{dir: r.source()}
+		if r.err = r.extract("../../..", r.tree.dir); r.err == nil {
+			r.err = r.buildOnce(r.tree, mainPackage)
+		}
+	})
+	must(t, r.err)
+	current, err := currentTree()
+	must(t, err)
+	return r.tree, current
+}
+
+// buildOnce gives t, a tree of the release, the binary of a package. Later runs reuse that binary.
+func (r *release) buildOnce(t *tree, path string) error {
+	inputs := sha256.New()
+	for _, file := range slices.Sorted(maps.Values(t.replaced)) {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		inputs.Write(content)
+	}
+
+	name := fmt.Sprintf("weir-%s-%.4x", r.version(), inputs.Sum(nil))
+	t.weir = filepath.Join(filepath.Dir(r.source()), "released-binaries", name)
+	if _, err := os.Stat(t.weir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	partial := fmt.Sprintf("%s.%d", t.weir, os.Getpid())
+	if err := t.link(path, r.version(), partial); err != nil {
+		return err
+	}
+	return os.Rename(partial, t.weir)
+}
+
+// extract writes the source of the release into dir, unless an earlier run has done so.
+func (r *release) extract(repository, dir string) error {
+	if _, err := output(repository, "git", "cat-file", "-e", r.commit+"^{commit}"); err != nil {
+		return fmt.Errorf("the compatibility tests need commit %s, which this checkout does not have; in a "+
+			"shallow clone run git fetch --unshallow: %w", r.commit, err)
+	}
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
+		return err
+	}
+	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(partial)
+	archive := filepath.Join(scratch, r.version()+".tar")
+	if _, err := output(repository, "git", "archive", "--output", archive, r.commit); err != nil {
+		return err
+	}
+	if _, err := output(partial, "tar", "-xf", archive); err != nil {
+		return err
+	}
+	if err := os.Rename(partial, dir); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
+}
+
+// TestEachReleaseBuilds also runs alone before the other tests. With an empty cache, the builds would
+// take the processors from jobs that have deadlines.
+func TestEachReleaseBuilds(t *testing.T) {
+	t.Parallel()
+	for _, r := range releases {
+		t.Log("building", r.commit)
+		released, _ := r.trees(t)
+		if got := string(released.run(t, "version")); !strings.Contains(got, r.version()) {
+			t.Errorf("release %s reports %s", r.commit, got)
+		}
+	}
+}
+
+func TestMissingHistoryIsExplained(t *testing.T) {
+	repository := t.TempDir()
+	_, err := output(repository, "git", "init")
+	must(t, err)
+	if err := first.extract(repository, t.TempDir()); err == nil ||
+		!strings.Contains(err.Error(), "git fetch --unshallow") {
+		t.Errorf("got %v, want advice to fetch the history", err)
+	}
+}

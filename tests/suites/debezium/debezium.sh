@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# Provides Debezium's connector for tests. Kafka Connect listens on loopback only.
+#
+#   debezium.sh fetch             put the jars into the cache (Maven)
+#   debezium.sh connect FILE...   run Kafka Connect with the properties of a worker and its connectors,
+#                                 until standard input ends; the log goes to standard error
+#
+# Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
+# With WEIR_JDBC_SINK=1, Kafka Connect also has the JDBC sink, and the JVM is set up for a benchmark.
+set -euo pipefail
+
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+cache=${WEIR_CACHE:-$here/../../../.cache}
+mkdir -p "$cache"
+cache=$(cd "$cache" && pwd)
+lib=$cache/debezium-$(cksum <"$here/pom.xml" | cut -d' ' -f1)
+quick_java=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
+java_options=("${quick_java[@]}" -Xmx384m) profile='!jdbc'
+if [ -n "${WEIR_JDBC_SINK:-}" ]; then
+	lib=$lib-jdbc java_options=(-XX:+UseParallelGC -Xms2g -Xmx2g) profile=jdbc
+fi
+
+fail() {
+	echo "debezium.sh: $*" >&2
+	exit 1
+}
+
+fetch_jars() (
+	flock 9
+	[ ! -d "$lib" ] || exit 0
+	command -v mvn >/dev/null || fail "mvn is missing: install Java 17 or newer and Maven"
+	echo "debezium.sh: fetching Kafka Connect and Debezium into $lib" >&2
+	rm -rf "$lib.part"
+	MAVEN_OPTS="${quick_java[*]} ${MAVEN_OPTS:-}" mvn -q -B -P "$profile" -f "$here/pom.xml" dependency:copy-dependencies \
+		-DincludeScope=runtime -DoutputDirectory="$lib.part" >&2 || fail "Maven could not fetch Debezium"
+	mv "$lib.part" "$lib"
+) 9>"$cache/debezium.lock"
+
+connect() {
+	fetch_jars
+	java "${java_options[@]}" -Duser.timezone=GMT -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -cp "$lib/*" \
+		org.apache.kafka.connect.cli.ConnectStandalone "$@" >&2 </dev/null &
+	pid=$!
+	trap 'kill -KILL "$pid" 2>/dev/null; wait "$pid" 2>/dev/null || true' EXIT
+	cat >/dev/null
+}
+
+case ${1:-} in
+fetch) fetch_jars ;;
+connect) "$@" ;;
+*)
+	sed -n '2,/^set -/{/^set -/d;s/^# \{0,1\}//;p}' "${BASH_SOURCE[0]}"
+	exit 2
+	;;
+esac
