@@ -1,10 +1,10 @@
 package topology
 
-import "github.com/weirstream/weir/topology/internal/compile/rewrite"
+import "github.com/weirstream/weir/topology/internal/compile/dag"
 
 // Explanation describes the columns, the key and the order of each stream, and what the optimizer's
 // rules did. Its wording may change between releases.
-type Explanation = rewrite.Explanation
+type Explanation = dag.Explanation
 
 // Explain returns the explanation that "weir plan" prints.
 func (g *Graph) Explain() Explanation { return g.inner().Explanation }

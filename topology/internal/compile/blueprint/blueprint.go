@@ -169,7 +169,7 @@ func Of(g *dag.Graph) *Blueprint {
 		b.pickers = append(b.pickers, columnPickers(&g.Operators[i])...)
 	}
 	for i := range b.Operators {
-		b.Operators[i].Kept = g.Logical.Marks(b.Operators[i].Name).Stored
+		b.Operators[i].Kept = g.Marks[b.Operators[i].Name].Stored
 	}
 	noteSortedCopies(b, g)
 	for i := range g.Sinks {

@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -58,7 +57,7 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 			Name: o.Name + "." + a.Text, From: []string{o.Name}, Verb: "branch", Does: "take the branch " + a.Text,
 			In: shape, Out: shape, New: SelectSide(uint8(i + 1)),
 		}}
-		node.Op = logical.Filter
+		node.Op = dag.Filter
 		c.streams[node.Name] = &shape
 		c.graph.AddOperator(node)
 	}

@@ -51,7 +51,6 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
-	c.graph.Logical = logicalPlan(c.graph)
 	c.markUnreadColumns()
 	c.skipUnreadFields()
 	followChangeEvents(c.graph)
@@ -60,7 +59,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	options := rewrite.Options{
 		NoRules: spec.NoRules, PruneState: spec.PruneState || spec.PruneTables, PruneTables: spec.PruneTables,
 	}
-	c.graph.Explanation = rewrite.Apply(c.graph.Logical, options)
+	rewrite.Apply(c.graph, options)
 	shortcut.Offer(c.graph, options)
 	return c.graph, nil
 }
@@ -174,7 +173,7 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 		case shape == nil:
 			shape = in
 		default:
-			both := merge(shape, in)
+			both := dag.MergeShapes(shape, in)
 			if both == nil {
 				c.fault(fmt.Sprintf("%s.from[%d]", path, i),
 					"%s has %v, and %s has %v; expected the same fields in the same order: align them with a map",
@@ -218,44 +217,4 @@ func (c *compilation) input(path, name string) *format.Shape {
 		c.fault(path, "there is no source or operator called %q%s", name, nearest.Hint(name, c.known))
 	}
 	return c.streams[name]
-}
-
-// merge returns the shape of the union of two streams, or nil if they are incompatible.
-func merge(a, b *format.Shape) *format.Shape {
-	both := *a
-	both.Types = a.Types.Or(b.Types)
-	if a.Same(b) {
-		return &both
-	}
-	both.By, both.Made = a.EitherBy(b), dag.Either(a, b)
-	both.Objects = commonObjects(a, b)
-	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table
-	if a.Key != b.Key {
-		both.Key = row.Column{}
-	}
-	if a.Format != b.Format {
-		return nil
-	}
-	if a.Format == format.JSON {
-		both.Fields.Columns = slices.DeleteFunc(slices.Clone(a.Fields.Columns),
-			func(column row.Column) bool { return !slices.Contains(b.Fields.Columns, column) })
-		return &both
-	}
-	if !slices.Equal(a.Fields.Columns, b.Fields.Columns) {
-		return nil
-	}
-	return &both
-}
-
-// commonObjects returns the objects that both shapes have. One whose members differ may have any.
-func commonObjects(a, b *format.Shape) map[string]row.Schema {
-	objects := map[string]row.Schema{}
-	for path, members := range a.Objects {
-		if other, ok := b.Objects[path]; ok && slices.Equal(members.Columns, other.Columns) {
-			objects[path] = members
-		} else if ok {
-			objects[path] = row.Schema{}
-		}
-	}
-	return objects
 }

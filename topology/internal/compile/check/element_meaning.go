@@ -6,7 +6,6 @@ import (
 	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -20,11 +19,11 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 		return
 	}
 	switch p, before := node.Expressions[0].Program, v.graph.Operator(node.From[0]); {
-	case node.Op == logical.Unnest:
+	case node.Op == dag.Unnest:
 		for field, source := range node.Scope.UnnestSources(p) {
 			made[field] = field + " of UNNEST from " + node.MeaningOf(source)
 		}
-	case node.Op == logical.Project && before != nil && before.Op == logical.TopN && isFirstElement(p.Scalar().Root):
+	case node.Op == dag.Project && before != nil && before.Op == dag.TopN && isFirstElement(p.Scalar().Root):
 		for _, c := range before.In.Fields.Columns {
 			made[c.Name] = "top of " + dag.Meaning(&before.In, c.Name)
 		}
@@ -35,7 +34,7 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 // the graph has compiler.trace_elements.
 func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
 	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
-	if !g.Settings.TraceElements || o.Op != logical.TopN || slices.ContainsFunc(g.Sinks, writes) {
+	if !g.Settings.TraceElements || o.Op != dag.TopN || slices.ContainsFunc(g.Sinks, writes) {
 		return o.NeededColumns(side)
 	}
 
@@ -58,7 +57,7 @@ func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.
 
 // unpacksRow reports whether a reader of a top only makes one ranked row the value of its record.
 func unpacksRow(o *dag.OperatorNode) bool {
-	if o.Op != logical.Project || len(o.Expressions) != 1 || o.Out.Format != format.JSON || o.KeepsFields() {
+	if o.Op != dag.Project || len(o.Expressions) != 1 || o.Out.Format != format.JSON || o.KeepsFields() {
 		return false
 	}
 

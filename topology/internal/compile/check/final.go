@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -27,7 +26,7 @@ func (c *compilation) requireTablesForFinalRows() {
 		}
 	}
 	for i := range c.graph.Operators {
-		if o := &c.graph.Operators[i]; o.Op != logical.Project || o.Rows == nil {
+		if o := &c.graph.Operators[i]; o.Op != dag.Project || o.Rows == nil {
 			refuse(o.Name, o.Inputs())
 		}
 	}

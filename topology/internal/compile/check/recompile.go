@@ -21,7 +21,7 @@ func checkedSpec(o written.OperatorSpec, checked verb.Arg) *written.OperatorSpec
 
 // Recompile compiles the operators of g with other spellings, and returns nil if that fails. The
 // result has no sinks. It shares the compiled sources with g, so no schema is loaded again. It also
-// shares the logical plan, which tells the columns that the job will store. The readers of an omitted
+// shares the marks, which tell the columns that the job will store. The readers of an omitted
 // operator, which must have one input, read that input.
 func Recompile(g *dag.Graph, list []Respelling, omitted ...string) *dag.Graph {
 	texts := map[string]string{}
@@ -31,7 +31,7 @@ func Recompile(g *dag.Graph, list []Respelling, omitted ...string) *dag.Graph {
 	c := compilation{
 		spec: written.Spec{Job: g.Job, SkipSecrets: true},
 		graph: &dag.Graph{
-			Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs, Logical: g.Logical, TextLimit: g.TextLimit,
+			Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs, Marks: g.Marks, TextLimit: g.TextLimit,
 		},
 		streams: map[string]*format.Shape{},
 	}

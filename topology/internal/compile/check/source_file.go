@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/filetable"
@@ -106,7 +105,7 @@ func (c *compilation) onlyJoined(source string) bool {
 		"use weir dev or weir produce"
 	faults := len(c.faults)
 	for _, o := range c.spec.Operators {
-		joins := slices.ContainsFunc(o.Args, func(a verb.Arg) bool { return dag.OpOf(a.Name) == logical.Join })
+		joins := slices.ContainsFunc(o.Args, func(a verb.Arg) bool { return dag.OpOf(a.Name) == dag.Join })
 		if slices.Contains(o.From, source) || !joins && slices.Contains(c.graph.Verbs.InputsOf(o), source) {
 			c.fault("operators."+o.Name+".from", message, source)
 		}

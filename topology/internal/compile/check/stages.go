@@ -2,7 +2,6 @@ package check
 
 import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -14,7 +13,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	node, compiled := v.node, &v.node.Compiled
 	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
 	node.Out.Table = node.PassesTable()
-	sorts := node.Keyed || node.Op == logical.Filter && ordering.InEventTime(o.Args)
+	sorts := node.Keyed || node.Op == dag.Filter && ordering.InEventTime(o.Args)
 	if sorts && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
 		in := node.In
 		in.By = node.Out.By

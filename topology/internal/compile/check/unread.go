@@ -6,7 +6,6 @@ import (
 	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -19,21 +18,20 @@ func (c *compilation) markUnreadColumns() {
 	if c.keepsDeadLetters() {
 		return // a dead letter holds the operator's whole input value
 	}
-	plan := c.graph.Logical
-	required := plan.Require(func(n *logical.Node, _ int) (columns needed.Columns) {
-		for _, e := range n.Exprs {
+	needs := c.graph.Needs(func(o *dag.OperatorNode, _ int, results needed.Columns) (columns needed.Columns) {
+		for _, e := range evaluated(o) {
 			columns = columns.With(e.Names()...)
 		}
-		if n.Whole || n.Op == logical.Union || columns.Has(dag.WholeValue) { // merged rows must be alike
+		if len(o.From) > 1 || columns.Has(dag.WholeValue) { // merged rows must be alike
 			return needed.All()
 		}
-		return columns
+		return columns.Union(carried(o, results))
 	})
 	for _, o := range c.graph.Operators {
-		if out := o.Compiled.Output; out == nil || !out.Prune {
+		if out := o.Compiled.Output; out == nil || !out.Prune || o.Rows != nil {
 			continue
 		}
-		read := required[plan.Node(o.Name)].Results
+		read := needs[o.Name]
 		for i := range o.Out.Fields.Columns {
 			column := &o.Out.Fields.Columns[i]
 			column.Unread = (column.Type == row.String || column.Type == row.Any) && !read.Has(column.Name)
@@ -44,23 +42,42 @@ func (c *compilation) markUnreadColumns() {
 // skipUnreadFields lets each source with a schema decode only the fields that are read. A dead letter
 // needs all fields, and only the chain of the sources can decode them afterwards.
 func (c *compilation) skipUnreadFields() {
-	plan, deadLetters := c.graph.Logical, c.keepsDeadLetters()
-	required := plan.Require(func(n *logical.Node, _ int) needed.Columns {
-		if leavesChain := n.Keyed || n.Async || n.Op == logical.Union; n.Whole || deadLetters && leavesChain {
+	deadLetters := c.keepsDeadLetters()
+	needs := c.graph.Needs(func(o *dag.OperatorNode, _ int, results needed.Columns) needed.Columns {
+		if leavesChain := o.Keyed || o.Compiled.Async || len(o.From) > 1; deadLetters && leavesChain {
 			return needed.All()
 		}
-		return withFields(needed.Columns{}, n.Exprs)
+		return withFields(carried(o, results), evaluated(o)...)
 	})
 	for _, s := range c.graph.Sources {
-		n := plan.Node(s.Name)
-		if names := withFields(required[n].Results, n.Exprs).Names(); names != nil && s.Decoding.CanSkip() {
+		read := needs[s.Name]
+		if time := s.Extraction.Program; time != nil {
+			read = withFields(read, time)
+		}
+		if names := read.Names(); names != nil && s.Rows == nil && s.Decoding.CanSkip() {
 			s.Decoding.Fields, s.Decoding.Completes = names, deadLetters
 		}
 	}
 }
 
+// evaluated returns the expressions of the key change and the verb of o.
+func evaluated(o *dag.OperatorNode) []*expression.Program {
+	return slices.DeleteFunc(o.Programs(), func(p *expression.Program) bool { return p == nil })
+}
+
+// carried returns the columns of its input that o stores, or passes on to readers that need results.
+func carried(o *dag.OperatorNode, results needed.Columns) needed.Columns {
+	switch passes := o.Compiled.PassesValues; {
+	case o.TakesWholeValues(), o.Order != nil, passes && o.Rows != nil:
+		return needed.All()
+	case passes:
+		return results
+	}
+	return needed.Columns{}
+}
+
 // withFields returns columns with the fields that the expressions read.
-func withFields(columns needed.Columns, exprs []*expression.Program) needed.Columns {
+func withFields(columns needed.Columns, exprs ...*expression.Program) needed.Columns {
 	for _, e := range exprs {
 		for _, input := range e.Inputs() {
 			if input == dag.WholeValue {

@@ -15,6 +15,8 @@ type Demand struct {
 	Columns needed.Columns
 	// Stamps is true if a keyed step orders the records by their stamps.
 	Stamps bool
+	// KeepsStamps is true if the records reach code that may keep a stamp beyond its batch.
+	KeepsStamps bool
 	// Order is true if a step relies on the changes of tables being made in the order of time.
 	Order bool
 	// Expiry is true if an operator removes state by an estimated watermark.
@@ -62,6 +64,7 @@ func (g *Graph) Complete() {
 	g.addSortingStages()
 	g.findNeededColumns()
 	g.placeOrder()
+	g.findOrderedStreams()
 	g.placeValidation()
 }
 
@@ -69,6 +72,7 @@ func (g *Graph) Complete() {
 func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	c := &o.Compiled
 	d.Stamps = d.Stamps || o.In.Timed && (o.ByKey() || o.NeedsStamps())
+	d.KeepsStamps = d.KeepsStamps || o.KeepsStamps()
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
 	d.Sorted = d.Sorted || o.Demand.Sorted || hasTTL
 	d.Order = d.Order || o.needsOrder(side)
@@ -95,31 +99,15 @@ func (o *OperatorNode) PassesTombstones() bool { return o.Compiled.Tables == ver
 // NeedsStamps reports whether the results of the verb of o need stamps.
 func (o *OperatorNode) NeedsStamps() bool { return o.Out.Timed && (o.Rows != nil || o.Demand.Stamps) }
 
+// KeepsStamps reports whether the verb of o or a reader may keep a stamp beyond its batch.
+func (o *OperatorNode) KeepsStamps() bool {
+	return o.Op == Extension || o.Compiled.Async || o.Demand.KeepsStamps
+}
+
 // findNeededColumns sets Demand.Columns of all streams.
 func (g *Graph) findNeededColumns() {
-	const sinks = "" // one node stands for all of them
-	nodes, inputs := []string{sinks}, map[string][]string{}
-	for i := range g.Sinks {
-		inputs[sinks] = append(inputs[sinks], g.Sinks[i].From...)
-	}
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		nodes = append(nodes, o.Name)
-		inputs[o.Name] = slices.Concat(o.InputsBySide()...)
-	}
-
-	reads := func(name string, input int, results needed.Columns) needed.Columns {
-		switch o := g.Operator(name); {
-		case name == sinks:
-			return needed.All()
-		case input < len(o.From):
-			return o.columnsFor(verb.Left, results)
-		default:
-			return o.columnsFor(verb.Right, results)
-		}
-	}
-	for name, need := range needed.Walk(nodes, func(name string) []string { return inputs[name] }, reads) {
-		g.Stream(name).Demand.Columns = need.Results
+	for name, columns := range g.Needs((*OperatorNode).columnsFor) {
+		g.Stream(name).Demand.Columns = columns
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -17,7 +16,7 @@ func (o *OperatorNode) DeletesExcusedRows() bool {
 // SplitsExcusedRows reports whether o computes a key for joins that can fail, and has other readers
 // too. Only the joins may then get the deletions of change.LiftExcused.
 func (o *OperatorNode) SplitsExcusedRows() bool {
-	if o.Op != logical.Project || !o.ForwardsChanges() || o.Demand.onlyJoins {
+	if o.Op != Project || !o.ForwardsChanges() || o.Demand.onlyJoins {
 		return false
 	}
 	return slices.ContainsFunc(o.Expressions, func(e VerbExpression) bool {
@@ -26,13 +25,13 @@ func (o *OperatorNode) SplitsExcusedRows() bool {
 }
 
 // TakesExcusedRows reports whether o ignores the deletion of a row that it does not have.
-func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == logical.Join || o.projectsForJoins() }
+func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == Join || o.projectsForJoins() }
 
 // addJoinReader is the part of addReader for onlyJoins and joinKeys.
 func (d *Demand) addJoinReader(o *OperatorNode, side int) {
 	d.onlyJoins = (d.onlyJoins || !d.read) && o.TakesExcusedRows()
 
-	if o.Op == logical.Join && o.KeyOf(side) != nil {
+	if o.Op == Join && o.KeyOf(side) != nil {
 		d.joinKeys = d.joinKeys.WithPaths(o.KeyOf(side).Program.Paths()...)
 	}
 	if o.projectsForJoins() {
@@ -43,7 +42,7 @@ func (d *Demand) addJoinReader(o *OperatorNode, side int) {
 
 // projectsForJoins reports whether o computes the rows of a table that only joins read.
 func (o *OperatorNode) projectsForJoins() bool {
-	return o.Op == logical.Project && o.ForwardsChanges() && o.Demand.onlyJoins
+	return o.Op == Project && o.ForwardsChanges() && o.Demand.onlyJoins
 }
 
 // program returns the program that the step runs for e.

@@ -1,7 +1,6 @@
 package dag
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -35,7 +34,7 @@ func (o *OperatorNode) calm(inherited int64) int64 {
 	switch {
 	case !o.Keyed:
 		return inherited
-	case o.Op == logical.Aggregate, o.Op == logical.TopN:
+	case o.Op == Aggregate, o.Op == TopN:
 		return o.Compiled.Traits.Pace.TTL
 	}
 	return 0
@@ -60,7 +59,7 @@ func (g *Graph) addSortingStages() {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		c := &o.Compiled
-		if o.Demand.Sorted && o.Order == nil && o.Op == logical.Aggregate && c.Time == verb.InOrder && !c.EmitsAtBarriers {
+		if o.Demand.Sorted && o.Order == nil && o.Op == Aggregate && c.Time == verb.InOrder && !c.EmitsAtBarriers {
 			in := o.In
 			in.By = o.Out.By
 			o.Order = OrderStage(in, true)

@@ -14,8 +14,6 @@ import (
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
-	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/decode"
@@ -49,9 +47,9 @@ type Graph struct {
 	ExpressionPaths []string
 	// Warnings are those that compiling has found. check.Lint adds the others.
 	Warnings []written.Fault
-	// Logical is the logical plan with the marks of the rules, and Explanation describes it.
-	Logical     *logical.Plan
-	Explanation rewrite.Explanation
+	// Marks has the decisions of the rules, by the name of the step. Explanation describes them.
+	Marks       map[string]Marks
+	Explanation Explanation
 	// Shortcuts are those that an attempt may take.
 	Shortcuts Shortcuts
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
@@ -143,7 +141,7 @@ type OperatorNode struct {
 	// KeyValidation and VerbValidation tell what the key change and the verb validate.
 	KeyValidation, VerbValidation Validation
 	// Op is the kind of node that the verb is registered with.
-	Op logical.Op
+	Op Op
 	// Spec has all arguments in Args. It is nil for a branch, and may hold secrets.
 	Spec *written.OperatorSpec
 	// Compiled is the verb's result, and Expressions are those that the verb compiled in Scope.

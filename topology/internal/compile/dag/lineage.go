@@ -25,6 +25,8 @@ type Lineage struct {
 	Computed, Edited, Rekeyed bool
 	// Tolerant is true if on_error is not fail for some records.
 	Tolerant bool
+	// DeadLetters and LateLetters are true if on_error or on_late writes some records to a topic.
+	DeadLetters, LateLetters bool
 	// Superseding is true if a record may replace an earlier one of its key that has a later time.
 	Superseding bool
 	// FinalTTL is the shortest TTL that makes rows final, in milliseconds, or 0.
@@ -57,6 +59,7 @@ type Identity struct {
 func (g *Graph) AddSource(s SourceNode) {
 	l := &s.Lineage
 	l.Sources, l.Tolerant = []string{s.Name}, s.OnError.Policy != Fail
+	l.DeadLetters, l.LateLetters = s.OnError.writesTopic(), s.OnLate.writesTopic()
 	switch {
 	case s.File != nil: // it sends no records
 	case s.Rows == nil:
@@ -83,6 +86,7 @@ func (g *Graph) AddOperator(o OperatorNode) {
 		Calm:     o.calm(left.Calm),
 	}
 	l := &o.Lineage
+	l.DeadLetters, l.LateLetters = o.deadLetters(both.DeadLetters), both.LateLetters
 	l.Superseding = o.Rows == nil && (left.Superseding || o.Compiled.Supersedes && !o.Out.Timed)
 	if o.Compiled.MakesTable {
 		l.Sources = both.Sources
@@ -132,6 +136,8 @@ func (g *Graph) Merged(streams []string) *Lineage {
 			Edited:      a.Edited || b.Edited,
 			Rekeyed:     a.Rekeyed || b.Rekeyed,
 			Tolerant:    a.Tolerant || b.Tolerant,
+			DeadLetters: a.DeadLetters || b.DeadLetters,
+			LateLetters: a.LateLetters || b.LateLetters,
 			Superseding: a.Superseding || b.Superseding,
 			FinalTTL:    pace.Shortest(a.FinalTTL, b.FinalTTL),
 			Stores:      slices.Concat(a.Stores, b.Stores),
@@ -148,6 +154,22 @@ func StreamPolicy(o *OperatorNode) *ErrorPolicy {
 		return nil
 	}
 	return o.OnError
+}
+
+// writesTopic reports whether p, which may be nil, is dead_letter.
+func (p *ErrorPolicy) writesTopic() bool { return p != nil && p.Policy == DeadLetter }
+
+// deadLetters returns Lineage.DeadLetters for the results of o, given that of its inputs.
+func (o *OperatorNode) deadLetters(inherited bool) bool {
+	if policy := StreamPolicy(o); policy != nil {
+		return policy.writesTopic()
+	}
+	return inherited
+}
+
+// WritesRejected reports whether o may write an input record to a topic for dead letters or late records.
+func (o *OperatorNode) WritesRejected() bool {
+	return o.Lineage.DeadLetters || o.OnError.writesTopic() || o.Compiled.ReportsLate && o.Lineage.LateLetters
 }
 
 // FailsOnError reports whether on_error is fail for every record that reaches o.

@@ -2,9 +2,52 @@ package dag
 
 import (
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/prune"
 	"github.com/weirstream/weir/topology/step"
 )
+
+// Marks are the decisions of package rewrite for one step. A rule removes no step, because a checkpoint
+// may have state or in-flight records for it.
+type Marks struct {
+	// Presorted is true if the input of a step that sorts arrives in order.
+	Presorted bool
+	// LendsStamps is true if the stamps of the results may end with their batch.
+	LendsStamps bool
+	// Keep lists the only columns that a key change passes on, or that another step buffers. It is nil
+	// for all. Otherwise, In is the shape of the step's input.
+	Keep []string
+	In   *format.Shape
+	// IfAligned limits Keep to attempts whose checkpoints store no in-flight records.
+	IfAligned bool
+	// Stored lists, for each input, the only columns that the stored records are sure to have. The
+	// list and its elements are nil for all columns.
+	Stored [][]string
+}
+
+// KeyStep names the step that keys one side of o. It returns "" if there is none.
+func (o *OperatorNode) KeyStep(side int) string {
+	switch {
+	case o.Sides != nil:
+		return o.Name + "." + SideNames[side]
+	case o.Key != nil:
+		return o.Name + "." + RecordKey
+	}
+	return ""
+}
+
+// StepsToVerb names the steps of o that may have Marks, apart from the stage Rows.
+func (o *OperatorNode) StepsToVerb() (names []string) {
+	for side := range o.InputsBySide() {
+		if name := o.KeyStep(side); name != "" {
+			names = append(names, name)
+		}
+	}
+	if o.Order != nil {
+		names = append(names, o.Name+o.Order.Suffix)
+	}
+	return append(names, o.Name)
+}
 
 // pruner returns verb.Context.Prune for a step with the frame f.
 func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
@@ -14,7 +57,7 @@ func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
 	if marks.Keep == nil || marks.IfAligned && !(ctx.Aligned && pays) {
 		return nil
 	}
-	return prune.New(ctx.setup.In, marks.Keep, f)
+	return prune.New(marks.In, marks.Keep, f)
 }
 
 // pruning returns rekey, followed by the removal of unread columns if the step has that mark.

@@ -1,7 +1,6 @@
 package dag
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -55,12 +54,12 @@ func (o *OperatorNode) AnyOrder() bool {
 		return true
 	case c.TwoInputs != nil:
 		two := c.TwoInputs
-		return o.Op == logical.Join && c.MakesTable && !two.ByPair && !two.ReadsVersions && !two.AwaitsTable
-	case o.Op == logical.Extension:
+		return o.Op == Join && c.MakesTable && !two.ByPair && !two.ReadsVersions && !two.AwaitsTable
+	case o.Op == Extension:
 		_, neutral := c.State.(TimeNeutral)
 		return neutral && c.MakesTable
 	}
-	return o.In.Table || o.Op == logical.TopN && !o.expires()
+	return o.In.Table || o.Op == TopN && !o.expires()
 }
 
 // ordersOnDemand reports whether o has order: on_demand.

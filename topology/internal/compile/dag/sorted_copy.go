@@ -3,7 +3,6 @@ package dag
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -41,7 +40,7 @@ func (o *OperatorNode) mayRunTwice() bool {
 	if o.Pace.Fixed || o.Branch || len(o.Compiled.Branches) > 0 || o.Compiled.Async {
 		return false
 	}
-	return o.AnyOrder() || !o.waits() && o.Op != logical.Extension
+	return o.AnyOrder() || !o.waits() && o.Op != Extension
 }
 
 // paceOperator completes the Pace of o, whose inputs have theirs.

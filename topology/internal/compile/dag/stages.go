@@ -6,7 +6,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -108,4 +107,4 @@ func (o *OperatorNode) UsesWatermarks() bool {
 func (o *OperatorNode) PassesTable() bool { return o.In.Table && o.Compiled.Tables == verb.RowByRow }
 
 // ExpandsTable reports whether the verb of o turns each row of a table into several rows.
-func (o *OperatorNode) ExpandsTable() bool { return o.PassesTable() && o.Op == logical.Unnest }
+func (o *OperatorNode) ExpandsTable() bool { return o.PassesTable() && o.Op == Unnest }

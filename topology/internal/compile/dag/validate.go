@@ -5,7 +5,6 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -72,9 +71,8 @@ type StepSetup struct {
 	Validation Validation
 	// Objects is true for each source whose values must be objects. It is nil if none must.
 	Objects []bool
-	// Marks are those of the rules. In is the shape of the input of a step with marks.
-	Marks logical.Marks
-	In    *format.Shape
+	// Marks are those of the rules.
+	Marks Marks
 	// General makes the step take the general path for all records.
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.

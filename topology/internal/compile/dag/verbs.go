@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/topology/aggregate"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
@@ -39,34 +38,34 @@ import (
 // registration is a built-in verb with its kind of node in the logical plan.
 type registration struct {
 	verb verb.Verb
-	op   logical.Op
+	op   Op
 }
 
 // registrations lists the verbs of every binary, in the order of the reference page.
 func registrations(functions []invoke.Function) []registration {
 	aggregation := windowed.Extend(aggregate.Verb())
 	return []registration{
-		{filter.Verb(), logical.Filter},
-		{mapping.Verb(), logical.Project},
-		{set.Verb(), logical.Project},
-		{flatmap.Verb(), logical.Unnest},
-		{route.Verb(), logical.Filter},
-		{merge.Verb(), logical.Extension},
-		{aggregation, logical.Aggregate},
-		{deduplicate.Verb(), logical.Deduplicate},
-		{match.Verb(), logical.Extension},
-		{join.Verb(), logical.Join},
-		{lookup.Verb(), logical.Extension},
-		{top.Verb(), logical.TopN},
-		{lastrow.Verb(), logical.Extension},
-		{mapping.OnceVerb(), logical.Extension},
-		{over.Verb(), logical.Extension},
-		{sessions.Verb(), logical.Extension},
-		{windowrows.Verb(), logical.Extension},
-		{retime.Verb(), logical.Extension},
-		{process.Verb(functions, &aggregation), logical.Extension},
-		{call.Verb(&aggregation), logical.Extension},
-		{call.ApplyVerb(functions), logical.Extension},
+		{filter.Verb(), Filter},
+		{mapping.Verb(), Project},
+		{set.Verb(), Project},
+		{flatmap.Verb(), Unnest},
+		{route.Verb(), Filter},
+		{merge.Verb(), Extension},
+		{aggregation, Aggregate},
+		{deduplicate.Verb(), Deduplicate},
+		{match.Verb(), Extension},
+		{join.Verb(), Join},
+		{lookup.Verb(), Extension},
+		{top.Verb(), TopN},
+		{lastrow.Verb(), Extension},
+		{mapping.OnceVerb(), Extension},
+		{over.Verb(), Extension},
+		{sessions.Verb(), Extension},
+		{windowrows.Verb(), Extension},
+		{retime.Verb(), Extension},
+		{process.Verb(functions, &aggregation), Extension},
+		{call.Verb(&aggregation), Extension},
+		{call.ApplyVerb(functions), Extension},
 	}
 }
 
@@ -84,13 +83,13 @@ var (
 )
 
 // OpOf returns the kind of node that the verb with the given name is registered with.
-func OpOf(name string) logical.Op {
+func OpOf(name string) Op {
 	for _, r := range sharedRegistrations() {
 		if r.verb.Name == name {
 			return r.op
 		}
 	}
-	return logical.Extension
+	return Extension
 }
 
 // RekeyVerb is the verb that gives a table the key of a sink.

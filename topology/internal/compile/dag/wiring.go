@@ -34,7 +34,7 @@ func policyOf(p *ErrorPolicy) any {
 // because their marks hold only for the graph as it was compiled.
 func (g *Graph) Rewire() {
 	sources, operators := g.Sources, g.Operators
-	g.Sources, g.Operators, g.Logical, g.Edited = nil, nil, nil, true
+	g.Sources, g.Operators, g.Marks, g.Edited = nil, nil, nil, true
 	g.Shortcuts = nil
 	for _, s := range sources {
 		s.Stream = Stream{}

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/check"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/spelling"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/verb"
@@ -25,7 +24,7 @@ func formulasOf(o *dag.OperatorNode) (formulas []verb.Arg) {
 	}
 
 	section := verb.Arg{Items: o.Spec.Args}.Get(o.Verb)
-	if o.Op == logical.Aggregate {
+	if o.Op == dag.Aggregate {
 		return section.Items
 	}
 	if state, ok := o.Compiled.State.(formulaState); ok {

@@ -1,101 +1,157 @@
 package rewrite
 
 import (
-	"fmt"
-	"strings"
-
-	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// Explanation describes a logical plan and what the rules did to it. It is neither stored nor
-// compared between instances, so its wording may change.
-type Explanation struct {
-	Streams []Stream `json:"streams"`
-	Rules   []Note   `json:"rules"`
-	// RulesOff is true with optimizer.rules: false.
-	RulesOff bool `json:"rules_off,omitempty"`
+// results is what later lines of an explanation need to know about the results of a step.
+type results struct {
+	step  string
+	table bool
+	// origin names the step that first had the values of a field, and its name there, as in bids.price.
+	origin func(field string) string
 }
 
-// Stream describes the results of one node.
-type Stream struct {
-	Name    string   `json:"name"`
-	Op      string   `json:"op"`
-	From    []string `json:"from,omitempty"`
-	Format  string   `json:"format"`
-	Columns []Column `json:"columns,omitempty"`
-	Key     string   `json:"key"`
-	Timed   bool     `json:"event_time"`
-	Ordered bool     `json:"ordered"`
-	Table   bool     `json:"table"`
+// madeBy returns the results of a step that is the origin of all its fields.
+func madeBy(step string) results {
+	return results{step: step, origin: func(field string) string { return step + "." + field }}
 }
 
-// Column describes a column of rows or a declared member of JSON values.
-type Column struct {
-	Name   string `json:"name"`
-	Type   string `json:"type"`
-	Origin string `json:"origin"`
+// through returns r behind a step that passes the values on.
+func (r results) through(step string) results {
+	r.step = step
+	return r
 }
 
-func streams(p *logical.Plan) (list []Stream) {
-	for _, n := range p.Nodes {
-		if n.Op == logical.Sink {
-			continue
+// explainer lists the steps of a graph that change the values, the key or the order of a stream.
+type explainer struct {
+	graph *dag.Graph
+	lines []dag.ExplainedStream
+	// streams has the results of each source and operator, and verbs those of each verb.
+	streams, verbs map[string]results
+}
+
+func explain(g *dag.Graph) []dag.ExplainedStream {
+	e := explainer{graph: g, streams: map[string]results{}, verbs: map[string]results{}}
+	for i := range g.Sources {
+		e.source(&g.Sources[i])
+	}
+	for i := range g.Operators {
+		e.operator(&g.Operators[i])
+	}
+	return e.lines
+}
+
+// add appends the line of one step.
+func (e *explainer) add(op string, out results, shape *format.Shape, ordered bool, from ...results) results {
+	line := dag.ExplainedStream{
+		Name: out.step, Op: op, Format: shape.Format.String(),
+		Key: shape.KeyedBy(), Timed: shape.Timed, Ordered: ordered, Table: out.table,
+	}
+	for _, in := range from {
+		line.From = append(line.From, in.step)
+	}
+	for _, c := range shape.Fields.Columns {
+		t := scalar.Name(scalar.Stored(scalar.At(shape.Types.Value, c.Name), c.Type))
+		line.Columns = append(line.Columns, dag.ExplainedColumn{Name: c.Name, Type: t, Origin: out.origin(c.Name)})
+	}
+
+	e.lines = append(e.lines, line)
+	return out
+}
+
+func (e *explainer) source(s *dag.SourceNode) {
+	out := madeBy(s.Name)
+	out.table = s.File != nil
+	e.add("scan", out, &s.Shape, false)
+	e.streams[s.Name] = e.rows(s.Rows, out, s.Ordered)
+}
+
+// rows adds the stage that stores a table, unless it is nil.
+func (e *explainer) rows(stage *dag.StageNode, in results, ordered bool) results {
+	if stage == nil {
+		return in
+	}
+
+	out := in.through(in.step + stage.Suffix)
+	out.table = true
+	return e.add("materialize", out, &stage.In, ordered, in)
+}
+
+func (e *explainer) operator(o *dag.OperatorNode) {
+	var inputs []results
+	for side := range o.InputsBySide() {
+		inputs = append(inputs, e.input(o, side))
+	}
+	e.verbs[o.Name] = e.add(string(o.Op), resultsOfVerb(o, inputs), &o.Out, o.VerbOrdered, inputs...)
+
+	out := e.rows(o.Rows, e.verbs[o.Name], o.Ordered)
+	if o.Unpacks {
+		out = e.add("changes", results{step: lastStep(e.graph, o.Name), origin: out.origin}, &o.Out, o.Ordered, out)
+	}
+	e.streams[o.Name] = out
+}
+
+// input adds the steps between one side of o and its verb.
+func (e *explainer) input(o *dag.OperatorNode, side int) results {
+	if o.Branch {
+		return e.verbs[o.From[0]]
+	}
+
+	in := e.union(o.Name+".from", o.InputsBySide()[side])
+	if step := o.KeyStep(side); step != "" {
+		shape := *o.VerbInput(side)
+		if key := o.KeyOf(side); key != nil {
+			shape.By = []string{key.String()}
 		}
-		s := Stream{
-			Name: n.Name, Op: string(n.Op), Format: n.Shape.Format.String(),
-			Key: n.Shape.KeyedBy(), Timed: n.Shape.Timed, Ordered: n.Props.Ordered, Table: n.Shape.Table,
-		}
-		for _, in := range n.Inputs {
-			s.From = append(s.From, in.Name)
-		}
-		for _, c := range n.Props.Columns {
-			s.Columns = append(s.Columns, Column{c.Name, scalar.Name(c.Type), c.Origin})
-		}
-		list = append(list, s)
+		in = e.add("key_by", in.through(step), &shape, false, in)
 	}
-	return list
+	if o.Order != nil {
+		in = e.add("order", in.through(o.Name+o.Order.Suffix), &o.Order.In, o.SortsInput(), in)
+	}
+	return in
 }
 
-// Text returns the explanation for a terminal.
-func (e Explanation) Text() string {
-	var b strings.Builder
-	b.WriteString("streams\n")
-	for _, s := range e.Streams {
-		fmt.Fprintf(&b, "  %s = %s(%s): %s\n    %s\n", s.Name, s.Op, strings.Join(s.From, ", "), s.properties(), s.values())
+func (e *explainer) union(step string, streams []string) results {
+	var inputs []results
+	for _, name := range streams {
+		inputs = append(inputs, e.streams[name])
 	}
-	b.WriteString("\nrules\n")
-	for _, n := range e.Rules {
-		fmt.Fprintf(&b, "  %s\n", n)
+	if len(inputs) == 1 {
+		return inputs[0]
 	}
-	if e.RulesOff {
-		b.WriteString("  turned off by optimizer.rules\n")
-	} else if len(e.Rules) == 0 {
-		b.WriteString("  none applies\n")
-	}
-	return b.String()
+
+	shape := e.graph.ShapeOf(streams)
+	out := madeBy(step)
+	out.table = shape.Table
+	return e.add("union", out, shape, false, inputs...)
 }
 
-func (s *Stream) properties() string {
-	kind, order := "stream", "no event time"
-	if s.Table {
-		kind = "table"
+func resultsOfVerb(o *dag.OperatorNode, inputs []results) results {
+	others := madeBy(o.Name)
+	if o.Compiled.PassesValues && len(inputs) == 1 {
+		others = inputs[0]
 	}
-	if s.Ordered {
-		order = "in event-time order"
-	} else if s.Timed {
-		order = "unordered"
-	}
-	return kind + " by " + s.Key + ", " + order
-}
 
-func (s *Stream) values() string {
-	text, separator := s.Format, ": "
-	for _, c := range s.Columns {
-		text, separator = text+separator+c.Name+" "+c.Type, ", "
-		if c.Origin != s.Name+"."+c.Name {
-			text += " (" + c.Origin + ")"
+	copies := o.Copies()
+	origin := func(field string) string {
+		if from, ok := copies[field]; ok {
+			return inputs[from.Input].origin(from.Name)
 		}
+		return others.origin(field)
 	}
-	return text
+	return results{step: o.Name, table: o.PassesTombstones() && inputs[0].table, origin: origin}
+}
+
+// lastStep returns the name that an explanation gives to the last step of a source or an operator.
+func lastStep(g *dag.Graph, stream string) string {
+	if o := g.Operator(stream); o != nil && o.Unpacks {
+		return stream + ".changes"
+	}
+	if rows := g.RowsOf(stream); rows != nil {
+		return stream + rows.Suffix
+	}
+	return stream
 }

@@ -8,105 +8,158 @@ import (
 	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/eval/prune"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-// pruneExchange drops unread columns at the key change before a node with state, if no node stores
+// pruneExchange drops unread columns at the key change before a verb with state, if no step stores
 // those records. A later pipeline therefore never meets them.
-func pruneExchange(p *logical.Plan, did func(*logical.Node, string)) {
-	required := p.Require(func(n *logical.Node, input int) needed.Columns {
-		if n.Whole {
+func pruneExchange(g *dag.Graph, did func(step, what string)) {
+	needs := g.Needs(func(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
+		if mayStore(o) {
 			return needed.All()
 		}
-		return reads(n, input)
+		return operatorReads(g, o, side, results)
 	})
-	for _, n := range p.Nodes {
-		if !n.Keyed || n.Inputs[0].Op != logical.KeyBy {
+
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !o.Keyed || o.Key == nil || mayStore(o) {
 			continue
 		}
-		key := n.Inputs[0]
-		if keep := Kept(&key.Shape, required[key].Results); keep != nil {
-			key.Marks.Keep, key.Marks.IfAligned = keep, true
-			several := "subtasks"
-			if len(keep) == 0 {
-				several = "instances"
-			}
-			did(key, "keeps "+list(keep)+", if there are several "+several+" and checkpoints are aligned")
-		}
-	}
-}
-
-// declareStored sets Marks.Stored of the nodes that store records.
-func declareStored(p *logical.Plan) {
-	required := p.Require(reads)
-	for _, n := range p.Nodes {
-		if !onlyStores(n) {
+		keep := Kept(&o.In, verbReads(o, verb.Left, needs[o.Name]))
+		if keep == nil {
 			continue
 		}
-		stored := make([][]string, len(n.Inputs))
-		for i, in := range n.Inputs {
-			if stored[i] = Kept(&in.Shape, required[n].Inputs[i]); stored[i] != nil {
-				n.Marks.Stored = stored
+
+		step := o.KeyStep(verb.Left)
+		mark(g, step, func(m *dag.Marks) { m.Keep, m.In, m.IfAligned = keep, g.ShapeOf(o.From), true })
+		several := "subtasks"
+		if len(keep) == 0 {
+			several = "instances"
+		}
+		did(step, "keeps "+list(keep)+", if there are several "+several+" and checkpoints are aligned")
+	}
+}
+
+// declareStored sets Marks.Stored of the steps that store records.
+func declareStored(g *dag.Graph) {
+	needs := g.Needs(func(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
+		return operatorReads(g, o, side, results)
+	})
+
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		var stored [][]string
+		for side := range o.InputsBySide() {
+			stored = append(stored, Kept(o.VerbInput(side), verbReads(o, side, needs[o.Name])))
+		}
+		if !slices.ContainsFunc(stored, func(columns []string) bool { return columns != nil }) {
+			continue
+		}
+
+		declare := func(m *dag.Marks) { m.Stored = stored }
+		if o.Order != nil {
+			mark(g, o.Name+o.Order.Suffix, declare)
+		}
+		if onlyStores(o) {
+			mark(g, o.Name, declare)
+		}
+	}
+}
+
+// pruneState drops the columns that Marks.Stored lacks, at the first step of an operator. A key change
+// scans the value anyway and precedes the exchange. Another step prunes only what it sorts.
+func pruneState(g *dag.Graph, did func(step, what string)) {
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		storing := o.Name
+		sorts, _ := o.VerbSorting()
+		if o.Order != nil {
+			storing, sorts = o.Name+o.Order.Suffix, o.SortsInput()
+		}
+
+		for side, keep := range g.Marks[storing].Stored {
+			step := cmp.Or(o.KeyStep(side), storing)
+			if keep != nil && (step != storing || sorts) {
+				mark(g, step, func(m *dag.Marks) { m.Keep, m.In = keep, g.ShapeOf(o.InputsBySide()[side]) })
+				did(step, "keeps "+list(keep))
 			}
 		}
 	}
 }
 
-// pruneState drops the columns that Marks.Stored lacks. The key change before the node does that if
-// there is one, because it scans the value anyway and precedes the exchange.
-func pruneState(p *logical.Plan, did func(*logical.Node, string)) {
-	for _, n := range p.Nodes {
-		for i, keep := range n.Marks.Stored {
-			at := n.Inputs[i]
-			if at.Op != logical.KeyBy {
-				at = n
-			}
-			if keep != nil && (at != n || n.Sorts) {
-				at.Marks.Keep = keep
-				did(at, "keeps "+list(keep))
-			}
-		}
-	}
+// mayStore reports whether the verb of o or the stage before it may store input values.
+func mayStore(o *dag.OperatorNode) bool { return o.Order != nil || o.TakesWholeValues() }
+
+// onlyStores reports whether the verb of o stores input values, and reads them only through
+// expressions. TopN also shows them.
+func onlyStores(o *dag.OperatorNode) bool {
+	return o.TakesWholeValues() && slices.Contains([]dag.Op{dag.Deduplicate, dag.Aggregate, dag.Join}, o.Op)
 }
 
-// onlyStores reports whether n stores input values, and reads them only through expressions.
-// Materialize also compares rows, and TopN shows them.
-func onlyStores(n *logical.Node) bool {
-	return n.Whole &&
-		slices.Contains([]logical.Op{logical.Order, logical.Deduplicate, logical.Aggregate, logical.Join}, n.Op)
-}
-
-// reads returns the columns of an input that the output of n depends on.
-func reads(n *logical.Node, input int) (columns needed.Columns) {
-	in := &n.Inputs[input].Shape
-	comparesRows := in.Table && n.Op != logical.Join // a change between equal rows is dropped
-	if n.Op == logical.Extension || n.Whole && !onlyStores(n) || n.WritesRejected() || comparesRows {
+// operatorReads is verbReads with the columns that the key change needs.
+func operatorReads(g *dag.Graph, o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
+	if o.VerbInput(side).Table {
 		return needed.All()
 	}
-	for _, e := range n.Exprs {
-		columns = columns.Union(ReadBy(e, n, input))
+	return verbReads(o, side, results).Union(ReadByKey(g, o, side))
+}
+
+// verbReads returns the columns of one side that the verb needs if the readers of o need results.
+// Every expression counts, even if nothing reads its result, because it may fail.
+func verbReads(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
+	passes := o.Compiled.PassesValues
+	comparesRows := o.In.Table && o.Op != dag.Join || passes && o.Rows != nil // a change between equal rows is dropped
+	if o.Op == dag.Extension || o.TakesWholeValues() && !onlyStores(o) || o.WritesRejected() || comparesRows {
+		return needed.All()
+	}
+
+	if passes {
+		columns = results
+	}
+	for _, e := range o.Expressions {
+		columns = columns.Union(ReadBy(e.Program, o, side))
 	}
 	return columns
 }
 
-// ReadBy returns the columns of an input that an expression of n reads.
-func ReadBy(e *expression.Program, n *logical.Node, input int) (columns needed.Columns) {
-	in := &n.Inputs[input].Shape
+// ReadByKey returns the columns that the key change of one side reads.
+func ReadByKey(g *dag.Graph, o *dag.OperatorNode, side int) needed.Columns {
+	key := o.KeyOf(side)
+	if key == nil {
+		return needed.Columns{}
+	}
+	return fieldsOf(key.Program, g.ShapeOf(o.InputsBySide()[side]))
+}
+
+// ReadBy returns the columns of one side that an expression of the verb reads.
+func ReadBy(e *expression.Program, o *dag.OperatorNode, side int) (columns needed.Columns) {
+	in := o.VerbInput(side)
+	if o.Op != dag.Join {
+		return fieldsOf(e, in)
+	}
+
 	for _, name := range e.Names() {
-		isField := !expression.Attribute(name) || name == in.Key.Name
-		if n.Op == logical.Join {
-			var side int
-			side, name = expression.SideOf(name)
-			if side != input {
-				continue
-			}
-			isField = name != "key" || in.Fields.Index(name) >= 0
+		switch of, field := expression.SideOf(name); {
+		case of != side:
+		case field == "" || field == dag.WholeValue:
+			return needed.All()
+		case field != dag.RecordKey || in.Fields.Index(field) >= 0:
+			columns = columns.With(field)
 		}
-		if name == "" || name == "value" {
+	}
+	return columns
+}
+
+// fieldsOf returns the columns that an expression over one input reads.
+func fieldsOf(e *expression.Program, in *format.Shape) (columns needed.Columns) {
+	for _, name := range e.Names() {
+		if name == "" || name == dag.WholeValue {
 			return needed.All()
 		}
-		if isField {
+		if !expression.Attribute(name) || name == in.Key.Name {
 			columns = columns.With(name)
 		}
 	}

@@ -1,8 +1,8 @@
-// Package rewrite holds the rules that make a logical plan cheaper. No rule changes a result, the
+// Package rewrite holds the rules that make a graph cheaper. No rule changes a result, the
 // name of a step or a stored format, so the instances of a job need not agree on the rules.
 package rewrite
 
-import "github.com/weirstream/weir/topology/internal/compile/logical"
+import "github.com/weirstream/weir/topology/internal/compile/dag"
 
 // Options are the settings of the section optimizer.
 type Options struct {
@@ -14,28 +14,10 @@ type Options struct {
 	PruneTables bool
 }
 
-// Note tells what a rule did to one node.
-type Note struct {
-	Rule string `json:"rule"`
-	Node string `json:"node"`
-	Did  string `json:"did"`
-	// RulesOut names the edits after which the node cannot keep its state, if there are any.
-	RulesOut string `json:"rules_out,omitempty"`
-}
-
-// String returns the note in one line.
-func (n Note) String() string {
-	text := n.Rule + ": " + n.Node + " " + n.Did
-	if n.RulesOut != "" {
-		text += "; " + n.RulesOut + " then needs --drop-state=" + n.Node
-	}
-	return text
-}
-
-// rule marks nodes of a plan, and calls did for each.
+// rule marks steps of a graph, and calls did for each.
 type rule struct {
 	name  string
-	apply func(p *logical.Plan, did func(n *logical.Node, what string))
+	apply func(g *dag.Graph, did func(step, what string))
 }
 
 var rules = []rule{
@@ -44,30 +26,54 @@ var rules = []rule{
 	{"prune_state", pruneState},
 }
 
-// Apply runs each rule once, and returns what they did.
-func Apply(p *logical.Plan, o Options) Explanation {
-	e := Explanation{Streams: streams(p), Rules: []Note{}, RulesOff: o.NoRules}
+// Apply runs each rule once. It sets g.Marks and g.Explanation.
+func Apply(g *dag.Graph, o Options) {
+	g.Marks = map[string]dag.Marks{}
+	g.Explanation = dag.Explanation{Streams: explain(g), Rules: []dag.Note{}, RulesOff: o.NoRules}
 	if o.PruneState { // also without rules, because an earlier attempt may have pruned the state
-		declareStored(p)
+		declareStored(g)
 	}
 	if o.NoRules {
-		return e
+		return
 	}
-	lendStamps(p)
+
+	lendStamps(g)
 	for _, r := range rules {
-		r.apply(p, func(n *logical.Node, what string) {
-			e.Rules = append(e.Rules, Note{Rule: r.name, Node: n.Name, Did: what})
+		r.apply(g, func(step, what string) {
+			g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{Rule: r.name, Node: step, Did: what})
 		})
 	}
-	return e
 }
 
-// skipSort marks the nodes that would sort an ordered input.
-func skipSort(p *logical.Plan, did func(*logical.Node, string)) {
-	for _, n := range p.Nodes {
-		if n.Sorts && n.InputOrdered() {
-			n.Marks.Presorted = true
-			did(n, "does not sort, because "+n.Inputs[0].Name+" is in order")
+// mark changes the marks of a step.
+func mark(g *dag.Graph, step string, change func(*dag.Marks)) {
+	marks := g.Marks[step]
+	change(&marks)
+	g.Marks[step] = marks
+}
+
+// skipSort marks the steps that would sort an ordered input.
+func skipSort(g *dag.Graph, did func(step, what string)) {
+	skip := func(step, before string) {
+		mark(g, step, func(m *dag.Marks) { m.Presorted = true })
+		did(step, "does not sort, because "+before+" is in order")
+	}
+
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		before := lastStep(g, o.From[0])
+		if o.SortsInput() {
+			order := o.Name + o.Order.Suffix
+			if g.ArrivesOrdered(o) {
+				skip(order, before)
+			}
+			before = order
+		}
+		if sorts, _ := o.VerbSorting(); sorts && g.ReachesVerbOrdered(o) {
+			skip(o.Name, before)
+		}
+		if o.SortsRows() && o.VerbOrdered {
+			skip(o.Name+o.Rows.Suffix, o.Name)
 		}
 	}
 }

@@ -1,19 +1,26 @@
 package rewrite
 
-import (
-	"slices"
+import "github.com/weirstream/weir/topology/internal/compile/dag"
 
-	"github.com/weirstream/weir/topology/internal/compile/logical"
-)
+// lendStamps marks the steps whose results reach no code that may keep a stamp beyond its batch. That
+// is true for most steps, so the plan does not list them.
+func lendStamps(g *dag.Graph) {
+	lend := func(step string, kept bool) {
+		mark(g, step, func(m *dag.Marks) { m.LendsStamps = !kept })
+	}
 
-// lendStamps marks the nodes whose results reach no code that may keep a stamp beyond its batch. That
-// is true for most nodes, so the plan does not list them.
-func lendStamps(p *logical.Plan) {
-	kept := map[*logical.Node]bool{}
-	for _, n := range slices.Backward(p.Nodes) {
-		n.Marks.LendsStamps = !kept[n] && n.Op != logical.Extension && !n.Async
-		for _, in := range n.Inputs {
-			kept[in] = kept[in] || !n.Marks.LendsStamps
+	for i := range g.Sources {
+		if s := &g.Sources[i]; s.Rows != nil {
+			lend(s.Name+s.Rows.Suffix, s.Demand.KeepsStamps)
+		}
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		for _, step := range o.StepsToVerb() {
+			lend(step, o.KeepsStamps())
+		}
+		if o.Rows != nil {
+			lend(o.Name+o.Rows.Suffix, o.Demand.KeepsStamps)
 		}
 	}
 }

@@ -3,21 +3,28 @@ package rewrite
 import (
 	"testing"
 
-	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
 func TestNoStampIsLentUpstreamOfAnExtension(t *testing.T) {
-	var p logical.Plan
-	add := func(name string, op logical.Op, inputs ...*logical.Node) *logical.Node {
-		return p.Add(logical.Node{Name: name, Op: op, Inputs: inputs})
+	var g dag.Graph
+	add := func(name string, op dag.Op, from string) {
+		o := dag.OperatorOf(&dag.OperatorView{Name: name, From: []string{from}})
+		o.Op = op
+		g.AddOperator(o)
 	}
-	shared := add("shared", logical.Order, add("source", logical.Scan))
-	add("beside", logical.Aggregate, shared)
-	add("behind", logical.Order, add("custom", logical.Extension, add("filter", logical.Filter, shared)))
-	lendStamps(&p)
-	for _, n := range p.Nodes {
-		if want := n.Name == "beside" || n.Name == "behind"; n.Marks.LendsStamps != want {
-			t.Errorf("%s: LendsStamps is %t", n.Name, !want)
+	g.AddSource(dag.SourceOf(&dag.SourceView{Name: "source"}))
+	add("shared", dag.Deduplicate, "source")
+	add("beside", dag.Aggregate, "shared")
+	add("filter", dag.Filter, "shared")
+	add("custom", dag.Extension, "filter")
+	add("behind", dag.Deduplicate, "custom")
+	g.Complete()
+
+	Apply(&g, Options{})
+	for _, o := range g.Operators {
+		if want := o.Name == "beside" || o.Name == "behind"; g.Marks[o.Name].LendsStamps != want {
+			t.Errorf("%s: LendsStamps is %t", o.Name, !want)
 		}
 	}
 }

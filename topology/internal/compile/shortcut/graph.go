@@ -5,7 +5,6 @@ import (
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -14,8 +13,9 @@ type graph struct {
 	*dag.Graph
 	// readers has the readers of each stream. nil stands for a sink.
 	readers map[string][]*dag.OperatorNode
-	// used is nil without optimizer.prune_state.
-	used *usage
+	// used has the columns whose values matter, and watched also those whose changes do. Both are nil
+	// without optimizer.prune_state.
+	used, watched *usage
 	// compared has the results of equal.
 	compared map[[2]string]bool
 }
@@ -72,10 +72,10 @@ func isPlain(o *dag.OperatorNode) bool {
 }
 
 func isFilter(o *dag.OperatorNode) bool {
-	return isPlain(o) && o.Op == logical.Filter && len(o.Expressions) == 1
+	return isPlain(o) && o.Op == dag.Filter && len(o.Expressions) == 1
 }
 
 // isMap reports whether o computes each column of its rows by an expression.
 func isMap(o *dag.OperatorNode) bool {
-	return isPlain(o) && o.Op == logical.Project && o.Out.Format == format.Row && !o.KeepsFields()
+	return isPlain(o) && o.Op == dag.Project && o.Out.Format == format.Row && !o.KeepsFields()
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
@@ -18,7 +17,7 @@ type storingJoin struct {
 	*dag.OperatorNode
 	state *join.State
 	// copies has the results that are unchanged fields of a side.
-	copies map[string]logical.Field
+	copies map[string]dag.Field
 }
 
 // asJoin returns nil if o, which may be nil, is no join that stores the rows of a stream.
@@ -31,7 +30,7 @@ func (g *graph) asJoin(o *dag.OperatorNode) *storingJoin {
 	if !isJoin || !state.StoresStreams() {
 		return nil
 	}
-	return &storingJoin{o, state, g.Logical.Node(o.Name).Copies}
+	return &storingJoin{o, state, o.Copies()}
 }
 
 // takesRows reports whether a side is a stream of rows. A table is left alone, because a backfill can

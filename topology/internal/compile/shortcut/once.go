@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/row"
@@ -51,7 +50,7 @@ func (g *graph) runsAlone(o *dag.OperatorNode) bool {
 // storesOneValue reports whether o maps each record to a single expression, and stores nothing but that
 // value, on arrival.
 func storesOneValue(o *dag.OperatorNode) bool {
-	if o.Op != logical.Project || len(o.From) != 1 || o.Rows == nil || o.Rows.Dates != nil || o.Out.Format != format.JSON {
+	if o.Op != dag.Project || len(o.From) != 1 || o.Rows == nil || o.Rows.Dates != nil || o.Out.Format != format.JSON {
 		return false
 	}
 	if out := o.Compiled.Output; out == nil || out.Origin == nil || len(out.Origin.From) != 1 {

@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 )
 
@@ -16,23 +15,24 @@ const readingMore = "reading another field of those rows, or adding a topic for 
 // pruneBeforeJoin drops the fields that a join only copies into columns which nothing uses. The rule
 // prune_state has already dropped those that the join does not mention.
 func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
-	if o.Op != logical.Join || g.used == nil {
+	if o.Op != dag.Join || g.used == nil {
 		return nil
 	}
 
-	n := g.Logical.Node(o.Name)
-	fields := make([][]string, len(n.Inputs))
-	saves := false
-	for side, in := range n.Inputs {
-		fields[side] = rewrite.Kept(&in.Shape, g.used.read[n].Inputs[side])
-		stored := storedColumns(n, side).Names()
+	fields := make([][]string, len(o.Sides))
+	var saves, hides bool
+	for side := range o.Sides {
+		used := g.used.byVerb(o, side, g.used.streams[o.Name])
+		hides = hides || hidesChanges(used, g.watched.byVerb(o, side, g.watched.streams[o.Name]))
+		fields[side] = rewrite.Kept(o.VerbInput(side), used)
+		stored := storedColumns(g.Marks[o.Name], side).Names()
 		saves = saves || fields[side] != nil && (stored == nil || len(fields[side]) < len(stored))
 	}
 
 	if !saves {
 		return nil
 	}
-	s := dag.Shortcut{Operator: o.Name, Fields: fields, Follows: g.joinsBefore(o), Off: g.used.hidesChanges(n)}
+	s := dag.Shortcut{Operator: o.Name, Fields: fields, Follows: g.joinsBefore(o), Off: hides}
 	return []offer{{s, readingMore}}
 }
 
@@ -46,7 +46,7 @@ func (g *graph) joinsBefore(o *dag.OperatorNode) (joins []string) {
 		}
 
 		streams = append(streams, inputs(before)...)
-		if before.Op == logical.Join {
+		if before.Op == dag.Join {
 			joins = append(joins, before.Name)
 		}
 	}
@@ -60,12 +60,14 @@ func pruneTable(g *graph, s *dag.SourceNode) []offer {
 		return nil
 	}
 
-	n := g.Logical.Node(s.Name + stepname.Rows)
-	fields := g.used.read[n].Inputs[0].With(s.Decoding.PrimaryKey()...).Names()
+	used := g.used.byTable(s.Name, g.used.streams[s.Name])
+	fields := used.With(s.Decoding.PrimaryKey()...).Names()
 	if fields == nil {
 		return nil
 	}
-	return []offer{{dag.Shortcut{Operator: n.Name, Fields: [][]string{fields}, Off: g.used.hidesChanges(n)}, readingMore}}
+
+	hides := hidesChanges(used, g.watched.byTable(s.Name, g.watched.streams[s.Name]))
+	return []offer{{dag.Shortcut{Operator: s.Name + stepname.Rows, Fields: [][]string{fields}, Off: hides}, readingMore}}
 }
 
 // describeFields describes dag.Shortcut.Fields.

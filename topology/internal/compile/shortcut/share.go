@@ -5,11 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -63,7 +61,7 @@ func (g *graph) origins(a, b string) [2]string {
 // isRepeatable reports whether o, which may be nil, makes a stream from nothing but one stream for
 // each side.
 func isRepeatable(o *dag.OperatorNode) bool {
-	if o == nil || o.Spec == nil || o.Op == logical.Extension || len(o.From) > 1 || len(o.Compiled.Branches) > 0 {
+	if o == nil || o.Spec == nil || o.Op == dag.Extension || len(o.From) > 1 || len(o.Compiled.Branches) > 0 {
 		return false
 	}
 	if o.In.Table || o.Rows != nil || slices.ContainsFunc(o.Sides, func(s dag.SideNode) bool { return s.Shape.Table }) {
@@ -116,11 +114,11 @@ func (g *graph) canServe(first, o *dag.OperatorNode) bool {
 }
 
 // marks returns what package rewrite has decided for the steps of o.
-func (g *graph) marks(o *dag.OperatorNode) (all []logical.Marks) {
-	for _, n := range g.Logical.Nodes {
-		if n.Op != logical.Sink && stepname.Owner(n.Name) == o.Name {
-			all = append(all, n.Marks)
-		}
+func (g *graph) marks(o *dag.OperatorNode) (all []dag.Marks) {
+	for _, step := range o.StepsToVerb() {
+		marks := g.Marks[step]
+		marks.In = nil
+		all = append(all, marks)
 	}
 	return all
 }
@@ -128,7 +126,7 @@ func (g *graph) marks(o *dag.OperatorNode) (all []logical.Marks) {
 // writesRejected reports whether o or a stateless operator before it may write dead letters or late
 // records. Each of those names its operator.
 func (g *graph) writesRejected(o *dag.OperatorNode) bool {
-	return g.Logical.Node(o.Name).WritesRejected() || slices.ContainsFunc(inputs(o), func(name string) bool {
+	return o.WritesRejected() || slices.ContainsFunc(inputs(o), func(name string) bool {
 		before := g.Operator(name)
 		return isRepeatable(before) && !before.Keyed && g.writesRejected(before)
 	})

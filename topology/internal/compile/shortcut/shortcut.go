@@ -41,7 +41,7 @@ type offer struct {
 func Offer(g *dag.Graph, options rewrite.Options) {
 	indexed := newGraph(g)
 	if options.PruneState {
-		indexed.used = indexed.usedColumns(options)
+		indexed.findUsage(options)
 	}
 
 	for _, r := range rules {
@@ -78,11 +78,11 @@ func add(g *dag.Graph, rule string, o offer) {
 		return
 	}
 
-	note := rewrite.Note{Rule: rule, Node: stepname.Owner(o.Operator), Did: describe(&o.Shortcut), RulesOut: o.rulesOut}
+	note := dag.Note{Rule: rule, Node: stepname.Owner(o.Operator), Did: describe(&o.Shortcut), RulesOut: o.rulesOut}
 	g.Explanation.Rules = append(g.Explanation.Rules, note)
 }
 
-// describe returns rewrite.Note.Did.
+// describe returns dag.Note.Did.
 func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/described"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/verb"
@@ -29,7 +28,7 @@ type summary struct {
 func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 	toJoin := g.longestPathTo(j.Sides[1-side].From[0])
 	o := g.Operator(toJoin.start)
-	if !j.takesRows(side) || o == nil || o.Op != logical.Aggregate || len(o.From) > 1 || o.In.Table {
+	if !j.takesRows(side) || o == nil || o.Op != dag.Aggregate || len(o.From) > 1 || o.In.Table {
 		return nil
 	}
 
@@ -83,7 +82,7 @@ func (s *summary) countsEachRow(g *graph) bool {
 
 	// A field of a source may have the wrong type. An operator has checked the types of its results.
 	maker := g.Operator(s.toAggregate.start)
-	typed := isMap(maker) || maker != nil && maker.Op == logical.Aggregate
+	typed := isMap(maker) || maker != nil && maker.Op == dag.Aggregate
 	succeeds := func(e *expr.Expr) bool { return e != nil && (typed && !e.CanFail() || s.toRows.computes(e)) }
 
 	for _, f := range s.fields {

@@ -7,121 +7,138 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/compile/logical"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// usage has the columns that can affect a result or an error. Unlike logical.Plan.Require, it follows a
+// usage has the columns that can affect a result or an error. Unlike package rewrite, it follows a
 // column through the steps that copy it.
 type usage struct {
-	// read has the columns whose values matter. watched also has those whose changes do, and those
-	// that a state read must find in a table.
-	read, watched map[*logical.Node]needed.Need
+	graph *dag.Graph
+	// changes adds the columns whose changes matter, and stateReads those that a state read must find.
+	changes, stateReads bool
+	// streams has what the readers of each stream use.
+	streams map[string]needed.Columns
 }
 
-func (g *graph) usedColumns(options rewrite.Options) *usage {
-	inputs := func(n *logical.Node) []*logical.Node { return n.Inputs }
-	watches := func(n *logical.Node, input int, results needed.Columns) needed.Columns {
-		servesReads := n.Op == logical.Materialize && !options.PruneTables
-		if servesReads || g.seesRewrites(n, input) {
-			return needed.All()
-		}
-		return g.uses(n, input, results)
+// findUsage sets g.used and g.watched.
+func (g *graph) findUsage(options rewrite.Options) {
+	g.used = &usage{graph: g.Graph}
+	g.used.streams = g.Needs(g.used.byOperator)
+	g.watched = &usage{graph: g.Graph, changes: true, stateReads: !options.PruneTables}
+	g.watched.streams = g.Needs(g.watched.byOperator)
+}
+
+// hidesChanges reports whether a step or a state read would miss a change if only the used columns
+// were kept.
+func hidesChanges(used, watched needed.Columns) bool {
+	return used.IsEmpty() != watched.IsEmpty() || !slices.Equal(used.Names(), watched.Names())
+}
+
+// byOperator returns the columns of one side that o uses if its readers use results.
+func (u *usage) byOperator(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
+	key := rewrite.ReadByKey(u.graph, o, side)
+	if o.Order != nil {
+		return key.Union(storedColumns(u.graph.Marks[o.Name+stepname.Order], side))
 	}
-	return &usage{needed.Walk(g.Logical.Nodes, inputs, g.uses), needed.Walk(g.Logical.Nodes, inputs, watches)}
+	return key.Union(u.byVerb(o, side, results))
 }
 
-// hidesChanges reports whether a step or a state read would miss a change if n kept only the
-// columns that are read.
-func (u *usage) hidesChanges(n *logical.Node) bool {
-	return !slices.EqualFunc(u.read[n].Inputs, u.watched[n].Inputs, func(a, b needed.Columns) bool {
-		return a.IsEmpty() == b.IsEmpty() && slices.Equal(a.Names(), b.Names())
-	})
-}
-
-// uses returns the columns of an input that n uses if its readers use results.
-func (g *graph) uses(n *logical.Node, input int, results needed.Columns) (columns needed.Columns) {
+// byVerb is byOperator without the steps before the verb.
+func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
+	results = u.behindVerb(o, results)
 	switch {
-	case n.Op == logical.Extension, n.WritesRejected():
+	case o.Op == dag.Extension, o.WritesRejected(), u.changes && seesRewrites(o, side):
 		return needed.All()
-	case n.Whole && !g.mayStorePruned(n, input):
-		return storedColumns(n, input)
-	case n.Passes:
+	case o.TakesWholeValues() && !mayStorePruned(o, side):
+		return storedColumns(u.graph.Marks[o.Name], side)
+	case o.Compiled.PassesValues:
 		columns = results
 	}
 
-	unused := g.unusedCopies(n, results)
-	for _, e := range n.Exprs {
-		if !slices.Contains(unused, e) {
-			columns = columns.Union(rewrite.ReadBy(e, n, input))
+	unused := unusedCopies(o, results)
+	for _, e := range o.Expressions {
+		if !slices.Contains(unused, e.Program) {
+			columns = columns.Union(rewrite.ReadBy(e.Program, o, side))
 		}
 	}
 	return columns
 }
 
-// storedColumns returns the columns that a checkpoint promises for an input of n without a shortcut.
-func storedColumns(n *logical.Node, input int) needed.Columns {
-	if n.Marks.Stored == nil || n.Marks.Stored[input] == nil {
+// behindVerb returns the results of the verb that are used if the readers of o use results.
+func (u *usage) behindVerb(o *dag.OperatorNode, results needed.Columns) needed.Columns {
+	switch {
+	case u.changes && o.Unpacks:
+		return needed.All()
+	case o.Rows == nil:
+		return results
+	case o.Op == dag.Join && o.Compiled.MakesTable: // the table continues only with the state of the join
+		return u.byTable(o.Name, results)
+	}
+	return needed.All()
+}
+
+// byTable returns the columns that the table of a source or a join uses if its readers use results.
+func (u *usage) byTable(owner string, results needed.Columns) needed.Columns {
+	if u.stateReads || u.graph.Stream(owner).Lineage.DeadLetters || u.changes && u.graph.RowsOf(owner).Dates != nil {
 		return needed.All()
 	}
-	return needed.Columns{}.With(n.Marks.Stored[input]...)
+	return results
 }
 
-// mayStorePruned reports whether n loses its stored input once an edit needs a dropped field. Either n
-// has a shortcut itself, or its state continues only with that of a step which has one.
-func (g *graph) mayStorePruned(n *logical.Node, input int) bool {
-	o := g.Operator(stepname.Owner(n.Name))
-	switch n.Op {
-	case logical.Join: // a backfill keeps the records that wait for a table
-		return input == verb.Right || !o.Compiled.TwoInputs.AwaitsTable
-	case logical.Materialize:
-		return o == nil || o.Op == logical.Join && o.Compiled.MakesTable
-	case logical.Aggregate:
-		return o.In.Table
+// storedColumns returns the columns that a checkpoint promises for one side of a step without a shortcut.
+func storedColumns(marks dag.Marks, side int) needed.Columns {
+	if marks.Stored == nil || marks.Stored[side] == nil {
+		return needed.All()
 	}
-	return false
+	return needed.Columns{}.With(marks.Stored[side]...)
 }
 
-// seesRewrites reports whether n reacts to a change of a table in which only unread fields differ.
-// A pruned table does not emit such a change.
-func (g *graph) seesRewrites(n *logical.Node, input int) bool {
-	owner := stepname.Owner(n.Name)
-	o := g.Operator(owner)
+// mayStorePruned reports whether the verb loses its stored input once an edit needs a dropped field.
+// Either it has a shortcut itself, or its state continues only with that of a step which has one.
+func mayStorePruned(o *dag.OperatorNode, side int) bool {
+	if o.Op == dag.Join { // a backfill keeps the records that wait for a table
+		return side == verb.Right || !o.Compiled.TwoInputs.AwaitsTable
+	}
+	return o.Op == dag.Aggregate && o.In.Table
+}
 
-	switch n.Op {
-	case logical.Filter, logical.KeyBy, logical.Project:
+// seesRewrites reports whether the verb reacts to a change of a table in which only unread fields
+// differ. A pruned table does not emit such a change.
+func seesRewrites(o *dag.OperatorNode, side int) bool {
+	switch o.Op {
+	case dag.Filter, dag.Project:
 		return false
-	case logical.Aggregate: // each change renews a TTL
+	case dag.Aggregate: // each change renews a TTL
 		return o.In.Table && (o.Rows == nil || o.Compiled.MakesFinal)
-	case logical.Join:
+	case dag.Join:
 		state, isJoin := o.Compiled.State.(*join.State)
-		return !isJoin || state.LooksUpAgain(input)
-	case logical.Materialize:
-		return g.RowsOf(owner).Dates != nil
+		return !isJoin || state.LooksUpAgain(side)
 	}
-	return n.Inputs[input].Shape.Table
+	return o.In.Table
 }
 
-// unusedCopies returns the expressions of n that copy a column of rows to one that is not among results.
+// unusedCopies returns the expressions of o that copy a column of rows to one that is not among results.
 // Such a copy cannot fail. Reading a field of JSON can, if it has the wrong type.
-func (g *graph) unusedCopies(n *logical.Node, results needed.Columns) (copies []*expression.Program) {
-	if n.Op != logical.Join && !isMap(g.Operator(n.Name)) {
+func unusedCopies(o *dag.OperatorNode, results needed.Columns) (unused []*expression.Program) {
+	if o.Op != dag.Join && !isMap(o) {
 		return nil
 	}
 
-	for _, out := range g.Operator(n.Name).Outputs {
-		from, isCopy := n.Copies[out.Name]
-		if !isCopy && n.Op == logical.Project && len(out.Programs) == 1 {
+	all := o.Copies()
+	for _, out := range o.Outputs {
+		from, isCopy := all[out.Name]
+		if !isCopy && o.Op == dag.Project && len(out.Programs) == 1 {
 			from.Name = fieldOf(out.Programs[0].SQL())
 			isCopy = from.Name != ""
 		}
-		if isCopy && !results.Has(out.Name) && keepsType(&n.Inputs[from.Input].Shape, from.Name, out.Programs[0]) {
-			copies = append(copies, out.Programs[0])
+		if isCopy && !results.Has(out.Name) && keepsType(o.VerbInput(from.Input), from.Name, out.Programs[0]) {
+			unused = append(unused, out.Programs[0])
 		}
 	}
-	return copies
+	return unused
 }
 
 // keepsType reports whether e reads a column of rows as the type that the column has.

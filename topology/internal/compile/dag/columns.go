@@ -1,0 +1,85 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Needs returns the columns that the readers of each stream need. A sink needs all. reads returns
+// what an operator needs of one side if its own readers need results.
+func (g *Graph) Needs(
+	reads func(o *OperatorNode, side int, results needed.Columns) needed.Columns,
+) map[string]needed.Columns {
+	const sinks = "" // one node stands for all of them
+	nodes, inputs := []string{sinks}, map[string][]string{}
+	for i := range g.Sinks {
+		inputs[sinks] = append(inputs[sinks], g.Sinks[i].From...)
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		nodes = append(nodes, o.Name)
+		inputs[o.Name] = o.Inputs()
+	}
+
+	readsInput := func(name string, input int, results needed.Columns) needed.Columns {
+		switch o := g.Operator(name); {
+		case name == sinks:
+			return needed.All()
+		case input < len(o.From):
+			return reads(o, verb.Left, results)
+		default:
+			return reads(o, verb.Right, results)
+		}
+	}
+	needs := map[string]needed.Columns{}
+	for name, need := range needed.Walk(nodes, func(name string) []string { return inputs[name] }, readsInput) {
+		needs[name] = need.Results
+	}
+	return needs
+}
+
+// TakesWholeValues reports whether the verb may store, copy or read values apart from its expressions.
+func (o *OperatorNode) TakesWholeValues() bool {
+	return !o.Compiled.OnlyExpressions && !o.Branch || o.Sides != nil
+}
+
+// Field is a field of one side of an operator.
+type Field struct {
+	Input int
+	Name  string
+}
+
+// Copies maps each column of a projection or a join that is an unchanged field of an input to that field.
+func (o *OperatorNode) Copies() map[string]Field {
+	if o.Op != Project && o.Op != Join {
+		return nil
+	}
+
+	copies := map[string]Field{}
+	if edits := o.Compiled.Output.Edits; len(edits) > 0 {
+		for _, c := range o.In.Fields.Columns {
+			if !slices.ContainsFunc(edits, func(e verb.Edit) bool { return e.Path[0] == c.Name }) {
+				copies[c.Name] = Field{Name: c.Name}
+			}
+		}
+		return copies
+	}
+	for _, out := range o.Outputs {
+		if len(out.Programs) != 1 {
+			continue
+		}
+		switch c, _ := out.Programs[0].Scalar().Root.(scalar.Column); {
+		case o.Sides != nil && len(c.Path) == 2:
+			if side, _ := expression.SideOf(c.Name()); side >= 0 {
+				copies[out.Name] = Field{Input: side, Name: c.Path[1].Name}
+			}
+		case o.Sides == nil && len(c.Path) == 1 && c.Kind == scalar.Field:
+			copies[out.Name] = Field{Name: c.Name()}
+		}
+	}
+	return copies
+}

@@ -1,0 +1,16 @@
+package dag
+
+// Op is the kind of a verb.
+type Op string
+
+// The kinds of verbs.
+const (
+	Filter      Op = "filter"      // selects records, as filter, route and a branch do
+	Project     Op = "project"     // computes one value from each value, as map and set do
+	Unnest      Op = "unnest"      // computes a list of values from each value
+	Deduplicate Op = "deduplicate" // selects the first record of a key
+	Aggregate   Op = "aggregate"   // summarizes the records of a key or window
+	Join        Op = "join"        // matches the records of two inputs
+	TopN        Op = "top_n"       // ranks whole records
+	Extension   Op = "extension"   // runs code that the compiler cannot see into
+)
