@@ -49,7 +49,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	}
 	name, key, v := o.Name+"."+dag.SideNames[side], dag.RecordKey, dag.ValidateNone
 	build := p.plan.Shortcuts().Skipping(o.Name, side, o.BuildSide(side, from))
-	build = p.marked(name, p.pruned(o.Name, side, build))
+	build = p.marked(name, p.pruned(o.Name, side, &node.Shape, build))
 	if len(node.From) > 1 {
 		name += "." + from
 	}

@@ -51,7 +51,7 @@ func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Vali
 	in.shape = node.In
 	return p.append(&in, physical.Step{
 		Name: name, Role: node.Role, Does: node.Does, Keyed: true, Timed: true,
-		New:   withStamps(p.setUp(p.marked(name, p.pruned(name, 0, node.Operator)), v, &node.In), stamps),
+		New:   withStamps(p.setUp(p.marked(name, p.pruned(name, 0, &node.In, node.Operator)), v, &node.In), stamps),
 		Takes: " by " + dag.KeyPhrase(node.In.KeyedBy(), dag.Meaning(&node.In, dag.RecordKey)),
 	})
 }

@@ -3,6 +3,7 @@ package lower
 import (
 	"slices"
 
+	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
@@ -62,11 +63,11 @@ func (p *planner) unneeded() map[string]bool {
 
 // pruned returns build, which is that of the step where an input of a join or a table arrives, with
 // the fields that a shortcut keeps. They replace those of the step's marks.
-func (p *planner) pruned(step string, input int, build dag.Builder) dag.Builder {
+func (p *planner) pruned(step string, input int, in *format.Shape, build dag.Builder) dag.Builder {
 	taken := p.plan.Shortcuts()
 	s := taken.Pruning(step)
 	if s == nil || s.Off || !taken.Allow(s) || s.Fields[input] == nil {
 		return build
 	}
-	return dag.Configure(build, func(setup *dag.StepSetup) { setup.Marks.Keep = s.Fields[input] })
+	return dag.Configure(build, func(setup *dag.StepSetup) { setup.Marks.Keep, setup.Marks.In = s.Fields[input], in })
 }
