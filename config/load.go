@@ -127,6 +127,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec.NoRules, c.Spec.PruneState = !c.Optimizer.Rules, c.Optimizer.PruneState
 	c.Spec.PruneTables = c.Optimizer.PruneTables
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules
+	c.Spec.Names = d.script.names(c.Spec)
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)
 	first := len(d.faults)

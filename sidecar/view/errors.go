@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -22,10 +23,16 @@ type OperatorError struct {
 	// Known are the operators that keep state.
 	Known []string
 	From  Origin
+	// views replaces Known in the message for a SQL job.
+	views []string
 }
 
 // Error suggests the nearest name, or else lists the operators with state.
 func (e *OperatorError) Error() string {
+	if e.views != nil {
+		return fmt.Sprintf("%s has no state of %q; these views and tables keep state: %s",
+			e.From, e.Operator, strings.Join(e.views, ", "))
+	}
 	if e.Stateless {
 		return fmt.Sprintf("operator %s keeps no state%s", e.Operator, e.others())
 	}
@@ -48,11 +55,13 @@ type KeyError struct {
 	// KeyedBy is the expression of the keys.
 	Operator, KeyedBy string
 	Cause             error
+	// view replaces Operator in the message for a SQL job.
+	view string
 }
 
 // Error names the expression that the keys come from.
 func (e *KeyError) Error() string {
-	return fmt.Sprintf("operator %s is keyed by %s: %v", e.Operator, e.KeyedBy, e.Cause)
+	return fmt.Sprintf("%s is keyed by %s: %v", cmp.Or(e.view, "operator "+e.Operator), e.KeyedBy, e.Cause)
 }
 
 // Unwrap returns the cause.
@@ -64,11 +73,18 @@ type AbsentError struct {
 	From          Origin
 	// buffer is the stage in which the operator's records wait, if it has one.
 	buffer string
+	// columns lists those of the key in a SQL job.
+	columns string
 }
 
 // Error names the checkpoint or savepoint.
 func (e *AbsentError) Error() string {
-	text := fmt.Sprintf("operator %s keeps nothing for key %q in %s", e.Operator, e.Key, e.From)
+	text := fmt.Sprintf("%s keeps nothing for key %q in %s", e.Operator, e.Key, e.From)
+	if e.columns == "" {
+		text = "operator " + text
+	} else {
+		text += "; its key is " + e.columns
+	}
 	if e.buffer != "" {
 		text += "; records that wait for the watermark are in " + e.buffer
 	}

@@ -3,6 +3,7 @@ package view
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -50,12 +51,19 @@ func (f *finder) find(ctx context.Context, key string) (*Row, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	own, err := f.own.getText(ctx, key)
-	if err != nil || f.results == nil {
-		return own, err
+	own, ownErr := f.own.getText(ctx, key)
+	if f.results == nil || ownErr != nil && !isKeyError(ownErr) {
+		return own, ownErr
 	}
+
+	// A join has another key than its results, so the text need fit only one of them.
 	result, err := f.results.getText(ctx, key)
-	if result == nil || err != nil {
+	switch {
+	case isKeyError(err):
+		return own, ownErr
+	case err == nil && result == nil && f.results.columns.parse(key) == nil:
+		return own, ownErr
+	case err != nil || result == nil:
 		return own, err
 	}
 	if own == nil {
@@ -67,11 +75,14 @@ func (f *finder) find(ctx context.Context, key string) (*Row, error) {
 	return own, nil
 }
 
+func isKeyError(err error) bool { return errors.As(err, new(*KeyError)) }
+
 // keyReader is a reader with access to single keys.
 type keyReader struct {
 	*reader
 	entries keyed
 	done    func()
+	columns columnKey
 }
 
 func (v *View) keyReader(ctx context.Context, operator string) (*keyReader, error) {
@@ -83,7 +94,7 @@ func (v *View) keyReader(ctx context.Context, operator string) (*keyReader, erro
 	if err != nil {
 		return nil, r.readError(err)
 	}
-	return &keyReader{r, entries, done}, nil
+	return &keyReader{r, entries, done, v.columnKeyOf(r.row.Operator)}, nil
 }
 
 func (r *reader) readError(err error) error {
@@ -92,10 +103,25 @@ func (r *reader) readError(err error) error {
 
 // getText is get for a key that is given as text.
 func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
-	keys, err := r.form.Parse(key)
-	if err != nil {
-		return nil, &KeyError{r.row.Operator, r.keyedBy, err}
+	keys, misfit := r.form.Parse(key)
+	if row, err := r.getAny(ctx, keys); row != nil || err != nil {
+		return row, err
 	}
+	if keys := r.columns.parse(key); keys != nil || misfit == nil {
+		return r.getAny(ctx, keys)
+	}
+
+	refusal := &KeyError{Operator: r.row.Operator, KeyedBy: r.keyedBy, Cause: misfit}
+	if r.columns.columns != nil {
+		refusal.view = r.view.names().View(r.row.Operator)
+		refusal.KeyedBy = r.columns.String()
+		refusal.Cause = fmt.Errorf("%q does not fit; give the values as a JSON list, or as an object with those names", key)
+	}
+	return nil, refusal
+}
+
+// getAny returns the row of the first of some keys that has one.
+func (r *keyReader) getAny(ctx context.Context, keys [][]byte) (*Row, error) {
 	for _, k := range keys {
 		if row, err := r.get(ctx, k); row != nil || err != nil {
 			return row, err

@@ -116,11 +116,11 @@ func (v *View) storedAs(step string) string {
 	return step
 }
 
-// WithStages replaces each name by those under which the operator or source keeps state, such as
+// WithStages replaces each name by those under which the operator, source or view keeps state, such as
 // totals.order and totals. A name without any state stays, so that Check can report it.
 func (v *View) WithStages(names []string) (all []string) {
 	for _, name := range names {
-		own := slices.DeleteFunc(v.Operators(), func(o string) bool { return o != name && stepname.Owner(o) != name })
+		own := v.stepsOf(name)
 		if len(own) == 0 {
 			own = []string{name}
 		}
@@ -131,12 +131,15 @@ func (v *View) WithStages(names []string) (all []string) {
 
 // reader returns the reader of an operator. A table without other state stands for its rows.
 func (v *View) reader(name string) (*reader, error) {
+	name = v.resolve(name)
 	if !v.hasState(name) && v.hasState(name+stepname.Rows) {
 		name += stepname.Rows
 	}
 	o := v.blueprint.Operator(name)
 	if o == nil || !o.HasState() {
-		return nil, &OperatorError{Operator: name, Stateless: o != nil, Known: v.Operators(), From: v.Origin}
+		return nil, &OperatorError{
+			Operator: name, Stateless: o != nil, Known: v.Operators(), From: v.Origin, views: v.views(),
+		}
 	}
 	if work := v.blueprint.Backfill; work.Computes(o.Name) || slices.ContainsFunc(o.Mirrors, work.Computes) {
 		return nil, fmt.Errorf("operator %s in %s: %w", name, v.Origin, ErrBackfilling)
@@ -152,7 +155,8 @@ func (v *View) reader(name string) (*reader, error) {
 }
 
 // Get returns an operator's state for one key. key is a string without quotes, or any other value
-// as JSON. If there is nothing to show, the error is an *OperatorError, *KeyError or *AbsentError.
+// as JSON. In a SQL job, operator may be a view, and key a list or an object of its columns.
+// If there is nothing to show, the error is an *OperatorError, *KeyError or *AbsentError.
 func (v *View) Get(ctx context.Context, operator, key string) (row *Row, err error) {
 	err = v.GetEach(ctx, operator, []string{key}, func(_ int, found *Row) error {
 		if row = found; row == nil {
@@ -166,7 +170,7 @@ func (v *View) Get(ctx context.Context, operator, key string) (row *Row, err err
 // GetEach is Get for several keys. It calls visit with the index of each key and its row, which is
 // nil if the operator keeps nothing for the key. The row is valid until the next call of visit.
 func (v *View) GetEach(ctx context.Context, operator string, keys []string, visit func(i int, row *Row) error) error {
-	f, err := v.finder(ctx, operator)
+	f, err := v.finder(ctx, v.resolve(operator))
 	if err != nil {
 		return err
 	}
@@ -186,6 +190,12 @@ func (v *View) GetEach(ctx context.Context, operator string, keys []string, visi
 // Absent returns the error of Get for a key for which an operator keeps nothing.
 func (v *View) Absent(operator, key string) *AbsentError {
 	absent := &AbsentError{Operator: operator, Key: key, From: v.Origin}
+	operator = v.resolve(operator)
+	for _, step := range []string{operator + stepname.Rows, operator} {
+		if key := v.columnKeyOf(step); v.hasState(step) && key.columns != nil && absent.columns == "" {
+			absent.columns = key.String()
+		}
+	}
 	if v.hasState(operator + stepname.Order) {
 		absent.buffer = operator + stepname.Order
 	}
@@ -201,5 +211,5 @@ func (v *View) Dump(ctx context.Context, operator, dir string, visit func(*Row) 
 		return err
 	}
 	shown := unpackedState{v.state, v}
-	return shown.scans(ctx, v.storedAs(operator), dir, func(s scan) error { return r.dump(ctx, s, visit) })
+	return shown.scans(ctx, v.storedAs(r.row.Operator), dir, func(s scan) error { return r.dump(ctx, s, visit) })
 }

@@ -23,7 +23,7 @@ func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 			"they are written again")
 	spread := f.Bool("spread-keys", false,
 		"with --from-savepoint, write to all partitions of grown output topics: keys move to other partitions")
-	drop := f.StringSlice("drop-state", nil, "operators whose state may be dropped if the pipeline cannot use it")
+	drop := f.StringSlice("drop-state", nil, "operators or views whose state may be dropped if the job cannot use it")
 	same := f.StringSlice("same-keys", nil, "operators whose new key expression yields the same keys as the one before")
 	nulls := f.StringSlice("accept-nulls", nil,
 		"operators whose stored rows may have null in a new field that the pipeline reads")

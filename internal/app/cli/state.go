@@ -138,7 +138,10 @@ func newStateGet() *cobra.Command {
 record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Several keys are read from
 one checkpoint, and each has a line. The exit status is 1 if the operator keeps nothing for one of the keys.
 
-OPERATOR may be a table source, or a stage such as totals.order, which holds the records that wait for the watermark.
+In a SQL job, OPERATOR may be a view, a table, or the target of an INSERT. KEY is then the value of the key's column, or
+an object such as '{"shop":7,"day":"2026-03-07"}'.
+
+OPERATOR may also be a table source, or a stage such as totals.order, which holds the records that wait for the watermark.
 A key with more than 16 MiB of windows, join sides, buffered records or timers needs weir state dump.`,
 		Example: `  weir state get pipeline.yaml per_page /a
   weir state get pipeline.yaml per_page /a /b --savepoint before-the-change`,
@@ -193,7 +196,7 @@ The state of one subtask at a time is put together in state.dir, or in the direc
   weir state dump pipeline.yaml --operator per_page --savepoint before-the-change`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	operators := cmd.Flags().StringSlice("operator", nil, "only that of these operators or tables, with their stages")
+	operators := cmd.Flags().StringSlice("operator", nil, "only these operators, views or tables, with their stages")
 	return s.bind(cmd, func(ctx context.Context, v *view.View) error {
 		if len(*operators) == 0 {
 			*operators = v.Operators()

@@ -24,6 +24,8 @@ type Document struct {
 
 	positions map[string]syntax.Pos
 	report    *syntax.Report
+	// expressions has the values that setExpr has written, by path.
+	expressions map[string]*expr.Expr
 	// unnamed has the topics that wait for NameTopics.
 	unnamed []*yaml.Node
 }
@@ -122,7 +124,8 @@ func (s section) setDefault(name, value string) bool {
 }
 
 func (s section) setExpr(name string, e *expr.Expr, guards ...*expr.Expr) {
-	s.at(e.Pos).set(name, expression(e.FullText(), guards...))
+	written := s.at(e.Pos).put(name, scalar(expression(e.FullText(), guards...)))
+	s.doc.expressions[written.path] = e
 }
 
 func (s section) setFrom(streams []string) {

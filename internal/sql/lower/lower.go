@@ -54,6 +54,9 @@ type Pipeline struct {
 	Upserts []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
+
+	// relations has the relation of each source and operator, by name.
+	relations map[string]*relation.Relation
 }
 
 // Source is a source of a Pipeline.
@@ -97,7 +100,7 @@ type stream struct {
 
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
 func Lower(o Options, report *syntax.Report) *Pipeline {
-	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
+	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report), relations: map[string]*relation.Relation{}}
 	l := lowering{
 		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},
 	}
@@ -187,6 +190,7 @@ func (l *lowering) add(to, rival section, name string, at syntax.Pos, about stri
 // operator adds an operator that reads in, and makes in its output.
 func (l *lowering) operator(in *stream, r *relation.Relation, role string, at syntax.Pos, about string) section {
 	o := l.add(l.operators, l.sources, itemName(r.Name)+"-"+role, at, about)
+	l.relations[o.key.Value] = r
 	o.setFrom(in.names)
 	in.names = []string{o.key.Value}
 	return o

@@ -4,6 +4,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -25,6 +26,6 @@ func Settings(text syntax.Source) *yaml.Node {
 func newDocument(report *syntax.Report) Document {
 	return Document{
 		Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{},
-		report: report,
+		report: report, expressions: map[string]*expr.Expr{},
 	}
 }

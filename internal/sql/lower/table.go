@@ -22,6 +22,7 @@ func (l *lowering) source(r *relation.Relation) stream {
 	}
 
 	s := l.add(l.sources, l.operators, sourceName(r), t.Pos, describe(r.Facts))
+	l.relations[s.key.Value] = r
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	l.endWith(l.Sources[len(l.Sources)-1])
 	if t.IsFilled() {

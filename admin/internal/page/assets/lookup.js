@@ -3,6 +3,7 @@ import { changes, session } from "./access.js";
 import * as api from "./api.js";
 import { byId, html, note, show } from "./dom.js";
 import { clipped, dateTime, indented } from "./format.js";
+import { viewOf } from "./views.js";
 
 const maxCharacters = 200_000;
 
@@ -15,7 +16,10 @@ let lookups = 0;
 /** @param {Weir.Status} s */
 export function showLookup(s) {
   if (!s.graph) return;
-  const names = s.graph.nodes.filter((n) => n.keyed || n.table).map((n) => n.name);
+  const steps = s.graph.nodes.filter((n) => n.keyed || n.table).map((n) => n.name);
+  // The name of a view stands for its last step with state. The earlier ones keep their own names.
+  const lastSteps = new Map(steps.map((step) => [viewOf(s.graph, step), step]));
+  const names = steps.map((step) => (lastSteps.get(viewOf(s.graph, step)) === step ? viewOf(s.graph, step) : step));
   show("lookup-operator", ...names.map((name) => html("option", { value: name }, name)));
 }
 

@@ -1,17 +1,19 @@
-// Shows the stored state of each operator, and the free space of the disks.
+// Shows the stored state of each operator or view, and the free space of the disks.
 import { html, note, show, table } from "./dom.js";
 import { bytes, duration, percent, sum, unknown } from "./format.js";
+import { viewOf } from "./views.js";
 
-const stateColumns = ["Operator|wraps", "Stored|number", "Growth|number", "In memory|number"];
+const stateColumns = ["Stored|number", "Growth|number", "In memory|number"];
 const diskColumns = ["Directory", "Instance|wraps", "Free|number", "Size|number", "Full in|number"];
 
 /** @param {Weir.Status} s */
 export function showStorage(s) {
   /** @type {Map<string, Weir.State[]>} */
-  const byOperator = new Map(s.states.map((state) => [state.operator, []]));
-  for (const state of s.states) byOperator.get(state.operator)?.push(state);
+  const byOperator = new Map(s.states.map((state) => [viewOf(s.graph, state.operator), []]));
+  for (const state of s.states) byOperator.get(viewOf(s.graph, state.operator))?.push(state);
   const operators = [...byOperator].sort(([, a], [, b]) => storedBytes(b) - storedBytes(a));
-  show("state-table", operators.length > 0 ? table(stateColumns, operators.map(stateRow)) : note("No state."));
+  const columns = [s.graph?.views?.length ? "View or table|wraps" : "Operator|wraps", ...stateColumns];
+  show("state-table", operators.length > 0 ? table(columns, operators.map(stateRow)) : note("No state."));
 
   const disks = (s.disks ?? []).toSorted((a, b) => Number(b.low) - Number(a.low));
   show("disk-table", disks.length > 0 ? table(diskColumns, disks.map(diskRow)) : note("Not known."));

@@ -35,6 +35,14 @@ function boxOf(view, steps) {
   };
 }
 
+/** Returns the name of the view or the table that a step belongs to. @param {Weir.Graph | undefined} graph @param {string} step */
+export function viewOf(graph, step) {
+  if (!graph?.views?.length) return step;
+
+  const owner = step.split(".")[0] ?? step;
+  return graph.views.find((view) => view.nodes.includes(owner))?.name ?? owner;
+}
+
 /** Returns the part of a graph that consists of some steps. @param {Weir.Graph} graph @param {Weir.Node[]} steps */
 export function inside(graph, steps) {
   const ids = new Set(steps.map((n) => n.id));

@@ -2,9 +2,9 @@ package failure
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -14,13 +14,19 @@ type NullsError struct {
 	From string
 	// Changes has one element for each field, grouped by operator.
 	Changes []topology.Change
+	names   *scriptnames.Names
+}
+
+// NewNulls returns an error without fields, for a start of g.
+func NewNulls(from string, g *topology.Graph) *NullsError {
+	return &NullsError{From: from, names: topology.ScriptNames(g)}
 }
 
 // Error names the fields and the ways to continue.
 func (e *NullsError) Error() string {
 	var fields []string
 	for _, c := range e.Changes {
-		fields = append(fields, c.Field+" in "+c.Operator)
+		fields = appendNew(fields, e.names.Column(c.Operator, c.Field)+" in "+e.names.Step(c.Operator))
 	}
 	return fmt.Sprintf("%s has rows that lack a field which the pipeline reads: %s. "+
 		"Do not read the field, or accept null for those rows", e.From, strings.Join(fields, ", "))
@@ -33,7 +39,7 @@ func (e *NullsError) OperatorDecides() bool { return true }
 func (e *NullsError) Option() string {
 	var operators []string
 	for _, c := range e.Changes {
-		operators = append(operators, c.Operator)
+		operators = appendNew(operators, e.names.Flag(c.Operator))
 	}
-	return "--accept-nulls=" + strings.Join(slices.Compact(operators), ",")
+	return "--accept-nulls=" + strings.Join(operators, ",")
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -23,6 +25,14 @@ type StateLossError struct {
 	resuming []string
 	// Remedy is the first topology.Transition.Remedy of Operators.
 	Remedy string
+	// dropNames are the values of --drop-state for Operators.
+	dropNames []string
+	names     *scriptnames.Names
+}
+
+// NewStateLoss returns an error without losses, for a start of g.
+func NewStateLoss(from string, g *topology.Graph) *StateLossError {
+	return &StateLossError{From: from, names: topology.ScriptNames(g)}
 }
 
 // Error names what would be lost, and what else can be done.
@@ -55,12 +65,35 @@ func (e *StateLossError) what() string {
 	hasCause := slices.ContainsFunc(e.Changes, func(c topology.Change) bool { return !c.Collateral })
 
 	var changes []string
+	told := map[[2]string]bool{}
 	for _, c := range e.Changes {
-		if !c.Collateral || !hasCause {
+		subject := [2]string{stepname.Owner(c.Operator), c.Field}
+		switch {
+		case c.Collateral && hasCause:
+		case e.names == nil:
 			changes = append(changes, c.String())
+		case !told[subject]: // a script does not tell the stages of an operator apart
+			told[subject] = true
+			changes = appendNew(changes, e.inScript(c))
 		}
 	}
 	return fmt.Sprintf("%s has state that the pipeline would drop: %s", e.From, strings.Join(changes, "; "))
+}
+
+// inScript is c.String in the words of the script.
+func (e *StateLossError) inScript(c topology.Change) string {
+	subject := e.names.Step(c.Operator)
+	if c.Field != "" {
+		subject = "column " + e.names.Column(c.Operator, c.Field) + " in " + subject
+	}
+	return fmt.Sprintf("%s: %s, %s", subject, c.Fate, e.names.Reword(c.Reason))
+}
+
+func appendNew(list []string, element string) []string {
+	if slices.Contains(list, element) {
+		return list
+	}
+	return append(list, element)
 }
 
 // keep returns the advice on --same-keys, or "" if it does not apply.
@@ -79,21 +112,23 @@ func (e *StateLossError) Option() string {
 	if len(e.resuming) > 0 {
 		return ""
 	}
+	if e.names != nil {
+		return "--drop-state=" + strings.Join(e.dropNames, ",")
+	}
 	return "--drop-state=" + strings.Join(e.Operators, ",")
 }
 
-// AddLoss adds the state that a transition would drop to e.
-func AddLoss(e *StateLossError, t *topology.Transition) {
+// AddLoss adds the state that a transition would drop to e. dropName is its value of --drop-state.
+func AddLoss(e *StateLossError, t *topology.Transition, dropName string) {
+	e.dropNames = appendNew(e.dropNames, dropName)
 	lost := t.Losses()
 	e.Remedy = cmp.Or(e.Remedy, t.Remedy)
 	e.Operators, e.Changes = append(e.Operators, t.Name()), append(e.Changes, lost...)
 	for _, name := range t.Resuming {
-		if !slices.Contains(e.resuming, name) {
-			e.resuming = append(e.resuming, name)
-		}
+		e.resuming = appendNew(e.resuming, e.names.View(name))
 	}
 	if t.KeyChanged {
-		e.keys = append(e.keys, t.Name())
+		e.keys = appendNew(e.keys, e.names.Flag(t.Name()))
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
@@ -25,7 +24,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	before.NoteClocks(from.Offsets())
 	before.InFlight = hasInFlight(from)
 	list := compare(s, from, before)
-	for declineConversions(s.Restore, before, list) {
+	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)
 	}
 	explainDrops(before, list)
@@ -35,7 +34,9 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 // compare is topology.Compare, without the losses, the nulls and the warnings about fields of
 // operators that have no entries.
 func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
-	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
+	same := func(operator string) bool {
+		return slices.Contains(s.Restore.SameKeys, operator) || inViews(s, s.Restore.SameKeys, operator)
+	}
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
 	for at := range list {
 		t := &list[at]
@@ -61,19 +62,20 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 // The name of an operator or source covers its stages, such as totals.order. CheckLoss logs the
 // state that is dropped on request.
 func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
-	loss := &failure.StateLossError{From: from.String()}
+	flags := flagsFor(s, list)
+	loss := failure.NewStateLoss(from.String(), s.Graph)
 	for _, t := range list {
 		lost := t.Losses()
 		if len(lost) == 0 {
 			continue
 		}
-		if covers(s.Restore.DropState, t.Name()) {
+		if covers(flags.DropState, t.Name()) {
 			for _, c := range lost {
 				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
 			}
 			continue
 		}
-		failure.AddLoss(loss, &t)
+		failure.AddLoss(loss, &t, dropName(s, list, t.Name()))
 	}
 	if len(loss.Operators) > 0 {
 		return loss
@@ -84,10 +86,11 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 // CheckNulls returns a *failure.NullsError if the pipeline reads a field that stored rows lack, and
 // --accept-nulls does not name their operator. It logs the fields that are accepted.
 func CheckNulls(s *settings.Settings, from State, list []topology.Transition) error {
-	refusal := &failure.NullsError{From: from.String()}
+	flags := flagsFor(s, list)
+	refusal := failure.NewNulls(from.String(), s.Graph)
 	for _, t := range list {
 		for _, c := range t.Nulls() {
-			if covers(s.Restore.AcceptNulls, t.Name()) {
+			if covers(flags.AcceptNulls, t.Name()) {
 				s.Logger.Warn("reading null from stored rows because of --accept-nulls", "what", c.String(), "from", from.String())
 			} else {
 				refusal.Changes = append(refusal.Changes, c)
@@ -98,11 +101,6 @@ func CheckNulls(s *settings.Settings, from State, list []topology.Transition) er
 		return refusal
 	}
 	return nil
-}
-
-// covers reports whether names has a step, or the operator or source that it belongs to.
-func covers(names []string, step string) bool {
-	return slices.Contains(names, step) || slices.Contains(names, stepname.Owner(step))
 }
 
 // LateHistory returns a change for each added source or topic whose earlier records will be late.

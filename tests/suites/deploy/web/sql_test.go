@@ -32,6 +32,8 @@ func TestPageOfASQLJob(t *testing.T) {
 	b.is(element("#graph")+".scrollWidth <= "+element("#graph")+".clientWidth", "true")
 
 	const view = `#graph [aria-label^="per_shop,"]`
+	b.await(texts("#state-table td:first-child"), `^(per_shop\|ranked|ranked\|per_shop)$`)
+	b.await(texts("#lookup-operator option"), `^per_shop\|ranked$`)
 	b.await(texts(view+" .flow"), "^"+positiveRate+" → "+positiveRate+"$")
 	b.tabTo(view)
 	b.press(kb.Enter)

@@ -20,7 +20,8 @@ import (
 // Compile checks a spec with the verbs of r. It returns a graph, or else all validation errors.
 func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{
-		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places},
+		spec:    spec,
+		graph:   &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places, Names: spec.Names},
 		schemas: resolver,
 		streams: map[string]*format.Shape{},
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/files"
 	"github.com/weirstream/weir/internal/remote/fill"
 	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -34,8 +35,9 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	Verbs *Registry
-	// Places are those of the spec.
+	// Places and Names are those of the spec.
 	Places map[string]string
+	Names  *scriptnames.Names
 	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
 	Settings written.Settings

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -27,6 +28,8 @@ type Spec struct {
 	// Places has, by name, where a SQL script defines each source, operator and sink, as in job.sql:12.
 	// It is used only in messages.
 	Places map[string]string
+	// Names has the views and columns of that script, for messages and commands. It may be nil.
+	Names *scriptnames.Names
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
 	// Compiler is nil for the defaults, which depend on SQLRules.

@@ -1,0 +1,135 @@
+package lower
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
+
+// Item describes a source or an operator in the words of the script. It leaves View empty.
+func (p *Pipeline) Item(name string) scriptnames.Item {
+	r := p.relations[name]
+	if r == nil {
+		return scriptnames.Item{}
+	}
+
+	item := scriptnames.Item{Clause: clauseOf(r), RowKey: rowKey(r), Columns: generatedColumns(r)}
+	if key := p.expressions["operators."+name+".key"]; key != nil {
+		item.Key = keyColumns(key, r)
+	}
+	return item
+}
+
+func clauseOf(r *relation.Relation) string {
+	switch {
+	case r.Query != nil && r.Query.Group != nil:
+		return "GROUP BY"
+	case r.Join != nil:
+		return "JOIN " + r.Join.Alias
+	case r.Rank != nil:
+		return "ranking"
+	case r.Over != nil:
+		return "OVER"
+	case r.Recognize != nil:
+		return "MATCH_RECOGNIZE"
+	case r.WindowRows != nil:
+		return "window"
+	case r.Union != nil:
+		return "UNION"
+	}
+	return ""
+}
+
+// rowKey returns the columns in the key of a table, or nil if the key does not consist of them.
+func rowKey(r *relation.Relation) (columns []scriptnames.KeyColumn) {
+	if !r.Updating || r.KeyForm == relation.PairKey {
+		return nil
+	}
+
+	for _, part := range r.Key {
+		if part.FromKey == nil {
+			return nil
+		}
+
+		column := scriptnames.KeyColumn{Name: part.Name, Member: part.Name, Type: part.FromKey.Type}
+		if len(part.FromKey.Args) == 1 {
+			column.Member = part.FromKey.Args[0].Name
+		}
+		columns = append(columns, column)
+	}
+	return columns
+}
+
+// keyColumns returns the parts of the key expression of an operator of r.
+func keyColumns(key *expr.Expr, r *relation.Relation) (columns []scriptnames.KeyColumn) {
+	if key.Calls("IF") && r.Join != nil { // the other branch has the key for a null
+		key = key.Args[2]
+	}
+
+	switch {
+	case key.Calls("NAMED_ROW"):
+		for pair := range slices.Chunk(key.Args, 2) {
+			columns = append(columns, scriptnames.KeyColumn{Name: pair[0].Name, Member: pair[0].Name, Type: pair[1].Type})
+		}
+	case key.Calls("ROW"):
+		for i, part := range key.Args {
+			name := cmp.Or(selectedAs(r, i), columnIn(part))
+			columns = append(columns, scriptnames.KeyColumn{Name: name, Member: strconv.Itoa(i + 1), Type: part.Type})
+		}
+	default:
+		columns = append(columns, scriptnames.KeyColumn{Name: columnIn(key), Member: "1", Type: key.Type})
+	}
+	return columns
+}
+
+// selectedAs returns the name that a group gives a part of its key, or "".
+func selectedAs(r *relation.Relation, part int) string {
+	if r.Query == nil || r.Query.Group == nil {
+		return ""
+	}
+
+	for _, c := range r.Columns {
+		if c.Value != nil && expr.SameText(c.Value, expr.New(expr.Part, "KEY", c.Value.Type, expr.IntLiteral(part+1))) {
+			return c.Name
+		}
+	}
+	return ""
+}
+
+// columnIn returns the first column that e reads.
+func columnIn(e *expr.Expr) (name string) {
+	var field string
+	e.Walk(func(part *expr.Expr) {
+		name = cmp.Or(name, part.Column)
+		if part.Op == expr.Field {
+			field = cmp.Or(field, part.Name)
+		}
+	})
+	return cmp.Or(name, field)
+}
+
+// generatedColumns returns scriptnames.Item.Columns.
+func generatedColumns(r *relation.Relation) map[string]string {
+	columns := map[string]string{}
+	if r.Join != nil {
+		for _, c := range slices.Concat(r.Join.Left.Carried(), r.Join.Right.Carried()) {
+			columns[c.Field] = cmp.Or(c.Name, c.Value.Column, c.Field)
+		}
+	}
+
+	if r.Query != nil && r.Query.Group != nil {
+		for _, a := range r.Query.Group.Aggregates {
+			isRead := func(e *expr.Expr) bool { return e.Op == expr.Field && e.Name == a.Field }
+			reads := func(c relation.Column) bool { return c.Value.Contains(isRead) }
+			named := func(c relation.Column) bool { return c.Name == a.Field }
+			if i := slices.IndexFunc(r.Columns, reads); i >= 0 && !slices.ContainsFunc(r.Columns, named) {
+				columns[a.Field] = r.Columns[i].Name
+			}
+		}
+	}
+	return columns
+}

@@ -1,0 +1,57 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology"
+)
+
+func (v *View) names() *scriptnames.Names { return topology.ScriptNames(v.graph) }
+
+// stepsOf returns the steps with state of an operator or a source, or else those of a view.
+func (v *View) stepsOf(name string) []string {
+	own := slices.DeleteFunc(v.Operators(), func(o string) bool { return o != name && stepname.Owner(o) != name })
+	if len(own) > 0 {
+		return own
+	}
+	return slices.DeleteFunc(v.Operators(), func(o string) bool { return v.names().View(o) != name })
+}
+
+// resolve returns the operator for the name of a view, which is its last one with state. Other names stay.
+func (v *View) resolve(name string) string {
+	if v.hasState(name) {
+		return name
+	}
+
+	for _, step := range slices.Backward(v.stepsOf(name)) {
+		if owner := stepname.Owner(step); step == owner || step == owner+stepname.Rows {
+			return owner
+		}
+	}
+	return name
+}
+
+// views returns the views and tables with state, or nil for a job without a script.
+func (v *View) views() (views []string) {
+	if v.names() == nil {
+		return nil
+	}
+
+	for _, step := range v.Operators() {
+		if view := v.names().View(step); !slices.Contains(views, view) {
+			views = append(views, view)
+		}
+	}
+	return views
+}
+
+// columnKeyOf returns the key of a step, which has no columns outside a script.
+func (v *View) columnKeyOf(step string) columnKey {
+	item := v.names().Of(step)
+	if step == stepname.Owner(step)+stepname.Rows || item.Key == nil {
+		return columnKey{columns: item.RowKey}
+	}
+	return columnKey{columns: item.Key}
+}

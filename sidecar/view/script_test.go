@@ -1,0 +1,122 @@
+package view
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
+)
+
+func sqlTable(name, columns, options string) string {
+	options += ", 'properties.bootstrap.servers' = '127.0.0.1:1'"
+	return fmt.Sprintf("CREATE TABLE %s (%s) WITH ('topic' = '%[1]s', %[3]s);\n", name, columns, options)
+}
+
+const (
+	asStream = "'connector' = 'kafka', 'format' = 'json'"
+	asUpsert = "'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json'"
+)
+
+func scriptView(t *testing.T) *View {
+	script := "SET 'pipeline.name' = 'job'; SET 'table.exec.state.ttl' = '0';\n" +
+		sqlTable("orders", "id BIGINT, customer STRING, placed DATE, at TIMESTAMP(3), price DECIMAL(8, 2), paid BOOLEAN",
+			asStream) +
+		sqlTable("customers", "customer STRING, tier STRING, PRIMARY KEY (customer) NOT ENFORCED", asUpsert) +
+		sqlTable("days", "d DATE, n INT, PRIMARY KEY (d) NOT ENFORCED", asUpsert) +
+		sqlTable("shops", "shop INT, owner STRING, PRIMARY KEY (shop) NOT ENFORCED",
+			"'connector' = 'kafka', 'format' = 'debezium-json'")
+	for _, v := range [][4]string{
+		{"totals", "who STRING, n BIGINT", "who", "SELECT customer AS who, COUNT(*) n FROM orders GROUP BY customer"},
+		{
+			"typed", "placed DATE, at TIMESTAMP(3), price DECIMAL(8, 2), paid BOOLEAN, n BIGINT", "placed, at, price, paid",
+			"SELECT placed, at, price, paid, COUNT(*) n FROM orders GROUP BY placed, at, price, paid",
+		},
+		{"owned", "shop INT, tier STRING", "shop", "SELECT shop, tier FROM shops JOIN customers c ON owner = c.customer"},
+		{"daily", "n INT, days BIGINT", "n", "SELECT n, COUNT(*) days FROM days GROUP BY n"},
+		{"latest", "id BIGINT, customer STRING", "id", "SELECT id, customer FROM (SELECT *, " +
+			"ROW_NUMBER() OVER (PARTITION BY id ORDER BY at DESC) r FROM orders) WHERE r = 1"},
+	} {
+		script += sqlTable("to_"+v[0], v[1]+", PRIMARY KEY ("+v[2]+") NOT ENFORCED", asUpsert)
+		script += fmt.Sprintf("CREATE VIEW %s AS %s;\nINSERT INTO to_%[1]s SELECT * FROM %[1]s;\n", v[0], v[3])
+	}
+
+	c, err := config.Parse("job.sql", []byte(script), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	job, err := offline.Start(offline.Options{Graph: c.Graph})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, r := range [][3]string{
+		{"orders", "", `{"id":5,"customer":"7","placed":"2026-03-07","at":"2026-03-07 08:05:09","price":1.5,"paid":true}`},
+		{"customers", `{"customer":"7"}`, `{"customer":"7","tier":"gold"}`},
+		{"days", `{"d":"2026-03-07"}`, `{"d":"2026-03-07","n":3}`},
+		{"shops", `{"shop":2}`, `{"op":"c","before":null,"after":{"shop":2,"owner":"7"}}`},
+	} {
+		if _, err := job.Append(r[0], record.Record{Key: []byte(r[1]), Value: []byte(r[2])}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	v, _ := viewOf(t, job)
+	if err := v.describe([]byte(job.Plan().Blueprint().Text())); err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestARowIsFoundByItsViewAndItsColumns(t *testing.T) {
+	v := scriptView(t)
+	for _, c := range []struct {
+		name, want string
+		keys       []string
+	}{
+		{"totals", `"n":1`, []string{"7", `["7"]`, `{"who":"7"}`}},
+		{"totals-group", `"n":1`, []string{"7", `["7"]`, `{"who":"7"}`}},
+		{"customers", "gold", []string{"7", `["7"]`, `{"customer":"7"}`}},
+		{"days", `"n":3`, []string{"2026-03-07", `["2026-03-07"]`, `{"d":"2026-03-07"}`}},
+		{"shops", `"owner":"7"`, []string{"2", "[2]", `{"shop":2}`}},
+		{"owned", "gold", []string{"2", "[2]", `{"shop":2}`, "7", `{"customer":"7"}`}},
+		{"daily", `"days":1`, []string{"3", "[3]", `{"n":3}`}},
+		{"latest", `"7"`, []string{"5", "[5]", `{"id":5}`}},
+		{"typed", `"n":1`, []string{`{"placed":"2026-03-07","at":"2026-03-07 08:05:09.000","price":1.50,"paid":true}`}},
+	} {
+		for _, key := range c.keys {
+			row, err := v.Get(t.Context(), c.name, key)
+			if err != nil {
+				t.Errorf("%s %s: %v", c.name, key, err)
+			} else if got := string(row.AppendJSON(nil)); !strings.Contains(got, c.want) {
+				t.Errorf("%s %s: %s lacks %s", c.name, key, got, c.want)
+			}
+		}
+	}
+
+	if got := v.WithStages([]string{"totals"}); !slices.Contains(got, "totals-group") {
+		t.Errorf("a dump of the view has the steps %v", got)
+	}
+}
+
+func TestAFailedLookupNamesViewsAndColumns(t *testing.T) {
+	v := scriptView(t)
+	for _, c := range []struct {
+		name, key, want string
+		kind            any
+	}{
+		{"totals", "8", "its key is (who STRING)", new(*AbsentError)},
+		{"owned", "8", "its key is (shop INT)", new(*AbsentError)},
+		{"daily", "three", "daily is keyed by (n INT)", new(*KeyError)},
+		{"typed", "7", "(at TIMESTAMP(3), paid BOOLEAN, placed DATE, price DECIMAL(8,2))", new(*KeyError)},
+		{"orders", "7", "totals, typed, owned, daily, latest", new(*OperatorError)},
+	} {
+		_, err := v.Get(t.Context(), c.name, c.key)
+		if !errors.As(err, c.kind) || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s %s: %v, want a %T with %q", c.name, c.key, err, c.kind, c.want)
+		}
+	}
+}
