@@ -54,7 +54,7 @@ var direction = map[string][]string{
 // it in direction, or by those with everything.
 var leaves = map[string][]string{
 	"internal/broker/kafka":       {"internal/broker/wire"},
-	"internal/formats/typedjson":  {"topology"},
+	"internal/formats/typedjson":  {},
 	"internal/broker/wire":        {"record"},
 	"internal/remote/service":     {"record"},
 	"internal/formats/schema":     {"record"},
@@ -146,6 +146,9 @@ var homes = map[string][]string{
 
 const everything = "*"
 
+// app is the top of the program.
+const app = "internal/app"
+
 func TestImportDirection(t *testing.T) {
 	found, err := violations(os.DirFS("../../.."))
 	if err != nil {
@@ -164,6 +167,7 @@ func TestViolationsAreNamed(t *testing.T) {
 			module+"internal/words"),
 		"consumer/c_test.go":       source("consumer", module+"tests/kafkatest"),
 		"statestore/s.go":          source("statestore", "github.com/IBM/sarama", module+"statestore/tables"),
+		"sidecar/s.go":             source("sidecar", module+"internal/app/offline"),
 		"task/t.go":                source("task", module+"internal/tool/verify"),
 		"internal/words/w.go":      source("words", module+"record"),
 		"admin/a.go":               source("admin", module+"tests/kafkatest"),
@@ -180,6 +184,7 @@ func TestViolationsAreNamed(t *testing.T) {
 		"pipelines/p.go: package pipelines has no rule: add it to direction",
 		"record/up.go: record may not import barrier",
 		"sidecar/coordinator/s.go: github.com/twmb/franz-go/pkg/kfake belongs to internal/tool/embedded, tests",
+		"sidecar/s.go: sidecar may not import internal/app/offline",
 		"statestore/s.go: github.com/IBM/sarama belongs to internal/broker/kafka, consumer, txsink, " +
 			"internal/tool/verify, tests",
 		"task/t.go: task may not import internal/tool/verify",
@@ -265,6 +270,7 @@ func checkOurs(pkg, imported string) string {
 	case !known:
 		return "package " + owner + " has no rule: add it to direction"
 	case unit(imported) == "tests" && owner != "tests":
+	case within(imported, app) && !within(pkg, app) && owner != "." && owner != "tests":
 	case unit(imported) == owner, slices.Contains(may, everything), slices.Contains(may, unit(imported)),
 		slices.Contains(may, imported):
 		return ""
