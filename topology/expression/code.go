@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,33 +17,39 @@ import (
 // Code returns the input of package typed, or nil if p has none. p may belong to any scope.
 func (*fastPath) Code(p *Program) *typed.Code { return p.code }
 
-// setCode lowers the patched syntax tree of p for package typed.
-func (s *Scope) setCode(p *Program, calls library, root ast.Node) {
+// newCode lowers the patched syntax tree of p for package typed.
+func (s *Scope) newCode(p *Program, calls library, root ast.Node) *typed.Code {
 	l := s.newLowering(p.source, root)
 	l.patched = true
-	code := &typed.Code{
-		Root: l.node(root), Machine: p.native == nil, Library: calls, General: generalOperation, Within: isWithin,
+	code := &typed.Code{Root: l.node(root), Library: calls, General: generalOperation, Within: isWithin}
+	if p.isLegacy {
+		code.General, code.RoundsFloats = legacyOperation, true
 	}
+	return code
+}
+
+// setCode gives p its fast path, if it can have one.
+func (s *Scope) setCode(p *Program, code *typed.Code) {
+	code.Machine = !p.simple
 	columns := scalar.Expr{Root: code.Root}.Columns()
-	l.variables = nil
 	if code.Machine {
 		isWhole := s.shape.Format == format.JSON || s.shape.Format == format.Row
 		for _, b := range p.names {
 			if b.name == "headers" || b.name == "value" && (isWhole || slices.ContainsFunc(columns, viaValue)) {
 				return
 			}
-			code.Preload = append(code.Preload, l.column(b.name))
+			code.Preload = append(code.Preload, lowering{scope: s, patched: true}.column(b.name))
 		}
 		columns = code.Preload
 	}
 	for _, c := range columns {
-		s.addReader(c)
+		s.setReader(c, s.reader(c))
 	}
 	if c, ok := code.Root.(scalar.Column); ok && !code.Machine && c.Kind == scalar.Field && len(c.Path) == 1 {
 		code.Copies = &c
 	}
 	p.code = code
-	if _, isCall := code.Root.(scalar.Call); isCall || code.Machine {
+	if _, isCall := code.Root.(scalar.Call); isCall || code.Machine || slices.ContainsFunc(columns, isNested) {
 		s.programs++
 		p.number = s.programs
 	}
@@ -50,15 +57,17 @@ func (s *Scope) setCode(p *Program, calls library, root ast.Node) {
 
 func viaValue(c scalar.Column) bool { return c.ViaValue }
 
+func isNested(c scalar.Column) bool { return len(c.Path) > 1 }
+
 // readerName identifies the first name of a column's path.
 func readerName(c scalar.Column) string { return string(c.Kind) + " " + strconv.Quote(c.Name()) }
 
-func (s *Scope) addReader(c scalar.Column) {
+// reader returns the evaluator for the first name of a column's path.
+func (s *Scope) reader(c scalar.Column) evaluator {
 	if c.ViaValue {
-		s.setReader(c, s.field(c.Name()))
-	} else {
-		s.setReader(c, s.name(c.Name()))
+		return s.field(c.Name())
 	}
+	return s.name(c.Name())
 }
 
 func (s *Scope) setReader(c scalar.Column, read evaluator) {
@@ -95,4 +104,17 @@ func generalOperation(fn string, n int) typed.Operation {
 		return func(x, _ row.Value) (row.Value, error) { return valueText(x), nil }
 	}
 	return nil
+}
+
+// legacyOperation is generalOperation under the legacy rules; see Program.Legacy.
+func legacyOperation(fn string, n int) typed.Operation {
+	if fn != "expr.string" {
+		return generalOperation(fn, n)
+	}
+	return func(x, _ row.Value) (row.Value, error) {
+		if x.Kind() == row.IsString {
+			return x, nil
+		}
+		return row.OfString(fmt.Sprint(x.Go())), nil
+	}
 }

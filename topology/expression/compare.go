@@ -107,7 +107,7 @@ var plainly = map[string]func(l, r any) any{
 	"%":  func(l, r any) any { return runtime.Modulo(l, r) },
 }
 
-// operate applies an operator. It treats the numbers that expr does not know as closures do.
+// operate applies an operator. It treats the numbers that expr does not know as operation does.
 func operate(params ...any) (any, error) {
 	operator, l, r := params[0].(string), params[1], params[2]
 	if l == nil || r == nil { // there is no need to search the other operand
@@ -119,7 +119,7 @@ func operate(params ...any) (any, error) {
 	return plainly[operator](floats(l), floats(r)), nil
 }
 
-// operateOnValues applies the closure of an operator.
+// operateOnValues applies the definition of an operator.
 func operateOnValues(operator string, l, r any) (any, error) {
 	x, err := row.FromGo(l)
 	if err != nil {

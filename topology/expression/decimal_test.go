@@ -35,7 +35,7 @@ func bothWays(t *testing.T, shape format.Shape, source, value string) string {
 	f.Load(&record.Record{Value: []byte(value)})
 	v, err := p.Eval(f)
 	if machine, machineErr := p.run(f); (err == nil) != (machineErr == nil) || err == nil && show(v) != show(machine) {
-		t.Errorf("%s: closures give %s, %v; the machine gives %s, %v", source, show(v), err, show(machine), machineErr)
+		t.Errorf("%s: instructions give %s, %v; the machine gives %s, %v", source, show(v), err, show(machine), machineErr)
 	}
 	if err != nil {
 		return "error: " + err.Error()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -212,7 +213,7 @@ func TestFaultsOfExpressions(t *testing.T) {
 	}
 }
 
-// source draws an expression that closures can run.
+// source draws a simple expression.
 func source(t *rapid.T, depth int) string {
 	if depth == 0 {
 		return rapid.SampledFrom([]string{
@@ -235,41 +236,40 @@ func source(t *rapid.T, depth int) string {
 	return "(" + sub() + " " + operator + " " + sub() + ")"
 }
 
-// TestClosuresAgreeWithMachine runs random expressions both ways: the results are the same, or both
-// are errors. Closures may be stricter about conditions.
-func TestClosuresAgreeWithMachine(t *testing.T) {
+// TestInstructionsAgreeWithMachine runs random expressions both ways: the results are the same, or both
+// are errors. Instructions may be stricter about conditions.
+func TestInstructionsAgreeWithMachine(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := source(t, 3)
 		s := NewScope(format.Shape{Format: format.JSON})
 		p, err := s.Compile(text)
-		if err != nil || p.native == nil {
+		if err != nil || !p.simple {
 			return
 		}
 		f := s.Frame(topicName)
 		f.Load(&record.Record{Key: []byte("k"), Value: []byte(doc), Offset: 7})
-		closure, closureErr := p.native(f)
+		simple, simpleErr := p.general(f)
 		machine, machineErr := p.run(f)
-		var strict *conditionError
-		if errors.As(closureErr, &strict) && machineErr == nil {
+		if errors.Is(simpleErr, typed.ErrCondition) && machineErr == nil {
 			return
 		}
-		if (closureErr == nil) != (machineErr == nil) {
-			t.Fatalf("%s: closures %s, %v; machine %s, %v", text, show(closure), closureErr, show(machine), machineErr)
+		if (simpleErr == nil) != (machineErr == nil) {
+			t.Fatalf("%s: typed %s, %v; machine %s, %v", text, show(simple), simpleErr, show(machine), machineErr)
 		}
-		if closureErr == nil && (show(closure) != show(machine) || closure.Kind() != machine.Kind()) {
-			t.Fatalf("%s: closures %s (%s), machine %s (%s)", text, show(closure), closure.Kind(), show(machine), machine.Kind())
+		if simpleErr == nil && (show(simple) != show(machine) || simple.Kind() != machine.Kind()) {
+			t.Fatalf("%s: typed %s (%s), machine %s (%s)", text, show(simple), simple.Kind(), show(machine), machine.Kind())
 		}
 	})
 }
 
-func TestClosuresAllocateNothing(t *testing.T) {
+func TestInstructionsAllocateNothing(t *testing.T) {
 	for _, text := range []string{
 		`status == 200 && page != ""`, `page`, `ms * 2 > 20 or page startsWith "/b"`, `value.key == key`,
 	} {
 		s := NewScope(format.Shape{Format: format.JSON})
 		p, err := s.Compile(text)
-		if err != nil || p.native == nil {
-			t.Fatalf("%s does not run as closures: %v", text, err)
+		if err != nil || !p.simple {
+			t.Fatalf("%s is not simple: %v", text, err)
 		}
 		f := s.Frame(topicName)
 		r := &record.Record{Key: []byte("k"), Value: []byte(doc)}
@@ -327,7 +327,7 @@ func BenchmarkFilter(b *testing.B) {
 	}
 }
 
-// TestIntsDoNotWrap: what does not fit is a fault, in closures and in the machine alike.
+// TestIntsDoNotWrap: what does not fit is a fault, in instructions and in the machine alike.
 func TestIntsDoNotWrap(t *testing.T) {
 	const most, least = math.MaxInt64, math.MinInt64
 	for _, a := range []int64{
@@ -340,24 +340,24 @@ func TestIntsDoNotWrap(t *testing.T) {
 			for operator, want := range map[string]*big.Int{
 				"+": new(big.Int).Add(x, y), "-": new(big.Int).Sub(x, y), "*": new(big.Int).Mul(x, y),
 			} {
-				native, nativeErr := operation(operator)(row.OfInt(a), row.OfInt(b))
+				general, generalErr := operation(operator)(row.OfInt(a), row.OfInt(b))
 				machine, machineErr := checked(operator, int(a), int(b))
 				if !want.IsInt64() {
-					if nativeErr == nil || machineErr == nil {
-						t.Errorf("%d %s %d: %v and %v, want errors", a, operator, b, native.Int(), machine)
+					if generalErr == nil || machineErr == nil {
+						t.Errorf("%d %s %d: %v and %v, want errors", a, operator, b, general.Int(), machine)
 					}
 					continue
 				}
-				if nativeErr != nil || machineErr != nil || native.Int() != want.Int64() || machine != int(want.Int64()) {
+				if generalErr != nil || machineErr != nil || general.Int() != want.Int64() || machine != int(want.Int64()) {
 					t.Errorf("%d %s %d = %v (%v), in the machine %v (%v), want %v",
-						a, operator, b, native.Int(), nativeErr, machine, machineErr, want)
+						a, operator, b, general.Int(), generalErr, machine, machineErr, want)
 				}
 			}
 		}
 	}
 }
 
-// TestTheMachineChecksInts runs what has no closures.
+// TestTheMachineChecksInts runs expressions that are not simple.
 func TestTheMachineChecksInts(t *testing.T) {
 	r := record.Record{Key: []byte("k"), Value: []byte(`{"a":1}`)}
 	shape := format.Shape{Format: format.JSON}
@@ -365,8 +365,8 @@ func TestTheMachineChecksInts(t *testing.T) {
 		`int(a) + 0.5`:     "1.5",
 		`sum([a, 2.5], #)`: "3.5", `sum([int(a), 4])`: "5", `sum([])`: "0"} {
 		v, p, err := evaluate(t, shape, source, r)
-		if p.native != nil {
-			t.Errorf("%s has closures, so the test shows nothing", source)
+		if p.simple {
+			t.Errorf("%s is simple, so the test shows nothing", source)
 		}
 		if got := fmt.Sprint(v.Go()); err != nil || got != want {
 			t.Errorf("%s = %s, %v, want %s", source, got, err, want)

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -44,9 +44,9 @@ type Frame struct {
 	searched    int64
 	machine     vm.VM
 	env         map[string]any
-	// stack holds the arguments of the library calls that are being evaluated.
-	stack []function.Arg
-	fast  fastPath
+	// general has the simple expressions that have taken the general path.
+	general map[*typed.Code]*typed.General
+	fast    fastPath
 	// sides are the frames of the two records of a join.
 	sides []*Frame
 	// sql is the memory of the form sql("...").
@@ -57,7 +57,7 @@ type Frame struct {
 func (s *Scope) Frame(topic func(source int32) string) *Frame {
 	f := &Frame{
 		scope: s, topic: topic, spans: make([]lazyjson.Span, len(s.members)), finder: lazyjson.NewFinder(s.members),
-		env:    map[string]any{},
+		env: map[string]any{}, general: map[*typed.Code]*typed.General{},
 		unseen: slices.Clone(s.watched.fields), unseenPaths: slices.Clone(s.watched.paths),
 	}
 	f.fast.frame = f
@@ -87,10 +87,7 @@ func (p *Program) Eval(f *Frame) (row.Value, error) {
 			return v, nil
 		}
 	}
-	if p.native != nil {
-		return p.native(f)
-	}
-	return p.run(f)
+	return p.general(f)
 }
 
 // EvalAny is Eval for a result that is only stored in a column of type Any. A JSON member that p

@@ -133,7 +133,7 @@ func (s *Scope) withGuards(written string, plain *Program, guards []*Program) *P
 	p.unguarded = plain.Unguarded()
 	p.written = implied.Described(written)
 	p.tree = tree
-	p.native = guarded(plain, guards)
+	p.general = guarded(plain, guards)
 	s.bindSQLNames(&p)
 
 	if plain.legacy != nil {
@@ -148,18 +148,13 @@ func guarded(plain *Program, guards []*Program) evaluator {
 		excluded = row.OfBool(false)
 	}
 
-	eval := plain.native
-	if eval == nil {
-		eval = plain.run
-	}
-
 	return func(f *Frame) (row.Value, error) {
 		excludes := func(guard *Program) bool {
 			v, err := guard.Eval(f)
 			return err == nil && (v.IsNull() || v == row.OfBool(false))
 		}
 
-		v, err := eval(f)
+		v, err := plain.general(f)
 		if err != nil && slices.ContainsFunc(guards, excludes) {
 			return excluded, nil
 		}
@@ -169,9 +164,9 @@ func guarded(plain *Program, guards []*Program) evaluator {
 
 // Excused returns p with a guard that excludes every record. It is for Weir's compiler.
 func (p *Program) Excused() *Program {
-	never := &Program{native: func(*Frame) (row.Value, error) { return row.OfBool(false), nil }}
+	never := &Program{general: func(*Frame) (row.Value, error) { return row.OfBool(false), nil }}
 	excused := *p
-	excused.native = guarded(p, []*Program{never})
+	excused.general = guarded(p, []*Program{never})
 	return &excused
 }
 

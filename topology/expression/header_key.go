@@ -33,7 +33,7 @@ func (s *Scope) AsKey(p *Program, nullParts bool) *Program {
 	ast.Walk(&tree.Node, names)
 	nullable, err := s.Compile(tree.Node.String())
 	if err != nil { // the expression takes no null in that place
-		nullable = &Program{native: func(*Frame) (row.Value, error) { return row.Value{}, nil }}
+		nullable = &Program{general: func(*Frame) (row.Value, error) { return row.Value{}, nil }}
 	}
 
 	key := names.choose(p, nullable)
@@ -122,7 +122,7 @@ func (names headerNames) Visit(node *ast.Node) {
 func (names headerNames) choose(p, nullable *Program) *Program {
 	key := *p
 	key.code, key.number = nil, 0
-	key.native = func(f *Frame) (row.Value, error) {
+	key.general = func(f *Frame) (row.Value, error) {
 		for _, name := range names {
 			sets := func(h record.Header) bool { return string(h.Key) == name && h.Value != nil }
 			if !slices.ContainsFunc(f.record.Headers, sets) {

@@ -220,25 +220,3 @@ func unknownFunction(name string) string {
 	}
 	return "there is no function " + name + nearest.Hint(name, known)
 }
-
-// libraryCall evaluates the arguments onto the frame's stack, and applies the call to them.
-func (c *compiler) libraryCall(bound *function.Call, arguments []ast.Node) evaluator {
-	operands := make([]evaluator, len(arguments))
-	for i, n := range arguments {
-		if operands[i] = c.compile(n); operands[i] == nil {
-			return nil
-		}
-	}
-	return func(f *Frame) (row.Value, error) {
-		base := len(f.stack)
-		defer func() { f.stack = f.stack[:base] }()
-		for _, operand := range operands {
-			v, err := operand(f)
-			if err != nil {
-				return v, err
-			}
-			f.stack = append(f.stack, function.Arg{Value: v})
-		}
-		return bound.Apply(f.stack[base:])
-	}
-}

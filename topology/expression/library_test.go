@@ -152,8 +152,8 @@ func TestNullsAndTypesOfFunctions(t *testing.T) {
 				want = "false"
 			}
 			expectOutcome(t, source, "{}", want)
-			if _, p, _ := evaluate(t, openJSON, source, record.Record{}); p.Type() != types[f.Result] || p.native == nil {
-				t.Errorf("%s has the type %s, want %s; it runs in closures: %t", source, p.Type(), f.Result, p.native != nil)
+			if _, p, _ := evaluate(t, openJSON, source, record.Record{}); p.Type() != types[f.Result] || !p.simple {
+				t.Errorf("%s has the type %s, want %s; it is simple: %t", source, p.Type(), f.Result, p.simple)
 			}
 		}
 	}
@@ -248,7 +248,7 @@ func FuzzFunctions(f *testing.F) {
 			v, err := p.Eval(frame)
 			w, machineErr := p.run(frame)
 			if (err == nil) != (machineErr == nil) || err == nil && !equal(v, w) {
-				t.Fatalf("%s gives %s, %v in closures and %s, %v in the machine", p.source, show(v), err, show(w), machineErr)
+				t.Fatalf("%s gives %s, %v in typed and %s, %v in the machine", p.source, show(v), err, show(w), machineErr)
 			}
 			if _, wrong := v.As(p.Type()); err == nil && (wrong != nil || !json.Valid([]byte(show(v)))) {
 				t.Fatalf("%s gives %s, which is not a valid %s", p.source, show(v), p.Type())

@@ -78,11 +78,11 @@ func (s *Scope) newLowering(source string, root ast.Node) lowering {
 	return l
 }
 
-// markOpaque wraps the tree of p unless closures run it under both sets of rules. A variable counts
+// markOpaque wraps the tree of p unless it is simple under both sets of rules. A variable counts
 // even in a part that the optimizer has removed, because decimalTypes knows variables by name.
 func (p *Program) markOpaque() {
 	isVariable := func(c scalar.Column) bool { return c.Kind == scalar.Variable }
-	if p.native == nil || p.Legacy().native == nil || slices.ContainsFunc(p.Scalar().Columns(), isVariable) {
+	if !p.simple || !p.Legacy().simple || slices.ContainsFunc(p.Scalar().Columns(), isVariable) {
 		p.tree = scalar.Opaque{Syntax: p.tree}
 		p.Legacy().tree = p.tree
 	}
@@ -213,7 +213,8 @@ func (l lowering) member(n *ast.MemberNode) scalar.Node {
 		}
 		return scalar.Call{Fn: fn, Args: []scalar.Node{of, l.node(n.Property)}}
 	}
-	if valueMember(n) != "" {
+	id, isName := n.Node.(*ast.IdentifierNode)
+	if isName && id.Value == "value" && (name.Value != "" || l.patched) {
 		column = scalar.Column{Kind: scalar.Field, Type: l.fieldType(name.Value), ViaValue: true}
 	}
 	column.Path = append(slices.Clip(column.Path), scalar.Step{Name: name.Value, Optional: n.Optional})

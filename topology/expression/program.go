@@ -50,7 +50,7 @@ func followsRules(n ast.Node) bool {
 		slices.Contains([]string{"string", "indexOf", "lastIndexOf", "toJSON", "int", "uniq", "groupBy"}, name)
 }
 
-// build compiles a checked expression for closures and for the machine, under both sets of rules.
+// build compiles a checked expression for package typed and for the machine, under both sets of rules.
 // All names in env have the type any.
 func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env expr.Option) (*Program, error) {
 	p := &Program{
@@ -87,28 +87,30 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	if p.decimals || readsJSON(typed) || d.library.makesObjects() { // these make numbers that the record need not have
 		p.machine = p.careful
 	}
-	// The closures know no types either: expr takes `n in 1..5` apart for an int, which nil is not.
+	// Package typed gets no types either: expr takes `n in 1..5` apart for an int, which nil is not.
 	plain, err := expr.Compile(p.source, common...)
 	if err != nil {
 		return err
 	}
-	c := compiler{scope: s, library: d.library, legacy: p.isLegacy}
-	if p.isLegacy || !constantsOverflow(p.source) {
-		p.native = c.compile(plain.Node())
+	code := s.newCode(p, d.library, plain.Node())
+	p.simple = s.isSimple(d.library, code.Root) && (p.isLegacy || !constantsOverflow(p.source))
+	p.general = p.run
+	if p.simple {
+		p.general = s.simpleEvaluator(code)
 	}
 	p.names = s.bindings(p)
 	p.literal, p.member = len(p.names) == 0, -1
 	switch {
 	case p.isLegacy:
-	case p.native != nil:
+	case p.simple:
 		p.member = s.copiedMember(plain.Node())
-		s.setCode(p, d.library, plain.Node())
+		s.setCode(p, code)
 	default:
 		// The optimizer folds constants without a check for overflow.
 		if plain, err = expr.Compile(p.source, append(common, expr.Optimize(false))...); err != nil {
 			return err
 		}
-		s.setCode(p, d.library, plain.Node())
+		s.setCode(p, s.newCode(p, d.library, plain.Node()))
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
 // Package expression compiles the expressions of a pipeline file. They are written in the language
-// of expr-lang/expr and checked by it against what is known of the stream. Expressions built of
-// fields, constants, comparisons, logic and arithmetic are then run by closures over unboxed
-// values, which allocate nothing; the others run in expr's machine. The two agree, and a test
-// compares them. The instructions of package typed are tried before both.
+// of expr-lang/expr and checked by it against what is known of the stream. Package typed runs
+// the simple ones, which have only fields, constants, operators and Weir's own functions. The others
+// run in expr's machine, unless the fast path of package typed has a result.
 package expression
 
 import (
@@ -77,8 +76,10 @@ type Program struct {
 	static *scalar.Type
 	// composed says that the result is a list or a map.
 	composed bool
-	// native is nil where only the machine can run the expression.
-	native evaluator
+	// simple is true if the machine does not run the expression; see simple.go.
+	simple bool
+	// general has the result or the error for any record.
+	general evaluator
 	// code is the result of Code. number counts from 1 within the scope, and is 0 if Eval does not try
 	// typed instructions.
 	code   *typed.Code

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Each expression runs in closures if it can, and in the machine.
+// Each expression runs in instructions if it can, and in the machine.
 func TestJoinScope(t *testing.T) {
 	typed := format.Shape{
 		Format: format.JSON,

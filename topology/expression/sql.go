@@ -57,7 +57,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 		source: implied.Described(source), tree: s.sqlTree(e), result: sqleval.Storage(e.Type),
 		composed: e.Type.Kind == types.Row || e.Type.IsNested(),
 		decimals: e.Type.Kind == types.Decimal, literal: e.Constant(), member: -1, sameAsLegacy: true,
-		native: func(f *Frame) (row.Value, error) {
+		general: func(f *Frame) (row.Value, error) {
 			f.sql.Record = f
 			return eval(&f.sql)
 		},

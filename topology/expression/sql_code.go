@@ -31,7 +31,7 @@ func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 		s.programs++
 		p.number = s.programs
 	case s.shape.Format == format.Row && sqleval.KeepsValues(e.Type) && columns[e].Type == p.result:
-		p.native = s.field(e.Name)
+		p.general = s.field(e.Name)
 	}
 }
 

@@ -54,7 +54,7 @@ func toText(x any) any {
 	}))
 }
 
-// valueText is string(v) in closures.
+// valueText is string(v) in package typed.
 func valueText(v row.Value) row.Value {
 	switch {
 	case v.IsNull(), v.Kind() == row.IsString:

@@ -15,7 +15,7 @@ func (p *Program) As(t row.Type) *Program {
 	typed.tree = scalar.Call{Fn: "as " + t.String(), Args: []scalar.Node{p.tree}}
 	typed.member, typed.legacy, typed.sameAsLegacy = -1, nil, true
 	typed.code, typed.number = nil, 0
-	typed.native = func(f *Frame) (row.Value, error) {
+	typed.general = func(f *Frame) (row.Value, error) {
 		v, err := p.Eval(f)
 		if err != nil {
 			return v, err

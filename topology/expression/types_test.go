@@ -84,7 +84,7 @@ func TestTimesAreComparedAsTimes(t *testing.T) {
 		`day < far && far < "infinity" && far > "-infinity"`, `none == nil && none != at`,
 		`day > "2026-01" && day < "2026-02"`, `text != "2026-01-31"`,
 	} {
-		for _, source := range []string{condition, "all([1], " + condition + ")"} { // closures, and the machine
+		for _, source := range []string{condition, "all([1], " + condition + ")"} { // instructions, and the machine
 			p, err := s.Compile(source)
 			if err != nil {
 				t.Fatalf("%s: %v", source, err)

@@ -64,6 +64,9 @@ func (m *memberReader) read(out *Register, text []byte) bool {
 }
 
 func (c *compiler) member(x *Register, step scalar.Step) *Register {
+	if c.general != nil {
+		return c.defineRead(func() (row.Value, error) { return memberOf(x.Value, step) })
+	}
 	return c.Emit("member", func(out *Register) Instruction {
 		m := newMemberReader(step.Name)
 		return func() bool {

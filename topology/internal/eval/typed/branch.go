@@ -16,16 +16,16 @@ func (c *compiler) branch(n scalar.Node) (Block, *Register) {
 // nameOf returns the name under which a call with branches is shared. The text of the call tells
 // neither the values of variables nor the secrets of library calls.
 func (c *compiler) nameOf(n scalar.Call) string {
-	if len(c.variables) > 0 || len(c.Library) > 0 {
+	if c.general != nil || len(c.variables) > 0 || len(c.Library) > 0 {
 		return ""
 	}
 	return fmt.Sprintf("%d %t %s", slices.Index(c.inputs, c.in), c.Machine, scalar.Expr{Root: n}.Canonical())
 }
 
 func (c *compiler) logic(n scalar.Call) *Register {
-	left, decides := c.operand(n.Args[0]), n.Fn == "or"
+	left, decides := c.condition(n.Args[0]), n.Fn == "or"
 	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
-		rest, right := c.branch(n.Args[1])
+		rest, right := c.Branch(func() *Register { return c.condition(n.Args[1]) })
 		if right == nil {
 			return nil
 		}
@@ -53,7 +53,7 @@ func (c *compiler) not(x *Register) *Register {
 }
 
 func (c *compiler) conditional(n scalar.Call) *Register {
-	condition := c.operand(n.Args[0])
+	condition := c.condition(n.Args[0])
 	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
 		ifTrue, yes := c.branch(n.Args[1])
 		ifFalse, no := c.branch(n.Args[2])

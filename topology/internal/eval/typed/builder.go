@@ -2,8 +2,8 @@
 // that is bound to its registers, so compiled code belongs to one goroutine. Equal subexpressions
 // share a register, also across the expressions of one Builder.
 //
-// An instruction has no error. It returns false for any value that it does not handle, and the caller
-// then evaluates the expression in the general way. See docs/internals/fast-path.md.
+// An instruction of the fast path has no error. It returns false for any value that it does not handle,
+// and the caller then takes the general path, such as a General. See docs/internals/fast-path.md.
 package typed
 
 import (

@@ -24,6 +24,8 @@ type Code struct {
 	General func(fn string, n int) Operation
 	// Within defines x in least..most.
 	Within func(x, least, most row.Value) (row.Value, error)
+	// RoundsFloats makes a General round each float that it reads from the record.
+	RoundsFloats bool
 	// Foreign compiles an expression of another language. If it is set, the fields above are empty.
 	Foreign func(*Builder, Input) *Register
 	// Copies is the field that the expression only reads, or nil. In SQL, it is set only for a field
@@ -63,6 +65,8 @@ type compiler struct {
 	*Code
 	in        Input
 	variables []variable
+	// general is nil on the fast path.
+	general *General
 }
 
 type variable struct {
@@ -159,6 +163,9 @@ func literal(n scalar.Node) (row.Value, bool) {
 }
 
 func (c *compiler) column(n scalar.Column) *Register {
+	if c.general != nil {
+		return c.defineRead(c.general.read(n))
+	}
 	if n.Kind != scalar.Variable {
 		return c.in.Read(c.Builder, n)
 	}
@@ -183,9 +190,9 @@ func (c *compiler) call(n scalar.Call) *Register {
 	case "??":
 		return c.otherwise(n)
 	case "not":
-		return c.not(c.operand(n.Args[0]))
+		return c.not(c.condition(n.Args[0]))
 	case "in":
-		return c.among(c.operand(n.Args[0]), n.Args[1])
+		return c.among(n.Args[0], n.Args[1])
 	case "member", "member?":
 		return c.access(n)
 	}

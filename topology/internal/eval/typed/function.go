@@ -17,6 +17,18 @@ func (c *compiler) library(bound *function.Call, operands []*Register) *Register
 	if c.Machine && !slices.Contains([]function.Result{function.Bool, function.Int, function.String}, bound.Result) {
 		return nil
 	}
+
+	args := make([]function.Arg, len(operands))
+	apply := func() (row.Value, error) {
+		for i, x := range operands {
+			args[i] = function.Arg{Value: x.Value}
+		}
+		return bound.Apply(args)
+	}
+	if c.general != nil {
+		return c.define(apply)
+	}
+
 	name := "weir." + bound.Name
 	if slices.Contains(operands, c.Constant(row.Value{})) { // nil may stand for a secret
 		name = ""
@@ -25,17 +37,14 @@ func (c *compiler) library(bound *function.Call, operands []*Register) *Register
 		if bound.Result == function.String {
 			out.Type = row.String
 		}
-		args, special := make([]function.Arg, len(operands)), bound.Specialize()
+		special := bound.Specialize()
 		return func() (ok bool) {
 			if special != nil {
 				if out.Value, ok = special(operands[0].Value); ok {
 					return true
 				}
 			}
-			for i, x := range operands {
-				args[i] = function.Arg{Value: x.Value}
-			}
-			return out.Set(bound.Apply(args))
+			return out.Set(apply())
 		}
 	}, operands...)
 }

@@ -29,6 +29,9 @@ type binary struct {
 }
 
 func (c *compiler) operation(fn string, general Operation, x, y *Register) *Register {
+	if c.general != nil {
+		return c.define(func() (row.Value, error) { return general(x.Value, y.Value) })
+	}
 	if x != nil && y != nil && x.constant && y.constant {
 		if v, err := general(x.Value, y.Value); err == nil {
 			return c.Constant(v)
@@ -127,8 +130,14 @@ func (o *binary) calculate() bool {
 
 // among compiles x in least..most, and x in a short list of string and int literals. The machine has a
 // set for a long list of strings.
-func (c *compiler) among(x *Register, set scalar.Node) *Register {
-	if ends, ok := callOf(set, ".."); ok {
+func (c *compiler) among(value, set scalar.Node) *Register {
+	ends, isRange := callOf(set, "..")
+	if c.general != nil {
+		return c.defineWithin([3]scalar.Node{value, ends[0], ends[1]})
+	}
+
+	x := c.operand(value)
+	if isRange {
 		least, most := c.operand(ends[0]), c.operand(ends[1])
 		return c.Emit("within", func(out *Register) Instruction {
 			return func() bool { return out.Set(c.Within(x.Value, least.Value, most.Value)) }
