@@ -87,8 +87,8 @@ type source struct {
 	// loads is true for a table whose initial content others wait for. awaited is
 	// topology.Source.Awaited.
 	table, loads, awaited bool
-	// filled is topology.Source.Filled.
-	filled bool
+	// filled and mayBeLate are those of topology.Source.
+	filled, mayBeLate bool
 	// tellsGreatest is true if the watermark has the greatest Kafka timestamp. All subtasks then expire
 	// keys by the same time, whichever records they get. It must not mix with event times.
 	tellsGreatest bool
@@ -140,6 +140,7 @@ func New(o Options) *Clock {
 		*s = source{
 			name: planned.Name, time: planned.Time, table: planned.Table, awaited: planned.Awaited,
 			initial: &record.Stamp{Due: record.Beginning}, writers: planned.Writers, filled: planned.Filled,
+			mayBeLate: planned.MayBeLate,
 		}
 		s.tellsGreatest = s.estimated() && len(o.Plan.Meets(i)) == 0
 		s.loads = s.table && (!s.timed() || s.time.Preload)

@@ -22,7 +22,7 @@ func (p *partition) noteJump(r *record.Record, t int64) {
 	if !s.time.KeepsInvalid || t-s.spikeHeight() <= p.clock.Greatest || p.clock.Greatest == record.NoTime {
 		return
 	}
-	if s.circle != nil && !s.table && p.hold == nil {
+	if s.circle != nil && !s.table && !s.mayBeLate && p.hold == nil {
 		f.jumps = append(f.jumps, jump{r.Offset, t, p.clock.Greatest, p.clock.Watermark})
 	}
 }

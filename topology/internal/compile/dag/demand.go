@@ -19,6 +19,8 @@ type Demand struct {
 	KeepsStamps bool
 	// Order is true if a step relies on the changes of tables being made in the order of time.
 	Order bool
+	// Lateness is true if a record, or a result that it causes, can be late for an operator.
+	Lateness bool
 	// Expiry is true if an operator removes state by an estimated watermark.
 	Expiry bool
 	// Sorted is true if an operator may sort a backlog of the records for a TTL.
@@ -73,6 +75,7 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	c := &o.Compiled
 	d.Stamps = d.Stamps || o.In.Timed && (o.ByKey() || o.NeedsStamps())
 	d.KeepsStamps = d.KeepsStamps || o.KeepsStamps()
+	d.Lateness = d.Lateness || o.Demand.Lateness || c.ReportsLate
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
 	d.Sorted = d.Sorted || o.Demand.Sorted || hasTTL
 	d.Order = d.Order || o.needsOrder(side)

@@ -59,6 +59,7 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 		Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil,
 	}
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
+	source.MayBeLate = node.Demand.Lateness
 	source.Filled = node.Fill != nil
 	source.DatesDeletes = node.DatesDeletes()
 	source.Writers = p.graph.SourcesWriting(node.Topic)

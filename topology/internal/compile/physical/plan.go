@@ -61,6 +61,8 @@ type Source struct {
 	Table bool
 	// ReadAsOf is true for a table that a join reads at the event times of a stream.
 	ReadAsOf bool
+	// MayBeLate is true if a record, or a result that it causes, can be late for an operator.
+	MayBeLate bool
 	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
 	// before the join takes records of the stream.
 	Awaited bool
