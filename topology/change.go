@@ -55,7 +55,7 @@ func StartingWatermarks(b *Blueprint, transitions []Transition, positions []reco
 // sameKeys reports whether the user has declared that an operator's new key expression yields the
 // same keys.
 //
-// Expressions and durations are compared by meaning, unless now comes from ParseBlueprint.
+// Expressions and durations are compared by meaning.
 func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Transition {
 	return migrate.Compare(before, now, sameKeys)
 }
@@ -80,7 +80,7 @@ func (g *Graph) Rewired(
 
 // MatchInFlight returns a function for the destinations that the pipeline before has stored. That
 // function returns the name in p, which differs if the key of the step is spelled in another way, and
-// whether p would misread the records. The stored spellings are searched once for all destinations.
+// whether p would misread the records.
 func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string, misreads bool) {
 	return migrate.MatchInFlight(p.inner(), before)
 }

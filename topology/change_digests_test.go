@@ -38,6 +38,7 @@ func TestALongStoredMeaningMatchesItsDigest(t *testing.T) {
 	}
 	inFull := doubling(t, maps, "x")
 	inFull.Operator("total").KeyMeans = a
+	inFull.Operator("total").Step = nil
 	for name, stored := range map[string]*Blueprint{"in full": inFull, "as a digest": doubling(t, maps, "x")} {
 		for first, continues := range map[string]bool{"x": true, "(x)": true, "z": false} {
 			if got := transitionTo(Compare(stored, doubling(t, maps, first), noSameKeys), "total"); got.Empty == continues {

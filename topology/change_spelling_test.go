@@ -33,7 +33,8 @@ func TestRespellingKeepsKeyForms(t *testing.T) {
 		p := planOf(key)
 		list := Compare(planOf("shop").Blueprint(), p.Blueprint(), noSameKeys)
 		p.KeepKeyForms(list)
-		if got := transitionTo(list, "distinct"); got.Empty == continues || !slices.Contains(p.CanonicalKeys(), "distinct") {
+		got := transitionTo(list, "distinct")
+		if got.Empty == continues || continues && !slices.Contains(p.CanonicalKeys(), "distinct") {
 			t.Errorf("by %s: %v, and %v have canonical keys", key, got.Changes, p.CanonicalKeys())
 		}
 	}
@@ -52,7 +53,7 @@ func TestRespellingWithoutKeyMeans(t *testing.T) {
 	}
 }
 
-// Each column changes its type, so each of its respellings fails. Allocations measure the work.
+// Each column changes its type, so none is only respelled. Allocations measure the work.
 func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
 	blueprintOf := func(prefix string) *Blueprint {
 		var columns []NamedText
@@ -79,7 +80,7 @@ func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
 	if got := transitionTo(Compare(before, now, noSameKeys), "total"); got.Empty || got.From == "" {
 		t.Error(got.Changes)
 	}
-	if ratio := (allocations() - compiled) / (compiled - start); ratio > 80 {
+	if ratio := (allocations() - compiled) / (compiled - start); ratio > 2 {
 		t.Errorf("the comparison costs as much as %d compilations", ratio)
 	}
 }

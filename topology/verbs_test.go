@@ -183,7 +183,7 @@ func TestChangesOfAVerbWithState(t *testing.T) {
 		"incompatible, its state is":              graphWith(t, once(nil), onceSpec("c", "by", "b")),
 		`once.by was "b" and is now "c"`:          graphWith(t, once(nil), onceSpec("a", "by", "c")),
 		`once.by was "b" and is now absent`:       graphWith(t, once(nil), onceSpec("a")),
-		`is now described as {"Keys":1}`:          graphWith(t, composite, onceSpec("a", "by", "b")),
+		`Keys was "0" and is now "1"`:             graphWith(t, composite, onceSpec("a", "by", "b")),
 		`the input was "json values"`:             reshaped,
 		"its verb is now aggregate":               graphWith(t, once(nil), OperatorSpec{Key: "a", Aggregate: countAll}),
 		"verb once, which this binary does not":   compile(t, linear(nil, OperatorSpec{Key: "a", Aggregate: countAll})),

@@ -90,9 +90,6 @@ func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
 	return l
 }
 
-// StoredCalls returns the calls in the order in which an entry stores them. It is for Weir's compiler.
-func (l *Layout) StoredCalls() []accumulate.Call { return l.shared().Calls() }
-
 // shared returns the fields as package accumulate has them.
 func (l *Layout) shared() (fields accumulate.Fields) {
 	for _, f := range l.Fields {
@@ -139,4 +136,12 @@ func (l *Layout) contents() string {
 		b.WriteString(";timers")
 	}
 	return b.String()
+}
+
+// Requote replaces the text of each expression in the description. It is for Weir's compiler.
+func (l *Layout) Requote(replace func(string) string) {
+	l.DeadlineState.Requote(replace)
+	for i := range l.Fields {
+		l.Fields[i].Argument = replace(l.Fields[i].Argument)
+	}
 }

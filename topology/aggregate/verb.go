@@ -41,6 +41,10 @@ func Verb() verb.Verb {
 			combine.Property(),
 			ordering.Property(),
 		},
+		Roles: verb.Roles{
+			"aggregate": verb.RoleColumns,
+			"emit":      verb.RoleTiming, "ttl_time": verb.RoleTiming, combine.Option: verb.RoleTiming,
+		},
 		Compile:    compileVerb,
 		NewState:   func() verb.State { return new(Layout) },
 		StateKinds: map[string]func() verb.State{retract.Kind: func() verb.State { return new(retract.State) }},

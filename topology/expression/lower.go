@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/expr-lang/expr/ast"
-	"github.com/expr-lang/expr/parser"
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
@@ -30,23 +29,6 @@ func (s *Scope) Scalar(source string) (scalar.Expr, error) {
 		return scalar.Expr{}, err
 	}
 	return p.Scalar(), nil
-}
-
-// Resembles reports whether source parses to the tree of p, which s has compiled. It is a cheap test
-// to run before Scalar, and does not change s either.
-func (s *Scope) Resembles(p *Program, source string) bool {
-	parsed, err := parser.Parse(source)
-	if err != nil {
-		return false
-	}
-	if text := sqlText(parsed.Node); text != nil {
-		return s.resemblesSQL(p, text)
-	}
-	tree := s.lower(source, parsed.Node)
-	if _, opaque := p.tree.(scalar.Opaque); opaque {
-		tree = scalar.Opaque{Syntax: tree}
-	}
-	return scalar.Expr{Root: tree}.Canonical() == p.Scalar().Canonical()
 }
 
 // lowering turns the syntax tree of one expression into a scalar tree.

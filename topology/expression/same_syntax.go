@@ -21,9 +21,9 @@ import (
 // SameSyntax returns a function that reports whether a text parses to the same tree as source. It needs
 // no scope, so it also compares formulas such as last(A.price) > 1. It is for Weir's compiler.
 func SameSyntax(source string) func(text string) bool {
-	tree := sync.OnceValue(func() scalar.Node { return normalTree(source) })
+	tree := sync.OnceValue(func() scalar.Node { return ParseFormula(source) })
 	return func(text string) bool {
-		return SameTokens(text, source) || tree() != nil && reflect.DeepEqual(normalTree(text), tree())
+		return SameTokens(text, source) || tree() != nil && reflect.DeepEqual(ParseFormula(text), tree())
 	}
 }
 
@@ -33,9 +33,9 @@ func hasPipe(source string) bool {
 	return slices.ContainsFunc(tokens, func(t lexer.Token) bool { return t.Is(lexer.Operator, "|") })
 }
 
-// normalTree is Parse with canonical texts in the calls of sql. It returns nil if the tree could hide a
-// difference.
-func normalTree(source string) scalar.Node {
+// ParseFormula is Parse for a text that may call aggregate functions, with canonical texts in the calls of
+// sql. It returns nil if the tree could hide a difference. It is for Weir's compiler.
+func ParseFormula(source string) scalar.Node {
 	// max(prices) and prices | max() have one tree, but in a formula only the first is an aggregate.
 	if hasPipe(source) {
 		return nil

@@ -186,9 +186,3 @@ func (s *Scope) sqlTree(e *expr.Expr) scalar.Node {
 	}
 	return c
 }
-
-// resemblesSQL is Resembles for the form sql("...").
-func (s *Scope) resemblesSQL(p *Program, text *ast.StringNode) bool {
-	e, err := s.checkSQL(text)
-	return err == nil && scalar.Expr{Root: s.sqlTree(e)}.Canonical() == p.Scalar().Canonical()
-}

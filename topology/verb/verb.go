@@ -21,6 +21,8 @@ type Verb struct {
 	// Options are further keys of the operator, as ttl is for aggregate. Verbs may share an option
 	// if they define it identically.
 	Options []Property
+	// Roles tells which keys affect only a part of the results, or none.
+	Roles Roles
 	// Compile checks the arguments of one operator. It is also called if a required key is missing
 	// or a value is not in its Enum, and its result is ignored after any error.
 	Compile func(c *Compiler) Compiled

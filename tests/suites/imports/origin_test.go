@@ -37,7 +37,7 @@ var originTests = []struct {
 		[]string{
 			// These read the syntax of each language.
 			"topology/expression/", "config/pipeline.go", "topology/internal/verbs/match/formula.go", compiler + "keycover/",
-			compiler + "described/", compiler + "provenance/",
+			compiler + "steps/", compiler + "released/", compiler + "provenance/",
 			// A pipeline file can put a filter before a join itself, which a WHERE cannot.
 			compiler + "shortcut/",
 			// PostgreSQL treats null as sql("...") does, in any pipeline. In the other language, nil != 1 is true.
@@ -55,7 +55,7 @@ func TestTheCoreDoesNotRecognizeSQL(t *testing.T) {
 func TestWaysToRecognizeSQLAreFound(t *testing.T) {
 	for _, condition := range []string{
 		`strings.Contains(n.Value, "sql(")`, `p.Source() == "top[0]"`, `strings.HasSuffix(o.Name, "-upsert")`,
-		`now.SQLRules > 0`, `len(g.Places) > 0`, `described.SQL(key) == nil`,
+		`now.SQLRules > 0`, `len(g.Places) > 0`, `steps.SQL(key) == nil`,
 	} {
 		file := &fstest.MapFile{Data: []byte("package p\nfunc f() { if " + condition + " {} }")}
 		if got := originFaults(t, fstest.MapFS{"task/a.go": file, "internal/sql/a.go": file}); len(got) != 1 {

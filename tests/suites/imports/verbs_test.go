@@ -27,7 +27,7 @@ func TestTheCompilerKnowsNoVerb(t *testing.T) {
 				t.Fatal(err)
 			}
 			if found := verbKnowledge.Find(text); found != nil {
-				t.Errorf("%s has %s; use a trait, the node's Op or package described", name, found)
+				t.Errorf("%s has %s; use a trait, the node's Op or its steps.Step", name, found)
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
@@ -138,6 +139,10 @@ func (e *randomEdit) check(t *testing.T) bool {
 			if c.Warning && c.Field == "w" && slices.Contains([]editKind{addColumn, readColumn, retypeColumn}, e.kind) {
 				continue // these edits add the aggregate w or change its argument
 			}
+			if c.Warning && (e.kind == otherFormula || e.kind == otherBetween) &&
+				mixesVersions(job.Options().Graph, o.Graph, c.Operator) {
+				continue
+			}
 			refused = refused || c.Loses && (c.Field != "w" || c.Fate != topology.Dropped)
 			refused = refused || c.Fate == topology.Computed // see TestRandomEditsOfTableReaders
 			o.DropState, o.AcceptNulls, warns = o.DropState || c.Loses, o.AcceptNulls || c.Nulls, warns || c.Warning
@@ -181,4 +186,21 @@ func (e *randomEdit) run(t *testing.T, job *offline.Job, o offline.Options) {
 	}
 	job.End()
 	must(t, job.Commit(t.Context()))
+}
+
+// mixesVersions reports whether an unchanged aggregate or top lies behind the edit. Its results are
+// complete, but combine records of both pipelines, and the plan warns of that too.
+func mixesVersions(before, now *topology.Graph, operator string) bool {
+	stored, edited := before.Blueprint(), map[string]bool{}
+	for _, o := range now.Blueprint().Operators {
+		was := stored.Operator(o.Name)
+		changed := was == nil || was.Does != o.Does
+		behind := slices.ContainsFunc(o.From, func(name string) bool { return edited[name] })
+		if o.Name == operator {
+			verb, _, _ := strings.Cut(o.StateVerb(), "/")
+			return behind && !changed && (verb == "aggregate" || verb == "top")
+		}
+		edited[o.Name] = changed || behind
+	}
+	return false
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/planversion"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
@@ -52,6 +53,8 @@ type Blueprint struct {
 
 	// graph is nil in a parsed blueprint.
 	graph *dag.Graph
+	// decodedKeys has the results of DecodedKey.
+	decodedKeys map[string]string
 	// pickers is the result of ColumnPickers.
 	pickers []string
 	// lacking is the result of LackingOf.
@@ -83,7 +86,10 @@ type SourceBlueprint struct {
 type OperatorBlueprint struct {
 	Name string   `json:"name"`
 	From []string `json:"from"`
-	Does string   `json:"does"`
+	// Does describes the operator for people.
+	Does string `json:"does"`
+	// Step is what Compare reads. Its type is internal. It is nil in a plan that a release has stored.
+	Step *steps.Step `json:"-"`
 	// Key is what the records are keyed by, and is empty for an operator without state. State
 	// describes the state of an aggregate.
 	Key   string            `json:"key,omitempty"`
@@ -149,7 +155,7 @@ type SinkBlueprint struct {
 
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
-	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
+	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
 	if g.Settings != SettingsOf(b) {
 		b.Compiler = new(g.Settings)
 	}
@@ -190,13 +196,6 @@ func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
 // VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
 func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
 
-// WithOperatorsOf returns a copy of b that describes the operators of a recompiled graph.
-func WithOperatorsOf(b *Blueprint, g *dag.Graph) *Blueprint {
-	respelled, other := *b, Of(g)
-	respelled.Operators, respelled.pickers = other.Operators, other.pickers
-	return &respelled
-}
-
 func tableKey(s *dag.SinkNode) string {
 	for _, in := range s.Inputs {
 		if in.Shape.Table && in.Key != nil {
@@ -209,11 +208,13 @@ func tableKey(s *dag.SinkNode) string {
 // appendBlueprints appends the descriptions of o and of its stages.
 func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNode) []OperatorBlueprint {
 	if o.Order != nil {
-		list = append(list, ofStage(o.Order, o.Name, o.Previously, o.From))
+		order := ofStage(o.Order, o.Name, o.Previously, o.From)
+		order.Step.Arrival = o.Order.Arrival
+		list = append(list, order)
 	}
 	stored := OperatorBlueprint{
 		Name: o.Name, From: o.Inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans,
-		Previously: o.Previously,
+		Previously: o.Previously, Step: steps.Of(g, o),
 	}
 	stored.noteArrival(o.Pace.Immediate)
 	stored.Times = scalar.DeclaredTimes(o.Compared...)
@@ -252,6 +253,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 func (o *OperatorBlueprint) noteArrival(immediate bool) {
 	if immediate {
 		o.Does += dag.OnArrivalSuffix
+		o.Step.Arrival, o.Step.Immediate = true, true
 	}
 }
 
@@ -272,10 +274,12 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 type document struct {
 	Version int `json:"plan_version"`
 	*Blueprint
-	EventTimes        map[string]clock  `json:"event_times,omitempty"`
-	IncompleteWindows cutoff.ByOperator `json:"incomplete_windows,omitempty"`
-	AddedFields       Lacking           `json:"added_fields,omitempty"`
-	RepeatableParts   repeatable        `json:"repeatable,omitzero"`
+	EventTimes        map[string]clock       `json:"event_times,omitempty"`
+	IncompleteWindows cutoff.ByOperator      `json:"incomplete_windows,omitempty"`
+	AddedFields       Lacking                `json:"added_fields,omitempty"`
+	RepeatableParts   repeatable             `json:"repeatable,omitzero"`
+	DecodedKeys       map[string]string      `json:"decoded_keys,omitempty"`
+	Steps             map[string]*steps.Step `json:"steps,omitempty"`
 }
 
 // decode reads a stored plan of any version up to the current one.
@@ -292,13 +296,16 @@ func decode(text []byte) (*Blueprint, error) {
 		return nil, err
 	}
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
-	s.repeatable = s.RepeatableParts
+	s.repeatable, s.decodedKeys = s.RepeatableParts, s.DecodedKeys
+	for i := range s.Operators {
+		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
+	}
 	return s.Blueprint, nil
 }
 
 // Text returns the stored form of the blueprint, which is JSON.
 func (b *Blueprint) Text() string {
-	stored := document{planversion.Current, b, b.clocks, b.Cutoffs, b.lacking, b.repeatable}
+	stored := document{planversion.Current, b, b.clocks, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b)}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)
 }
@@ -427,7 +434,7 @@ func ofStage(s *dag.StageNode, owner, previously string, from []string) Operator
 	spec, _ := json.Marshal(s.State) // these types always marshal
 	b := OperatorBlueprint{
 		Name: owner + s.Suffix, From: from, Does: s.Does, Key: s.In.KeyedBy(), KeyMeans: dag.Meaning(&s.In, dag.RecordKey),
-		KeyForm: CanonicalKeyForm, StateKind: s.State.Kind, StateSpec: spec,
+		KeyForm: CanonicalKeyForm, StateKind: s.State.Kind, StateSpec: spec, Step: new(steps.Step),
 	}
 	if s.Role == dag.RoleRows {
 		b.Times = scalar.DeclaredTimes(s.In.Types.Key, s.In.Types.Value)

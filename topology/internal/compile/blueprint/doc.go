@@ -1,3 +1,3 @@
-// Package blueprint describes a pipeline for checkpoints and savepoints. Released versions read
-// these descriptions, so their bytes must not change.
+// Package blueprint describes a pipeline for checkpoints and savepoints. A change of the stored form
+// needs a converter in package planversion.
 package blueprint

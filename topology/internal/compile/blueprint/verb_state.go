@@ -1,10 +1,13 @@
 package blueprint
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -53,4 +56,36 @@ func StateOf(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
 		return nil, fmt.Errorf("operator %s has state of another version of the verb %s: %w", o.Name, v.Name, err)
 	}
 	return state, nil
+}
+
+// SetState replaces the state description of o by an edited result of StateOf.
+func SetState(o *OperatorBlueprint, state verb.State) {
+	if layout, ok := state.(*aggregate.Layout); ok && o.State != nil {
+		o.State = layout
+		return
+	}
+	o.StateSpec, _ = json.Marshal(state) // it was read from JSON
+}
+
+// Aggregates reports whether the results of o are aggregates, which contain no input records.
+func Aggregates(o *OperatorBlueprint) bool {
+	name, _, _ := strings.Cut(o.StateKind, "/")
+	return o.State != nil || name == "aggregate"
+}
+
+// Accumulators returns the fields of an aggregate over a stream, and nil for any other operator.
+func Accumulators(o *OperatorBlueprint) (fields accumulate.Fields) {
+	if o == nil || !Aggregates(o) || len(o.Mirrors) > 0 {
+		return nil
+	}
+	if o.State != nil {
+		for _, f := range o.State.Fields {
+			fields = append(fields, accumulate.Field(f))
+		}
+		return fields
+	}
+
+	var spec struct{ Fields accumulate.Fields }
+	_ = json.Unmarshal(o.StateSpec, &spec) // migrate.Compare refuses a description that it cannot read
+	return spec.Fields
 }

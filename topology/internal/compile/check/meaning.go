@@ -30,7 +30,7 @@ func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 		}
 	}
 	for name, means := range made {
-		made[name] = dag.Bounded(means, c.graph.TextLimit)
+		made[name] = dag.Bounded(means)
 	}
 	o.Out.Made = made
 }

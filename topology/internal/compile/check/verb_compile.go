@@ -200,13 +200,10 @@ func (v *verbCompilation) complete(o written.OperatorSpec) error {
 	return v.describeState()
 }
 
-// abridger is a verb.State with options that affect no stored value, in its operator or downstream.
-type abridger interface{ Undescribed(option string) bool }
-
 // describe returns the verb with those of its arguments that may be printed and stored.
 func (v *verbCompilation) describe() string {
 	shown := args.WithoutSecrets(v.args, v.definition.Properties())
-	if state, ok := v.node.Compiled.State.(abridger); ok {
+	if state, ok := v.node.Compiled.State.(dag.Abridger); ok {
 		shown.Items = slices.DeleteFunc(shown.Items, func(a verb.Arg) bool { return state.Undescribed(a.Name) })
 	}
 
@@ -292,9 +289,15 @@ func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
 		origin.From = append(origin.From, e.Program)
 	}
 	for _, made := range slices.Sorted(maps.Keys(v.node.In.Made)) {
-		if !slices.Contains(v.graph.Unquoted[v.node.Name], made) {
-			origin.Means += "; " + made + " = " + v.node.In.Made[made]
-		}
+		origin.Means += "; " + made + " = " + v.node.In.Made[made]
 	}
 	return origin
+}
+
+// checkedSpec returns o with all arguments in Args, where they have their paths.
+func checkedSpec(o written.OperatorSpec, checked verb.Arg) *written.OperatorSpec {
+	return &written.OperatorSpec{
+		Name: o.Name, Previously: o.Previously, From: o.From, Key: o.Key, Table: o.Table,
+		OnError: o.OnError, DeadLetter: o.DeadLetter, Args: checked.Items,
+	}
 }

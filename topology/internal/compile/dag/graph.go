@@ -56,10 +56,6 @@ type Graph struct {
 	Shortcuts Shortcuts
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
-	// TextLimit raises MaxTextBytes in a graph that is only compared with a stored blueprint.
-	TextLimit int
-	// Unquoted has, by operator, the input columns that the meanings of its results omit in such a graph.
-	Unquoted map[string][]string
 }
 
 // SourceView is a topic to read.

@@ -140,11 +140,33 @@ const MaxTextBytes = 1 << 20
 // DigestPrefix begins a text that Bounded has replaced. AllOfValue matches it, which is cautious.
 const DigestPrefix = " value with the digest "
 
-// Bounded returns text, or its digest if it is longer than both limit and MaxTextBytes. Different
+// Bounded returns text, or its digest if it is longer than MaxTextBytes. Different
 // texts stay different.
-func Bounded(text string, limit int) string {
-	if len(text) <= max(MaxTextBytes, limit) {
+func Bounded(text string) string {
+	if len(text) <= MaxTextBytes {
 		return text
 	}
 	return DigestPrefix + digest.Of([]byte(text))
+}
+
+// AmongMeanings reports whether a result of Either has each alternative of another one. It also splits
+// an expression with the operator or.
+func AmongMeanings(some, all string) bool {
+	alternatives := strings.Split(all, OrElse)
+	lacks := func(means string) bool { return !slices.Contains(alternatives, means) }
+	return !slices.ContainsFunc(strings.Split(some, OrElse), lacks)
+}
+
+var anyOfValue = regexp.MustCompile(`\bvalue\b`)
+
+// ReadsValue reports whether a meaning may depend on a whole value. With orPart, a part counts too.
+func ReadsValue(means string, orPart bool) bool {
+	return AllOfValue.MatchString(means) || orPart && anyOfValue.MatchString(means)
+}
+
+// Mentions reports whether a meaning may derive from one of the expressions.
+func Mentions(means string, expressions []string) bool {
+	return slices.ContainsFunc(expressions, func(source string) bool {
+		return strings.Contains(means, source) || strings.Contains(means, DigestPrefix)
+	})
 }

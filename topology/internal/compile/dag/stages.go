@@ -14,8 +14,10 @@ import (
 type StageNode struct {
 	// Suffix follows the name of the owner in the name of the stage.
 	Suffix, Does string
-	Role         Role
-	State        *stage.State
+	// Arrival is true for a stage Order that does not sort.
+	Arrival bool
+	Role    Role
+	State   *stage.State
 	// In is the shape of the records that the stage receives.
 	In    format.Shape
 	Build func(*verb.Context) (Operator, error)
@@ -28,10 +30,10 @@ type StageNode struct {
 func OrderStage(in format.Shape, arrival bool) *StageNode {
 	s := &StageNode{
 		Suffix: stepname.Order, Role: RoleOrder, Does: "buffer records until the watermark has passed, and sort them",
-		State: stage.NewState(stage.Order, &in), In: in, Build: stage.NewOrder,
+		State: stage.NewState(stage.Order, &in), In: in, Build: stage.NewOrder, Arrival: arrival,
 	}
 	if arrival {
-		s.Does, s.Build = "pass records on as they arrive", stage.NewArrivalOrder // described.OnArrival reads the text
+		s.Does, s.Build = "pass records on as they arrive", stage.NewArrivalOrder
 	}
 	return s
 }

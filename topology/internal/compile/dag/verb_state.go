@@ -44,3 +44,6 @@ func DecodeState(v *verb.Verb, kind string, spec []byte) (verb.State, error) {
 // TableArg is the entry of OperatorBlueprint.StateArgs that tells what was done to the rows of the
 // tables that the operator reads. An old row could not be taken back after a change of that.
 const TableArg = "the table"
+
+// Abridger is a verb.State with options that affect no stored value, in its operator or downstream.
+type Abridger interface{ Undescribed(option string) bool }

@@ -209,3 +209,8 @@ func (r *Registry) Names(key string) (names []string) {
 	}
 	return names
 }
+
+// IsAdded reports whether a program has added the verb called name.
+func (r *Registry) IsAdded(name string) bool {
+	return r != nil && slices.ContainsFunc(r.added, func(v verb.Verb) bool { return v.Name == name })
+}

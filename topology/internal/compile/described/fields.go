@@ -2,10 +2,8 @@ package described
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -32,46 +30,33 @@ func Values(text string) (v keyed.Values, ok bool) {
 
 // Fields is a Computation, divided by the fields of its results.
 type Fields struct {
-	// Formulas has the text that computes each named field. A dropped field has the text "drop".
+	// Formulas has the text that computes each named field. That of a dropped field is empty.
 	Formulas map[string]string
+	// Names lists those fields in their order.
+	Names []string
 	// Selection is the part that only decides which results exist: the interval of a join.
 	Selection string
 	// Rest is the remainder of the description, which may affect every field.
 	Rest string
-	// OnlyEdits is true if the operator leaves all fields that Formulas lacks unchanged.
-	OnlyEdits bool
-	// oneForEach is true if the operator has one result for each record, with only the named fields.
-	oneForEach bool
-}
-
-// PassesOn reports whether the operator has one result for each record, with a column unchanged. An
-// empty column asks only about the records.
-func (f *Fields) PassesOn(column string) bool {
-	if !f.oneForEach {
-		return f.OnlyEdits && f.Formulas[column] == ""
-	}
-	isField := dag.IsName(column) && !expression.Attribute(column)
-	return column == "" || isField && expression.SameSyntax(column)(f.Expression(column))
 }
 
 // FieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other
 // description, and for one that it cannot divide with certainty, Rest is the whole Computation. That
-// includes an over if one of verbs has a program's own verb with that name.
-func FieldsOf(o *blueprint.OperatorBlueprint, verbs ...*dag.Registry) Fields {
-	ownOver := slices.ContainsFunc(verbs, func(r *dag.Registry) bool { return r.Replaces("over") })
-	does, over := Computation(o), o.StateKind == "over" && !ownOver
+// includes an over if verbs has a program's own verb with that name.
+func FieldsOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) Fields {
+	does, over := Computation(o), o.StateKind == "over" && !verbs.Replaces("over")
 	sections := splitOutside(does, "; ")
 	if sections == nil {
-		return Fields{Rest: does, oneForEach: over}
+		return Fields{Rest: does}
 	}
 	name, body, _ := strings.Cut(sections[0], " ")
-	f, ok := Fields{Formulas: map[string]string{}, Rest: name, oneForEach: over}, false
+	f, ok := Fields{Formulas: map[string]string{}, Rest: name}, false
 	entries, options := splitOutside(body, ", "), sections[1:]
 	switch name {
 	case "map":
 		ok = f.add(entries) && len(options) == 0
 	case "set":
-		ok, f.OnlyEdits = (body == "" || f.add(entries)) && f.drop(options), true
+		ok = (body == "" || f.add(entries)) && f.drop(options)
 		options = nil
 	case "aggregate":
 		ok = f.addAggregates(entries)
@@ -81,7 +66,7 @@ func FieldsOf(o *blueprint.OperatorBlueprint, verbs ...*dag.Registry) Fields {
 		ok = f.addSelected(entries)
 	}
 	if !ok {
-		return Fields{Rest: does, oneForEach: over}
+		return Fields{Rest: does}
 	}
 	f.Rest += "; " + strings.Join(options, "; ")
 	return f
@@ -93,8 +78,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_$-]+$`)
 // add adds entries such as "total: a + b". It reports false for any other entry.
 func (f *Fields) add(entries []string) bool {
 	for _, entry := range entries {
-		name, _, ok := strings.Cut(entry, ": ")
-		if !ok || !f.put(name, entry) {
+		name, formula, ok := strings.Cut(entry, ": ")
+		if !ok || !f.put(name, formula) {
 			return false
 		}
 	}
@@ -104,6 +89,7 @@ func (f *Fields) add(entries []string) bool {
 func (f *Fields) put(name, formula string) bool {
 	_, twice := f.Formulas[name]
 	f.Formulas[name] = formula
+	f.Names = append(f.Names, name)
 	return !twice && plainName.MatchString(name)
 }
 
@@ -111,7 +97,7 @@ func (f *Fields) drop(options []string) bool {
 	for _, option := range options {
 		names := section(option, "drop")
 		for _, name := range names {
-			if !f.put(name, "drop") {
+			if !f.put(name, "") {
 				return false
 			}
 		}
@@ -136,7 +122,7 @@ func (f *Fields) addSelected(entries []string) bool {
 	for _, entry := range entries {
 		switch selected := section(entry, "select"); {
 		case section(entry, "between") != nil:
-			f.Selection += entry
+			f.Selection += strings.Join(section(entry, "between"), ", ")
 		case selected == nil:
 			f.Rest += ", " + entry
 		case !f.add(selected):

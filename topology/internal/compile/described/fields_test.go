@@ -30,21 +30,10 @@ var fieldNames = map[string]string{
 
 func TestFieldsOf(t *testing.T) {
 	for does, want := range fieldNames {
-		f := FieldsOf(&blueprint.OperatorBlueprint{Does: does})
+		f := FieldsOf(&blueprint.OperatorBlueprint{Does: does}, nil)
 		got := strings.Join(slices.Sorted(maps.Keys(f.Formulas)), " ")
-		if got != want || f.OnlyEdits != (want != "" && strings.HasPrefix(does, "set")) {
+		if got != want {
 			t.Errorf("%s: got %+v, want the fields %q", does, f, want)
-		}
-	}
-}
-
-func TestOverPassesOnAColumnInAnySpelling(t *testing.T) {
-	f := FieldsOf(&blueprint.OperatorBlueprint{
-		StateKind: "over", Does: "over select: {a: a, b: ( b ), c: value.c, d: a, key: key}",
-	})
-	for column, want := range map[string]bool{"a": true, "b": true, "c": false, "d": false, "e": false, "key": false} {
-		if got := f.PassesOn(column); got != want {
-			t.Errorf("%s: got %t, want %t", column, got, want)
 		}
 	}
 }
@@ -56,7 +45,7 @@ func FuzzNothingIsLost(f *testing.F) {
 	}
 	f.Add("the fields a int, b c any")
 	f.Fuzz(func(t *testing.T, text string) {
-		fields := FieldsOf(&blueprint.OperatorBlueprint{Does: text})
+		fields := FieldsOf(&blueprint.OperatorBlueprint{Does: text}, nil)
 		kept := fields.Rest + fields.Selection + strings.Join(slices.Collect(maps.Values(fields.Formulas)), "")
 		if strings.Count(kept, "#") != strings.Count(text, "#") {
 			t.Errorf("%q became %+v", text, fields)

@@ -220,15 +220,7 @@ func (s *stream) values() string {
 		}
 		return s.partial
 	}
-	var columns []string
-	for _, c := range s.shape.Fields.Columns {
-		text := c.Name + " " + c.Type.String()
-		if c.Unread {
-			text += physical.UnreadMark
-		}
-		columns = append(columns, text)
-	}
-	return " (" + strings.Join(columns, ", ") + ")"
+	return physical.TakenRow(s.shape.Fields)
 }
 
 // append adds a step after s and returns the stream of its results.
@@ -391,7 +383,7 @@ func union(inputs []*stream, chain int) *stream {
 	all := &stream{chain: chain, shape: inputs[0].shape, route: inputs[0].route, policies: map[int32]dag.ErrorPolicy{}}
 	for _, s := range inputs {
 		all.origins = append(all.origins, s.origins...)
-		all.made, all.partial = all.made || s.made, dag.Bounded(all.partial+s.partial, dag.MaxTextBytes)
+		all.made, all.partial = all.made || s.made, dag.Bounded(all.partial+s.partial)
 		for source, policy := range s.policies {
 			all.policies[source] = stricter(all.policies, source, policy)
 		}

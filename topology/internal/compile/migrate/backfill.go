@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -175,7 +174,7 @@ func (p *backfillPlanner) continues(o *dag.OperatorNode) bool {
 func (p *backfillPlanner) outdated(o *dag.OperatorNode) bool {
 	was := p.before.Operator(transitionTo(p.list, o.Name).From)
 	return p.refresh && p.kindOf(p.now, o.Name) == tableMaker &&
-		described.Computation(was) != described.Computation(p.now.Operator(o.Name))
+		!was.Step.SameResults(p.now.Operator(o.Name).Step)
 }
 
 // scan adds the table of a stream to the backfill, and returns the name that users know it by.
@@ -214,8 +213,7 @@ func (p *backfillPlanner) sameTable(was, is string) bool {
 func (p *backfillPlanner) sameRows(was, is string) bool {
 	_, did := tablePath(p.before, was)
 	table, does := tablePath(p.now, is)
-	same := func(a, b *blueprint.OperatorBlueprint) bool { return a.Does == b.Does }
-	return p.tables[table] == keptTable && p.sameTable(was, is) && slices.EqualFunc(did, does, same) &&
+	return p.tables[table] == keptTable && p.sameTable(was, is) && slices.EqualFunc(did, does, sameStep) &&
 		!transitionTo(p.list, table).renamesColumns()
 }
 

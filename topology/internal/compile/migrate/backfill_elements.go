@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
 // losesElements reports whether the topic of a sink may have keys that a scan cannot find, because
@@ -17,9 +17,9 @@ func (p *backfillPlanner) losesElements(in sinkInput, within string) bool {
 
 // expansions counts the operators with flat_map between a stream and its stored table.
 func expansions(b *blueprint.Blueprint, stream string) (n int) {
-	_, steps := tablePath(b, stream)
-	for _, o := range steps {
-		if described.Expands(o) {
+	_, path := tablePath(b, stream)
+	for _, o := range path {
+		if o.Step.Kind == steps.FlatMap {
 			n++
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -95,7 +96,7 @@ func (p *backfillPlanner) carryFinalRows(o *dag.OperatorNode, carrier finalCarri
 // in another column, or be lost with its name.
 func (p *backfillPlanner) finalColumns(o *dag.OperatorNode) *keyed.Reshaping {
 	was, is := p.before.Operator(transitionTo(p.list, o.Name).From), p.now.Operator(o.Name)
-	were, are := storedInputs(was, nil), storedInputs(is, nil)
+	were, are := was.Step.Inputs, is.Step.Inputs
 	if len(were) != 1 || len(are) != 1 {
 		return nil
 	}
@@ -109,23 +110,22 @@ func (p *backfillPlanner) finalColumns(o *dag.OperatorNode) *keyed.Reshaping {
 	}
 
 	// SQL names a column by its position, so a further column can take the name of another.
-	did, does := p.lastFormulas(p.before, was), p.lastFormulas(p.now, is)
-	for name, formula := range did {
-		if now, stays := does[name]; stays && now != formula {
+	did, does := lastProjection(p.before, was), lastProjection(p.now, is)
+	for _, c := range did.Columns {
+		if now := does.Column(c.Name); now.Given() && !now.Same(c) {
 			return nil
 		}
 	}
 	return in
 }
 
-// lastFormulas returns the formulas of the last step that computes columns between a table and o.
-func (p *backfillPlanner) lastFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) map[string]string {
-	both := paths{from: p.before, to: p.now}
-	_, steps := tablePath(b, o.From[0])
-	for _, step := range steps {
-		if formulas := both.fieldsOf(step).Formulas; len(formulas) > 0 {
-			return formulas
+// lastProjection returns the last step that computes columns between a table and o, or an empty one.
+func lastProjection(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *steps.Step {
+	_, path := tablePath(b, o.From[0])
+	for _, earlier := range path {
+		if earlier.Step.Columns != nil {
+			return earlier.Step
 		}
 	}
-	return nil
+	return new(steps.Step)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
 // A top with output: changes emits a stream. If its only reader stores that stream by position, the
@@ -33,7 +33,7 @@ func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) str
 	}
 
 	store := operators[0]
-	if len(store.From) > 1 || !described.Maps(store) || b.Operator(store.Name+stepname.Rows) == nil {
+	if len(store.From) > 1 || store.Step.Kind != steps.Map || b.Operator(store.Name+stepname.Rows) == nil {
 		return ""
 	}
 	if g := blueprint.GraphOf(b); g != nil && !keyedByPosition(g.Operator(store.Name), column) {

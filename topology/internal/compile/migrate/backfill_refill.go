@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -93,5 +92,5 @@ func (p *backfillPlanner) lackOfWindows(o *dag.OperatorNode, stored refiller) st
 // wasSorted reports whether the stored table of a stream has waited for the watermark.
 func (p *backfillPlanner) wasSorted(stream string) bool {
 	table := p.before.Operator(transitionTo(p.list, tableOf(p.now, stream)).From)
-	return table.Copied || !described.Immediate(table)
+	return table.Copied || !table.Step.Immediate
 }

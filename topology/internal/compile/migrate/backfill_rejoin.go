@@ -50,7 +50,7 @@ func (p *backfillPlanner) streamToKeep(o *dag.OperatorNode) *keptStream {
 
 // storesAlike reports whether two joins get the same rows on one side, and store them under the same keys.
 func (p *backfillPlanner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bool {
-	were, are := bySide(was)[side], bySide(is)[side]
+	were, are := blueprint.Sides(was)[side], blueprint.Sides(is)[side]
 	if was.Copied || is.Copied || copiedInputs(p.before, &blueprint.OperatorBlueprint{From: were}) != nil {
 		return false
 	}

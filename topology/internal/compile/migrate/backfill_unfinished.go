@@ -16,7 +16,8 @@ import (
 // unchanged pipeline.
 func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 	work := before.Backfill
-	if work == nil || blueprint.GraphOf(now) == nil || pipelineText(before) != pipelineText(now) {
+	if work == nil || blueprint.GraphOf(now) == nil || pipelineText(before) != pipelineText(now) ||
+		slices.ContainsFunc(pairsOf(before, now), func(p operatorPair) bool { return !sameStep(p.was, p.is) }) {
 		return false
 	}
 	// A blueprint does not show table: false on the way to a sink.
@@ -34,11 +35,12 @@ func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 	return true
 }
 
-// pipelineText is the text of b without what a running job adds to it.
+// pipelineText is the text of b without its steps, and without what a running job adds to it.
 func pipelineText(b *blueprint.Blueprint) string {
 	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
 		plain.Operators[i].KeyForm, plain.Operators[i].StateForm = 0, 0
+		plain.Operators[i].Does, plain.Operators[i].Step = "", nil
 		plain.Operators[i].State = withoutForm(plain.Operators[i].State)
 		plain.Operators[i].PrimaryKey, plain.Operators[i].Pruned = nil, nil
 		plain.Operators[i].KeptBy, plain.Operators[i].RowKeys = "", ""

@@ -3,17 +3,12 @@ package migrate
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/cutoff"
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/aggregate"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -36,13 +31,19 @@ type Change struct {
 	// Collateral is true if the operator could continue, and would lose its state only together with a
 	// table that another reader cannot continue with.
 	Collateral bool `json:"collateral,omitempty"`
+	// Unchanged is true if the step is as it was, and Reason has no remark.
+	Unchanged bool `json:"unchanged,omitempty"`
+	// Stateless is true if the step neither has nor had state.
+	Stateless bool `json:"stateless,omitempty"`
+	// Column is the expression that Field stands for, if the compiler has generated that name.
+	Column string `json:"column,omitempty"`
 }
 
 // String formats the change for messages.
 func (c Change) String() string {
 	name := c.Operator
 	if c.Field != "" {
-		name += "." + c.Field
+		name += "." + cmp.Or(c.Column, c.Field)
 	}
 	return fmt.Sprintf("%s: %s, %s", name, c.Fate, c.Reason)
 }
@@ -91,6 +92,8 @@ type Transition struct {
 	// backfill is set for the tables of a backfill, and computedAs for the readers of one that starts.
 	backfill   *backfill.Work
 	computedAs readerKind
+	// remarked is true if the reason of a step that continues tells more than that.
+	remarked bool
 	// overruled is true if a rule about several operators has given up the state.
 	overruled bool
 	// marking prepares the stored rows of a table for the backfill.
@@ -162,190 +165,4 @@ func (t *Transition) add(field string, fate verb.Fate, loses bool, reason string
 
 func (t *Transition) warn(field string, fate verb.Fate, reason string) {
 	t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: fate, Reason: reason, Warning: true})
-}
-
-// Compare returns a Transition for each operator of now, and then for each removed operator.
-// sameKeys reports whether the user has declared that an operator's new key expression yields the
-// same keys.
-//
-// Expressions and durations are compared by meaning, unless now comes from ParseBlueprint.
-func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
-	before, repeats := withRepeats(before, now)
-	list := compareTexts(before, spelledAs(now, before, sameKeys), sameKeys)
-	for i := range list {
-		list[i].repeats = repeats
-	}
-	return list
-}
-
-// compareTexts is Compare for blueprints in which another text means another computation.
-func compareTexts(stored, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
-	now = withFormerNames(stored, now)
-	before := inCurrentWords(stored, now)
-
-	var list []Transition
-	taken, replaced := map[string]bool{}, map[string]string{}
-	for i := range now.Operators {
-		o := &now.Operators[i]
-		was := blueprint.Predecessor(before, o.Name, o.Previously)
-		if other := before.Operator(o.Name); other != nil && other != was { // another operator had the name
-			taken[other.Name], replaced[other.Name] = taken[other.Name] || !other.HasState(), was.Name
-		}
-		if was != nil {
-			taken[was.Name] = true
-		}
-		keys := compareKeys(before, now, was, o)
-		keys.declaredSame = sameKeys(stepname.Owner(o.Name))
-		list = append(list, compareOperator(operatorPair{before, now, was, o}, keys))
-	}
-	refusePrunedRecords(before, now, list)
-	refuseSkippedRows(before, now, list)
-	refuseOtherTimeForms(before, now, list)
-	refuseNewMetadata(before, now, list)
-	checkPrimaryKeys(before, now, list)
-	refuseOtherTables(before, now, list)
-	refuseOtherCopies(before, now, list)
-	keepRetractionsExact(now, list)
-	keepTimeClosed(before, now, list)
-	refuseOtherEventTimes(before, now, list)
-	noteStoredSources(before, now, list)
-	refuseStaleRecords(before, now, list)
-	blocked := reconcileTables(before, now, list)
-	ageRows(before, now, list)
-	announceNulls(before, now, list)
-	warnOfMixedPeriods(before, now, list)
-	warnOfChangedInputs(stored, now, list)
-	hideTies(list)
-	for i := range before.Operators {
-		o := &before.Operators[i]
-		if taken[o.Name] {
-			continue
-		}
-		list = append(list, removal(before, now, list, o, replaced[o.Name]))
-	}
-
-	continueShortcuts(before, now, list)
-	list = withSortedCopies(before, now, list)
-	continueKeptTables(before, now, list)
-	keepBacklogs(before, now, list)
-	adviseLongTTL(before, now, list)
-	adviseEventTime(before, now, list)
-	adviseOwnInput(now, list, blocked)
-	warnOfOtherTimestamps(before, now, list)
-	return list
-}
-
-// removal says what becomes of a stored step that no step continues. replacement is the stored
-// operator that takes its name, or "".
-func removal(
-	before, now *blueprint.Blueprint, list []Transition, o *blueprint.OperatorBlueprint, replacement string,
-) Transition {
-	t := Transition{From: o.Name, Empty: true}
-	switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
-	case err != nil:
-		t.add("", verb.Dropped, true, "%v", err)
-	case !o.HasState():
-		t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
-	case sequenceIsObsolete(o, before, now):
-		t.add("", verb.Dropped, false, "no reader needs the stored order of the rows of %s", stepname.Owner(o.Name))
-	case redundant(before, now, list, o):
-		t.add("", verb.Dropped, false, "it was removed from the pipeline, and its state follows from state that is kept")
-	case stepname.Owner(o.Name) != o.Name:
-		t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
-	case replacement != "":
-		t.add("", verb.Dropped, true, "the state of %s replaces it under this name", replacement)
-	case blueprint.SettingsOf(now).FollowRenames:
-		t.add("", verb.Dropped, true, "it was removed from the pipeline; if it was renamed, "+
-			"deploy the new name first and the other changes afterwards")
-	default:
-		t.add("", verb.Dropped, true, "it was removed from the pipeline; if it was renamed, "+
-			"add previously: %s to the new operator to keep the state", o.Name)
-	}
-	return t
-}
-
-// compareOperator returns the Transition of one operator.
-func compareOperator(p operatorPair, keys keyComparison) Transition {
-	was, is := p.was, p.is
-	t := Transition{To: is.Name}
-	if was != nil {
-		t.From = was.Name
-	}
-	switch {
-	case was == nil && !is.HasState():
-		t.add("", verb.New, false, "it has no state")
-	case was == nil:
-		t.add("", verb.New, false, "it starts with empty state")
-	case !was.HasState() && !is.HasState():
-		t.add("", verb.Kept, false, "it has no state")
-	case !was.HasState():
-		t.add("", verb.New, false, "it had no state and starts with empty state")
-	case !is.HasState():
-		t.Empty = true
-		if _, err := blueprint.StateOf(blueprint.VerbsOf(p.now), was); err != nil {
-			t.add("", verb.Dropped, true, "%v", err)
-			break
-		}
-		t.add("", verb.Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
-	default:
-		t.compareState(compareStates(p), keys)
-	}
-	return t
-}
-
-// compareState compares two operators that both have state.
-func (t *Transition) compareState(c *stateChange, keys keyComparison) {
-	was, is := c.was, c.is
-	switch {
-	case c.Refusal != "":
-		t.Empty = true
-		t.add("", verb.Incompatible, true, "%s", c.Refusal)
-	case keys.differ && !keys.declaredSame:
-		t.Empty, t.KeyChanged = true, true
-		t.add("", verb.Incompatible, true, "its state is keyed by %s, but the key is now %s",
-			dag.KeyPhrase(was.Key, was.KeyMeans), dag.KeyPhrase(is.Key, is.KeyMeans))
-	case keys.reformatted != "" && !keys.declaredSame:
-		t.Empty, t.KeyChanged = true, true
-		t.add("", verb.Incompatible, true, "its state is keyed by %s, and %s, which changes the keys",
-			dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
-	default:
-		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
-		t.inputs, t.checks = c.inputs, c.checks
-		t.mayRefuse = c.MayRefuse
-		t.describeContinued(was, is, keys, c.Comparison)
-		from, _ := c.stored.(*aggregate.Layout)
-		to, _ := c.state.(*aggregate.Layout)
-		if c.Migrate != nil && from != nil && to != nil {
-			t.onlyFormDiffers = from.Form != to.Form && reflect.DeepEqual(withoutForm(was.State), withoutForm(to))
-			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(from, to) }
-		}
-	}
-}
-
-// describeContinued adds the changes of an operator that continues with its state. The change of
-// the operator itself comes first.
-func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, keys keyComparison, c verb.Comparison) {
-	fate := verb.Kept
-	var reasons []string
-	if was.Name != is.Name {
-		reasons = append(reasons, "it was renamed from "+was.Name)
-	}
-	if keys.differ {
-		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s",
-			dag.KeyPhrase(is.Key, is.KeyMeans), dag.KeyPhrase(was.Key, was.KeyMeans)))
-	}
-	if c.Migrate != nil {
-		fate, reasons = verb.Migrated, append(reasons, "the state of each key is migrated")
-	}
-	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
-	for _, f := range c.Fields {
-		t.add(f.Field, f.Fate, f.Fate == verb.Dropped || f.Fate == verb.Incompatible, "%s", f.Reason)
-		t.Changes[len(t.Changes)-1].Nulls = f.Nulls
-		if f.Warning != "" {
-			t.warn(f.Field, f.Fate, f.Warning)
-		}
-	}
-	for _, warning := range c.Warnings {
-		t.warn("", fate, warning)
-	}
 }

@@ -4,24 +4,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// operatorPair is an operator of a stored pipeline and one of the new pipeline.
-type operatorPair struct {
-	before, now *blueprint.Blueprint
-	was, is     *blueprint.OperatorBlueprint
-}
-
-// setArguments gives a copied operator the arguments of an edited result of described.Accumulators.
+// setArguments gives a copied operator the arguments of an edited result of blueprint.Accumulators.
 func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 	if o.State != nil {
 		layout := *o.State
@@ -33,7 +26,7 @@ func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 		return
 	}
 
-	// described.Accumulators has read this text, and nothing in it can fail to be written.
+	// blueprint.Accumulators has read this text, and nothing in it can fail to be written.
 	var spec map[string]json.RawMessage
 	_ = json.Unmarshal(o.StateSpec, &spec)
 	spec["fields"], _ = json.Marshal(fields)
@@ -41,13 +34,13 @@ func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 }
 
 func (p operatorPair) aggregates() bool {
-	return described.Accumulators(p.was) != nil && described.Accumulators(p.is) != nil
+	return blueprint.Accumulators(p.was) != nil && blueprint.Accumulators(p.is) != nil
 }
 
 // sameSteps reports whether the same steps lead to both operators.
 func (p operatorPair) sameSteps() bool {
 	forward, back := paths{from: p.before, to: p.now}, paths{from: p.now, to: p.before}
-	were, are := bySide(p.was), bySide(p.is)
+	were, are := blueprint.Sides(p.was), blueprint.Sides(p.is)
 	return slices.EqualFunc(were[:], are[:], func(a, b []string) bool {
 		return forward.sameInputs(a, b) && back.sameInputs(b, a)
 	})
@@ -61,29 +54,38 @@ func (p operatorPair) sameRecords() bool {
 
 // sameValue reports whether an expression of each operator is known to give the same values.
 func (p operatorPair) sameValue(was, is string) bool {
-	return was == "" && is == "" ||
-		provenance.Value(p.now, p.is.From, is).Continues(provenance.Value(p.before, p.was.From, was))
+	stored := provenance.Value(p.before, p.was.From, p.argument(p.was, was))
+	return was == "" && is == "" || provenance.Value(p.now, p.is.From, p.argument(p.is, is)).Continues(stored)
+}
+
+// argument returns the tree of an accumulator of o. A stored one may have the spelling of the new step.
+func (p operatorPair) argument(o *blueprint.OperatorBlueprint, text string) steps.Tree {
+	parts := slices.Concat(o.Step.Parts, p.is.Step.Parts)
+	if i := slices.IndexFunc(parts, func(v steps.Value) bool { return v.Text == text }); i >= 0 {
+		return parts[i].Tree
+	}
+	return steps.Parse(text).Tree
 }
 
 // sameKeyValues is sameValue for the keys of the operators.
 func (p operatorPair) sameKeyValues() bool {
-	return provenance.Key(p.now, p.is).Continues(provenance.Key(p.before, p.was))
+	return provenance.KeyValue(p.now, p.is).Continues(provenance.KeyValue(p.before, p.was))
 }
 
-// inCurrentWords returns a copy of before in which each aggregate over a stream has the key and the
+// matchAccumulators returns a copy of before in which each aggregate over a stream has the key and the
 // arguments of its successor, wherever those give the same values.
-func inCurrentWords(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	reworded := *before
 	reworded.Operators = slices.Clone(before.Operators)
 
 	for i := range now.Operators {
 		is := &now.Operators[i]
 		p := operatorPair{before, now, blueprint.Predecessor(before, is.Name, is.Previously), is}
-		if !p.aggregates() || p.was.Does == is.Does && p.was.Key == is.Key && p.sameSteps() {
+		if !p.aggregates() || sameStep(p.was, is) && p.was.Key == is.Key && p.sameSteps() {
 			continue
 		}
 
-		if fields := p.rewordedFields(); !slices.Equal(fields, described.Accumulators(p.was)) {
+		if fields := p.rewordedFields(); !slices.Equal(fields, blueprint.Accumulators(p.was)) {
 			setArguments(reworded.Operator(p.was.Name), fields)
 		}
 		if p.sameKeyValues() {
@@ -105,17 +107,8 @@ func (p operatorPair) rewordKeys(stored *blueprint.Blueprint) {
 // tiedToName ends the argument of a stored field that no field with another name may continue.
 const tiedToName = " tied to its name"
 
-// hideTies removes tiedToName from the calls that the reasons quote.
-func hideTies(list []Transition) {
-	for _, t := range list {
-		for i, c := range t.Changes {
-			t.Changes[i].Reason = strings.ReplaceAll(c.Reason, tiedToName, "")
-		}
-	}
-}
-
 func (p operatorPair) rewordedFields() accumulate.Fields {
-	stored, current := described.Accumulators(p.was), described.Accumulators(p.is)
+	stored, current := blueprint.Accumulators(p.was), blueprint.Accumulators(p.is)
 	resets := slices.Contains(p.before.Dropping, p.is.Name)
 	followsValues := !resets && p.sameRecords()
 	followsTexts := !resets && p.sameSteps()
@@ -160,7 +153,7 @@ func renamedResults(before, now *blueprint.Blueprint, was, is *blueprint.Operato
 	}
 
 	renamed := map[string]string{}
-	stored, current := described.Accumulators(p.was), described.Accumulators(p.is)
+	stored, current := blueprint.Accumulators(p.was), blueprint.Accumulators(p.is)
 	for i, source := range current.Match(stored) {
 		if source >= 0 && stored[source].Name != current[i].Name {
 			renamed[current[i].Name] = stored[source].Name
@@ -177,10 +170,9 @@ func sameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 		return false
 	}
 
-	stored, current := described.Accumulators(p.was), described.Accumulators(p.is)
-	did, does := described.FieldsOf(p.was), described.FieldsOf(p.is)
+	stored, current := blueprint.Accumulators(p.was), blueprint.Accumulators(p.is)
 	inFormula := func(f accumulate.Field) bool { return f.UsedBy != "" }
-	if len(did.Formulas) != len(stored) || len(does.Formulas) != len(current) ||
+	if len(p.was.Step.Columns) != len(stored) || len(p.is.Step.Columns) != len(current) ||
 		slices.ContainsFunc(slices.Concat(stored, current), inFormula) {
 		return false
 	}
@@ -210,14 +202,14 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
 				"steps gave it; to avoid that, reprocess the input in a new job")
 		}
 
-		for _, f := range described.Accumulators(p.is) {
-			stored := described.Accumulators(p.was)
+		for _, f := range blueprint.Accumulators(p.is) {
+			stored := blueprint.Accumulators(p.was)
 			i := stored.Index(f.Name)
 			if i < 0 {
 				continue
 			}
 
-			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, f.Argument) {
+			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, p.argument(p.is, f.Argument)) {
 				t.warn(f.Name, verb.Kept, fmt.Sprintf("the steps before it have changed, and %s also includes what "+
 					"the former steps gave it; to avoid that, reprocess the input in a new job", f.Name))
 			}
@@ -232,9 +224,8 @@ func combinesRecords(o *blueprint.OperatorBlueprint) bool {
 
 // hasOtherArguments reports whether an unchanged formula seems to get other values from is than from was.
 func (p operatorPair) hasOtherArguments(was, is provenance.Input) bool {
-	did, does := described.FieldsOf(p.was), described.FieldsOf(p.is)
-	for name, formula := range does.Formulas {
-		if formula == did.Formulas[name] && is.HasOtherValues(was, does.Expression(name)) {
+	for _, c := range p.is.Step.Columns {
+		if c.Same(p.was.Step.Column(c.Name)) && is.HasOtherValues(was, c.Tree) {
 			return true
 		}
 	}

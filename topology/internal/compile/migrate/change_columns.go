@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -19,20 +18,11 @@ import (
 var inputArgs = [...]string{dag.InputArg, dag.SecondInputArg}
 
 // storedInputs describes the values of each input that o stores. It returns nil if they are unknown.
-func storedInputs(o *blueprint.OperatorBlueprint, state verb.State) (inputs []keyed.Values) {
+func storedInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Values {
 	if s, ok := state.(*stage.State); ok {
 		return []keyed.Values{s.Values}
 	}
-	for _, arg := range inputArgs {
-		if text, stores := o.StateArgs[arg]; stores {
-			values, ok := described.Values(text)
-			if !ok {
-				return nil
-			}
-			inputs = append(inputs, values)
-		}
-	}
-	return inputs
+	return o.Step.Inputs
 }
 
 // reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
@@ -102,29 +92,25 @@ func qualified(inputs []*keyed.Reshaping, side int, names []string) []string {
 	return renameAll(names, func(name string) string { return dag.SideNames[side] + "." + name })
 }
 
-// keepRetractionsExact gives up the state of a table's reader if a converted row would give another
-// result than the stored row gave. The reader could not take that earlier result back.
-func keepRetractionsExact(now *blueprint.Blueprint, list []Transition) {
-	for i := range list {
-		t := &list[i]
-		is := now.Operator(t.To)
-		if !t.continues || len(is.Mirrors) == 0 || stage.IsKind(is.StateKind) {
-			continue
+// inexactRetractions objects to a table's reader if a converted row would give another result than the
+// stored row gave. The reader could not take that earlier result back.
+func (c *comparison) inexactRetractions(p operatorPair, t *Transition) string {
+	if stage.IsKind(p.is.StateKind) {
+		return ""
+	}
+	g := blueprint.GraphOf(p.now)
+	for n, name := range p.is.Mirrors {
+		side := min(len(p.is.From)-len(p.is.Mirrors)+n, verb.Right) // the tables are the last inputs
+		if hasStreamOnTheRight(g, t.To) {
+			side = verb.Left
 		}
-		for n, name := range is.Mirrors {
-			side := min(len(is.From)-len(is.Mirrors)+n, verb.Right) // the tables are the last inputs
-			if hasStreamOnTheRight(blueprint.GraphOf(now), t.To) {
-				side = verb.Left
-			}
-			retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
-			table := transitionTo(list, name)
-			if retyped || table.renamesColumns() ||
-				table.inputs != nil && seesReshaping(blueprint.GraphOf(now), t.To, side, table.inputs[0]) {
-				t.giveUp("its state is computed from fields of %s that have changed", name)
-				break
-			}
+		retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
+		table := transitionTo(c.list, name)
+		if retyped || table.renamesColumns() || table.inputs != nil && seesReshaping(g, t.To, side, table.inputs[0]) {
+			return fmt.Sprintf("its state is computed from fields of %s that have changed", name)
 		}
 	}
+	return ""
 }
 
 func hasStreamOnTheRight(g *dag.Graph, reader string) bool {

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
@@ -12,33 +13,33 @@ type closer interface {
 	Closes() bool
 }
 
-// keepTimeClosed gives up the state of a window or a join that reads a further stream which existed
+// reopenedTime objects to the state of a window or a join that reads a further stream which existed
 // before. That stream has a watermark of its own, so its records could reopen closed windows without
 // being late. Records that wait in an operator upstream could also be missed, or counted twice. A new
 // source is safe, because it starts at the highest watermark of the sources that fed the operator.
-func keepTimeClosed(before, now *blueprint.Blueprint, list []Transition) {
+func (c *comparison) reopenedTime() objection {
 	// stored maps each source and operator that continues to its name in the checkpoint.
 	stored, existed := map[string]string{}, map[string]string{}
-	for _, s := range before.Sources {
+	for _, s := range c.before.Sources {
 		stored[s.Name], existed[s.Name] = s.Name, s.Name
 	}
-	for _, t := range continuing(list) {
+	for _, t := range continuing(c.list) {
 		stored[t.To], existed[t.From] = t.From, t.From
 	}
-	for _, t := range continuing(list) {
-		is := now.Operator(t.To)
-		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the operator would not continue after an error
+	return func(p operatorPair, _ *Transition) string {
+		is := p.is
+		state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), is) // the operator would not continue after an error
 		if c, ok := state.(closer); !ok || !c.Closes() {
-			continue
+			return ""
 		}
-		were := feeders(before, before.Operator(t.From), existed)
-		for _, name := range feeders(now, is, stored) {
+		were := feeders(p.before, p.was, existed)
+		for _, name := range feeders(p.now, is, stored) {
 			if !slices.Contains(were, stored[name]) {
-				t.giveUp("it now reads %s, whose watermark may be behind or ahead of its own; "+
+				return fmt.Sprintf("it now reads %s, whose watermark may be behind or ahead of its own; "+
 					"read the topic with a new source", name)
-				break
 			}
 		}
+		return ""
 	}
 }
 

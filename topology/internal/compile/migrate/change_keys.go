@@ -1,13 +1,13 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
 // keyComparison tells whether an operator computes the keys that its stored state has.
@@ -45,19 +45,19 @@ func compareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 // expressions. The list is therefore evidence only if the graph shows that an input was added and
 // that no other has changed.
 func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
+	return gainsInput(small, large, a, b) && dag.AmongMeanings(a.KeyMeans, b.KeyMeans)
+}
+
+// gainsInput is addsInput without regard to keys.
+func gainsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
 	forward, back := paths{from: small, to: large}, paths{from: large, to: small}
-	if !forward.sameInputs(a.From, b.From) || back.sameInputs(b.From, a.From) {
-		return false
-	}
-	// The key of an operator without state is not part of its description.
-	all := described.KeysOfInputs(b)
-	return !slices.ContainsFunc(described.KeysOfInputs(a), func(key string) bool { return !slices.Contains(all, key) })
+	return forward.sameInputs(a.From, b.From) && !back.sameInputs(b.From, a.From)
 }
 
 // unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans omits.
 // Only the steps upstream tell what such columns held.
 func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
-	if !described.KeyMentions(is, blueprint.ColumnPickers(now)) {
+	if !dag.Mentions(is.KeyMeans, blueprint.ColumnPickers(now)) {
 		return false
 	}
 	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
@@ -76,7 +76,7 @@ func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 			continue
 		}
 		// Bytes have no fields, so value[0:2] depends on the format too.
-		if described.KeyReadsValue(o, bytes(was.Format) || bytes(is.Format)) {
+		if dag.ReadsValue(cmp.Or(o.KeyMeans, o.Key), bytes(was.Format) || bytes(is.Format)) {
 			return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
 		}
 	}

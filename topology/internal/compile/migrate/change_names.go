@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 )
 
@@ -73,6 +72,9 @@ func (p operatorPair) samePlace() bool {
 		return false
 	}
 
+	p.was, p.is = new(*p.was), new(*p.is)
+	newKeyMatcher(p.before, p.now).match(p)
+	p.matchQuotes()
 	sameKey := p.was.Key == p.is.Key && p.was.KeyMeans == p.is.KeyMeans
 	if !p.aggregates() {
 		return sameKey && (&paths{from: p.before, to: p.now}).sameOperator(p.was, p.is) && p.sameSteps()
@@ -83,7 +85,7 @@ func (p operatorPair) samePlace() bool {
 // keepsAccumulators reports whether the new aggregate computes all that the stored one has.
 func (p operatorPair) keepsAccumulators() bool {
 	sameSteps := p.sameSteps()
-	stored, current := described.Accumulators(p.was), described.Accumulators(p.is)
+	stored, current := blueprint.Accumulators(p.was), blueprint.Accumulators(p.is)
 	return eachMatches(stored, current, func(was, is accumulate.Field) bool {
 		return sameSteps && was.SameCall(is) || was.Function == is.Function && p.sameValue(was.Argument, is.Argument)
 	})

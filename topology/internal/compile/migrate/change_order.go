@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -26,7 +26,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 
 	// Kafka timestamps may be far ahead of the stored event times, and would end each TTL at once.
 	expires := hasTTL(now, s.was)
-	usesTimes := expires || !described.OnArrival(s.was)
+	usesTimes := expires || !s.was.Step.Arrival
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
 	if usesTimes && losesTimes {
 		return
@@ -61,7 +61,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 func comparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
 	measuring, ok := state.(interface{ MeasuresTime() bool })
-	return described.ForgetsRepeats(o) || ok && measuring.MeasuresTime()
+	return o.Step.ForgetsRepeats() || ok && measuring.MeasuresTime()
 }
 
 // handsOver reports whether the event time of a source can continue from its Kafka timestamps. That
@@ -145,7 +145,7 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 // waitsBehind reports whether results of an operator of b may wait for the watermark in any step.
 func waitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
-		waits := o.Copied || waitingIn(verbs, b, o.Name) != ordering.Never && !described.OnArrival(&o)
+		waits := o.Copied || waitingIn(verbs, b, o.Name) != ordering.Never && !o.Step.Arrival
 		return waits && blueprint.Reaches(b, operator, o.From)
 	})
 }
@@ -153,8 +153,9 @@ func waitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) b
 // RemovedArrivalSteps returns the stages Order of before that pass records on as they arrive, and that now
 // lacks. Such a stage has entries only in a backlog, or just after it has stopped sorting.
 func RemovedArrivalSteps(before, now *blueprint.Blueprint) (names []string) {
+	before, now = released.Convert(before, now)
 	for _, o := range before.Operators {
-		if o.StateKind == stage.Order && described.OnArrival(&o) && now.Operator(o.Name) == nil {
+		if o.StateKind == stage.Order && o.Step.Arrival && now.Operator(o.Name) == nil {
 			names = append(names, o.Name)
 		}
 	}

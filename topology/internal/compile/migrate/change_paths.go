@@ -1,18 +1,16 @@
 package migrate
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // paths compares the paths that records take through two versions of a pipeline. Two operators are
-// equal if their descriptions are, whatever their names, their option order and the order of their
+// equal if their steps are, whatever their names, their option order and the order of their
 // fields.
 type paths struct {
 	// Each path of from must also exist in to.
@@ -63,29 +61,20 @@ func beforeSelections(b *blueprint.Blueprint, streams []string) []string {
 // onlySelects reports whether o, or the operator whose branch it is, changes no record.
 func onlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	owner := b.Operator(stepname.Owner(o.Name))
-	return owner != nil && described.OnlySelects(owner)
+	return owner != nil && owner.Step.OnlySelects()
 }
 
-// joinSides returns the inputs of o by side. right is nil unless o is a join, whose last input it then is.
+// joinSides returns the inputs of o by side. right is nil unless o is a join.
 func joinSides(o *blueprint.OperatorBlueprint) (left, right []string) {
-	if _, joins := o.StateArgs[dag.SecondInputArg]; !joins || len(o.From) < 2 {
-		return o.From, nil
-	}
-	last := len(o.From) - 1
-	return o.From[:last], o.From[last:]
-}
-
-// fieldsOf asks both pipelines for their verbs, because the stored one does not know a program's.
-func (p *paths) fieldsOf(o *blueprint.OperatorBlueprint) *described.Fields {
-	return new(described.FieldsOf(o, blueprint.VerbsOf(p.from), blueprint.VerbsOf(p.to)))
+	sides := blueprint.Sides(o)
+	return sides[verb.Left], sides[verb.Right]
 }
 
 func (p *paths) sameOperator(a, b *blueprint.OperatorBlueprint) bool {
-	if described.Computation(a) == described.Computation(b) {
-		return true
+	if p.skipSelections {
+		return a.Step.SameOptions(b.Step, verb.RoleSelection) && a.Step.SameColumns(b.Step)
 	}
-	x, y := p.fieldsOf(a), p.fieldsOf(b)
-	return x.Rest == y.Rest && maps.Equal(x.Formulas, y.Formulas) && (p.skipSelections || x.Selection == y.Selection)
+	return a.Step.SameOptions(b.Step) && a.Step.SameColumns(b.Step)
 }
 
 func (p *paths) sameStream(a, b string) bool {
@@ -119,7 +108,7 @@ func (p *paths) sameReader(a, b *blueprint.OperatorBlueprint) bool {
 }
 
 func (p *paths) endsAt(o *blueprint.OperatorBlueprint) bool {
-	return p.stopAtAggregates && described.Aggregates(o)
+	return p.stopAtAggregates && blueprint.Aggregates(o)
 }
 
 // readers returns the operators and the sinks that read a stream. It omits the stages.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -33,14 +32,14 @@ func warnOfMixedPeriods(before, now *blueprint.Blueprint, list []Transition) {
 }
 
 func accumulates(o *blueprint.OperatorBlueprint) bool {
-	return described.Aggregates(o) || o.StateKind == overKind
+	return blueprint.Aggregates(o) || o.StateKind == overKind
 }
 
 // startsMidStream reports whether an operator has empty accumulators and misses the earlier records
 // of a source. The reader of a table misses none, because it gets the stored rows.
 func startsMidStream(before, now *blueprint.Blueprint, t *Transition) bool {
 	o := now.Operator(t.To)
-	if t.continues || !accumulates(o) || t.Changes[0].Fate == Computed || len(o.Mirrors) > 0 {
+	if o == nil || o.Name != t.To || t.continues || !accumulates(o) || t.Changes[0].Fate == Computed || len(o.Mirrors) > 0 {
 		return false
 	}
 	return slices.ContainsFunc(sourcesOf(now, t.To), func(name string) bool { return blueprint.Resumes(before, name) })

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,15 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// refusePrunedRecords gives up stored records that may lack a column which the pipeline needs.
-func refusePrunedRecords(before, now *blueprint.Blueprint, list []Transition) {
-	for _, t := range continuing(list) {
-		was, is := withShortcutFields(*before.Operator(t.From), *now.Operator(t.To), now)
-		if need := prunedNeed(was, amongStoredColumns(*is, t.inputs)); need != "" {
-			t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
-				"undo that change to keep the state", need)
-		}
+// prunedRecords objects to stored records that may lack a column which the pipeline needs.
+func prunedRecords(p operatorPair, t *Transition) string {
+	was, is := withShortcutFields(*p.was, *p.is, p.now)
+	if need := prunedNeed(was, amongStoredColumns(*is, t.inputs)); need != "" {
+		return fmt.Sprintf("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
+			"undo that change to keep the state", need)
 	}
+	return ""
 }
 
 // withShortcutFields returns a stored step and its successor in now. If a shortcut has pruned the stored

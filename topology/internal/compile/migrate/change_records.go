@@ -1,6 +1,8 @@
 package migrate
 
 import (
+	"fmt"
+
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -31,38 +33,39 @@ func storesRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
 	return readsValues || stage.IsKind(o.StateKind) && o.StateKind != stage.Sequence
 }
 
-// refuseStaleRecords gives up stored records that the pipeline would misread, and notes any other
+// staleRecords objects to stored records that the pipeline would misread, and notes any other
 // change before an operator that continues.
-func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
-	inputs := &paths{from: before, to: now, stopAtAggregates: true}
-	contents := &paths{from: before, to: now, stopAtAggregates: true, skipSelections: true}
-	readers := &paths{from: now, to: before, stopAtAggregates: true}
+func (c *comparison) staleRecords() objection {
+	inputs := &paths{from: c.before, to: c.now, stopAtAggregates: true}
+	contents := &paths{from: c.before, to: c.now, stopAtAggregates: true, skipSelections: true}
+	readers := &paths{from: c.now, to: c.before, stopAtAggregates: true}
 	columns := newColumnPaths(inputs)
-	for _, t := range continuing(list) {
-		was, is := before.Operator(t.From), now.Operator(t.To)
+	return func(p operatorPair, t *Transition) string {
+		was, is := p.was, p.is
 		switch {
 		case inputs.sameInputs(was.From, is.From):
-		case !storesRecords(blueprint.VerbsOf(now), was):
+		case !storesRecords(blueprint.VerbsOf(p.now), was):
 			t.note("the steps before it have changed, which applies only to new records")
-		case columns.sameWhereRead(t), sameResults(before, now, was, is):
+		case columns.sameWhereRead(t), sameResults(p.before, p.now, was, is):
 		case contents.bothSidesChanged(was, is):
-			t.giveUp("the steps before both of its sides have changed, so it would match old records with new ones; " +
+			return "the steps before both of its sides have changed, so it would match old records with new ones; " +
 				"dropping the state loses the stored records; to keep them, change one side at a time, " +
-				"with a copy of any step that both sides share")
+				"with a copy of any step that both sides share"
 		case readers.readAsBefore(is, was):
 			t.note("the steps before it have changed, and the records that it has stored keep their old fields and values")
 		default:
-			t.giveUp("it has stored records, and both the steps that compute them and the steps that read them have changed, "+
+			return fmt.Sprintf("it has stored records, and both the steps that compute them and the steps that read them have changed, "+
 				"so they may lack a field or mean something else; dropping the state loses them; to keep them, "+
 				"change the steps before it first, and the rest once %s", replacedWhen(is))
 		}
+		return ""
 	}
 }
 
 // misreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
 // before has left for the step of d.
 func misreadsInFlight(
-	p *physical.Plan, before *blueprint.Blueprint, respelled func() *blueprint.Blueprint, d physical.Destination,
+	p *physical.Plan, before, now *blueprint.Blueprint, d physical.Destination,
 ) bool {
 	if d.Target.Kind != physical.ToStep {
 		return false
@@ -71,7 +74,6 @@ func misreadsInFlight(
 	if was == nil {
 		return false
 	}
-	now := respelled()
 	if prunedInFlight(before, now, was.Name) {
 		return true
 	}
@@ -114,4 +116,7 @@ func (p *paths) readAsBefore(a, b *blueprint.OperatorBlueprint) bool {
 }
 
 // note adds a remark to the change of the operator itself.
-func (t *Transition) note(remark string) { t.Changes[0].Reason += "; " + remark }
+func (t *Transition) note(remark string) {
+	t.Changes[0].Reason += "; " + remark
+	t.remarked = true
+}

@@ -1,17 +1,16 @@
 package migrate
 
 import (
-	"cmp"
+	"bytes"
 	"encoding/json"
-	"regexp"
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/check"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
-	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
@@ -21,9 +20,8 @@ import (
 
 // addedRepeats describes the repeats that a checkpoint lacks. A nil value stands for none.
 type addedRepeats struct {
-	// graph has the repeats, and former is the same pipeline without them.
-	graph, former *dag.Graph
-	operators     []string
+	graph     *dag.Graph
+	operators []string
 	// first has the field of the first call, by the field of each repeat.
 	first map[string]string
 }
@@ -40,21 +38,12 @@ func withRepeats(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *added
 		return stored, nil
 	}
 
-	readers, respellings := r.readers()
-	r.former = check.Recompile(g, respellings, r.operators...)
-	if r.former == nil || !r.fitsRows(stored) {
+	affected, shared := r.affectedSteps(stored, now)
+	if !shared || !r.fitsRows(stored) { // the repeats then count as an edit
 		return stored, nil
 	}
-
-	former := blueprint.WithOperatorsOf(now, r.former)
-	if slices.ContainsFunc(readers, func(o *dag.OperatorNode) bool { return !hasShared(stored, former, o) }) {
-		return stored, nil
-	}
-
-	rebased, err := blueprint.Rebase(stored, former, now)
-	if err != nil { // the repeats then count as an edit
-		return stored, nil
-	}
+	rebased := r.insert(stored, now, affected)
+	r.matchReaders(rebased, now)
 	return rebased, r
 }
 
@@ -94,43 +83,104 @@ func callsUpTo(g *dag.Graph, name string) (chain []*dag.OperatorNode) {
 	return chain
 }
 
-var word = regexp.MustCompile(`\w+`)
-
-// readers returns the operators that read a repeat, and their arguments with the first result instead.
-func (r *addedRepeats) readers() (readers []*dag.OperatorNode, list []check.Respelling) {
-	first := func(name string) string { return cmp.Or(r.first[name], name) }
+// affectedSteps returns the operators that read a repeat, and the calls before them. It reports whether
+// all of them are stored as they would be with one call. A reader with other state than the results of a
+// call may hold records that lack the field of a repeat.
+func (r *addedRepeats) affectedSteps(stored, now *blueprint.Blueprint) (names []string, shared bool) {
 	for i := range r.graph.Operators {
-		o := &r.graph.Operators[i]
-		if o.Branch || slices.Contains(r.operators, o.Name) {
+		reader := &r.graph.Operators[i]
+		if !r.reads(reader) && !slices.Contains(r.operators, reader.Name) {
 			continue
 		}
-
-		for _, a := range args.Scalars(o.Spec.Args) {
-			if text := word.ReplaceAllStringFunc(a.Text, first); text != a.Text {
-				readers = append(readers, o)
-				list = append(list, check.Respelling{Path: a.Path, Text: text})
-			}
+		if reader.Keyed && resultField(reader) == "" {
+			return nil, false
+		}
+		for _, o := range append(callsUpTo(r.graph, reader.From[0]), reader) {
+			names = dag.AppendNew(names, o.Name)
 		}
 	}
-	return readers, list
+	return names, !slices.ContainsFunc(names, func(name string) bool {
+		was, is := stored.Operator(name), now.Operator(name)
+		if was == nil {
+			return !slices.Contains(r.operators, name)
+		}
+		return !was.Step.SameResults(is.Step.Renamed(r.first)) || !slices.Equal(was.From, r.formerInputs(is))
+	})
 }
 
-// hasShared reports whether a reader and the calls before it are stored as former describes them. A
-// reader with other state than the results of a call may hold records that lack the field of a repeat.
-func hasShared(stored, former *blueprint.Blueprint, reader *dag.OperatorNode) bool {
-	differs := func(o *dag.OperatorNode) bool {
-		was, is := stored.Operator(o.Name), former.Operator(o.Name)
-		return is != nil && (was == nil || described.Computation(was) != described.Computation(is))
-	}
-
-	if differs(reader) || reader.Keyed && resultField(reader) == "" {
-		return false
-	}
-	return !slices.ContainsFunc(callsUpTo(blueprint.GraphOf(former), reader.From[0]), differs)
+func (r *addedRepeats) reads(o *dag.OperatorNode) bool {
+	isRepeat := func(field string) bool { return r.first[field] != "" }
+	return slices.ContainsFunc(o.Expressions, func(e dag.VerbExpression) bool {
+		return slices.ContainsFunc(e.Program.Names(), isRepeat)
+	})
 }
 
-// fitsRows reports whether the rows that need a conversion are stored with the columns that the former
-// graph has.
+// formerInputs returns the streams that o would read without the repeats.
+func (r *addedRepeats) formerInputs(o *blueprint.OperatorBlueprint) []string {
+	return renameAll(o.From, func(name string) string {
+		for slices.Contains(r.operators, name) {
+			name = r.graph.Operator(name).From[0]
+		}
+		return name
+	})
+}
+
+// insert returns stored with the repeats, and with the new descriptions of the operators behind them.
+func (r *addedRepeats) insert(stored, now *blueprint.Blueprint, affected []string) *blueprint.Blueprint {
+	rebased := blueprint.Clone(stored)
+	for _, is := range slices.Backward(now.Operators) {
+		owner := stepname.Owner(is.Name)
+		behind := func(repeat string) bool { return blueprint.Reaches(now, repeat, []string{owner}) }
+		switch was := rebased.Operator(is.Name); {
+		case slices.Contains(r.operators, owner):
+			blueprint.InsertBeforeReaders(rebased, is)
+		case was != nil && slices.Contains(affected, owner) && slices.ContainsFunc(r.operators, behind):
+			was.From, was.Step = is.From, is.Step
+			r.addColumns(was, &is)
+		}
+	}
+	return rebased
+}
+
+// addColumns gives a stored step the description of the state of is, if only the repeats tell them apart.
+func (r *addedRepeats) addColumns(was, is *blueprint.OperatorBlueprint) {
+	o := r.graph.Operator(stepname.Owner(is.Name))
+	shape := &o.In
+	if is.Name == o.Name+stepname.Rows {
+		shape = &o.Out
+	}
+	current := keyed.ValuesOf(shape)
+	former := r.withoutRepeats(current)
+	if was.StateArgs[dag.InputArg] == former.String() {
+		was.StateArgs = maps.Clone(was.StateArgs)
+		was.StateArgs[dag.InputArg] = current.String()
+	}
+	had, _ := json.Marshal(former) // these types always marshal
+	has, _ := json.Marshal(current)
+	was.StateSpec = bytes.ReplaceAll(was.StateSpec, had, has)
+}
+
+func (r *addedRepeats) withoutRepeats(v keyed.Values) keyed.Values {
+	v.Columns = slices.DeleteFunc(slices.Clone(v.Columns), func(c [2]string) bool { return r.first[c[0]] != "" })
+	return v
+}
+
+// matchReaders lets the steps further downstream refer to the tables and the fields of the repeats.
+func (r *addedRepeats) matchReaders(rebased, now *blueprint.Blueprint) {
+	for _, p := range pairsOf(rebased, now) {
+		if p.was == nil {
+			continue
+		}
+		if slices.Equal(p.was.Mirrors, renameAll(p.is.Mirrors, r.holder)) {
+			p.was.Mirrors = p.is.Mirrors
+		}
+		if p.was.Key == p.is.Key && p.sameSteps() && released.SameWords(p.was, p.is, r.first) {
+			p.was.KeyMeans = p.is.KeyMeans
+		}
+	}
+}
+
+// fitsRows reports whether the rows that need a conversion are stored with all columns but the repeats.
 func (r *addedRepeats) fitsRows(stored *blueprint.Blueprint) bool {
 	for i := range r.graph.Operators {
 		s := r.resultsOf(r.graph.Operators[i].Name + stepname.Rows)
@@ -143,7 +193,7 @@ func (r *addedRepeats) fitsRows(stored *blueprint.Blueprint) bool {
 		if was == nil || json.Unmarshal(was.StateSpec, &state) != nil {
 			return false
 		}
-		if state.Values.String() != s.holder.Rows.State.Values.String() {
+		if state.Values.String() != r.withoutRepeats(s.holder.Rows.State.Values).String() {
 			return false
 		}
 	}

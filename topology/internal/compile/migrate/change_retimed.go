@@ -2,32 +2,32 @@ package migrate
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
-// refuseOtherEventTimes gives up the state of a window or a join if a retime before it has changed.
+// otherEventTime objects to the state of a window or a join if a retime before it has changed.
 // The watermark is not stored, so a longer wait would set it back and reopen closed windows.
-func refuseOtherEventTimes(before, now *blueprint.Blueprint, list []Transition) {
+func otherEventTime(p operatorPair, t *Transition) string {
 	retimes := func(o blueprint.OperatorBlueprint) bool { return o.Retimes != "" }
-	if !slices.ContainsFunc(before.Operators, retimes) && !slices.ContainsFunc(now.Operators, retimes) {
-		return
+	if !slices.ContainsFunc(p.before.Operators, retimes) && !slices.ContainsFunc(p.now.Operators, retimes) {
+		return ""
 	}
 
-	for _, t := range continuing(list) {
-		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), now.Operator(t.To)) // it continues, so it is valid
-		if c, ok := state.(closer); !ok || !c.Closes() {
-			continue
-		}
-
-		was, is := eventTimeOf(before, t.From), eventTimeOf(now, t.To)
-		if was != is {
-			t.giveUp("its event time was %s and is now %s, so records could fall into a time that it has closed",
-				was, is)
-		}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), p.is) // it continues, so it is valid
+	if c, ok := state.(closer); !ok || !c.Closes() {
+		return ""
 	}
+
+	was, is := eventTimeOf(p.before, t.From), eventTimeOf(p.now, t.To)
+	if was != is {
+		return fmt.Sprintf("its event time was %s and is now %s, so records could fall into a time that it has closed",
+			was, is)
+	}
+	return ""
 }
 
 // eventTimeOf describes all changes of the event time before an operator.

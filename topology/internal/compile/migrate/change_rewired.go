@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -31,7 +31,7 @@ type waiter interface {
 func Rewired(
 	g *dag.Graph, before *blueprint.Blueprint, transitions []Transition, hasEntries func(operator string) bool,
 ) (changes []Change) {
-	now := blueprint.Of(g)
+	before, now := released.Convert(before, blueprint.Of(g))
 	r := newRewiring(before, now, transitions)
 	for _, t := range continuing(transitions) {
 		if was := stepname.Owner(t.From); hasEntries(t.From) {
@@ -54,13 +54,13 @@ func waitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 	switch {
 	case !ok || owner == nil: // no path leads around the stage of a source
 		return ordering.Never
-	case described.Immediate(o):
+	case o.Step.Immediate:
 		return ordering.Never
 	case w.Waiting() != ordering.UnlessArrival:
 		return w.Waiting()
-	case described.OnArrival(o):
+	case o.Step.Arrival:
 		return ordering.Never
-	case o.StateKind == stage.Order && !described.Aggregates(owner): // an added verb may lack the option
+	case o.StateKind == stage.Order && !blueprint.Aggregates(owner): // an added verb may lack the option
 		return ordering.Always
 	}
 	return ordering.UnlessArrival

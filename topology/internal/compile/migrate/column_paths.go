@@ -28,7 +28,7 @@ const noColumn = ""
 func (c *columnPaths) sameWhereRead(t *Transition) bool {
 	was, is := c.whole.from.Operator(t.From), c.whole.to.Operator(t.To)
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.to), is) // the operator would not continue after an error
-	inputs, were, are := storedInputs(is, state), bySide(was), bySide(is)
+	inputs, were, are := storedInputs(is, state), blueprint.Sides(was), blueprint.Sides(is)
 	for side, values := range inputs {
 		use, read := needed.Columns{}, readFromStored(c.whole.to, is, side)
 		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.to) == nil {
@@ -47,18 +47,13 @@ func (c *columnPaths) sameWhereRead(t *Transition) bool {
 	return inputs != nil
 }
 
-func bySide(o *blueprint.OperatorBlueprint) [2][]string {
-	left, right := joinSides(o)
-	return [2][]string{left, right}
-}
-
 // sameInputs is paths.sameInputs for the columns in use.
 func (c *columnPaths) sameInputs(a, b []string, use needed.Columns) bool {
 	if same := c.whole.sameInputs(a, b); same || use.Names() == nil {
 		return same
 	}
 	return !slices.ContainsFunc(use.With(noColumn).Names(), func(name string) bool {
-		editsOthers := func(o *blueprint.OperatorBlueprint) bool { return c.whole.fieldsOf(o).PassesOn(name) }
+		editsOthers := func(o *blueprint.OperatorBlueprint) bool { return o.Step.PassesOn(name) }
 		were, are := blueprint.Skipping(c.whole.from, a, editsOthers), blueprint.Skipping(c.whole.to, b, editsOthers)
 		return !eachMatches(were, are, func(a, b string) bool { return c.sameStream(a, b, name) })
 	})
@@ -78,16 +73,16 @@ func (c *columnPaths) sameStream(a, b, name string) bool {
 }
 
 func (c *columnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name string) bool {
-	was, is := c.whole.fieldsOf(x), c.whole.fieldsOf(y)
-	if was.Rest != is.Rest || was.Selection != is.Selection || was.Formulas[name] != is.Formulas[name] || x.Key != y.Key {
+	was, is := x.Step, y.Step
+	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {
 		return false
 	}
 	if c.whole.endsAt(x) {
 		return true
 	}
-	o, were := blueprint.GraphOf(c.whole.to).Operator(y.Name), bySide(x)
+	o, were := blueprint.GraphOf(c.whole.to).Operator(y.Name), blueprint.Sides(x)
 	for side, are := range o.InputsBySide() {
-		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Formulas[field] != "" })
+		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Column(field).Given() })
 		use = use.Union(o.PassedColumns(needed.Columns{}.With(name)))
 		if !c.sameInputs(were[side], are, use) {
 			return false

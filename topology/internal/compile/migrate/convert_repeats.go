@@ -16,8 +16,7 @@ import (
 // storedResults tells how the rows that a call stores over a table follow from a checkpoint without
 // repeats.
 type storedResults struct {
-	// call is in the graph with the repeats. holder is the call that has stored the rows, and filters
-	// are the steps between the two. Both are in the former graph.
+	// holder is the call that has stored the rows of call, and filters are the steps between the two.
 	call, holder *dag.OperatorNode
 	filters      []*dag.OperatorNode
 	// added has an edit for each field that the stored rows lack.
@@ -38,9 +37,9 @@ func (r *addedRepeats) resultsOf(step string) *storedResults {
 			s.added = slices.Concat(o.Edits(), s.added)
 		case s.holder != nil:
 		case o.Rows != nil:
-			s.holder = r.former.Operator(o.Name)
+			s.holder = o
 		case o.Compiled.Traits.Filters:
-			s.filters = append(s.filters, r.former.Operator(o.Name))
+			s.filters = append(s.filters, o)
 		}
 	}
 	if s.added == nil || s.holder == nil {
@@ -81,7 +80,7 @@ func (s *storedResults) migration() verb.Migration {
 
 	var tests []func(*record.Record) bool
 	for _, o := range s.filters {
-		tests = append(tests, conditionOf(o))
+		tests = append(tests, s.conditionOf(o))
 	}
 	return stage.CopyRows(func(r *record.Record) ([]byte, error) {
 		for _, passes := range tests {
@@ -94,10 +93,17 @@ func (s *storedResults) migration() verb.Migration {
 }
 
 // conditionOf returns the test of a filter. A row for which the filter fails has not passed it.
-func conditionOf(filter *dag.OperatorNode) func(*record.Record) bool {
+func (s *storedResults) conditionOf(filter *dag.OperatorNode) func(*record.Record) bool {
+	complete := physical.CopyFirstResults(&filter.In, s.added)
 	frame := filter.Scope.Frame(func(int32) string { return "" })
 	return func(r *record.Record) bool {
-		frame.Load(r)
+		value, err := complete(r.Value)
+		if err != nil {
+			return false
+		}
+		completed := *r
+		completed.Value = value
+		frame.Load(&completed)
 		v, err := filter.Expressions[0].Program.Eval(frame)
 		return err == nil && v.Kind() == row.IsBool && v.Bool()
 	}

@@ -32,3 +32,23 @@ func KeyFormNotes(g *dag.Graph, transitions []Transition) []Change {
 	}
 	return notes
 }
+
+// otherKeyForm objects to state in key form 1 that a respelled key would put under the rules of form 0.
+// The form matters for value.shop even if shop is declared as a string, and operators that share such an
+// expression must all have one form.
+func (c *comparison) otherKeyForm() objection {
+	rules := dag.KeyRules{Graph: blueprint.GraphOf(c.now)}
+	if !c.respelledKeys || rules.Graph == nil {
+		return func(operatorPair, *Transition) string { return "" }
+	}
+	KeepKeyForms(&rules, c.list)
+	return func(_ operatorPair, t *Transition) string {
+		o := rules.Graph.Operator(t.To)
+		if o == nil || t.keyForm != blueprint.CanonicalKeyForm || slices.Contains(rules.Canonical, t.To) ||
+			len(rules.Graph.KeySources(o)) == 0 {
+			return ""
+		}
+		return "its state has key form 1, and it now shares a key expression with an operator of key form 0; " +
+			"write the key as before"
+	}
+}

@@ -15,7 +15,6 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 	"github.com/weirstream/weir/topology/internal/compile/provenance"
 	"github.com/weirstream/weir/topology/step"
@@ -39,10 +38,10 @@ func translateKeys(was, is string, layout unique.Key, only string) (keyTranslati
 		return keyTranslation{}, true
 	}
 
-	if !described.EscapeAlike(was, is) {
+	if !keycover.EscapeAlike(was, is) {
 		return keyTranslation{}, false
 	}
-	return solveKeys(described.Key(was), described.Key(is), was, layout, only)
+	return solveKeys(keycover.AsSQL(was), keycover.AsSQL(is), was, layout, only)
 }
 
 // solveKeys is translateKeys for checked expressions. inTopic gives the bytes that before has written.
@@ -80,7 +79,7 @@ func solveKeys(before, now *expr.Expr, inTopic string, layout unique.Key, only s
 // translateToTopicKeys is translateKeys for a sink that writes the keys of its table as they are. is
 // computes those keys, and must give the columns that was has given.
 func translateToTopicKeys(was, is string) (keyTranslation, bool) {
-	before, now := described.Key(was), described.KeyOutline(is)
+	before, now := keycover.AsSQL(was), keycover.Outline(is)
 	if before == nil || now == nil || before.Op != now.Op || before.Name != now.Name {
 		return keyTranslation{}, false
 	}
@@ -100,7 +99,7 @@ func (p *backfillPlanner) onlyKey(table string) string {
 	if o == nil || o.Key == nil || o.Compiled.TwoInputs != nil || o.Compiled.KeyMeans != "" {
 		return ""
 	}
-	if key := described.Key(o.Key.Program.Source()); key != nil && key.Constant() {
+	if key := keycover.AsSQL(o.Key.Program.Source()); key != nil && key.Constant() {
 		return o.Key.Program.Source()
 	}
 	return ""
@@ -109,7 +108,7 @@ func (p *backfillPlanner) onlyKey(table string) string {
 // translateRetired returns the translation of the keys that an unfinished backfill has retired for
 // the key expression was. The new table may have rows for them.
 func (p *backfillPlanner) translateRetired(was string, in sinkInput) (keyTranslation, bool) {
-	key := described.Key(was)
+	key := keycover.AsSQL(was)
 	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {
 		return keyTranslation{}, true
 	}
@@ -119,8 +118,8 @@ func (p *backfillPlanner) translateRetired(was string, in sinkInput) (keyTransla
 	}
 
 	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
-	before := described.Key(asExpression(topicKey(names, values)))
-	return solveKeys(before, described.Key(in.TableKey), "key", layout, p.onlyKey(in.table))
+	before := keycover.AsSQL(asExpression(topicKey(names, values)))
+	return solveKeys(before, keycover.AsSQL(in.TableKey), "key", layout, p.onlyKey(in.table))
 }
 
 // translateBy returns the translation that evaluates an expression.

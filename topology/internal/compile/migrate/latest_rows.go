@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -20,7 +19,7 @@ import (
 func (p *backfillPlanner) keptLatest(o *dag.OperatorNode) bool {
 	was, is := p.before.Operator(transitionTo(p.list, o.Name).From), p.now.Operator(o.Name)
 	return o.Compiled.Traits.LatestWins && was != nil && was.StateKind == is.StateKind &&
-		described.Computation(was) == described.Computation(is)
+		was.Step.SameResults(is.Step)
 }
 
 // mayShareKeys reports whether the results of o depend on the order of its rows.
@@ -62,7 +61,7 @@ func (p *backfillPlanner) sameOrigins(was, is string) bool {
 	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
 	were, are := did.From, does.From
 	if stream := transitionTo(p.list, does.Name).stream; stream != nil { // its rows keep their identities
-		were, are = bySide(did)[1-stream.side], bySide(does)[1-stream.side]
+		were, are = blueprint.Sides(did)[1-stream.side], blueprint.Sides(does)[1-stream.side]
 	}
 	return p.sameKeyLayout(p.before.Operator(former), p.now.Operator(table)) && did.KeyMeans == does.KeyMeans &&
 		slices.EqualFunc(were, are, p.sameOrigins)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/stepname"
@@ -13,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
 // FormerPrefix turns the name of a destination into one that no plan has.
@@ -24,7 +24,7 @@ const FormerPrefix = "the former "
 type Rereading struct {
 	plan   *physical.Plan
 	before *blueprint.Blueprint
-	edited func() *blueprint.Blueprint
+	edited *blueprint.Blueprint
 	list   []Transition
 	known  map[waitingAt][]string
 }
@@ -44,7 +44,7 @@ var (
 
 // NewRereading returns the rules for a plan that continues from before.
 func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list []Transition) *Rereading {
-	edited := sync.OnceValue(func() *blueprint.Blueprint { return blueprint.Of(p.KeyRules().Graph) })
+	before, edited := released.Convert(before, blueprint.Of(p.KeyRules().Graph))
 	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}
 }
 
@@ -102,7 +102,7 @@ func (r *Rereading) address(at waitingAt) ([]string, error) {
 		return nil, fmt.Errorf("%s is a table, or its event time has changed", source)
 	}
 
-	was, is := flow{r.before, source}, flow{r.edited(), source}
+	was, is := flow{r.before, source}, flow{r.edited, source}
 	if err := checkPath(was, n); err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 // sameSelections reports whether stored filters and edited ones have the same conditions, on columns
 // that are computed in the same way.
 func (r *Rereading) sameSelections(were, are []string) bool {
-	columns := newColumnPaths(&paths{from: r.before, to: r.edited(), stopAtAggregates: true})
+	columns := newColumnPaths(&paths{from: r.before, to: r.edited, stopAtAggregates: true})
 	continues := func(was, is string) bool { return columns.sameStream(was, is, noColumn) }
 	existed := func(is, was string) bool { return continues(was, is) }
 	return len(were) == len(are) && eachMatches(were, are, continues) && eachMatches(are, were, existed)

@@ -27,7 +27,7 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 		floors[source] = maps.Clone(offsets)
 	}
 
-	later := NewRereading(r.plan, r.edited(), nil)
+	later := NewRereading(r.plan, r.edited, nil)
 	for i := range r.plan.Sources {
 		hidesObstacle := func(destination string) bool {
 			at := waitingAt{destination, int32(i)}

@@ -13,7 +13,7 @@ import (
 // all destinations of the checkpoint.
 func (r *Rereading) Replacement(destination string, stored []string) string {
 	n, found := r.nodeOf(destination)
-	if !found || isSink(n) || r.edited().Operator(n.Name) != nil {
+	if !found || isSink(n) || r.edited.Operator(n.Name) != nil {
 		return ""
 	}
 
@@ -35,14 +35,14 @@ func (r *Rereading) Replacement(destination string, stored []string) string {
 
 // nextReader returns the operator that gets exactly the records that was has got, or "".
 func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
-	inputs := &paths{from: r.before, to: r.edited(), stopAtAggregates: true}
+	inputs := &paths{from: r.before, to: r.edited, stopAtAggregates: true}
 	if len(was.From) != 1 || was.HasState() || !inputs.sameInputs(was.From, was.From) ||
-		prunedInFlight(r.before, r.edited(), was.Name) {
+		prunedInFlight(r.before, r.edited, was.Name) {
 		return ""
 	}
 
 	were := flow{Blueprint: r.before}.readersOf(was.From[0])
-	are := flow{Blueprint: r.edited()}.readersOf(was.From[0])
+	are := flow{Blueprint: r.edited}.readersOf(was.From[0])
 	if len(were) != 1 || len(are) != 1 || isSink(are[0]) {
 		return ""
 	}

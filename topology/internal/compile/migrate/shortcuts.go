@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -18,14 +19,13 @@ func offered(b *blueprint.Blueprint) dag.Shortcuts {
 	return cmp.Or(blueprint.GraphOf(b), &dag.Graph{}).Shortcuts
 }
 
-// refuseSkippedRows gives up the state of a join that has skipped rows which it may now need.
-func refuseSkippedRows(before, now *blueprint.Blueprint, list []Transition) {
-	for _, t := range continuing(list) {
-		if rows := neededSkips(now, before.Operator(t.From), now.Operator(t.To)); rows != "" {
-			t.giveUp("with optimizer.prune_state, it has not stored %s, and may now need them; "+
-				"undo that change to keep the state", rows)
-		}
+// skippedRows objects to the state of a join that has skipped rows which it may now need.
+func skippedRows(p operatorPair, _ *Transition) string {
+	if rows := neededSkips(p.now, p.was, p.is); rows != "" {
+		return fmt.Sprintf("with optimizer.prune_state, it has not stored %s, and may now need them; "+
+			"undo that change to keep the state", rows)
 	}
+	return ""
 }
 
 // neededSkips describes rows that was has skipped and that is may need. It returns "" for none.

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -49,29 +50,28 @@ func onlySorted(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) bool 
 	return step.OnlySorted
 }
 
-// refuseOtherCopies gives up the state of a step that has read either an original or its sorted copy,
+// otherCopy objects to the state of a step that has read either an original or its sorted copy,
 // and would now get the changes of the other. A backfill may then compute it again.
-func refuseOtherCopies(before, now *blueprint.Blueprint, list []Transition) {
-	for _, t := range continuing(list) {
-		was, is := before.Operator(stepname.Owner(t.From)), now.Operator(stepname.Owner(t.To))
-		if was == nil || is == nil || was.Copied {
+func (c *comparison) otherCopy(p operatorPair, t *Transition) string {
+	was, is := p.before.Operator(stepname.Owner(t.From)), p.now.Operator(stepname.Owner(t.To))
+	if was == nil || is == nil || was.Copied {
+		return ""
+	}
+
+	moves := is.Copied || was.OnlySorted != onlySorted(p.now, is)
+	for _, input := range copiedInputs(p.before, was) {
+		i := slices.IndexFunc(c.list, func(other Transition) bool { return other.From == input })
+		if i < 0 {
 			continue
 		}
 
-		moves := is.Copied || was.OnlySorted != onlySorted(now, is)
-		for _, input := range copiedInputs(before, was) {
-			i := slices.IndexFunc(list, func(other Transition) bool { return other.From == input })
-			if i < 0 {
-				continue
-			}
-
-			c := copyingOf(before, now, &list[i])
-			if c == sameCopying && moves || c == becomesCopy && !was.OnlySorted || c == losesCopy && was.OnlySorted {
-				t.giveUp("it has read %s in another order, so it would miss or repeat the changes that wait there",
-					stepname.Owner(input))
-			}
+		c := copyingOf(p.before, p.now, &c.list[i])
+		if c == sameCopying && moves || c == becomesCopy && !was.OnlySorted || c == losesCopy && was.OnlySorted {
+			return fmt.Sprintf("it has read %s in another order, so it would miss or repeat the changes that wait there",
+				stepname.Owner(input))
 		}
 	}
+	return ""
 }
 
 // copiedInputs returns the nearest steps with state before an operator, if they have sorted copies.

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
@@ -9,17 +10,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// refuseOtherTables gives up the state of a reader that has moved to another stored table.
-func refuseOtherTables(before, now *blueprint.Blueprint, list []Transition) {
-	for _, reader := range continuing(list) {
-		were, are := before.Operator(reader.From).Mirrors, now.Operator(reader.To).Mirrors
-		for side := range min(len(were), len(are)) {
-			if table := transitionTo(list, are[side]); table.continues && table.From != were[side] {
-				reader.giveUp("its state is made from %s, and it now reads %s", were[side], table.To)
-				break
-			}
+// otherTable objects to the state of a reader that has moved to another stored table.
+func (c *comparison) otherTable(p operatorPair, _ *Transition) string {
+	were, are := p.was.Mirrors, p.is.Mirrors
+	for side := range min(len(were), len(are)) {
+		if table := transitionTo(c.list, are[side]); table.continues && table.From != were[side] {
+			return fmt.Sprintf("its state is made from %s, and it now reads %s", were[side], table.To)
 		}
 	}
+	return ""
 }
 
 // transitionTo returns the transition of an operator of the pipeline.

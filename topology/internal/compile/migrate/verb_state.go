@@ -6,12 +6,10 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/compile/planversion"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
@@ -20,7 +18,7 @@ import (
 // stateChange is the comparison of the states of two operators.
 type stateChange struct {
 	verb.Comparison
-	was, is *blueprint.OperatorBlueprint
+	operatorPair
 	// state is that of is.
 	state verb.State
 	// stored and args describe the state of was, after the changes that were accepted so far.
@@ -40,7 +38,7 @@ func compareStates(p operatorPair) *stateChange {
 
 	stored, err := blueprint.StateOf(r, was)
 	state, isErr := blueprint.StateOf(r, is)
-	s := &stateChange{was: was, is: is, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
+	s := &stateChange{operatorPair: p, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
 	err = cmp.Or(err, isErr)
 	switch {
 	case err != nil:
@@ -97,7 +95,7 @@ type valueChecker interface {
 func (s *stateChange) compareRest() (c verb.Comparison) {
 	comparer, compares := s.state.(verb.Comparer)
 	checker, mayFail := s.state.(valueChecker)
-	switch changed := changedArgs(s.args, s.is.StateArgs); {
+	switch changed := s.changedArguments(s.args); {
 	case changed != "" && compares:
 		c.Refusal = comparer.Compare(s.stored).Refusal
 		if c.Refusal != "" {
@@ -112,7 +110,7 @@ func (s *stateChange) compareRest() (c verb.Comparison) {
 	case compares:
 		c = comparer.Compare(s.stored)
 	case !reflect.DeepEqual(s.stored, s.state):
-		c.Refusal = fmt.Sprintf("its state was described as %s and is now described as %s", s.was.StateSpec, s.is.StateSpec)
+		c.Refusal = changedState(s.stored, s.state)
 	}
 	if i := slices.IndexFunc(c.Fields, needsMigration); i >= 0 && c.Migrate == nil && c.Refusal == "" {
 		c.Refusal = fmt.Sprintf("%s: %s, and the verb has no migration for that", c.Fields[i].Field, c.Fields[i].Reason)
@@ -133,23 +131,3 @@ func (s *stateChange) include(c verb.Comparison) {
 }
 
 func needsMigration(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
-
-// changedArgs describes the differences between two sets of arguments. It returns "" for none.
-func changedArgs(was, is map[string]string) string {
-	show := func(values map[string]string, path string) string {
-		if text, ok := values[path]; ok {
-			return fmt.Sprintf("%q", text)
-		}
-		return "absent"
-	}
-	all := map[string]string{}
-	maps.Copy(all, was)
-	maps.Copy(all, is)
-	var changes []string
-	for _, path := range dag.SortedKeys(all) {
-		if before, now := show(was, path), show(is, path); before != now && !described.SameDurations(was[path], is[path]) {
-			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", path, before, now))
-		}
-	}
-	return strings.Join(changes, ", ")
-}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // Destination is the step or output that in-flight records are addressed to. Its name is the same
@@ -157,4 +158,17 @@ func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
 	d, ok = p.Destination(name[at:])
 	d.Name = name
 	return d, ok && p.Steps[d.Target.Index].partials == name[:at]
+}
+
+// TakenRow returns the part of Step.Takes that lists the columns of rows.
+func TakenRow(fields row.Schema) string {
+	var columns []string
+	for _, c := range fields.Columns {
+		text := c.Name + " " + c.Type.String()
+		if c.Unread {
+			text += UnreadMark
+		}
+		columns = append(columns, text)
+	}
+	return " (" + strings.Join(columns, ", ") + ")"
 }

@@ -1,7 +1,6 @@
 package physical
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -50,7 +49,8 @@ func (p *Plan) repeatsDestination(name string) (d Destination, ok bool) {
 			convert = change.EachRow(convert)
 		}
 		d.convert = &convert
-		return d, Fits(was, withoutColumns(s.destination(), added))
+		former := TakenRow(formerRow(o.In.Fields, added))
+		return d, Fits(was, strings.Replace(s.destination(), TakenRow(o.In.Fields), former, 1))
 	}
 	return d, false
 }
@@ -65,11 +65,12 @@ func StepOf(destination string) string {
 	return step
 }
 
-func withoutColumns(destination string, added []verb.Edit) string {
-	for _, e := range added {
-		destination = regexp.MustCompile(", "+regexp.QuoteMeta(e.Path[0])+" [^,)]+").ReplaceAllString(destination, "")
+// formerRow returns the columns that a row had before the added repeats.
+func formerRow(current row.Schema, added []verb.Edit) row.Schema {
+	isAdded := func(c row.Column) bool {
+		return slices.ContainsFunc(added, func(e verb.Edit) bool { return e.Path[0] == c.Name })
 	}
-	return destination
+	return row.Schema{Columns: slices.DeleteFunc(slices.Clone(current.Columns), isAdded)}
 }
 
 // CopyFirstResults returns the function that gives a stored value the shape to. The value lacks the
@@ -80,15 +81,12 @@ func CopyFirstResults(to *format.Shape, added []verb.Edit) func(stored []byte) (
 		return func(stored []byte) ([]byte, error) { return completeObject(writer, added, stored) }
 	}
 
-	isAdded := func(c row.Column) bool {
-		return slices.ContainsFunc(added, func(e verb.Edit) bool { return e.Path[0] == c.Name })
-	}
-	from := row.Schema{Columns: slices.DeleteFunc(slices.Clone(to.Fields.Columns), isAdded)}
+	from := formerRow(to.Fields, added)
 
 	return func(stored []byte) (_ []byte, err error) {
 		values := make([]row.Value, len(to.Fields.Columns))
 		for i, c := range to.Fields.Columns {
-			if isAdded(c) {
+			if from.Index(c.Name) < 0 {
 				c.Name, _ = stepname.FirstResult(c.Name)
 			}
 			if values[i], err = from.Get(stored, from.Index(c.Name)); err != nil {

@@ -1,21 +1,25 @@
-// Package provenance follows the expressions of a blueprint back to the fields of its sources.
+// Package provenance follows the expressions of a plan back to the fields of its sources.
 // Two pipelines can then be compared whatever views, aliases and lookups lie on the way.
 package provenance
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Term is a computation over the records of sources. A nil Term is unknown.
 type Term struct {
-	op     expr.Op
-	name   string
-	result types.Type
+	op   steps.Op
+	name string
+	// result is the SQL type, if any.
+	result string
 	args   []*Term
 }
 
@@ -23,8 +27,29 @@ type Term struct {
 const maxSteps = 1024
 
 // Value returns what an expression computes from the records of the streams.
-func Value(b *blueprint.Blueprint, streams []string, expression string) *Term {
-	return (&tracer{pipeline: b}).expression(streams, expression).unstored()
+//
+// Only SQL states the types of fields. Other equal terms give equal values if the sources declare the
+// same types. A changed declaration shows in the stored type of an accumulator.
+func Value(b *blueprint.Blueprint, streams []string, e steps.Tree) *Term {
+	t := (&tracer{pipeline: b}).value(streams, e)
+	if t != nil && t.op == steps.Call && t.name == storedName { // it is no operand
+		return t.args[0]
+	}
+	return t
+}
+
+// KeyValue returns what the key of o computes from the records of the sources.
+func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
+	for !o.Step.Keys[verb.Left].Given() {
+		if o.Step.Partial || len(o.From) != 1 {
+			return nil
+		}
+		if o = b.Operator(o.From[0]); o == nil || o.Step.ResultKey != "" {
+			return nil
+		}
+	}
+	key := o.Step.Keys[verb.Left]
+	return call(fmt.Sprint("key with decimals: ", key.Decimal), Value(b, blueprint.Sides(o)[verb.Left], key.Tree))
 }
 
 // Selection returns what decides which records of the sources reach the streams.
@@ -38,8 +63,7 @@ func (t *Term) Continues(was *Term) bool {
 	if t == nil || was == nil || t.op != was.op || t.name != was.name {
 		return false
 	}
-
-	sameType := t.result == was.result || t.op != expr.Call && t.op != expr.Cast && Holds(t.result, was.result)
+	sameType := t.result == was.result || t.op != steps.Call && t.op != steps.Cast && holds(t.result, was.result)
 	return sameType && slices.EqualFunc(t.args, was.args, (*Term).Continues)
 }
 
@@ -62,6 +86,15 @@ func Unwidened(e *expr.Expr) *expr.Expr {
 	return e
 }
 
+// holds is Holds for the names of types.
+func holds(wide, narrow string) bool {
+	if wide == narrow {
+		return true
+	}
+	a, b := expression.TypedSQL("field::"+wide), expression.TypedSQL("field::"+narrow)
+	return a != nil && b != nil && Holds(a.Type, b.Type)
+}
+
 type tracer struct {
 	pipeline *blueprint.Blueprint
 	steps    int
@@ -77,6 +110,10 @@ func known(t *Term) *Term {
 	return t
 }
 
+func call(name string, args ...*Term) *Term {
+	return known(&Term{op: steps.Call, name: name, args: args})
+}
+
 // union returns the Term for the records of all streams.
 func (r *tracer) union(streams []string, of func(stream string) *Term) *Term {
 	r.steps++
@@ -86,27 +123,22 @@ func (r *tracer) union(streams []string, of func(stream string) *Term) *Term {
 	if len(streams) == 1 {
 		return of(streams[0])
 	}
-
-	t := &Term{op: expr.Call, name: "union"}
+	var terms []*Term
 	for _, stream := range streams {
-		t.args = append(t.args, of(stream))
+		terms = append(terms, of(stream))
 	}
-	return known(t)
+	return call("union", terms...)
 }
 
-func (r *tracer) value(streams []string, e *expr.Expr) *Term {
-	if e == nil {
+func (r *tracer) value(streams []string, e steps.Tree) *Term {
+	switch {
+	case e.Op == steps.Field, e.Op == steps.NamedKey && r.guesses:
+		return r.field(streams, e.Name, e.Type)
+	case e.Op == steps.Cast && holds(e.Type, e.Arg(0).Type), e.Op == steps.Opaque, e.Op == steps.Access && r.guesses:
+		return r.value(streams, e.Arg(0))
+	case !e.Known(), !r.guesses && readsBeyondFields(e):
 		return nil
 	}
-
-	e = Unwidened(e)
-	switch {
-	case e.Op == expr.Field:
-		return r.field(streams, e.Name, e.Type)
-	case e.Op == expr.Part && !r.guesses && (e.Name != "METADATA" || e.Args[0].Name != expr.Tombstone):
-		return nil // a blueprint does not show where a key or a timestamp changes
-	}
-
 	t := &Term{op: e.Op, name: e.Name, result: e.Type}
 	for _, arg := range e.Args {
 		t.args = append(t.args, r.value(streams, arg))
@@ -114,44 +146,49 @@ func (r *tracer) value(streams []string, e *expr.Expr) *Term {
 	return known(t)
 }
 
-func (r *tracer) field(streams []string, name string, as types.Type) *Term {
+func readsBeyondFields(e steps.Tree) bool {
+	if e.Op == steps.Attribute {
+		return e.Name != "metadata" || e.Arg(0).Name != expr.Tombstone
+	}
+	return e.Op == steps.NamedKey || e.Op == steps.Variable || e.Op == steps.Unchecked
+}
+
+// storedName marks a computed column. As an operand, that column can differ from its expression: 0.1
+// is a decimal beside a decimal, and a float in a column.
+const storedName = "stored"
+
+// field returns the Term of a field that is read as the given SQL type, if any.
+func (r *tracer) field(streams []string, name, as string) *Term {
 	if join := r.joinOf(streams); join != nil {
 		return r.sideField(join, name, as)
 	}
-
 	return r.union(streams, func(stream string) *Term {
-		o := r.pipeline.Operator(stream)
-		if o == nil {
-			declared := name + ":" + r.pipeline.Times[stream+"."+name]
-			return known(&Term{op: expr.Field, name: declared, result: as, args: []*Term{r.source(stream)}})
+		if o := r.pipeline.Operator(stream); o != nil {
+			return r.result(o, name, as)
 		}
-		if described.OnlySelects(o) {
-			return r.field(o.From, name, as)
-		}
-
-		fields := described.FieldsOf(o)
-		text := fields.Expression(name)
-		if left := described.LeftField(text); left != "" && r.lookup(o) != nil {
-			return r.field(o.From[:len(o.From)-1], left, as)
-		}
-		if e := described.SQL(text); e != nil && described.Maps(o) && Holds(as, e.Type) {
-			return r.value(o.From, e)
-		}
-
-		switch copied := copiedField(text); {
-		case described.Maps(o) && copied != "":
-			return r.field(o.From, copied, as)
-		case described.Maps(o) && as.Kind == types.Invalid:
-			return r.stored(r.expression(o.From, text))
-		case !r.guesses:
-			return nil
-		case fields.OnlyEdits && text == "":
-			return r.field(o.From, name, as)
-		case as.Kind == types.Invalid && fields.OnlyEdits:
-			return r.expression(o.From, text)
-		}
-		return r.otherField(o, name, as)
+		declared := name + ":" + r.pipeline.Times[stream+"."+name]
+		return known(&Term{op: steps.Field, name: declared, result: as, args: []*Term{r.source(stream)}})
 	})
+}
+
+// result is field for the results of one operator.
+func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
+	c, maps := o.Step.Column(name), o.Step.Kind == steps.Map
+	switch side, left := expression.SideOf(c.Tree.Copied()); {
+	case o.Step.OnlySelects():
+		return r.field(o.From, name, as)
+	case side == verb.Left && left != "" && r.lookup(o) != nil:
+		return r.field(blueprint.Sides(o)[verb.Left], left, as)
+	case maps && c.Tree.Type != "" && holds(as, c.Tree.Type):
+		return r.value(o.From, c.Tree)
+	case maps && c.Tree.Copied() != "" && c.Type == "":
+		return r.field(o.From, c.Tree.Name, as)
+	case r.guesses:
+		return r.guessResult(o, name, as)
+	case maps && as == "":
+		return call(storedName, r.value(o.From, c.Tree))
+	}
+	return nil
 }
 
 func (r *tracer) source(name string) *Term {
@@ -159,7 +196,7 @@ func (r *tracer) source(name string) *Term {
 	if s == nil {
 		return nil
 	}
-	return &Term{op: expr.Part, name: name + ":" + s.Format}
+	return &Term{op: steps.Attribute, name: name + ":" + s.Format}
 }
 
 func (r *tracer) selection(streams []string) *Term {
@@ -168,19 +205,17 @@ func (r *tracer) selection(streams []string) *Term {
 		if o == nil {
 			return r.source(stream)
 		}
-		if described.Maps(o) || r.guesses && described.FieldsOf(o).OnlyEdits {
+		switch l := r.lookup(o); {
+		case o.Step.Kind == steps.Map, r.guesses && o.Step.OnlyEdits():
 			return r.selection(o.From)
+		case l != nil && l.OneForEach():
+			return r.selection(blueprint.Sides(o)[verb.Left])
+		case o.Step.Kind == steps.Filter:
+			return call("filter", r.value(o.From, o.Step.Own().Tree), r.selection(o.From))
+		case r.guesses:
+			return r.guessSelection(o)
 		}
-		if l := r.lookup(o); l != nil && l.OneForEach() {
-			return r.selection(o.From[:len(o.From)-1])
-		}
-
-		condition, isFilter := described.Condition(o)
-		if !isFilter {
-			return r.otherSelection(o)
-		}
-		args := []*Term{r.expression(o.From, condition), r.selection(o.From)}
-		return known(&Term{op: expr.Call, name: "filter", args: args})
+		return nil
 	})
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/verb"
@@ -40,7 +40,7 @@ func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 
 		for _, toRows := range g.pathsTo(j.Sides[side].From[0]) {
 			if g.equal(toRows.start, toAggregate.start) {
-				fields := described.Accumulators(blueprint.Of(g.Graph).Operator(o.Name))
+				fields := blueprint.Accumulators(blueprint.Of(g.Graph).Operator(o.Name))
 				return &summary{o, key, fields, toRows, toAggregate, toJoin}
 			}
 		}
@@ -67,7 +67,7 @@ func (s *summary) extremeIn(c comparison) string {
 
 // argumentOf returns nil unless the argument of f reads only fields. The aggregate changes the key.
 func argumentOf(f accumulate.Field) *expr.Expr {
-	if e := described.SQL(f.Argument); e != nil {
+	if e := steps.SQL(f.Argument); e != nil {
 		return e.Renamed(func(field string) string { return field })
 	}
 	return nil

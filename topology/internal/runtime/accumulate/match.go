@@ -74,3 +74,10 @@ func (f Field) Dropped() string {
 	}
 	return fmt.Sprintf("the aggregate no longer has this field; it was %s", f)
 }
+
+// Requote replaces the text of each argument.
+func (fs Fields) Requote(replace func(string) string) {
+	for i := range fs {
+		fs[i].Argument = replace(fs[i].Argument)
+	}
+}

@@ -66,3 +66,8 @@ func (s KeysState) ExpiryRefusal(was KeysState) string {
 	}
 	return s.DeadlineRefusal(was.DeadlineState, was.Expires)
 }
+
+// Requote replaces the text of each expression in the description.
+func (s *DeadlineState) Requote(replace func(string) string) {
+	s.FinalAt = replace(s.FinalAt)
+}

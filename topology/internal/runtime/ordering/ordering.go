@@ -60,3 +60,6 @@ func RefuseForWindow(c *verb.Compiler) {
 func RefuseForTable(c *verb.Compiler) {
 	Refuse(c, "a table", "whose changes follow the watermark if its source has time, and their arrival otherwise")
 }
+
+// AsksForArrival reports whether the arguments of an operator have order: arrival.
+func AsksForArrival(args []verb.Arg) bool { return verb.Arg{Items: args}.Get(Option).Text == arrival }

@@ -23,6 +23,7 @@ func ApplyVerb(functions []invoke.Function) verb.Verb {
 				"The function gets only its arguments. Over a table, Weir stores the rows with their results. " +
 				"The operator's on_error covers only the errors of the function.",
 		},
+		Roles:    applyRoles(),
 		Compile:  func(c *verb.Compiler) verb.Compiled { return compileApply(c, functions) },
 		NewState: func() verb.State { return new(stage.TableState) },
 	}
@@ -162,4 +163,13 @@ func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Fun
 			"weir.WithTableFunc, or give the url of a service, as docs/build/sql-user-functions.md describes", name.Text)
 	}
 	return s
+}
+
+// applyRoles leaves out how an instance reaches the function.
+func applyRoles() verb.Roles {
+	roles := verb.Roles{"apply": verb.RoleNone}
+	for _, key := range functionKeys() {
+		roles["apply."+key.Name] = verb.RoleResults
+	}
+	return roles
 }

@@ -28,6 +28,7 @@ func Verb(aggregate *verb.Verb) verb.Verb {
 				"With key, the service has state and timers, and ttl and ttl_time apply to that state.",
 		},
 		Options:  managed.Options(aggregate),
+		Roles:    verb.Roles{"call": verb.RoleNone},
 		Compile:  compile,
 		NewState: func() verb.State { return new(managed.State) },
 	}

@@ -116,6 +116,7 @@ func Verb() verb.Verb {
 		},
 		Options:  []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property()},
 		Second:   &verb.SecondInput{Name: "with"},
+		Roles:    verb.Roles{"join.select": verb.RoleColumns, "join.between": verb.RoleSelection, "join.ttl": verb.RoleSwitch},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}

@@ -307,3 +307,17 @@ func present(stored []byte) []byte {
 	}
 	return stored
 }
+
+// Requote replaces the text of each expression in the description.
+func (s *State) Requote(replace func(string) string) {
+	s.DeadlineState.Requote(replace)
+	for _, text := range []*string{&s.On, &s.Time, &s.Until[verb.Left], &s.Until[verb.Right]} {
+		*text = replace(*text)
+	}
+	for name, text := range s.Fields {
+		s.Fields[name] = replace(text)
+	}
+}
+
+// ListColumnsAs takes the list of formulas from a state with the same columns.
+func (s *State) ListColumnsAs(other verb.State) { s.Select = other.(*State).Select }

@@ -22,6 +22,7 @@ func Verb() verb.Verb {
 			Doc: "Gives a table the operator's key. If several rows have the same key, the result has " +
 				"the latest of them. unique declares that they never do, so that no edit needs their order.",
 		},
+		Roles:    verb.Roles{Name: verb.RoleNone},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}

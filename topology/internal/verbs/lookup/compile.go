@@ -123,9 +123,8 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 
 // describe omits the keys in which the instances of one job may differ.
 func (c *compiler) describe() string {
-	omitted := []string{"postgres", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
 	shared := slices.DeleteFunc(slices.Clone(c.section.Items), func(a verb.Arg) bool {
-		return slices.Contains(omitted, a.Name)
+		return slices.Contains(localKeys, a.Name)
 	})
 	return args.Describe("look up in "+c.table.Name.String(), verb.Arg{Items: shared})
 }

@@ -26,7 +26,7 @@ func Verb() verb.Verb {
 	args.Property(database, "url").Required = false // package config knows whether its variable may be unset
 
 	newState := func() verb.State { return new(stage.TableState) }
-	return verb.Verb{Compile: compile, NewState: newState, Property: verb.Property{
+	return verb.Verb{Compile: compile, NewState: newState, Roles: roles(), Property: verb.Property{
 		Name: Name, Form: verb.Section,
 		Doc: "Joins each record with the rows that a PostgreSQL table has for it at that moment.",
 		Keys: []verb.Property{
@@ -69,4 +69,15 @@ func cacheProperties() []verb.Property {
 		{Name: "size", Doc: "Most memory; 32MiB by default."},
 		{Name: "missing", Enum: []string{"true", "false"}, Doc: "Whether keys without rows are kept; true by default."},
 	}
+}
+
+// localKeys only tell how an instance gets the rows, so instances that differ in them run the same pipeline.
+var localKeys = []string{"postgres", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
+
+func roles() verb.Roles {
+	all := verb.Roles{Name + ".postgres.table": verb.RoleResults}
+	for _, key := range localKeys {
+		all[Name+"."+key] = verb.RoleNone
+	}
+	return all
 }

@@ -15,6 +15,7 @@ func Verb() verb.Verb {
 				"or a single expression for the whole value. A single expression that yields null makes a tombstone. " +
 				"Tombstones pass unchanged, unless a single expression yields a value for them.",
 		},
+		Roles: verb.Roles{"map": verb.RoleColumns},
 		Compile: func(c *verb.Compiler) verb.Compiled {
 			arg := c.Args.Get("map")
 			if len(arg.Items) == 0 {

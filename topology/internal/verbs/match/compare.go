@@ -86,3 +86,13 @@ func (s *State) moveCells(sources []int) verb.Migration {
 		return e.appendTo(nil), true, nil
 	}}
 }
+
+// Requote replaces the text of each expression in the description.
+func (s *State) Requote(replace func(string) string) {
+	for i, text := range s.Conditions {
+		s.Conditions[i] = replace(text)
+	}
+	for i, c := range s.Cells {
+		s.Cells[i].Argument = replace(c.Argument)
+	}
+}

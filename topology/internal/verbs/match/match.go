@@ -70,7 +70,10 @@ func Verb() verb.Verb {
 			Name: "match", Form: verb.Section, Keys: keys,
 			Doc: "Finds a pattern among the records of each key, in event-time order, and emits one row for each match.",
 		},
-		Options:  []verb.Property{ordering.Property()},
+		Options: []verb.Property{ordering.Property()},
+		Roles: verb.Roles{
+			"match.values": verb.RoleFormulas, "match.define": verb.RoleFormulas, "match.select": verb.RoleFormulas,
+		},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}

@@ -139,3 +139,11 @@ func rearranged[T any](stored []T, sources []int) []T {
 	}
 	return result
 }
+
+// Requote replaces the text of each expression in the description.
+func (s *State) Requote(replace func(string) string) {
+	for i, c := range s.Calls {
+		s.Calls[i].Argument = replace(c.Argument)
+		s.Calls[i].Default = replace(c.Default)
+	}
+}

@@ -32,6 +32,7 @@ func Verb() verb.Verb {
 			}},
 		},
 		Options:  []verb.Property{ordering.Property()},
+		Roles:    verb.Roles{"over.select": verb.RoleColumns},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}

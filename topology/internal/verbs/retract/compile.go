@@ -131,9 +131,6 @@ func hasEdge(fields accumulate.Fields) bool {
 // Sorting implements ordering.Sorter.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
-// StoredCalls returns the calls in the order in which an entry stores them.
-func (s *State) StoredCalls() []accumulate.Call { return s.Fields.Calls() }
-
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{
@@ -226,3 +223,12 @@ func readGroup(stored []byte) (g group, err error) {
 	final, _ := binary.Varint(counted)
 	return group{rows, final, accumulator, result}, err
 }
+
+// Requote replaces the text of each expression in the description.
+func (s *State) Requote(replace func(string) string) {
+	s.DeadlineState.Requote(replace)
+	s.Fields.Requote(replace)
+}
+
+// ListColumnsAs takes the list of formulas from a state with the same columns.
+func (s *State) ListColumnsAs(other verb.State) { s.Formulas = other.(*State).Formulas }

@@ -19,6 +19,7 @@ func Verb() verb.Verb {
 		Options: []verb.Property{
 			{Name: "drop", Form: verb.Strings, Selects: true, Doc: "Paths of the fields to remove, beside `set` or alone."},
 		},
+		Roles:   verb.Roles{"set": verb.RoleColumns, "drop": verb.RoleDrops},
 		Compile: compile,
 	}
 }

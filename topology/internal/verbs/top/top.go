@@ -62,6 +62,7 @@ func Verb() verb.Verb {
 		Options: []verb.Property{
 			window.Property(), ordering.Property(), expiry.Property(), expiry.FinalProperty(), expiry.DeadlineProperty(),
 		},
+		Roles:      verb.Roles{name + ".latest": verb.RoleNone},
 		Compile:    compileWithLatest,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },

@@ -31,9 +31,6 @@ func (*State) Waiting() ordering.Waiting { return ordering.Always }
 // Sorting implements ordering.Sorter.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Window.Ordered(), false }
 
-// StoredCalls returns the calls in the order in which an entry stores them.
-func (s *State) StoredCalls() []accumulate.Call { return s.Fields.Calls() }
-
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := s.Window.Tables(s.Input, func(dst, cell []byte) ([]byte, error) {
@@ -188,4 +185,9 @@ func (s *State) migration(was *State, sources []int) verb.Migration {
 		value, err := window.RewriteCells(e, project)
 		return value, err == nil, err
 	}}
+}
+
+// Requote replaces the text of each expression in the description.
+func (s *State) Requote(replace func(string) string) {
+	s.Fields.Requote(replace)
 }

@@ -1,4 +1,4 @@
-package described
+package keycover
 
 import (
 	"maps"
@@ -8,25 +8,26 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Key reads a stored key in either language as a SQL expression that gives the same value, or returns
+// AsSQL reads a stored key in either language as a SQL expression that gives the same value, or returns
 // nil. The bytes may differ, because only one language escapes characters such as < in JSON.
-func Key(text string) *expr.Expr { return keyReader{}.read(text) }
+func AsSQL(text string) *expr.Expr { return keyReader{}.read(text) }
 
-// KeyOutline is Key for a key that may read fields. A field without a type counts as a string, so the
+// Outline is AsSQL for a key that may read fields. A field without a type counts as a string, so the
 // result shows how the key is composed, and must not be evaluated.
-func KeyOutline(text string) *expr.Expr { return keyReader{readsFields: true}.read(text) }
+func Outline(text string) *expr.Expr { return keyReader{readsFields: true}.read(text) }
 
 // EscapeAlike reports whether two stored keys write equal values as equal bytes.
-func EscapeAlike(a, b string) bool { return (SQL(a) == nil) == (SQL(b) == nil) }
+func EscapeAlike(a, b string) bool { return (steps.SQL(a) == nil) == (steps.SQL(b) == nil) }
 
 type keyReader struct{ readsFields bool }
 
 func (r keyReader) read(text string) *expr.Expr {
-	if e := SQL(text); e != nil {
+	if e := steps.SQL(text); e != nil {
 		return e
 	}
 

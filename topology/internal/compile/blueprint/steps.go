@@ -1,0 +1,62 @@
+package blueprint
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+)
+
+// stepsOf returns the steps of b by name. It returns nil for a plan that a release has stored.
+func stepsOf(b *Blueprint) map[string]*steps.Step {
+	all := map[string]*steps.Step{}
+	for _, o := range b.Operators {
+		if o.Step == nil || o.Step.Partial {
+			return nil
+		}
+		all[o.Name] = o.Step
+	}
+	return all
+}
+
+func decodedKeysOf(g *dag.Graph) (keys map[string]string) {
+	for i := range g.Sources {
+		if means := g.Sources[i].Shape.Made[dag.RecordKey]; means != "" {
+			if keys == nil {
+				keys = map[string]string{}
+			}
+			keys[g.Sources[i].Name] = means
+		}
+	}
+	return keys
+}
+
+// DecodedKey describes what a source makes of its Kafka keys. It returns "" if they stay as they are.
+func DecodedKey(b *Blueprint, source string) string { return b.decodedKeys[source] }
+
+// Clone returns a copy of b in which the fields of operators and sinks may be assigned.
+func Clone(b *Blueprint) *Blueprint {
+	c := *b
+	c.Operators, c.Sinks = slices.Clone(b.Operators), slices.Clone(b.Sinks)
+	return &c
+}
+
+// Sides returns the inputs of o by side. The right one is nil unless o is a join.
+func Sides(o *OperatorBlueprint) [2][]string {
+	if _, joins := o.StateArgs[dag.SecondInputArg]; !joins || len(o.From) < 2 {
+		return [2][]string{o.From}
+	}
+	last := len(o.From) - 1
+	return [2][]string{o.From[:last], o.From[last:]}
+}
+
+// InsertBeforeReaders adds an operator or its stage, and keeps the topological order.
+func InsertBeforeReaders(b *Blueprint, added OperatorBlueprint) {
+	owner := stepname.Owner(added.Name)
+	at := slices.IndexFunc(b.Operators, func(o OperatorBlueprint) bool { return slices.Contains(o.From, owner) })
+	if at < 0 {
+		at = len(b.Operators)
+	}
+	b.Operators = slices.Insert(b.Operators, at, added)
+}

@@ -1,0 +1,110 @@
+package migrate
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// changedKey describes two keys. It adds where their fields come from if only that tells them apart.
+func changedKey(was, is *blueprint.OperatorBlueprint) string {
+	stored, current := was.Key, is.Key
+	if stored == current || dag.IsName(stored) || dag.IsName(current) {
+		stored, current = dag.KeyPhrase(stored, was.KeyMeans), dag.KeyPhrase(current, is.KeyMeans)
+	}
+	return fmt.Sprintf("its state is keyed by %s, but the key is now %s", stored, current)
+}
+
+// changedArguments describes how the arguments that the state depends on differ from stored ones. It
+// returns "" if they do not.
+func (p operatorPair) changedArguments(stored map[string]string) string {
+	did, does := tableFormulas(p.before, p.was), tableFormulas(p.now, p.is)
+	removed, added := notAmong(did, does), notAmong(does, did)
+	if stored[dag.TableArg] == p.is.StateArgs[dag.TableArg] || removed+added == "" {
+		return changedArgs(stored, p.is.StateArgs)
+	}
+
+	table := "the steps before it now have " + added + " in place of " + removed
+	if removed == "" {
+		table = "the steps before it now also have " + added
+	} else if added == "" {
+		table = "the steps before it no longer have " + removed
+	}
+	were, are := maps.Clone(stored), maps.Clone(p.is.StateArgs)
+	delete(were, dag.TableArg)
+	delete(are, dag.TableArg)
+	return strings.TrimPrefix(changedArgs(were, are)+"; "+table, "; ")
+}
+
+// tableFormulas returns the columns and the conditions between o and its stored tables.
+func tableFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (formulas []steps.Value) {
+	for _, input := range o.From {
+		_, path := tablePath(b, input)
+		for _, earlier := range slices.Backward(path) {
+			formulas = append(formulas, earlier.Step.Columns...)
+			formulas = append(formulas, earlier.Step.Own())
+		}
+	}
+	return formulas
+}
+
+// notAmong lists the texts of the formulas that others lack.
+func notAmong(formulas, others []steps.Value) string {
+	var texts []string
+	for _, v := range formulas {
+		if v.Text != "" && !slices.ContainsFunc(others, v.Means) {
+			texts = dag.AppendNew(texts, v.Text)
+		}
+	}
+	return strings.Join(texts, " and ")
+}
+
+// changedArgs describes the differences between two sets of arguments. It returns "" for none.
+func changedArgs(was, is map[string]string) string {
+	show := func(values map[string]string, path string) string {
+		if text, ok := values[path]; ok {
+			return `"` + text + `"`
+		}
+		return "absent"
+	}
+	all := map[string]string{}
+	maps.Copy(all, was)
+	maps.Copy(all, is)
+	var changes []string
+	for _, path := range dag.SortedKeys(all) {
+		if before, now := show(was, path), show(is, path); before != now {
+			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", path, before, now))
+		}
+	}
+	return strings.Join(changes, ", ")
+}
+
+// changedState names the members in which two descriptions of state differ.
+func changedState(stored, state verb.State) string {
+	return "its state has another layout: " + changedArgs(membersOf(stored), membersOf(state))
+}
+
+// membersOf returns the values in the JSON of a state, by their paths.
+func membersOf(state verb.State) map[string]string {
+	members := map[string]string{}
+	var add func(path string, text json.RawMessage)
+	add = func(path string, text json.RawMessage) {
+		var object map[string]json.RawMessage
+		if json.Unmarshal(text, &object) != nil {
+			members[path] = strings.ReplaceAll(string(text), `"`, "")
+		}
+		for name, member := range object {
+			add(strings.TrimPrefix(path+"."+name, "."), member)
+		}
+	}
+	text, _ := json.Marshal(state) // it was read from JSON
+	add("", text)
+	return members
+}

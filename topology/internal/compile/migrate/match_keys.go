@@ -1,0 +1,81 @@
+package migrate
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// keyMatcher compares keys and event times in terms of the columns of the sources.
+type keyMatcher struct{ stored, current *provenance.Lineage }
+
+func newKeyMatcher(before, now *blueprint.Blueprint) keyMatcher {
+	return keyMatcher{provenance.NewLineage(before, nil), provenance.NewLineage(now, unreadAdditions(before, now))}
+}
+
+// match gives a stored step the description of the new key, as far as both are the same. It reports
+// whether that changes the description.
+//
+// The key must name the same fields. Stored records could otherwise lack the field, or have another
+// value in it. matchAccumulators follows renamed fields where no such record exists.
+func (m keyMatcher) match(p operatorPair) bool {
+	was, is := p.was, p.is
+	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
+		return false
+	}
+	if was.Key != is.Key && !provenance.KeyExpression(p.before, was).Equal(provenance.KeyExpression(p.now, is)) {
+		return false
+	}
+
+	stored, current := m.stored.Key(was), m.current.Key(is)
+	same := stored.Equal(current) || released.Unabridged(was, is) && p.sameSteps() ||
+		stored.Within(current) && gainsInput(p.before, p.now, was, is) ||
+		current.Within(stored) && gainsInput(p.now, p.before, is, was)
+	if same {
+		was.Key, was.KeyMeans = is.Key, is.KeyMeans
+	}
+	return same
+}
+
+// matchEventTime gives each stored step that sets the same event time as is the description of is.
+func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.OperatorBlueprint) {
+	if is.Retimes == "" {
+		return
+	}
+	for i := range stored.Operators {
+		was := &stored.Operators[i]
+		corresponds := was.Name == is.Name || stored.Operator(is.Name) == nil
+		if corresponds && was.Retimes != "" && m.stored.Computation(was).Equal(m.current.Computation(is)) {
+			was.Retimes = is.Retimes
+		}
+	}
+}
+
+// unreadAdditions returns the columns that the rows of each top have gained, and that nothing reads.
+func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
+	g, added := cmp.Or(blueprint.GraphOf(now), new(dag.Graph)), map[string][]string{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		was := blueprint.Predecessor(before, o.Name, o.Previously)
+		if was == nil || o.Compiled.Traits.Results != verb.Rankings {
+			continue
+		}
+
+		read := check.TracedColumns(g, o, verb.Left)
+		for _, input := range was.Step.Inputs {
+			for _, c := range o.In.Fields.Columns {
+				had := slices.ContainsFunc(input.Columns, func(stored [2]string) bool { return stored[0] == c.Name })
+				if !had && !read.Has(c.Name) {
+					added[o.Name] = append(added[o.Name], c.Name)
+				}
+			}
+		}
+	}
+	return added
+}

@@ -1,0 +1,121 @@
+package provenance
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The results of a join, an aggregate or a flat_map have no exact term. Their terms list what they
+// depend on, so that a change before the operator still shows behind it.
+
+// Input is the input of an operator.
+type Input struct {
+	Pipeline *blueprint.Blueprint
+	Streams  []string
+}
+
+// HasOtherRecords reports whether in seems to get other records of the sources than was.
+func (in Input) HasOtherRecords(was Input) bool {
+	return differs(in.tracer().selection(in.Streams), was.tracer().selection(was.Streams))
+}
+
+// HasOtherValues reports whether an expression seems to give other values over in than over was.
+func (in Input) HasOtherValues(was Input, e steps.Tree) bool {
+	return differs(in.tracer().value(in.Streams, e), was.tracer().value(was.Streams, e))
+}
+
+func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, guesses: true} }
+
+func differs(is, was *Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
+
+// dependsOn returns a term that differs if one of its known parts does.
+func dependsOn(name string, parts ...*Term) *Term {
+	unknown := func(t *Term) bool { return t == nil }
+	return call("results "+name, slices.DeleteFunc(parts, unknown)...)
+}
+
+func joins(o *blueprint.OperatorBlueprint) bool { return blueprint.Sides(o)[verb.Right] != nil }
+
+// pairsSuffix follows the name of a join in the name of the stream that its expressions read. That
+// stream has fields such as left.id.
+const pairsSuffix = ".pairs"
+
+func pairsOf(join *blueprint.OperatorBlueprint) []string { return []string{join.Name + pairsSuffix} }
+
+// joinOf is the inverse of pairsOf. It returns nil for any other streams.
+func (r *tracer) joinOf(streams []string) *blueprint.OperatorBlueprint {
+	if len(streams) != 1 || r.pipeline.Operator(streams[0]) != nil {
+		return nil
+	}
+	return r.pipeline.Operator(strings.TrimSuffix(streams[0], pairsSuffix))
+}
+
+// sideField is field for the pairs of a join. A missing right row makes its fields null.
+func (r *tracer) sideField(join *blueprint.OperatorBlueprint, path, as string) *Term {
+	side, name, _ := strings.Cut(path, ".")
+	inputs := blueprint.Sides(join)
+	if side == dag.SideNames[verb.Left] {
+		return r.field(inputs[verb.Left], name, as)
+	}
+	return dependsOn(side, r.field(inputs[verb.Right], name, as), r.selection(inputs[verb.Right]))
+}
+
+// element returns the expression on which a field of the results of a flat_map depends, or with an empty
+// name, their number. UNNEST_ROWS takes a list, a flag, and the name and the value of each column that
+// it copies.
+func element(s *steps.Step, name string) steps.Tree {
+	list := s.Own().Tree
+	if list.Op != steps.Call || list.Name != "UNNEST_ROWS" {
+		return list
+	}
+	for i := 2; i+1 < len(list.Args); i += 2 {
+		if list.Args[i].Name == name {
+			return list.Args[i+1]
+		}
+	}
+	return steps.Tree{Op: steps.Call, Name: list.Name, Args: []steps.Tree{list.Arg(0), list.Arg(1)}}
+}
+
+// guessSelection is selection for an operator that is neither a filter nor a projection.
+func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
+	parts := []*Term{r.selection(o.From)}
+	switch {
+	case joins(o):
+		parts = append(parts, r.value(pairsOf(o), o.Step.Value(steps.JoinOn).Tree))
+	case o.Step.Kind == steps.FlatMap:
+		parts = append(parts, r.value(o.From, element(o.Step, "")))
+	}
+	for _, option := range o.Step.Options {
+		for _, v := range option.Values {
+			if option.Role == verb.RoleSelection {
+				parts = append(parts, r.value(o.From, v.Tree))
+			}
+		}
+	}
+	return dependsOn(o.Step.Value(steps.JoinType).Text, parts...)
+}
+
+// guessResult is result for a field without an exact term.
+func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *Term {
+	switch s, c := o.Step, o.Step.Column(name); {
+	case s.OnlyEdits() && !c.Given():
+		return r.field(o.From, name, as)
+	case as == "" && (s.OnlyEdits() || s.Kind == steps.Map):
+		return r.value(o.From, c.Tree)
+	case s.Kind == steps.FlatMap:
+		return dependsOn("", r.value(o.From, element(s, name)))
+	case !c.Given() && s.Columns != nil && !s.PassesOn(""):
+		return dependsOn("")
+	case !c.Given():
+		return dependsOn("", r.field(o.From, name, as))
+	case joins(o):
+		return dependsOn("", r.value(pairsOf(o), c.Tree))
+	default:
+		return dependsOn("", r.value(o.From, c.Tree))
+	}
+}

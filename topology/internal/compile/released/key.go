@@ -1,0 +1,148 @@
+package released
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ownKey returns the key of o as an expression over its input, or the zero value if that is not certain.
+//
+// The prose does not show which operator has set a key. If an earlier one has, the names in the key may
+// stand for other columns by now. The stored meaning then differs from that over the input of o.
+func ownKey(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) steps.Value {
+	if o.Key == "" || strings.Contains(o.Key, dag.OrElse) {
+		return steps.Value{}
+	}
+	p := printer{plan: b}
+	if withoutRemarks(b, o.KeyMeans) != p.meaning(o.From, o.Key) || p.lost {
+		return steps.Value{}
+	}
+
+	text, typeName := dag.CutKeyType(o.Key)
+	key := steps.Parse(text)
+	key.Text, key.Decimal = o.Key, strings.Contains(o.KeyMeans, dag.AsDecimal)
+	if typeName != "" {
+		key.Tree = steps.Tree{Op: steps.Call, Name: "as " + typeName, Args: []steps.Tree{key.Tree}}
+	}
+	return key
+}
+
+// withoutRemarks removes from a stored meaning what the declarations of the sources have added.
+func withoutRemarks(b *blueprint.Blueprint, means string) string {
+	remarks := []string{dag.AsDecimal, " where left = left.value"}
+	for field, form := range b.Times {
+		_, name, _ := strings.Cut(field, ".")
+		remarks = append(remarks, edit.Describe(edit.NoteConversion(nil, edit.Path{name}, form), []string{name}))
+	}
+
+	for _, remark := range remarks {
+		means = strings.ReplaceAll(means, remark, "")
+	}
+	return means
+}
+
+// maxFields limits the work for one meaning, whose size can double with each operator.
+const maxFields = 1024
+
+// printer is dag.MeaningOf for converted steps.
+type printer struct {
+	plan   *blueprint.Blueprint
+	fields int
+	// lost is true if a field comes from a step that the printer cannot follow.
+	lost bool
+}
+
+func (p *printer) meaning(streams []string, text string) string {
+	if dag.IsName(text) {
+		return p.field(streams, text)
+	}
+	var made []string
+	for _, name := range fieldsIn(text) {
+		if m := p.field(streams, name); m != name {
+			made = append(made, name+" = "+m)
+		}
+	}
+	return dag.Where(text, made)
+}
+
+func (p *printer) field(streams []string, name string) string {
+	p.fields++
+	last := len(streams) - 1
+	if last < 0 || p.fields > maxFields {
+		p.lost = true
+		return ""
+	}
+	if last > 0 {
+		both := []string{p.field(streams[:last], name), p.field(streams[last:], name)}
+		slices.Sort(both)
+		return strings.Join(slices.Compact(both), dag.OrElse)
+	}
+	if o := p.plan.Operator(streams[0]); o != nil {
+		return p.result(o, name)
+	}
+	return name
+}
+
+func (p *printer) result(o *blueprint.OperatorBlueprint, name string) string {
+	c := o.Step.Column(name)
+	side, left := expression.SideOf(c.Tree.Copied())
+	switch {
+	case o.Step.OnlySelects():
+		return p.field(o.From, name)
+	case o.Step.Kind == steps.Map && c.Given():
+		return p.meaning(o.From, c.Text)
+	case o.Step.Kind != steps.Join || side != verb.Left || len(o.From) == 0:
+		p.lost = true
+		return ""
+	}
+	if m := p.field(o.From[:len(o.From)-1], left); m != left {
+		return dag.Where(c.Text, []string{"left." + left + " = left." + m})
+	}
+	return c.Text
+}
+
+// fieldsIn returns the fields that a stored expression or key reads.
+func fieldsIn(text string) []string {
+	text, _ = dag.CutKeyType(text)
+	names, isSQL := expression.SQLNames(text)
+	root := expression.Parse(text)
+	if isSQL || root == nil {
+		return names
+	}
+	for _, c := range (scalar.Expr{Root: root}).Columns() {
+		names = append(names, c.Name())
+	}
+	return names
+}
+
+// Unabridged reports whether a release has stored the meaning of a key in full, of which is has a digest.
+func Unabridged(was, is *blueprint.OperatorBlueprint) bool {
+	return len(was.KeyMeans) > dag.MaxTextBytes && !strings.Contains(was.KeyMeans, dag.DigestPrefix) &&
+		strings.Contains(is.KeyMeans, dag.DigestPrefix)
+}
+
+var word = regexp.MustCompile(`\w+`)
+
+// SameWords reports whether the meanings of two keys have the same words. former has the stored names of
+// the fields that is calls differently.
+func SameWords(was, is *blueprint.OperatorBlueprint, former map[string]string) bool {
+	wordsOf := func(means string) map[string]bool {
+		words := map[string]bool{}
+		for _, w := range word.FindAllString(means, -1) {
+			words[cmp.Or(former[w], w)] = true
+		}
+		return words
+	}
+	return maps.Equal(wordsOf(was.KeyMeans), wordsOf(is.KeyMeans))
+}

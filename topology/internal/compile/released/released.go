@@ -1,0 +1,119 @@
+// Package released converts the plans of the releases up to d4beb77, which describe their operators in
+// prose, into typed steps.
+package released
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Convert returns both plans with a step for each operator.
+//
+// The prose lacks types and some keys, so its steps cannot be compared with compiled ones. If one plan
+// needs the conversion, the other therefore goes through it too. An unchanged step is then equal in both.
+func Convert(before, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
+	lacksStep := func(o blueprint.OperatorBlueprint) bool { return o.Step == nil || o.Step.Partial }
+	if !slices.ContainsFunc(before.Operators, lacksStep) && !slices.ContainsFunc(now.Operators, lacksStep) {
+		return before, now
+	}
+	verbs := cmp.Or(blueprint.VerbsOf(now), blueprint.VerbsOf(before))
+	return convert(before, verbs), convert(now, verbs)
+}
+
+func convert(b *blueprint.Blueprint, verbs *dag.Registry) *blueprint.Blueprint {
+	converted := blueprint.Clone(b)
+	for i := range converted.Operators {
+		o := &converted.Operators[i]
+		o.Step = stepOf(o, verbs)
+	}
+	for i := range converted.Operators {
+		o := &converted.Operators[i]
+		o.Step.Keys[verb.Left] = ownKey(converted, o)
+	}
+	return converted
+}
+
+func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
+	name, own, _ := strings.Cut(o.Does, " ")
+	s := &steps.Step{
+		Kind: steps.Kind(strings.TrimSuffix(name, ";")), Inputs: storedInputs(o), Partial: true, ReadsAll: true,
+		Arrival: described.OnArrival(o), Immediate: described.Immediate(o),
+	}
+	if verbs.IsAdded(string(s.Kind)) {
+		s.Kind = steps.Added
+	}
+	s.Passes = s.OnlySelects()
+
+	fields := described.FieldsOf(o, verbs)
+	for _, name := range fields.Names {
+		s.Columns = append(s.Columns, column(s.Kind, name, fields.Formulas[name]))
+	}
+	add := func(path string, role verb.Role, values ...steps.Value) {
+		s.Options = append(s.Options, steps.Option{Path: path, Role: role, Values: values})
+	}
+	rest := steps.Value{Text: fields.Rest}
+	switch {
+	case s.Kind == steps.Filter, s.Kind == steps.FlatMap, s.Kind == steps.Map && s.Columns == nil:
+		add(name, verb.RoleResults, steps.Parse(own))
+		return s
+	case s.Kind == steps.Join:
+		add(steps.JoinOn, verb.RoleResults, column(s.Kind, "", described.Option(o, "on")))
+		add(steps.JoinType, verb.RoleResults, steps.Value{Text: described.Option(o, "type")})
+		add("join.between", verb.RoleSelection, plainList(fields.Selection)...)
+	case s.Kind == steps.Deduplicate:
+		add(steps.Within, verb.RoleResults, steps.Plain(described.Option(o, "within")))
+	case described.Applies(o):
+		arguments := described.Option(o, "args")
+		add("apply.args", verb.RoleResults, steps.Parse(arguments))
+		rest.Text = strings.Replace(rest.Text, "args: "+arguments, "", 1)
+	}
+	add("", verb.RoleResults, rest)
+	if o.HasState() {
+		add("description", verb.RoleTiming, steps.Value{Text: o.Does})
+	}
+	for _, path := range dag.SortedKeys(o.StateArgs) { // rest tells whether they affect the results
+		add(path, verb.RoleTiming, plainList(o.StateArgs[path])...)
+	}
+	return s
+}
+
+func column(kind steps.Kind, name, text string) steps.Value {
+	v := steps.Parse(text)
+	switch kind {
+	case steps.Aggregate, steps.Over:
+		v = steps.ParseFormula(text)
+	case steps.Join:
+		v.Tree = v.Tree.OverSides()
+	}
+	v.Name = name
+	return v
+}
+
+func plainList(text string) (values []steps.Value) {
+	for element := range strings.SplitSeq(text, ", ") {
+		values = append(values, steps.Plain(element))
+	}
+	return values
+}
+
+// storedInputs returns nil if the description of an input cannot be read.
+func storedInputs(o *blueprint.OperatorBlueprint) (inputs []keyed.Values) {
+	for _, arg := range []string{dag.InputArg, dag.SecondInputArg} {
+		if text, stores := o.StateArgs[arg]; stores {
+			values, ok := described.Values(text)
+			if !ok {
+				return nil
+			}
+			inputs = append(inputs, values)
+		}
+	}
+	return inputs
+}

@@ -1,0 +1,237 @@
+package steps
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Of describes an operator of g.
+func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
+	s := &Step{
+		Kind: Kind(o.Verb), Inputs: storedInputs(o), ResultKey: resultKey(o),
+		Passes: o.KeepsFields(), ReadsAll: !o.Compiled.OnlyExpressions,
+	}
+	for side := range s.Keys {
+		if key := o.KeyOf(side); key != nil {
+			s.Keys[side] = valueOf(key.Program)
+		}
+	}
+	for _, e := range o.Edits() {
+		s.Edited = append(s.Edited, e.Path[0])
+	}
+
+	b := builder{step: s, node: o, verb: g.Verbs.Find(o.Verb)}
+	if b.verb == nil || o.Spec == nil { // a branch, or a node that a program has made
+		b.addLabel(o.Does)
+		return s
+	}
+	if g.Verbs.IsAdded(o.Verb) {
+		s.Kind = Added
+		b.addLabel(cmp.Or(o.Compiled.Does, o.Verb))
+	}
+	b.addSection("", verb.RoleResults, o.Spec.Args, b.verb.Properties())
+	slices.SortFunc(s.Options, func(a, b Option) int { return cmp.Compare(a.Path, b.Path) })
+
+	s.Immediate = o.State != nil && o.Compiled.Arrival
+	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
+	return s
+}
+
+func storedInputs(o *dag.OperatorNode) (inputs []keyed.Values) {
+	if _, stores := o.Stored.Args[dag.InputArg]; stores {
+		inputs = append(inputs, keyed.ValuesOf(&o.In))
+	}
+	if _, stores := o.Stored.Args[dag.SecondInputArg]; stores {
+		inputs = append(inputs, keyed.ValuesOf(&o.Sides[verb.Right].Shape))
+	}
+	return inputs
+}
+
+func resultKey(o *dag.OperatorNode) ResultKey {
+	switch two := o.Compiled.TwoInputs; {
+	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
+		return OwnKey
+	case two != nil && (two.ByLeftKey || two.Broadcast):
+		return LeftKey
+	}
+	return ""
+}
+
+func valueOf(p *expression.Program) Value {
+	p = p.Unguarded()
+	return Value{Text: p.Source(), Tree: treeOfProgram(p), Decimal: p.UsesDecimals()}
+}
+
+// builder adds the arguments of an operator to its step.
+type builder struct {
+	step *Step
+	node *dag.OperatorNode
+	verb *verb.Verb
+}
+
+// addLabel adds an option without a path, which tells the steps of one Kind apart.
+func (b builder) addLabel(text string) {
+	b.step.Options = append(b.step.Options, Option{Values: []Value{{Text: text}}})
+}
+
+func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.Arg, keys []verb.Property) {
+	for _, a := range entries {
+		key, path := args.Property(keys, a.Name), prefix+a.Name
+		role := b.roleOf(path, key, inherited)
+		option := Option{Path: path, Role: role}
+		switch {
+		case key.Form == verb.Section:
+			b.addSection(path+".", role, a.Items, key.Keys)
+		case role == verb.RoleNone:
+		case b.listsColumns(a, role):
+			b.addColumns(a.Items, role)
+			continue
+		case a.Text != "":
+			a.Name = ""
+			option.Values = b.values([]verb.Arg{a}, role)
+		default:
+			option.Values = b.values(a.Items, role)
+		}
+		if role != verb.RoleNone {
+			b.step.Options = append(b.step.Options, option)
+		}
+	}
+}
+
+// timingKeys mean the same in all verbs with state.
+var timingKeys = []string{ordering.Option, "ttl", "final", expiry.DeadlineOption}
+
+func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) verb.Role {
+	role, declared := b.verb.Roles[path]
+	abridger, abridges := b.node.Compiled.State.(dag.Abridger)
+	switch {
+	case key.Secret, b.namesSecondInput(path), abridges && abridger.Undescribed(path):
+		return verb.RoleNone
+	case declared:
+		return role
+	case b.step.Kind == Added && b.node.Compiled.Does != "" && (key.Changeable || !b.node.Keyed):
+		return verb.RoleNone // the verb's own description may leave it out because it is a credential
+	case inherited == verb.RoleResults && b.node.Keyed && slices.Contains(timingKeys, key.Name):
+		return verb.RoleTiming
+	}
+	return inherited
+}
+
+func (b builder) namesSecondInput(path string) bool {
+	return b.verb.Second != nil && path == b.verb.Name+"."+b.verb.Second.Name
+}
+
+// listsColumns reports whether each entry of a stands for one whole field of the results.
+func (b builder) listsColumns(a verb.Arg, role verb.Role) bool {
+	isPath := func(e verb.Edit) bool { return edit.Path(e.Path).String() != e.Path[0] }
+	named := role == verb.RoleColumns && len(a.Items) > 0 && a.Items[0].Name != ""
+	return (named || role == verb.RoleDrops) && !slices.ContainsFunc(b.node.Edits(), isPath)
+}
+
+func (b builder) addColumns(entries []verb.Arg, role verb.Role) {
+	for _, c := range b.values(entries, role) {
+		if role == verb.RoleDrops {
+			c = Value{Name: c.Text}
+		}
+		if path, err := edit.ParsePath(c.Name); err == nil && b.step.Passes { // the name may be quoted
+			c.Name = path[0]
+		}
+		b.step.Columns = append(b.step.Columns, c)
+	}
+}
+
+func (b builder) values(scalars []verb.Arg, role verb.Role) (values []Value) {
+	for _, a := range scalars {
+		v := b.value(a, role)
+		v.Name = a.Name
+		if b.node.Sides != nil {
+			v.Tree = v.Tree.OverSides()
+		}
+		values = append(values, v)
+	}
+	return values
+}
+
+func (b builder) value(a verb.Arg, role verb.Role) Value {
+	elsewhere := func(e dag.VerbExpression) bool { return e.Arg.Path != a.Path }
+	parts := slices.DeleteFunc(slices.Clone(b.node.Expressions), elsewhere)
+	switch {
+	case len(parts) == 1 && parts[0].Arg.Text == a.Text:
+		return b.expression(parts[0].Program, role)
+	case role == verb.RoleColumns || role == verb.RoleFormulas:
+		return b.formula(a, parts)
+	case len(parts) > 0:
+		return b.withModifiers(a, parts)
+	case b.step.Keys[verb.Right].Given() && a.Path == b.rightKeyPath():
+		return b.step.Keys[verb.Right]
+	case b.node.Keyed:
+		return Plain(a.Text)
+	}
+	return Value{Text: implied.Described(a.Text)}
+}
+
+func (b builder) rightKeyPath() string {
+	return verb.Arg{Items: b.node.Spec.Args}.Get(b.verb.Name).Get(dag.RecordKey).Path
+}
+
+// expression describes a compiled expression. value.total has the type any, which matters only where
+// a verb may store it.
+func (b builder) expression(p *expression.Program, role verb.Role) Value {
+	v := valueOf(p)
+	read, isColumn := p.Unguarded().Scalar().Root.(scalar.Column)
+	mayStore := role == verb.RoleColumns || role == verb.RoleFormulas || b.step.Kind == Added
+	if !isColumn || mayStore && read.Type != p.Type() {
+		v.Type = p.Type().String()
+	}
+	return v
+}
+
+// formula describes a text such as sum(a) / sum(b), with the checked trees of its compiled parts.
+func (b builder) formula(a verb.Arg, parts []dag.VerbExpression) Value {
+	v := ParseFormula(implied.Described(a.Text))
+	var written []Tree
+	var checked []Value
+	for _, e := range parts {
+		part := b.expression(e.Program, verb.RoleColumns)
+		written = append(written, ParseFormula(e.Arg.Text).Tree)
+		checked = append(checked, part)
+		v.Type += part.Type
+		v.Decimal = v.Decimal || part.Decimal
+	}
+	b.step.Parts = append(b.step.Parts, checked...)
+	if !v.Tree.Known() {
+		return b.withModifiers(a, parts)
+	}
+
+	v.Tree = v.Tree.Replace(func(n Tree) (Tree, bool) {
+		if i := slices.IndexFunc(written, n.Equal); i >= 0 {
+			return checked[i].Tree, true
+		}
+		return n, false
+	})
+	return v
+}
+
+// withModifiers describes a text such as "total desc". All but its compiled parts must stay as written.
+func (b builder) withModifiers(a verb.Arg, parts []dag.VerbExpression) Value {
+	v := Value{Text: implied.Described(a.Text)}
+	for _, e := range parts {
+		part := b.expression(e.Program, verb.RoleResults)
+		prefix, suffix := args.Around(a, e.Arg)
+		v.Tree.Op = Call
+		v.Tree.Args = append(v.Tree.Args, node(Const, prefix), part.Tree, node(Const, suffix))
+		v.Type += part.Type
+	}
+	return v
+}

@@ -1,0 +1,212 @@
+// Package steps is the typed form of the operators in a stored plan: the kind of each, its options, its
+// columns and its expression trees. It has no secrets.
+package steps
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Kind is the built-in verb of a step. It is empty for a stage.
+type Kind string
+
+// The kinds that the comparison of two plans knows more about. It assumes nothing about any other.
+const (
+	Filter      Kind = "filter"
+	Route       Kind = "route"
+	Deduplicate Kind = "deduplicate"
+	Map         Kind = "map"
+	Set         Kind = "set"
+	FlatMap     Kind = "flat_map"
+	Aggregate   Kind = "aggregate"
+	Over        Kind = "over"
+	Join        Kind = "join"
+	// Added stands for each verb that a program has added.
+	Added Kind = "added"
+)
+
+// The paths of the options that the comparison follows.
+const (
+	JoinOn   = "join.on"
+	JoinType = "join.type"
+	Within   = "deduplicate.within"
+)
+
+// Step describes an operator or a stage.
+type Step struct {
+	Kind Kind `json:"kind,omitempty"`
+	// Keys has the new key of each input. It is zero where the key stays.
+	Keys [2]Value `json:"keys,omitzero"`
+	// Options are sorted by their paths.
+	Options []Option `json:"options,omitempty"`
+	// Columns has the fields that the step computes. A field that it drops has only a name.
+	Columns []Value `json:"columns,omitempty"`
+	// Parts has the expressions inside of formulas.
+	Parts []Value `json:"parts,omitempty"`
+	// Inputs describes the values of each input that the state may contain.
+	Inputs []keyed.Values `json:"inputs,omitempty"`
+
+	// Passes is true if the results have the fields of the input, except for those in Edited.
+	Passes bool     `json:"passes,omitempty"`
+	Edited []string `json:"edited,omitempty"`
+	// ReadsAll is true if the results may depend on fields that no tree names.
+	ReadsAll  bool      `json:"reads_all,omitempty"`
+	ResultKey ResultKey `json:"result_key,omitempty"`
+
+	// Arrival is true if a step with state takes records as they arrive. With Immediate, it also keeps
+	// no result waiting.
+	Arrival   bool `json:"arrival,omitempty"`
+	Immediate bool `json:"immediate,omitempty"`
+
+	// Partial is true for a step that was converted from a release. A zero element of Keys is then unknown.
+	Partial bool `json:"-"`
+}
+
+// ResultKey tells which key the results of a step have. The zero value is the key that its verb sees.
+type ResultKey string
+
+// The other keys of results.
+const (
+	// LeftKey is the key that a record of the left input had before the step.
+	LeftKey ResultKey = "left"
+	// OwnKey is a key that the verb makes.
+	OwnKey ResultKey = "own"
+)
+
+// Option is an argument of a verb.
+type Option struct {
+	// Path is below the operator, as in window.size.
+	Path   string    `json:"path"`
+	Role   verb.Role `json:"role,omitempty"`
+	Values []Value   `json:"values,omitempty"`
+}
+
+// Same reports whether two options have one path and the same values.
+func (o Option) Same(p Option) bool {
+	return o.Path == p.Path && slices.EqualFunc(o.Values, p.Values, Value.Same)
+}
+
+// Option returns the option at path, or the zero value.
+func (s *Step) Option(path string) Option {
+	if i := slices.IndexFunc(s.Options, func(o Option) bool { return o.Path == path }); i >= 0 {
+		return s.Options[i]
+	}
+	return Option{}
+}
+
+// Value returns the scalar at path, or the zero value.
+func (s *Step) Value(path string) Value {
+	if values := s.Option(path).Values; len(values) > 0 {
+		return values[0]
+	}
+	return Value{}
+}
+
+// Own returns the scalar of the verb itself, such as the condition of a filter.
+func (s *Step) Own() Value { return s.Value(string(s.Kind)) }
+
+// Column returns the column with the given name, or the zero value.
+func (s *Step) Column(name string) Value {
+	if i := slices.IndexFunc(s.Columns, func(c Value) bool { return c.Name == name }); i >= 0 {
+		return s.Columns[i]
+	}
+	return Value{}
+}
+
+// Quoted returns the value of an expression that the description of the step's state quotes.
+func (s *Step) Quoted(text string) Value {
+	hasText := func(v Value) bool { return strings.TrimSpace(v.Text) == strings.TrimSpace(text) }
+	for _, list := range append([]Option{{Values: s.Parts}, {Values: s.Columns}}, s.Options...) {
+		if i := slices.IndexFunc(list.Values, hasText); i >= 0 && list.Values[i].Tree.Known() {
+			v := list.Values[i]
+			v.Text = text
+			return v
+		}
+	}
+	return ParseFormula(text)
+}
+
+// OnlySelects reports whether s passes or drops records without changing them.
+func (s *Step) OnlySelects() bool {
+	return s.Kind == Filter || s.Kind == Route || s.Kind == Deduplicate
+}
+
+// OnlyEdits reports whether s passes each record on, and changes only its Columns.
+func (s *Step) OnlyEdits() bool { return s.Kind == Set && s.Columns != nil }
+
+// ForgetsRepeats reports whether s is a deduplication whose keys expire.
+func (s *Step) ForgetsRepeats() bool {
+	return s.Kind == Deduplicate && s.Value(Within).Text != "forever"
+}
+
+// PassesOn reports whether s has one result for each record, with a column unchanged. An empty column
+// asks only about the records.
+func (s *Step) PassesOn(column string) bool {
+	c := s.Column(column)
+	if s.Kind == Over {
+		return column == "" || c.Tree.Copied() == column && c.Type == ""
+	}
+	return s.OnlyEdits() && !c.Given()
+}
+
+// Effective returns the options that affect the results, without those with an ignored role.
+func (s *Step) Effective(ignored ...verb.Role) (options []Option) {
+	for _, o := range s.Options {
+		if o.Role == verb.RoleSwitch {
+			o.Values = nil
+		}
+		if o.Role != verb.RoleTiming && !slices.Contains(ignored, o.Role) {
+			options = append(options, o)
+		}
+	}
+	return options
+}
+
+// SameOptions reports whether two steps have one kind and the same Effective options.
+func (s *Step) SameOptions(t *Step, ignored ...verb.Role) bool {
+	return s.Kind == t.Kind && slices.EqualFunc(s.Effective(ignored...), t.Effective(ignored...), Option.Same)
+}
+
+// SameColumns reports whether two steps compute the same columns, in any order.
+func (s *Step) SameColumns(t *Step) bool {
+	differs := func(c Value) bool { return !c.Same(t.Column(c.Name)) }
+	return len(s.Columns) == len(t.Columns) && !slices.ContainsFunc(s.Columns, differs)
+}
+
+// SameResults reports whether two steps make the same values of the same records, whenever they do so.
+func (s *Step) SameResults(t *Step) bool {
+	return s.SameOptions(t) && slices.EqualFunc(s.Columns, t.Columns, Value.Same)
+}
+
+// Same is SameResults for steps that also have the same timing.
+func (s *Step) Same(t *Step) bool {
+	return s.SameResults(t) && slices.EqualFunc(s.Options, t.Options, Option.Same) &&
+		s.Arrival == t.Arrival && s.Immediate == t.Immediate
+}
+
+// Renamed returns a copy of s whose options and columns read other fields. names has the new names.
+func (s *Step) Renamed(names map[string]string) *Step {
+	renamed := *s
+	renamed.Columns, renamed.Options = renameAll(s.Columns, names), slices.Clone(s.Options)
+	for i, o := range s.Options {
+		renamed.Options[i].Values = renameAll(o.Values, names)
+	}
+	return &renamed
+}
+
+func renameAll(values []Value, names map[string]string) (renamed []Value) {
+	for _, v := range values {
+		tree := v.Tree.Replace(func(n Tree) (Tree, bool) {
+			n.Name = names[n.Name]
+			return n, n.Op == Field && n.Name != ""
+		})
+		if !tree.Equal(v.Tree) {
+			v.Text, v.Tree = "renamed "+v.Text, tree
+		}
+		renamed = append(renamed, v)
+	}
+	return renamed
+}

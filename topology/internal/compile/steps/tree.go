@@ -1,0 +1,184 @@
+package steps
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// Tree is an expression of either language without its spelling and its guards. Checkpoints store it,
+// so other names for its nodes need a new plan version.
+type Tree struct {
+	Op   Op     `json:"op"`
+	Name string `json:"name,omitempty"`
+	// Type is the SQL type. It is empty outside of sql("...").
+	Type string `json:"type,omitempty"`
+	Args []Tree `json:"args,omitempty"`
+}
+
+// Op is the kind of a node.
+type Op string
+
+// The kinds of nodes.
+const (
+	// Field reads a field of the value. In a join, its name begins with the side, as in left.id.
+	Field Op = "field"
+	// NamedKey reads the key by the name of the field that it was set from.
+	NamedKey Op = "key"
+	// Attribute reads a part that every record has, such as key, timestamp or the whole value.
+	Attribute Op = "attribute"
+	// Variable is a name that let declares.
+	Variable Op = "variable"
+	// Member reads a member of its argument.
+	Member Op = "member"
+	// Access marks its argument as read in a way that can give another value or error, such as a?.b.
+	Access Op = "access"
+	// Opaque marks its argument as a scalar.Opaque.
+	Opaque Op = "opaque"
+	Const  Op = "const"
+	Cast   Op = "cast"
+	Call   Op = "call"
+	// Unchecked is SQL whose types are unknown. It may read any field.
+	Unchecked Op = "unchecked"
+)
+
+// Known reports false for the zero value.
+func (t Tree) Known() bool { return t.Op != "" }
+
+// Equal reports whether two trees have the same nodes.
+func (t Tree) Equal(u Tree) bool {
+	return t.Op == u.Op && t.Name == u.Name && t.Type == u.Type && slices.EqualFunc(t.Args, u.Args, Tree.Equal)
+}
+
+// Copied returns the field that t only names, or "".
+func (t Tree) Copied() string {
+	if t.Op != Field || t.Type != "" {
+		return ""
+	}
+	return t.Name
+}
+
+// Replace returns a copy of t in which the outermost nodes for which with reports true are replaced.
+func (t Tree) Replace(with func(Tree) (Tree, bool)) Tree {
+	if other, replaced := with(t); replaced {
+		return other
+	}
+	t.Args = slices.Clone(t.Args)
+	for i, arg := range t.Args {
+		t.Args[i] = arg.Replace(with)
+	}
+	return t
+}
+
+// OverSides returns t as an expression of a join, in which a member of a side is one field.
+func (t Tree) OverSides() Tree {
+	return t.Replace(func(n Tree) (Tree, bool) {
+		if n.Op != Member || !slices.Contains(dag.SideNames[:], n.Arg(0).Copied()) {
+			return n, false
+		}
+		return Tree{Op: Field, Name: n.Arg(0).Name + "." + n.Name}, true
+	})
+}
+
+// Arg returns an argument, or the zero value if t lacks it.
+func (t Tree) Arg(i int) Tree {
+	if i >= len(t.Args) {
+		return Tree{}
+	}
+	return t.Args[i]
+}
+
+func node(op Op, name string, args ...Tree) Tree { return Tree{Op: op, Name: name, Args: args} }
+
+func treeOfProgram(p *expression.Program) Tree {
+	if p.SQL() == nil {
+		return treeOfScalar(p.Scalar().Root, false)
+	}
+
+	columns := p.Scalar().Columns()
+	i := slices.IndexFunc(columns, func(c scalar.Column) bool { return c.Kind == scalar.NamedKey })
+	return treeOfSQL(p.SQL()).Replace(func(n Tree) (Tree, bool) {
+		isKey := i >= 0 && n.Op == Field && n.Name == columns[i].Name()
+		return Tree{Op: NamedKey, Name: n.Name, Type: n.Type}, isKey
+	})
+}
+
+func treeOfSQL(e *expr.Expr) Tree {
+	t := Tree{Op: Call, Name: e.Name, Type: e.Type.String()}
+	switch e.Op {
+	case expr.Literal:
+		t.Op = Const
+	case expr.Field:
+		t.Op = Field
+	case expr.Part:
+		t.Op, t.Name = Attribute, strings.ToLower(e.Name)
+	case expr.Cast:
+		t.Op, t.Name = Cast, implied.Explicit(e.Name)
+	default:
+		t.Name = implied.Explicit(e.Name)
+	}
+	for _, arg := range e.Args {
+		t.Args = append(t.Args, treeOfSQL(arg))
+	}
+	return t
+}
+
+// treeOfScalar converts n, which may be nil. With opaque, value.total may differ from total.
+func treeOfScalar(n scalar.Node, opaque bool) Tree {
+	switch n := n.(type) {
+	case scalar.Const:
+		return node(Const, n.Type.String()+":"+n.Text)
+	case scalar.Column:
+		return treeOfColumn(n, opaque)
+	case scalar.Opaque:
+		return node(Opaque, "", treeOfScalar(n.Syntax, true))
+	case scalar.Call:
+		return treeOfCall(n, opaque)
+	}
+	return Tree{}
+}
+
+func treeOfCall(c scalar.Call, opaque bool) Tree {
+	t := node(Call, c.Fn)
+	switch {
+	case len(c.Args) == 0:
+	case c.Fn == "weir.guarded":
+		return treeOfScalar(c.Args[0], opaque)
+	case c.Fn == "weir.sql":
+		text, _ := c.Args[0].(scalar.Const)
+		if e := expression.TypedSQL(text.Text); e != nil {
+			return treeOfSQL(e)
+		}
+		t.Op = Unchecked
+	}
+	for _, arg := range c.Args {
+		t.Args = append(t.Args, treeOfScalar(arg, opaque))
+	}
+	return t
+}
+
+var columnOps = map[scalar.Kind]Op{
+	scalar.Field: Field, scalar.Object: Field, scalar.Attribute: Attribute, scalar.NamedKey: NamedKey,
+	scalar.Variable: Variable,
+}
+
+func treeOfColumn(c scalar.Column, opaque bool) Tree {
+	t := node(columnOps[c.Kind], c.Name())
+	for i, step := range c.Path {
+		if i > 0 {
+			t = node(Member, step.Name, t)
+		}
+		if step.Optional {
+			t = node(Access, "?", t)
+		}
+	}
+	if opaque && c.ViaValue {
+		t = node(Access, dag.WholeValue, t)
+	}
+	return t
+}

@@ -1,0 +1,62 @@
+package steps
+
+import (
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
+)
+
+// Value is a scalar of a pipeline file: an expression, a formula, a duration or a plain text.
+type Value struct {
+	// Name is the key of an entry in a map.
+	Name string `json:"name,omitempty"`
+	// Text is the spelling, for messages and for the descriptions of state that quote it.
+	Text string `json:"text,omitempty"`
+	// Tree is zero for a plain text.
+	Tree Tree `json:"tree,omitzero"`
+	// Type is the type in which the result is stored. It is empty for a key and for the copy of a field.
+	Type string `json:"type,omitempty"`
+	// Decimal is true if the expression uses decimals. The string "1.50" and the decimal 1.50 are
+	// different keys.
+	Decimal bool `json:"decimal,omitempty"`
+}
+
+// Given reports false for the zero value.
+func (v Value) Given() bool { return v.Name != "" || v.Text != "" }
+
+// Same reports whether two values have one name, and mean the same over the same input.
+func (v Value) Same(w Value) bool { return v.Name == w.Name && v.Means(w) }
+
+// Means is Same without the names. The types in equal texts can only differ with the input.
+func (v Value) Means(w Value) bool {
+	return v.Text == w.Text || v.Tree.Known() && v.Tree.Equal(w.Tree) && v.Type == w.Type && v.Decimal == w.Decimal
+}
+
+// Parse returns the value of an expression whose input is unknown.
+func Parse(text string) Value {
+	return Value{Text: text, Tree: treeOfScalar(expression.Parse(text), true)}
+}
+
+// ParseFormula is Parse for a text that may call aggregate functions.
+func ParseFormula(text string) Value {
+	return Value{Text: text, Tree: treeOfScalar(expression.ParseFormula(text), true)}
+}
+
+// Plain returns the value of a text that is no expression. Equal durations get equal trees.
+func Plain(text string) Value {
+	d, err := duration.Parse(text)
+	if err != nil {
+		return Value{Text: text}
+	}
+	return Value{Text: text, Tree: node(Const, "duration:"+d.String())}
+}
+
+// SQL checks an expression of the form sql("..."), in which each field states its type. It returns
+// nil for any other text.
+func SQL(text string) *expr.Expr {
+	inner, isSQL := expression.SQLText(text)
+	if !isSQL {
+		return nil
+	}
+	return expression.TypedSQL(inner)
+}

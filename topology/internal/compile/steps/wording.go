@@ -1,0 +1,116 @@
+package steps
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
+)
+
+// Wording shows the expressions in a message as the author of a script would write them. No decision
+// depends on its results.
+type Wording struct {
+	// generated has the formula of each column that the compiler has named, such as sum$9dac62ce8162.
+	generated map[string]string
+}
+
+// NewWording returns the wording for the columns of some steps. The first step with a name defines it.
+func NewWording(list []*Step) Wording {
+	w := Wording{generated: map[string]string{}}
+	for _, s := range slices.Backward(list) {
+		values := slices.Clone(s.Columns)
+		for _, o := range s.Options {
+			values = append(values, o.Values...)
+		}
+		for _, v := range values {
+			if strings.Contains(v.Name, "$") && !strings.Contains(v.Text, v.Name) {
+				w.generated[v.Name] = v.Text
+			}
+		}
+	}
+	return w
+}
+
+const stringLiteral = `"(?:[^"\\]|\\.)*"`
+
+var (
+	wrappedSQL = regexp.MustCompile(`\bsql\s*\(\s*(` + stringLiteral + `)(?:\s*,\s*` + stringLiteral + `)*\s*\)`)
+	// hashedName matches the generated names that tell the user nothing.
+	hashedName = regexp.MustCompile(`\w*\$[0-9a-f]{12}(\$\w+)*`)
+)
+
+// maxNesting limits how often a formula replaces a name inside of another formula.
+const maxNesting = 3
+
+// Message returns text without sql("...") and without generated names.
+func (w Wording) Message(text string) string {
+	text = unwrap(text)
+	for range maxNesting {
+		text = hashedName.ReplaceAllStringFunc(text, func(name string) string {
+			return unwrap(cmp.Or(w.generated[name], name))
+		})
+	}
+	return text
+}
+
+// unwrap replaces each sql("...") by its SQL. Fields keep their types if only those tell two apart.
+func unwrap(text string) string {
+	shown, sources := map[string]string{}, map[string]string{}
+	ambiguous := map[string]bool{}
+	for _, match := range wrappedSQL.FindAllStringSubmatch(text, -1) {
+		source := unquote(match[1])
+		plain := source
+		if e := expression.TypedSQL(source); e != nil {
+			source, plain = e.Text, plainSQL(e)
+		}
+		ambiguous[plain] = ambiguous[plain] || cmp.Or(sources[plain], source) != source
+		shown[match[0]], sources[plain] = plain, source
+	}
+	return wrappedSQL.ReplaceAllStringFunc(text, func(call string) string {
+		if ambiguous[shown[call]] {
+			return unquote(wrappedSQL.FindStringSubmatch(call)[1])
+		}
+		return shown[call]
+	})
+}
+
+func unquote(literal string) string {
+	if text, err := strconv.Unquote(literal); err == nil {
+		return text
+	}
+	return literal
+}
+
+// plainSQL prints e without the types of its fields and without outer parentheses. It prints the row
+// of a key as a list.
+func plainSQL(e *expr.Expr) string {
+	if e.Calls("ROW", "IS TRUE") && len(e.Args) == 1 {
+		return plainSQL(e.Args[0])
+	}
+	text := untyped(e).Text
+	if e.Calls("ROW") {
+		return strings.TrimPrefix(text, e.Name)
+	}
+	if inner, enclosed := strings.CutPrefix(text, "("); enclosed && strings.HasSuffix(inner, ")") {
+		return strings.TrimSuffix(inner, ")")
+	}
+	return text
+}
+
+func untyped(e *expr.Expr) *expr.Expr {
+	switch {
+	case e.Op == expr.Field:
+		return &expr.Expr{Op: e.Op, Text: strings.TrimSuffix(e.Name, "$")}
+	case e.Op == expr.Cast && e.Type.IsInteger() && e.Args[0].Type.IsInteger() && e.Type.Kind > e.Args[0].Type.Kind:
+		return untyped(e.Args[0])
+	}
+	var args []*expr.Expr
+	for _, arg := range e.Args {
+		args = append(args, untyped(arg))
+	}
+	return expr.New(e.Op, e.Name, e.Type, args...)
+}
