@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,5 +43,36 @@ func TestAnAddedVerbOverIsComparedAsAWhole(t *testing.T) {
 	list := Compare(before, selecting("b", "a"), func(string) bool { return false })
 	if got := fmt.Sprint(list[len(list)-1].Changes); !strings.Contains(got, "the steps before it have changed") {
 		t.Errorf("the change is not noticed: %s", got)
+	}
+}
+
+// quotingState describes its expression by the text.
+type quotingState struct{ By string }
+
+func (*quotingState) Tables() []verb.TableSpec { return []verb.TableSpec{{Name: "seen"}} }
+
+func TestAnAddedVerbNeedsNoCodeForEdits(t *testing.T) {
+	v := once(nil)
+	v.Keys = []verb.Property{{Name: "by", Doc: "Expression."}, {Name: "fold", Doc: "A later option."}}
+	v.NewState = func() verb.State { return new(quotingState) }
+	v.Compile = func(c *verb.Compiler) verb.Compiled {
+		by := c.Expression(c.Args.Get(v.Name).Get("by"))
+		unused := func(*verb.Context) (verb.Operator, error) { return nil, errors.ErrUnsupported }
+		return verb.Compiled{PassesValues: true, State: &quotingState{by.Source()}, New: unused}
+	}
+	before, err := ParseBlueprint([]byte(graphWith(t, v, onceSpec("a", "by", "b+1")).Blueprint().Text()))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for want, now := range map[string]OperatorSpec{
+		"its state is restored":             onceSpec("a", "by", "(b + 1)"),
+		`by was "b+1" and is now "b+2"`:     onceSpec("a", "by", "b+2"),
+		`fold was absent and is now "true"`: onceSpec("a", "by", "b+1", "fold", "true"),
+	} {
+		got := Compare(before, graphWith(t, v, now).Blueprint(), noSameKeys)[0].Changes[0]
+		if !strings.HasSuffix(got.Reason, want) {
+			t.Errorf("got %v, want %s", got, want)
+		}
 	}
 }

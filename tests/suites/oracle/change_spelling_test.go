@@ -194,3 +194,62 @@ func TestChangedPercentileCoversEarlierRecords(t *testing.T) {
 		expect(t, "results", last(both[0], both[1]), want)
 	})
 }
+
+// In each pipeline, the key of out follows from the column x of m.
+var pathsOfAKey = map[string]string{
+	"map":         `o: {from: m, map: {y: x + 1}}; out: {from: o, key: y`,
+	"set":         `o: {from: m, set: {y: x}, drop: [x]}; out: {from: o, key: y`,
+	"member":      `j: {from: m, map: '{x: x}'}; o: {from: j, set: {c.y: x}}; out: {from: o, key: c.y`,
+	"flat_map":    `o: {from: m, flat_map: '[{y: x}]'}; out: {from: o, key: y`,
+	"earlier key": `o: {from: m, key: x, filter: 'true'}; out: {from: o, key: key`,
+	"named key":   `o: {from: m, key: x, map: {y: '1'}}; out: {from: o, key: x + "!"`,
+	"whole row":   `out: {from: m, key: value`,
+	"branch":      `o: {from: m, route: {hit: 'true'}}; out: {from: o.hit, key: x`,
+	"union":       `o: {from: a, map: {k: k, x: k}}; out: {from: [o, m], key: x`,
+	"aggregate":   `o: {from: m, key: k, aggregate: {y: max(x) + count()}}; out: {from: o, key: y`,
+	"over":        `o: {from: m, key: k, over: {select: {y: sum(x).rows(2)}}}; out: {from: o, key: y`,
+	"top":         `o: {from: m, key: k, top: {n: 1, by: [k]}}; out: {from: o, key: 'top[0].x'`,
+	"whole side":  `o: {from: m, key: k, join: {with: p, at: as_of}}; out: {from: o, key: left.x`,
+	"right side": `o: {from: b, key: k, join: {with: m, key: k, between: [0s, 1s], select: {y: right.x}}}; ` +
+		`out: {from: o, key: y`,
+	"key of a side": `j: {from: m, key: x, map: '{k: k}'}; ` +
+		`o: {from: j, key: k, join: {with: p, at: as_of, select: {y: left.x}}}; out: {from: o, key: y`,
+	"match": `o: {from: m, key: k, match: {pattern: A B, within: 1m, define: {A: 'true', B: 'true'}, ` +
+		`select: {y: last(A.x)}}}; out: {from: o, key: y`,
+}
+
+func TestAKeyIsFollowedThroughEachVerb(t *testing.T) {
+	for name, path := range pathsOfAKey {
+		t.Run(name, func(t *testing.T) {
+			for column, changed := range map[string]bool{"«v¦value.v»": false, "«v¦t»": true} {
+				both := bothSpellings("m: {from: a, map: {k: k, x: " + column + "}}; " + path + ", aggregate: {n: count()}}")
+				if out := transitionOf(comparePipelines(t, both[0], both[1]), "out"); out.KeyChanged != changed {
+					t.Errorf("with %s: %v", column, out.Changes)
+				}
+			}
+		})
+	}
+}
+
+func TestAnAggregateContinuesWhenItsKeyLosesItsName(t *testing.T) {
+	forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
+		events := changeEvents(random)
+		both := bothSpellings(`out: {from: a, key: «k¦value.k», aggregate: {n: sum(v)}}; ` +
+			`best: {from: out, key: n, top: {n: 1, by: [n]}}`)
+		got, want := runInParts(t, events, both[0], both[1]), runInParts(t, events, both[1])
+		expect(t, "results", output(t, got, "to_out"), output(t, want, "to_out"))
+	})
+}
+
+func TestAChangeTellsWhetherItsStepIsUnchanged(t *testing.T) {
+	both := bothSpellings(`same: {from: a, filter: «v>1¦v > 1»}; other: {from: a, filter: «v > 1¦v > 2»}; ` +
+		`kept: {from: same, key: k, aggregate: {n: count()}}; out: {from: other, key: k, aggregate: {n: count()}}`)
+	list := comparePipelines(t, both[0], both[1])
+	for name, want := range map[string][2]bool{
+		"same": {true, true}, "other": {false, true}, "kept": {true, false}, "out": {false, false},
+	} {
+		if c := transitionOf(list, name).Changes[0]; [2]bool{c.Unchanged, c.Stateless} != want {
+			t.Errorf("got %#v, want %v", c, want)
+		}
+	}
+}

@@ -17,7 +17,8 @@ import (
 // operators have made of which names, in the words of the sources.
 //
 // The printers of this file are frozen: checkpoints store their results, and instances of different
-// releases compare them. They search the source text, so they also find names in string literals.
+// releases compare them. Equal meanings prove equal keys, and package provenance decides about the others.
+// The printers search the source text, so they also find names in string literals.
 // To learn what an expression reads, use scalar.Expr.Columns instead.
 
 // Meaning returns the lineage of a name in a stream.

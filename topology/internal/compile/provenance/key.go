@@ -217,7 +217,7 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, name string) Identity {
 	case s.Columns != nil && !c.Given(): // the bounds of a window, or the named key
 		return derived("implicit "+name, l.resultKey(o))
 	}
-	return derived("field "+name, l.wholeResult(o))
+	return derived("field "+name, l.wholeResult(o), l.resultKey(o)) // a join reads a named key as a field
 }
 
 func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
@@ -233,14 +233,18 @@ func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
 
 // Computation returns the identity of the verb and the options of an operator.
 func (l *Lineage) Computation(o *blueprint.OperatorBlueprint) Identity {
-	if o.Step.Partial {
+	if o.Step.Partial || o.Step.Hidden {
 		return nil
 	}
 	var parts []Identity
 	if o.HasState() || o.Step.ReadsAll {
 		parts = append(parts, l.Key(o))
 	}
-	for _, option := range o.Step.Effective(verb.RoleSelection) {
+	options := o.Step.Effective(verb.RoleSelection)
+	if o.Step.Kind == steps.Added { // its option order may mean anything
+		options = o.Step.Options
+	}
+	for _, option := range options {
 		parts = append(parts, derived(option.Path, l.values(o, option.Values)))
 	}
 	return derived(string(o.Step.Kind), parts...)

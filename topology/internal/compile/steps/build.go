@@ -34,10 +34,11 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	b := builder{step: s, node: o, verb: g.Verbs.Find(o.Verb)}
 	if b.verb == nil || o.Spec == nil { // a branch, or a node that a program has made
 		b.addLabel(o.Does)
+		s.Hidden = !o.Branch
 		return s
 	}
 	if g.Verbs.IsAdded(o.Verb) {
-		s.Kind = Added
+		s.Kind, s.Hidden = Added, o.Compiled.Does != ""
 		b.addLabel(cmp.Or(o.Compiled.Does, o.Verb))
 	}
 	b.addSection("", verb.RoleResults, o.Spec.Args, b.verb.Properties())
@@ -120,7 +121,7 @@ func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) ve
 		return verb.RoleNone
 	case declared:
 		return role
-	case b.step.Kind == Added && b.node.Compiled.Does != "" && (key.Changeable || !b.node.Keyed):
+	case b.step.Hidden && (key.Changeable || !b.node.Keyed):
 		return verb.RoleNone // the verb's own description may leave it out because it is a credential
 	case inherited == verb.RoleResults && b.node.Keyed && slices.Contains(timingKeys, key.Name):
 		return verb.RoleTiming

@@ -42,6 +42,8 @@ type Step struct {
 	Keys [2]Value `json:"keys,omitzero"`
 	// Options are sorted by their paths.
 	Options []Option `json:"options,omitempty"`
+	// Hidden is true if Options may lack an argument that affects the results.
+	Hidden bool `json:"hidden,omitempty"`
 	// Columns has the fields that the step computes. A field that it drops has only a name.
 	Columns []Value `json:"columns,omitempty"`
 	// Parts has the expressions inside of formulas.
