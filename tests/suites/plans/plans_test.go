@@ -166,8 +166,9 @@ func takes(p *topology.Plan) string {
 	return out.String()
 }
 
-var blueprintBreaks = regexp.MustCompile(`\{"name":"[^"]*","(from|topic)"|"(operators|sinks|state|state_kind|steps)":|` +
-	`"[^"]*":\{"kind":"\w+","(keys|options|columns)"`)
+var blueprintBreaks = regexp.MustCompile(
+	`\{"name":"[^"]*","(from|topic)"|"(operators|sinks|state|state_kind|steps)":|` +
+		`"[^"]*":\{"kind":"\w+","(keys|options|columns)"`)
 
 // blueprint returns the stored bytes, with a line break before each node and its state.
 func blueprint(p *topology.Plan) string {

@@ -27,13 +27,12 @@ func (c *comparison) reopenedTime() objection {
 		stored[t.To], existed[t.From] = t.From, t.From
 	}
 	return func(p operatorPair, _ *Transition) string {
-		is := p.is
-		state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), is) // the operator would not continue after an error
-		if c, ok := state.(closer); !ok || !c.Closes() {
+		state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), p.is) // the operator would not continue after an error
+		if closing, ok := state.(closer); !ok || !closing.Closes() {
 			return ""
 		}
 		were := feeders(p.before, p.was, existed)
-		for _, name := range feeders(p.now, is, stored) {
+		for _, name := range feeders(p.now, p.is, stored) {
 			if !slices.Contains(were, stored[name]) {
 				return fmt.Sprintf("it now reads %s, whose watermark may be behind or ahead of its own; "+
 					"read the topic with a new source", name)

@@ -39,7 +39,10 @@ func accumulates(o *blueprint.OperatorBlueprint) bool {
 // of a source. The reader of a table misses none, because it gets the stored rows.
 func startsMidStream(before, now *blueprint.Blueprint, t *Transition) bool {
 	o := now.Operator(t.To)
-	if o == nil || o.Name != t.To || t.continues || !accumulates(o) || t.Changes[0].Fate == Computed || len(o.Mirrors) > 0 {
+	if o == nil || o.Name != t.To { // it is removed, or a sorted copy
+		return false
+	}
+	if t.continues || !accumulates(o) || t.Changes[0].Fate == Computed || len(o.Mirrors) > 0 {
 		return false
 	}
 	return slices.ContainsFunc(sourcesOf(now, t.To), func(name string) bool { return blueprint.Resumes(before, name) })

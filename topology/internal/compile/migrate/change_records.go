@@ -54,9 +54,10 @@ func (c *comparison) staleRecords() objection {
 		case readers.readAsBefore(is, was):
 			t.note("the steps before it have changed, and the records that it has stored keep their old fields and values")
 		default:
-			return fmt.Sprintf("it has stored records, and both the steps that compute them and the steps that read them have changed, "+
-				"so they may lack a field or mean something else; dropping the state loses them; to keep them, "+
-				"change the steps before it first, and the rest once %s", replacedWhen(is))
+			return fmt.Sprintf(
+				"it has stored records, and both the steps that compute them and the steps that read them have changed, "+
+					"so they may lack a field or mean something else; dropping the state loses them; to keep them, "+
+					"change the steps before it first, and the rest once %s", replacedWhen(is))
 		}
 		return ""
 	}

@@ -13,8 +13,9 @@ import (
 // another form. A backfill cannot repair that, because the stored rows have the old texts too.
 func otherTimeForm(p operatorPair, _ *Transition) string {
 	if field := changedTimeForm(p.before, p.now, p.was, p.is); field != "" {
-		return fmt.Sprintf("%s was read as %s and is now read as %s, so its stored times may have another form than new ones; "+
-			"to keep the state, leave the declaration as it was and use toMillis()",
+		return fmt.Sprintf(
+			"%s was read as %s and is now read as %s, so its stored times may have another form than new ones; "+
+				"to keep the state, leave the declaration as it was and use toMillis()",
 			field, cmp.Or(p.before.Times[field], "text"), cmp.Or(p.now.Times[field], "text"))
 	}
 	return ""

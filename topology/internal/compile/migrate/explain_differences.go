@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -14,12 +15,34 @@ import (
 )
 
 // changedKey describes two keys. It adds where their fields come from if only that tells them apart.
-func changedKey(was, is *blueprint.OperatorBlueprint) string {
-	stored, current := was.Key, is.Key
+func (p operatorPair) changedKey() string {
+	stored, current := p.was.Key, p.is.Key
+	if stored == current && !dag.IsName(stored) {
+		if columns := p.changedKeyColumns(); columns != "" {
+			return fmt.Sprintf("its state is keyed by %s, but %s", stored, columns)
+		}
+	}
 	if stored == current || dag.IsName(stored) || dag.IsName(current) {
-		stored, current = dag.KeyPhrase(stored, was.KeyMeans), dag.KeyPhrase(current, is.KeyMeans)
+		stored, current = dag.KeyPhrase(stored, p.was.KeyMeans), dag.KeyPhrase(current, p.is.KeyMeans)
 	}
 	return fmt.Sprintf("its state is keyed by %s, but the key is now %s", stored, current)
+}
+
+// changedKeyColumns describes the changed columns that the meaning of the key quotes, or returns "".
+func (p operatorPair) changedKeyColumns() string {
+	var changes []string
+	blueprint.Skipping(p.now, p.is.From, func(is *blueprint.OperatorBlueprint) bool {
+		was := cmp.Or(blueprint.Predecessor(p.before, is.Name, is.Previously), is)
+		for _, c := range is.Step.Columns {
+			former := was.Step.Column(c.Name)
+			quoted := strings.Contains(p.is.KeyMeans, c.Text) && strings.Contains(p.was.KeyMeans, former.Text)
+			if quoted && former.Text != "" && c.Text != "" && !former.Same(c) {
+				changes = dag.AppendNew(changes, fmt.Sprintf("%s was %s and is now %s", c.Name, former.Text, c.Text))
+			}
+		}
+		return true
+	})
+	return strings.Join(changes, ", ")
 }
 
 // changedArguments describes how the arguments that the state depends on differ from stored ones. It

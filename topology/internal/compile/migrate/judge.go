@@ -85,7 +85,7 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 		t.add("", verb.Incompatible, true, "%s", c.Refusal)
 	case keys.differ && !keys.declaredSame:
 		t.Empty, t.KeyChanged = true, true
-		t.add("", verb.Incompatible, true, "%s", changedKey(was, is))
+		t.add("", verb.Incompatible, true, "%s", c.changedKey())
 	case keys.reformatted != "" && !keys.declaredSame:
 		t.Empty, t.KeyChanged = true, true
 		t.add("", verb.Incompatible, true, "its state is keyed by %s, and %s, which changes the keys",

@@ -65,8 +65,8 @@ func (c *comparison) otherCopy(p operatorPair, t *Transition) string {
 			continue
 		}
 
-		c := copyingOf(p.before, p.now, &c.list[i])
-		if c == sameCopying && moves || c == becomesCopy && !was.OnlySorted || c == losesCopy && was.OnlySorted {
+		how := copyingOf(p.before, p.now, &c.list[i])
+		if how == sameCopying && moves || how == becomesCopy && !was.OnlySorted || how == losesCopy && was.OnlySorted {
 			return fmt.Sprintf("it has read %s in another order, so it would miss or repeat the changes that wait there",
 				stepname.Owner(input))
 		}

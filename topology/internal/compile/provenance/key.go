@@ -106,6 +106,7 @@ type scope func(op steps.Op, name string) Identity
 
 // scopeOf returns the scope of the verb of o.
 func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
+	inputs := blueprint.Sides(o)
 	return func(op steps.Op, name string) Identity {
 		side, field := expression.SideOf(name)
 		switch {
@@ -116,9 +117,9 @@ func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
 		case !joins(o):
 			return l.read(o.From, op, name)
 		case field == "" || expression.Attribute(field):
-			return derived(name, l.read(blueprint.Sides(o)[side], steps.Attribute, dag.WholeValue), l.formerKey(blueprint.Sides(o)[side]))
+			return derived(name, l.read(inputs[side], steps.Attribute, dag.WholeValue), l.formerKey(inputs[side]))
 		}
-		return derived(dag.SideNames[side], l.read(blueprint.Sides(o)[side], op, field))
+		return derived(dag.SideNames[side], l.read(inputs[side], op, field))
 	}
 }
 

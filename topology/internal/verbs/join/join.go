@@ -114,9 +114,11 @@ func Verb() verb.Verb {
 			Doc: "Joins two streams within a time interval, a stream with a table, two tables, " +
 				"or with ttl any two inputs. The operator's key is the join key of the left side.",
 		},
-		Options:  []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property()},
-		Second:   &verb.SecondInput{Name: "with"},
-		Roles:    verb.Roles{"join.select": verb.RoleColumns, "join.between": verb.RoleSelection, "join.ttl": verb.RoleSwitch},
+		Options: []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property()},
+		Second:  &verb.SecondInput{Name: "with"},
+		Roles: verb.Roles{
+			"join.select": verb.RoleColumns, "join.between": verb.RoleSelection, "join.ttl": verb.RoleSwitch,
+		},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}

@@ -1,0 +1,35 @@
+package sql
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/topology"
+)
+
+func TestReasonsShowTheExpressionsOfTheScript(t *testing.T) {
+	for _, c := range []struct{ query, was, is, want string }{
+		{"SELECT payer, SUM(@) + 1 FROM payments GROUP BY payer", "amount * 2", "amount", ".sum(amount * 2): dropped"},
+		{"SELECT @, COUNT(*) FROM payments GROUP BY @", "payer", "amount", "keyed by payer, but the key is now amount"},
+		{
+			"SELECT k, COUNT(*) FROM (SELECT payer % @ AS k FROM payments) GROUP BY k", "2", "3",
+			"keyed by k, but k was payer % 2 and is now payer % 3",
+		},
+		{
+			"SELECT owner, COUNT(*) FROM accounts WHERE balance > @ GROUP BY owner", "1", "2",
+			"balance > 2 in place of balance > 1",
+		},
+	} {
+		plan := func(part string) *topology.Blueprint {
+			return load(t, "job.sql", bankScript(strings.ReplaceAll(c.query, "@", part))).Graph.Blueprint()
+		}
+		var changes []topology.Change
+		for _, step := range topology.Compare(plan(c.was), plan(c.is), func(string) bool { return false }) {
+			changes = append(changes, step.Changes...)
+		}
+		if got := fmt.Sprint(changes); !strings.Contains(got, c.want) || strings.Contains(got, "sql(") {
+			t.Errorf("%s: got %s, want %s", c.query, got, c.want)
+		}
+	}
+}
