@@ -395,14 +395,13 @@ func TestCollectReadsAManifestOnce(t *testing.T) {
 	}
 }
 
-// TestCollectDoesNotReadWhatItWroteAndRemoves: where checkpoints come fast that is most of them,
-// and the next one waits for the processor meanwhile.
-func TestCollectDoesNotReadWhatItWroteAndRemoves(t *testing.T) {
+// TestCollectDoesNotReadWhatItWrote, which would cost a request for each checkpoint.
+func TestCollectDoesNotReadWhatItWrote(t *testing.T) {
 	var done [2]checkpoint.Collected
 	for i, own := range []bool{true, false} {
 		store := newDir(t, t.TempDir())
 		counted := &opened{store, map[string]int{}}
-		collector, want := newCatalog(t, counted), 2
+		collector, want := newCatalog(t, counted), 0
 		writer := collector
 		if !own {
 			writer, want = newCatalog(t, store), 8
@@ -447,6 +446,7 @@ func TestCollectKeepsFallback(t *testing.T) {
 	c := newCatalog(t, newDir(t, root))
 	j := newJob(c, 1, t.TempDir())
 	fourWith(t, root, j, 4, "{")
+	c = newCatalog(t, newDir(t, root)) // as after a restart
 	collect(t, c, checkpoint.Retention{Keep: 1, Committed: 4, Run: j.run}, checkpoint.Collected{Manifests: 2})
 	refs, err := c.List(context.Background())
 	if want := []record.CheckpointID{4, 3}; err != nil || !slices.Equal(ids(refs), want) {
@@ -462,6 +462,7 @@ func TestCollectOfALaterVersion(t *testing.T) {
 	c := newCatalog(t, newDir(t, root))
 	j := newJob(c, 1, t.TempDir())
 	fourWith(t, root, j, 2, `{"version":99}`)
+	c = newCatalog(t, newDir(t, root)) // as after a restart
 	if _, err := c.Collect(context.Background(), checkpoint.Retention{Keep: 1, Committed: 4, Run: j.run},
 		time.Now()); err != nil {
 		t.Fatal(err)

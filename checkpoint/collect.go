@@ -212,10 +212,6 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 		if old {
 			k.remove = append(k.remove, ref)
 		}
-		if files, ours := k.written[ref.Location]; ours && old { // only retained manifests must be readable
-			mark(k.freed, files)
-			continue
-		}
 		files, err := k.filesOf(ctx, ref.Location)
 		// A newer version of Weir may have run the job for a while.
 		if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) || old && errors.Is(err, ErrVersion) {
@@ -238,9 +234,12 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 	return nil
 }
 
-// filesOf returns the names of the files that a manifest refers to. It is read the first time only: most stay for
-// several collections, and a manifest of a large state names a thousand files.
+// filesOf returns the names of the files that a manifest refers to. It reads only a manifest that
+// another catalog has written, and only once.
 func (k *collection) filesOf(ctx context.Context, location string) ([]string, error) {
+	if files, ok := k.written[location]; ok {
+		return files, nil
+	}
 	if files, ok := k.before[location]; ok {
 		return files, nil
 	}
