@@ -240,7 +240,7 @@ soak: ## many checkpoints one after the other, and a look at what must not grow 
 .PHONY: bench
 bench: ## CPU per record against the bare wire loop, start and memory, on a real Apache Kafka; the machine should be idle
 	tests/broker/kafka.sh fetch
-	$(GO) test -count=1 -timeout 20m -tags bench -v -run 'TestBench|TestIdle' ./tests/bench
+	$(GO) test -count=1 -timeout 20m -tags bench -v -run 'TestBench|TestIdle|TestQuiet' ./tests/bench
 
 .PHONY: bench-time
 bench-time: ## windowed counts against the running count, and the memory of a backfill; the machine should be idle
