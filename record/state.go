@@ -22,7 +22,8 @@ type StateHandle struct {
 	Format  int    `json:"format"`
 	// KeyGroups are the key groups that may hold entries here, ascending; a restore skips handles that share none.
 	KeyGroups []KeyGroup `json:"key_groups,omitempty"`
-	// Inline is the state itself where the back end keeps it in the manifest.
+	// Inline is the state itself where the back end keeps it in the manifest. With Pebble, it is
+	// the newest changes, which follow those in the files.
 	Inline []byte `json:"inline,omitempty"`
 	Blobs  []Blob `json:"blobs,omitempty"`
 	// Paths has, for each blob, the file name that the backend expects at restore.
@@ -33,6 +34,9 @@ type StateHandle struct {
 	// Backfilling is true for a table whose new readers still lack rows. Only the report of a subtask
 	// has it. A manifest records the backfill in its blueprint.
 	Backfilling bool `json:"backfilling,omitempty"`
+	// Omitted counts the bytes of changes before Inline that earlier reports have carried. Only the
+	// report of a subtask has it, and statestore.Journal completes such a handle.
+	Omitted int `json:"omitted,omitempty"`
 }
 
 // InFlight locates the in-flight records that one subtask has stored for one checkpoint.

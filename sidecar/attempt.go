@@ -94,6 +94,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(), TableFiles: a.tables.Stored(),
 		Features:           a.Plan.Features(),
 		Backfill:           a.Plan.Backfill,
+		TailBytes:          tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks),
 		Widths:             a.Widths,
 		Cutoffs:            a.Cutoffs,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),

@@ -11,9 +11,11 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/state/preload"
+	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -22,6 +24,7 @@ import (
 // checkpoint.
 type checkpoints struct {
 	attempt *attempt
+	journal *statestore.Journal
 	latest  chan record.CheckpointID
 	// unread holds stored positions that this attempt does not read. Each manifest carries them
 	// over unchanged.
@@ -39,8 +42,40 @@ type checkpoints struct {
 func newCheckpoints(a *attempt) *checkpoints {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &checkpoints{attempt: a, unread: a.UnreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
+	c.journal = statestore.NewJournal(a.Base.Checkpoint+1, c.putJournalFile)
 	c.done.Go(func() { c.collect(ctx) })
 	return c
+}
+
+// The coordinator holds the tails of all stores in memory, and one checkpoint may write them all.
+const (
+	// journalShare is state.cache divided by the size of all tails.
+	journalShare = 16
+	// maxJournal limits that size. A store in Kafka has maxTopicJournal, because quotas apply there.
+	maxJournal, maxTopicJournal = 16 << 20, 2 << 20
+	// minTail and maxTail bound the share of one store.
+	minTail, maxTail = 256, 256 << 10
+)
+
+// tailBytes returns statestore.Options.TailBytes for a job with the given number of stores.
+func tailBytes(s *Settings, stores int) int {
+	if planted.Is(planted.ReuseLocalStore) { // that bug needs local files
+		return 0
+	}
+	total := int(min(s.State.Cache/journalShare, maxJournal))
+	if s.Checkpoint.Store.Kafka != nil {
+		total = min(total, maxTopicJournal)
+	}
+	return min(max(total/max(stores, 1), minTail), maxTail)
+}
+
+func (c *checkpoints) putJournalFile(ctx context.Context, name string, content []byte) (file record.Blob, err error) {
+	a := c.attempt
+	err = a.writes.Write(ctx, "the state changes in "+name, func(ctx context.Context) (err error) {
+		file, err = a.catalog.Put(ctx, a.Run+"/"+name, content)
+		return err
+	})
+	return file, err
 }
 
 // Prepare implements coordinator.Checkpoints.
@@ -57,6 +92,9 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	blueprint, states := a.Plan.CheckpointBlueprint(done.States)
+	if states, err = c.journal.Append(ctx, done.Checkpoint, states); err != nil {
+		return record.Blob{}, err
+	}
 	c.size.Store(preload.Size(states))
 	blueprint.Cutoffs = a.Cutoffs
 	m := &checkpoint.Manifest{

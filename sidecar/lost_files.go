@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// watchStoredFiles checks the manifest, the in-flight records and the tables of the last checkpoint
-// until ctx ends. Each worker checks the files of its own state. It returns nil.
+// watchStoredFiles checks the manifest, the journal, the in-flight records and the tables of the last
+// checkpoint until ctx ends. Each worker checks the files of its own state. It returns nil.
 func (a *attempt) watchStoredFiles(ctx context.Context) error {
 	storeio.Audit(ctx, a.settings, a.status.Warn, a.replaceLostFiles)
 	return nil
@@ -35,7 +35,10 @@ func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ er
 				err = a.catalog.Replace(ctx, blob, content)
 			}
 			loss.Note(blob.Name, err)
-		} else if a.coordinator.Status().Last.Checkpoint == last.Checkpoint { // otherwise it may have been collected
+			continue
+		}
+		current := a.coordinator.Status().Last.Checkpoint == last.Checkpoint // otherwise it may have been collected
+		if a.checkpoints.journal.NoteLost(blob) || current {
 			loss.Note(blob.Name, storeio.ErrNoCopy)
 		}
 	}
@@ -45,7 +48,7 @@ func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ er
 	return loss, nil
 }
 
-// lostFiles returns the missing files of a checkpoint, except those of keyed state.
+// lostFiles returns the missing files of a checkpoint, except those of single stores.
 func (a *attempt) lostFiles(ctx context.Context, manifest record.Blob) ([]record.Blob, error) {
 	files := checkpoint.Manifest{TableFiles: a.tables.Stored()}
 	var lost []record.Blob
@@ -58,6 +61,6 @@ func (a *attempt) lostFiles(ctx context.Context, manifest record.Blob) ([]record
 		files.InFlight = m.InFlight
 	}
 
-	others, err := a.catalog.Missing(ctx, files.Blobs())
+	others, err := a.catalog.Missing(ctx, append(files.Blobs(), a.checkpoints.journal.Files()...))
 	return append(lost, others...), err
 }

@@ -13,7 +13,7 @@ import (
 
 // backend is what differs between the ways to keep state. The owner goroutine calls Restore, Settle
 // and Opened once and in this order, then Freeze and Resize, and finally Close. Any goroutine may
-// call Committed and Discarded.
+// call Committed, Discarded and HasDatabase.
 type backend interface {
 	// Restore fills the cache from handles.
 	Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error
@@ -28,6 +28,7 @@ type backend interface {
 	Resize(cacheBytes, deltaBytes int64)
 	Committed(n record.CheckpointID) error
 	Discarded() []record.Blob
+	HasDatabase() bool
 	Close() error
 }
 
@@ -42,7 +43,7 @@ func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
 		return chain.New(chain.Config{
 			Window: o.Pace.window,
 			Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, BackgroundFlushBytes: o.backgroundFlush,
-			Ahead: o.Ahead, AlwaysBase: o.bases,
+			Ahead: o.Ahead, AlwaysBase: o.bases, TailBytes: o.TailBytes,
 		}, cache)
 	}
 }

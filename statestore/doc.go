@@ -12,6 +12,7 @@
 //	                               Snapshot                         background goroutine
 //	                                  │ Persist
 //	                                  ├─ pebble: a delta, ingested SSTables or a base ─▶ upload
+//	                                  │          or few changes inside the handle ─▶ Journal
 //	                                  ├─ fs:     one snapshot file ─▶ upload
 //	                                  └─ memory: one snapshot file inside the handle
 //
@@ -38,6 +39,7 @@
 //
 // Each package below internal imports only packages that come after it in this list:
 //
+//	journal     the small changes of all stores of a job, in shared files
 //	chain       the Pebble backend: what an incremental checkpoint consists of, and its restore
 //	handlescan  reads a stored handle of any backend entry by entry
 //	lsm         the Pebble databases of a store, and the flush of memory into them

@@ -51,6 +51,7 @@ func (*full) Resize(_, _ int64)                   {}
 func (*full) Opened()                             {}
 func (*full) Committed(record.CheckpointID) error { return nil }
 func (*full) Discarded() []record.Blob            { return nil }
+func (*full) HasDatabase() bool                   { return false }
 func (*full) Close() error                        { return nil }
 
 // storeInline stores a snapshot of the Memory backend inside its handle.

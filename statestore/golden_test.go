@@ -38,7 +38,7 @@ func goldenEntries() map[string]string {
 // in each form that there is.
 func TestCheckpointsOfEachVersion(t *testing.T) {
 	if *writeGolden {
-		writeCheckpoints(t, "testdata/checkpoints-v3")
+		writeCheckpoints(t, "testdata/checkpoints-v5")
 	}
 	folders, err := filepath.Glob("testdata/checkpoints-v*")
 	if err != nil || len(folders) == 0 {
@@ -117,7 +117,7 @@ type goldenWriter struct {
 }
 
 // writeCheckpoints writes a checkpoint of each form: Pebble with a base, layers and deltas; with
-// several databases; with deltas alone; and the other back ends.
+// several databases; with deltas alone; with tails; and the other back ends.
 func writeCheckpoints(t *testing.T, folder string) {
 	store, err := checkpoint.NewDir(folder)
 	if err != nil {
@@ -140,6 +140,13 @@ func writeCheckpoints(t *testing.T, folder string) {
 		}
 		return goldenEntries()[places[n%len(places)]]
 	})
+	older := w.states
+	w.checkpoint("base, layer and tail", 2, statestore.Options{TailBytes: 1 << 20}, nil)
+	w.states = nil
+	w.checkpoint("journal alone", 2, statestore.Options{TailBytes: 1 << 20}, nil)
+	w.checkpoint("", 1, statestore.Options{}, func(n int) string { return goldenEntries()[places[n%len(places)]] })
+	w.checkpoint("delta and inline tail", 1, statestore.Options{TailBytes: 1 << 20}, nil)
+	w.states = older
 	w.checkpoint("base, layer and delta", 2, statestore.Options{}, nil)
 	w.checkpoint("several databases", 1, statestore.Options{}, nil)
 	w.states = nil
@@ -167,6 +174,10 @@ func (w *goldenWriter) checkpoint(name string, subtasks int, o statestore.Option
 			w.Fatal(err)
 		}
 		w.states = append(w.states, h)
+	}
+	var err error
+	if w.states, err = newJournal(w.n, w.catalog, w.TempDir(), run).Append(w.Context(), w.n, w.states); err != nil {
+		w.Fatal(err)
 	}
 	if name == "" {
 		return

@@ -84,7 +84,9 @@ func (p *play) store() {
 			}
 			s.handles = append(s.handles, h)
 		}
-		s.stored <- nil
+		var err error
+		s.handles, err = p.journal.Append(ctx, s.n, s.handles)
+		s.stored <- err
 	}(p.acting)
 }
 
@@ -221,6 +223,7 @@ func (p *play) choose() {
 	p.options = statestore.WithFS(statestore.WithLayers(p.options, one(h, 0, 2, 5, 12, 30)), p.disk)
 	p.options = statestore.WithBackgroundFlush(p.options, one[int64](h, 0, 1, 1, 1))
 	p.options.Pace = one(h, nil, statestore.NewPace(0, 100)) // its window stays the smallest
+	p.options.TailBytes = one(h, 0, 2000, 50_000, 1<<20, 8<<20)
 	if h.IntN(3) == 0 {
 		p.options = statestore.WithBases(p.options)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // TestMetamorphic plays random scripts, each over several random choices of everything that must
-// not show: back end, sizes of caches and deltas, number of subtasks, when snapshots are stored and
+// not show: back end, sizes of caches, deltas and tails, number of subtasks, when snapshots are stored and
 // uploads fail, how a restart gets at its files. Whatever is chosen, all answers are those of a
 // map. SEED= and ROUNDS= choose the scripts; make metamorphic runs many.
 func TestMetamorphic(t *testing.T) {
@@ -75,6 +75,10 @@ func (p *play) run() {
 			p.work(p.what.IntN(400))
 		case n < 17:
 			p.barrier()
+			for range p.what.IntN(2) * p.what.IntN(4) { // checkpoints with few changes
+				p.work(p.what.IntN(12))
+				p.barrier()
+			}
 		default:
 			back := 1 + p.what.IntN(3)*p.what.IntN(3)
 			p.goBack(p.scenes[max(0, len(p.scenes)-back)])

@@ -51,6 +51,9 @@ type Options struct {
 	// half of CacheBytes. The default is half of CacheBytes. It bounds the data that a restore
 	// replays entry by entry, and that eviction must leave in memory.
 	DeltaBytes int64
+	// TailBytes is, with Pebble, the size up to which small changes are left to a Journal instead of
+	// being uploaded. Unless it is 0, every result of Persist must go through Journal.Append.
+	TailBytes int
 	// Groups is the number of key groups of the job.
 	Groups int
 	// Subtask is the number of the subtask in the job, Operator the name of the operator.

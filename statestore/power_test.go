@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -130,12 +131,16 @@ func torn(content []byte, chance *rand.Rand) []byte {
 // TestPowerLoss: whatever a power loss leaves of the directory of a store, a restart has exactly
 // the state of the checkpoint.
 func TestPowerLoss(t *testing.T) {
-	for name, o := range map[string]statestore.Options{"bases": onBases(t), "layers": onDisk(t), "deltas": onDisk(t)} {
+	for name, o := range map[string]statestore.Options{
+		"bases": onBases(t), "layers": onDisk(t), "deltas": onDisk(t), "tails": onDisk(t),
+	} {
 		switch name {
 		case "layers":
 			o.DeltaBytes = 1
 		case "deltas":
 			o.DeltaBytes = 20_000
+		case "tails": // which alternate with SSTables
+			o.DeltaBytes, o.TailBytes = 12_000, 256<<10
 		}
 		t.Run(name, func(t *testing.T) { testPowerLoss(t, o) })
 	}
@@ -145,6 +150,7 @@ func testPowerLoss(t *testing.T, o statestore.Options) {
 	files, u := new(storetest.Files), &unplugged{t: t, dir: o.Dir, left: t.TempDir()}
 	o = statestore.WithFS(o, errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(u.fail)))
 	s := open(t, o, files)
+	journal := newJournal(1, files, t.TempDir(), "run")
 	const keys = 30
 	state, chance := map[string]string{}, rand.New(rand.NewPCG(1, 2))
 	for n := range 6 {
@@ -153,6 +159,7 @@ func testPowerLoss(t *testing.T, o statestore.Options) {
 			o.Run = "run-2"
 			s = open(t, o, files, u.mu.last.handles...)
 			s.n = record.CheckpointID(n)
+			journal = newJournal(s.n+1, files, t.TempDir(), o.Run)
 		}
 		for range 15 {
 			key := fmt.Sprintf("key-%d", chance.IntN(keys))
@@ -169,10 +176,18 @@ func testPowerLoss(t *testing.T, o statestore.Options) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		u.stored(stored{[]record.StateHandle{h}, maps.Clone(state)})
+		handles, err := journal.Append(t.Context(), s.n, []record.StateHandle{h})
+		if err != nil {
+			t.Fatal(err)
+		}
+		u.stored(stored{handles, maps.Clone(state)})
 	}
 	s.close(t)
 	o = statestore.WithFS(o, vfs.Default)
+	journaled := func(s stored) bool { return filesWith(s.handles, ".journal") > 0 }
+	if o.TailBytes > 0 && !slices.ContainsFunc(u.mu.losses, journaled) {
+		t.Error("no power loss follows a checkpoint with a journal file")
+	}
 	o.Run = "run-3"
 	needed := 0
 	for i, loss := range u.mu.losses {

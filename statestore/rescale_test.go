@@ -39,6 +39,7 @@ type crew struct {
 	n       record.CheckpointID
 	model   map[string]string
 	handles []record.StateHandle
+	journal *statestore.Journal
 }
 
 func newCrew(t testing.TB) *crew {
@@ -64,6 +65,7 @@ func (c *crew) start(subtasks int, spread bool) {
 func (c *crew) tryStart(subtasks int) error {
 	c.stop()
 	c.runs++
+	c.journal = newJournal(c.n+1, c.files, c.dir, fmt.Sprintf("run-%d", c.runs))
 	for i := range subtasks {
 		o := c.options
 		o.Dir, o.Groups, o.Subtask, o.Operator, o.Run =
@@ -132,6 +134,10 @@ func (c *crew) checkpoint() {
 		if err := errors.Join(s.Committed(c.n), s.Tidy()); err != nil {
 			c.Fatal(err)
 		}
+	}
+	var err error
+	if c.handles, err = c.journal.Append(c.Context(), c.n, c.handles); err != nil {
+		c.Fatal(err)
 	}
 	c.find()
 }

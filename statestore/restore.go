@@ -27,6 +27,7 @@ func (s *Store) open(
 	reader := &handlescan.Reader{
 		Config: config, Owned: owned, Files: storedir.NewDownloader(o.Dir, fetch, verifyAll, config.Log),
 	}
+	defer reader.Close()
 	s.backend = newBackend(o, config, s.cache)
 	defer s.backend.Opened()
 	if err := s.backend.Restore(ctx, relevant(handles, o.Operator, owned), reader); err != nil {

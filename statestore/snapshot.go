@@ -45,7 +45,8 @@ func (s *Snapshot) Small() bool {
 }
 
 // Persist stores the snapshot durably and returns its handle. It runs in the background while
-// processing continues. Snapshots must be persisted one at a time, in the order of Freeze.
+// processing continues. Snapshots must be persisted one at a time, in the order of Freeze. With
+// Options.TailBytes, the handle may carry changes that are durable only with the manifest.
 //
 // After an error other than ErrOrder, Persist may be retried if Store.Err is nil. A retry does not
 // repeat completed uploads.
@@ -74,6 +75,9 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	}
 	handle, err := s.write(ctx, counting{up, &s.store.figures.uploaded})
 	o := s.store.options
+	if o.Backend == Pebble {
+		s.store.figures.uploaded.Add(int64(len(handle.Inline)))
+	}
 	handle.Subtask, handle.Operator, handle.Backend = o.Subtask, o.Operator, string(o.Backend)
 	handle.KeyGroups = s.frozen.KeyGroups()
 	return handle, err

@@ -167,6 +167,10 @@ func (s *Store) Discarded() []record.Blob { return s.backend.Discarded() }
 // Committed tells that checkpoint n is committed: local copies of older ones are dropped. Any goroutine may call it.
 func (s *Store) Committed(n record.CheckpointID) error { return s.backend.Committed(n) }
 
+// HasDatabase reports whether the store has an open database. It has none, and no open files, until
+// it flushes or restores flushed state. Any goroutine may call it.
+func (s *Store) HasDatabase() bool { return s.backend.HasDatabase() }
+
 // Close releases memory and files. Every Persist must have returned. What was not persisted is gone, as intended.
 func (s *Store) Close() error {
 	s.deleter.Stop()

@@ -168,7 +168,8 @@ func (e *RecordError) OperatorDecides() bool { return true }
 // ErrOperator marks an error or a panic in an operator. The same input would cause it again.
 var ErrOperator = errors.New("operator")
 
-// Report is a subtask's acknowledgement of a checkpoint: its state is durable and its results are written.
+// Report is a subtask's acknowledgement of a checkpoint: its results are written, and its state is
+// durable or inside the report.
 type Report struct {
 	// Urgent marks a request for an early checkpoint, because state is near its dirty limit. Such a
 	// report is not an acknowledgement. Checkpoint is the last barrier that the subtask has seen,

@@ -97,6 +97,8 @@ type Deploy struct {
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
 	// field never does, and the job then takes every checkpoint.
 	ReportIdle bool `json:"report_idle,omitempty"`
+	// TailBytes is statestore.Options.TailBytes. A coordinator without a journal leaves it 0.
+	TailBytes int `json:"tail_bytes,omitempty"`
 	// Ends has the end offsets of a bounded run, by the names of the plan's sources.
 	Ends map[string][]int64 `json:"ends,omitempty"`
 	// Members are the instances that take part.

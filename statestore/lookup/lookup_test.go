@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"maps"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -48,12 +50,13 @@ type place struct {
 
 // job is a store and a map with the same entries.
 type job struct {
-	t      *testing.T
-	store  *statestore.Store
-	files  *files
-	model  map[place]string
-	random *rand.Rand
-	n      record.CheckpointID
+	t       *testing.T
+	store   *statestore.Store
+	files   *files
+	journal *statestore.Journal
+	model   map[place]string
+	random  *rand.Rand
+	n       record.CheckpointID
 }
 
 // files counts reads, and fails them while failure is set.
@@ -89,6 +92,11 @@ func must(t *testing.T, err error) {
 func newJob(t *testing.T, o statestore.Options) *job {
 	j := &job{t: t, files: new(files), model: map[place]string{}, random: rand.New(rand.NewPCG(1, 2))}
 	o.Dir, o.Groups, o.Operator, o.Run = t.TempDir(), groups, operator.Name, "run"
+	j.journal = statestore.NewJournal(1, func(ctx context.Context, name string, content []byte) (record.Blob, error) {
+		path := filepath.Join(o.Dir, name)
+		must(t, os.WriteFile(path, content, 0o600))
+		return j.files.Upload(ctx, name, path)
+	})
 	var err error
 	j.store, err = statestore.Open(t.Context(), o, nil, j.files, nil)
 	must(t, err)
@@ -114,7 +122,9 @@ func (j *job) checkpoint(changes int) []record.StateHandle {
 	j.n++
 	h, err := j.store.Freeze(j.n).Persist(j.t.Context(), j.files)
 	must(j.t, errors.Join(err, j.store.Committed(j.n), j.store.Tidy()))
-	return []record.StateHandle{h}
+	handles, err := j.journal.Append(j.t.Context(), j.n, []record.StateHandle{h})
+	must(j.t, err)
+	return handles
 }
 
 func (j *job) cache(bytes int64) *lookup.Cache {
@@ -173,6 +183,8 @@ func TestCheckpointsAgainstAMap(t *testing.T) {
 	}{
 		"deltas":             {statestore.Options{}, 6, 1000, 8 << 20, ".delta"},
 		"concatenated":       {statestore.Options{}, 90, 4, 8 << 20, "-merged.delta"},
+		"journal":            {statestore.Options{TailBytes: 64 << 10}, 90, 4, 8 << 20, ".journal"},
+		"uncached journal":   {statestore.Options{TailBytes: 1 << 20}, 6, 20, 0, ".journal"},
 		"SSTables":           {statestore.Options{CacheBytes: 1 << 20, DeltaBytes: 500 << 10}, 8, 1000, 8 << 20, ".layer"},
 		"few indexes fit":    {statestore.Options{}, 6, 200, 2 << 10, ".delta"},
 		"few pages fit":      {statestore.Options{}, 6, 1000, 600 << 10, ".delta"},

@@ -15,14 +15,17 @@ import (
 // pageSize is the size of a page. A page of a snapshot file continues to the end of its last block.
 const pageSize = 32 << 10
 
-// snapshotFile is a delta, or the whole state of a subtask with the fs or memory backend.
+// snapshotFile is a delta, a part of a tail, or the whole state of a subtask with the fs or memory
+// backend.
 type snapshotFile struct {
 	cache    *Cache
 	operator Operator
 	// blob is the file in the store. It is zero for a file inside a handle, which is in inline.
 	blob   record.Blob
 	inline []byte
-	pages  *lazy[pageList]
+	// tail is the range that holds the part of a tail. It is zero for a whole file.
+	tail  span
+	pages *lazy[pageList]
 }
 
 // pageList is what a pass over a snapshot file has learned.
@@ -52,15 +55,27 @@ func (f *snapshotFile) open(ctx context.Context) (io.ReadCloser, error) {
 	return f.cache.files.Open(ctx, f.blob)
 }
 
-// readPages reads the whole file, indexes its pages and caches them.
-func (f *snapshotFile) readPages(ctx context.Context) (*pageList, error) {
+// eachPage reads the pages in order. A part of a tail is one page.
+func (f *snapshotFile) eachPage(ctx context.Context, visit func(offset int64, data snapfile.Page) error) error {
+	if f.tail.size > 0 {
+		data, err := f.readChecked(ctx, f.tail)
+		if err != nil {
+			return err
+		}
+		return visit(f.tail.offset, data)
+	}
 	in, err := f.open(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	return errors.Join(snapfile.ReadPages(in, f.operator.Groups, pageSize, visit), in.Close())
+}
+
+// readPages reads the whole file, indexes its pages and caches them.
+func (f *snapshotFile) readPages(ctx context.Context) (*pageList, error) {
 	list := &pageList{seed: maphash.MakeSeed()}
 	var entries []located
-	err = snapfile.ReadPages(in, f.operator.Groups, pageSize, func(offset int64, data snapfile.Page) (err error) {
+	err := f.eachPage(ctx, func(offset int64, data snapfile.Page) (err error) {
 		p := page{span: span{offset, int64(len(data))}, low: math.MaxUint16}
 		if entries, err = f.locate(entries[:0], list.seed, &p, data); err != nil {
 			return err
@@ -75,7 +90,7 @@ func (f *snapshotFile) readPages(ctx context.Context) (*pageList, error) {
 		}
 		return context.Cause(ctx)
 	})
-	if err = errors.Join(err, in.Close()); err != nil {
+	if err != nil {
 		f.cache.ranges.unreserve(list.reserved)
 		return nil, err
 	}
@@ -201,13 +216,21 @@ func (f *snapshotFile) read(ctx context.Context, p *page) (snapfile.Page, error)
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	data, err := readRange(ctx, f.cache.files, f.blob, p.span)
-	if err != nil {
-		return nil, err
-	}
-	checked, err := snapfile.CheckPage(data)
+	checked, err := f.readChecked(ctx, p.span)
 	if err == nil {
 		f.cache.ranges.put(f.blob.Name, p.span, checked)
 	}
 	return checked, err
+}
+
+// readChecked reads a page without the cache, and verifies it.
+func (f *snapshotFile) readChecked(ctx context.Context, s span) (snapfile.Page, error) {
+	if f.blob.Name == "" {
+		return snapfile.CheckPage(f.inline[s.offset : s.offset+s.size])
+	}
+	data, err := readRange(ctx, f.cache.files, f.blob, s)
+	if err != nil {
+		return nil, err
+	}
+	return snapfile.CheckPage(data)
 }

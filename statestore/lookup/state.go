@@ -79,11 +79,16 @@ func (s *State) add(h record.StateHandle) {
 	}
 	first := len(s.snapshots)
 	if h.Backend == layout.BackendMemory {
-		f := s.newSnapshotFile(record.Blob{}, h.Inline)
-		s.snapshots, s.releases = append(s.snapshots, f), append(s.releases, f.close)
+		s.addInline(h.Inline, span{})
 	}
 	for _, blob := range deltas.Blobs {
-		s.addSnapshotFile(blob)
+		s.addSnapshotFile(blob.Name, blob, span{})
+	}
+	for _, e := range layout.ExtentsOf(h) {
+		s.addSnapshotFile(e.File.Name+"/"+e.Path(), e.File, span{e.Offset, e.Size})
+	}
+	if h.Backend == layout.BackendPebble && len(h.Inline) > 0 {
+		s.addInline(h.Inline, span{0, int64(len(h.Inline))})
 	}
 	databases := map[record.KeyGroup]*database{}
 	for _, stored := range layout.DatabasesOf(base) {
@@ -97,15 +102,21 @@ func (s *State) add(h record.StateHandle) {
 	}
 }
 
-func (s *State) newSnapshotFile(blob record.Blob, inline []byte) *snapshotFile {
-	return &snapshotFile{cache: s.cache, operator: s.operator, blob: blob, inline: inline, pages: newLazy[pageList]()}
+func (s *State) newSnapshotFile(blob record.Blob, tail span) *snapshotFile {
+	return &snapshotFile{cache: s.cache, operator: s.operator, blob: blob, tail: tail, pages: newLazy[pageList]()}
 }
 
-func (s *State) addSnapshotFile(blob record.Blob) {
-	f := s.cache.snapshots.acquire(blob.Name, func() *snapshotFile { return s.newSnapshotFile(blob, nil) })
+func (s *State) addInline(content []byte, tail span) {
+	f := s.newSnapshotFile(record.Blob{}, tail)
+	f.inline = content
+	s.snapshots, s.releases = append(s.snapshots, f), append(s.releases, f.close)
+}
+
+func (s *State) addSnapshotFile(key string, blob record.Blob, tail span) {
+	f := s.cache.snapshots.acquire(key, func() *snapshotFile { return s.newSnapshotFile(blob, tail) })
 	s.snapshots = append(s.snapshots, f)
 	s.releases = append(s.releases, func() {
-		if s.cache.snapshots.release(blob.Name) {
+		if s.cache.snapshots.release(key) {
 			f.close()
 		}
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore"
 )
 
 // checkpointLine is one manifest in a list.
@@ -224,10 +225,7 @@ func inFlightRows(m *checkpoint.Manifest) [][]string {
 func handleRows(m *checkpoint.Manifest) [][]string {
 	rows := [][]string{{"STATE OF", "SUBTASK", "BACK END", "KEY GROUPS", "FILES", "BYTES"}}
 	for _, s := range m.States {
-		bytes := int64(len(s.Inline))
-		for _, b := range s.Blobs {
-			bytes += b.Size
-		}
+		bytes := statestore.FileBytes(s) + int64(len(s.Inline))
 		rows = append(rows, []string{s.Operator, fmt.Sprint(s.Subtask), fmt.Sprintf("%s/%d", s.Backend, s.Format),
 			fmt.Sprint(len(s.KeyGroups)), fmt.Sprint(len(s.Blobs)), humanize.Comma(bytes)})
 	}

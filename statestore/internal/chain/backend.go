@@ -26,6 +26,8 @@ type Config struct {
 	Prefix string
 	// DeltaBytes is the size of the deltas at which they are compacted or flushed.
 	DeltaBytes int64
+	// TailBytes limits the tail. With 0, all changes go into files.
+	TailBytes int
 	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
 	BackgroundFlushBytes int64
 	// Window, if not nil, returns the bytes that a snapshot can upload in good time.
@@ -55,9 +57,12 @@ type Backend struct {
 	hasBase, complete atomic.Bool
 	// flushing is true from the Freeze that plans a flush in the background until its job ends.
 	flushing atomic.Bool
+	// newCopy is the checkpoint at which the local copy begins, or 0 once the older ones are removed.
+	newCopy atomic.Int64
 
 	// The remaining fields belong to the goroutine that persists snapshots.
-	chain chain     // the files of the last checkpoint
+	chain chain // the files of the last checkpoint
+	tail  tail
 	next  *nextBase // nil if none is being uploaded
 	merge *merge    // nil if none is running
 	flush *flush    // nil if none is running or waits to be installed
@@ -130,7 +135,12 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 		if err := b.persist(ctx, s, up); err != nil {
 			return record.StateHandle{}, err
 		}
-		return b.handle(), nil
+		if b.chain.dir == b.localCopy(n) {
+			b.newCopy.Store(int64(n))
+		}
+		h := b.handle()
+		b.tail.report(&h)
+		return h, nil
 	}
 }
 
@@ -158,6 +168,11 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 	if s.kind != base { // all bases that may be in flight at the start are stored
 		b.dbs.ResumeCompactions()
 	}
+	if s.kind.scope() == memtable.Flush {
+		if err := b.dbs.EnsureDatabase(); err != nil {
+			return err
+		}
+	}
 	if err := b.installFlush(ctx, s, up); err != nil {
 		return fmt.Errorf("switching to the SSTables of the background flush: %w", err)
 	}
@@ -168,7 +183,7 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 		return fmt.Errorf("switching to the merged deltas: %w", err)
 	}
 	switch {
-	case planted.Is(planted.StaleBase) && s.kind != delta && len(b.chain.files) > 0:
+	case planted.Is(planted.StaleBase) && s.kind != delta && len(b.chain.files)+len(b.tail.blocks) > 0:
 		return nil
 	case s.kind == base:
 		return b.persistBase(ctx, s, up)
@@ -179,7 +194,7 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 	case s.kind == flushedLater:
 		return b.persistAndFlush(ctx, s, up)
 	}
-	return b.persistDelta(ctx, s, up)
+	return b.persistChanges(ctx, s, up)
 }
 
 // begun reports whether a snapshot has written into the directory of the chain, or has moved the
@@ -256,7 +271,20 @@ func (b *Backend) Discarded() []record.Blob { return b.uploads.takeDiscarded() }
 
 // Committed removes the local copies that checkpoint n does not build on. Any goroutine may call
 // it.
-func (b *Backend) Committed(n record.CheckpointID) error { return storedir.DropCopies(b.config.Dir, n) }
+func (b *Backend) Committed(n record.CheckpointID) error {
+	begin := b.newCopy.Load()
+	if begin == 0 {
+		return nil
+	}
+	err := storedir.DropCopies(b.config.Dir, n)
+	if err == nil && int64(n) >= begin {
+		b.newCopy.CompareAndSwap(begin, 0)
+	}
+	return err
+}
+
+// HasDatabase reports whether a database is open. Any goroutine may call it.
+func (b *Backend) HasDatabase() bool { return b.dbs.HasDatabase() }
 
 // Close cancels the background jobs and closes the databases.
 func (b *Backend) Close() error {

@@ -65,6 +65,7 @@ func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) err
 	b.ready, b.chain, b.priced = "", fresh, 0
 	storedir.ListDigests(dir, fresh.files, fresh.blobs)
 	b.uploads.forget(b.uploads.list(), fresh.files)
+	b.tail = tail{}
 	b.hasBase.Store(true)
 	b.complete.Store(true)
 	return nil

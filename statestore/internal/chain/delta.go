@@ -17,16 +17,33 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
-// persistDelta adds the changes of a snapshot to the chain. A retry does not write the file again,
-// because the checkpoint store may have linked it.
-func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) error {
+// persistChanges adds the changes of a snapshot to the tail, or else to the chain.
+func (b *Backend) persistChanges(ctx context.Context, s *snapshot, up Uploader) error {
 	if !s.frozen.Changed() {
 		return nil
+	}
+	if fits, err := b.extendTail(s); fits || err != nil {
+		return err
+	}
+	return b.persistDelta(ctx, s, up)
+}
+
+// persistDelta adds the tail and the changes of a snapshot to the chain. A retry does not write the
+// file again, because the checkpoint store may have linked it.
+func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) error {
+	if !s.frozen.Changed() && len(b.tail.blocks) == 0 {
+		return nil
+	}
+	fill := func(w *snapfile.Writer) error {
+		if err := w.AddPage(b.tail.blocks, b.config.Groups); err != nil {
+			return err
+		}
+		return s.frozen.WriteChanges(w)
 	}
 	file := layout.DeltaFile(s.n)
 	path := filepath.Join(b.chain.dir, file)
 	if !s.written {
-		if err := b.writeDelta(path, s, s.frozen.WriteChanges); err != nil {
+		if err := b.writeDelta(path, s, fill); err != nil {
 			return errors.Join(fmt.Errorf("writing state changes: %w", err), diskio.Remove(path))
 		}
 	}
@@ -35,6 +52,7 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 		return err
 	}
 	b.chain.add(file, stored)
+	b.tail = tail{}
 	storedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
 	if s.kind == delta {
 		b.beginMerge(s.n, up)
@@ -45,6 +63,9 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 // persistCompactedDelta stores all unflushed entries as one delta, which replaces the earlier ones.
 // The chain moves to a new directory, so that the old one can be removed.
 func (b *Backend) persistCompactedDelta(ctx context.Context, s *snapshot, up Uploader) error {
+	if fits, err := b.compactIntoTail(s); fits || err != nil {
+		return err
+	}
 	next := b.chain.without(layout.IsDelta, b.localCopy(s.n))
 	file := layout.MergedFile(s.n)
 	path := filepath.Join(next.dir, file)
@@ -63,6 +84,7 @@ func (b *Backend) persistCompactedDelta(ctx context.Context, s *snapshot, up Upl
 	kept := len(next.files)
 	next.add(file, stored)
 	b.advance(next, kept)
+	b.tail = tail{}
 	b.complete.Store(true)
 	return nil
 }

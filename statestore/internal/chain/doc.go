@@ -10,6 +10,8 @@
 //     not: the newest version of each key, however often the key changed. It is written once. Pebble
 //     ingests it and the checkpoint store keeps it (ingest.go).
 //   - A delta is a snapshot file with the changes of one generation, unsorted (delta.go).
+//   - The tail is the changes since the last file, while they are few. The job's journal stores
+//     them (tail.go).
 //
 // Checkpoints share files. Each handle names all files that it needs, so a file stays in the
 // checkpoint store as long as a manifest names it.

@@ -30,6 +30,7 @@ func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader)
 		return err
 	}
 	b.advance(next, len(s.below.files))
+	b.tail = tail{}
 	b.complete.Store(true)
 	if err := b.considerNextBase(ctx, s, up); err != nil {
 		// The checkpoint is stored. A retry would add its SSTables to the chain a second time.

@@ -44,7 +44,9 @@ type restorer struct {
 func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	r := &restorer{Backend: b, reader: reader}
 	// The largest come first: if there are too many databases, the smallest are copied.
-	slices.SortStableFunc(handles, func(x, y record.StateHandle) int { return cmp.Compare(sizeOf(y), sizeOf(x)) })
+	slices.SortStableFunc(handles, func(x, y record.StateHandle) int {
+		return cmp.Compare(layout.FileBytes(y), layout.FileBytes(x))
+	})
 	for _, h := range handles {
 		if err := r.inherit(ctx, h); err != nil {
 			return handlescan.Failed(err, h)
@@ -67,17 +69,16 @@ func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, rea
 		r.resume(whole)
 		return nil
 	}
+	if !b.dbs.HasDatabase() && b.cache.DirtyBytes() < int64(b.config.TailBytes) { // too little for a base
+		r.deltas.bytes = b.cache.DirtyBytes()
+		r.deltas.deltas++
+		r.resume(false)
+		return nil
+	}
 	if err := b.abandonChain(ctx); err != nil {
 		return err
 	}
 	return r.uploadAhead(ctx)
-}
-
-func sizeOf(h record.StateHandle) (size int64) {
-	for _, b := range h.Blobs {
-		size += b.Size
-	}
-	return size
 }
 
 func (r *restorer) foreign(g record.KeyGroup) bool { return !r.reader.Owned(g) }
@@ -196,7 +197,7 @@ func (r *restorer) assignGroups(ctx context.Context) (err error) {
 	return r.cache.MarkCold(r.sourced.List())
 }
 
-// readDeltas reads the deltas of the adopted handles. In a whole chain they keep their place.
+// readDeltas reads the deltas and tails of the adopted handles. A whole chain keeps them.
 func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Visitor) error {
 	for i, h := range r.adopted {
 		_, deltas := layout.SplitHandle(h)
@@ -207,9 +208,14 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 		if err := r.reader.ReadFiles(ctx, deltas, dir, apply); err != nil {
 			return handlescan.Failed(err, h)
 		}
-		r.deltas.bytes += sizeOf(deltas)
-		r.deltas.deltas += len(deltas.Paths)
+		blocks, err := r.reader.ReadTail(ctx, h, apply)
+		if err != nil {
+			return handlescan.Failed(err, h)
+		}
+		r.deltas.bytes += layout.FileBytes(deltas) + int64(len(blocks))
+		r.deltas.deltas += len(deltas.Paths) + min(len(blocks), 1)
 		if whole {
+			r.tail = tail{blocks: blocks}
 			r.chain.files, r.chain.blobs = append(r.chain.files, deltas.Paths...), append(r.chain.blobs, deltas.Blobs...)
 		} else if err := os.RemoveAll(dir); err != nil {
 			return err
@@ -268,6 +274,9 @@ func (b *Backend) flushCache(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if err := b.dbs.EnsureDatabase(); err != nil {
+		return err
+	}
 	frozen := b.cache.Freeze(memtable.Flush)
 	if err := b.flusher.Flush(ctx, frozen); err != nil {
 		return err
@@ -280,6 +289,7 @@ func (b *Backend) flushCache(ctx context.Context) error {
 func (b *Backend) abandonChain(ctx context.Context) error {
 	restored := b.chain.dir
 	b.chain = chain{dir: b.localCopy(0)}
+	b.tail = tail{}
 	b.planner.growth = growth{}
 	b.hasBase.Store(false)
 	return errors.Join(b.flushCache(ctx), os.RemoveAll(restored))

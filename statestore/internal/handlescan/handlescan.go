@@ -30,6 +30,10 @@ type Reader struct {
 	Files  *storedir.Downloader
 	// Owned reports whether a key group belongs to the store. Entries of others are skipped.
 	Owned func(record.KeyGroup) bool
+
+	// journal are the journal files in journalDir, which is "" before the first one.
+	journal    []record.Blob
+	journalDir string
 }
 
 // Failed adds the subtask that wrote h to an error.
@@ -64,7 +68,11 @@ func (r *Reader) read(ctx context.Context, h record.StateHandle, visit snapfile.
 				return err
 			}
 		}
-		return r.readTemporary(ctx, deltas, visit)
+		if err := r.readTemporary(ctx, deltas, visit); err != nil {
+			return err
+		}
+		_, err := r.ReadTail(ctx, h, visit)
+		return err
 	}
 	return fmt.Errorf("state backend %q: %w", h.Backend, layout.ErrFormat)
 }

@@ -21,6 +21,8 @@ const (
 	SeparatedInfix = "-large"
 	// BlobSuffix marks a blob file, which holds large values outside of Pebble.
 	BlobSuffix = ".values"
+	// JournalSuffix marks a journal file, which holds parts of the tails of many stores.
+	JournalSuffix = ".journal"
 )
 
 // DeltaFile returns the name of the delta of checkpoint n.
@@ -42,7 +44,7 @@ func IsBlob(file string) bool { return filepath.Ext(file) == BlobSuffix }
 // hard-linked.
 func Immutable(file string) bool {
 	switch filepath.Ext(file) {
-	case ".sst", ".dump", DeltaSuffix, IngestedSuffix, BlobSuffix:
+	case ".sst", ".dump", DeltaSuffix, IngestedSuffix, BlobSuffix, JournalSuffix:
 		return true
 	}
 	return false

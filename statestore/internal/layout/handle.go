@@ -28,6 +28,9 @@ const (
 	FormatIngested = 3
 	// FormatMultiDB is several databases, each with or without ingested SSTables, and deltas.
 	FormatMultiDB = 4
+	// FormatJournaled is any of those three, followed by a tail. A tail is blocks of a snapshot file:
+	// first those in the extents of journal files, and then the inline ones.
+	FormatJournaled = 5
 )
 
 // CheckHandle rejects handles that this version cannot read, and file names that would escape the
@@ -36,7 +39,7 @@ func CheckHandle(h record.StateHandle) error {
 	formats := map[string][]int{
 		BackendMemory: {FormatSnapshotFile},
 		BackendFS:     {FormatSnapshotFile},
-		BackendPebble: {FormatChain, FormatIngested, FormatMultiDB},
+		BackendPebble: {FormatChain, FormatIngested, FormatMultiDB, FormatJournaled},
 	}
 	if !slices.Contains(formats[h.Backend], h.Format) {
 		return fmt.Errorf("state backend %q, handle format %d: %w", h.Backend, h.Format, ErrFormat)
@@ -44,7 +47,7 @@ func CheckHandle(h record.StateHandle) error {
 	if len(h.Paths) != len(h.Blobs) {
 		return fmt.Errorf("state handle has %d files but %d file names: %w", len(h.Blobs), len(h.Paths), ErrCorrupt)
 	}
-	if (h.Format == FormatMultiDB && h.Backend == BackendPebble) != (len(h.Databases) > 1) {
+	if h.Format != FormatJournaled && (h.Format == FormatMultiDB) != (len(h.Databases) > 1) {
 		return fmt.Errorf("state handle of format %d lists %d databases: %w", h.Format, len(h.Databases), ErrCorrupt)
 	}
 	for _, p := range h.Paths {
@@ -55,14 +58,18 @@ func CheckHandle(h record.StateHandle) error {
 			return fmt.Errorf("state handle has the invalid file name %q: %w", p, ErrCorrupt)
 		}
 	}
-	return nil
+	return checkTail(h)
 }
 
-// SplitHandle returns two handles: the base with its ingested SSTables, and the deltas.
+// SplitHandle returns two handles: the base with its ingested SSTables, and the deltas. Neither has
+// the extents of the tail.
 func SplitHandle(h record.StateHandle) (base, deltas record.StateHandle) {
 	base, deltas = h, h
 	base.Paths, base.Blobs, deltas.Paths, deltas.Blobs = nil, nil, nil, nil
 	for i, file := range h.Paths {
+		if IsExtent(file) {
+			continue
+		}
 		to := &base
 		if IsDelta(file) {
 			to = &deltas
@@ -97,4 +104,17 @@ func DatabasesOf(base record.StateHandle) []record.StateHandle {
 		list[i] = d
 	}
 	return list
+}
+
+// FileBytes returns the size of the files of a handle. A journal file counts with the extent only.
+func FileBytes(h record.StateHandle) (size int64) {
+	for _, file := range h.Blobs {
+		size += file.Size
+	}
+	if h.Format == FormatJournaled && len(h.Paths) == len(h.Blobs) {
+		for _, e := range ExtentsOf(h) {
+			size -= e.File.Size - e.Size
+		}
+	}
+	return size
 }

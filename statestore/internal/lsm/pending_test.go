@@ -52,6 +52,9 @@ func newFixture(t *testing.T, cacheBytes int64, fs vfs.FS) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := w.set.EnsureDatabase(); err != nil {
+		t.Fatal(err)
+	}
 	w.set.Opened()
 	w.flusher = NewFlusher(w.set, func(SSTable) {})
 	w.cache = memtable.New(memtable.Config{

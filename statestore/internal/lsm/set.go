@@ -24,13 +24,20 @@ const databaseDir = "db"
 
 // Set is the databases of one store. It implements memtable.ColdTier.
 //
-// A store begins with one database. After a rescale, each new subtask continues with the databases
+// A store has no database before its first flush, and then one.
+//
+// After a rescale, each new subtask continues with the databases
 // that had its key groups, as they are: copying a few GB would take a minute. So a store may have
 // several databases, each serving some key groups, and two stores may start from the same files.
 // Entries of other key groups are never read, and are trimmed before the next ingestion.
 type Set struct {
 	config Config
 	dbs    []*DB
+	// serving is true once dbs has a database and no longer changes. The background may create that
+	// database, so the owner must not read dbs before.
+	serving atomic.Bool
+	// rest are the key groups for the database that EnsureDatabase creates.
+	rest layout.GroupSet
 	// private is config.Shared if the Set created it.
 	private *Shared
 }
@@ -93,16 +100,14 @@ func (s *Set) Truncate(n int) error {
 }
 
 // ServeRest assigns the key groups that no restored database serves to the first database, which
-// it creates if there is none. Entries that this database has for them date from before another
+// need not exist yet. Entries that this database has for them date from before another
 // store owned them. ServeRest removes those, and reports whether there were any.
 func (s *Set) ServeRest(ctx context.Context, rest layout.GroupSet) (stale bool, err error) {
 	if len(s.dbs) == 0 {
-		d, err := s.openNext()
-		if err != nil {
-			return false, err
-		}
-		d.trimmed = true
+		s.rest = rest
+		return false, nil
 	}
+	s.serving.Store(true)
 	first := s.dbs[0]
 	for _, g := range rest.List() {
 		first.groups.Add(int(g), s.config.Groups)
@@ -113,6 +118,27 @@ func (s *Set) ServeRest(ctx context.Context, rest layout.GroupSet) (stale bool, 
 	})
 	return stale, err
 }
+
+// EnsureDatabase creates a database if there is none. Call it before the Flusher is used.
+func (s *Set) EnsureDatabase() error {
+	if s.HasDatabase() {
+		return nil
+	}
+	if err := errors.Join(s.CheckSpace(), os.RemoveAll(s.Dir(0))); err != nil { // a failed call may have left files
+		return err
+	}
+	d, err := s.openNext()
+	if err != nil {
+		return err
+	}
+	d.groups = s.rest
+	d.trimmed = true
+	s.serving.Store(true)
+	return nil
+}
+
+// HasDatabase reports whether a database serves the key groups. Any goroutine may call it.
+func (s *Set) HasDatabase() bool { return s.serving.Load() }
 
 // Opened turns on fsync and compactions.
 func (s *Set) Opened() {
@@ -170,7 +196,7 @@ func (s *Set) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool
 
 // GetAll implements memtable.ColdTier.
 func (s *Set) GetAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
-	if len(s.dbs) == 1 {
+	if s.HasDatabase() && len(s.dbs) == 1 {
 		return s.dbs[0].getAll(table, keys, values)
 	}
 	begin := len(values)
@@ -203,6 +229,9 @@ func (s *Set) ScanKeys(table uint32, group record.KeyGroup, from []byte, visit f
 
 // IndexBytes implements memtable.ColdTier.
 func (s *Set) IndexBytes() (bytes int64) {
+	if !s.HasDatabase() {
+		return 0
+	}
 	for _, d := range s.dbs {
 		bytes += d.blobs.IndexBytes()
 	}
@@ -211,7 +240,7 @@ func (s *Set) IndexBytes() (bytes int64) {
 
 // Rebuilding implements memtable.ColdTier.
 func (s *Set) Rebuilding() bool {
-	return slices.ContainsFunc(s.dbs, func(d *DB) bool { return d.rebuilds.running() })
+	return s.HasDatabase() && slices.ContainsFunc(s.dbs, func(d *DB) bool { return d.rebuilds.running() })
 }
 
 // BlobFiles returns the blob files of all databases, under their paths in a handle.

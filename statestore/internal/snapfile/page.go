@@ -12,7 +12,8 @@ import (
 )
 
 // Page is a run of whole blocks of a snapshot file, as stored. It never has the file's last block.
-// Only ReadPages and CheckPage make one, so its checksums and block lengths are valid.
+// Only this package makes one, so its checksums and block lengths are valid. Two pages in a row are
+// a page too.
 type Page []byte
 
 // ReadPages divides a snapshot file into pages, and calls visit with each and its offset in the
@@ -102,4 +103,18 @@ func (p Page) Entry(b *Block, offset int) (key, value []byte, next int, err erro
 		return nil, nil, 0, c.end()
 	}
 	return key, value, b.End - len(c.rest), nil
+}
+
+// Visit calls visit for the entries of the page, in order.
+func (p Page) Visit(groups int, visit Visitor) error {
+	for start := 0; start < len(p); start = p.blockEnd(start) {
+		_, last, _, err := visitBlock(p[start+blockHeader:p.blockEnd(start)], groups, visit)
+		if err != nil {
+			return err
+		}
+		if last {
+			return fmt.Errorf("a block of state changes has no table: %w", layout.ErrCorrupt)
+		}
+	}
+	return nil
 }

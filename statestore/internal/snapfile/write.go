@@ -3,6 +3,7 @@ package snapfile
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
 	"io"
 
@@ -151,4 +152,36 @@ func (d *Writer) WriteFile(w io.Writer, groups int, fill func(*Writer) error) er
 		return err
 	}
 	return d.Finish()
+}
+
+// AddPage appends the entries of a page of a job with the given number of key groups.
+func (d *Writer) AddPage(p Page, groups int) error {
+	return p.Visit(groups, func(e Entry) error { return d.Append(e, blockTarget) })
+}
+
+// ErrPageFull means that the entries do not fit into a page.
+var ErrPageFull = errors.New("the entries exceed the size of the page")
+
+// WritePage returns the entries that fill adds as a page of at most limit bytes, or ErrPageFull.
+func (d *Writer) WritePage(limit int, fill func(*Writer) error) (Page, error) {
+	out := pageBuffer{limit: limit}
+	*d = Writer{w: &out, block: d.block[:0]}
+	if err := fill(d); err != nil {
+		return nil, err
+	}
+	err := d.flush()
+	return out.page, err
+}
+
+type pageBuffer struct {
+	page  Page
+	limit int
+}
+
+func (b *pageBuffer) Write(block []byte) (int, error) {
+	if len(b.page)+len(block) > b.limit {
+		return 0, ErrPageFull
+	}
+	b.page = append(b.page, block...)
+	return len(block), nil
 }

@@ -22,6 +22,11 @@ func (b *bed) judgeState() {
 	b.t.Helper()
 	catalog, m, err := b.lastCheckpoint(context.Background())
 	b.must(err)
+	kinds := map[string]int{}
+	for _, file := range m.Blobs() {
+		kinds[filepath.Ext(file.Name)]++
+	}
+	b.t.Logf("checkpoint %d has the files %v", m.Checkpoint, kinds)
 	for operator, branch := range map[string]verify.Branch{b.perUser: verify.ByUser, "per_page": verify.ByPage} {
 		if b.Light && branch != verify.ByUser {
 			continue

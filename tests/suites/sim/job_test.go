@@ -96,7 +96,7 @@ func newJob(t *testing.T, scene scene, log io.Writer) *job {
 				Interval: 50 * time.Millisecond, Store: checkpoint.Location{Dir: store}, Keep: 3, InFlight: 2,
 				Transactions: 2, Alignment: scene.alignment,
 			},
-			State:   sidecar.State{Backend: scene.backend, Dir: t.TempDir(), Cache: 16 << 20},
+			State:   sidecar.State{Backend: scene.backend, Dir: t.TempDir(), Cache: scene.cache()},
 			Buffers: sidecar.Buffers{Prefetch: 1 << 20, Exchange: 1 << 14, Sink: 1 << 20},
 			Restart: sidecar.Restart{Min: 10 * time.Millisecond, Max: time.Second},
 			Logger:  slog.New(slog.NewTextHandler(log, nil)).With("at", name(i)),

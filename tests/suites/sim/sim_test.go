@@ -25,6 +25,16 @@ type scene struct {
 	instances int
 	backend   statestore.Backend
 	alignment task.Alignment
+	// shortTails leaves the journal so little room that the stores also write files of their own.
+	shortTails bool
+}
+
+// cache returns the setting from which the size of the journal follows. A store gets 1 MiB at least.
+func (s scene) cache() int64 {
+	if s.shortTails {
+		return 16 << 10
+	}
+	return 16 << 20
 }
 
 func sceneOf(seed uint64) scene {
@@ -32,6 +42,7 @@ func sceneOf(seed uint64) scene {
 		[]int{3, 3, 4, 3, 2}[seed%5],
 		[]statestore.Backend{statestore.Pebble, statestore.Pebble, statestore.FS, statestore.Memory}[seed%4],
 		[]task.Alignment{{}, {Unaligned: true}, {Timeout: 5 * time.Millisecond}}[seed%3],
+		seed%4 == 1,
 	}
 }
 

@@ -48,7 +48,7 @@ const (
 
 // OpenFiles counts the things for which an instance opens files.
 type OpenFiles struct {
-	// Stores counts state stores, which may have several databases each.
+	// Stores counts the state stores that have one or more databases.
 	Stores, Brokers int
 	// Members counts the other instances.
 	Members int

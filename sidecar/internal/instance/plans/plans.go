@@ -60,3 +60,13 @@ func Owned(p *topology.Plan, subtasks []int) (partitions map[string][]int32, gro
 	}
 	return partitions, groups
 }
+
+// KeyedSteps returns the number of state stores of one subtask.
+func KeyedSteps(p *topology.Plan) (n int) {
+	for i := range p.Steps {
+		if p.Steps[i].Keyed {
+			n++
+		}
+	}
+	return n
+}

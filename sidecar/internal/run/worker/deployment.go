@@ -39,6 +39,8 @@ type Deployment struct {
 	env Env
 	// uncommitted is that of the Host.
 	uncommitted *atomic.Bool
+	// filesNeeded is that of the Host.
+	filesNeeded *atomic.Int64
 	// slot is that of the Host. Close empties it.
 	slot   <-chan struct{}
 	limits *topiclimits.Registry
@@ -322,6 +324,7 @@ func (dep *Deployment) Committed(n record.CheckpointID) {
 	dep.env.Lease.NoteCommit()
 	dep.identities.forget(n)
 	dep.states.committed(n)
+	dep.checkFiles()
 	dep.env.Status.NoteCommit(dep.env.Catalog.Ref(n, dep.deploy.Run))
 }
 

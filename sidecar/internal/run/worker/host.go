@@ -47,8 +47,8 @@ type Host struct {
 	preloads *preload.Loader
 	// slot is full while a deployment exists, because only one may use the state directory.
 	slot chan struct{}
-	// filesNeeded is the number of files in the last warning. The holder of slot owns it.
-	filesNeeded int
+	// filesNeeded is the number of files in the last warning.
+	filesNeeded atomic.Int64
 	// pace is nil before the first deployment. The holder of slot owns it.
 	pace *statestore.Pace
 	// uncommitted is true from Deployment.Begin until Settle.
@@ -120,6 +120,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 		env: h.env, slot: h.slot, limits: &h.limits, deploy: d, report: report,
 		identities: identities{of: map[record.CheckpointID]record.Identity{}},
 	}
+	dep.filesNeeded = &h.filesNeeded
 	dep.uncommitted = &h.uncommitted
 	if err := dep.makePlan(); err != nil {
 		return dep, err
@@ -127,7 +128,6 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	if own := h.env.Kafka.ID(); own != d.Kafka && own != "" && d.Kafka != "" {
 		return dep, &failure.OtherKafkaError{Own: own, Coordinator: d.Kafka}
 	}
-	h.checkFiles(dep)
 	var err error
 	if dep.conns, err = links.Open(ctx, d); err != nil { // first, because the others may take longer to restore
 		return dep, fmt.Errorf("connect to the other instances: %w", err)
@@ -148,7 +148,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	dep.deliveries = deliver.NewGroup(h.env.Settings, h.env.Catalog, d.Cursors, delivered, d.Subtasks, dep.local)
 	dep.states = &states{
 		settings: h.env.Settings, plan: dep.plan, local: len(dep.local), run: d.Run, writes: h.env.Writes, restore: d.States,
-		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger),
+		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger), tailBytes: d.TailBytes,
 	}
 	dep.states.preloaded = h.preloads.ForRestore(dep.states.files)
 	dep.states.makeShared()
@@ -160,6 +160,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 		return dep, failure.WrapCheckpoint(h.env.Writes.WrapRestore(err, d.Checkpoint), h.env.Settings.Job,
 			d.Checkpoint, d.Manifest)
 	}
+	dep.checkFiles()
 	failpoint.Pass(failpoint.Restored)
 	return dep, nil
 }
@@ -178,17 +179,12 @@ func (h *Host) paceOf(stores int) *statestore.Pace {
 }
 
 // checkFiles warns if the deployment may need more open files than the process is allowed.
-func (h *Host) checkFiles(dep *Deployment) {
+func (dep *Deployment) checkFiles() {
 	o := osprocess.OpenFiles{Brokers: len(dep.env.Kafka.Brokers()), Members: len(dep.deploy.Members) - 1}
-	if dep.env.Settings.State.Backend == statestore.Pebble {
-		for _, st := range dep.plan.Steps {
-			if st.Keyed {
-				o.Stores += len(dep.local)
-			}
-		}
-	}
+	o.Stores = dep.states.storesOnDisk()
 	if limit, known := osprocess.FileLimit(); known {
-		h.filesNeeded = o.Warn(dep.env.Settings.Logger, limit, h.filesNeeded)
+		needed := o.Warn(dep.env.Settings.Logger, limit, int(dep.filesNeeded.Load()))
+		dep.filesNeeded.Store(int64(needed))
 	}
 }
 

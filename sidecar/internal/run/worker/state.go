@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
@@ -28,6 +29,8 @@ type states struct {
 	files   storeio.Files
 	writes  *storeio.Writes
 	restore []record.StateHandle
+	// tailBytes is control.Deploy.TailBytes.
+	tailBytes int
 	// preloaded is files behind the cache of preloads.
 	preloaded statestore.Fetcher
 	// pool is where the stores get their files from while they are opened, in the directory scratch.
@@ -102,11 +105,7 @@ type operatorState struct {
 
 // storedSize returns the bytes that the state of h takes in the checkpoint store.
 func storedSize(h record.StateHandle) int64 {
-	size := int64(len(h.Inline))
-	for _, b := range h.Blobs {
-		size += b.Size
-	}
-	return size
+	return statestore.FileBytes(h) + int64(h.Omitted+len(h.Inline))
 }
 
 // restoredSize returns a subtask's part of the handles. After a rescale, it divides each handle
@@ -139,7 +138,7 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 		Backend: s.settings.State.Backend, Dir: s.dir(st.Name, subtask),
 		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
-		Pace: s.pace,
+		Pace: s.pace, TailBytes: s.tailBytes,
 	}
 	fetch := statestore.Fetcher(s.files)
 	if s.pool != nil {
@@ -179,14 +178,20 @@ const minCache = 1 << 20
 func (s *states) cacheOfEach() int64 { return max(s.settings.State.Cache/int64(s.stores()), minCache) }
 
 // stores is the number of stores that share the cache.
-func (s *states) stores() int {
-	n := 0
-	for _, st := range s.plan.Steps {
-		if st.Keyed {
-			n += s.local
+func (s *states) stores() int { return max(plans.KeyedSteps(s.plan)*s.local, 1) }
+
+// storesOnDisk counts the stores of the operators that have a database. The other subtasks of such
+// an operator are likely to need one soon.
+func (s *states) storesOnDisk() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	operators := map[string]bool{}
+	for _, o := range s.open {
+		if o.HasDatabase() {
+			operators[o.operator] = true
 		}
 	}
-	return max(n, 1)
+	return len(operators) * s.local
 }
 
 // makeShared makes what the stores have in common.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/statestore"
 )
 
 // checkSpace fails if an export of m is likely to fill the file system of dir, which would stop the
@@ -16,9 +17,7 @@ func checkSpace(dir string, m *checkpoint.Manifest) error {
 	var need uint64
 	sizes := map[string]uint64{}
 	for _, h := range m.States {
-		for _, b := range h.Blobs {
-			sizes[h.Operator] += uint64(b.Size)
-		}
+		sizes[h.Operator] += uint64(statestore.FileBytes(h))
 		need = max(need, 2*sizes[h.Operator])
 	}
 	if free, _, known := osprocess.DiskSpace(dir); known && uint64(free) < need {

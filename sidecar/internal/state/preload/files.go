@@ -145,7 +145,7 @@ func (l *Loader) drop() {
 // Size returns the bytes in the files of handles.
 func Size(handles []record.StateHandle) (size int64) {
 	for _, h := range handles {
-		size += sizeOf(h.Blobs)
+		size += statestore.FileBytes(h)
 	}
 	return size
 }

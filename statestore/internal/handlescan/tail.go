@@ -1,0 +1,79 @@
+package handlescan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+)
+
+// ReadTail calls visit for the owned entries in the tail of a Pebble handle, and returns the whole
+// tail. The journal files stay on disk until Close, because the next handle needs the same ones.
+func (r *Reader) ReadTail(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (snapfile.Page, error) {
+	extents := layout.ExtentsOf(h)
+	if err := r.downloadJournal(ctx, extents); err != nil {
+		return nil, err
+	}
+	var tail snapfile.Page
+	for _, e := range extents {
+		page, err := r.readExtent(e)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", e.File.Name, err)
+		}
+		tail = append(tail, page...)
+	}
+	newest, err := snapfile.CheckPage(h.Inline)
+	if err != nil {
+		return nil, err
+	}
+	tail = append(tail, newest...)
+	return tail, tail.Visit(r.Config.Groups, r.owned(visit))
+}
+
+// downloadJournal downloads the files of extents that the Reader does not have yet.
+func (r *Reader) downloadJournal(ctx context.Context, extents []layout.Extent) (err error) {
+	var missing record.StateHandle
+	for _, e := range extents {
+		if !slices.Contains(r.journal, e.File) {
+			r.journal = append(r.journal, e.File)
+			missing.Blobs = append(missing.Blobs, e.File)
+			missing.Paths = append(missing.Paths, r.localName(e.File))
+		}
+	}
+	if len(missing.Blobs) == 0 {
+		return nil
+	}
+	if r.journalDir == "" {
+		if r.journalDir, err = os.MkdirTemp(r.Config.Dir, "restore-"); err != nil {
+			return err
+		}
+	}
+	return r.Files.Download(ctx, missing, r.journalDir)
+}
+
+func (r *Reader) localName(file record.Blob) string {
+	return fmt.Sprint(slices.Index(r.journal, file), layout.JournalSuffix)
+}
+
+func (r *Reader) readExtent(e layout.Extent) (snapfile.Page, error) {
+	f, err := os.Open(filepath.Join(r.journalDir, r.localName(e.File)))
+	if err != nil {
+		return nil, err
+	}
+	content := make([]byte, e.Size)
+	_, err = io.ReadFull(io.NewSectionReader(f, e.Offset, e.Size), content)
+	if err := errors.Join(layout.AsTruncated(err), f.Close()); err != nil {
+		return nil, err
+	}
+	return snapfile.CheckPage(content)
+}
+
+// Close removes the journal files that the Reader has downloaded.
+func (r *Reader) Close() error { return os.RemoveAll(r.journalDir) }

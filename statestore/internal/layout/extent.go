@@ -1,0 +1,58 @@
+package layout
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Extent is the range of a journal file that belongs to one store. A handle has the file among its
+// blobs, and the range as the path of that blob. So all that keeps, copies or verifies the files of
+// a checkpoint includes the journal, also in a release that cannot restore it.
+type Extent struct {
+	File         record.Blob
+	Offset, Size int64
+}
+
+// Path returns the path of the extent in a handle.
+func (e Extent) Path() string { return fmt.Sprintf("%d-%d%s", e.Offset, e.Size, JournalSuffix) }
+
+// IsExtent reports whether a path in a handle is that of an Extent.
+func IsExtent(path string) bool { return strings.HasSuffix(path, JournalSuffix) }
+
+// ParseExtent reads a result of Extent.Path. ok is false unless that is a range within file.
+func ParseExtent(path string, file record.Blob) (e Extent, ok bool) {
+	numbers, found := strings.CutSuffix(path, JournalSuffix)
+	if !found {
+		return Extent{}, false
+	}
+	first, second, _ := strings.Cut(numbers, "-")
+	offset, offsetErr := strconv.ParseInt(first, 10, 32)
+	size, sizeErr := strconv.ParseInt(second, 10, 32)
+	return Extent{file, offset, size}, offsetErr == nil && sizeErr == nil && size > 0 && offset+size <= file.Size
+}
+
+// ExtentsOf returns the extents of a handle that has passed CheckHandle, oldest first.
+func ExtentsOf(h record.StateHandle) (extents []Extent) {
+	for i, path := range h.Paths {
+		if e, ok := ParseExtent(path, h.Blobs[i]); ok {
+			extents = append(extents, e)
+		}
+	}
+	return extents
+}
+
+// checkTail rejects a handle whose tail is incomplete or lies outside its files.
+func checkTail(h record.StateHandle) error {
+	if h.Omitted != 0 {
+		return fmt.Errorf("state handle lacks %d bytes of the journal: %w", h.Omitted, ErrCorrupt)
+	}
+	for i, path := range h.Paths {
+		if _, ok := ParseExtent(path, h.Blobs[i]); IsExtent(path) && (!ok || h.Format != FormatJournaled) {
+			return fmt.Errorf("state handle has the invalid range %q of %s: %w", path, h.Blobs[i].Name, ErrCorrupt)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,21 @@
+package statestore
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/journal"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Journal stores the small changes of all stores of an attempt together; see Options.TailBytes. Its
+// method Append turns the results of Persist into the handles for a manifest. Files and NoteLost
+// serve the repair of lost files. Any goroutine may call them.
+type Journal = journal.Journal
+
+// NewJournal returns the Journal of an attempt that begins with the given checkpoint. put must store
+// a file durably, in a directory of the attempt.
+func NewJournal(first record.CheckpointID, put journal.PutFunc) *Journal {
+	return journal.New(first, put)
+}
+
+// FileBytes returns the size of the files of a handle. A journal file counts with the handle's part.
+func FileBytes(h record.StateHandle) int64 { return layout.FileBytes(h) }
