@@ -280,6 +280,9 @@ func decode(text []byte) (Message, error) {
 			return Message{}, fmt.Errorf("%w of unknown kind %.40q", ErrMessage, name)
 		}
 	}
+	if view, found := parts["view"]; found { // it is large, and needs no second pass
+		return Message{View: view}, nil
+	}
 	var m Message
 	if err := json.Unmarshal(text, &m); err != nil {
 		return Message{}, fmt.Errorf("%w: %w", ErrMessage, err)

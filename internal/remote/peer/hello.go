@@ -29,8 +29,11 @@ const (
 	// LevelPreload adds control.Preload, control.Preloaded and control.Idleness. A coordinator plans
 	// moves only while all connected instances have it.
 	LevelPreload = 8
+	// LevelUnchanged lets a status leave out the parts that the previous one had. Each connection
+	// uses that if both of its ends have the level.
+	LevelUnchanged = 9
 	// level is that of this binary.
-	level = LevelPreload
+	level = LevelUnchanged
 )
 
 const (

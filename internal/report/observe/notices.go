@@ -3,6 +3,7 @@ package observe
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,12 +27,19 @@ func fillNotices(s *jobstatus.Status, subtasks []*task.Stats) {
 // The least time between two lines about one cause in one node.
 const warningInterval, noteInterval = time.Minute, 15 * time.Minute
 
+// examineInterval is the time between two looks at the job for counts that were not worth a line.
+// Such counts stay due for as long as the job is idle.
+const examineInterval = 5 * time.Second
+
 // NoticeLog tells the notices of the subtasks of this instance, with examples. One goroutine uses it.
 type NoticeLog struct {
 	logger   *slog.Logger
 	plan     *topology.Plan
 	subtasks []*task.Stats
 	logged   map[noticeKey]loggedNotice
+	// examined has the counts that were due at the last look at the job, and examinedAt its time.
+	examined   map[noticeKey]int64
+	examinedAt time.Time
 }
 
 type noticeKey struct{ node, cause string }
@@ -61,9 +69,10 @@ func (l *NoticeLog) Observe(now time.Time, job func() jobstatus.Status) {
 			due[key] = n.Count
 		}
 	}
-	if len(due) == 0 {
+	if len(due) == 0 || maps.Equal(due, l.examined) && now.Sub(l.examinedAt) < examineInterval {
 		return
 	}
+	l.examined, l.examinedAt = due, now
 	s := job()
 	for _, n := range s.ExplainedNotices(false) {
 		key := noticeKey{n.Node, n.Cause}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -197,14 +196,10 @@ func (c *Node) sendStatus(done <-chan struct{}) {
 		}
 		job := c.opts.View.Status()
 		job.Time = time.Now()
-		job.CondenseChannels()
-		view, err := json.Marshal(job)
-		if err != nil {
-			continue // the status is best effort
-		}
+		view := newViewEncoder(job)
 		all, _ := c.registry.present()
 		for _, m := range all {
-			m.send(control.Message{View: view})
+			m.views.send(view, m.level, m.send)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -115,8 +114,9 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	f.connected(conn)
 	inner, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
-	watching.Go(func() { f.watch(inner, cancel, leader) })
-	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, func() { f.sendStatus(cancel) }) })
+	sendStatus := f.statusSender(cancel, raw.Peer().Level)
+	watching.Go(func() { f.watch(inner, cancel, leader, sendStatus) })
+	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, sendStatus) })
 	watching.Go(func() { f.watchStore(inner) })
 	if raw.Peer().Level >= peer.LevelPreload {
 		send := func(report control.Preloaded) { f.send(cancel, control.Message{Preloaded: &report}) }
@@ -171,7 +171,7 @@ func (f *follower) connected(c *control.Conn) {
 
 // watch closes the connection when the leader changes. It also notifies the coordinator of a
 // shutdown, and sends it this instance's status.
-func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, leader string) {
+func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, leader string, sendStatus func()) {
 	stop := f.node.opts.Shutdown
 	show := time.NewTicker(statusInterval)
 	defer show.Stop()
@@ -193,7 +193,7 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 				cancel(gracefulStop(endingIdle))
 			}
 		case <-show.C:
-			f.sendStatus(cancel)
+			sendStatus()
 		case <-ctx.Done():
 			return
 		}
@@ -240,14 +240,12 @@ func (f *follower) send(cancel context.CancelCauseFunc, m control.Message) {
 // statusInterval is the interval at which instances exchange their status.
 const statusInterval = time.Second
 
-func (f *follower) sendStatus(cancel context.CancelCauseFunc) {
-	own := f.node.opts.View.Own()
-	own.CondenseChannels()
-	view, err := json.Marshal(own)
-	if err != nil {
-		return // the status is best effort
+// statusSender returns the function that sends the status of this instance on a new connection.
+func (f *follower) statusSender(cancel context.CancelCauseFunc, level int) func() {
+	var views viewSender
+	return func() {
+		views.send(newViewEncoder(f.node.opts.View.Own()), level, func(m control.Message) { f.send(cancel, m) })
 	}
-	f.send(cancel, control.Message{View: view})
 }
 
 func (f *follower) current() *attemptRun {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -86,8 +85,8 @@ func (f *follower) seen() *jobstatus.Status {
 }
 
 func (f *follower) look(view []byte) error {
-	var s jobstatus.Status
-	if err := json.Unmarshal(view, &s); err != nil {
+	s, err := decodeView(view, f.seen())
+	if err != nil {
 		return fmt.Errorf("decode the job status from the coordinator: %w", err)
 	}
 	s.ByClockHere(time.Now())

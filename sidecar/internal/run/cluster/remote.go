@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -21,6 +20,7 @@ type remote struct {
 	// since is when it was connected.
 	since time.Time
 	conn  *control.Conn
+	views viewSender
 	// other is true if the instance runs a different pipeline. told ensures that this is logged
 	// once.
 	other bool
@@ -321,8 +321,11 @@ func (m *remote) endJob(f control.Fault) {
 
 // look stores a status that the instance has sent.
 func (m *remote) look(text []byte) error {
-	var view jobstatus.Status
-	if err := json.Unmarshal(text, &view); err != nil {
+	m.mu.Lock()
+	previous := m.mu.view
+	m.mu.Unlock()
+	view, err := decodeView(text, &previous)
+	if err != nil {
 		return fmt.Errorf("decode the status of instance %s: %w", m.id, err)
 	}
 	before := m.verdict()
