@@ -240,7 +240,7 @@ func (p *partition) loseSight() {
 // ctx ends. A lagging follower responds as if no records arrived, so only the leader knows the end.
 func (c *Consumer) pollLeaders(ctx context.Context) error {
 	for {
-		if err := sleep.For(ctx, leaderPoll); err != nil {
+		if err := sleep.ForTick(ctx, leaderPoll); err != nil {
 			return err
 		}
 		if parts := c.watchedAtFollowers(); len(parts) > 0 {

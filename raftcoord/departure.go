@@ -151,7 +151,7 @@ func (n *Node) removeSilent(ctx context.Context) {
 // It sends nothing while all servers answer, except once to say so. It returns when ctx ends.
 func (n *Node) reportSilent(ctx context.Context) {
 	told := false // whether the voters hold a report of silent servers, from whichever leader
-	for sleep.For(ctx, min(n.opts.LostAfter/20, n.opts.Heartbeat)) == nil {
+	for sleep.ForTick(ctx, min(n.opts.LostAfter/20, n.opts.Heartbeat)) == nil {
 		silent := n.contact.report(n.otherServers())
 		due := told || len(silent) > 0
 		told = len(silent) > 0

@@ -135,10 +135,15 @@ func (n *Node) start() error {
 	return nil
 }
 
+// maxCommitTimeout is half of the time after which a follower applies the last command at the latest.
+const maxCommitTimeout = 250 * time.Millisecond
+
 func (n *Node) config(server raft.ServerID, logger hclog.Logger) *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.NotifyCh = server, logger, n.leading
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = n.opts.Heartbeat, n.opts.Election, n.opts.Lease
+	// An idle leader repeats its commit index at this interval. Neither a commit nor an election waits for that.
+	c.CommitTimeout = max(c.CommitTimeout, min(n.opts.Heartbeat/2, maxCommitTimeout))
 	c.NoLegacyTelemetry = true
 	c.MaxAppendEntries = maxEntries
 	// A commit a second writes some two entries, each well under 1 KiB.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 const (
@@ -113,7 +114,8 @@ func (p pieces) renew(set func(time.Time) error) error {
 
 func (c *Conn) write(ctx context.Context) error {
 	w := bufio.NewWriter(pieces{c, ctx})
-	tick := time.NewTicker(exchange.SignsOfLife(c.silence))
+	period := exchange.SignsOfLife(c.silence)
+	tick := time.NewTimer(period)
 	defer tick.Stop()
 	for {
 		var m Message
@@ -122,6 +124,7 @@ func (c *Conn) write(ctx context.Context) error {
 			return context.Cause(ctx)
 		case m = <-c.queue:
 		case <-tick.C:
+			tick.Reset(time.Until(sleep.NextTick(time.Now(), period)))
 		}
 		if err := put(w, m, maxFrame); err != nil {
 			return c.explain(ctx, err)

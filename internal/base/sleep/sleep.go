@@ -20,3 +20,14 @@ func For(ctx context.Context, d time.Duration) error {
 		return context.Cause(ctx)
 	}
 }
+
+// NextTick returns the first multiple of period after now, which is at most one period later.
+// Periodic work that waits for such times shares its wake-ups. Those are most of the cost of an idle process.
+func NextTick(now time.Time, period time.Duration) time.Time {
+	return now.Add(period - now.Sub(now.Truncate(period))) // Truncate alone would drop the monotonic reading
+}
+
+// ForTick is For until the NextTick.
+func ForTick(ctx context.Context, period time.Duration) error {
+	return For(ctx, time.Until(NextTick(time.Now(), period)))
+}

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -338,6 +339,9 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 		}
 	}
 	c.publish(wall)
+	if c.opts.Feed == Kafka {
+		return sleep.NextTick(wall, c.tick)
+	}
 	return wall.Add(c.tick)
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -69,18 +70,31 @@ func NewMeter(g *topology.Graph, plan *topology.Plan, subtasks []Subtask, traffi
 
 // Run takes samples until ctx ends.
 func (m *Meter) Run(ctx context.Context) {
-	tick := time.NewTicker(sampleInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for sleep.For(ctx, time.Duration(1+m.skipIfIdle())*sampleInterval) == nil {
 		if m.sample() == periodSamples {
 			m.beginPeriod()
 		}
 	}
+}
+
+// skipIfIdle counts all samples of a new period but the last as asleep, if the two periods before it
+// had no record, no work and no obstacle. It returns the number of those samples.
+func (m *Meter) skipIfIdle() int {
+	const idlePeriods = 2
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	last := len(m.periods) - 1
+	current := m.periods[last]
+	if last < idlePeriods || current.samples > 0 {
+		return 0
+	}
+	for _, p := range m.periods[last-idlePeriods : last] {
+		if !slices.Equal(p.counts, current.counts) || slices.ContainsFunc(p.tallies, isActive) {
+			return 0
+		}
+	}
+	current.samples = periodSamples - 1
+	return current.samples
 }
 
 // sample adds a sample to the current period, and returns their number.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -151,6 +152,35 @@ func TestMeter(t *testing.T) {
 		}
 		if loads, _ := after(7 * time.Second); loads["orders"].OutPerSecond != 0 {
 			t.Errorf("after the input has ended: %+v", loads["orders"])
+		}
+	})
+}
+
+// watched is a subtask that counts its samples.
+type watched struct {
+	stuck
+	now, samples atomic.Int64
+}
+
+func (w *watched) Activity() int {
+	w.samples.Add(1)
+	return int(w.now.Load())
+}
+
+func TestAnIdleSubtaskIsRarelySampled(t *testing.T) {
+	g, plan := compile(t)
+	synctest.Test(t, func(t *testing.T) {
+		probe := new(watched)
+		subtasks := []Subtask{{Steps: make([]task.StepStats, len(plan.Steps)), Probe: probe}}
+		go NewMeter(g, plan, subtasks, func() Traffic { return Traffic{} }).Run(t.Context())
+		for _, c := range []struct{ activity, want int64 }{{task.Sleeping, 10}, {task.Reading, 100}} {
+			probe.now.Store(c.activity)
+			time.Sleep(3 * time.Second)
+			probe.samples.Store(0)
+			time.Sleep(100 * sampleInterval)
+			if got := probe.samples.Load(); got != c.want {
+				t.Errorf("activity %d: %d samples, want %d", c.activity, got, c.want)
+			}
 		}
 	})
 }

@@ -1,6 +1,8 @@
 package load
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -79,4 +81,14 @@ func (t *tally) load(n *node, share func(samples int) float64) jobstatus.Load {
 		l.ServiceWait = share(t.chains[n.calls][task.PendingCalls])
 	}
 	return l
+}
+
+// isActive reports whether a sample has found the subtask at work or held up.
+func isActive(t tally) bool {
+	for _, obstacles := range t.chains {
+		if slices.Max(obstacles[task.NoObstacle+1:]) > 0 {
+			return true
+		}
+	}
+	return t.busy() > 0
 }

@@ -61,6 +61,10 @@ func (s *stateSizes) fillGrowth(now time.Time, states []jobstatus.OperatorState)
 		s.histories[id] = history
 
 		state.GrowthBytes = state.StoredBytes - history[0].bytes
-		state.GrowthSeconds = now.Sub(history[0].at).Seconds()
+		period := now.Sub(history[0].at)
+		if state.GrowthBytes == 0 { // an idle store keeps its status, which then need not be sent again
+			period = period.Truncate(historyStep)
+		}
+		state.GrowthSeconds = period.Seconds()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/seldom"
@@ -173,7 +174,7 @@ func (f *follower) connected(c *control.Conn) {
 // shutdown, and sends it this instance's status.
 func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, leader string, sendStatus func()) {
 	stop := f.node.opts.Shutdown
-	show := time.NewTicker(statusInterval)
+	show := time.NewTimer(statusInterval)
 	defer show.Stop()
 	var unreleased <-chan time.Time
 	for {
@@ -193,6 +194,7 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 				cancel(gracefulStop(endingIdle))
 			}
 		case <-show.C:
+			show.Reset(time.Until(sleep.NextTick(time.Now(), statusInterval)))
 			sendStatus()
 		case <-ctx.Done():
 			return

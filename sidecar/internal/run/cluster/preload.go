@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/control"
 )
@@ -30,14 +31,7 @@ func (c *Node) reportPreloads(ctx context.Context, send func(control.Preloaded))
 	send(sent)
 
 	return func() {
-		tick := time.NewTicker(preloadPoll)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return
-			}
+		for sleep.ForTick(ctx, preloadPoll) == nil {
 
 			if c.opts.Status.Attempt() != attempt {
 				onDisk = nil

@@ -19,7 +19,7 @@ func (dep *Deployment) logNotices(ctx context.Context) {
 	if len(dep.deploy.Members) > 1 {
 		job = dep.env.JobStatus
 	}
-	for sleep.For(ctx, noticeCheckInterval) == nil {
+	for sleep.ForTick(ctx, noticeCheckInterval) == nil {
 		log.Observe(time.Now(), job)
 	}
 	log.Flush(time.Now(), dep.operatorStatus())
