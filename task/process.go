@@ -57,7 +57,7 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		return catchUp(s, c)
 	}
 	for i := range c.inputs {
-		if c.aligner.Held(i) || c.inputs[i].channel.Empty() { // first, because ready looks at every outgoing channel
+		if c.inputs[i].channel.Empty() || c.aligner.Held(i) { // first, because ready looks at every outgoing channel
 			continue
 		}
 		if len(c.ahead) > 0 || !c.parked && !c.ready() {

@@ -15,6 +15,8 @@ type eviction struct {
 	}
 	// shrunk is true from a Resize that lowers the limit until memory is under that limit.
 	shrunk bool
+	// expiring is true while a table may have shards to check for expired entries.
+	expiring bool
 	// evicted is true once a shard may have dropped keys.
 	evicted bool
 	// marks is scratch memory for the fingerprints that noteCold adds.

@@ -23,6 +23,7 @@ func (t *Table) Expire(before int64) {
 		return
 	}
 	t.expired = before
+	t.cache.expiring = true
 	if t.toExpire == 0 { // a pass in progress continues with the new threshold
 		t.toExpire = len(t.shards)
 	}
@@ -39,6 +40,9 @@ func (e entry) expiredBefore(before int64) bool {
 // expireShard rebuilds the next shard of a table that may have expired entries, and reports whether
 // there was one.
 func (c *Cache) expireShard() (bool, error) {
+	if !c.expiring {
+		return false, nil
+	}
 	for _, t := range c.tables {
 		for t.toExpire > 0 {
 			t.toExpire--
@@ -47,6 +51,7 @@ func (c *Cache) expireShard() (bool, error) {
 			}
 		}
 	}
+	c.expiring = false
 	return false, nil
 }
 
