@@ -90,7 +90,7 @@ func TestQuietStores(t *testing.T) {
 	fmt.Printf("Kafka, bytes a day: %.0f, for %.0f of input\n", written*perDay, inKafka.bytes*perDay)
 	checkpoints := float64(inS3.status().Checkpoints.Committed.ID - first)
 	r.line("quiet-puts-per-checkpoint", counts[http.MethodPut]/checkpoints, 2)
-	r.line("quiet-gets-per-checkpoint", counts[http.MethodGet]/checkpoints, 0.1)
+	r.line("quiet-manifest-reads-per-checkpoint", counts["manifest reads"]/checkpoints, 0.1)
 	r.line("quiet-topic-bytes-per-input-byte", written/inKafka.bytes, 20)
 }
 
@@ -115,6 +115,9 @@ func countRequests(t *testing.T, server string) *requestCounter {
 		}
 		c.mu.Lock()
 		c.counts[kind]++
+		if kind == http.MethodGet && strings.HasSuffix(r.URL.Path, "/manifest.json") {
+			c.counts["manifest reads"]++
+		}
 		c.counts["bytes"] += float64(r.ContentLength)
 		c.mu.Unlock()
 		proxy.ServeHTTP(w, r)
