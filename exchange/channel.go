@@ -3,8 +3,10 @@ package exchange
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/weirstream/weir/internal/base/fifo"
+	"github.com/weirstream/weir/internal/base/lately"
 	"github.com/weirstream/weir/record"
 )
 
@@ -25,6 +27,10 @@ type Channel struct {
 	limit        int
 	wakeSender   func()
 	wakeReceiver func()
+	// now is nil if the window is always the limit. window and full change only under mu; see window.go.
+	now    func() time.Time
+	window atomic.Int64
+	full   atomic.Bool
 	// freed is called for each received message if the sender is on another instance. Otherwise it
 	// is nil.
 	freed func(Message)
@@ -43,7 +49,8 @@ type Channel struct {
 		sync.Mutex
 		queue fifo.Queue[Message]
 		// sent is the number of records of the first batch that the link has already taken.
-		sent int
+		sent  int
+		taken lately.Sum
 	}
 }
 
@@ -51,11 +58,18 @@ type Channel struct {
 // always fits, so a channel holds at most limit plus the results of one batch. The wake functions
 // must be quick and must not call the channel.
 func NewChannel(limit int, wakeSender, wakeReceiver func()) *Channel {
-	return &Channel{limit: max(limit, 1), wakeSender: wakeSender, wakeReceiver: wakeReceiver}
+	return newChannel(MeshOptions{Limit: limit}, wakeSender, wakeReceiver)
+}
+
+func newChannel(o MeshOptions, wakeSender, wakeReceiver func()) *Channel {
+	c := &Channel{limit: max(o.Limit, 1), now: o.Now, wakeSender: wakeSender, wakeReceiver: wakeReceiver}
+	c.window.Store(int64(c.limit))
+	c.resize(0)
+	return c
 }
 
 // Full reports whether the channel applies backpressure. wakeSender is called when that ends.
-func (c *Channel) Full() bool { return c.size.Load() >= int64(c.limit) }
+func (c *Channel) Full() bool { return c.full.Load() }
 
 // Empty says whether Receive would return nothing.
 func (c *Channel) Empty() bool { return c.length.Load() == 0 }
@@ -92,6 +106,7 @@ func (c *Channel) push(m Message) {
 	c.mu.queue.Push(m)
 	c.length.Add(1)
 	c.size.Add(weight(m))
+	c.resize(0) // the window cannot grow here
 	if m.Batch == nil {
 		c.barriers.Add(1)
 	}
@@ -105,27 +120,28 @@ func (c *Channel) Receive() (Message, bool) {
 		return Message{}, false
 	}
 	c.mu.Lock()
-	m, left := c.pop()
+	m, opened := c.pop()
 	c.mu.Unlock()
-	c.popped(m, left)
+	c.popped(m, opened)
 	return m, true
 }
 
-// pop removes the first message, and returns it with the number of bytes still queued. The caller
+// pop removes the first message, and reports whether that has ended the backpressure. The caller
 // holds c.mu.
-func (c *Channel) pop() (m Message, left int64) {
+func (c *Channel) pop() (m Message, opened bool) {
 	m, _ = c.mu.queue.Pop()
 	c.length.Add(-1)
 	if m.Batch == nil {
 		c.barriers.Add(-1)
 		c.passed.Store(int64(m.Barrier.Checkpoint))
 	}
-	return m, c.size.Add(-weight(m))
+	c.size.Add(-weight(m))
+	return m, c.resize(weight(m))
 }
 
 // popped notifies the sender, if necessary, that m was removed. The caller must not hold c.mu.
-func (c *Channel) popped(m Message, left int64) {
-	if limit := int64(c.limit); left < limit && left+weight(m) >= limit || c.leaves && m.Batch == nil {
+func (c *Channel) popped(m Message, opened bool) {
+	if opened || c.leaves && m.Batch == nil {
 		c.wakeSender()
 	}
 	if c.freed != nil {

@@ -7,8 +7,9 @@ import (
 
 // half is this process's end of a channel that has its other end at another instance.
 //
-// Credit limits the data in flight. The receiver first grants the channel's limit, and later grants
-// the bytes that its subtask has consumed. A sender with positive credit may send one frame of
+// Credit limits the data in flight. The receiver first grants the channel's window, and later grants
+// what restores that window after its subtask has consumed some bytes.
+// A sender with positive credit may send one frame of
 // records. Barriers need no credit. A full channel therefore blocks no other channel, and neither
 // end of a connection ever waits for a subtask.
 type half struct {
@@ -24,6 +25,8 @@ type half struct {
 	// and received is the total weight received. Only the link's reader uses received.
 	owed, granted atomic.Int64
 	received      int64
+	// window is the credit that is owed or granted, and not yet consumed. Only the subtask uses it.
+	window int64
 	// marked is true while the half is in the outbox.
 	marked atomic.Bool
 }
@@ -36,7 +39,7 @@ func (h *half) mark() {
 }
 
 const (
-	// grantShare batches small grants: credit is returned once 1/grantShare of the limit has been
+	// grantShare batches small grants: credit is returned once 1/grantShare of the window has been
 	// freed.
 	grantShare = 4
 	// maxBarriers bounds the barriers that wait in a channel. Each belongs to a checkpoint in
@@ -46,7 +49,15 @@ const (
 
 // free notes that a message was taken out.
 func (h *half) free(m Message) {
-	if m.Batch != nil && h.owed.Add(weight(m)) >= int64(h.channel.limit)/grantShare {
+	if m.Batch == nil {
+		return
+	}
+
+	window := h.channel.Window()
+	h.window -= weight(m)
+	grant := max(window-h.window, 0)
+	h.window += grant
+	if h.owed.Add(grant) >= window/grantShare {
 		h.mark()
 	}
 }

@@ -24,6 +24,8 @@ type MeshOptions struct {
 	// Limit is the capacity of one channel in bytes. A channel to another instance has that
 	// capacity at each end.
 	Limit int
+	// Now lets a channel hold less than Limit while its receiver is slow. It may be nil.
+	Now func() time.Time
 	// Silence is the heartbeat timeout of a link, or 0 for none. Each side sends heartbeats at a
 	// shorter interval.
 	Silence time.Duration
@@ -76,17 +78,19 @@ func (m *Mesh) channel(o MeshOptions, number uint32, from, to int) *Channel {
 	source, target := o.Peer(from), o.Peer(to)
 	switch {
 	case source == Here && target == Here:
-		return NewChannel(o.Limit, func() { o.Wake(from) }, func() { o.Wake(to) })
+		return newChannel(o, func() { o.Wake(from) }, func() { o.Wake(to) })
 	case source == Here:
 		h := &half{number: number, outbox: m.outboxes[target], sends: true}
-		h.channel = NewChannel(o.Limit, func() { o.Wake(from) }, h.mark)
+		h.channel = newChannel(o, func() { o.Wake(from) }, h.mark)
 		h.channel.leaves = true
 		m.halves[number] = h
 		return h.channel
 	case target == Here:
 		h := &half{number: number, outbox: m.outboxes[source]}
-		h.channel = NewChannel(o.Limit, func() {}, func() { o.Wake(to) })
+		h.channel = newChannel(o, func() {}, func() { o.Wake(to) })
 		h.channel.freed = h.free
+		h.window = h.channel.Window()
+		h.owed.Store(h.window)
 		m.halves[number] = h
 		return h.channel
 	}

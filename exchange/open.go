@@ -25,7 +25,7 @@ func (c *Channel) Linger() bool {
 	if b == nil {
 		return false
 	}
-	if b.Bytes >= frameSize || c.size.Load()+int64(b.Bytes) >= int64(c.limit) {
+	if b.Bytes >= frameSize || c.size.Load()+int64(b.Bytes) >= c.Window() {
 		c.Flush()
 		return false
 	}

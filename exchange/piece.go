@@ -43,9 +43,9 @@ func (c *Channel) piece(credit bool) (p piece, ok bool) {
 		}
 		p.last, c.mu.sent = m.Batch, 0
 	}
-	m, left := c.pop()
+	m, opened := c.pop()
 	p.watermark, p.hasWatermark = m.Watermark, m.HasWatermark
 	c.mu.Unlock()
-	c.popped(m, left)
+	c.popped(m, opened)
 	return p, true
 }

@@ -63,11 +63,10 @@ func (l *Link) write(ctx context.Context) error {
 	}
 }
 
-// grantAll grants each receiving channel its limit, which lets the peer begin.
+// grantAll grants each receiving channel its first window, which lets the peer begin.
 func (l *Link) grantAll() {
 	for _, h := range l.mesh.halves {
 		if h.outbox == l.outbox && !h.sends {
-			h.owed.Add(int64(h.channel.limit))
 			h.mark()
 		}
 	}

@@ -96,8 +96,8 @@ func (dep *Deployment) buildMesh() {
 	dep.mesh = exchange.NewMesh(exchange.MeshOptions{
 		Silence: silence,
 		Edges:   len(dep.plan.Edges), Subtasks: dep.plan.Subtasks, Sources: len(dep.plan.Sources), Groups: dep.plan.Groups,
-		Limit: dep.env.Settings.Buffers.Exchange,
-		Peer:  func(subtask int) int { return peers[subtask] }, Peers: len(dep.deploy.Members),
+		Limit: dep.env.Settings.Buffers.Exchange, Now: time.Now,
+		Peer: func(subtask int) int { return peers[subtask] }, Peers: len(dep.deploy.Members),
 		Forward: func(edge int) bool { return dep.plan.Edges[edge].Route == nil }, Wake: dep.wake,
 	})
 }

@@ -108,7 +108,7 @@ func (dep *Deployment) fillSubtasks(to *jobstatus.Status) {
 			source, target := i/dep.plan.Subtasks, i%dep.plan.Subtasks
 			if ch := dep.mesh.Channel(e, source, target); ch != nil {
 				to.Channels = append(to.Channels, jobstatus.Channel{
-					Edge: edge.Name, From: source, To: target, Buffer: buffer(ch.Bytes(), int64(dep.env.Settings.Buffers.Exchange)),
+					Edge: edge.Name, From: source, To: target, Buffer: buffer(ch.Bytes(), ch.Window()),
 				})
 			}
 		}
