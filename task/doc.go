@@ -17,6 +17,8 @@
 // A busy subtask keeps the batch for each receiver open for a short time (linger.go). It sends all
 // open batches before it sleeps, so no subtask waits for records that a sleeping one holds.
 //
+// The sources deliver smaller batches while records are slow or have large results (pace.go).
+//
 // # Phases
 //
 // A chain is in one phase at a time: it processes records, passes a barrier, or waits for the other

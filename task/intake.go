@@ -17,8 +17,8 @@ type pacedStep interface {
 	Room() int
 }
 
-// intake keeps the sources from reading further ahead than the services can follow. Channels are
-// limited in bytes, which can be an hour of work for a slow service. Unread records delay no stop, and
+// intake keeps the sources from reading further ahead than the services can follow. Even a
+// small channel can be minutes of work for a slow service. Unread records delay no stop, and
 // fit every edit.
 //
 // Only the sources wait, so the intake cannot hold a barrier back. A nil intake has no limit.
@@ -38,7 +38,7 @@ type callQueue struct {
 	chain *chain
 }
 
-// newIntake returns nil if no step is paced, or if the source has no limit.
+// newIntake returns nil if the source has no limit.
 func newIntake(s *Subtask) *intake {
 	var queues []callQueue
 	for _, c := range s.chains {
@@ -48,7 +48,7 @@ func newIntake(s *Subtask) *intake {
 	}
 
 	source, limited := s.opts.Source.(limitedSource)
-	if !limited || queues == nil {
+	if !limited {
 		return nil
 	}
 	return &intake{source: source, queues: queues}
@@ -70,8 +70,8 @@ func (in *intake) leastRoom() int {
 	return room
 }
 
-// admit reports whether the source may be polled, and limits its next batch.
-func (in *intake) admit() bool {
+// admit reports whether the source may be polled, and limits its next batch to most records or fewer.
+func (in *intake) admit(most int) bool {
 	if in == nil {
 		return true
 	}
@@ -82,7 +82,7 @@ func (in *intake) admit() bool {
 		return false
 	}
 
-	in.size = max(in.room, in.stride)
+	in.size = min(most, max(in.room, in.stride))
 	in.source.Limit(in.size)
 	return true
 }

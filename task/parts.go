@@ -28,6 +28,9 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			r.hold(rest)
 			return nil
 		}
+		if c.index == 0 {
+			s.pace.notePart()
+		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
 		// Entries that a later operator of the chain has queued come from earlier records, so they
 		// stay in front.

@@ -56,6 +56,7 @@ type Subtask struct {
 	// gate is nil in a plan without gated steps.
 	gate    *gate
 	intake  *intake
+	pace    *pace
 	rereads rereads
 }
 
@@ -277,7 +278,7 @@ func (s *Subtask) obey() (bool, error) {
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
 	if !s.started || s.final || s.paused > 0 || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() ||
-		s.wouldQueue() || s.time.behind() || !s.intake.admit() {
+		s.wouldQueue() || s.time.behind() || !s.intake.admit(s.pace.limit()) {
 		return false, nil
 	}
 	s.probe.enter(Reading)
@@ -297,10 +298,12 @@ func (s *Subtask) read() (bool, error) {
 		s.activity.read(s.seen)
 	}
 	s.stats.RecordsIn.Add(int64(len(b.Records)))
+	s.pace.begin(records)
 	s.scans.Begin(b)
 	err := s.deliver(0, s.opts.Plan.Sources[b.At.Source].Out, b)
 	s.scans.End()
 	s.opts.Source.Release(b)
+	s.pace.end(records)
 	s.intake.processed(records)
 	if clock != nil {
 		clock.Done(bytes)

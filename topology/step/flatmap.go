@@ -2,6 +2,7 @@ package step
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
@@ -32,20 +33,35 @@ func NewFlatMap(frame *expression.Frame, list *expression.Program, f format.Form
 
 // Process implements topology.Operator. A record whose list has one bad element is rejected whole.
 func (m *FlatMap) Process(b *record.Batch) error {
+	_, err := m.ProcessPart(b, math.MaxInt)
+	return err
+}
+
+// ProcessPart implements topology.Parted. The elements of one record are in the same part.
+func (m *FlatMap) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	m.out = m.out[:0]
-	for i := range b.Records {
-		r := &b.Records[i]
+	in, done := b.Records, 0
+	for ; done < len(in) && bytes > 0; done++ {
+		r := &in[done]
 		before := len(m.out)
 		if cause := m.expand(b, r); cause != nil {
 			m.out = m.out[:before]
 			if err := Refuse(m.reject, r, cause); err != nil {
-				return err
+				return nil, err
 			}
 		}
+		for i := before; i < len(m.out); i++ {
+			bytes -= len(r.Key) + len(m.out[i].Value) + record.Overhead(1, len(r.Headers))
+		}
 	}
-	clear(b.Records)
-	b.Records, m.out = m.out, b.Records
-	return nil
+
+	clear(in[:done])
+	if done < len(in) {
+		b.Records, m.out = m.out, nil
+		return in[done:], nil
+	}
+	b.Records, m.out = m.out, in
+	return nil, nil
 }
 
 func (m *FlatMap) expand(b *record.Batch, r *record.Record) (err error) {

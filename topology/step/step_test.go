@@ -258,3 +258,20 @@ func TestFlatMap(t *testing.T) {
 		t.Errorf("rejected %v, want the number and the damaged record, twice", rejected)
 	}
 }
+
+func TestFlatMapStopsAfterAPart(t *testing.T) {
+	frame, programs := compiled(t, "items")
+	m := NewFlatMap(frame, programs[0], format.JSON, nil)
+	b := batch(`{"items":[1,2]}`, `{"items":[]}`, `{"items":[3]}`, `{"items":[4,5]}`)
+	for _, want := range []string{"k0=1 k0=2", "k2=3", "k3=4 k3=5"} {
+		rest, err := m.ProcessPart(b, 1)
+		if got := values(b); err != nil || got != want {
+			t.Fatalf("a part has %s, want %s: %v", got, want, err)
+		}
+		clear(b.Records[:cap(b.Records)])
+		b.Records = rest
+	}
+	if len(b.Records) > 0 {
+		t.Errorf("%d records are left", len(b.Records))
+	}
+}
