@@ -99,7 +99,7 @@ type State struct {
 
 // Exchange limits the in-flight data between subtasks.
 type Exchange struct {
-	Buffer Size `key:"buffer" default:"1MiB" min:"4KiB" doc:"Memory for the batches in one channel between two subtasks; beyond it the sender pauses. A tight memory.limit lowers the default."`
+	Buffer Size `key:"buffer" default:"1MiB" min:"4KiB" doc:"Memory for the batches in one channel between two subtasks; beyond it the sender pauses. A channel to a slow operator holds less. More than five subtasks or a tight memory.limit lower the default."`
 }
 
 // Restart is the pause between two attempts of a job.

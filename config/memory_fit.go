@@ -43,6 +43,8 @@ func (c *Config) Within(limit Size) *Config {
 		fitted.Parallelism = fitted.parallelismWithin(limit)
 	}
 
+	fitted.shareExchange()
+
 	wanted := fitted.ampleCache()
 	if !c.isDefault("state.cache") {
 		wanted = c.State.Cache
@@ -51,6 +53,21 @@ func (c *Config) Within(limit Size) *Config {
 		fitted.lowerBuffers(limit, wanted)
 	}
 	return &fitted
+}
+
+const (
+	// edgeBudget is the default memory of all channels from one subtask over one edge.
+	edgeBudget = 4 << 20
+	// leastChannel keeps the frames between instances efficient.
+	leastChannel = 32 << 10
+)
+
+// shareExchange divides edgeBudget among the channels, whose number is the square of the parallelism.
+func (c *Config) shareExchange() {
+	if c.isDefault("exchange.buffer") {
+		share := edgeBudget / Size(max(c.JobSubtasks()-1, 1))
+		c.Exchange.Buffer = min(c.Exchange.Buffer, max(share, leastChannel))
+	}
 }
 
 // lowerBuffers halves the default buffers until the limit leaves the wanted cache.
@@ -67,6 +84,7 @@ func (c *Config) parallelismWithin(limit Size) int {
 	return 1 + sort.Search(c.Subtasks()-1, func(i int) bool {
 		trial := *c
 		trial.Parallelism = i + 2
+		trial.shareExchange()
 		return !trial.fits(limit)
 	})
 }

@@ -63,7 +63,7 @@ func TestMoreCoresNeverRefuseAJob(t *testing.T) {
 		{70, "", "[1 1 1 1]"},
 		{1, "memory: {limit: 112MiB}", "[1 1 1 1]"},
 		{1, "memory: {limit: 512MiB}", "[1 2 4 4]"},
-		{1, "memory: {limit: 4GiB}", "[1 2 8 15]"},
+		{1, "memory: {limit: 4GiB}", "[1 2 8 33]"},
 		{1, "state: {cache: 12MiB}", "[1 2 3 3]"},
 		{1, "state: {cache: 64MiB}\nmemory: {limit: 256MiB}", "[1 2 3 3]"},
 	} {
@@ -83,6 +83,20 @@ func TestMoreCoresNeverRefuseAJob(t *testing.T) {
 		}
 		if fmt.Sprint(got) != c.want {
 			t.Errorf("%d queries with %q have the parallelism %v, want %s", c.queries, c.settings, got, c.want)
+		}
+	}
+}
+
+func TestTheChannelsOfAnEdgeShareABudget(t *testing.T) {
+	for settings, want := range map[string]Size{
+		"parallelism: 2":  1 << 20,
+		"parallelism: 17": 256 << 10,
+		"parallelism: 65": 64 << 10,
+		"parallelism: 65\nexchange: {buffer: 1MiB}": 1 << 20,
+	} {
+		job := strings.Replace(queries(1), "parallelism: 2", settings, 1)
+		if got := parse(t, job).Within(0).Exchange.Buffer; got != want {
+			t.Errorf("%q: a channel has %s, want %s", settings, got, want)
 		}
 	}
 }

@@ -91,9 +91,8 @@ func TestAssignment(t *testing.T) {
 
 // TestMemoryLimit prints the lowest memory.limit that a state cache of 256 MiB fits into.
 func TestMemoryLimit(t *testing.T) {
-	for _, buffer := range []string{"1MiB", "64KiB"} {
-		c, _ := job(t, windowedCount+"exchange: {buffer: "+buffer+"}\n", instances)
-		c.State.Cache = 256 << 20
-		fmt.Printf("memory needed per instance with exchange.buffer %s: %d MiB\n", buffer, c.MemoryNeeded()>>20)
-	}
+	c, _ := job(t, windowedCount, instances)
+	c = c.Within(0)
+	c.State.Cache = 256 << 20
+	fmt.Printf("memory needed per instance with exchange.buffer %s: %d MiB\n", c.Exchange.Buffer, c.MemoryNeeded()>>20)
 }
