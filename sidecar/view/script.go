@@ -48,10 +48,4 @@ func (v *View) views() (views []string) {
 }
 
 // columnKeyOf returns the key of a step, which has no columns outside a script.
-func (v *View) columnKeyOf(step string) columnKey {
-	item := v.names().Of(step)
-	if step == stepname.Owner(step)+stepname.Rows || item.Key == nil {
-		return columnKey{columns: item.RowKey}
-	}
-	return columnKey{columns: item.Key}
-}
+func (v *View) columnKeyOf(step string) columnKey { return columnKey{columns: v.names().Key(step)} }

@@ -43,6 +43,7 @@ checkpoint store, and lists what it has to assume.`,
 	given := cmd.Flags().StringSlice("partitions", nil, "partition counts, TOPIC=COUNT, instead of asking the brokers")
 	against := cmd.Flags().String("against", "",
 		"compare with checkpoint, the last one committed, savepoint:NAME, or an older pipeline file")
+	cmd.Flags().Bool("steps", false, "with --against and SQL, list every step instead of the views that change")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if namesFile(*against) {

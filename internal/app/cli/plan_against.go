@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )
@@ -77,15 +78,17 @@ func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output str
 	if err != nil {
 		return err
 	}
-	return reportComparison(cmd, comparison, file, against, output)
+	return reportComparison(cmd, c, comparison, file, against, output)
 }
 
 // reportComparison prints a comparison, and returns an error if a start would be refused.
-func reportComparison(cmd *cobra.Command, comparison *sidecar.Comparison, file, against, output string) (err error) {
+func reportComparison(
+	cmd *cobra.Command, c *config.Config, comparison *sidecar.Comparison, file, against, output string,
+) (err error) {
 	if output == "json" {
 		err = writeJSON(cmd.OutOrStdout(), comparison)
 	} else {
-		err = writeComparison(cmd.OutOrStdout(), comparison)
+		err = writeComparison(cmd.OutOrStdout(), comparison, shownNames(cmd, c))
 	}
 	if len(comparison.Refusals) > 0 {
 		savepoint, _ := strings.CutPrefix(against, "savepoint:")
@@ -97,25 +100,22 @@ func reportComparison(cmd *cobra.Command, comparison *sidecar.Comparison, file, 
 	return err
 }
 
-func writeComparison(w io.Writer, c *sidecar.Comparison) error {
-	s := render.NewScreen(w)
-	rows := [][]string{{"OPERATOR", "FIELD", "FATE", "REASON"}}
-	hasCause := slices.ContainsFunc(c.Changes, func(c topology.Change) bool { return c.Loses && !c.Collateral })
-	for _, change := range c.Changes {
-		switch {
-		case change.Collateral && hasCause:
-			rows = append(rows, []string{change.Operator, change.Field, "-", "it continues if its tables do"})
-		case !change.Warning:
-			rows = append(rows, []string{change.Operator, change.Field, fate(s, change), change.Reason})
-		}
+// shownNames returns the names for the changes of a job. They are nil if its steps are to be shown.
+func shownNames(cmd *cobra.Command, c *config.Config) *scriptnames.Names {
+	if steps, _ := cmd.Flags().GetBool("steps"); steps { // only weir plan has the flag
+		return nil
 	}
+	return topology.ScriptNames(c.Graph)
+}
+
+func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Names) error {
 	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
 		return err
 	}
-	if err := render.Table(w, rows); err != nil {
+	if err := render.Changes(w, c.Changes, names); err != nil {
 		return err
 	}
-	render.ChangeWarnings(w, c.Changes)
+	render.ChangeWarnings(w, c.Changes, names)
 	if c.Conversion != "" {
 		fmt.Fprintf(w, "\n%s\n", c.Conversion)
 	}
@@ -124,12 +124,4 @@ func writeComparison(w io.Writer, c *sidecar.Comparison) error {
 	}
 	_, err := fmt.Fprintf(w, "\nAssumed, because no checkpoint was read:\n  %s\n", strings.Join(c.Assumptions, "\n  "))
 	return err
-}
-
-// fate marks the changes that need a flag.
-func fate(s render.Screen, c topology.Change) string {
-	if c.Loses || c.Nulls {
-		return s.Paint(render.Red, string(c.Fate))
-	}
-	return s.Paint(render.Green, string(c.Fate))
 }

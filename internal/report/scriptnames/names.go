@@ -73,6 +73,15 @@ func (n *Names) formerView(operator string) (view string, ok bool) {
 // View returns the view or the table of a step.
 func (n *Names) View(step string) string { return n.Of(step).View }
 
+// Key returns the columns in the key of a step, or nil if they are unknown.
+func (n *Names) Key(step string) []KeyColumn {
+	item := n.Of(step)
+	if step == stepname.Owner(step)+stepname.Rows || item.Key == nil {
+		return item.RowKey
+	}
+	return item.Key
+}
+
 // Column returns a field of a step as the script has it.
 func (n *Names) Column(step, field string) string {
 	if n == nil {
@@ -101,7 +110,7 @@ func (n *Names) Step(step string) string {
 // mention matches a flag with its value, a quoted text, or a word that may be the name of a step.
 var mention = regexp.MustCompile(`--\S+|"[^"]*"|\B'[^']*'\B|\w[\w-]*(\.(rows|order|merge|sequence|sorted)\b)*`)
 
-// Reword replaces the names of steps in a message. The values of flags stay.
+// Reword replaces the names of steps and of generated fields in a message. The values of flags stay.
 func (n *Names) Reword(message string) string {
 	if n == nil {
 		return message
@@ -110,6 +119,11 @@ func (n *Names) Reword(message string) string {
 	return mention.ReplaceAllStringFunc(message, func(word string) string {
 		if _, ok := n.Items[stepname.Owner(word)]; ok {
 			return n.Step(word)
+		}
+		for _, item := range n.Items {
+			if column, ok := item.Columns[word]; ok {
+				return column
+			}
 		}
 		return word
 	})

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/sidecar/upgrade"
-	"github.com/weirstream/weir/topology"
 )
 
 // UpgradePlan says what an upgrade changes.
@@ -54,7 +53,7 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	switch {
 	case len(r.Warnings) > 0:
 		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state, but with these effects:\n")
-		ChangeWarnings(w, r.Warnings)
+		ChangeWarnings(w, r.Warnings, nil)
 	case r.CanContinue:
 		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state. If that state is right, roll the old\n"+
 			"release out without this command: that repeats nothing.\n")
@@ -63,15 +62,6 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 			"so rolling it out alone is no way back:\n  %s\n", r.WhyNot)
 	}
 	return nil
-}
-
-// ChangeWarnings prints a paragraph for each of the changes that is a warning.
-func ChangeWarnings(w io.Writer, changes []topology.Change) {
-	for _, c := range changes {
-		if c.Warning {
-			fmt.Fprintf(w, "\n%s %s: %s\n", NewScreen(w).Paint(Yellow, "WARNING"), c.Operator, c.Reason)
-		}
-	}
 }
 
 func repeatedInputRows(r *upgrade.Rollback, retention bool) [][]string {

@@ -84,7 +84,7 @@ func (e *StateLossError) what() string {
 func (e *StateLossError) inScript(c topology.Change) string {
 	subject := e.names.Step(c.Operator)
 	if c.Field != "" {
-		subject = "column " + e.names.Column(c.Operator, c.Field) + " in " + subject
+		subject = "column " + e.names.Column(c.Operator, cmp.Or(c.Column, c.Field)) + " in " + subject
 	}
 	return fmt.Sprintf("%s: %s, %s", subject, c.Fate, e.names.Reword(c.Reason))
 }

@@ -27,7 +27,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)
 	}
-	explainDrops(before, list)
+	explainDrops(s, before, list)
 	return list, nil
 }
 

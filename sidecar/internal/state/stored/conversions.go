@@ -39,7 +39,7 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 }
 
 // explainDrops extends the first loss of each step by the way to lose less.
-func explainDrops(before *topology.Blueprint, list []topology.Transition) {
+func explainDrops(s *settings.Settings, before *topology.Blueprint, list []topology.Transition) {
 	for _, t := range list {
 		i := slices.IndexFunc(t.Changes, func(c topology.Change) bool { return c.Loses })
 		if i < 0 {
@@ -50,7 +50,8 @@ func explainDrops(before *topology.Blueprint, list []topology.Transition) {
 		}
 		for _, other := range list {
 			if len(other.Nulls()) > 0 && covers([]string{t.Name()}, other.To) {
-				t.Changes[i].Reason += "; also pass --accept-nulls=" + other.To + ", or --drop-state drops the stored rows too"
+				name := topology.ScriptNames(s.Graph).Flag(other.To)
+				t.Changes[i].Reason += "; also pass --accept-nulls=" + name + ", or --drop-state drops the stored rows too"
 			}
 		}
 	}

@@ -44,7 +44,7 @@ func dropName(s *settings.Settings, list []topology.Transition, step string) str
 	names := topology.ScriptNames(s.Graph)
 	migrated := func(c topology.Change) bool { return c.Fate == topology.Migrated || c.Field != "" }
 	for _, t := range list {
-		if t.From == "" || t.To == "" || len(t.Losses()) > 0 {
+		if t.From == "" || t.To == "" || len(t.Losses()) > 0 || covers([]string{step}, t.To) {
 			continue
 		}
 

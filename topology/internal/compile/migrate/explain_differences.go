@@ -17,6 +17,10 @@ import (
 // changedKey describes two keys. It adds where their fields come from if only that tells them apart.
 func (p operatorPair) changedKey() string {
 	stored, current := p.was.Key, p.is.Key
+	if key := p.keyInScript(); stored == current && key != "" {
+		change := cmp.Or(p.changedKeyColumns(), "its input now computes that key in another way")
+		return fmt.Sprintf("its state is keyed by %s, but %s", key, change)
+	}
 	if stored == current && !dag.IsName(stored) {
 		if columns := p.changedKeyColumns(); columns != "" {
 			return fmt.Sprintf("its state is keyed by %s, but %s", stored, columns)
@@ -26,6 +30,20 @@ func (p operatorPair) changedKey() string {
 		stored, current = dag.KeyPhrase(stored, p.was.KeyMeans), dag.KeyPhrase(current, p.is.KeyMeans)
 	}
 	return fmt.Sprintf("its state is keyed by %s, but the key is now %s", stored, current)
+}
+
+// keyInScript returns the columns of the current key as a script names them, or "".
+func (p operatorPair) keyInScript() string {
+	g := blueprint.GraphOf(p.now)
+	if g == nil {
+		return ""
+	}
+
+	var names []string
+	for _, c := range g.Names.Key(p.is.Name) {
+		names = append(names, c.Name)
+	}
+	return strings.Join(names, ", ")
 }
 
 // changedKeyColumns describes the changed columns that the meaning of the key quotes, or returns "".

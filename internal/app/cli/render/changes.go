@@ -1,0 +1,149 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology"
+)
+
+// Changes prints the changes that are no warnings. names is nil for a list of all steps.
+func Changes(w io.Writer, changes []topology.Change, names *scriptnames.Names) error {
+	if names == nil {
+		return stepChanges(w, changes)
+	}
+	return viewChanges(w, changes, names)
+}
+
+func stepChanges(w io.Writer, changes []topology.Change) error {
+	s := NewScreen(w)
+	rows := [][]string{{"OPERATOR", "FIELD", "FATE", "REASON"}}
+	for _, c := range listed(changes) {
+		rows = append(rows, []string{c.Operator, c.Field, fate(s, c), c.Reason})
+	}
+	return Table(w, rows)
+}
+
+// undecided is the fate of a step whose state depends on the loss of another.
+const undecided = "-"
+
+// listed returns the changes without the warnings. It shows collateral losses once the others are accepted.
+func listed(changes []topology.Change) (list []topology.Change) {
+	hasCause := slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Loses && !c.Collateral })
+	for _, c := range changes {
+		switch {
+		case c.Collateral && hasCause:
+			c.Fate, c.Reason, c.Loses = undecided, "it continues if its tables do", false
+			list = append(list, c)
+		case !c.Warning:
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// fate marks the changes that need a flag.
+func fate(s Screen, c topology.Change) string {
+	if needsFlag(c) {
+		return s.Paint(Red, string(c.Fate))
+	}
+	return s.Paint(Green, string(c.Fate))
+}
+
+func needsFlag(c topology.Change) bool { return c.Loses || c.Nulls }
+
+// viewChanges prints a line for each view or table of a script that changes.
+func viewChanges(w io.Writer, changes []topology.Change, names *scriptnames.Names) error {
+	var views []string
+	byView := map[string][]topology.Change{}
+	for _, c := range listed(changes) {
+		view := names.View(c.Operator)
+		if byView[view] == nil {
+			views = append(views, view)
+		}
+		byView[view] = append(byView[view], c)
+	}
+
+	s := NewScreen(w)
+	rows := [][]string{{"VIEW OR TABLE", "FATE", "REASON"}}
+	for _, view := range views {
+		if c := summarize(byView[view], names); !c.Unchanged {
+			rows = append(rows, []string{view, fate(s, c), c.Reason})
+		}
+	}
+	if err := Table(w, rows); err != nil {
+		return err
+	}
+
+	var err error
+	switch changed := len(rows) - 1; {
+	case changed == 0:
+		_, err = fmt.Fprintln(w, "All views and tables are kept as they are.")
+	case changed < len(views):
+		_, err = fmt.Fprintln(w, "\nThe other views and tables are kept as they are.")
+	}
+	return err
+}
+
+// summarize returns one change for those of a view. It has the reasons of the gravest step, and every
+// reason for a flag.
+func summarize(changes []topology.Change, names *scriptnames.Names) topology.Change {
+	gravest := slices.MaxFunc(changes, func(a, b topology.Change) int { return cmp.Compare(gravity(a), gravity(b)) })
+	if gravest.Stateless && !gravest.Unchanged {
+		if slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != gravest.Fate }) {
+			gravest.Fate = topology.Kept
+		}
+		if gravest.Fate == topology.Kept {
+			gravest.Reason = "its query has changed, which affects none of its state"
+		}
+		return gravest
+	}
+
+	var reasons []string
+	told := map[[2]string]bool{}
+	for _, c := range changes {
+		subject := [2]string{stepname.Owner(c.Operator), c.Field}
+		isGravest := c == gravest || c.Operator == gravest.Operator && c.Field != ""
+		if told[subject] || !isGravest && !needsFlag(c) {
+			continue
+		}
+
+		told[subject] = true
+		if reason := inScript(c, names); !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	gravest.Reason = strings.Join(reasons, ". ")
+	return gravest
+}
+
+// gravity orders the changes of a view by what a user must know first.
+func gravity(c topology.Change) int {
+	levels := []bool{
+		c.Loses, c.Nulls, c.Fate == undecided, c.Fate == topology.Computed,
+		!c.Stateless && c.Fate != topology.Kept, !c.Stateless && !c.Unchanged, !c.Unchanged, true,
+	}
+	return -slices.Index(levels, true)
+}
+
+func inScript(c topology.Change, names *scriptnames.Names) string {
+	if part := names.Part(c.Operator, cmp.Or(c.Column, c.Field)); part != "" {
+		return part + ": " + names.Reword(c.Reason)
+	}
+	return names.Reword(c.Reason)
+}
+
+// ChangeWarnings prints a paragraph for each of the changes that is a warning. names may be nil.
+func ChangeWarnings(w io.Writer, changes []topology.Change, names *scriptnames.Names) {
+	for _, c := range changes {
+		if c.Warning {
+			label := NewScreen(w).Paint(Yellow, "WARNING")
+			fmt.Fprintf(w, "\n%s %s: %s\n", label, names.View(c.Operator), names.Reword(c.Reason))
+		}
+	}
+}
