@@ -145,3 +145,6 @@ func (l *Layout) Requote(replace func(string) string) {
 		l.Fields[i].Argument = replace(l.Fields[i].Argument)
 	}
 }
+
+// StoredCalls returns the calls in the order in which an entry stores them.
+func (l *Layout) StoredCalls() []accumulate.Call { return l.shared().Calls() }

@@ -31,6 +31,12 @@ func (s *Scope) Scalar(source string) (scalar.Expr, error) {
 	return p.Scalar(), nil
 }
 
+// Resembles reports whether source has the tree of p, which s has compiled. It does not change s.
+func (s *Scope) Resembles(p *Program, source string) bool {
+	other, err := s.Scalar(source)
+	return err == nil && other.Canonical() == p.Scalar().Canonical()
+}
+
 // lowering turns the syntax tree of one expression into a scalar tree.
 type lowering struct {
 	scope  *Scope

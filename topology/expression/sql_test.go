@@ -25,12 +25,8 @@ func TestTheFormSQL(t *testing.T) {
 	if v, err := p.Eval(f); err != nil || v.Int() != 113 {
 		t.Errorf("the result is %v (%v), want 113", v.Go(), err)
 	}
-	same := func(source string) bool {
-		other, err := s.Scalar(source)
-		return err == nil && other.Canonical() == p.Scalar().Canonical()
-	}
-	if !same(`sql("(n::BIGINT/2)+offset+key(1)::int")`) ||
-		same(`sql("n / 2 + offset + KEY(2)::INT")`) {
+	if !s.Resembles(p, `sql("(n::BIGINT/2)+offset+key(1)::int")`) ||
+		s.Resembles(p, `sql("n / 2 + offset + KEY(2)::INT")`) {
 		t.Error("expressions are not compared by their meaning")
 	}
 	for source, column := range map[string]int{
