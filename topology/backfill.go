@@ -43,7 +43,8 @@ func BackfillInFlight(transitions []Transition, files []record.InFlight) []recor
 	for i := range files {
 		files[i].Channels = slices.Clone(files[i].Channels)
 		for n, c := range files[i].Channels {
-			remaining := migrate.BackfillInFlight(transitions, migrate.InFlightToSharers(transitions, c.Into))
+			converted := migrate.InFlightToRankings(transitions, c.Into)
+			remaining := migrate.BackfillInFlight(transitions, migrate.InFlightToSharers(transitions, converted))
 			files[i].Channels[n].Into = migrate.InFlightToCopies(transitions, remaining)
 		}
 	}

@@ -20,32 +20,26 @@ sources:
   a: {topic: a, format: json, fields: {k: int, s: string, v: int}}
 operators:
   rows: {from: a, map: {v: v, k: k, s: s}}
-  best: {from: rows, key: k, top: {n: 1, by: v}}
-  winner: {from: best, table: true, map: "top[0]"}
-  by_int: {from: rows, key: k, top: {n: 2, by: v, output: changes}}
-  ints: {from: by_int, table: true, key: "[k, position]", map: element}
-  by_text: {from: rows, key: s, top: {n: 2, by: v, output: changes}}
-  texts: {from: by_text, table: true, key: "[s, position]", map: element}
-  by_parts: {from: rows, key: 'sql("ROW(k::INT)")', top: {n: 2, by: v, output: changes}}
-  parts: {from: by_parts, table: true, key: 'sql("ROW(KEY(1)::INT, position::INT)")', map: element}
+  best: {from: rows, key: k, table: true, top: {n: 1, by: v, output: rows}}
+  slots: {from: rows, key: "[s]", table: true, top: {n: 2, by: v, output: rows}}
+  positions: {from: rows, key: "[k]", table: true, top: {n: 2, by: v, output: rows, row_key: position}}
 sinks:
-  w: {from: winner, topic: w}
-  x: {from: ints, topic: x}
-  y: {from: texts, topic: y}
-  z: {from: parts, topic: z}
+  w: {from: best, topic: w}
+  x: {from: slots, topic: x}
+  y: {from: positions, topic: y}
 `
 
-// rankingRows returns the dumps and lookups of all steps, and the number of steps with entries.
-func rankingRows(t *testing.T, firstForms bool) (rows []string, stored int) {
+// rankingRows returns the dumps and lookups of all tables, and the number of steps with entries.
+func rankingRows(t *testing.T, pipeline string) (rows []string, stored int) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	c, err := config.Parse("pipeline.yaml", []byte(rankingPipeline), nil)
+	c, err := config.Parse("pipeline.yaml", []byte(pipeline), nil)
 	must(err)
-	job, err := offline.Start(offline.Options{Graph: c.Graph, Start: time.Unix(1e6, 0), Groups: 5, FirstForms: firstForms})
+	job, err := offline.Start(offline.Options{Graph: c.Graph, Start: time.Unix(1e6, 0), Groups: 5})
 	must(err)
 	for i := range 12 {
 		_, err := job.Append("a", record.Record{Value: fmt.Appendf(nil, `{"k":%d,"s":"<,\"%[1]d","v":%d}`, i%3, i*7%5)})
@@ -54,7 +48,7 @@ func rankingRows(t *testing.T, firstForms bool) (rows []string, stored int) {
 
 	v, state := viewOf(t, job)
 	must(v.describe([]byte(job.Plan().Blueprint().Text())))
-	for _, operator := range v.Operators() {
+	for _, operator := range []string{"best.rows", "slots.rows", "positions.rows"} {
 		keys := []string{"9", "[1,3]", "[]", `["x",1]`, `[",1]`, ","}
 		must(v.Dump(t.Context(), operator, "", func(row *Row) error {
 			rows = append(rows, string(row.AppendJSON(nil)))
@@ -76,12 +70,12 @@ func rankingRows(t *testing.T, firstForms bool) (rows []string, stored int) {
 }
 
 func TestATableThatATopKeepsIsShownAsAStoredOne(t *testing.T) {
-	want, twice := rankingRows(t, true)
-	got, once := rankingRows(t, false)
+	want, twice := rankingRows(t, strings.ReplaceAll(rankingPipeline, "table: true", "table: true, ttl: 1h"))
+	got, once := rankingRows(t, rankingPipeline)
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if once != 4 || twice != 8 {
-		t.Errorf("%d steps have entries, and %d without the rule; want 4 and 8", once, twice)
+	if once != 3 || twice != 6 {
+		t.Errorf("%d steps have entries, and %d with a TTL; want 3 and 6", once, twice)
 	}
 }

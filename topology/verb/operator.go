@@ -102,8 +102,10 @@ type Context struct {
 	SecondForm bool
 	// ExactSums is not used, because all sums of floats are exact.
 	ExactSums bool
-	// RowKeys, if set, tells a built-in verb to keep the table of its results, with this kind of keys.
+	// RowKeys is not used, because top makes the keys of its rows.
 	RowKeys string
+	// OldRows tells a built-in verb to emit whole changes, because the table of its results stores no rows.
+	OldRows bool
 	// NetColumns, if not nil, permits that verb to merge the changes of a row. The table then goes only
 	// to a sink with net changes, which writes these columns.
 	NetColumns []string

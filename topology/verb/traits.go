@@ -36,12 +36,24 @@ type Traits struct {
 	// FunctionErrors is for the built-in verb apply. The operator's on_error covers only the errors of
 	// its function. Its other errors, and those downstream, keep the policy of its input.
 	FunctionErrors bool
+	// Ranked is for the built-in verb top.
+	Ranked Ranked
 	// Pace is for the built-in verbs with state.
 	Pace pace.Needs
 	// Nondeterminism is set if the results can differ between two runs on the same input.
 	Nondeterminism *Nondeterminism
 	// Label names the kind of operator on the web page, such as top-N. The default is the verb's name.
 	Label string
+}
+
+// Ranked describes the results of a top with output: rows.
+type Ranked struct {
+	// Rows declares that each result is a row of the input. Numbered adds a number to its key.
+	Rows, Numbered bool
+	// CanLend declares that the operator supports [Context.OldRows], and that a restore can read its rows.
+	CanLend bool
+	// Latest declares that each record replaces the row of its key.
+	Latest bool
 }
 
 // Results tells how the results of an operator relate to its input records.

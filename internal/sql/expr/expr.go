@@ -176,3 +176,16 @@ func KeyParts(values []*Expr) []*Expr {
 	sorted := slices.SortedFunc(slices.Values(values), func(a, b *Expr) int { return strings.Compare(a.Text, b.Text) })
 	return slices.DeleteFunc(slices.CompactFunc(sorted, SameText), (*Expr).Constant)
 }
+
+// FirstItem returns the expression that reads a field if its value is the only element of an array.
+func FirstItem(field *Expr) *Expr {
+	return New(Call, "ITEM", field.Type, New(Field, field.Name, types.ArrayOf(field.Type)), IntLiteral(1))
+}
+
+// NamedAs returns a field with the Text of another expression. Only its FullText reads the field.
+func NamedAs(field, other *Expr) *Expr {
+	named := *field
+	named.Text = other.Text
+	named.Traits |= abridged
+	return &named
+}

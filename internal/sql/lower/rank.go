@@ -22,24 +22,26 @@ func (l *lowering) rank(r *relation.Relation) stream {
 		l.candidates(&s, r)
 		l.built[k.Input] = s
 	}
-	role := [...]string{
-		relation.Top: "top", relation.First: "first", relation.Last: "last", relation.Rekey: "last",
-	}[k.Kind]
+	role := rankRole(k)
 	l.retime(&s, r, role, k.Retime)
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+l.rankBound(r))
 	o.setExpr("key", k.Key)
 	switch k.Kind {
 	case relation.Top:
 		l.topOptions(r, o)
-		l.topRows(&s, r)
+		if k.Window != nil || k.LatestWins {
+			l.unpackLists(&s, r)
+		}
 	case relation.First:
 		within := k.TTL
 		if !connector.Expires(within) {
 			within = "forever"
 		}
 		o.sub("deduplicate").set("within", within)
-	case relation.Last:
-		l.lastRow(&s, r, o)
+	case relation.Regroup:
+		aggregates(o, k.Aggregates)
+		l.expiry.write(o, r)
+		l.operator(&s, r, "row", r.Pos, describe(r.Facts)).set("map", expression(k.Unpacked()))
 	case relation.Rekey:
 		o.set("last_row", latestOption(k))
 	}
@@ -50,6 +52,17 @@ func (l *lowering) rank(r *relation.Relation) stream {
 		l.rankOrder(o, r)
 	}
 	return s
+}
+
+// rankRole returns the end of the operator's name.
+func rankRole(k *relation.Rank) string {
+	switch {
+	case k.Kind == relation.First:
+		return "first"
+	case k.Kind == relation.Top && !k.OnArrival:
+		return "top"
+	}
+	return "last"
 }
 
 // candidates computes the rows that r ranks. A changing row is stored with its value of the wall clock.
@@ -78,13 +91,13 @@ func latestOption(k *relation.Rank) string {
 // rankOrder tells whether the operator of a rank with event time waits for the watermark.
 func (l *lowering) rankOrder(o section, r *relation.Relation) {
 	k, inTimeOrder := r.Rank, l.Script.Session.InTimeOrder
-	waitsByDefault := l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r) || k.Kind == relation.Last
+	waitsByDefault := l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r)
 	atOnce := waitsByDefault && !k.Input.Updating && !inTimeOrder
 
 	switch {
 	case k.OnArrival && !inTimeOrder, atOnce && !slices.Contains(l.expiry.versions, r):
 		o.set("order", "arrival")
-	case atOnce && k.Kind == relation.Last:
+	case atOnce && k.Deduplicates && l.expiry.ttl[r] != "":
 		o.set("order", "on_demand")
 	case k.Window == nil && (k.Kind == relation.First || inTimeOrder):
 		o.key.HeadComment += "; results wait for the watermark"
@@ -122,46 +135,39 @@ func (l *lowering) topOptions(r *relation.Relation, o section) {
 		o.sub("top").set("until", expression(k.Until.FullText()))
 	case k.Window != nil:
 		window(o.sub("window"), k.Window)
-	case k.Several():
-		o.sub("top").set("output", "changes")
+	default:
+		l.rowOptions(r, o)
 	}
 	if k.Window != nil {
 		l.inEventTime(r)
+		return
 	}
-	l.expiry.write(o, r)
-}
-
-// topRows makes a record of each row that the verb top emits. A position that has lost its row
-// becomes a tombstone.
-func (l *lowering) topRows(s *stream, r *relation.Relation) {
-	k, row := r.Rank, onlyRow
-	if k.Several() {
-		row = expr.ElementField
-		if k.Window != nil {
-			l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
-		}
-	}
-	var ranks section
-	if r.Updating && !l.expiry.omitsTable(r) && (k.Several() || !k.Input.Updating) {
-		ranks = l.stateful(s, r, "ranks", describe(r.Facts))
-		ranks.set("table", "true")
-	} else {
-		ranks = l.operator(s, r, "ranks", r.Pos, describe(r.Facts))
-	}
-	if k.RowKey != nil {
-		ranks.setExpr("key", k.RowKey)
-	}
-	ranks.set("map", row)
-}
-
-// lastRow completes the operator o for relation.Last.
-func (l *lowering) lastRow(s *stream, r *relation.Relation, o section) {
-	k := r.Rank
-	aggregates(o, k.Aggregates)
 	l.expiry.writeAggregate(o, r)
-	if !k.OnArrival {
-		l.operator(s, r, "row", r.Pos, describe(r.Facts)).set("map", expression(k.Unpacked()))
+}
+
+// rowOptions makes the top o emit its rows.
+func (l *lowering) rowOptions(r *relation.Relation, o section) {
+	if r.Rank.OnArrival {
+		o.sub("top").set("latest", "true")
 	}
+	o.sub("top").set("output", "rows")
+	if r.Rank.Several() && l.showsPositions(r) {
+		o.sub("top").set("row_key", "position")
+	}
+}
+
+// unpackLists makes a record of each row in the lists of a top.
+func (l *lowering) unpackLists(s *stream, r *relation.Relation) {
+	k := r.Rank
+	if !k.Several() {
+		l.operator(s, r, "ranks", r.Pos, describe(r.Facts)).set("map", onlyRow)
+		return
+	}
+
+	l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
+	ranks := l.operator(s, r, "ranks", r.Pos, describe(r.Facts))
+	ranks.setExpr("key", k.RowKey)
+	ranks.set("map", expr.ElementField)
 }
 
 // rankBound describes what limits the state. If nothing does, a job gets a warning.

@@ -13,12 +13,12 @@ type RankKind uint8
 
 // The kinds of ranks.
 const (
-	// Top keeps the best rows by Rank.By.
+	// Top keeps the best rows by Rank.By, or with Rank.OnArrival the last one.
 	Top RankKind = iota
 	// First passes the first row of a stream.
 	First
-	// Last keeps the last row of a stream in Rank.Aggregates.
-	Last
+	// Regroup gives the rows of a top-N another key, with Rank.Aggregates.
+	Regroup
 	// Rekey gives a table the key of a sink. Rank.Key is that key, and no ROW.
 	Rekey
 )
@@ -60,9 +60,9 @@ type Rank struct {
 func (k *Rank) Several() bool { return k.Limit > 1 || k.Ties != "" }
 
 // Unpacked returns the expression that gives the rows in a result of the verb: a list of elements
-// with their positions for Top, and one row for Last.
+// with their positions for Top, and one row for Regroup.
 func (k *Rank) Unpacked() string {
-	if k.Kind == Last {
+	if k.Kind == Regroup {
 		return "VERSION_ROW(" + syntax.QuoteName(k.Aggregates[0].Field) + "::STRING)"
 	}
 	return "RANKED_ROWS(top::STRING)"

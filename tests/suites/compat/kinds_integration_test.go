@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -63,6 +64,9 @@ func readsClosedWindows(plan *topology.Blueprint, o *topology.OperatorBlueprint)
 func holderOf(o *topology.OperatorBlueprint) string {
 	if slices.Contains([]string{"apply", "lookup", "map_once"}, o.StateKind) { // only their results are stored
 		return o.Name + ".rows"
+	}
+	if bytes.Contains(o.StateSpec, []byte(`"borrowed":true`)) {
+		return o.From[0]
 	}
 	return cmp.Or(o.SameAs, o.KeptBy, o.Name)
 }

@@ -73,7 +73,7 @@ func compareNetRanks(t *testing.T, random *rand.Rand, script string) (merged boo
 	}
 	wantCompacted(t, crashing.Job, "o", compactedTopic(plain.Job, "o"))
 
-	const table = "ranked-r-ranks.rows"
+	const table = "ranked-r-top.rows"
 	return job.recordsInto(table) < plain.recordsInto(table)
 }
 
@@ -108,7 +108,7 @@ INSERT INTO o SELECT k, place, n FROM ranked`
 	if len(got) != rows || !slices.Equal(got, want) {
 		t.Errorf("the sink has\n%q, want these %d rows:\n%q", got, rows, want)
 	}
-	if n := job.recordsInto("ranked-r-ranks.rows"); n <= rows || n > 10*rows {
+	if n := job.recordsInto("ranked-r-top.rows"); n <= rows || n > 10*rows {
 		t.Errorf("the table has got %d changes, want a few for each of its %d rows", n, rows)
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/check/clause"
-	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/eventtime"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
@@ -152,56 +151,30 @@ func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, la
 	}
 
 	r.Versioned = !k.OnArrival
-	if r.Versioned && !connector.Expires(k.TTL) {
+	if r.Versioned {
 		preferLater(b, k)
 		return
 	}
-	k.Kind = relation.Last
-	if k.OnArrival {
-		lastToArrive(b, r)
-	} else {
-		lastByTime(b, r, by.Read)
-	}
-}
 
-// lastToArrive stores each column in an ARRAY, because the aggregate last skips nulls.
-func lastToArrive(b *clause.Builder, r *relation.Relation) {
-	for _, field := range r.Rank.Fields {
-		if field.Read.Op == expr.Field {
-			boxed := b.Apply(r.Pos, "ARRAY", field.Read)
-			r.Rank.Aggregates = append(r.Rank.Aggregates, relation.Aggregate{
-				Field: field.Field, Function: "last", Pos: r.Pos, Argument: boxed,
-			})
-			reread(r, field, b.Apply(r.Pos, "ITEM", expr.Stored(boxed, expr.Field, field.Field), expr.IntLiteral(1)))
+	// Releases have read these columns from arrays. The texts of those reads name the aggregates of running
+	// jobs, and order the parts of their keys.
+	k.By = nil
+	for i, column := range r.Columns {
+		if column.Read.Op == expr.Field {
+			r.Columns[i].Read = expr.NamedAs(column.Read, expr.FirstItem(column.Read))
 		}
 	}
 }
 
-// lastByTime stores the row in a text that sorts by time. The
-// field is named after the columns, so that a stored row never lacks one.
-func lastByTime(b *clause.Builder, r *relation.Relation, time *expr.Expr) {
-	arrival := arrivalOrder(b, r.Rank.Input)
-	args := []*expr.Expr{time, arrival[0]}
-	if len(arrival) > 1 { // the first field decides among equal offsets
-		args = append(args, expr.StringLiteral(positionsField), arrival[1])
-	}
-	storeVersion(b.Binder, r.Rank, r.Pos, args...)
-}
-
-// storeVersion makes k keep the row with the greatest args, which are the first ones of ROW_VERSION.
-func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos, args ...*expr.Expr) {
+// storeVersion makes k keep the greatest of the rows that share a key.
+func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos) {
+	args := []*expr.Expr{expr.CastTo(expr.Null(), types.Of(types.Timestamp)), expr.IntLiteral(0)}
 	for _, field := range k.Fields {
 		args = append(args, expr.StringLiteral(field.Field), field.Read)
 	}
 	version := b.Apply(at, "ROW_VERSION", args...)
 	k.Aggregates = []relation.Aggregate{
 		{Field: "row$" + expr.ShortHash(version.Text), Function: "max", Pos: at, Argument: version},
-	}
-}
-
-func reread(r *relation.Relation, field relation.Column, read *expr.Expr) {
-	if i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.Field == field.Field }); i >= 0 {
-		r.Columns[i].Read = read
 	}
 }
 
@@ -228,11 +201,11 @@ func Regroup(b *clause.Builder, in *relation.Relation, key []relation.Column) *r
 		parts = append(parts, column.Read)
 	}
 	k := &relation.Rank{
-		Kind: relation.Last, Input: in, Limit: 1, Fields: relation.SortedByField(in.Columns),
+		Kind: relation.Regroup, Input: in, Limit: 1, Fields: relation.SortedByField(in.Columns),
 		Key: b.Apply(in.Pos, "ROW", expr.KeyParts(parts)...),
 	}
 	k.TTL = "1ms" // a key leaves with its last final row
-	storeVersion(b.Binder, k, in.Pos, expr.CastTo(expr.Null(), types.Of(types.Timestamp)), expr.IntLiteral(0))
+	storeVersion(b.Binder, k, in.Pos)
 	r := &relation.Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
 	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches}
 	rankKeys(b, r, &relation.Numbering{Order: &syntax.Order{Pos: in.Pos}, Number: -1})

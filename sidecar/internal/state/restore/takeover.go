@@ -114,7 +114,7 @@ func (a *attempt) migrateState(
 			continue
 		}
 		if !t.Rewrites() {
-			handles = append(handles, renamed(c.States, t.From, t.To)...)
+			handles = append(handles, renamed(c.States, topology.StoredAs(t), t.To)...)
 			continue
 		}
 		if o == nil {

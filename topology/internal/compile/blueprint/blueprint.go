@@ -134,7 +134,8 @@ type OperatorBlueprint struct {
 	Skips  []skip.Rows `json:"skips,omitempty"`
 	// Pruned replaces Kept if a shortcut has dropped further fields.
 	Pruned [][]string `json:"pruned,omitempty"`
-	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys.
+	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys. Only
+	// release d4beb77 sets them.
 	KeptBy  string `json:"kept_by,omitempty"`
 	RowKeys string `json:"row_keys,omitempty"`
 }
@@ -243,7 +244,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	}
 	rows := ofStage(o.Rows, o.Name, o.Previously, []string{o.Name})
 	rows.noteArrival(o.Pace.ImmediateRows)
-	if o.Compiled.MakesTable {
+	if o.Compiled.MakesTable || o.Lends() {
 		rows.Mirrors = []string{o.Name}
 	}
 	return append(list, rows)

@@ -34,7 +34,8 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 // the graph has compiler.trace_elements.
 func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
 	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
-	if !g.Settings.TraceElements || o.Op != dag.TopN || slices.ContainsFunc(g.Sinks, writes) {
+	traces := g.Settings.TraceElements && o.Op == dag.TopN && !slices.ContainsFunc(g.Sinks, writes)
+	if !traces && !o.Compiled.Traits.Ranked.Rows {
 		return o.NeededColumns(side)
 	}
 
@@ -42,6 +43,9 @@ func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.
 		if p != nil {
 			columns = columns.WithPaths(p.Paths()...)
 		}
+	}
+	if o.Compiled.Traits.Ranked.Rows {
+		return columns.Union(o.Demand.Columns)
 	}
 	for i := range g.Operators {
 		switch reader := &g.Operators[i]; {

@@ -19,7 +19,9 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		in.By = node.Out.By
 		node.Order = dag.OrderStage(in, compiled.Arrival)
 	}
-	if compiled.Arrival && compiled.Supersedes {
+	// Releases took the latest row on arrival in any case. Its earlier results may still wait downstream.
+	mayHaveArrived := node.In.Timed && compiled.Traits.Ranked.Latest
+	if (compiled.Arrival || mayHaveArrived) && compiled.Supersedes {
 		node.Sequence = dag.SequenceStage(node.Out)
 	}
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {

@@ -66,6 +66,7 @@ func (g *Graph) Complete() {
 	g.addSortingStages()
 	g.findNeededColumns()
 	g.placeOrder()
+	g.borrowRows()
 	g.findOrderedStreams()
 	g.placeValidation()
 }

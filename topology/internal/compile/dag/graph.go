@@ -165,6 +165,8 @@ type OperatorNode struct {
 	Merge *StageNode
 	// Sequence is the stage between the verb and Rows, for NeededSequence.
 	Sequence *StageNode
+	// NetColumns is verb.Context.NetColumns.
+	NetColumns []string
 }
 
 // SinkView is a topic to write.

@@ -94,6 +94,11 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	if o.Compiled.KeyMeans == "" && o.Sides == nil {
 		l.KeyParts = left.KeyPartsAfter(o.Key, o.In.Types)
 	}
+	if o.Compiled.Traits.Ranked.Numbered {
+		if list := left.KeyPartsAfter(o.Key, o.In.Types); list != nil {
+			l.KeyParts = append(slices.Clip(list), scalar.OfStorage(row.Int))
+		}
+	}
 	if o.Compiled.Tables == verb.RowByRow {
 		l.Splitters = left.Splitters
 	}

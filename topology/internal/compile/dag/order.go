@@ -64,7 +64,7 @@ func (o *OperatorNode) AnyOrder() bool {
 
 // ordersOnDemand reports whether o has order: on_demand.
 func (o *OperatorNode) ordersOnDemand() bool {
-	return o.Order != nil && o.Spec != nil && ordering.OnDemand(o.Spec.Args)
+	return (o.Order != nil || o.Op == TopN && o.In.Timed) && o.Spec != nil && ordering.OnDemand(o.Spec.Args)
 }
 
 // expires reports whether the verb removes state by the watermark or by an estimate of it.
@@ -160,7 +160,9 @@ func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 
 // chooseStages gives an operator with order: on_demand the stages of arrival or of event_time.
 func (o *OperatorNode) chooseStages() {
-	o.Order = OrderStage(o.Order.In, o.Pace.Immediate)
+	if o.Order != nil {
+		o.Order = OrderStage(o.Order.In, o.Pace.Immediate)
+	}
 	o.Sequence = nil
 
 	if o.Pace.Immediate {

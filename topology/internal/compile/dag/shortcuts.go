@@ -22,10 +22,6 @@ type Shortcut struct {
 	Test  skip.Test
 	Side  int
 	Scope *expression.Scope
-	// Keeps names the reader whose table the operator keeps, and RowKeys is verb.Context.RowKeys.
-	Keeps, RowKeys string
-	// NetColumns is verb.Context.NetColumns. No stored state depends on it.
-	NetColumns []string
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
@@ -45,7 +41,7 @@ func (s *Shortcut) ID() string {
 	if s.Skips != nil {
 		return s.Operator + ": " + s.Skips.ID()
 	}
-	return s.Operator + ": " + s.SameAs + s.Keeps
+	return s.Operator + ": " + s.SameAs
 }
 
 // Shortcuts lists each shortcut after those that it needs.

@@ -72,6 +72,9 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 
 	o, err := s.Build(c)
 	s.Dates.Attach(o)
+	if s.State.Borrowed {
+		stage.Borrow(o)
+	}
 	return o, err
 }
 

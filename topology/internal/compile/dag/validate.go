@@ -77,11 +77,10 @@ type StepSetup struct {
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
 	Excused bool
-	// Pace, Immediate, Stamps, RowKeys, NetColumns, Lookup and LookupKeys are those of verb.Context.
+	// Pace, Immediate, Stamps, NetColumns, Lookup and LookupKeys are those of verb.Context.
 	Pace       pace.Step
 	Immediate  bool
 	Stamps     bool
-	RowKeys    string
 	NetColumns []string
 	Lookup     func(key []byte) []byte
 	LookupKeys func() []string

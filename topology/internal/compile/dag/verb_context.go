@@ -23,6 +23,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	validator := c.Validator
 	c.Output, c.Timed = o.Out.Fields, o.In.Timed
 	c.Cutoff = ctx.Cutoffs[o.Name]
+	c.OldRows = o.Lends()
 	c.Validator = func() *step.Validator {
 		validates = true
 		return validator()
@@ -65,7 +66,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		KeyRetries: ctx.KeyRetries, DeadLetters: ctx.DeadLetters,
 		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,
 		Lookup: ctx.setup.Lookup, LookupKeys: ctx.setup.LookupKeys, LendsStamps: ctx.setup.Marks.LendsStamps,
-		Immediate: ctx.setup.Immediate, RowKeys: ctx.setup.RowKeys, NetColumns: ctx.setup.NetColumns, Pace: paced,
+		Immediate: ctx.setup.Immediate, NetColumns: ctx.setup.NetColumns, Pace: paced,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   ctx.setup.program,
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },

@@ -1,6 +1,9 @@
 package keycover
 
 import (
+	"maps"
+	"strconv"
+
 	"github.com/weirstream/weir/internal/facts/unique"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -23,6 +26,8 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 		return unique.List(LayoutOf(g, o.From[0]), unique.Key{})
 	case o.Merger() != nil: // the tag and the key
 		return unique.List(unique.Key{}, unique.Key{})
+	case o.Compiled.Traits.Ranked.Numbered:
+		return ofRankedRows(g, o)
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
 		return unique.Key{}
 	case o.Key != nil && !keepsLeftKey:
@@ -31,6 +36,21 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 		return LayoutOf(g, o.From[0])
 	}
 	return unique.Key{}
+}
+
+// ofRankedRows returns the parts of the key of a top, and then the slot.
+func ofRankedRows(g *dag.Graph, o *dag.OperatorNode) unique.Key {
+	list := LayoutOf(g, o.From[0])
+	if o.Key != nil {
+		list = ofProgram(o.Key.Program, o.In.Types)
+	}
+	if list.Parts == nil || o.Key == nil && len(o.From) > 1 {
+		return unique.Key{}
+	}
+
+	parts := maps.Clone(list.Parts)
+	parts[strconv.Itoa(len(parts)+1)] = unique.OfType(types.Of(types.BigInt))
+	return unique.Key{Parts: parts}
 }
 
 func ofSource(s *dag.SourceNode) unique.Key {

@@ -54,7 +54,6 @@ func (p *planner) layOut() {
 	for i := range p.graph.Sinks {
 		p.sink(&p.graph.Sinks[i])
 	}
-	p.keepTables()
 	p.applyPace()
 	p.paceSteps()
 	p.watermarkEdge()
@@ -307,6 +306,13 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
+	if o.NetColumns != nil {
+		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
+			if p.plan.Backfill == nil { // the sink treats the changes of scanned rows differently
+				setup.NetColumns = o.NetColumns
+			}
+		})
+	}
 	switch {
 	case o.ExpandsTable():
 		st.New = overTable(change.Expand, st.New)

@@ -43,7 +43,6 @@ func pipelineText(b *blueprint.Blueprint) string {
 		plain.Operators[i].Does, plain.Operators[i].Step = "", nil
 		plain.Operators[i].State = withoutForm(plain.Operators[i].State)
 		plain.Operators[i].PrimaryKey, plain.Operators[i].Pruned = nil, nil
-		plain.Operators[i].KeptBy, plain.Operators[i].RowKeys = "", ""
 		plain.Operators[i].SameAs, plain.Operators[i].Skips = "", nil
 	}
 	return plain.Text()

@@ -18,7 +18,6 @@ func TestAShortcutIsNoChangeOfThePipeline(t *testing.T) {
 		{Name: "a", SameAs: "b"},
 		{Name: "a", Skips: []skip.Rows{{Side: "left", Unless: "(n::INT > 0)"}}},
 		{Name: "a", Pruned: [][]string{{"n"}}},
-		{Name: "a", KeptBy: "b", RowKeys: "rank"},
 	} {
 		if got := textOf(stored); got != want {
 			t.Errorf("got %s, want %s", got, want)

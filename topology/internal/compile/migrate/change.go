@@ -119,7 +119,7 @@ type Transition struct {
 	// continues.
 	shortcuts []string
 	storedAs  string
-	kept      keptTables
+	ranked    ranked
 	repeats   *addedRepeats
 }
 

@@ -81,6 +81,9 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	for i := range now.Operators {
 		is := &now.Operators[i]
 		p := operatorPair{before, now, blueprint.Predecessor(before, is.Name, is.Previously), is}
+		if editsAsAggregate(p.was) && editsAsAggregate(p.is) && p.sameKeyValues() {
+			p.rewordKeys(&reworded)
+		}
 		if !p.aggregates() || sameStep(p.was, is) && p.was.Key == is.Key && p.sameSteps() {
 			continue
 		}
@@ -149,7 +152,7 @@ func resultOwners(before, now *blueprint.Blueprint, was, is *blueprint.OperatorB
 func renamedResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {
-		return nil
+		return renamedRanked(before, now, was, is)
 	}
 
 	renamed := map[string]string{}

@@ -118,6 +118,8 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	}
 	if stored.Values.Format != "" && (!describesInput(was) || !describesInput(is)) {
 		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(from.From)), is, stored, input)
+	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
+		_, w.obstacle = r.fit(was, is, stored, input)
 	}
 
 	usesTimes := r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed

@@ -47,7 +47,8 @@ func reshapings(before, now []keyed.Values, renamed map[string]string) (inputs [
 // matchColumns gives the stored rows the columns that the inputs have now, if the state can do that.
 // renamed has the stored names of columns, by their new names.
 func (s *stateChange) matchColumns(renamed map[string]string) {
-	if st, ok := s.state.(*stage.State); ok && !st.Pairs && len(s.is.Mirrors) > 0 { // its rows must be computed again
+	st, isStage := s.state.(*stage.State)
+	if isStage && !st.Pairs && !st.Borrowed && len(s.is.Mirrors) > 0 { // its rows must be computed again
 		return
 	}
 	r, ok := s.stored.(keyed.Reshaper)

@@ -18,6 +18,7 @@ import (
 func LateHistory(
 	g *dag.Graph, before *blueprint.Blueprint, transitions []Transition, positions []record.Position,
 ) (changes []Change) {
+	before = asCompared(before, transitions)
 	starting, stored := StartingWatermarks(blueprint.Of(g), transitions, positions), StoredWatermarks(positions)
 	for i := range g.Sources {
 		s := &g.Sources[i]

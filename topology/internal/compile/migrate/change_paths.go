@@ -108,7 +108,7 @@ func (p *paths) sameReader(a, b *blueprint.OperatorBlueprint) bool {
 }
 
 func (p *paths) endsAt(o *blueprint.OperatorBlueprint) bool {
-	return p.stopAtAggregates && blueprint.Aggregates(o)
+	return p.stopAtAggregates && (blueprint.Aggregates(o) || editsAsAggregate(o))
 }
 
 // readers returns the operators and the sinks that read a stream. It omits the stages.

@@ -15,8 +15,8 @@ func redundant(before, now *blueprint.Blueprint, list []Transition, step *bluepr
 	return blueprint.GraphOf(now) != nil && (p.derived(step.Name) || p.yieldsToTTL(step))
 }
 
-// yieldsToTTL reports whether a step has only the results of an aggregate that continues with a TTL,
-// and the sinks have them all.
+// yieldsToTTL reports whether a step has only the results of an aggregate or a top that continues with
+// a TTL, and the sinks have them all.
 func (p *backfillPlanner) yieldsToTTL(step *blueprint.OperatorBlueprint) bool {
 	waits := waitingIn(blueprint.VerbsOf(p.now), p.before, step.Name) != ordering.Never
 	if step.StateKind != stage.Rows || waits || p.before.Backfill != nil {
@@ -24,8 +24,9 @@ func (p *backfillPlanner) yieldsToTTL(step *blueprint.OperatorBlueprint) bool {
 	}
 
 	return slices.ContainsFunc(continuing(p.list), func(t *Transition) bool {
-		layout := p.now.Operator(t.To).State
-		return t.From == stepname.Owner(step.Name) && layout != nil && layout.Life != nil &&
+		layout, ranking := p.now.Operator(t.To).State, topOf(p.now.Operator(t.To))
+		expires := layout != nil && layout.Life != nil || ranking != nil && ranking.HasTTL()
+		return t.From == stepname.Owner(step.Name) && expires &&
 			(&paths{from: p.now, to: p.before}).sameReaders(t.To, t.From)
 	})
 }

@@ -31,10 +31,11 @@ type waiter interface {
 func Rewired(
 	g *dag.Graph, before *blueprint.Blueprint, transitions []Transition, hasEntries func(operator string) bool,
 ) (changes []Change) {
+	before = asCompared(before, transitions)
 	before, now := released.Convert(before, blueprint.Of(g))
 	r := newRewiring(before, now, transitions)
 	for _, t := range continuing(transitions) {
-		if was := stepname.Owner(t.From); hasEntries(t.From) {
+		if was := stepname.Owner(t.From); slices.ContainsFunc(t.ranked.conversion.Holders(t.From), hasEntries) {
 			r.waiting[was] = max(r.waiting[was], waitingIn(g.Verbs, before, t.From))
 		}
 	}

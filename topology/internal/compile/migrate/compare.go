@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/rankings"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
@@ -26,6 +27,7 @@ type comparison struct {
 // sameKeys reports whether the user has declared that an operator's new key expression yields the
 // same keys.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
+	before, conversion := rankings.Convert(before, now)
 	before, now = released.Convert(before, now)
 	before, repeats := withRepeats(before, now)
 
@@ -33,6 +35,7 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 	c.match()
 	c.judge()
 	c.recompute()
+	noteRankings(before, now, conversion, c.list)
 	c.explain()
 
 	for i := range c.list {

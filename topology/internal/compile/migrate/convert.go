@@ -17,6 +17,7 @@ import (
 // migrates values, and moves entries to another number of key groups. One goroutine uses it.
 type Converter struct {
 	from, to  int
+	taken     time.Time
 	tables    []verb.TableSpec
 	migration verb.Migration
 	// shared holds the values that Finish gives to every key group.
@@ -30,15 +31,16 @@ type Converter struct {
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
 // key groups stays the same.
 func (t *Transition) Rewrites() bool {
-	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.unpacks() || t.waiting != nil ||
-		t.repeats.resultsOf(t.From) != nil
+	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.waiting != nil ||
+		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil
 }
 
 // Converter returns the converter from state with from key groups to state with to key groups.
 // stored is when the state was stored.
 func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
 	c := &Converter{
-		from: from, to: to, tables: t.tables, shared: verb.GroupValues{}, regroupers: map[string]verb.Regrouper{},
+		from: from, to: to, taken: stored, tables: t.tables,
+		shared: verb.GroupValues{}, regroupers: map[string]verb.Regrouper{},
 	}
 	if t.migrate != nil {
 		c.migration = t.migrate(stored, now)

@@ -11,8 +11,9 @@ import (
 
 // Restores reports whether the operator starts with entries. holds tells whether a stored step has any.
 func Restores(t *Transition, holds func(step string) bool) bool {
-	own := !t.Empty && t.From != "" && holds(StoredAs(t)) || t.waiting != nil && holds(t.waiting.step)
-	return own || slices.ContainsFunc(t.former, func(f formerTable) bool { return holds(t.holder(f.name)) })
+	has := func(step string) bool { return slices.ContainsFunc(t.holders(step), holds) }
+	own := !t.Empty && t.From != "" && has(t.source()) || t.waiting != nil && has(t.waiting.step)
+	return own || slices.ContainsFunc(t.former, func(f formerTable) bool { return has(f.name) })
 }
 
 // Walk passes the entries of a stored step to visit, in the order of their tables' names, key groups
@@ -21,7 +22,7 @@ type Walk = func(step string, visit func(verb.Entry) error) error
 
 // ConvertAll emits all entries with which the operator of t starts. c is a new Converter of t.
 func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
-	walk = t.repeats.completing(t.kept.unpacking(walk, c.from))
+	walk = t.repeats.completing(t.ranked.reading(walk, c))
 	if !t.Empty && t.From != "" {
 		if err := convertOwn(t, c, walk, emit); err != nil {
 			return err

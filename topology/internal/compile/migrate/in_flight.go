@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/rankings"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
@@ -16,12 +17,15 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
 	}
-	before, now := released.Convert(before, blueprint.Of(p.KeyRules().Graph))
+	now := blueprint.Of(p.KeyRules().Graph)
+	before, _ = rankings.Convert(before, now)
+	before, now = released.Convert(before, now)
 	rebased, repeats := withRepeats(before, now)
 	c := comparison{before: rebased, now: now}
 	c.match()
 
-	return func(name string) (string, bool) {
+	return func(stored string) (string, bool) {
+		name, rows := physical.CutFormerRows(stored)
 		if _, ok := p.Destination(name); !ok {
 			name = withMatchedKey(name, before, c.stored)
 		}
@@ -32,7 +36,7 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 			name = retimedDestination(p, now, name)
 		}
 		d, ok := p.Destination(name)
-		return name, ok && misreadsInFlight(p, c.stored, now, d)
+		return name + rows, ok && misreadsInFlight(p, c.stored, now, d)
 	}
 }
 

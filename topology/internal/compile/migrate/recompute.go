@@ -17,7 +17,6 @@ func (c *comparison) recompute() {
 	c.addRemovals()
 	continueShortcuts(c.before, c.now, c.list)
 	c.list = withSortedCopies(c.before, c.now, c.list)
-	continueKeptTables(c.before, c.now, c.list)
 	keepBacklogs(c.before, c.now, c.list)
 }
 

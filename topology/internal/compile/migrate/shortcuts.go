@@ -106,18 +106,17 @@ func (t *Transition) rewritesForEdit() bool {
 }
 
 // StoredAs returns the step under whose name the checkpoint has the entries of t.
-func StoredAs(t *Transition) string { return t.holder(t.source()) }
+func StoredAs(t *Transition) string { return t.holders(t.source())[0] }
 
-// holder returns the step under whose name the checkpoint has the entries of a stored step.
-func (t *Transition) holder(step string) string { return t.kept.holder(t.repeats.holder(step)) }
+// holders returns the steps under whose names the checkpoint has the entries of a stored step.
+func (t *Transition) holders(step string) []string { return t.ranked.holders(t.repeats.holder(step)) }
 
 // source returns the stored step whose entries t converts.
 func (t *Transition) source() string { return cmp.Or(t.storedAs, t.From) }
 
-// continuesShortcut reports whether an operator continues with a stored shortcut, or may have
-// in-flight records of one.
+// continuesShortcut reports whether an operator continues with a stored shortcut.
 func continuesShortcut(list []Transition) bool {
-	return slices.ContainsFunc(list, func(t Transition) bool { return t.shortcuts != nil || t.unpacks() })
+	return slices.ContainsFunc(list, func(t Transition) bool { return t.shortcuts != nil })
 }
 
 // chooseShortcuts makes p take the stored shortcuts that go on. With mayStart, it also takes those of
@@ -134,7 +133,7 @@ func chooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
 	for _, s := range p.KeyRules().Graph.Shortcuts {
 		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs]
 		starts := mayStart && !s.Off && empty && taken.Allow(s)
-		if starts && mayStartKeeping(list, s) || slices.Contains(stored, s.ID()) || taken.Force(s) {
+		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)
 		}
 	}

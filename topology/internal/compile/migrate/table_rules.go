@@ -64,7 +64,7 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition)
 		name := t.To + stepname.Rows
 		switch {
 		case !t.continues || now.Operator(name) == nil || transitionTo(list, name).From != "":
-		case startsWithFinalRows(before.Operator(t.From), now.Operator(t.To)):
+		case startsWithFinalRows(before, now, &t):
 			rows := transitionTo(list, name)
 			rows.add("", verb.New, false, "its readers get each key of %s with the key's next record, "+
 				"and the results that are already written are not taken back", t.To)
@@ -81,9 +81,13 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition)
 	}
 }
 
-// startsWithFinalRows reports whether an aggregate with a TTL has gained final: true. Its table never
-// has the rows of expired keys, so one that starts empty is complete after a TTL.
-func startsWithFinalRows(was, is *blueprint.OperatorBlueprint) bool {
+// startsWithFinalRows reports whether an aggregate or a last row with a TTL has gained final: true. Its table
+// never has the rows of expired keys, so one that starts empty is complete after a TTL.
+func startsWithFinalRows(before, now *blueprint.Blueprint, t *Transition) bool {
+	if ranking := topOf(before.Operator(t.From)); ranking != nil {
+		return ranking.HasTTL() && ranking.EditsAsAggregate()
+	}
+	was, is := before.Operator(t.From), now.Operator(t.To)
 	return was.State != nil && was.State.Life != nil && is.State != nil && is.State.Final
 }
 

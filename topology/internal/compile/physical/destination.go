@@ -73,6 +73,9 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 // have in-flight records. Chain 0 is fed directly by the sources, so its only in-flight records are
 // those that wait for a retry.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
+	if plain, added := CutFormerRows(name); added != "" {
+		return p.rankedDestination(plain, added)
+	}
 	if strings.HasPrefix(name, PartialsPrefix) {
 		return p.partialsDestination(name)
 	}

@@ -45,8 +45,6 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 			switch o := &b.Operators[i]; {
 			case s.SameAs != "" && stepname.Owner(o.Name) == s.Operator:
 				o.SameAs = s.SameAs + strings.TrimPrefix(o.Name, s.Operator)
-			case s.Keeps != "" && o.Name == s.Keeps+stepname.Rows:
-				o.KeptBy, o.RowKeys = s.Operator, s.RowKeys
 			case s.Fields != nil && o.Name == s.Operator:
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:

@@ -1,7 +1,6 @@
 package shortcut
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
@@ -9,9 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// netColumns returns verb.Context.NetColumns for the top o that keeps table. The maps between that table
+// netColumns returns verb.Context.NetColumns for a top that lends its rows. The maps between its table
 // and the sink may only copy, because a computation could fail for a row that the top leaves out.
-func (g *graph) netColumns(o, table *dag.OperatorNode) []string {
+func (g *graph) netColumns(o *dag.OperatorNode) []string {
 	input := g.Operator(o.From[0])
 	if len(o.From) != 1 || !isMap(input) {
 		return nil
@@ -22,13 +21,16 @@ func (g *graph) netColumns(o, table *dag.OperatorNode) []string {
 		row[name] = copied{value, name}
 	}
 
-	key, _ := keyParts(cmp.Or(table.Key, o.Key))
-	last := table
+	key, _ := keyParts(o.Key)
+	if o.Compiled.Traits.Ranked.Numbered {
+		key = append(slices.Clip(key), expr.IntLiteral(1)) // it has the type of a slot
+	}
+	last := o
 	for row != nil && isMap(g.onlyReader(last)) {
 		last = g.onlyReader(last)
 		row = row.through(last, key)
 	}
-	if row == nil || last == table || !g.goesOnlyToNetSink(last) {
+	if row == nil || last == o || !g.goesOnlyToNetSink(last) {
 		return nil
 	}
 

@@ -25,7 +25,6 @@ var rules = []rule{
 	{name: "share_equal", find: shareEqual},
 	{name: "filter_before_join", find: filterBeforeJoin},
 	{name: "best_before_join", find: bestBeforeJoin},
-	{name: "store_once", find: storeOnce},
 	{name: "prune_table", ofSource: pruneTable},
 	{name: "prune_before_join", find: pruneBeforeJoin},
 }
@@ -42,6 +41,12 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	indexed := newGraph(g)
 	if options.PruneState {
 		indexed.findUsage(options)
+	}
+
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Lends() && !options.NoRules {
+			o.NetColumns = indexed.netColumns(o)
+		}
 	}
 
 	for _, r := range rules {
@@ -89,8 +94,6 @@ func describe(s *dag.Shortcut) string {
 		return "takes the results of " + s.SameAs + ", if both start empty"
 	case s.Fields != nil:
 		return "stores " + describeFields(s.Fields) + ", if it starts empty"
-	case s.Keeps != "":
-		return "keeps the table " + s.Keeps + ", if both are new"
 	}
 	return "skips " + s.Skips.String() + ", if it starts empty"
 }

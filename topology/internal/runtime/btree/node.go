@@ -1,6 +1,7 @@
 package btree
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 )
@@ -69,6 +70,9 @@ func AppendTerminated(dst, text []byte) []byte {
 	}
 	return append(dst, 0, 0)
 }
+
+// Unescaped returns the text in a result of AppendTerminated that lacks its last two bytes.
+func Unescaped(text []byte) []byte { return bytes.ReplaceAll(text, []byte{0, 1}, []byte{0}) }
 
 // AppendField appends field with its length in front.
 func AppendField(dst, field []byte) []byte {

@@ -121,6 +121,15 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	return found && k.timers.Passed(last, now), k.used.Put(c.Group, c.Key, k.buf)
 }
 
+// Start begins the TTL of a key at the time of the call, unless a record has done so.
+func (k *Keys) Start(c *keyed.Call) error {
+	_, found, err := k.lastUse(c)
+	if err == nil && !found {
+		_, err = k.Renew(c, c.Time)
+	}
+	return err
+}
+
 // Due reports, in the call for a timer, whether the key has had no record for the TTL. The key then
 // has no further timer until Renew or Recheck is called.
 func (k *Keys) Due(c *keyed.Call) (bool, error) {
@@ -180,4 +189,14 @@ func (k *Keys) lastUse(c *keyed.Call) (at int64, found bool, err error) {
 		return 0, false, errCorrupt
 	}
 	return record.ReadTime(stored), true, nil
+}
+
+// RestoreKey writes the state of Keys for the key of e during a restore. last is the time of its last
+// record. The key stays at least until the time of its timer.
+func RestoreKey(w keyed.TimerWriter, e verb.Entry, last, timer int64) error {
+	e.Table, e.Value = usedTable, record.AppendTime(nil, last)
+	if err := w.Keep(e); err != nil {
+		return err
+	}
+	return w.SetAt(timer, e.Key, nil)
 }

@@ -10,3 +10,6 @@ func (c *Call) PassAs(key, value []byte) {
 	o.outBytes += len(key) - len(result.Key)
 	result.Key, result.Group = key, record.NoGroup
 }
+
+// LastResult returns the result that the call has just emitted. It is valid until the next one.
+func (c *Call) LastResult() *record.Record { return &c.op.out[len(c.op.out)-1] }

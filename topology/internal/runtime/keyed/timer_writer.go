@@ -6,8 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// TimerWriter sets timers during a restore that drops the stored QueueTable. In an operator that is
-// not Ordered, they fire at the start. Its watermark reports Loading until they all have.
+// TimerWriter makes a new QueueTable during a restore.
 type TimerWriter struct{ queue *queue.Writer }
 
 // NewTimerWriter returns a TimerWriter for a number of key groups.
@@ -15,10 +14,17 @@ func NewTimerWriter(groups int, emit func(verb.Entry) error) TimerWriter {
 	return TimerWriter{queue.NewWriter(queueTable, groups, emit)}
 }
 
-// Set sets a timer.
-func (w TimerWriter) Set(key, tag []byte) error {
-	return w.queue.Push(record.Beginning, key, append([]byte{timerClass}, tag...))
+// Set sets a timer. In an operator that is not Ordered, such timers fire at the start. Its watermark
+// reports Loading until they all have.
+func (w TimerWriter) Set(key, tag []byte) error { return w.SetAt(record.Beginning, key, tag) }
+
+// SetAt sets a timer for a time.
+func (w TimerWriter) SetAt(at int64, key, tag []byte) error {
+	return w.queue.Push(at, key, append([]byte{timerClass}, tag...))
 }
+
+// Keep takes over the records and the timers in an entry of a stored queue. It emits any other entry.
+func (w TimerWriter) Keep(e verb.Entry) error { return w.queue.Keep(e) }
 
 // Finish emits the remaining entries.
 func (w TimerWriter) Finish() error { return w.queue.Finish() }

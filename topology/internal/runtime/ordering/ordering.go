@@ -18,7 +18,8 @@ func Property() verb.Property {
 			"the watermark has passed, so the results do not depend on timing. arrival emits results at once. " +
 			"It is for deduplicate, over, " +
 			"match, aggregate and top without a window, inner joins of two streams, and joins with ttl. " +
-			"on_demand, for aggregate, is event_time for the readers that need that order, and arrival for the " +
+			"on_demand, for aggregate and for top with output: rows, " +
+			"is event_time for the readers that need that order, and arrival for the " +
 			"others. It needs sources with time.order: on_demand. " +
 			"A filter takes its records on arrival, and with event_time it sorts those of each key.",
 	}
@@ -32,7 +33,7 @@ func OnArrival(c *verb.Compiler) bool {
 		c.Errorf(a, "%s needs an input with event time; set time on its sources, or remove %s", eventTime, Option)
 	}
 	if a.Text == onDemand {
-		c.Errorf(a, "%s is only for aggregate; expected %s or %s", onDemand, eventTime, arrival)
+		c.Errorf(a, "%s is only for aggregate and top.output: rows; expected %s or %s", onDemand, eventTime, arrival)
 	}
 	return a.Text == arrival && c.In.Timed
 }

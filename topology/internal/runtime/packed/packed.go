@@ -1,4 +1,4 @@
-// Package packed stores rows without their names and without fixed slots, and writes them as JSON.
+// Package packed stores rows without their names and without fixed slots, and turns them back into rows or JSON.
 //
 // Each column begins with a uvarint. Its lowest two bits are the kind, and the others are the number of
 // bytes that follow.
@@ -37,11 +37,11 @@ var errCorrupt = errors.New("a packed row in the state is corrupt")
 type Codec struct {
 	schema row.Schema
 	// members are in the order in which they are written.
-	members   []member
-	nameBytes int
+	members []member
 	// normalizer is nil if values are written as a sink writes them.
 	normalizer *typed.Normalizer
-	// columns, text and compacted are scratch memory.
+	// These are scratch memory.
+	values    []row.Value
 	columns   []column
 	text      []byte
 	compacted bytes.Buffer
@@ -61,6 +61,7 @@ type column struct{ kind, start, end int }
 // make of each object.
 func NewCodec(schema row.Schema, normalized bool) *Codec {
 	c := &Codec{schema: schema, columns: make([]column, len(schema.Columns))}
+	c.values = make([]row.Value, len(schema.Columns))
 	for i := range schema.Columns {
 		c.members = append(c.members, member{index: i})
 	}
@@ -74,14 +75,13 @@ func NewCodec(schema row.Schema, normalized bool) *Codec {
 	for i, m := range c.members {
 		lead, _ := c.appendValue([]byte{','}, lazyjson.AppendQuoted(nil, []byte(name(m)))) // a string cannot fail
 		c.members[i].lead = append(lead, ':')
-		c.nameBytes += len(c.members[i].lead)
 	}
 	c.members[0].lead[0] = '{'
 	return c
 }
 
-// NameBytes returns the bytes that AppendJSON writes before the values of a row.
-func (c *Codec) NameBytes() int { return c.nameBytes }
+// FixedSize returns the bytes that Unpack writes before the texts of a row.
+func (c *Codec) FixedSize() int { return c.schema.FixedSize() }
 
 // Pack appends the packed form of a row whose numbers are finite.
 func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
@@ -124,6 +124,30 @@ func (c *Codec) compact(v row.Value) (_ []byte, err error) {
 
 	c.text, err = v.AppendJSON(c.text[:0])
 	return c.text, err
+}
+
+// Unpack appends a packed row in the layout of its schema.
+func (c *Codec) Unpack(dst, packed []byte) (_ []byte, err error) {
+	if !c.locate(packed) {
+		return nil, errCorrupt
+	}
+
+	for i, at := range c.columns {
+		switch data := packed[at.start:at.end]; at.kind {
+		case nullKind:
+			c.values[i] = row.Value{}
+		case intKind:
+			n, _ := binary.Varint(data)
+			c.values[i] = row.OfInt(n)
+		case plainKind:
+			c.values[i] = row.OfText(data)
+		default:
+			if c.values[i], err = valueOf(data, c.schema.Columns[i].Type); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c.schema.Append(dst, c.values)
 }
 
 // AppendJSON appends a packed row as an object. It may overwrite the spare capacity of dst.

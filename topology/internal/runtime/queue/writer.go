@@ -8,13 +8,14 @@ import (
 
 // Writer makes the entries of a queue during a restore. The table must get no other entries.
 type Writer struct {
+	table   string
 	inboxes verb.Regrouper
 	emit    func(verb.Entry) error
 }
 
 // NewWriter returns a Writer for a number of key groups.
 func NewWriter(table string, groups int, emit func(verb.Entry) error) *Writer {
-	return &Writer{Table(table).Regroup(groups), emit}
+	return &Writer{table, Table(table).Regroup(groups), emit}
 }
 
 // Push adds an item without a value.
@@ -22,6 +23,14 @@ func (w *Writer) Push(at int64, key, order []byte) error {
 	item := btree.Entry{Key: append(btree.AppendField(record.AppendTime(nil, at), key), order...)}
 	leaf := verb.Entry{Key: inboxKey(0), Value: btree.AppendLeaf(nil, []btree.Entry{item})}
 	return w.inboxes.Add(leaf, w.emit)
+}
+
+// Keep adds the items in an entry of a stored queue, and emits an entry of any other table.
+func (w *Writer) Keep(e verb.Entry) error {
+	if e.Table != w.table {
+		return w.emit(e)
+	}
+	return w.inboxes.Add(e, w.emit)
 }
 
 // Finish emits the remaining entries.

@@ -20,7 +20,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 // Reshape implements keyed.Reshaper.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	in := inputs[0]
-	return in.Records(s.Changes).Migration(eachRow(in.Row))
+	buffered := func(r *record.Record) ([]byte, error) { return in.Records(s.Changes || r.Side == ChangeSide)(r) }
+	return keyed.Rewrite(buffered).Migration(eachRow(in.Row))
 }
 
 // RewriteRows returns the migration that converts the rows of the stage Rows behind an operator.

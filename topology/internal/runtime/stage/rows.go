@@ -134,6 +134,8 @@ type rows struct {
 	encodedClaims []byte
 	// forgets enables Forget, and final passes it on as a final change.
 	forgets, final bool
+	// borrowed is State.Borrowed.
+	borrowed bool
 	// ofSource is false behind an operator.
 	ofSource  bool
 	reject    step.Reject
@@ -212,6 +214,9 @@ func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
 
 // Record implements keyed.Handler.
 func (h *rows) Record(c *keyed.Call, r *record.Record) error {
+	if r.Side == ChangeSide {
+		return h.applyBorrowed(c, r)
+	}
 	if h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp {
 		c.Time, r.Stamp = r.Timestamp, nil // the date is meant for the sorted copy of the table
 	}
@@ -338,7 +343,10 @@ func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) error {
 
 // pass emits a change. Its event time is its due time, so no change is ever late.
 func (h *rows) pass(c *keyed.Call, r *record.Record, before, after []byte) {
-	value := change.Pack(c.Batch, before, after)
+	h.passChange(c, r, change.Pack(c.Batch, before, after))
+}
+
+func (h *rows) passChange(c *keyed.Call, r *record.Record, value []byte) {
 	if h.timed && c.Time > r.Timestamp {
 		c.Emit(value, c.Time)
 	} else {

@@ -99,3 +99,33 @@ func (h *sequence) Timer(c *keyed.Call, _ []byte) error {
 	}
 	return h.table.Delete(c.Group, c.Key)
 }
+
+// SplitSequence returns the entries of a stage Sequence in which each key has become several.
+func SplitSequence(stored keyed.Entries, groups int, split func(key []byte) [][]byte) keyed.Entries {
+	return func(visit func(verb.Entry) error) error {
+		timers := keyed.NewTimerWriter(groups, visit)
+		err := stored(func(e verb.Entry) error {
+			if e.Table != latestTable {
+				return nil
+			}
+			if len(e.Value) < timeSize+countSize {
+				return errCorruptPosition
+			}
+
+			for _, key := range split(e.Key) {
+				e.Group, e.Key = record.GroupOf(key, groups), key
+				if err := visit(e); err != nil {
+					return err
+				}
+				if err := timers.SetAt(record.ReadTime(e.Value), key, nil); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return timers.Finish()
+	}
+}

@@ -39,6 +39,8 @@ type State struct {
 	// Final is true if the stage Rows emits final changes that release 23b9540 could not continue
 	// from. That release refuses this member.
 	Final bool `json:"final,omitempty"`
+	// Borrowed is true if the operator before the stage Rows stores the rows; see borrowed.go.
+	Borrowed bool `json:"borrowed,omitempty"`
 }
 
 // Forgets reports whether rows leave the stage while its readers keep them.

@@ -17,6 +17,13 @@ const finalTable = "final"
 
 // publishFinal declares the current list final, or each of its positions.
 func (k *ranking) publishFinal(c *keyed.Call) (err error) {
+	if k.several {
+		err = k.loadSlots(c, &k.list)
+		for i := 0; i < len(k.list.ends) && err == nil; i++ {
+			k.writer.sendFinal(c, k.list.slots.at(i))
+		}
+		return err
+	}
 	if !k.changes {
 		c.EmitFinal()
 		return nil
@@ -96,7 +103,15 @@ func (h *retracting) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 }
 
 // Timer implements keyed.Handler.
-func (h *retracting) Timer(c *keyed.Call, _ []byte) error {
+func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
+	h.selectList(c)
+	if string(tag) == renumberTag {
+		if _, err := h.readList(); err != nil {
+			return err
+		}
+		return h.renumber(c)
+	}
+
 	due, err := h.keys.Due(c)
 	if err == nil && due {
 		err = h.expire(c)
@@ -124,6 +139,10 @@ func (h *retracting) expire(c *keyed.Call) error {
 		}
 	}
 
+	h.limit.forget()
+	if err := h.forgetSlots(c); err != nil {
+		return err
+	}
 	if err := h.finals.DeleteRange(nil, nil); err != nil {
 		return err
 	}

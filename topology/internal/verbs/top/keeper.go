@@ -1,76 +1,19 @@
 package top
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A top whose rows go into a table can keep that table: it has each old row, so it emits the changes
-// itself. Its state is then one entry of listsTable for each key. The entry has the number of rows in
-// one byte, and then the candidates, worst first. Most records are thus refused by the first one.
-
-// maxKeptRows is the greatest n for such an entry, which each record of its key reads.
-const maxKeptRows = 100
-
-// CanKeepTable reports whether an operator with this state and these stored arguments can keep a table.
-// That table has each element with Changes, and otherwise the only row of each list.
-func (s *State) CanKeepTable(args map[string]string) bool {
-	if s.Window != nil || s.Table || s.Expires || len(s.Input.Columns) == 0 {
-		return false
-	}
-
-	_, hasPlaces := args[name+".place_as"]
-	hasTies := cmp.Or(args[name+".ties"], breakTies) != breakTies
-	n, err := strconv.Atoi(args[name+".n"])
-	return err == nil && !hasPlaces && !hasTies && (n == 1 || s.Changes && n <= maxKeptRows)
-}
-
-// tableCodec writes the rows of the table. An expression that takes a row out of a list normalizes it.
-func (s *State) tableCodec() *packed.Codec {
-	return packed.NewCodec(s.Input.Writer().Schema(), !s.Changes)
-}
-
-// candidate is a row of a list. It is stored as three fields with their lengths.
-type candidate struct {
-	// rank ends with the due time, and row is packed.
-	rank, origin, row []byte
-}
-
-func (c *candidate) append(dst []byte) []byte {
-	return btree.AppendField(btree.AppendField(btree.AppendField(dst, c.rank), c.origin), c.row)
-}
-
-// read sets c to the first candidate of a list, and returns the others.
-func (c *candidate) read(list []byte) (rest []byte, err error) {
-	var ok bool
-	c.rank, rest, _ = btree.Cut(list) // after a failure, the last call fails too
-	c.origin, rest, _ = btree.Cut(rest)
-	if c.row, rest, ok = btree.Cut(rest); !ok {
-		return nil, errCorrupt
-	}
-	return rest, nil
-}
-
-func (c *candidate) beats(other *candidate) bool {
-	order := bytes.Compare(c.rank, other.rank)
-	return order < 0 || order == 0 && bytes.Compare(c.origin, other.origin) < 0
-}
-
-// keeper is the handler for a stream whose table the operator keeps.
+// keeper is the handler for a stream with packed lists.
 type keeper struct {
 	*ranking
 	table verb.Table
-	keys  keyWriter
 	// written is true for each of verb.Context.NetColumns. It is nil if the readers need every update.
 	written []bool
 	// open and updates are the work that Finish completes.
@@ -83,8 +26,7 @@ type keeper struct {
 }
 
 func newKeeper(s *State, r *ranking, table verb.Table) *keeper {
-	h := &keeper{ranking: r, table: table, open: newOpenLists(s.tableCodec())}
-	h.keys.kind = RowKeys(r.ctx.RowKeys)
+	h := &keeper{ranking: r, table: table, open: newOpenLists(codecOf(s.Input))}
 	if r.ctx.NetColumns != nil {
 		for _, c := range r.values.Schema().Columns {
 			h.written = append(h.written, slices.Contains(r.ctx.NetColumns, c.Name))
@@ -96,15 +38,26 @@ func newKeeper(s *State, r *ranking, table verb.Table) *keeper {
 // Ahead implements step.Ahead.
 func (h *keeper) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*keeper) Timer(*keyed.Call, []byte) error { return errCorrupt }
+// Timer implements keyed.Handler for renumberTag.
+func (h *keeper) Timer(c *keyed.Call, _ []byte) error {
+	_, err := h.load(c)
+	return step.Fatal(err)
+}
 
 // Record implements keyed.Handler.
 func (h *keeper) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
 	}
-	if err := h.values.CheckFinite(r.Value); err != nil {
+	if err := h.Read(c, r); err != nil {
+		return err
+	}
+	return h.apply(c, r)
+}
+
+// Read implements streamHandler.
+func (h *keeper) Read(c *keyed.Call, r *record.Record) error {
+	if err := h.values.CheckFinite(r.Value); err != nil || h.latest {
 		return err
 	}
 
@@ -115,7 +68,24 @@ func (h *keeper) Record(c *keyed.Call, r *record.Record) error {
 
 	h.offered.rank = record.AppendTime(rank, c.Time)
 	h.offered.origin = c.Origin(h.offered.origin[:0])
-	return step.Fatal(h.offer(c, r))
+	return nil
+}
+
+func (h *keeper) apply(c *keyed.Call, r *record.Record) error { return step.Fatal(h.offer(c, r)) }
+
+func (h *keeper) expire(c *keyed.Call) error {
+	if h.final {
+		entry, _, err := h.table.Get(c.Group, c.Key)
+		if err != nil {
+			return err
+		}
+
+		count, _, _ := cutEntry(entry)
+		for i := range max(count, 1) { // a converted last row may have left only its timer
+			h.writer.sendFinal(c, i+1)
+		}
+	}
+	return h.table.Delete(c.Group, c.Key)
 }
 
 // offer puts the row of r into the list of its key, unless the list is full of better rows.
@@ -125,7 +95,7 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	if l == nil || l.count == h.n {
+	if !h.latest && (l == nil || l.count == h.n) {
 		h.ctx.Notices.Add(notice.TopCut, 1)
 	}
 	if l == nil {
@@ -140,7 +110,8 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 	row := h.open.addRow(&h.offered, r)
 	size := h.addUpdates(l, r, row, l.count-beaten+1)
 	l.insert(row, beaten, h.n)
-	if c.Defer(size + len(h.open.memory) - used) {
+	l.slots.changed = max(l.slots.changed, c.Time)
+	if h.ctx.OldRows && c.Defer(size+len(h.open.memory)-used) {
 		return nil
 	}
 	return h.Finish(c)
@@ -153,19 +124,44 @@ func (h *keeper) openList(c *keyed.Call) (*openList, error) {
 		return &h.open.lists[i], nil
 	}
 
-	entry, _, err := h.table.Get(c.Group, c.Key)
+	entry, err := h.load(c)
 	if err != nil {
 		return nil, err
 	}
-	if len(entry) > 0 && int(entry[0]) == h.n {
+	if count, _, candidates := cutEntry(entry); count == h.n {
 		var worst candidate
-		if _, err := worst.read(entry[1:]); err != nil || !h.offered.beats(&worst) {
+		if _, err := worst.read(candidates); err != nil || !h.offered.beats(&worst) {
 			return nil, err
 		}
 	}
+	return h.open.open(place, c.Group, c.Key, entry)
+}
 
-	i = h.open.open(place, c.Group, c.Key, entry)
-	return &h.open.lists[i], nil
+// load returns the entry of the key. It first renumbers the rows if an edit has asked for positions.
+func (h *keeper) load(c *keyed.Call) ([]byte, error) {
+	entry, _, err := h.table.Get(c.Group, c.Key)
+	if err != nil || h.keepsSlots || len(entry) == 0 || entry[0]&slottedFlag == 0 {
+		return entry, err
+	}
+
+	l, err := readPackedList(entry)
+	if err != nil {
+		return nil, err
+	}
+	h.beginList()
+	for _, stored := range l.rows {
+		if h.after, err = h.open.codec.AppendJSON(h.after[:0], stored.row); err != nil {
+			return nil, err
+		}
+		h.addToList(nil, h.after)
+	}
+
+	h.list.slots, l.slots = l.slots, slotting{}
+	if err := h.sendPositions(c); err != nil {
+		return nil, err
+	}
+	entry = l.encode()
+	return entry, h.table.Put(c.Group, c.Key, entry)
 }
 
 // Finish implements keyed.Finisher.

@@ -22,15 +22,15 @@ const latestKey = "latest"
 func latestProperty() verb.Property {
 	return verb.Property{
 		Name: latestKey, Enum: []string{"true", latest.Unique}, Changeable: true,
-		Doc: "Makes a top over a table with n: 1 choose its row as last_row does, and not by the values of by. " +
-			"SQL writes it behind joins. In a pipeline file, use last_row.",
+		Doc: "Makes a top with n: 1 choose the latest row, and not by the values of by. Over a stream, it needs " +
+			"output: rows. Over a table, SQL writes it behind joins; in a pipeline file, use last_row there.",
 	}
 }
 
 // compileWithLatest is compile for an operator that may have top.latest.
 func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	own := c.Args.Get(name)
-	if !own.Get(latestKey).Given() {
+	if !own.Get(latestKey).Given() || own.Get("output").Text == rowsOutput {
 		return compile(c)
 	}
 
@@ -50,7 +50,7 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 			Label: "top-N", Results: verb.Rankings, LatestWins: true, UniqueKey: unique, Pace: pace.Needs{Flexible: true},
 		},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			r, err := newRanking(ctx, s, state.Input)
+			r, err := newRanking(ctx, s, state)
 			if err != nil {
 				return nil, err
 			}

@@ -29,10 +29,11 @@ type openList struct {
 	key   []byte
 	group record.KeyGroup
 	count int
+	slots slotting
 	// members has the indexes of the worst rows, worst first. unread has the other rows as stored.
 	members []int
 	unread  []byte
-	// lastUpdates has the index of the last update of each position, from position 1 on.
+	// lastUpdates has the index of the last update of each slot, from slot 1 on.
 	lastUpdates []int
 }
 
@@ -54,19 +55,17 @@ func (o *openLists) keep(b []byte) []byte {
 	return o.memory[len(o.memory)-len(b):]
 }
 
-// open adds a list, and returns its index. entry is empty for a new key.
-func (o *openLists) open(place keyindex.Place, group record.KeyGroup, key, entry []byte) int {
+// open adds a list. entry is empty for a new key.
+func (o *openLists) open(place keyindex.Place, group record.KeyGroup, key, entry []byte) (*openList, error) {
 	i := len(o.lists)
 	o.index.Set(place, i)
 	o.lists = slices.Grow(o.lists, 1)[:i+1]
 
 	l := &o.lists[i]
-	l.key, l.group, l.count = key, group, 0
+	count, slots, candidates := cutEntry(entry)
+	l.key, l.group, l.count, l.unread = key, group, count, o.keep(candidates)
 	l.members, l.lastUpdates = l.members[:0], l.lastUpdates[:0]
-	if len(entry) > 0 {
-		l.count, l.unread = int(entry[0]), o.keep(entry[1:])
-	}
-	return i
+	return l, l.slots.read(slots, count)
 }
 
 // countBeaten returns the number of rows in l that are worse than c. They are then among l.members.
@@ -117,24 +116,24 @@ func (l *openList) insert(row, beaten, n int) {
 	l.members[beaten-1] = row
 }
 
-// noteUpdate makes an update the last one of its position, and returns the previous one.
-func (l *openList) noteUpdate(position, update int) (previous int) {
-	for len(l.lastUpdates) < position {
+// noteUpdate makes an update the last one of its slot, and returns the previous one.
+func (l *openList) noteUpdate(slot, update int) (previous int) {
+	for len(l.lastUpdates) < slot {
 		l.lastUpdates = append(l.lastUpdates, none)
 	}
-	previous, l.lastUpdates[position-1] = l.lastUpdates[position-1], update
+	previous, l.lastUpdates[slot-1] = l.lastUpdates[slot-1], update
 	return previous
 }
 
-// size estimates the bytes of a row as JSON.
+// size estimates the bytes of an unpacked row.
 func (o *openLists) size(row int) int {
 	switch {
 	case row == none:
 		return 0
 	case o.rows[row].from != nil:
-		return o.codec.NameBytes() + len(o.rows[row].from.Value)
+		return len(o.rows[row].from.Value)
 	}
-	return o.codec.NameBytes() + len(o.rows[row].row)
+	return o.codec.FixedSize() + len(o.rows[row].row)
 }
 
 // pack returns the packed form of a row.
@@ -150,13 +149,13 @@ func (o *openLists) pack(row int) (_ []byte, err error) {
 	return r.row, nil
 }
 
-// appendJSON appends a row as the table has it.
-func (o *openLists) appendJSON(dst []byte, row int) ([]byte, error) {
+// appendRow appends a row as the table has it.
+func (o *openLists) appendRow(dst []byte, row int) ([]byte, error) {
 	stored, err := o.pack(row)
 	if err != nil {
 		return nil, err
 	}
-	return o.codec.AppendJSON(dst, stored)
+	return o.codec.Unpack(dst, stored)
 }
 
 // differ reports whether two rows differ in one of the given columns. a may be none.
@@ -177,7 +176,7 @@ func (o *openLists) differ(a, b int, columns []bool) (bool, error) {
 func (o *openLists) store(table verb.Table) error {
 	for i := range o.lists {
 		l := &o.lists[i]
-		o.entry = append(o.entry[:0], byte(l.count))
+		o.entry = appendHead(o.entry[:0], l.count, &l.slots)
 		for _, row := range l.members {
 			if _, err := o.pack(row); err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/textrank"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -22,19 +23,31 @@ type ranking struct {
 	watches  []textrank.Watch
 	values   *keyed.Writer
 	tree     *btree.Tree
-	// list is the next result. With top.output: changes, previous is the list before the record.
+	// list is the next result. If the results are differences, previous is the list before the record.
 	list, previous listing
-	// columns is scratch memory.
-	columns []row.Value
+	// writer is for top.output: rows. slots is nil unless the state has slotsTable.
+	writer   rowWriter
+	slots    verb.Table
+	assigner assigner
+	// These are scratch memory.
+	columns     []row.Value
+	storedSlots []byte
 }
 
-func newRanking(ctx *verb.Context, s settings, values keyed.Values) (*ranking, error) {
-	table, err := ctx.Table(rowsTable)
-	r := &ranking{
-		ctx: ctx, settings: s, values: values.Writer(), tree: btree.New(table), watches: make([]textrank.Watch, len(s.terms)),
-	}
+func newRanking(ctx *verb.Context, s settings, state *State) (*ranking, error) {
+	r := &ranking{ctx: ctx, settings: s, values: state.Input.Writer(), watches: make([]textrank.Watch, len(s.terms))}
+	r.writer = rowWriter{objects: packed.NewObjects(ctx.Output), numbered: s.several, withOld: ctx.OldRows}
 	for _, t := range s.terms {
 		r.programs = append(r.programs, ctx.Program(t.expression))
+	}
+	if state.Packed {
+		return r, nil
+	}
+
+	table, err := ctx.Table(rowsTable)
+	r.tree = btree.New(table)
+	if err == nil && s.several {
+		r.slots, err = ctx.Table(slotsTable)
 	}
 	return r, err
 }
@@ -43,6 +56,10 @@ func newRanking(ctx *verb.Context, s settings, values keyed.Values) (*ranking, e
 // another. It refuses a row that is too large whatever its rank is, so that the order of arrival
 // does not decide which rows are refused.
 func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
+	if err := k.checkKey(r.Key); err != nil {
+		return nil, err
+	}
+
 	k.ctx.Frame.Load(r)
 	start := len(dst)
 	for i, p := range k.programs {
@@ -61,11 +78,19 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 		return nil, fmt.Errorf("the row and the values that rank it have %d bytes, and the limit with ties is %d; "+
 			"remove fields", size, limit)
 	}
-	if size, limit := len(r.Value)+len(dst)-start, min(maxRowBytes, maxListBytes/k.n); size > limit {
+	if size, limit := len(r.Value)+len(dst)-start, k.rowLimit(); size > limit {
 		return nil, fmt.Errorf("the row and its values of by have %d bytes, and the limit for n: %d is %d; "+
 			"lower n, or remove fields with map", size, k.n, limit)
 	}
 	return dst, nil
+}
+
+// rowLimit returns the most bytes of a row. A packed list of one row is no larger than its record.
+func (k *ranking) rowLimit() int {
+	if k.tree == nil && k.n == 1 {
+		return maxListBytes
+	}
+	return min(maxRowBytes, maxListBytes/k.n)
 }
 
 // The first byte of a term. A descending term has all its bytes inverted, so nullTerm sorts after

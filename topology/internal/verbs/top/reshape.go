@@ -18,11 +18,35 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 }
 
 // Reshape implements keyed.Reshaper. The rows in the lists keep their ranks.
-func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	if s.Packed {
+		return s.reshapePacked(inputs[0])
+	}
 	return inputs[0].Records(false).Migration(func(e verb.Entry) ([]byte, error) {
 		if e.Table != rowsTable {
 			return e.Value, nil
 		}
 		return btree.RewriteValues(e.Value, inputs[0].AppendObject)
+	})
+}
+
+func (s *State) reshapePacked(in *keyed.Reshaping) verb.Migration {
+	from, to := codecOf(s.Input), codecOf(in.To)
+	convert := func(stored []byte) ([]byte, error) {
+		value, err := from.Unpack(nil, stored)
+		if err == nil {
+			value, err = in.Row(value)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return to.Pack(nil, value)
+	}
+
+	return in.Records(false).Migration(func(e verb.Entry) ([]byte, error) {
+		if e.Table != listsTable {
+			return e.Value, nil
+		}
+		return repack(e.Value, convert)
 	})
 }

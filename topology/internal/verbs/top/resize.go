@@ -13,11 +13,11 @@ import (
 
 // CompareArgument reports whether the state continues when the argument at path changes, and how.
 // Only n may change, and only over a stream: a table would keep the stored lists of its quiet keys.
-// A reader of top.output: changes would keep the former positions.
+// A reader of top.output: changes or rows would keep the former positions.
 func (s *State) CompareArgument(path, was, is string) (c verb.Comparison, ok bool) {
 	before, badBefore := strconv.Atoi(was)
 	now, badNow := strconv.Atoi(is)
-	if path != name+".n" || s.Table || s.Changes || badBefore != nil || badNow != nil {
+	if path != name+".n" || s.Table || s.Changes || s.Rows || badBefore != nil || badNow != nil {
 		return c, false
 	}
 	c.Notes = []string{fmt.Sprintf("top.n was %d and is now %d, from the next result of each key on", before, now)}

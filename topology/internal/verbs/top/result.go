@@ -11,7 +11,7 @@ import (
 )
 
 // The values of top.output.
-const listOutput, changesOutput = "list", "changes"
+const listOutput, changesOutput, rowsOutput = "list", "changes", "rows"
 
 // The columns of the results. The last two are those of changesOutput.
 const (
@@ -25,6 +25,23 @@ type listing struct {
 	text []byte
 	// ends has the offset after each row.
 	ends []int
+	// keys and keyEnds are the same for the keys of the rows in their tree. Only slots need them.
+	keys    []byte
+	keyEnds []int
+	slots   slotting
+}
+
+func (l *listing) reset() {
+	l.text, l.ends = l.text[:0], l.ends[:0]
+	l.keys, l.keyEnds = l.keys[:0], l.keyEnds[:0]
+	l.slots.reset()
+}
+
+func (l *listing) key(i int) []byte {
+	if i == 0 {
+		return l.keys[:l.keyEnds[0]]
+	}
+	return l.keys[l.keyEnds[i-1]:l.keyEnds[i]]
 }
 
 // row returns the text of row i, or nil beyond the end.
@@ -40,7 +57,8 @@ func (l *listing) row(i int) []byte {
 
 // beginList starts the next result. The list so far becomes the previous one.
 func (k *ranking) beginList() {
-	k.list, k.previous = listing{k.previous.text[:0], k.previous.ends[:0]}, k.list
+	k.list, k.previous = k.previous, k.list
+	k.list.reset()
 	k.restart()
 }
 
@@ -60,6 +78,10 @@ func (k *ranking) addToList(key, text []byte) bool {
 		k.list.text = k.appendWithPlace(k.list.text, text)
 	}
 	k.list.ends = append(k.list.ends, len(k.list.text))
+	if k.keepsSlots {
+		k.list.keys = append(k.list.keys, key...)
+		k.list.keyEnds = append(k.list.keyEnds, len(k.list.keys))
+	}
 	return true
 }
 
@@ -104,6 +126,8 @@ func (k *ranking) publish(c *keyed.Call, r *record.Record, emit func(value []byt
 		}
 	}
 	switch {
+	case k.asRows:
+		return step.Fatal(k.publishRows(c, emit))
 	case k.changes:
 		return k.publishChanges(c, emit)
 	case k.rows == 0:

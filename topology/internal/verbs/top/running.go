@@ -56,7 +56,7 @@ func (h *running) apply(c *keyed.Call, r *record.Record) error {
 
 // enterLong offers a row that qualifies to any list. It reports whether the row is in the next result.
 func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error) {
-	if h.changes {
+	if h.diffs() {
 		if _, err := h.readList(p); err != nil {
 			return false, err
 		}
@@ -78,13 +78,33 @@ func (h *running) readList(p *window.Pane) (listed bool, err error) {
 	return listed, err
 }
 
-// forget removes the list of the key.
-func (h *running) forget(c *keyed.Call) error {
-	if err := h.Drop(&window.Pane{Group: c.Group, Key: c.Key}, nil); err != nil {
+func (h *running) expire(c *keyed.Call) error {
+	p := &window.Pane{Group: c.Group, Key: c.Key}
+	if h.final {
+		if _, err := h.readList(p); err != nil {
+			return err
+		}
+		if err := h.publishFinal(c); err != nil {
+			return err
+		}
+	}
+
+	if err := h.Drop(p, nil); err != nil {
+		return err
+	}
+	if err := h.forgetSlots(c); err != nil {
 		return err
 	}
 	return h.cells.Delete(c.Group, c.Key)
 }
 
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*running) Timer(*keyed.Call, []byte) error { return errCorrupt }
+// Timer implements keyed.Handler for renumberTag.
+func (h *running) Timer(c *keyed.Call, _ []byte) error {
+	if !h.several {
+		return errCorrupt
+	}
+	if _, err := h.readList(&window.Pane{Group: c.Group, Key: c.Key}); err != nil {
+		return err
+	}
+	return h.renumber(c)
+}

@@ -2,11 +2,16 @@ package top
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -17,6 +22,8 @@ type settings struct {
 	placeField []byte
 	// changes is true for top.output: changes.
 	changes bool
+	// asRows, several, keepsSlots and latest are Rows, Several, Slots and Latest of State.
+	asRows, several, keepsSlots, latest bool
 	// until is nil without top.until.
 	until *verb.Expression
 	ttl   expiry.TTL
@@ -28,6 +35,11 @@ type settings struct {
 type term struct {
 	expression verb.Expression
 	descending bool
+}
+
+func (t term) readsOffset() bool {
+	p, compiled := t.expression.(*expression.Program)
+	return compiled && slices.Contains(p.Names(), "offset")
 }
 
 func compileTerm(c *verb.Compiler, a verb.Arg) term {
@@ -65,7 +77,37 @@ func compileSettings(c *verb.Compiler) (s settings) {
 	s.ttl = expiry.Compile(c)
 	s.final = expiry.Final(c, s.ttl.Expires()) || s.ttl.Expires() && c.In.Table && !s.changes
 	s.checkCombinations(c)
+	s.compileRows(c)
 	return s
+}
+
+// diffs reports whether the results depend on the previous list.
+func (s *settings) diffs() bool { return s.changes || s.several }
+
+// compileRows reads top.output: rows, and the keys that need it.
+func (s *settings) compileRows(c *verb.Compiler) {
+	arg := c.Args.Get(name)
+	output, rowKey, place := arg.Get("output"), arg.Get(rowKeyOption), arg.Get("place_as")
+	s.asRows = output.Text == rowsOutput
+	s.several = s.asRows && (s.n > 1 || s.shared)
+	s.keepsSlots = s.several && rowKey.Text != positionKeys
+	s.latest = s.asRows && arg.Get(latestKey).Given()
+
+	switch {
+	case rowKey.Given() && !s.several:
+		c.Errorf(rowKey, "needs output: rows, and a list that can have several rows")
+	case !s.asRows:
+	case c.In.Format != format.Row:
+		c.Errorf(output, "rows needs an input with named fields; put a map before this operator")
+	case s.until != nil || c.Args.Get(window.Option).Given():
+		c.Errorf(output, "a list that closes is emitted once; remove output, and split the list with flat_map")
+	case s.several && scalar.Storage(c.In.Types.Key) != row.Any:
+		c.Errorf(output, "%v", errKeyIsNoList)
+	case s.latest && (s.several || place.Given() || c.In.Table):
+		c.Errorf(arg.Get(latestKey), "with output: rows, it needs a stream, n: 1, and neither ties nor place_as")
+	case place.Given() && c.In.Fields.Index(place.Text) >= 0:
+		c.Errorf(place, "the input already has the field %s; choose another name", place.Text)
+	}
 }
 
 func (s *settings) checkCombinations(c *verb.Compiler) {

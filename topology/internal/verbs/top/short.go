@@ -36,7 +36,7 @@ func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, er
 	default:
 		clear(cutoff[copy(cutoff, last):])
 	}
-	if h.changes {
+	if h.diffs() {
 		h.listShort()
 	}
 	if h.text, err = h.values.AppendJSON(h.text[:0], h.value); err == nil {

@@ -22,8 +22,11 @@ type retracting struct {
 	key, text []byte
 	// rankSize is the length of the rank with which key begins.
 	rankSize int
-	// first is the least key that the current change has touched.
+	// first is the least key that the current change has touched, apart from those beyond limit.
 	first, value []byte
+	// limit is the entry of the current list in limits.
+	limit  *limit
+	limits *limits
 	// finals has the trees of finalTable, and is nil without State.FinalRows.
 	finals *btree.Tree
 	keys   *expiry.Keys
@@ -35,7 +38,7 @@ func newRetracting(s *State, r *ranking) (verb.Operator, error) {
 		return nil, err
 	}
 
-	h := &retracting{ranking: r, keys: keys}
+	h := &retracting{ranking: r, keys: keys, limits: new(limits)}
 	if s.FinalRows {
 		table, err := r.ctx.Table(finalTable)
 		if err != nil {
@@ -92,16 +95,15 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 		return step.Fatal(err)
 	}
 
-	h.tree.SelectKey(c.Group, c.Key, nil)
+	h.selectList(c)
 	if change.IsFinal(r.Value) {
 		return step.Fatal(h.makeFinal(c, r, before))
 	}
 
 	h.first = h.first[:0]
-	if h.changes {
-		_, err = h.readList()
-	}
-	if err == nil && before != nil && h.read(r, before) == nil {
+	h.assigner.updated[0] = h.assigner.updated[0][:0]
+	if before != nil && h.read(r, before) == nil {
+		h.assigner.updated[0] = append(h.assigner.updated[0], h.key...)
 		err = h.retract(c, before)
 	}
 	if err == nil && after != nil {
@@ -113,7 +115,13 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	if below, err := h.readList(); err != nil || below {
 		return err
 	}
+	h.assigner.updated[1] = h.key
 	return h.publish(c, r, c.Pass)
+}
+
+func (h *retracting) selectList(c *keyed.Call) {
+	h.tree.SelectKey(c.Group, c.Key, nil)
+	h.limit = h.limits.of(c.Key)
 }
 
 // insert adds a new row, or applies on_error to it.
@@ -180,10 +188,24 @@ func (h *retracting) identify(value []byte) (err error) {
 
 // count changes the number of rows that equal the current row.
 func (h *retracting) count(delta int64) error {
-	if len(h.first) == 0 || bytes.Compare(h.key, h.first) < 0 {
-		h.first = append(h.first[:0], h.key...)
+	if err := h.touch(); err != nil {
+		return err
 	}
 	_, err := h.add(h.tree, delta)
+	return err
+}
+
+// touch notes that the current row may change the list. It reads the previous list before the first such row.
+func (h *retracting) touch() (err error) {
+	if h.limit.excludes(h.key) {
+		return nil
+	}
+	if len(h.first) == 0 && h.diffs() {
+		_, err = h.readList()
+	}
+	if !h.limit.excludes(h.key) && (len(h.first) == 0 || bytes.Compare(h.key, h.first) < 0) {
+		h.first = append(h.first[:0], h.key...)
+	}
 	return err
 }
 
@@ -208,13 +230,17 @@ func (h *retracting) add(tree *btree.Tree, delta int64) (found bool, err error) 
 // readList lists the best rows, and reports whether the current change is below all of them.
 func (h *retracting) readList() (below bool, err error) {
 	h.beginList()
+	h.limit.forget()
 	err = h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		count, text, err := readCounted(e.Value)
 		for count > 0 && h.addToList(e.Key, text) {
 			count--
 		}
 		full := count > 0 || !h.shared && h.rows == h.n
-		below = full && bytes.Compare(e.Key, h.first) < 0
+		if full {
+			below = bytes.Compare(e.Key, h.first) < 0
+			h.limit.set(e.Key)
+		}
 		return !full, err
 	})
 	return below, err

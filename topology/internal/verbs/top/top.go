@@ -3,9 +3,12 @@ package top
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -47,10 +50,17 @@ func Verb() verb.Verb {
 				},
 				{Name: "place_as", Doc: "Name of a new field for the place of each row that is an object."},
 				{
-					Name: "output", Enum: []string{listOutput, changesOutput},
+					Name: "output", Enum: []string{listOutput, changesOutput, rowsOutput},
 					Doc: "What a change emits: the whole list (the default), " +
 						"or with changes a stream of records with position and element, one for each position that " +
-						"differs. The element of a position that is no longer filled is null.",
+						"differs. The element of a position that is no longer filled is null. " +
+						"With rows, each changed row is a record with the fields of the input, or a tombstone. " +
+						"If a list can have several rows, the key must be a list, and each row adds a number to it.",
+				},
+				{
+					Name: rowKeyOption, Enum: []string{slotKeys, positionKeys}, Changeable: true,
+					Doc: "The number that output: rows adds to the key. With slot (the default), a row keeps its " +
+						"number while it is in the list. With position, the number is its position from 1.",
 				},
 				{
 					Name: "until", Doc: "Expression for the event time, in epoch milliseconds, at which the list " +
@@ -62,7 +72,7 @@ func Verb() verb.Verb {
 		Options: []verb.Property{
 			window.Property(), ordering.Property(), expiry.Property(), expiry.FinalProperty(), expiry.DeadlineProperty(),
 		},
-		Roles:      verb.Roles{name + ".latest": verb.RoleNone},
+		Roles:      verb.Roles{name + ".latest": verb.RoleNone, name + "." + rowKeyOption: verb.RoleTiming},
 		Compile:    compileWithLatest,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },
@@ -75,7 +85,7 @@ func Verb() verb.Verb {
 // maps the rank of a row (see ranking.appendRank), its due time, its origin and a sequence number to
 // the row as JSON. Each tree has a cell; see cellSize. Over a table, a tree maps the rank and
 // appendIdentity of a row to the number of such rows (uvarint) and the row; see also rejectedTree.
-// An operator that keeps the table of its results has no trees; see keeper.
+// With Packed, there are no trees; see packed_list.go.
 type State struct {
 	Form   int             `json:"form"`
 	Window *window.Options `json:"window,omitempty"`
@@ -89,6 +99,25 @@ type State struct {
 	Changes bool `json:"changes,omitempty"`
 	// FinalRows is true if rows of the input can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
+	// Rows is true for top.output: rows, which the other fields need. Several is true if a list can have
+	// more than one row, and Slots if those keep their keys; see slots.go.
+	Rows    bool `json:"rows,omitempty"`
+	Several bool `json:"several,omitempty"`
+	Slots   bool `json:"slots,omitempty"`
+	// Packed is true if each list is one entry.
+	Packed bool `json:"packed,omitempty"`
+	// Latest is true if each record of a stream replaces the row of its key.
+	Latest bool `json:"latest,omitempty"`
+	// ByOffset is true if top.by reads the offset, as it does for the last row by time.
+	ByOffset bool `json:"by_offset,omitempty"`
+}
+
+// EmitRows makes s describe top.output: rows. ties is true if rows can share a place, and places if
+// the results have a column for it.
+func (s *State) EmitRows(n int, ties, places bool) {
+	s.Rows, s.Changes = true, false
+	s.Several = n > 1 || ties
+	s.Packed = !s.Table && !ties && !places && n <= maxPackedRows
 }
 
 const rowsTable, listsTable = "rows", "lists"
@@ -108,7 +137,7 @@ func (s *State) Sorting() (sorts, inStep bool) {
 	if s.Window != nil {
 		return s.Window.Ordered(), false
 	}
-	return s.Timed, true
+	return s.Timed, !s.Latest && !s.Several // those results get other times or keys
 }
 
 // Tables implements verb.State.
@@ -127,10 +156,15 @@ func (s *State) Tables() []verb.TableSpec {
 	case s.Window != nil:
 		rows.Render = s.Window.RenderByPane(s.renderRows)
 		return append(s.Window.Tables(s.Input, renderCell), rows)
+	case s.Packed:
+		tables[1] = verb.TableSpec{Name: listsTable, Unchecked: true, Render: s.renderPacked}
 	case !s.Table:
 		tables = append(tables, verb.TableSpec{Name: listsTable, Unchecked: true, Hidden: true})
 	case s.FinalRows:
 		tables = append(tables, verb.TableSpec{Name: finalTable, Keys: verb.CompositeKeys, Hidden: true})
+	}
+	if s.Several && !s.Packed {
+		tables = append(tables, verb.TableSpec{Name: slotsTable, Unchecked: true, Hidden: true})
 	}
 	if s.Table { // the description does not show top.latest
 		tables = append(tables, latest.SavedTables()...)
@@ -159,7 +193,31 @@ func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 			rows = append(rows, text)
 		}
 	}
-	return append(append(append(dst, `{"candidates":[`...), bytes.Join(rows, []byte{','})...), "]}"...), nil
+	return appendCandidates(dst, rows), nil
+}
+
+func appendCandidates(dst []byte, rows [][]byte) []byte {
+	return append(append(append(dst, `{"candidates":[`...), bytes.Join(rows, []byte{','})...), "]}"...)
+}
+
+// describeRows returns verb.Compiled.Does without top.row_key, which affects no stored row.
+func describeRows(all verb.Arg) string {
+	all.Items = slices.Clone(all.Items)
+	for i, a := range all.Items {
+		all.Items[i].Items = slices.DeleteFunc(slices.Clone(a.Items), func(a verb.Arg) bool { return a.Name == rowKeyOption })
+	}
+	return args.Describe(name, all)
+}
+
+// order returns the order in which a TTL needs the records.
+func (s *State) order() pace.Order {
+	switch {
+	case s.Table:
+		return pace.ByTime
+	case s.Latest:
+		return pace.ByArrival
+	}
+	return pace.ByLife
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
@@ -174,6 +232,11 @@ func compile(c *verb.Compiler) verb.Compiled {
 		state.Window, columns = &window.Options{Spec: window.Compile(c)}, append(window.Columns(), columns...)
 	case s.until != nil:
 		state.Window = &window.Options{Spec: window.Deadlines(c, c.Args.Get(name).Get("until"))}
+	case s.asRows:
+		state.EmitRows(s.n, s.shared, s.placeField != nil)
+		state.Slots, state.Latest = s.keepsSlots, s.latest
+		state.ByOffset = slices.ContainsFunc(s.terms, term.readsOffset)
+		columns = rowColumns(c)
 	case s.changes:
 		columns = []verb.Column{{Name: PositionColumn, Type: row.Int}, {Name: ElementColumn, Type: row.Any}}
 	}
@@ -183,24 +246,28 @@ func compile(c *verb.Compiler) verb.Compiled {
 	} else if state.Table {
 		ordering.RefuseForTable(c)
 	}
-	arrival := ordering.OnArrival(c)
-	order := pace.ByLife
-	if state.Table {
-		order = pace.ByTime
-	}
-	return verb.Compiled{
+	onDemand := s.asRows && ordering.OnDemand(c.Args.Items)
+	arrival := !onDemand && ordering.OnArrival(c)
+	compiled := verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: columns}, State: state, Time: s.ttl.TimeUse(),
 		ReportsLate: state.Closes(), Tables: verb.Changes, MakesTable: state.Table && !s.changes,
 		Arrival: arrival, Supersedes: true, MakesFinal: s.final,
-		Traits: verb.Traits{Label: "top-N", Results: verb.Rankings, Pace: s.ttl.Pace(order)},
+		Traits: verb.Traits{Label: "top-N", Results: verb.Rankings, Pace: s.ttl.Pace(state.order())},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			r, err := newRanking(ctx, s, state.Input)
+			r, err := newRanking(ctx, s, state)
 			if err != nil {
 				return nil, err
 			}
 			return state.operator(ctx, r, arrival)
 		},
 	}
+	compiled.Traits.Ranked = verb.Ranked{
+		Rows: s.asRows, Numbered: s.several, CanLend: state.Packed && !state.Expires, Latest: s.latest,
+	}
+	if s.several {
+		compiled.Does, compiled.KeyMeans = describeRows(c.Args), RowKeyMeans(cmp.Or(c.In.Made["key"], "key"))
+	}
+	return compiled
 }
 
 func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Operator, error) {
@@ -217,11 +284,10 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 		return nil, err
 	}
 	options := keyed.Options{Ordered: s.Timed && !arrival, Arrival: arrival}
-	if ctx.RowKeys != "" {
-		return keyed.New(ctx, options, newKeeper(s, r, cells))
+	var h streamHandler = &running{lists: lists{ranking: r}, cells: cells}
+	if s.Packed {
+		h = newKeeper(s, r, cells)
 	}
-
-	h := &running{lists: lists{ranking: r}, cells: cells}
 	if !s.Expires {
 		return keyed.New(ctx, options, h)
 	}
@@ -230,5 +296,5 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 		return nil, err
 	}
 	options.Estimates = r.ttl.Estimated()
-	return keyed.New(ctx, options, &expiring{running: h, keys: keys})
+	return keyed.New(ctx, options, &expiring{streamHandler: h, ranking: r, keys: keys})
 }

@@ -1,14 +1,11 @@
 package top
 
 import (
-	"encoding/json"
-	"fmt"
 	"reflect"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,35 +16,64 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	if !ok {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
-	same := *was
-	if !reflect.DeepEqual(was.Window, s.Window) { // other windows may lack form 2
-		same.Form = s.Form
-	}
-	same.Window, same.KeysState = s.Window, s.KeysState
-	same.FinalRows = was.FinalRows || s.FinalRows
 
-	switch {
-	case !reflect.DeepEqual(&same, s):
-		before, _ := json.Marshal(was) // nothing in a State can fail to be written
-		now, _ := json.Marshal(s)
-		c.Refusal = fmt.Sprintf("its state was described as %s and is now described as %s", before, now)
+	switch c.Refusal = s.difference(was); {
+	case c.Refusal != "":
 	case was.Expires:
 		c.Refusal = s.ExpiryRefusal(was.KeysState)
+	case s.startsTTL(was):
+		c.Notes = []string{"keys now have a TTL, which starts for all stored keys"}
 	case s.HasTTL():
 		c.Warnings = []string{"the TTL of an existing list begins with the next record of its key"}
+	}
+	if s.renumbers(was) {
+		c.Notes = append(c.Notes, "its rows get their positions as keys at the start")
 	}
 	return c
 }
 
-// expiring is running with ttl or final_at.
+// difference tells why the lists of was do not fit s, or returns "".
+func (s *State) difference(was *State) string {
+	switch {
+	case was.Table != s.Table:
+		return "its input has changed between a stream and a table"
+	case was.Timed != s.Timed:
+		return "its input has gained or lost event time"
+	case was.Input.String() != s.Input.String():
+		return "it stores " + was.Input.String() + ", and its input now has " + s.Input.String()
+	case was.FinalRows && !s.FinalRows:
+		return "the rows of its input no longer become final"
+	case was.Latest != s.Latest:
+		return "it has changed between the latest row and the best one"
+	case was.Changes != s.Changes, was.Rows != s.Rows, was.Several != s.Several, was.Packed != s.Packed:
+		return "its results have another form"
+	case was.Form != s.Form && reflect.DeepEqual(was.Window, s.Window): // other windows may lack form 2
+		return verb.UnknownFormat
+	}
+	return ""
+}
+
+// streamHandler is a handler for a stream without a window.
+type streamHandler interface {
+	keyed.Handler
+	step.Ahead
+	// Read ranks a row, and changes no state. apply then offers that row to its list.
+	Read(c *keyed.Call, r *record.Record) error
+	apply(c *keyed.Call, r *record.Record) error
+	// expire removes the list of the key. With final: true, the readers learn of that.
+	expire(c *keyed.Call) error
+}
+
+// expiring adds ttl or final_at to a streamHandler.
 type expiring struct {
-	*running
+	streamHandler
+	*ranking
 	keys *expiry.Keys
 }
 
 // Ahead implements step.Ahead.
 func (h *expiring) Ahead(records []record.Record) int {
-	return h.keys.Ahead(records[:h.running.Ahead(records)])
+	return h.keys.Ahead(records[:h.streamHandler.Ahead(records)])
 }
 
 // Record implements keyed.Handler.
@@ -56,6 +82,9 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 	if err := h.ttl.CheckTime(c); err != nil {
+		if h.asRows && !h.several { // as in an aggregate, a record without a time does not renew its key
+			return h.streamHandler.Record(c, r)
+		}
 		return err
 	}
 
@@ -87,23 +116,17 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 func (h *expiring) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) { return h.keys.ExpiresAt(c) }
 
 // Timer implements keyed.Handler.
-func (h *expiring) Timer(c *keyed.Call, _ []byte) error {
+func (h *expiring) Timer(c *keyed.Call, tag []byte) error {
+	switch string(tag) {
+	case renumberTag:
+		return h.streamHandler.Timer(c, tag)
+	case startTag:
+		return step.Fatal(h.keys.Start(c))
+	}
+
 	due, err := h.keys.Due(c)
 	if err == nil && due {
 		err = h.expire(c)
 	}
 	return step.Fatal(err)
-}
-
-// expire removes the list of the key. With final: true, the readers learn of that.
-func (h *expiring) expire(c *keyed.Call) error {
-	if h.final {
-		if _, err := h.readList(&window.Pane{Group: c.Group, Key: c.Key}); err != nil {
-			return err
-		}
-		if err := h.publishFinal(c); err != nil {
-			return err
-		}
-	}
-	return h.forget(c)
 }

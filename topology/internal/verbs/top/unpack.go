@@ -6,55 +6,61 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// unpacker is the stage.Unpacker for the entries of keeper.
-type unpacker struct {
-	codec *packed.Codec
-	// keys is empty for the entries of the top.
+// Unpacker turns packed lists into the entries of a stage Rows, or into trees. It belongs to one goroutine.
+type Unpacker struct {
+	unpack func(dst, packed []byte) ([]byte, error)
+	// keys is empty for trees.
 	keys   RowKeys
 	groups int
 }
 
-// UnpackLists implements stage.Keeper.
-func (s *State) UnpackLists() stage.Unpacker {
-	return &unpacker{codec: packed.NewCodec(s.Input.Writer().Schema(), false)}
+// UnpackRows returns the Unpacker for the table that borrows the rows of s.
+func (s *State) UnpackRows(groups int) *Unpacker {
+	u := &Unpacker{unpack: codecOf(s.Input).Unpack, keys: SameKeys, groups: groups}
+	if s.Several {
+		u.keys = PartsAndPosition
+	}
+	return u
 }
 
-// UnpackTable implements stage.Keeper.
-func (s *State) UnpackTable(rowKeys string, groups int) stage.Unpacker {
-	return &unpacker{codec: s.tableCodec(), keys: RowKeys(rowKeys), groups: groups}
+// UnpackKept returns an Unpacker for a top of release d4beb77 that has kept the table of its reader.
+// It makes that table, or with empty keys the trees of the top.
+func (s *State) UnpackKept(keys RowKeys, groups int) *Unpacker {
+	codec := packed.NewCodec(s.Input.Writer().Schema(), keys == SameKeys)
+	return &Unpacker{unpack: codec.AppendJSON, keys: keys, groups: groups}
 }
 
-// Tables implements stage.Unpacker.
-func (*unpacker) Tables() (lists, rows string) { return listsTable, rowsTable }
+// Tables returns the table with the lists, and the table that Rows makes of it.
+func (*Unpacker) Tables() (lists, rows string) { return listsTable, rowsTable }
 
-// ListOf implements stage.Unpacker.
-func (u *unpacker) ListOf(key []byte) []byte {
+// ListOf returns the key of the list from which the entries of a record key are made.
+func (u *Unpacker) ListOf(key []byte) []byte {
 	if u.keys == "" {
 		return key
 	}
 	return u.keys.listOf(key)
 }
 
-// Walk implements stage.Unpacker.
-func (u *unpacker) Walk(stored func(visit func(verb.Entry) error) error, visit func(verb.Entry) error) error {
-	if u.keys == "" {
-		if err := stored(func(e verb.Entry) error { return visit(withCell(e)) }); err != nil {
-			return err
-		}
+// Entries returns all unpacked entries, given the stored ones of the top.
+func (u *Unpacker) Entries(stored keyed.Entries) keyed.Entries {
+	return func(visit func(verb.Entry) error) error {
+		return stored(func(e verb.Entry) (err error) {
+			if u.keys == "" {
+				err = visit(withCell(e))
+			}
+			if err != nil || e.Table != listsTable {
+				return err
+			}
+			return u.Rows(e, visit)
+		})
 	}
-
-	return stored(func(e verb.Entry) error {
-		if e.Table != listsTable {
-			return nil
-		}
-		return u.Rows(e, visit)
-	})
 }
 
 // withCell replaces a list by its cell, and returns any other entry as it is. The cell has no cutoff,
@@ -69,45 +75,38 @@ func withCell(e verb.Entry) verb.Entry {
 	return e
 }
 
-// Rows implements stage.Unpacker.
-func (u *unpacker) Rows(list verb.Entry, visit func(verb.Entry) error) error {
-	rows, err := u.read(list.Value)
+// Rows visits the entries with the rows of one list.
+func (u *Unpacker) Rows(list verb.Entry, visit func(verb.Entry) error) error {
+	l, err := readPackedList(list.Value)
+	for i := 0; i < len(l.rows) && err == nil; i++ {
+		l.rows[i].row, err = u.unpack(nil, l.rows[i].row)
+	}
 	if err != nil {
 		return err
 	}
 	if u.keys == "" {
-		key, leaf := btree.SingleLeaf(list.Key, new(window.Pane).AppendName(nil), rows)
-		return visit(verb.Entry{Table: rowsTable, Group: list.Group, Key: key, Value: leaf})
+		return visit(asTree(list, l.rows))
 	}
 
-	prefix, err := u.keys.appendPrefix(nil, list.Key)
-	for i := 0; i < len(rows) && err == nil; i++ {
-		key := u.keys.complete(slices.Clip(prefix), i+1)
-		err = visit(stage.CopiedRow(record.GroupOf(key, u.groups), key, rows[i].Value))
+	for i, c := range l.rows {
+		key, err := u.keys.of(list.Key, l.slots.at(i))
+		if err != nil {
+			return err
+		}
+		if err := visit(stage.CopiedRow(record.GroupOf(key, u.groups), key, c.row)); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
-// read returns the rows of a list as a tree has them, best first.
-func (u *unpacker) read(list []byte) (rows []btree.Entry, err error) {
-	if len(list) == 0 {
-		return nil, errCorrupt
+// asTree returns the only node of a tree with unpacked rows.
+func asTree(list verb.Entry, rows []candidate) verb.Entry {
+	var entries []btree.Entry
+	for i, c := range rows {
+		key := binary.BigEndian.AppendUint64(btree.AppendTerminated(slices.Clone(c.rank), c.origin), uint64(i))
+		entries = append(entries, btree.Entry{Key: key, Value: c.row})
 	}
-
-	rows, rest := make([]btree.Entry, list[0]), list[1:]
-	for i := range slices.Backward(rows) {
-		var c candidate
-		if rest, err = c.read(rest); err != nil {
-			return nil, err
-		}
-		if rows[i].Value, err = u.codec.AppendJSON(nil, c.row); err != nil {
-			return nil, err
-		}
-		rows[i].Key = binary.BigEndian.AppendUint64(btree.AppendTerminated(slices.Clone(c.rank), c.origin), uint64(i))
-	}
-
-	if len(rest) > 0 {
-		return nil, errCorrupt
-	}
-	return rows, nil
+	key, leaf := btree.SingleLeaf(list.Key, new(window.Pane).AppendName(nil), entries)
+	return verb.Entry{Table: rowsTable, Group: list.Group, Key: key, Value: leaf}
 }

@@ -4,48 +4,53 @@ import (
 	"bytes"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
 // updateBytes is the memory of an update and of its share of openLists, without keys and values.
 const updateBytes = 64
 
-// update is a change of one position of a list, which the keeper has yet to emit.
+// update is a change of one slot of a list, which the keeper has yet to emit.
 type update struct {
 	// cause is nil once another update stands for this one.
-	cause    *record.Record
-	position int
+	cause *record.Record
+	slot  int
 	// before and after are indexes into openLists.rows. before may be none.
 	before, after int
-	// previous is the update of the same position with which this one is to be merged, or none.
+	// previous is the update of the same slot with which this one is to be merged, or none.
 	previous int
 }
 
-// addUpdates notes that a row takes the position first of l. The old row of each position is the new
-// row of the next. The result estimates the bytes of the updates and of their records.
+// addUpdates notes that a row takes the position first of l. The result estimates the bytes of the
+// updates and of their records.
 func (h *keeper) addUpdates(l *openList, cause *record.Record, row, first int) (size int) {
-	for position := first; position <= min(l.count+1, h.n); position++ {
-		before, previous := l.rowAt(position), none
-		if h.written != nil {
-			previous = l.noteUpdate(position, len(h.updates))
-		}
+	last := min(l.count+1, h.n)
+	if h.keepsSlots {
+		return h.addUpdate(l, update{cause, l.slots.insert(first-1, l.count, h.n), l.rowAt(last), row, none})
+	}
 
-		size += updateBytes
-		if previous == none {
-			size += len(l.key) + h.open.size(before) + h.open.size(row)
-		} else { // row takes the place of before in the merged update
-			size += max(h.open.size(row)-h.open.size(before), 0)
-		}
-		h.updates = append(h.updates, update{cause, position, before, row, previous})
+	for position := first; position <= last; position++ {
+		before := l.rowAt(position)
+		size += h.addUpdate(l, update{cause, position, before, row, none})
 		row = before
 	}
 	return size
 }
 
-// mergeUpdates joins the updates of each position. The last one that changes a written column stays,
+func (h *keeper) addUpdate(l *openList, u update) (size int) {
+	if h.written != nil {
+		u.previous = l.noteUpdate(u.slot, len(h.updates))
+	}
+	h.updates = append(h.updates, u)
+
+	if u.previous == none {
+		return updateBytes + len(l.key) + h.open.size(u.before) + h.open.size(u.after)
+	}
+	// In the merged update, after takes the place of before.
+	return updateBytes + max(h.open.size(u.after)-h.open.size(u.before), 0)
+}
+
+// mergeUpdates joins the updates of each slot. The last one that changes a written column stays,
 // because the sink takes the timestamp, the headers and the order of its records from that one.
 func (h *keeper) mergeUpdates() error {
 	for i := len(h.updates) - 1; i >= 0; i-- {
@@ -89,6 +94,11 @@ func (h *keeper) merge(u *update) error {
 
 // emitUpdates emits the updates as changes of the table.
 func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
+	emit := func(value []byte) { c.Emit(value, c.Time) }
+	if h.latest {
+		emit = c.Pass
+	}
+
 	formatted := none // the row in h.before
 	for i := range h.updates {
 		u := &h.updates[i]
@@ -98,43 +108,23 @@ func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 
 		if u.after == formatted {
 			h.before, h.after = h.after, h.before
-		} else if h.after, err = h.open.appendJSON(h.after[:0], u.after); err != nil {
+		} else if h.after, err = h.open.appendRow(h.after[:0], u.after); err != nil {
 			return err
 		}
 
 		var before []byte
-		formatted = u.before
-		if u.before != none {
-			if h.before, err = h.open.appendJSON(h.before[:0], u.before); err != nil {
+		formatted = none
+		if u.before != none && (h.several || h.ctx.OldRows) {
+			if h.before, err = h.open.appendRow(h.before[:0], u.before); err != nil {
 				return err
 			}
-			before = h.before
+			before, formatted = h.before, u.before
 		}
 
-		if err := h.emit(c, u, before, h.after); err != nil {
-			return err
+		if !h.several || !bytes.Equal(before, h.after) {
+			c.ReturnTo(u.cause)
+			h.writer.send(c, u.slot, before, h.after, emit)
 		}
 	}
-	return nil
-}
-
-func (h *keeper) emit(c *keyed.Call, u *update, before, after []byte) error {
-	if h.changes && bytes.Equal(before, after) {
-		return nil
-	}
-
-	c.ReturnTo(u.cause)
-	result := *u.cause
-	result.Timestamp = c.Time
-	if h.changes {
-		key, err := h.keys.rowKey(c.Key, u.position)
-		if err != nil {
-			return err
-		}
-		result.Key, result.Group = format.Copy(c.Batch, key), record.NoGroup
-	}
-
-	result.Value = change.Pack(c.Batch, before, after)
-	c.EmitTo(stage.ChangeSide, result)
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// An operator that stores its results anyway can send whole changes to the stage Rows, which then
-// stores nothing. If a later pipeline needs the rows here, the restore copies them from that operator.
+// A table with State.Borrowed stores no rows, because its operator has them and sends whole changes.
+// If a backfill or a later pipeline needs the rows here, the restore copies them from that operator.
 // Such a copy is ahead of the readers by the changes that were in flight to the stage.
 
 // ChangeSide is the record.Record.Side of a record for the stage Rows whose value is a change.
@@ -19,55 +19,38 @@ const ChangeSide = record.PartialSide - 1
 // copiedVersion is the version of a copied row that has had no change since.
 var copiedVersion = version{partition: -3, offset: -1}
 
-// NewRelay returns the operator of a stage Rows that gets only records with ChangeSide, on arrival.
-func NewRelay(ctx *verb.Context) (verb.Operator, error) {
-	return keyed.New(ctx, keyed.Options{Arrival: ctx.Timed}, relay{timed: ctx.Timed})
-}
-
-type relay struct {
-	pass
-	timed bool
-}
-
-// Record implements keyed.Handler. It emits what rows.Record would.
-func (h relay) Record(c *keyed.Call, r *record.Record) error {
-	if r.Side != ChangeSide {
-		return errCorrupt
+// Borrow tells the operator of a stage Rows that its state has Borrowed.
+func Borrow(stage verb.Operator) {
+	if o, ok := stage.(*rowsOperator); ok {
+		o.handler.borrowed = true
 	}
+}
 
+// applyBorrowed handles a change with ChangeSide. It removes a stored copy that no scan needs.
+func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	_, found, err := h.table.Get(c.Group, c.Key)
 	switch {
 	case err != nil, change.Same(before, after):
-	case h.timed && c.Time > r.Timestamp:
-		c.Emit(r.Value, c.Time)
-	default:
-		c.Pass(r.Value)
+		return err
+	case !found && h.scan == nil:
+		h.passChange(c, r, r.Value)
+		return nil
 	}
-	return err
-}
 
-// Keeper is the verb.State of an operator that may keep the rows of a stage Rows, in lists.
-type Keeper interface {
-	// CanKeepTable reports whether the operator can do so with its stored arguments.
-	CanKeepTable(args map[string]string) bool
-	// UnpackLists returns the Unpacker for the operator itself.
-	UnpackLists() Unpacker
-	// UnpackTable returns the Unpacker for the stage. rowKeys and groups are those of verb.Context.
-	UnpackTable(rowKeys string, groups int) Unpacker
-}
-
-// Unpacker turns the lists of a Keeper into the entries that one of the two steps would otherwise
-// have stored. Edits and reads of the state need only those. It belongs to one goroutine.
-type Unpacker interface {
-	// Tables returns the operator's table with the lists, and the step's table that Rows makes of it.
-	Tables() (lists, rows string)
-	// ListOf returns the key of the list from which the entries of a record key are made.
-	ListOf(key []byte) []byte
-	// Rows visits the entries with the rows of one list.
-	Rows(list verb.Entry, visit func(verb.Entry) error) error
-	// Walk visits all entries of the step in the order of their tables. stored does that for the
-	// stored entries of the operator.
-	Walk(stored func(visit func(verb.Entry) error) error, visit func(verb.Entry) error) error
+	s, err := h.load(c.Group, c.Key)
+	if err != nil {
+		return err
+	}
+	s.emitted, s.unscanned = before, s.unscanned && before != nil
+	r.Value, r.Side = after, 0
+	if err := h.apply(c, r, &s, true); err != nil || h.scan != nil {
+		return err
+	}
+	return h.table.Delete(c.Group, c.Key)
 }
 
 // CopiedRow returns the entry of the stage Rows for a row that an operator has kept in its place.
@@ -84,7 +67,7 @@ func (o *rowsOperator) Process(b *record.Batch) error {
 
 // ProcessPart implements topology.Parted.
 func (o *rowsOperator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
-	for i := range b.Records {
+	for i := 0; i < len(b.Records) && !o.handler.borrowed; i++ {
 		if r := &b.Records[i]; r.Side == ChangeSide {
 			if err := o.handler.rewind(r); err != nil {
 				return nil, err

@@ -1,12 +1,12 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/rankings"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Unpacker makes the entries of one table of a step from the lists that an operator has stored under the
-// optimizer's rule store_once. One goroutine uses it.
+// Unpacker makes the entries of one table of a step from the packed lists of a top. One goroutine
+// uses it.
 type Unpacker interface {
 	// Tables returns the operator's table with the lists, and the step's table that Rows makes of it.
 	Tables() (lists, rows string)
@@ -19,5 +19,9 @@ type Unpacker interface {
 // UnpackerOf returns the Unpacker of a step in a checkpoint with the given number of key groups, and the
 // operator that has the lists. It returns nil if the entries of the step need none.
 func UnpackerOf(stored *Blueprint, step string, groups int) (_ Unpacker, operator string, err error) {
-	return blueprint.Unpacker(stored, step, groups)
+	unpacker, operator, err := rankings.Unpacker(stored, step, groups)
+	if unpacker == nil {
+		return nil, "", err
+	}
+	return unpacker, operator, nil
 }

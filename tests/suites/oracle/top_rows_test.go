@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -13,6 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/oddinput"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // keptRanking is a top with the table of its rows. rowKey formats the group and the position.
@@ -21,6 +24,7 @@ type keptRanking struct {
 	key, tableKey, rowKey string
 }
 
+// keptRankings are those of the stored state.
 var keptRankings = []keptRanking{
 	{1, "g", "", "%[1]d"},
 	{3, "g", "[g, position]", "[%d,%d]"},
@@ -28,8 +32,8 @@ var keptRankings = []keptRanking{
 	{4, `sql("ROW(g::INT, name::STRING)")`, `sql("ROW(KEY(1)::INT, KEY(2)::STRING, position::INT)")`, `[%d,"k%[1]d",%d]`},
 }
 
-// operators returns best and ranks, which read the stream rows.
-func (k keptRanking) operators(by string) string {
+// inTwoSteps returns best and ranks, which read the stream rows.
+func (k keptRanking) inTwoSteps(by string) string {
 	output, table := "", `map: "top[0]"`
 	if k.tableKey != "" {
 		output, table = ", output: changes", fmt.Sprintf("key: %q, map: element", k.tableKey)
@@ -38,14 +42,29 @@ func (k keptRanking) operators(by string) string {
 		k.key, k.n, by, output, table)
 }
 
-// pipeline has an aggregate, which is right only if each change has the right old row.
-func (k keptRanking) pipeline() string {
+// inOneStep returns the same ranks as one operator.
+func (k keptRanking) inOneStep(by string) string {
+	key, rowKey := k.key, ""
+	if k.n > 1 {
+		rowKey = ", row_key: position"
+	}
+	if strings.HasPrefix(k.tableKey, "[") {
+		key = "[" + key + "]"
+	}
+	return fmt.Sprintf("  ranks: {from: rows, key: %q, table: true, top: {n: %d, by: [%s], output: rows%s}}\n",
+		key, k.n, by, rowKey)
+}
+
+func (k keptRanking) pipeline() string { return rankedPipeline(k.inOneStep("v desc")) }
+
+// rankedPipeline has an aggregate, which is right only if each change has the right old row.
+func rankedPipeline(ranks string) string {
 	return `
 sources:
   a: {topic: a, format: json, fields: {g: int, v: int, id: string}}
 operators:
   rows: {from: a, map: {v: v, id: id, g: g, name: '"k" + string(g)'}}
-` + k.operators("v desc") + `  shown: {from: ranks, map: {id: id, v: v}}
+` + ranks + `  shown: {from: ranks, map: {id: id, v: v}}
   counts: {from: ranks, key: v, aggregate: {n: count()}}
 sinks:
   out: {from: shown, topic: out}
@@ -85,7 +104,9 @@ func (k keptRanking) reference(events []event) (out, counts rows) {
 	return out, counts
 }
 
-func keepsTable(job *offline.Job) bool { return len(job.Shortcuts()) > 0 }
+func keepsTable(job *offline.Job) bool {
+	return strings.Contains(job.Plan().Blueprint().Text(), `"borrowed":true`)
+}
 
 // keptEdits are pairs of an old and a new text. An edit with the topic again writes the counts
 // there too.
@@ -96,9 +117,11 @@ var keptEdits = []struct {
 }{
 	{"nothing", true, nil},
 	{"another query", true, []string{"sinks:\n", "sinks:\n  copy: {from: rows, topic: copy}\n"}},
-	{"rules off", false, []string{"sources:", "optimizer: {rules: false}\nsources:"}},
-	{"a reader of the top", false, []string{"sinks:\n", "sinks:\n  lists: {from: best, topic: lists}\n"}},
-	{"a reader of the table", false, []string{
+	{"rules off", true, []string{"sources:", "optimizer: {rules: false}\nsources:"}},
+	{"a reader that needs dates", false, []string{
+		"sinks:\n", "  by_id: {from: ranks, key: id, last_row: true}\nsinks:\n  ids: {from: by_id, topic: ids}\n",
+	}},
+	{"a reader of the table", true, []string{
 		"sinks:\n", "  again: {from: ranks, key: v, aggregate: {n: count()}}\nsinks:\n  more: {from: again, topic: again}\n",
 	}},
 }
@@ -133,6 +156,9 @@ func TestATopKeepsItsTableThroughCrashesAndEdits(t *testing.T) {
 				k, events := keptRankings[random.IntN(len(keptRankings))], risingEvents(random)
 				pipeline := k.pipeline()
 				edited := strings.NewReplacer(edit.pairs...).Replace(pipeline)
+				if random.IntN(2) == 0 { // the edit also turns slots into positions
+					pipeline = strings.Replace(pipeline, "row_key: position", "row_key: slot", 1)
+				}
 				job := runUntilEdit(t, random, pipeline, events[:60])
 
 				o := job.Options()
@@ -157,7 +183,7 @@ func TestATopKeepsItsTableThroughCrashesAndEdits(t *testing.T) {
 					expect(t, "the new counts", output(t, job, "again").last(), counts)
 				}
 				if keepsTable(job) != edit.stays {
-					t.Errorf("after the edit, the shortcuts are %q", job.Shortcuts())
+					t.Errorf("after the edit, the table borrows its rows: %t", !edit.stays)
 				}
 			})
 		})
@@ -166,12 +192,13 @@ func TestATopKeepsItsTableThroughCrashesAndEdits(t *testing.T) {
 
 // The copy of the rows is ahead of the readers by these changes.
 func TestChangesInFlightSurviveTheCopyOfATable(t *testing.T) {
-	k, edit := keptRankings[1], keptEdits[len(keptEdits)-1]
+	k, again := keptRankings[1], strings.NewReplacer(keptEdits[4].pairs...)
+	edited := []string{k.pipeline(), strings.NewReplacer(keptEdits[3].pairs...).Replace(k.pipeline())}
 	toTable := func(f offline.InFlight) bool {
 		return strings.Contains(strings.Join(f.Handle.Channels[0].Into, " "), "ranks.rows")
 	}
 
-	forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
 		for range 50 {
 			events := risingEvents(random)[:60]
 			job := runUntilEdit(t, random, k.pipeline(), events)
@@ -182,7 +209,7 @@ func TestChangesInFlightSurviveTheCopyOfATable(t *testing.T) {
 			}
 
 			o := job.Options()
-			o.Graph = compile(t, strings.NewReplacer(edit.pairs...).Replace(k.pipeline()))
+			o.Graph = compile(t, again.Replace(edited[random.IntN(len(edited))]))
 			must(t, job.Restart(o))
 			must(t, job.Commit(t.Context()))
 
@@ -196,16 +223,16 @@ func TestChangesInFlightSurviveTheCopyOfATable(t *testing.T) {
 	})
 }
 
-// oddRun runs each version of a pipeline on further documents. It returns all records and counters, the
-// size of the first version's state, and whether that version has kept a table.
-func oddRun(t *testing.T, seed uint64, twice bool, versions ...string) (trace rows, size int, kept bool) {
+// oddRun runs each version of a pipeline on further documents. It returns all records, and the size of
+// the first version's state.
+func oddRun(t *testing.T, seed uint64, versions ...string) (trace rows, size int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 0))
-	o := offline.Options{Graph: compile(t, versions[0]), Start: wallClock, FirstForms: twice, AcceptNulls: true}
+	o := offline.Options{Graph: compile(t, versions[0]), Start: wallClock, AcceptNulls: true}
 	job, err := offline.Start(o)
 	must(t, err)
 
-	trace, kept = rows{}, keepsTable(job)
+	trace = rows{}
 	for n, version := range versions {
 		o.Graph = compile(t, version)
 		must(t, job.Restart(o))
@@ -217,20 +244,17 @@ func oddRun(t *testing.T, seed uint64, twice bool, versions ...string) (trace ro
 		}
 		must(t, job.Commit(t.Context()))
 
-		for i, step := range job.Plan().Steps {
-			trace.add("step "+step.Name, job.Stats(0).Steps[i].RecordsOut.Load())
-		}
 		if n == 0 {
 			size = stateSize(job)
 		}
 	}
 
-	for _, topic := range []string{"out", "dead", "lists"} {
+	for _, topic := range []string{"out", "dead"} {
 		for key, records := range wholeRecords(job, topic, true) {
 			trace[topic+" "+key] = records
 		}
 	}
-	return trace, size, kept
+	return trace, size
 }
 
 func stateSize(job *offline.Job) (size int) {
@@ -242,7 +266,7 @@ func stateSize(job *offline.Job) (size int) {
 	return size
 }
 
-func TestAKeptTableHasTheSameBytes(t *testing.T) {
+func TestRankedRowsEqualTheElementsOfTheList(t *testing.T) {
 	const pipeline = `
 sources:
   in: {topic: in, format: json, on_error: dead_letter, dead_letter: dead%s}
@@ -266,20 +290,23 @@ sinks:
 		g := oddShapes{random}
 		for _, k := range slices.Concat(rankings, rankings[:1], rankings[:1]) {
 			time := g.pick("", ", time: {disorder: 5ms, idle: never, order: on_demand}")
-			first := fmt.Sprintf(pipeline, time, oddCopies(), k.operators(g.pick("m desc", "timestamp desc", "e, t desc")))
-			reshaped := first
-			if k.tableKey == "" { // otherwise a further column counts as a change of the table's key
-				reshaped = strings.Replace(first, "all: value", "all: value, added: 1", 1)
+			by, seed := g.pick("m desc", "timestamp desc", "e, t desc"), random.Uint64()
+			run := func(ranks string) (rows, int) {
+				first := fmt.Sprintf(pipeline, time, oddCopies(), ranks)
+				t.Log(first)
+				if k.tableKey != "" { // in two steps, a further column counts as a change of the table's key
+					return oddRun(t, seed, first, first)
+				}
+				return oddRun(t, seed, first, strings.Replace(first, "all: value", "all: value, added: 1", 1))
 			}
-			listed := strings.Replace(reshaped, "n: 1,", "n: 2,", 1) + "  lists: {from: best, topic: lists}\n"
-			t.Log(first)
 
-			seed := random.Uint64()
-			got, once, kept := oddRun(t, seed, false, first, reshaped, listed)
-			want, twice, _ := oddRun(t, seed, true, first, reshaped, listed)
-			expect(t, "with one copy", got, want)
-			if !kept || 2*once >= twice {
-				t.Fatalf("the state has %d bytes, and %d with two copies", once, twice)
+			// Unlike top[0], element leaves the text of a row as it is.
+			elements := strings.NewReplacer("top[0]", "element", "{n: 1,", "{output: changes, n: 1,").Replace(k.inTwoSteps(by))
+			got, once := run(strings.Replace(k.inOneStep(by), "ranks:", "best:", 1) + `  ranks: {from: best, filter: "true"}`)
+			want, twice := run(elements)
+			expect(t, "in one step", got, want)
+			if 2*once >= twice {
+				t.Fatalf("the state has %d bytes, and %d in two steps", once, twice)
 			}
 		}
 	})
@@ -290,18 +317,11 @@ func TestOtherTablesStoreTheirOwnRows(t *testing.T) {
 		ranking  int
 		was, now string
 	}{
-		{0, "top[0]", "top[0].v > 1 ? top[0] : nil"},
-		{0, "n: 1,", "n: 2,"},
-		{0, "n: 1,", "n: 1, ties: rank,"},
 		{0, "n: 1,", "n: 1, place_as: place,"},
 		{0, "top: {", "ttl: 1h, top: {"},
-		{0, "table: true", "table: true, key: g % 2"},
 		{0, "aggregate: {n: count()}", "last_row: true"},
 		{1, "n: 3,", "n: 101,"},
-		{1, "[g, position]", "[position, g]"},
-		{1, "[g, position]", "[g % 2, position]"},
-		{3, "KEY(1)::INT", "KEY(1)::STRING"},
-		{3, "KEY(2)::STRING, ", ""},
+		{1, "n: 3,", "n: 3, ties: rank,"},
 	} {
 		pipeline := strings.Replace(keptRankings[c.ranking].pipeline(), c.was, c.now, 1)
 		if keepsTable(start(t, pipeline, 1, nil)) {
@@ -310,58 +330,45 @@ func TestOtherTablesStoreTheirOwnRows(t *testing.T) {
 	}
 }
 
-func TestAStoredTableStaysWhereItIs(t *testing.T) {
-	k, events := keptRankings[1], risingEvents(rand.New(rand.NewPCG(1, 2)))
-	o := offline.Options{Graph: compile(t, k.pipeline()), Start: wallClock, FirstForms: true}
-	job, err := offline.Start(o)
-	must(t, err)
-	send(t, job, events...)
-	must(t, job.Commit(t.Context()))
-
-	o.FirstForms = false
-	must(t, job.Restart(o))
-	if keepsTable(job) {
-		t.Error("a top with stored trees keeps the table")
-	}
-}
-
-// The file stands for the state of users, so it is never rewritten. WEIR_WRITE_STATE names a
-// further one.
+// In the file, each top has kept the table of its reader, as in release d4beb77.
 func TestStoredListsContinue(t *testing.T) {
 	events := risingEvents(rand.New(rand.NewPCG(1, 2)))
 	var saved []offline.Saved
-	if path := os.Getenv("WEIR_WRITE_STATE"); path != "" {
-		for _, k := range keptRankings {
-			job := start(t, k.pipeline(), 1, nil)
-			send(t, job, events[:60]...)
-			must(t, job.Commit(t.Context()))
-			checkpoint, err := job.Save()
-			must(t, err)
-			saved = append(saved, checkpoint)
-		}
-
-		text, err := json.Marshal(saved)
-		must(t, err)
-		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
-	}
-
 	text, err := os.ReadFile("testdata/state-kept-tables-1.json")
 	must(t, err)
 	must(t, json.Unmarshal(text, &saved))
 	for i, k := range keptRankings {
-		job := start(t, k.pipeline(), 1, nil)
+		expectListsOfRows(t, saved[i])
+		pipeline := rankedPipeline(k.inTwoSteps("v desc"))
+		job := start(t, pipeline, 1, nil)
 		send(t, job, events...)
 		must(t, job.Restore(saved[i], job.Options()))
 		must(t, job.Commit(t.Context()))
-		if !keepsTable(job) {
-			t.Error("the stored lists were unpacked")
-		}
 
 		o := job.Options()
-		o.Graph = compile(t, k.pipeline()+"  all: {from: shown, topic: all}\n")
+		o.Graph = compile(t, pipeline+"  all: {from: shown, topic: all}\n")
 		must(t, job.Restart(o))
 		must(t, job.Commit(t.Context()))
 		want, _ := k.reference(events)
 		expect(t, "a new sink", output(t, job, "all").last(), want)
+	}
+}
+
+// expectListsOfRows checks that a read of the stored table finds the list of each row.
+func expectListsOfRows(t *testing.T, saved offline.Saved) {
+	stored, err := topology.ParseBlueprint([]byte(saved.Blueprint))
+	must(t, err)
+	unpacker, holder, err := topology.UnpackerOf(stored, "ranks.rows", saved.Groups)
+	if err != nil || len(saved.States[holder]) == 0 {
+		t.Fatalf("the rows are in %q: %v", holder, err)
+	}
+
+	for _, list := range saved.States[holder] {
+		must(t, unpacker.Rows(list, func(e verb.Entry) error {
+			if got := unpacker.ListOf(e.Key); !bytes.Equal(got, list.Key) {
+				t.Errorf("the row %s has the list %s, want %s", e.Key, got, list.Key)
+			}
+			return nil
+		}))
 	}
 }

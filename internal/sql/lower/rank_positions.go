@@ -1,0 +1,69 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
+
+// showsPositions reports whether a result can depend on the position of a row in the top-N r. If none
+// can, each row keeps its key while it is in the list.
+func (l *lowering) showsPositions(r *relation.Relation) bool {
+	p := positions{demand: l.demand, number: r.Rank.Number}
+	if r.Rank.Ties != "" { // the number is then a column
+		return p.shownBehind(r, nil)
+	}
+	return p.shownBehind(r, numberReads{p.number})
+}
+
+// positions follows the keys and the numbers of a top-N through WHERE and SELECT.
+type positions struct {
+	demand
+	number *expr.Expr
+}
+
+// numberReads has the expressions that read the number from a relation.
+type numberReads []*expr.Expr
+
+func (reads numberReads) has(e *expr.Expr) bool {
+	return slices.ContainsFunc(reads, func(read *expr.Expr) bool { return expr.SameText(e, read) })
+}
+
+func (reads numberReads) usedBy(e *expr.Expr) bool { return e.Contains(reads.has) }
+
+func (p positions) shownBehind(r *relation.Relation, reads numberReads) bool {
+	if out := p.outputs[r]; out != nil {
+		showsKeys := out.Target == nil || isOfPipeline(out.Target)
+		if showsKeys || reads != nil || (numberReads{p.number}).usedBy(out.Key) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.readers[r], func(reader *relation.Relation) bool { return p.shownBy(reader, reads) })
+}
+
+func (p positions) shownBy(r *relation.Relation, reads numberReads) bool {
+	switch q := r.Query; {
+	case r.Join != nil:
+		isNumber := func(c relation.Column) bool { return reads.usedBy(c.Read) }
+		takesKey := func(s *relation.Side) bool { return s.Key == nil && slices.ContainsFunc(s.Input.Columns, isNumber) }
+		return takesKey(r.Join.Left) || takesKey(r.Join.Right) || slices.ContainsFunc(r.Expressions(), reads.usedBy)
+	case q == nil:
+		return reads != nil
+	case q.Group != nil:
+		return slices.ContainsFunc(p.overInput(r, needed.All()), reads.usedBy)
+	case reads.usedBy(q.Where), reads.usedBy(q.Having):
+		return true
+	}
+
+	var copies numberReads
+	for _, c := range r.Columns {
+		if reads.has(c.Value) && c.Read != nil {
+			copies = append(copies, c.Read)
+		} else if reads.usedBy(c.Value) {
+			return true
+		}
+	}
+	return p.shownBehind(r, copies)
+}

@@ -1,0 +1,45 @@
+package blueprint
+
+import "slices"
+
+// RenameSteps applies renamed to each name of a step in b. Its operators, its sinks and its backfill
+// must not be shared with another blueprint.
+func RenameSteps(b *Blueprint, renamed func(step string) string) {
+	all := func(steps []string) (names []string) {
+		for _, step := range steps {
+			names = append(names, renamed(step))
+		}
+		return names
+	}
+
+	for i := range b.Operators {
+		o := &b.Operators[i]
+		o.Name, o.SameAs = renamed(o.Name), renamed(o.SameAs)
+		o.From, o.Mirrors = all(o.From), all(o.Mirrors)
+	}
+	for i := range b.Sinks {
+		b.Sinks[i].From = all(b.Sinks[i].From)
+	}
+	b.Backlogs = WithKeys(b.Backlogs, renamed)
+	b.Cutoffs = WithKeys(b.Cutoffs, renamed)
+	b.lacking = WithKeys(b.lacking, renamed)
+
+	if w := b.Backfill; w != nil {
+		w.Tables, w.Readers, w.Changed = all(w.Tables), slices.Compact(all(w.Readers)), all(w.Changed)
+		for i, s := range w.Sinks {
+			w.Sinks[i].From, w.Sinks[i].Within = renamed(s.From), renamed(s.Within)
+		}
+	}
+}
+
+// WithKeys returns a copy of a map by step in which the steps are renamed.
+func WithKeys[M ~map[string]V, V any](byStep M, renamed func(step string) string) M {
+	if byStep == nil {
+		return nil
+	}
+	copied := M{}
+	for step, value := range byStep {
+		copied[renamed(step)] = value
+	}
+	return copied
+}

@@ -1,0 +1,126 @@
+package migrate
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/rankings"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ranked tells how the stored entries of rankings reach the Converter of a transition.
+type ranked struct {
+	// before is the stored plan after conversion, which may be nil.
+	before     *blueprint.Blueprint
+	conversion *rankings.Conversion
+	// borrower is the stored step if it is a table that goes on borrowing its rows, and starts no scan.
+	// Any other borrowed table is read from its top.
+	borrower string
+	// was and is are set for a top whose lists need timers.
+	was, is rowRanker
+}
+
+// noteRankings completes the transitions of a comparison.
+func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Conversion, list []Transition) {
+	for i := range list {
+		t := &list[i]
+		t.ranked = ranked{before: before, conversion: conversion}
+		if t.Empty || t.From == "" {
+			continue
+		}
+
+		if conversion.Rewrites(t.From) {
+			t.note("its rows are converted from the layout of an earlier release")
+		}
+		switch scans := t.marking == stage.MarkRows || t.marking == stage.MarkKeys; {
+		case !rankings.Borrows(before, t.From):
+		case rankings.Borrows(now, t.To) && !scans:
+			t.ranked.borrower = t.From
+		default:
+			t.note("it gets its own copy of the rows in " + stepname.Owner(t.From))
+		}
+		was, is := topOf(before.Operator(t.From)), topOf(now.Operator(t.To))
+		if was != nil && is != nil && is.NeedsTimers(was) {
+			t.ranked.was, t.ranked.is = was, is
+		}
+	}
+}
+
+// rowRanker is the verb.State of a top.
+type rowRanker interface {
+	verb.State
+	dag.TimeNeutral
+	// EmitsRows reports whether the top has output: rows.
+	EmitsRows() bool
+	HasTTL() bool
+	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an aggregate.
+	EditsAsAggregate() bool
+	// NeedsTimers reports whether the entries that were stored as was continue only through WithTimers.
+	NeedsTimers(was verb.State) bool
+	WithTimers(was verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries
+}
+
+// topOf returns the state of o if that has top.output: rows, and otherwise nil. o may be nil.
+func topOf(o *blueprint.OperatorBlueprint) rowRanker {
+	if o == nil || o.StateKind != topKind {
+		return nil
+	}
+	state, _ := blueprint.StateOf(nil, o) // judge reports the error
+	if ranker, ok := state.(rowRanker); ok && ranker.EmitsRows() {
+		return ranker
+	}
+	return nil
+}
+
+// asCompared returns a stored plan with the steps that the result of Compare names.
+func asCompared(before *blueprint.Blueprint, list []Transition) *blueprint.Blueprint {
+	if len(list) == 0 || list[0].ranked.conversion == nil {
+		return before
+	}
+	return list[0].ranked.before
+}
+
+// InFlightToRankings returns the stored destinations of in-flight records after the conversion of rankings.
+func InFlightToRankings(list []Transition, destinations []string) []string {
+	if len(list) == 0 {
+		return destinations
+	}
+	return renameAll(destinations, list[0].ranked.conversion.Destination)
+}
+
+func (r *ranked) copies(step string) bool {
+	return r.before != nil && step != r.borrower && rankings.Borrows(r.before, step)
+}
+
+func (r *ranked) rewrites(step string) bool {
+	return r.is != nil || r.copies(step) || r.conversion.Rewrites(step)
+}
+
+// holders returns the steps of the checkpoint that have the entries of a stored step, the main one first.
+func (r *ranked) holders(step string) []string {
+	if r.copies(step) {
+		step = stepname.Owner(step)
+	}
+	return r.conversion.Holders(step)
+}
+
+// reading returns a Walk over the steps of r.before.
+func (r *ranked) reading(walk Walk, c *Converter) Walk {
+	stored := func(step string) keyed.Entries {
+		return func(visit func(verb.Entry) error) error { return walk(step, visit) }
+	}
+
+	return func(step string, visit func(verb.Entry) error) error {
+		entries := r.conversion.Entries(step, stored, c.from)
+		if r.copies(step) {
+			entries = rankings.Unpacked(r.before, step, r.conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
+		} else if r.is != nil {
+			entries = r.is.WithTimers(r.was, entries, c.from, c.taken)
+		}
+		return entries(visit)
+	}
+}

@@ -1,0 +1,148 @@
+package rankings
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// ranking is a top or an aggregate of a stored plan, with the map that has unwrapped its rows.
+type ranking struct {
+	// name is the operator with the state. unwrapper is empty if each reader has unwrapped its columns.
+	name, unwrapper string
+	// results describes the rows in the table of the ranking, and read the rows that its readers got.
+	results, read packed.FormerRows
+	// state is that of the new top.
+	state top.State
+	n     int
+	// last is nil if the operator is a top.
+	last *lastRow
+}
+
+const topVerb, topOutput = "top", "top.output"
+
+var objects = keyed.Values{Format: format.JSON.String()}
+
+func emitsRows(o blueprint.OperatorBlueprint) bool {
+	return o.StateKind == topVerb && o.StateArgs[topOutput] == "rows"
+}
+
+// replaced returns the rankings of stored that now no longer has in their old form. A file from an earlier
+// EXPLAIN has them all.
+func replaced(stored, now *blueprint.Blueprint) (found []*ranking) {
+	if !slices.ContainsFunc(now.Operators, emitsRows) {
+		return nil
+	}
+
+	for i := range stored.Operators {
+		was := &stored.Operators[i]
+		continues := func(is blueprint.OperatorBlueprint) bool {
+			return (is.Name == was.Name || is.Previously == was.Name) && is.StateVerb() == was.StateVerb() && !emitsRows(is)
+		}
+		r := cmp.Or(asTop(stored, was), asLastRow(stored, was))
+		if r != nil && !slices.ContainsFunc(now.Operators, continues) {
+			found = append(found, r)
+		}
+	}
+	return found
+}
+
+// readersOf returns the operators that read a stream.
+func readersOf(b *blueprint.Blueprint, stream string) (readers []*blueprint.OperatorBlueprint) {
+	for i := range b.Operators {
+		if o := &b.Operators[i]; slices.Contains(o.From, stream) && !stage.IsKind(o.StateKind) {
+			readers = append(readers, o)
+		}
+	}
+	return readers
+}
+
+// unwrapperOf returns the only reader of an operator if that is a map to the given expression, or "".
+func unwrapperOf(b *blueprint.Blueprint, operator, value string) string {
+	writes := func(s blueprint.SinkBlueprint) bool { return slices.Contains(s.From, operator) }
+	readers := readersOf(b, operator)
+	if len(readers) != 1 || len(readers[0].From) != 1 || readers[0].Does != "map "+value ||
+		slices.ContainsFunc(b.Sinks, writes) {
+		return ""
+	}
+	return readers[0].Name
+}
+
+// asTop returns nil unless o is a top without a window whose reader makes a record of each row.
+func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
+	r := &ranking{name: o.Name}
+	if o.StateKind != topVerb || json.Unmarshal(o.StateSpec, &r.state) != nil {
+		return nil
+	}
+	r.n, _ = strconv.Atoi(o.StateArgs["top.n"])
+	ties, place := cmp.Or(o.StateArgs["top.ties"], "row_number") != "row_number", o.StateArgs["top.place_as"]
+	s := &r.state
+	if s.Rows || s.Window != nil || s.Input.Columns == nil || s.Changes != (r.n > 1 || ties) || keepsLatest(o) {
+		return nil
+	}
+
+	s.EmitRows(r.n, ties, place != "")
+	r.read = packed.FormerRows{Form: packed.InObject, From: objects, To: s.Input}
+	if place != "" {
+		r.read.To.Columns = append(slices.Clip(s.Input.Columns), [2]string{place, row.Int.String()})
+	}
+	r.results = r.read
+
+	r.unwrapper = unwrapperOf(b, o.Name, "top[0]")
+	if s.Several {
+		r.unwrapper = unwrapperOf(b, o.Name, top.ElementColumn)
+	} else if b.Operator(o.Name+stepname.Rows) != nil {
+		r.results.Form, r.results.From = packed.InList, rowOf([2]string{top.ListColumn, row.Any.String()})
+	}
+	if r.unwrapper == "" || !terms.MatchString(o.StateArgs["top.by"]) || !r.hasRowKeys(b, o) {
+		return nil
+	}
+	return r
+}
+
+var latestName = regexp.MustCompile(`-upsert(_[0-9a-f]{8})?-top(-\d+)?$`)
+
+// keepsLatest reports whether SQL has written top.latest for o. Its description does not tell.
+func keepsLatest(o *blueprint.OperatorBlueprint) bool { return latestName.MatchString(o.Name) }
+
+// hasRowKeys reports whether the table of the unwrapper, if there is one, has the keys that the new top makes.
+func (r *ranking) hasRowKeys(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	table := b.Operator(r.unwrapper + stepname.Rows)
+	if table == nil {
+		return true
+	}
+	if !r.state.Several {
+		return table.Key == o.Key && table.KeyMeans == o.KeyMeans
+	}
+
+	list := steps.SQL(o.Key)
+	if list == nil || !list.Calls("ROW") {
+		return false
+	}
+	var parts []string
+	for i, value := range list.Args {
+		parts = append(parts, expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(i+1)).Text)
+	}
+	return table.Key == written("ROW("+strings.Join(append(parts, "position::BIGINT"), ", ")+")")
+}
+
+func rowOf(columns ...[2]string) keyed.Values {
+	return keyed.Values{Format: format.Row.String(), Columns: columns}
+}
+
+// written returns SQL as a pipeline file has it.
+func written(sql string) string { return "sql(" + strconv.Quote(sql) + ")" }

@@ -1,0 +1,86 @@
+package rankings
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// In release d4beb77, a top could keep the table of its reader in packed lists. If the pipeline still has
+// both operators, each gets its own entries.
+
+func isKept(o blueprint.OperatorBlueprint) bool { return o.KeptBy != "" }
+
+// keptTable returns the table that a top has kept, if step is that top or that table, and otherwise nil.
+func keptTable(b *blueprint.Blueprint, step string) *blueprint.OperatorBlueprint {
+	for i := range b.Operators {
+		if o := &b.Operators[i]; isKept(*o) && (o.Name == step || o.KeptBy == step) {
+			return o
+		}
+	}
+	return nil
+}
+
+func (c *Conversion) unpackKeptTables() {
+	for i := range c.plan.Operators {
+		table := &c.plan.Operators[i]
+		if !isKept(*table) {
+			continue
+		}
+
+		for _, step := range []string{table.KeptBy, table.Name} {
+			c.sources[step] = source{[]string{table.KeptBy}, func(stored []keyed.Entries, groups int) keyed.Entries {
+				return Unpacked(c.stored, step, stored[0], groups)
+			}}
+		}
+		table.KeptBy, table.RowKeys = "", ""
+	}
+}
+
+// Borrows reports whether a step of b is a table whose rows are in its top.
+func Borrows(b *blueprint.Blueprint, step string) bool {
+	var state stage.State
+	o := b.Operator(step)
+	return o != nil && o.StateKind == stage.Rows && json.Unmarshal(o.StateSpec, &state) == nil && state.Borrowed
+}
+
+// Unpacker returns what makes the entries of a step from the packed lists of the top called holder, in
+// a checkpoint with the given number of key groups. It returns nil for a step with its own entries.
+func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker, holder string, err error) {
+	kept, holder := keptTable(b, step), stepname.Owner(step)
+	if kept != nil {
+		holder = kept.KeptBy
+	} else if !Borrows(b, step) {
+		return nil, "", nil
+	}
+
+	stored, err := blueprint.StateOf(blueprint.VerbsOf(b), cmp.Or(b.Operator(holder), new(blueprint.OperatorBlueprint)))
+	switch state, isTop := stored.(*top.State); {
+	case err != nil:
+		return nil, "", err
+	case !isTop || len(state.Input.Columns) == 0:
+		return nil, "", fmt.Errorf("%s has the rows of %s in an unknown form: %w", holder, step, blueprint.ErrVersion)
+	case kept == nil:
+		return state.UnpackRows(groups), holder, nil
+	case step == holder:
+		return state.UnpackKept("", groups), holder, nil
+	default:
+		return state.UnpackKept(top.RowKeys(kept.RowKeys), groups), holder, nil
+	}
+}
+
+// Unpacked returns the entries of a step with an Unpacker, given those of its top.
+func Unpacked(b *blueprint.Blueprint, step string, lists keyed.Entries, groups int) keyed.Entries {
+	unpacker, _, err := Unpacker(b, step, groups)
+	if err != nil {
+		return func(func(verb.Entry) error) error { return err }
+	}
+	return unpacker.Entries(lists)
+}

@@ -1,0 +1,166 @@
+package rankings
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+)
+
+// lastRow is an aggregate with the last row of each key. By time, it has one field, which is
+// max(ROW_VERSION(time, offset, name, value, ...)). By arrival, it has last(ARRAY(column)) for each column.
+type lastRow struct {
+	layout *aggregate.Layout
+	// arguments has that of each field.
+	arguments []*expr.Expr
+	// nullsFirst is true if top.by begins with a term for the rows without a time.
+	nullsFirst bool
+}
+
+// positionsField orders the rows that UNNEST has made of one record.
+const positionsField = "positions$"
+
+// asLastRow returns nil unless o is such an aggregate.
+func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
+	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
+		return nil
+	}
+	r := &ranking{name: o.Name, n: 1, last: &lastRow{layout: o.State}}
+	r.results = packed.FormerRows{Form: packed.InArrays, From: rowOf(), To: columnsOf(b.Operator(o.From[0]))}
+	if r.results.To.Columns == nil {
+		return nil
+	}
+
+	for _, f := range o.State.Fields {
+		argument := steps.SQL(f.Argument)
+		switch {
+		case argument == nil:
+			return nil
+		case f.Function == "last" && argument.Calls("ARRAY") && len(argument.Args) == 1 && argument.Args[0].Name == f.Name:
+			r.results.Arrays++
+		case f.Function == "max" && argument.Calls("ROW_VERSION") && len(o.State.Fields) == 1:
+			r.results.Form, r.unwrapper = packed.InVersion, unwrapperOf(b, o.Name, written("VERSION_ROW("+f.Name+"::STRING)"))
+		default:
+			return nil
+		}
+		r.last.arguments = append(r.last.arguments, argument)
+		r.results.From.Columns = append(r.results.From.Columns, [2]string{f.Name, sqleval.Storage(argument.Type).String()})
+	}
+
+	r.read = r.results
+	if r.results.Form == packed.InArrays {
+		return r
+	}
+	if r.unwrapper == "" {
+		return nil
+	}
+	r.read.Form, r.read.From = packed.InObject, objects
+	return r
+}
+
+var mappedColumn = regexp.MustCompile(`(?s)(?:^map |, )(.+?): (` + sqlPattern + `)`)
+
+// columnsOf returns the columns of a map that SQL has written. It has none for any other operator, or nil.
+func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
+	if o == nil || mappedColumn.ReplaceAllString(o.Does, "") != "" {
+		return keyed.Values{}
+	}
+
+	values := rowOf()
+	for _, column := range mappedColumn.FindAllStringSubmatch(o.Does, -1) {
+		value := steps.SQL(column[2])
+		if value == nil {
+			return keyed.Values{}
+		}
+		values.Columns = append(values.Columns, [2]string{column[1], sqleval.Storage(value.Type).String()})
+	}
+	return values
+}
+
+// convertLastRow turns the aggregate and its stage Order into a top.
+func (c *Conversion) convertLastRow(r *ranking) {
+	order, layout := r.name+stepname.Order, r.last.layout
+	r.state = top.State{Form: 1, Input: r.results.To, Latest: r.results.Form == packed.InArrays}
+	r.state.KeysState = expiry.KeysState{Expires: layout.Life != nil, DeadlineState: layout.DeadlineState}
+	r.state.EmitRows(1, false, false)
+	if o := c.plan.Operator(order); o != nil {
+		var waiting stage.State
+		r.state.Timed = json.Unmarshal(o.StateSpec, &waiting) == nil && waiting.Timed
+	}
+
+	c.remove(order)
+	c.receivers[order] = r.name
+	if backlog, sorts := c.plan.Backlogs[order]; sorts {
+		c.plan.Backlogs[r.name] = backlog
+		delete(c.plan.Backlogs, order)
+	}
+	c.sources[r.name] = source{[]string{r.name, order}, r.lastRows}
+
+	o := c.plan.Operator(r.name)
+	by, options := written("1"), ", latest: true"
+	if !r.state.Latest {
+		by, options = r.byTime(c.now, o), ""
+	}
+	o.Does = "top n: 1, by: {" + by + "}" + options + ", output: rows" + timing(o)
+	o.State, o.StateKind = nil, topVerb
+	o.StateArgs = map[string]string{topVerb: "present", "top.n": "1", "top.by": by, dag.InputArg: r.state.Input.String()}
+}
+
+// byTime returns top.by for the aggregate o. That has ignored NULLS FIRST, so only now can tell of it.
+func (r *ranking) byTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
+	version := r.last.arguments[0].Args
+	by := written(version[0].Text) + " desc, " + written(version[1].Text) + " desc"
+	if r.last.hasPositions() {
+		by += ", " + written(version[3].Text) + " desc"
+	}
+
+	withNulls := written("("+version[0].Text+" IS NULL)") + " desc, " + by
+	r.last.nullsFirst = slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
+		return slices.Equal(is.From, o.From) && is.StateArgs["top.by"] == withNulls
+	})
+	if r.last.nullsFirst {
+		return withNulls
+	}
+	return by
+}
+
+func (l *lastRow) hasPositions() bool {
+	version := l.arguments[0].Args
+	return len(version) > 3 && version[2].Name == positionsField
+}
+
+var keptFor = regexp.MustCompile(`, kept for (\w+)(?:, [a-z ]+)*$`)
+
+// timing returns the end of the description of the top that replaces the aggregate o.
+func timing(o *blueprint.OperatorBlueprint) string {
+	var options []string
+	if ttl := keptFor.FindStringSubmatch(o.Does); ttl != nil {
+		options = append(options, "ttl: "+ttl[1])
+	}
+	if o.State.HasDeadline() {
+		options = append(options, o.State.DeadlineText())
+	} else if o.State.Final {
+		options = append(options, "final: true")
+	}
+	if strings.HasSuffix(o.Does, dag.OnArrivalSuffix) {
+		options = append(options, "order: arrival")
+	}
+
+	if options == nil {
+		return ""
+	}
+	return "; " + strings.Join(options, ", ")
+}

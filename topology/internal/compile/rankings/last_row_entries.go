@@ -1,0 +1,131 @@
+package rankings
+
+import (
+	"errors"
+	"strconv"
+
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+var errCorrupt = errors.New("the stored last row of a key is corrupt")
+
+// lastRows returns the entries of the top, given those of the aggregate and of its stage Order. The
+// queues of the two become one.
+func (r *ranking) lastRows(stored []keyed.Entries, groups int) keyed.Entries {
+	return func(visit func(verb.Entry) error) error {
+		w := newLastRowWriter(r, keyed.NewTimerWriter(groups, visit))
+		if err := stored[0](w.add); err != nil {
+			return err
+		}
+		if err := stored[1](w.out.Keep); err != nil {
+			return err
+		}
+		return w.out.Finish()
+	}
+}
+
+// lastRowWriter converts the entries of one aggregate.
+type lastRowWriter struct {
+	*ranking
+	out keyed.TimerWriter
+	// live leaves out the expired keys, and gives the others the layout current.
+	live    *aggregate.Migration
+	current aggregate.Layout
+	// wrapped makes a result of the aggregate, with the columns from. unwrap turns it into those of to.
+	wrapped  *packed.Objects
+	from, to row.Schema
+	unwrap   func([]byte) ([]byte, error)
+	packer   *top.Packer
+}
+
+func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
+	w := &lastRowWriter{
+		ranking: r, out: out, current: *r.last.layout, unwrap: r.results.Converter(), packer: r.state.NewPacker(false),
+		from: r.results.From.Writer().Schema(), to: r.results.To.Writer().Schema(),
+	}
+	w.current.Form = aggregate.LayoutOf(nil, false, nil).Form
+	w.live, w.wrapped = aggregate.NewMigration(r.last.layout, &w.current), packed.NewObjects(w.from)
+	return w
+}
+
+func (w *lastRowWriter) add(e verb.Entry) error {
+	if e.Table != aggregate.ValuesTable && !aggregate.OfKeyGroup(e.Table) {
+		return w.out.Keep(e)
+	}
+	entry, live, err := w.live.Value(e.Table, e.Group, e.Key, e.Value)
+	if err != nil || !live || e.Table != aggregate.ValuesTable {
+		return err
+	}
+
+	list, err := w.listOf(e, entry)
+	if err != nil {
+		return err
+	}
+	if err := w.out.Keep(list); err != nil || w.current.Life == nil {
+		return err
+	}
+
+	use := expiry.ReadUse(entry)
+	if !use.Dated() {
+		return nil
+	}
+	return expiry.RestoreKey(w.out, e, use.Last, use.Kept+w.current.Life.TTL.Milliseconds()-1)
+}
+
+// listOf returns the list for the key of e, whose accumulators are in entry.
+func (w *lastRowWriter) listOf(e verb.Entry, entry []byte) (verb.Entry, error) {
+	object, err := w.current.AppendJSON(nil, entry)
+	if err != nil {
+		return e, err
+	}
+	result, err := w.wrapped.AppendRow(nil, object)
+	if err != nil {
+		return e, err
+	}
+	value, err := w.unwrap(result)
+	if err != nil {
+		return e, err
+	}
+
+	var by []row.Value
+	if !w.state.Latest {
+		if by, err = w.rankOf(result, value); err != nil {
+			return e, err
+		}
+	}
+	return w.packer.LastRow(e, value, by)
+}
+
+// rankOf returns the values of top.by. Only the version has the offset, in its last 16 hexadecimal digits.
+func (w *lastRowWriter) rankOf(result, value []byte) (by []row.Value, err error) {
+	const digits, sign = 16, 1 << 63
+	version, _ := w.from.Get(result, 0) // unwrap has read it
+	offset, err := strconv.ParseUint(string(version.Text()[packed.VersionSize-digits:packed.VersionSize]), 16, 64)
+	if err != nil {
+		return nil, errCorrupt
+	}
+
+	at := w.column(value, w.last.arguments[0].Args[0].Name)
+	if w.last.nullsFirst {
+		by = append(by, row.OfBool(at.IsNull()))
+	}
+	by = append(by, at, row.OfInt(int64(offset^sign))) //nolint:gosec // ROW_VERSION has converted it
+	if w.last.hasPositions() {
+		by = append(by, w.column(value, positionsField))
+	}
+	return by, nil
+}
+
+// column returns a column of a row that unwrap has made, or null if it has none of that name.
+func (w *lastRowWriter) column(value []byte, name string) (v row.Value) {
+	if i := w.to.Index(name); i >= 0 {
+		v, _ = w.to.Get(value, i)
+	}
+	return v
+}

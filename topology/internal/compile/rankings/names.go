@@ -1,0 +1,72 @@
+package rankings
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+)
+
+// remove deletes a step, and leaves the references to it.
+func (c *Conversion) remove(step string) {
+	isStep := func(o blueprint.OperatorBlueprint) bool { return o.Name == step }
+	c.plan.Operators = slices.DeleteFunc(c.plan.Operators, isStep)
+	delete(c.sources, step)
+	delete(c.inputs, step)
+}
+
+// rename gives operators and their stages new names, all at once.
+func (c *Conversion) rename(names map[string]string) {
+	renamed := func(step string) string {
+		owner := stepname.Owner(step)
+		return cmp.Or(names[owner], owner) + step[len(owner):]
+	}
+
+	blueprint.RenameSteps(c.plan, renamed)
+	c.sources, c.inputs = blueprint.WithKeys(c.sources, renamed), blueprint.WithKeys(c.inputs, renamed)
+	for stored, step := range c.receivers {
+		c.receivers[stored] = renamed(step)
+	}
+}
+
+// numberedName matches the name that SQL gives a ranking. Further ones with that name get a number.
+var numberedName = regexp.MustCompile(`^(.*-)(top|last)(-\d+)?$`)
+
+// renameLastRows gives each last row by time the name that it has without a TTL, and numbers the rankings
+// of its query again. It returns the new names of found.
+func (c *Conversion) renameLastRows(found []*ranking) (converted []string) {
+	byTime, queries := map[string]bool{}, map[string]bool{}
+	for _, r := range found {
+		if parts := numberedName.FindStringSubmatch(r.name); parts != nil && r.results.Form == packed.InVersion {
+			byTime[r.name], queries[parts[1]] = true, true
+		}
+	}
+
+	names, counts := map[string]string{}, map[string]int{}
+	for _, o := range c.plan.Operators {
+		parts := numberedName.FindStringSubmatch(o.Name)
+		if parts == nil || !queries[parts[1]] {
+			continue
+		}
+
+		name := parts[1] + parts[2]
+		if byTime[o.Name] {
+			name = parts[1] + topVerb
+		}
+		counts[name]++
+		if counts[name] > 1 {
+			name += "-" + strconv.Itoa(counts[name])
+		}
+		names[o.Name] = name
+	}
+	c.rename(names)
+
+	for _, r := range found {
+		converted = append(converted, cmp.Or(names[r.name], r.name))
+	}
+	return converted
+}

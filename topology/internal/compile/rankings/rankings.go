@@ -1,0 +1,154 @@
+// Package rankings converts the steps into which the releases up to d4beb77 have lowered a top-N or
+// the last row of each key. It rewrites the stored plan as if the job had always run top.output: rows,
+// and makes the entries and the in-flight records fit that plan.
+//
+// A converted row keeps its key, because its slot starts as its position. The state downstream and the
+// keys in topics therefore stay valid. The package spells out the words of those releases.
+package rankings
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+)
+
+// Stored returns the entries of a step in a checkpoint.
+type Stored func(step string) keyed.Entries
+
+// source tells where a step of the converted plan gets its entries from.
+type source struct {
+	// steps are the stored steps. The first has most of the entries.
+	steps []string
+	// convert gets the entries of each, and the number of key groups. It is nil if only the name changes.
+	convert func(stored []keyed.Entries, groups int) keyed.Entries
+}
+
+// Conversion is a stored plan with converted rankings. The methods of a nil value change nothing.
+type Conversion struct {
+	stored, plan, now *blueprint.Blueprint
+	// sources has an element for each changed step of plan.
+	sources map[string]source
+	// receivers has, by stored step, the step of plan that gets its in-flight records.
+	receivers map[string]string
+	// inputs describes, by step of plan, the in-flight records that need a conversion.
+	inputs map[string]packed.FormerRows
+	// calls has, by step of the stored plan, the old and the new name of each renamed field of a call.
+	calls map[string][]string
+}
+
+// Convert returns stored without the rankings that now has replaced, and without kept tables.
+func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversion) {
+	found := replaced(stored, now)
+	if found == nil && !slices.ContainsFunc(stored.Operators, isKept) {
+		return stored, nil
+	}
+
+	c := newConversion(stored, now)
+	for _, r := range found {
+		c.convert(r)
+	}
+	c.unpackKeptTables()
+	c.adoptKeys(c.renameLastRows(found))
+	return c.plan, c
+}
+
+func newConversion(stored, now *blueprint.Blueprint) *Conversion {
+	plan := *stored
+	plan.Operators, plan.Sinks = copyOf(stored.Operators), copyOf(stored.Sinks)
+	plan.Backfill, plan.Backlogs = copyOf(stored.Backfill), maps.Clone(stored.Backlogs)
+
+	c := &Conversion{
+		stored: stored, plan: &plan, now: now, calls: map[string][]string{},
+		sources: map[string]source{}, receivers: map[string]string{}, inputs: map[string]packed.FormerRows{},
+	}
+	for _, o := range stored.Operators {
+		c.sources[o.Name], c.receivers[o.Name] = source{steps: []string{o.Name}}, o.Name
+	}
+	return c
+}
+
+// copyOf returns a deep copy of a part of a plan. It lacks the typed steps, which then follow from the prose.
+func copyOf[T any](part T) (copied T) {
+	_ = json.Unmarshal(jsonOf(part), &copied) // the type has written this text
+	return copied
+}
+
+func jsonOf(part any) []byte {
+	text, _ := json.Marshal(part) // the parts of a plan always marshal
+	return text
+}
+
+// sourceOf also serves a sorted copy, which is converted as its original is.
+func (c *Conversion) sourceOf(step string) source {
+	original := strings.TrimSuffix(step, stepname.Sorted)
+	if c == nil || c.sources[original].steps == nil {
+		return source{steps: []string{step}}
+	}
+
+	s := source{convert: c.sources[original].convert}
+	for _, name := range c.sources[original].steps {
+		s.steps = append(s.steps, name+step[len(original):])
+	}
+	return s
+}
+
+// rewrite makes the entries of a step pass through convert.
+func (c *Conversion) rewrite(step string, convert func(stored keyed.Entries) keyed.Entries) {
+	c.sources[step] = source{
+		steps:   c.sources[step].steps,
+		convert: func(stored []keyed.Entries, _ int) keyed.Entries { return convert(stored[0]) },
+	}
+}
+
+// Holders returns the stored steps from whose entries those of a step are made, the main one first.
+func (c *Conversion) Holders(step string) []string { return c.sourceOf(step).steps }
+
+// Rewrites reports whether the entries of a step differ from the stored ones.
+func (c *Conversion) Rewrites(step string) bool { return c.sourceOf(step).convert != nil }
+
+// Entries returns the entries of a step, in a checkpoint with the given number of key groups.
+func (c *Conversion) Entries(step string, stored Stored, groups int) keyed.Entries {
+	s := c.sourceOf(step)
+	var all []keyed.Entries
+	for _, name := range s.steps {
+		all = append(all, stored(name))
+	}
+	if s.convert == nil {
+		return all[0]
+	}
+	return s.convert(all, groups)
+}
+
+// Destination returns the name that a stored destination of in-flight records has in the converted plan.
+func (c *Conversion) Destination(stored string) string {
+	step := physical.StepOf(stored)
+	original := strings.TrimSuffix(step, stepname.Sorted)
+	if c == nil || c.plan.Operator(c.receivers[original]) == nil {
+		return stored
+	}
+
+	was, is := c.stored.Operator(original), c.plan.Operator(c.receivers[original])
+	takes := strings.TrimPrefix(stored, physical.StepPrefix+step)
+	if rest, keyed := strings.CutPrefix(takes, " by "+dag.KeyPhrase(was.Key, was.KeyMeans)); keyed {
+		takes = " by " + dag.KeyPhrase(is.Key, is.KeyMeans) + rest
+	}
+	name := physical.StepPrefix + is.Name + step[len(original):] + strings.NewReplacer(c.calls[original]...).Replace(takes)
+
+	rows, converts := c.inputs[is.Name]
+	if !converts {
+		return name
+	}
+	name = strings.ReplaceAll(name, physical.UnreadMark, "") // such a column is null in both forms
+	return physical.WithFormerRows(strings.Replace(name, taken(rows.From), taken(rows.To), 1), rows)
+}
+
+// taken describes values as a destination does.
+func taken(v keyed.Values) string { return " (" + strings.TrimPrefix(v.String(), "the fields ") + ")" }

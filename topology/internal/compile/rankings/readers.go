@@ -1,0 +1,185 @@
+package rankings
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+)
+
+// convertReaders converts the rows of a stream in the operators that store them or pass them on.
+func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
+	for _, o := range readersOf(c.plan, stream) {
+		c.convertInput(o, rows)
+
+		var successor *dag.OperatorNode
+		if g := blueprint.GraphOf(c.now); g != nil {
+			successor = g.Operator(o.Name)
+		}
+		switch {
+		case strings.HasPrefix(o.Does, "filter "):
+			c.convertReaders(o.Name, rows)
+		case successor != nil && successor.KeepsFields():
+			c.convertCall(o, withResults(rows, successor))
+		}
+	}
+}
+
+// convertInput converts the records that wait for an operator, or in its queue.
+func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
+	c.inputs[o.Name] = rows
+	_, described := o.StateArgs[dag.InputArg]
+	if described {
+		o.StateArgs[dag.InputArg] = rows.To.String()
+	}
+	backlog, sorts := c.plan.Backlogs[o.Name]
+	if sorts {
+		backlog.Values = rows.To
+		c.plan.Backlogs[o.Name] = backlog
+	}
+	if !described && !sorts {
+		return
+	}
+
+	c.rewrite(o.Name, func(stored keyed.Entries) keyed.Entries {
+		convert := rows.Converter()
+		buffered := keyed.Rewrite(func(r *record.Record) ([]byte, error) { return convert(r.Value) })
+		return stored.Migrated(buffered.Migration(nil))
+	})
+}
+
+// withResults adds the columns that the call of a function adds to its rows.
+func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRows {
+	for _, column := range keyed.ValuesOf(&call.Out).Columns {
+		if call.In.Fields.Index(column[0]) >= 0 {
+			continue
+		}
+		rows.To.Columns = append(slices.Clip(rows.To.Columns), column)
+		if rows.Form == packed.InArrays {
+			rows.From.Columns = append(slices.Clip(rows.From.Columns), column)
+		}
+	}
+	return rows
+}
+
+// convertCall converts the results of a call, which it stores if its input is a table.
+func (c *Conversion) convertCall(o *blueprint.OperatorBlueprint, results packed.FormerRows) {
+	c.convertReaders(o.Name, results)
+
+	if table := c.plan.Operator(o.Name + stepname.Rows); table != nil {
+		results.Changes = false
+		table.StateSpec = bytes.Replace(table.StateSpec, jsonOf(results.From), jsonOf(results.To), 1)
+		c.inputs[table.Name] = results
+		c.rewriteRows(table.Name, results)
+	}
+}
+
+// downstream returns the steps that the results of some operators reach.
+func (c *Conversion) downstream(operators ...string) (steps []*blueprint.OperatorBlueprint) {
+	reached := slices.Clone(operators)
+	for i := range c.plan.Operators { // in topological order
+		o := &c.plan.Operators[i]
+		if slices.ContainsFunc(o.From, func(name string) bool { return slices.Contains(reached, name) }) {
+			steps, reached = append(steps, o), append(reached, o.Name)
+		}
+	}
+	return steps
+}
+
+// unwrapColumns makes the readers of a last row by arrival read its columns without their arrays.
+func (c *Conversion) unwrapColumns(r *ranking) {
+	var reads []string
+	for _, array := range r.last.arguments {
+		column := array.Args[0]
+		reads = append(reads, quoted(expr.FirstItem(column).Text), quoted(column.Text))
+	}
+	c.replaceBehind(r.name, reads...)
+
+	for _, o := range c.downstream(r.name) {
+		c.renameCall(r.name, o)
+	}
+}
+
+// quoted returns SQL as the JSON of a plan has it.
+func quoted(sql string) string {
+	text := jsonOf(strconv.Quote(sql))
+	return string(text[len(`"\"`) : len(text)-len(`\""`)])
+}
+
+// replaceBehind replaces texts in the steps downstream of an operator. pairs is as for strings.NewReplacer.
+func (c *Conversion) replaceBehind(operator string, pairs ...string) {
+	replacer := strings.NewReplacer(pairs...)
+	for _, o := range c.downstream(operator) {
+		var replaced blueprint.OperatorBlueprint
+		if json.Unmarshal([]byte(replacer.Replace(string(jsonOf(o)))), &replaced) == nil {
+			*o = replaced
+		}
+	}
+}
+
+// renameCall follows the field of an unchanged call, whose name has a hash of its arguments.
+func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint) {
+	is := c.now.Operator(was.Name)
+	if is == nil {
+		return
+	}
+
+	old, field := callField.FindStringSubmatch(was.Does), callField.FindStringSubmatch(is.Does)
+	if old != nil && field != nil && strings.ReplaceAll(was.Does, old[1], field[1]) == is.Does {
+		c.replaceBehind(ranking, old[1], field[1])
+		for _, o := range c.downstream(ranking) {
+			c.calls[o.Name] = append(c.calls[o.Name], old[1], field[1])
+		}
+	}
+}
+
+var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
+
+// adoptKeys gives the steps behind the rankings the meanings of their keys in the new pipeline, if the same
+// steps compute those keys. The stored meanings quote the former steps.
+func (c *Conversion) adoptKeys(rankings []string) {
+	stored, current := released.Convert(c.plan, c.now)
+	known := map[[2]string]bool{}
+	var same func(was, is string) bool
+	same = func(was, is string) bool {
+		a, b, pair := stored.Operator(was), current.Operator(is), [2]string{was, is}
+		if a == nil || b == nil {
+			return a == b && was == is
+		}
+		if _, done := known[pair]; !done {
+			known[pair] = a.Key == b.Key && a.Step.SameResults(b.Step) &&
+				slices.EqualFunc(unfiltered(c.plan, a), unfiltered(c.now, b), same)
+		}
+		return known[pair]
+	}
+
+	for _, was := range c.downstream(rankings...) {
+		for i := range c.now.Operators {
+			is := &c.now.Operators[i]
+			if (is.Name == was.Name || is.Previously == was.Name) && was.Key == is.Key &&
+				slices.EqualFunc(unfiltered(c.plan, was), unfiltered(c.now, is), same) {
+				was.KeyMeans = is.KeyMeans
+			}
+		}
+	}
+}
+
+// unfiltered returns the inputs of o before their filters.
+func unfiltered(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (inputs []string) {
+	filters := func(o *blueprint.OperatorBlueprint) bool { return strings.HasPrefix(o.Does, "filter ") }
+	for _, name := range o.From {
+		inputs = append(inputs, blueprint.Skipping(b, []string{name}, filters)...)
+	}
+	return inputs
+}

@@ -1,0 +1,159 @@
+package rankings
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// convert replaces the steps of r by a top with its name.
+func (c *Conversion) convert(r *ranking) {
+	if r.last == nil {
+		c.convertTop(r)
+	} else {
+		c.convertLastRow(r)
+	}
+	o := c.plan.Operator(r.name)
+	r.state.ByOffset = strings.Contains(o.StateArgs["top.by"], "METADATA('offset')")
+	o.StateSpec, o.StateArgs[topOutput] = jsonOf(r.state), "rows"
+
+	if r.unwrapper == "" {
+		c.unwrapColumns(r)
+	} else {
+		c.removeUnwrapper(r)
+	}
+	if r.state.Several {
+		c.splitSequence(r)
+	}
+
+	table := c.plan.Operator(r.name + stepname.Rows)
+	if table != nil {
+		c.convertTable(r, table)
+	}
+	r.read.Changes = table != nil
+	c.convertReaders(r.name, r.read)
+}
+
+func (c *Conversion) convertTop(r *ranking) {
+	o := c.plan.Operator(r.name)
+	by := o.StateArgs["top.by"]
+	head, options, _ := strings.Cut(o.Does, "by: {"+by+"}")
+	if r.state.Several {
+		options = strings.Replace(options, "output: changes", "output: rows", 1)
+	} else {
+		options = ", output: rows" + options
+	}
+	o.Does = head + "by: {" + by + "}" + options
+	if !r.state.Packed {
+		return
+	}
+
+	packer := func() *top.Packer { return r.state.NewPacker(!r.state.Several) }
+	switch {
+	case keptTable(c.stored, r.name) == nil:
+		c.rewrite(r.name, func(stored keyed.Entries) keyed.Entries {
+			p := packer()
+			return p.Normalized(p.FromTrees(stored, r.n, directions(by)))
+		})
+	case packer().Normalizes():
+		c.rewrite(r.name, func(stored keyed.Entries) keyed.Entries { return packer().Normalized(stored) })
+	}
+}
+
+const sqlPattern = `sql\("(?:[^"\\]|\\.)*"\)`
+
+var (
+	term  = regexp.MustCompile(sqlPattern + `(?: asc| desc)?`)
+	terms = regexp.MustCompile(`^` + term.String() + `(?:, ` + term.String() + `)*$`)
+)
+
+// directions reports for each term of top.by whether it descends.
+func directions(by string) (descending []bool) {
+	for _, text := range term.FindAllString(by, -1) {
+		descending = append(descending, strings.HasSuffix(text, " desc"))
+	}
+	return descending
+}
+
+// removeUnwrapper gives the readers and the table of the unwrapper to the top.
+func (c *Conversion) removeUnwrapper(r *ranking) {
+	unwrapped, table := "rows, then "+c.plan.Operator(r.unwrapper).Does, r.name+stepname.Rows
+	positions := c.stored.Operator(r.unwrapper + stepname.Rows)
+	c.remove(r.unwrapper)
+	c.rename(map[string]string{r.unwrapper: r.name})
+
+	for _, o := range c.downstream(r.name) {
+		if did, reads := o.StateArgs[dag.TableArg]; reads && slices.Contains(o.Mirrors, table) {
+			o.StateArgs[dag.TableArg] = strings.ReplaceAll(did, unwrapped, "rows")
+		}
+		if r.state.Several && positions != nil && o.Key == positions.Key {
+			o.Key = dag.RecordKey
+		}
+	}
+}
+
+// splitSequence gives each row the last position that its list had in the stage Sequence.
+func (c *Conversion) splitSequence(r *ranking) {
+	sequence := c.plan.Operator(r.name + stepname.Sequence)
+	if sequence == nil {
+		return
+	}
+	sequence.Key, sequence.KeyMeans = dag.RecordKey, top.RowKeyMeans(sequence.KeyMeans)
+
+	convert := func(stored []keyed.Entries, groups int) keyed.Entries {
+		return func(visit func(verb.Entry) error) (err error) {
+			rows := r.n
+			if !r.state.Packed {
+				if rows, err = top.MostRows(stored[1]); err != nil {
+					return err
+				}
+			}
+			return stage.SplitSequence(stored[0], groups, func(list []byte) (keys [][]byte) {
+				for i := range max(rows, r.n) {
+					keys = append(keys, top.RowKey(list, i+1))
+				}
+				return keys
+			})(visit)
+		}
+	}
+	c.sources[sequence.Name] = source{[]string{sequence.Name, r.name}, convert}
+}
+
+func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint) {
+	var state stage.State
+	if json.Unmarshal(table.StateSpec, &state) != nil { // the comparison refuses it
+		return
+	}
+
+	state.Values, state.Borrowed = r.results.To, isKept(*table)
+	table.StateSpec, table.KeptBy, table.RowKeys = jsonOf(state), "", ""
+	if r.state.Table || state.Borrowed {
+		table.Mirrors = []string{r.name}
+	}
+	if r.state.Several {
+		table.KeyMeans = top.RowKeyMeans(c.plan.Operator(r.name).KeyMeans)
+	}
+
+	sent := r.results
+	sent.Changes = state.Borrowed
+	c.inputs[table.Name] = sent
+	if !state.Borrowed {
+		c.rewriteRows(table.Name, r.results)
+	}
+}
+
+func (c *Conversion) rewriteRows(table string, rows packed.FormerRows) {
+	c.rewrite(table, func(stored keyed.Entries) keyed.Entries {
+		return stored.Migrated(stage.RewriteRows(rows.Converter()))
+	})
+}

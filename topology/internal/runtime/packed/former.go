@@ -1,0 +1,108 @@
+package packed
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// RowForm is a way in which the former steps of a ranking have wrapped a row.
+type RowForm string
+
+// The forms.
+const (
+	// InObject is a JSON object.
+	InObject RowForm = "object"
+	// InList is a row with a list of one object.
+	InList RowForm = "list"
+	// InVersion is a row with one result of ROW_VERSION.
+	InVersion RowForm = "version"
+	// InArrays is a row whose first columns each have their value in an array.
+	InArrays RowForm = "arrays"
+)
+
+// VersionSize is the length of the text before the object in a result of ROW_VERSION.
+const VersionSize = 33
+
+// FormerRows describes stored values that become the results of top.output: rows.
+type FormerRows struct {
+	Form RowForm      `json:"form"`
+	From keyed.Values `json:"from"`
+	To   keyed.Values `json:"to"`
+	// Arrays is the number of wrapped columns, for InArrays.
+	Arrays int `json:"arrays,omitempty"`
+	// Changes is true if each value is a change of a table.
+	Changes bool `json:"changes,omitempty"`
+}
+
+// Converter returns the function that converts one value. It belongs to one goroutine.
+func (f FormerRows) Converter() func(stored []byte) ([]byte, error) {
+	u := unwrapper{FormerRows: f, from: f.From.Writer().Schema(), objects: NewObjects(f.To.Writer().Schema())}
+	if f.Changes {
+		return change.EachRow(u.convert)
+	}
+	return u.convert
+}
+
+type unwrapper struct {
+	FormerRows
+	from       row.Schema
+	objects    *Objects
+	normalizer typed.Normalizer
+}
+
+func (u *unwrapper) convert(stored []byte) ([]byte, error) {
+	object, err := u.object(stored)
+	if err != nil {
+		return nil, err
+	}
+	return u.objects.AppendRow(nil, object)
+}
+
+// object returns the row in a stored value, as its readers got it.
+func (u *unwrapper) object(stored []byte) ([]byte, error) {
+	switch {
+	case u.Form == InObject:
+		return stored, nil
+	case u.Form == InArrays:
+		return u.withoutArrays(stored)
+	case len(u.from.Columns) != 1:
+		return nil, errCorrupt
+	}
+
+	v, err := u.from.Get(stored, 0)
+	switch text := v.Text(); {
+	case err != nil:
+		return nil, err
+	case u.Form == InVersion && len(text) > VersionSize:
+		return text[VersionSize:], nil
+	case u.Form == InList && len(text) > len("[]"):
+		return u.normalizer.Append(nil, text[1:len(text)-1])
+	}
+	return nil, errCorrupt
+}
+
+func (u *unwrapper) withoutArrays(stored []byte) ([]byte, error) {
+	var members [][]byte
+	for i, c := range u.from.Columns {
+		v, err := u.from.Get(stored, i)
+		if err != nil {
+			return nil, err
+		}
+		text, err := v.AppendJSON(nil)
+		if err != nil {
+			return nil, err
+		}
+
+		if i < u.Arrays && v.Kind() == row.IsJSON && len(text) >= len("[]") {
+			text = text[1 : len(text)-1]
+		}
+		members = append(members, slices.Concat(lazyjson.AppendQuoted(nil, []byte(c.Name)), []byte{':'}, text))
+	}
+	return slices.Concat([]byte{'{'}, bytes.Join(members, []byte{','}), []byte{'}'}), nil
+}

@@ -1,0 +1,50 @@
+package packed
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Objects turns rows that were stored as JSON back into rows. It belongs to one goroutine.
+type Objects struct {
+	schema row.Schema
+	values []row.Value
+}
+
+// NewObjects returns the Objects of a schema.
+func NewObjects(schema row.Schema) *Objects {
+	return &Objects{schema: schema, values: make([]row.Value, len(schema.Columns))}
+}
+
+// AppendRow appends the row of an object. A column that the object lacks is null.
+func (o *Objects) AppendRow(dst, object []byte) ([]byte, error) {
+	clear(o.values)
+	columns, i := o.schema.Columns, -1
+	err := lazyjson.Members(object, func(name, text []byte) (err error) {
+		i++ // most objects have the order of the columns
+		if i == len(columns) || columns[i].Name != string(name) {
+			i = o.schema.Index(string(name))
+		}
+		if i >= 0 {
+			o.values[i], err = valueOf(text, columns[i].Type)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return o.schema.Append(dst, o.values)
+}
+
+// valueOf reads the JSON of a column. A decimal keeps its trailing zeros.
+func valueOf(text []byte, t row.Type) (row.Value, error) {
+	switch {
+	case len(text) == 0, text[0] == '"' && len(text) == 1:
+		return row.Value{}, errCorrupt
+	case t == row.Decimal && !bytes.ContainsAny(text, `"neE`):
+		return row.OfDecimal(text), nil
+	}
+	return row.FromJSON(text)
+}

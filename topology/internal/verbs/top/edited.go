@@ -1,0 +1,71 @@
+package top
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// EmitsRows reports whether the operator has top.output: rows.
+func (s *State) EmitsRows() bool { return s.Rows }
+
+// EditsAsAggregate reports whether the operator has the last row of each key of a stream, by arrival or
+// with a TTL.
+func (s *State) EditsAsAggregate() bool {
+	return s.Latest || s.Packed && !s.Several && s.ByOffset && s.HasTTL()
+}
+
+// startTag is the tag of the timer that starts a first TTL for a key that gets no further record.
+const startTag = "s"
+
+// startsTTL reports whether an edit gives a first TTL to the stored lists.
+func (s *State) startsTTL(was *State) bool {
+	return s.Packed && !s.Several && s.HasTTL() && !was.Expires
+}
+
+func (s *State) renumbers(was *State) bool { return was.Slots && !s.Slots }
+
+// NeedsTimers reports whether the lists that were stored as described need WithTimers to continue as s.
+func (s *State) NeedsTimers(described verb.State) bool {
+	was, ok := described.(*State)
+	return ok && (s.startsTTL(was) || s.renumbers(was))
+}
+
+// WithTimers returns the stored entries, with the timers that an edit adds. groups and taken describe
+// the checkpoint.
+func (s *State) WithTimers(described verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries {
+	was, _ := described.(*State) // NeedsTimers has checked it
+	return func(visit func(verb.Entry) error) error {
+		timers := keyed.NewTimerWriter(groups, visit)
+		add := func(e verb.Entry) error {
+			switch {
+			case s.startsTTL(was) && e.Table == listsTable:
+				return timers.SetAt(taken.UnixMilli(), e.Key, []byte(startTag))
+			case s.renumbers(was) && was.hasSlots(e):
+				return timers.SetAt(record.Beginning, e.Key, []byte(renumberTag))
+			}
+			return nil
+		}
+
+		err := stored(func(e verb.Entry) error {
+			if err := timers.Keep(e); err != nil {
+				return err
+			}
+			return add(e)
+		})
+		if err != nil {
+			return err
+		}
+		return timers.Finish()
+	}
+}
+
+func (s *State) hasSlots(e verb.Entry) bool {
+	if s.Packed && e.Table == listsTable {
+		_, slots, _ := cutEntry(e.Value)
+		return slots != nil
+	}
+	return e.Table == slotsTable
+}

@@ -1,0 +1,164 @@
+package top
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Packer makes the entries for State.Packed from what the former steps of a ranking have stored.
+type Packer struct {
+	codec   *packed.Codec
+	objects *packed.Objects
+	// asRead writes a row as the former readers got it. It is nil if they got it unchanged.
+	asRead *packed.Codec
+}
+
+// NewPacker returns the Packer for the columns of s. normalized is true if the readers got each row
+// from an expression, which sorts the members of nested objects. They must get the same old rows back.
+func (s *State) NewPacker(normalized bool) *Packer {
+	schema := s.Input.Writer().Schema()
+	p := &Packer{codec: codecOf(s.Input), objects: packed.NewObjects(schema)}
+	if normalized && slices.ContainsFunc(schema.Columns, func(c row.Column) bool { return c.Type == row.Any }) {
+		p.asRead = packed.NewCodec(schema, true)
+	}
+	return p
+}
+
+// Normalizes reports whether Normalized can change an entry.
+func (p *Packer) Normalizes() bool { return p.asRead != nil }
+
+func (p *Packer) pack(object []byte) ([]byte, error) {
+	value, err := p.objects.AppendRow(nil, object)
+	if err != nil {
+		return nil, err
+	}
+	return p.codec.Pack(nil, value)
+}
+
+// Normalized returns packed lists with their rows as the former readers got them.
+func (p *Packer) Normalized(stored keyed.Entries) keyed.Entries {
+	normalize := func(value []byte) ([]byte, error) {
+		object, err := p.asRead.AppendJSON(nil, value)
+		if err != nil {
+			return nil, err
+		}
+		return p.pack(object)
+	}
+	return stored.Migrated(verb.Migration{Value: func(e verb.Entry) (value []byte, keep bool, err error) {
+		if e.Table == listsTable && p.Normalizes() {
+			e.Value, err = repack(e.Value, normalize)
+		}
+		return e.Value, true, err
+	}})
+}
+
+// LastRow returns the list of the key of e with one row. by has the values of descending terms, and is
+// nil for top.latest. The row wins against a later one with the same values.
+func (p *Packer) LastRow(e verb.Entry, value []byte, by []row.Value) (_ verb.Entry, err error) {
+	var c candidate
+	for _, v := range by {
+		if c.rank, err = appendTerm(c.rank, v, true); err != nil {
+			return e, err
+		}
+	}
+	if by != nil {
+		c.rank = record.AppendTime(c.rank, record.Beginning)
+	}
+
+	c.row, err = p.codec.Pack(nil, value)
+	e.Table, e.Value = listsTable, (&packedList{rows: []candidate{c}}).encode()
+	return e, err
+}
+
+// FromTrees returns the entries of a top with trees, with each list packed. descending describes top.by.
+func (p *Packer) FromTrees(stored keyed.Entries, n int, descending []bool) keyed.Entries {
+	return func(visit func(verb.Entry) error) error {
+		t := treePacker{Packer: p, n: n, visit: visit}
+		for _, d := range descending {
+			t.terms = append(t.terms, term{descending: d})
+		}
+		if err := stored(t.add); err != nil {
+			return err
+		}
+		return t.flush()
+	}
+}
+
+// treePacker collects the nodes of one tree, which follow each other in their table.
+type treePacker struct {
+	*Packer
+	n     int
+	terms []term
+	visit func(verb.Entry) error
+	// list has the group and the key of rows.
+	list verb.Entry
+	rows []btree.Entry
+}
+
+func (t *treePacker) add(e verb.Entry) error {
+	if e.Table == listsTable { // a packed list needs no cell
+		return nil
+	}
+	if e.Table != rowsTable {
+		return t.visit(e)
+	}
+
+	if key, _, _ := verb.SplitKey(e.Key); t.rows == nil || !bytes.Equal(key, t.list.Key) {
+		if err := t.flush(); err != nil {
+			return err
+		}
+		t.list = verb.Entry{Table: listsTable, Group: e.Group, Key: bytes.Clone(key)}
+	}
+	leaf, err := btree.Leaf(bytes.Clone(e.Value))
+	t.rows = append(t.rows, leaf...)
+	return err
+}
+
+func (t *treePacker) flush() error {
+	if t.rows == nil {
+		return nil
+	}
+
+	var l packedList
+	slices.SortFunc(t.rows, func(a, b btree.Entry) int { return bytes.Compare(a.Key, b.Key) })
+	for _, e := range t.rows[:min(len(t.rows), t.n)] {
+		c, err := t.candidateOf(e)
+		if err != nil {
+			return err
+		}
+		l.rows = append(l.rows, c)
+	}
+	t.rows, t.list.Value = nil, l.encode()
+	return t.visit(t.list)
+}
+
+func (t *treePacker) candidateOf(e btree.Entry) (c candidate, err error) {
+	const timeSize, terminatorSize, sequenceSize = 8, 2, 8
+	start, end := rankSize(e.Key, t.terms)+timeSize, len(e.Key)-terminatorSize-sequenceSize
+	if start > end {
+		return c, errCorrupt
+	}
+
+	c.rank, c.origin = e.Key[:start], btree.Unescaped(e.Key[start:end])
+	c.row, err = t.pack(e.Value)
+	return c, err
+}
+
+// MostRows returns a number of rows that no list of a top with trees over a stream has exceeded.
+func MostRows(stored keyed.Entries) (most int, err error) {
+	err = stored(func(e verb.Entry) error {
+		if e.Table == listsTable && len(e.Value) == cellSize {
+			most = max(most, int(min(binary.BigEndian.Uint64(e.Value[addedAt:]), maxRows)))
+		}
+		return nil
+	})
+	return most, err
+}

@@ -1,0 +1,121 @@
+package top
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// With State.Packed, a list is one entry of listsTable. The entry has the number of rows in one byte.
+// If that byte has slottedFlag, a slotting follows with its length. The candidates come last, worst
+// first. Most records are thus refused by the first one.
+
+// maxPackedRows is the greatest n for such an entry, which each record of its key reads.
+const maxPackedRows = 100
+
+const slottedFlag = 0x80
+
+// cutEntry returns the parts of an entry, which is empty for a new key. A corrupt slotting leaves no
+// candidates, so that reading them fails.
+func cutEntry(entry []byte) (count int, slots, candidates []byte) {
+	if len(entry) == 0 {
+		return 0, nil, nil
+	}
+	if entry[0]&slottedFlag == 0 {
+		return int(entry[0]), nil, entry[1:]
+	}
+	slots, candidates, _ = btree.Cut(entry[1:])
+	return int(entry[0] &^ slottedFlag), slots, candidates
+}
+
+// appendHead appends what precedes the candidates in an entry.
+func appendHead(dst []byte, count int, slots *slotting) []byte {
+	if !slots.differs() {
+		return append(dst, byte(count))
+	}
+	var encoded [8 + maxPackedRows]byte
+	return btree.AppendField(append(dst, byte(count)|slottedFlag), slots.append(encoded[:0]))
+}
+
+// candidate is a row of a list. It is stored as three fields with their lengths.
+type candidate struct {
+	// rank ends with the due time, and row is packed.
+	rank, origin, row []byte
+}
+
+func (c *candidate) append(dst []byte) []byte {
+	return btree.AppendField(btree.AppendField(btree.AppendField(dst, c.rank), c.origin), c.row)
+}
+
+// read sets c to the first candidate of a list, and returns the others.
+func (c *candidate) read(list []byte) (rest []byte, err error) {
+	var ok bool
+	c.rank, rest, _ = btree.Cut(list) // after a failure, the last call fails too
+	c.origin, rest, _ = btree.Cut(rest)
+	if c.row, rest, ok = btree.Cut(rest); !ok {
+		return nil, errCorrupt
+	}
+	return rest, nil
+}
+
+// beats reports whether c is the better row. A row without a rank, which top.latest makes, beats all.
+func (c *candidate) beats(other *candidate) bool {
+	order := bytes.Compare(c.rank, other.rank)
+	return order < 0 || len(c.rank) == 0 || order == 0 && bytes.Compare(c.origin, other.origin) < 0
+}
+
+// packedList is a decoded entry.
+type packedList struct {
+	// rows has the best first.
+	rows  []candidate
+	slots slotting
+}
+
+func readPackedList(entry []byte) (l packedList, err error) {
+	count, slots, rest := cutEntry(entry)
+	l.rows = make([]candidate, count)
+	for i := range slices.Backward(l.rows) {
+		if rest, err = l.rows[i].read(rest); err != nil {
+			return l, err
+		}
+	}
+	if len(rest) > 0 || count == 0 {
+		return l, errCorrupt
+	}
+	err = l.slots.read(slots, count)
+	return l, err
+}
+
+func (l *packedList) encode() []byte {
+	entry := appendHead(nil, len(l.rows), &l.slots)
+	for _, c := range slices.Backward(l.rows) {
+		entry = c.append(entry)
+	}
+	return entry
+}
+
+// repack returns an entry with other packed rows.
+func repack(entry []byte, convert func(packed []byte) ([]byte, error)) ([]byte, error) {
+	l, err := readPackedList(entry)
+	for i := 0; i < len(l.rows) && err == nil; i++ {
+		l.rows[i].row, err = convert(l.rows[i].row)
+	}
+	return l.encode(), err
+}
+
+func codecOf(values keyed.Values) *packed.Codec {
+	return packed.NewCodec(values.Writer().Schema(), false)
+}
+
+func (s *State) renderPacked(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	l, err := readPackedList(e.Value)
+	codec, rows := codecOf(s.Input), make([][]byte, len(l.rows))
+	for i := 0; i < len(rows) && err == nil; i++ {
+		rows[i], err = codec.AppendJSON(nil, l.rows[i].row)
+	}
+	return verb.Rendered{JSON: appendCandidates(nil, rows)}, err
+}

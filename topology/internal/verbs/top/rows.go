@@ -1,0 +1,161 @@
+package top
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// With top.output: rows, each result is one ranked row with the columns of the input, or a tombstone.
+// The only row of a list has the key of that list. Otherwise the key ends with the slot of the row.
+
+// rowColumns returns the columns of the results.
+func rowColumns(c *verb.Compiler) (columns []verb.Column) {
+	for _, in := range c.In.Fields.Columns {
+		origin := &verb.Origin{
+			Means: "top of " + cmp.Or(c.In.Made[in.Name], in.Name), Type: scalar.At(c.In.Types.Value, in.Name),
+		}
+		columns = append(columns, verb.Column{Name: in.Name, Type: in.Type, Origin: origin})
+	}
+	if place := c.Args.Get(name).Get("place_as"); place.Given() {
+		columns = append(columns, verb.Column{Name: place.Text, Type: row.Int, Origin: &verb.Origin{Means: "place in top"}})
+	}
+	return columns
+}
+
+// RowKeyMeans returns the meaning of the keys of several rows, given that of the key of their list.
+func RowKeyMeans(list string) string { return "row of the top by " + list }
+
+// RowKey returns the key of one of several rows. It turns [7,"a"] and 2 into [7,"a",2].
+func RowKey(list []byte, slot int) []byte { return appendRowKey(nil, list, slot) }
+
+func appendRowKey(dst, list []byte, slot int) []byte {
+	dst = append(dst, bytes.TrimSuffix(list, []byte{']'})...)
+	if len(list) > len("[]") {
+		dst = append(dst, ',')
+	}
+	return append(strconv.AppendInt(dst, int64(slot), 10), ']')
+}
+
+var errKeyIsNoList = errors.New(`top.output: rows adds a number to the key, so that must be a list such as "[shop]"`)
+
+// checkKey returns a record error for a key that cannot take a slot.
+func (k *ranking) checkKey(key []byte) error {
+	if k.several && (len(key) < len("[]") || key[0] != '[' || key[len(key)-1] != ']') {
+		return errKeyIsNoList
+	}
+	return nil
+}
+
+// rowWriter emits the results of top.output: rows.
+type rowWriter struct {
+	objects *packed.Objects
+	// numbered is true if a key ends with a slot. withOld is verb.Context.OldRows.
+	numbered, withOld bool
+	// These are scratch memory. were and are have the rows by slot.
+	were, are     [][]byte
+	before, after []byte
+}
+
+// send emits the new row of a slot. Either row may be nil.
+func (w *rowWriter) send(c *keyed.Call, slot int, before, after []byte, emit func(value []byte)) {
+	switch {
+	case w.withOld:
+		emit(change.Pack(c.Batch, before, after))
+		c.LastResult().Side = stage.ChangeSide
+	case after == nil:
+		emit(nil)
+	default:
+		emit(format.Copy(c.Batch, after))
+	}
+	w.address(c, slot)
+}
+
+// sendFinal declares the row of a slot final.
+func (w *rowWriter) sendFinal(c *keyed.Call, slot int) {
+	c.EmitFinal()
+	w.address(c, slot)
+}
+
+// address gives the last result the key of a slot.
+func (w *rowWriter) address(c *keyed.Call, slot int) {
+	if w.numbered {
+		result := c.LastResult()
+		result.Key = appendRowKey(c.Batch.Alloc(len(c.Key) + len(",1000"))[:0], c.Key, slot)
+		result.Group = record.NoGroup
+	}
+}
+
+// sendObjects is send for rows that a listing has.
+func (w *rowWriter) sendObjects(c *keyed.Call, slot int, before, after []byte, emit func([]byte)) (err error) {
+	if before != nil && w.withOld {
+		if w.before, err = w.objects.AppendRow(w.before[:0], before); err != nil {
+			return err
+		}
+		before = w.before
+	}
+	if after != nil {
+		if w.after, err = w.objects.AppendRow(w.after[:0], after); err != nil {
+			return err
+		}
+		after = w.after
+	}
+	w.send(c, slot, before, after, emit)
+	return nil
+}
+
+// sendDifferences emits the slots whose rows differ between two lists.
+func (w *rowWriter) sendDifferences(c *keyed.Call, was, is *listing, emit func([]byte)) error {
+	size := max(was.slots.highest(len(was.ends)), is.slots.highest(len(is.ends)))
+	w.were, w.are = was.bySlot(w.were, size), is.bySlot(w.are, size)
+	for i := range size {
+		if bytes.Equal(w.were[i], w.are[i]) {
+			continue
+		}
+		if err := w.sendObjects(c, i+1, w.were[i], w.are[i], emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// bySlot returns the rows of the slots from 1 to size, in the memory of scratch.
+func (l *listing) bySlot(scratch [][]byte, size int) [][]byte {
+	rows := slices.Grow(scratch[:0], size)[:size]
+	clear(rows)
+	for i := range l.ends {
+		rows[l.slots.at(i)-1] = l.row(i)
+	}
+	return rows
+}
+
+// publishRows emits the rows that differ from those of the previous list.
+func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
+	if !k.several {
+		return k.writer.sendObjects(c, 1, nil, k.list.row(0), emit)
+	}
+	if err := k.loadSlots(c, &k.previous); err != nil {
+		return err
+	}
+
+	if k.keepsSlots {
+		k.assigner.assign(&k.previous, &k.list)
+		k.list.slots.changed = max(k.previous.slots.changed, c.Time)
+	}
+	if err := k.storeSlots(c); err != nil {
+		return err
+	}
+	return k.writer.sendDifferences(c, &k.previous, &k.list, emit)
+}

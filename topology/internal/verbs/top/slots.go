@@ -1,0 +1,197 @@
+package top
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// The slot of a row is the number with which its key ends. With top.row_key: position, that is its
+// position. Otherwise a row keeps its slot while it is in the list, and a row that enters takes a free
+// one. A new leader thus changes one key. Slots are stored only where they differ from the positions.
+
+// The option top.row_key and its values.
+const rowKeyOption, slotKeys, positionKeys = "row_key", "slot", "position"
+
+// slotsTable has the slotting of each list that is a tree.
+const slotsTable = "slots"
+
+// slotting has the slots of a list. It is stored as changed (record.AppendTime), and a uvarint for each row.
+type slotting struct {
+	// order has the slot of each row, best first. It may be empty if the slots are the positions.
+	order []int
+	// changed is the greatest due time of the list's results, and at least 0.
+	changed int64
+}
+
+func (s *slotting) reset() { s.order, s.changed = s.order[:0], 0 }
+
+// at returns the slot of the row with index i.
+func (s *slotting) at(i int) int {
+	if len(s.order) == 0 {
+		return i + 1
+	}
+	return s.order[i]
+}
+
+// highest returns the greatest slot of a list with the given number of rows.
+func (s *slotting) highest(rows int) int {
+	if len(s.order) == 0 {
+		return rows
+	}
+	return slices.Max(s.order)
+}
+
+// differs reports whether the slot of a row is not its position.
+func (s *slotting) differs() bool {
+	for i, slot := range s.order {
+		if slot != i+1 {
+			return true
+		}
+	}
+	return false
+}
+
+// insert returns the slot of a new row with index i, in a list without free slots that has at most n rows.
+func (s *slotting) insert(i, rows, n int) (slot int) {
+	for len(s.order) < min(rows+1, n) {
+		s.order = append(s.order, len(s.order)+1)
+	}
+
+	slot = s.order[len(s.order)-1]
+	copy(s.order[i+1:], s.order[i:])
+	s.order[i] = slot
+	return slot
+}
+
+func (s *slotting) append(dst []byte) []byte {
+	dst = record.AppendTime(dst, s.changed)
+	for _, slot := range s.order {
+		dst = binary.AppendUvarint(dst, uint64(slot))
+	}
+	return dst
+}
+
+// read sets s to the slotting of a list with the given number of rows. stored is empty if it has none.
+func (s *slotting) read(stored []byte, rows int) error {
+	const timeSize = 8
+	s.reset()
+	if len(stored) == 0 {
+		return nil
+	}
+	if len(stored) < timeSize {
+		return errCorrupt
+	}
+
+	s.changed = record.ReadTime(stored)
+	for rest := stored[timeSize:]; len(rest) > 0; {
+		slot, size := binary.Uvarint(rest)
+		if slot < 1 || slot > maxRows {
+			return errCorrupt
+		}
+		s.order, rest = append(s.order, int(slot)), rest[size:]
+	}
+	if len(s.order) != rows {
+		return errCorrupt
+	}
+	return nil
+}
+
+// assigner gives slots to the rows of a changed list.
+type assigner struct {
+	// updated has the keys in the tree of the old and the new row of an update. The two share a slot.
+	updated [2][]byte
+	// taken is scratch memory.
+	taken [maxRows + 1]bool
+}
+
+// assign sets the slots of is, which follows the list was.
+func (a *assigner) assign(was, is *listing) {
+	clear(a.taken[:])
+	is.slots.order = append(is.slots.order[:0], make([]int, len(is.ends))...)
+	order, vacated := is.slots.order, 0
+
+	next := 0
+	for i := range was.ends {
+		for next < len(order) && bytes.Compare(is.key(next), was.key(i)) < 0 {
+			next++
+		}
+		if next < len(order) && bytes.Equal(is.key(next), was.key(i)) {
+			order[next] = a.take(was.slots.at(i))
+			next++
+		} else if bytes.Equal(was.key(i), a.updated[0]) {
+			vacated = was.slots.at(i)
+		}
+	}
+
+	for i := range order {
+		if order[i] == 0 && vacated > 0 && bytes.Equal(is.key(i), a.updated[1]) {
+			order[i] = a.take(vacated)
+			break
+		}
+	}
+	for i := range order {
+		if order[i] == 0 {
+			order[i] = a.take(1 + slices.Index(a.taken[1:], false))
+		}
+	}
+}
+
+func (a *assigner) take(slot int) int {
+	a.taken[slot] = true
+	return slot
+}
+
+// loadSlots reads the slots of l, which has the rows that the readers have.
+func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
+	stored, _, err := k.slots.Get(c.Group, c.Key)
+	if err != nil {
+		return step.Fatal(err)
+	}
+	return l.slots.read(stored, len(l.ends))
+}
+
+// storeSlots replaces the slots of the previous list by those of the current one.
+func (k *ranking) storeSlots(c *keyed.Call) error {
+	switch {
+	case k.list.slots.differs():
+		k.storedSlots = k.list.slots.append(k.storedSlots[:0])
+		return k.slots.Put(c.Group, c.Key, k.storedSlots)
+	case k.previous.slots.differs():
+		return k.slots.Delete(c.Group, c.Key)
+	}
+	return nil
+}
+
+// forgetSlots removes the slots of a list that is a tree.
+func (k *ranking) forgetSlots(c *keyed.Call) error {
+	if k.slots == nil {
+		return nil
+	}
+	return k.slots.Delete(c.Group, c.Key)
+}
+
+// renumberTag is the tag of the timer that a list with slots gets when an edit asks for positions.
+const renumberTag = "p"
+
+// renumber moves the rows of the current list, which is a tree, to their positions.
+func (k *ranking) renumber(c *keyed.Call) error {
+	if err := k.loadSlots(c, &k.list); err != nil {
+		return err
+	}
+	if err := k.sendPositions(c); err != nil {
+		return step.Fatal(err)
+	}
+	return step.Fatal(k.forgetSlots(c))
+}
+
+// sendPositions emits the rows of the current list whose slots are not their positions. They are due
+// with the last results of the list, so that a reader which sorts gets them afterwards.
+func (k *ranking) sendPositions(c *keyed.Call) error {
+	byPosition := listing{text: k.list.text, ends: k.list.ends}
+	return k.writer.sendDifferences(c, &k.list, &byPosition, func(value []byte) { c.Emit(value, k.list.slots.changed) })
+}
