@@ -1,5 +1,7 @@
 package dag
 
+import "cmp"
+
 // Wiring lists the public fields of g that the facts about streams and the rules depend on. The
 // elements are comparable.
 func (g *Graph) Wiring() (wiring []any) {
@@ -21,6 +23,16 @@ func (g *Graph) Wiring() (wiring []any) {
 		add(g.Sinks[i].From, g.Sinks[i].node)
 	}
 	return wiring
+}
+
+// Redescribed reports whether a program has written Does of o, and whether it has described the key.
+// Only those words then tell what the operator computes.
+func (o *OperatorNode) Redescribed() (does, key bool) {
+	if o.Spec == nil {
+		return true, o.KeyedBy != ""
+	}
+	compiled := cmp.Or(o.node, o)
+	return o.Does != compiled.Does, o.KeyedBy != compiled.KeyedBy || o.KeyMeans != compiled.KeyMeans
 }
 
 func policyOf(p *ErrorPolicy) any {

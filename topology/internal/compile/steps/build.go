@@ -31,8 +31,13 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 		s.Edited = append(s.Edited, e.Path[0])
 	}
 
+	ownDoes, ownKey := o.Redescribed()
+	if ownKey {
+		s.Keys[verb.Left] = Value{Text: dag.KeyPhrase(o.KeyedBy, o.KeyMeans)}
+	}
+
 	b := builder{step: s, node: o, verb: g.Verbs.Find(o.Verb)}
-	if b.verb == nil || o.Spec == nil { // a branch, or a node that a program has made
+	if b.verb == nil || ownDoes { // a branch, or a node that a program has made or changed
 		b.addLabel(o.Does)
 		s.Hidden = !o.Branch
 		return s
@@ -71,7 +76,7 @@ func resultKey(o *dag.OperatorNode) ResultKey {
 
 func valueOf(p *expression.Program) Value {
 	p = p.Unguarded()
-	return Value{Text: p.Source(), Tree: treeOfProgram(p), Decimal: p.UsesDecimals()}
+	return Value{Text: p.Source(), Tree: storable(treeOfProgram(p)), Decimal: p.UsesDecimals()}
 }
 
 // builder adds the arguments of an operator to its step.
@@ -176,7 +181,7 @@ func (b builder) value(a verb.Arg, role verb.Role) Value {
 		return b.withModifiers(a, parts)
 	case b.step.Keys[verb.Right].Given() && a.Path == b.rightKeyPath():
 		return b.step.Keys[verb.Right]
-	case b.node.Keyed:
+	case b.node.Keyed, b.node.Compiled.Retimes != nil:
 		return Plain(a.Text)
 	}
 	return Value{Text: implied.Described(a.Text)}

@@ -1,9 +1,11 @@
 package steps
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/formats/implied"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
@@ -43,7 +45,7 @@ const (
 	Const  Op = "const"
 	Cast   Op = "cast"
 	Call   Op = "call"
-	// Unchecked is SQL whose types are unknown. It may read any field.
+	// Unchecked is SQL whose types are unknown, or the digest of a tree that is too deep. It may read any field.
 	Unchecked Op = "unchecked"
 )
 
@@ -94,6 +96,26 @@ func (t Tree) Arg(i int) Tree {
 }
 
 func node(op Op, name string, args ...Tree) Tree { return Tree{Op: op, Name: name, Args: args} }
+
+// maxDepth keeps a stored plan readable. Package json reads 10,000 levels, a node takes two, and the tree
+// of a formula contains other trees.
+const maxDepth = 2000
+
+// storable returns t, or its digest if it is deeper than maxDepth.
+func storable(t Tree) Tree {
+	if t.depth() <= maxDepth {
+		return t
+	}
+	return node(Unchecked, digest.Of(fmt.Appendf(nil, "%q", t)))
+}
+
+func (t Tree) depth() int {
+	below := 0
+	for _, arg := range t.Args {
+		below = max(below, arg.depth())
+	}
+	return below + 1
+}
 
 func treeOfProgram(p *expression.Program) Tree {
 	if p.SQL() == nil {
@@ -147,6 +169,8 @@ func treeOfCall(c scalar.Call, opaque bool) Tree {
 	t := node(Call, c.Fn)
 	switch {
 	case len(c.Args) == 0:
+	case c.Fn == "shared": // the tree has this operand already, and a copy could double its size at each level
+		return t
 	case c.Fn == "weir.guarded":
 		return treeOfScalar(c.Args[0], opaque)
 	case c.Fn == "weir.sql":

@@ -39,7 +39,7 @@ func Parse(text string) Value {
 
 // ParseFormula is Parse for a text that may call aggregate functions.
 func ParseFormula(text string) Value {
-	return Value{Text: text, Tree: treeOfScalar(expression.ParseFormula(text), true)}
+	return Value{Text: text, Tree: storable(treeOfScalar(expression.ParseFormula(text), true))}
 }
 
 // Plain returns the value of a text that is no expression. Equal durations get equal trees.
