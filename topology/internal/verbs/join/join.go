@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,12 @@ const (
 const innerJoin, leftJoin, rightJoin, fullJoin, semiJoin, antiJoin = "inner", "left", "right", "full", "semi", "anti"
 
 const defaultMaxPerKey = 100_000
+
+// judgedKeys may change as far as State.Compare allows. A change of any other key is refused.
+var judgedKeys = []string{
+	"with", "key", "type", "on", "ttl", untilKeys[verb.Left], untilKeys[verb.Right], "event_time", "broadcast",
+	"between", "at", "time", "history", "preload", "select", "max_per_key",
+}
 
 // Verb returns the definition. State.Compare judges the changes of all keys.
 func Verb() verb.Verb {
@@ -106,7 +113,7 @@ func Verb() verb.Verb {
 		},
 	}
 	for i := range keys {
-		keys[i].Changeable = true
+		keys[i].Changeable = slices.Contains(judgedKeys, keys[i].Name)
 	}
 	return verb.Verb{
 		Property: verb.Property{

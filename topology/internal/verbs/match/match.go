@@ -31,6 +31,9 @@ const (
 	forever = 1 << 60
 )
 
+// judgedKeys may change as far as State.Compare allows. A change of any other key is refused.
+var judgedKeys = []string{"pattern", "define", "within", "select", "contiguity", "skip", "timeout", "limit", "values"}
+
 // Verb returns the definition.
 func Verb() verb.Verb {
 	keys := []verb.Property{
@@ -59,12 +62,12 @@ func Verb() verb.Verb {
 			"Beyond it, the newest are discarded and counted."},
 		{Name: "values", Form: verb.Map, Doc: "Names for calls such as `last(failed.ip)`. " +
 			"The form `sql(\"...\")` reads the match only through these names."},
+		{Name: "then_by", Form: verb.Strings, Doc: "Expressions that order the records " +
+			"of one millisecond, each followed by asc (the default) or desc. Nulls come last."},
 	}
 	for i := range keys {
-		keys[i].Changeable = true // State.Compare judges them
+		keys[i].Changeable = slices.Contains(judgedKeys, keys[i].Name)
 	}
-	keys = append(keys, verb.Property{Name: "then_by", Form: verb.Strings, Doc: "Expressions that order the records " +
-		"of one millisecond, each followed by asc (the default) or desc. Nulls come last."})
 	return verb.Verb{
 		Property: verb.Property{
 			Name: "match", Form: verb.Section, Keys: keys,
