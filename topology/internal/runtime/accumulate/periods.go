@@ -1,6 +1,9 @@
 package accumulate
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Incomplete returns the warning for an accumulator that starts empty in stored groups. where names
 // those groups, as in "in the open windows".
@@ -24,6 +27,9 @@ const reprocess = "; to avoid that, reprocess the input in a new job"
 func (f Field) label() string {
 	if f.UsedBy != "" {
 		return fmt.Sprintf("%s in %s", f, f.UsedBy)
+	}
+	if strings.Contains(f.Name, "$") { // the compiler of SQL has generated the name
+		return f.String()
 	}
 	return fmt.Sprintf("%s = %s", f.Name, f)
 }
