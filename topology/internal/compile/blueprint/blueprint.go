@@ -222,8 +222,11 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	if move := o.Compiled.Retimes; move != nil {
 		stored.Retimes = o.MeaningOf(dag.ProgramOf(move.From)) + " with a wait of " + move.Earlier.String()
 	}
+	if len(o.Stored.Args) > 0 {
+		stored.StateArgs = o.Stored.Args
+	}
 	if o.Stored.Spec != nil {
-		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
+		stored.StateKind, stored.StateSpec = o.Verb, o.Stored.Spec
 		if kind := o.Compiled.StateKind; kind != "" {
 			stored.StateKind += dag.KindSeparator + kind
 		}

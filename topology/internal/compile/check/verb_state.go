@@ -18,6 +18,8 @@ func (v *verbCompilation) describeState() (err error) {
 	if err := verb.CheckTables(node.Tables); err != nil {
 		return err
 	}
+	node.Stored.Args = map[string]string{}
+	args.Fixed(node.Stored.Args, "", v.args, v.definition.Properties())
 	if layout, ok := state.(*aggregate.Layout); ok && node.Verb == dag.LayoutVerb {
 		node.State = layout
 		return nil
@@ -33,8 +35,6 @@ func (v *verbCompilation) describeState() (err error) {
 		return fmt.Errorf("its State %#v reads back from JSON as %#v, "+
 			"expected a pointer to a struct with exported fields", state, decoded)
 	}
-	node.Stored.Args = map[string]string{}
-	args.Fixed(node.Stored.Args, "", v.args, v.definition.Properties())
 	if !node.Compiled.OnlyExpressions {
 		node.Stored.Args[dag.InputArg] = node.In.String()
 	}
