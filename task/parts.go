@@ -16,8 +16,7 @@ const partBytes = 1 << 20
 // because their results belong before it. Chain 0 also processes all, because nothing replays its
 // queue.
 func (s *Subtask) processParts(i int, b *record.Batch) error {
-	st := &s.opts.Plan.Steps[i]
-	c := s.chains[st.Chain]
+	c := s.chains[s.opts.Plan.Steps[i].Chain]
 	for waiting := len(c.ahead); ; {
 		rest, err := s.processPart(i, b)
 		if err != nil || len(rest) == 0 {
@@ -32,21 +31,53 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			s.pace.notePart()
 		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
-		// Entries that a later operator of the chain has queued come from earlier records, so they
-		// stay in front.
-		if later := len(c.ahead) - waiting; later > 0 ||
-			c.index > 0 && c.phase != passingBarrier && !c.scanning && !c.hasCapacity() {
-			var own record.Batch // never reset; see chain.ahead
-			own.KeepAll(rest)
+		mayWait := c.index > 0 && c.phase != passingBarrier && !c.scanning
+		if mayWait && (len(c.ahead) > waiting || !c.hasCapacity()) {
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
-			c.aheadRecords.Add(int64(len(rest)))
-			c.ahead = slices.Insert(c.ahead, later, Restored{
-				Chain: st.Chain, Target: topology.Target{Kind: topology.ToStep, Index: i}, From: s.opts.Index, Records: own.Records,
-			})
+			entry := s.replayEntry(i, rest)
+			first, _ := slices.BinarySearchFunc(c.ahead, entry, furtherFirst)
+			c.enqueue(first, entry)
 			return nil
 		}
 		b.Records = rest
 	}
+}
+
+// queueBehind adds records to the replay queue of c if older ones wait there for the same step, and
+// reports whether it did. A step may emit again before the next replay, as in a self-join or at an
+// unaligned barrier.
+func (s *Subtask) queueBehind(c *chain, t topology.Target, records []record.Record) bool {
+	if t.Kind != topology.ToStep || c.scanning {
+		return false
+	}
+	at, found := slices.BinarySearchFunc(c.ahead, Restored{Target: t}, furtherFirst)
+	if !found {
+		return false
+	}
+	for at < len(c.ahead) && c.ahead[at].Target == t {
+		at++
+	}
+
+	entry := s.replayEntry(t.Index, records)
+	c.enqueue(at, entry)
+	if c.phase == passingBarrier { // the checkpoint has the older ones already
+		c.passing.overtake(Overtaken{NoEdge, entry.From, s.opts.Index, []topology.Target{t}, slices.Clone(entry.Records)})
+	}
+	return true
+}
+
+// replayEntry returns an entry for step i with copies of records.
+func (s *Subtask) replayEntry(i int, records []record.Record) Restored {
+	var own record.Batch // never reset; see chain.ahead
+	own.KeepAll(records)
+	target := topology.Target{Kind: topology.ToStep, Index: i}
+	return Restored{Chain: s.opts.Plan.Steps[i].Chain, Target: target, From: s.opts.Index, Records: own.Records}
+}
+
+// enqueue inserts an entry into the replay queue, which must stay in the order of furtherFirst.
+func (c *chain) enqueue(at int, entry Restored) {
+	c.ahead = slices.Insert(c.ahead, at, entry)
+	c.aheadRecords.Add(int64(len(entry.Records)))
 }
 
 // processPart processes the first records of b, emits their results, and returns the other records.

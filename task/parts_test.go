@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/exchange"
@@ -129,4 +130,85 @@ func TestPartsLetGoOfWhatIsDone(t *testing.T) {
 	if len(s.chains[1].ahead) != 1 || all[0].Value != nil || all[1].Key != nil || all[2].Key == nil {
 		t.Errorf("%d records wait, and behind them is %v", len(s.chains[1].ahead), all)
 	}
+}
+
+// numbering gives its results ascending offsets. It has one further result at each barrier.
+type numbering struct{ next int64 }
+
+func (n *numbering) Process(b *record.Batch) error {
+	for i := range b.Records {
+		b.Records[i].Offset = n.next
+		n.next++
+	}
+	return nil
+}
+
+func (n *numbering) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
+	b.Records = append(b.Records, record.Record{Key: []byte("a")})
+	return false, n.Process(b)
+}
+
+// numberedPlan has one chain in which numbering feeds count. As in a self-join, each batch comes twice.
+func numberedPlan() *topology.Plan {
+	plan := countPlan(1)
+	plan.Steps[0].Out = []topology.Target{{Kind: topology.ToOutput, Index: 1}}
+	plan.Steps = slices.Insert(plan.Steps, 0, topology.Step{
+		Name: "number", Chain: 1, Out: []topology.Target{{Kind: topology.ToStep, Index: 1}},
+		New: func(topology.OperatorContext) (topology.Operator, error) { return new(numbering), nil },
+	})
+	plan.Edges[0].Out = slices.Repeat(plan.Edges[0].Out, 2)
+	return plan
+}
+
+func expectNumbered(t *testing.T, got []record.Record, count int) {
+	t.Helper()
+	if len(got) != count {
+		t.Fatalf("%d records, want %d", len(got), count)
+	}
+	for i, r := range got {
+		if r.Offset != int64(i) {
+			t.Fatalf("record %d is in place %d", r.Offset, i)
+		}
+	}
+}
+
+func TestLaterResultsDoNotOvertakeWaitingOnes(t *testing.T) {
+	got := runAlone(t, numberedPlan(), slices.Repeat([]string{"a"}, 200), 20, nil)
+	expectNumbered(t, got[1], 2*200+1)
+}
+
+func TestResultsOfAnUnalignedBarrierDoNotOvertakeWaitingOnes(t *testing.T) {
+	plan := numberedPlan()
+	s, err := New(Options{
+		Plan: plan, Waker: NewWaker(), InFlight: 1, Alignment: Alignment{Unaligned: true},
+		Sink: &collector{
+			began: true, rand: rand.New(rand.NewPCG(1, 1)), wake: func() {}, written: func(record.CheckpointID) {},
+			now: map[int][]record.Record{}, sealed: map[record.CheckpointID]map[int][]record.Record{},
+		},
+		Mesh: exchange.NewMesh(exchange.MeshOptions{
+			Edges: len(plan.Edges), Subtasks: 1, Limit: 1 << 20, Forward: func(int) bool { return false }, Wake: func(int) {},
+		}),
+		State: func(int) (State, error) { return mapState{&tableMap{m: map[string][]byte{}}}, nil },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.process(0, &record.Batch{Records: make([]record.Record, 100)}); err != nil {
+		t.Fatal(err)
+	}
+	s.Trigger(record.Barrier{Checkpoint: 1})
+	if _, err := s.obey(); err != nil {
+		t.Fatal(err)
+	}
+
+	written := s.opts.Sink.(*collector).sealed[1][1]
+	afterCrash, withoutCrash := slices.Clone(written), slices.Clone(written)
+	for _, o := range (<-s.reporter.handoff).overtaken {
+		afterCrash = append(afterCrash, o.Records...)
+	}
+	for _, r := range s.chains[1].ahead {
+		withoutCrash = append(withoutCrash, r.Records...)
+	}
+	expectNumbered(t, afterCrash, 101)
+	expectNumbered(t, withoutCrash, 101)
 }
