@@ -91,6 +91,25 @@ func TestAFullTailBecomesADelta(t *testing.T) {
 	}
 }
 
+func TestARestoredTailBeyondTheLimitBecomesADelta(t *testing.T) {
+	for _, limit := range []int{0, 256} {
+		c := newCrew(t)
+		c.options.TailBytes = 64 << 10
+		c.start(1, false)
+		c.trickle(10)
+
+		c.options.TailBytes = limit
+		c.start(1, false)
+		c.checkpoint()
+		if size := len(c.handles[0].Inline); size > limit {
+			t.Errorf("the tail has %d bytes, and the limit is %d", size, limit)
+		}
+		c.start(1, false)
+		c.compare(10)
+		c.stop()
+	}
+}
+
 func TestASmallConvertedStateNeedsNoDatabase(t *testing.T) {
 	c := newCrew(t)
 	defer c.stop()

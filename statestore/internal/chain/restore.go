@@ -66,7 +66,7 @@ func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, rea
 		}
 	}
 	if len(r.copied) == 0 && !r.diverged {
-		r.resume(whole)
+		r.resume(whole && len(r.tail.blocks) <= b.config.TailBytes) // the next snapshot replaces a longer tail
 		return nil
 	}
 	if !b.dbs.HasDatabase() && b.cache.DirtyBytes() < int64(b.config.TailBytes) { // too little for a base
