@@ -90,6 +90,18 @@ func (s *siblings) round(busy ...int) []jobstatus.OperatorState {
 	return status.States
 }
 
+func TestTheCachePaysForTheJournal(t *testing.T) {
+	const share = 8 << 20
+	s := openSiblings(t, share)
+	s.plan.Subtasks = 3
+	for tail, want := range map[int]int64{0: share, 64 << 10: share - 2*3*64<<10, share: share / 8 * 7} {
+		s.tailBytes = tail
+		if got := s.cacheOfEach(); got != want {
+			t.Errorf("with tails of %d bytes, a store gets %d, want %d", tail, got, want)
+		}
+	}
+}
+
 func TestIdleStoresLendTheirCacheUntilTheyNeedIt(t *testing.T) {
 	const share = 1 << 20
 	s := openSiblings(t, share)

@@ -175,7 +175,20 @@ const minCache = 1 << 20
 
 // cacheOfEach divides state.cache among the stores. The setting is validated for the planned
 // subtasks, and an instance that has taken over those of others exceeds it rather than fail.
-func (s *states) cacheOfEach() int64 { return max(s.settings.State.Cache/int64(s.stores()), minCache) }
+func (s *states) cacheOfEach() int64 {
+	return max((s.settings.State.Cache-s.journalReserve())/int64(s.stores()), minCache)
+}
+
+// journalReserve returns the part of state.cache that pays for the tails of the job. The coordinator's
+// instance may have each three times: in its store, in the journal, and in a file on its way. The memory
+// limit counts a cache one and a half times, so twice their size is enough.
+func (s *states) journalReserve() int64 {
+	if s.settings.State.Backend != statestore.Pebble {
+		return 0
+	}
+	tails := int64(s.tailBytes) * int64(plans.KeyedSteps(s.plan)*s.plan.Subtasks)
+	return min(2*tails, s.settings.State.Cache/8) // the coordinator may have a larger cache
+}
 
 // stores is the number of stores that share the cache.
 func (s *states) stores() int { return max(plans.KeyedSteps(s.plan)*s.local, 1) }
