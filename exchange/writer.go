@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/record"
 )
 
@@ -30,10 +31,9 @@ func (l *Link) write(ctx context.Context) error {
 	l.grantAll()
 	w := linkWriter{link: l}
 	var life <-chan time.Time
+	period := SignsOfLife(l.mesh.silence)
 	if l.mesh.silence > 0 {
-		tick := time.NewTicker(SignsOfLife(l.mesh.silence))
-		defer tick.Stop()
-		life = tick.C
+		life = time.After(period)
 		w.alive()
 	}
 	var ready []*half
@@ -54,6 +54,7 @@ func (l *Link) write(ctx context.Context) error {
 		select {
 		case <-l.outbox.filled:
 		case <-life:
+			life = time.After(time.Until(sleep.NextTick(time.Now(), period)))
 			if l.heard.Load() { // a peer may restore for hours without reading, and heartbeats would fill the connection
 				w.alive()
 			}
