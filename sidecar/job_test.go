@@ -29,6 +29,8 @@ type bench struct {
 	in, counts, copies string
 	settings           sidecar.Settings
 	produced           int
+	// padding follows each key, and makes the state larger.
+	padding string
 	// partitions of the input that are written to.
 	partitions int
 	job        *sidecar.Job
@@ -77,7 +79,8 @@ func (b *bench) produce(n int) {
 	for range n {
 		k := b.produced % 17
 		rs = append(rs, kafkatest.Record{
-			Partition: int32(k % b.partitions), Key: fmt.Appendf(nil, "k%d", k), Value: fmt.Appendf(nil, "%d", b.produced),
+			Partition: int32(k % b.partitions), Key: fmt.Appendf(nil, "k%d%s", k, b.padding),
+			Value: fmt.Appendf(nil, "%d", b.produced),
 		})
 		b.produced++
 	}
@@ -164,7 +167,7 @@ func (b *bench) check() {
 		counts[string(r.Key)] = n
 	}
 	for i := range b.produced {
-		want[fmt.Sprintf("k%d", i%17)]++
+		want[fmt.Sprintf("k%d%s", i%17, b.padding)]++
 	}
 	if fmt.Sprint(counts) != fmt.Sprint(want) {
 		b.t.Errorf("counts %v, want %v", counts, want)

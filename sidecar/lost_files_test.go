@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,8 @@ import (
 )
 
 // loseFiles removes the last checkpoint from the store, and waits until the job has a whole one again.
-func (b *bench) loseFiles() {
+// It returns the extensions of the removed files.
+func (b *bench) loseFiles() map[string]bool {
 	b.t.Helper()
 	store, err := checkpoint.OpenToChange(b.settings.Checkpoint.Store)
 	if err != nil {
@@ -28,6 +30,7 @@ func (b *bench) loseFiles() {
 	}
 	defer catalog.Close()
 
+	removed := map[string]bool{}
 	b.e.Until("the report of a loss", func(ctx context.Context) error {
 		if strings.Contains(fmt.Sprint(b.job.Status().Warnings), "has lost files") {
 			return nil
@@ -37,6 +40,7 @@ func (b *bench) loseFiles() {
 			return err
 		}
 		for _, blob := range m.Blobs() {
+			removed[path.Ext(blob.Name)] = true
 			err = errors.Join(err, store.Remove(ctx, blob.Name))
 		}
 		return errors.Join(errors.New("no warning"), err, store.Remove(ctx, catalog.Ref(m.Checkpoint, m.Run).Location))
@@ -48,18 +52,30 @@ func (b *bench) loseFiles() {
 		}
 		return catalog.Verify(ctx, m)
 	})
+	return removed
 }
 
 func TestLostFilesAreStoredAgain(t *testing.T) {
-	for name, backend := range map[string]statestore.Backend{
-		"directory": statestore.Pebble, "topic": statestore.Pebble, "no local copy": statestore.FS,
+	for name, c := range map[string]struct {
+		backend   statestore.Backend
+		topic     bool
+		padding   int
+		extension string
+	}{
+		"deltas in a directory":  {statestore.Pebble, false, 17 << 10, ".delta"},
+		"deltas in a topic":      {statestore.Pebble, true, 17 << 10, ".delta"},
+		"journal in a directory": {statestore.Pebble, false, 300, ".journal"},
+		"journal in a topic":     {statestore.Pebble, true, 300, ".journal"},
+		"no local copy":          {statestore.FS, false, 0, ".dump"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t, kafkatest.Fake(t).Endpoint, backend)
+			b := newBench(t, kafkatest.Fake(t).Endpoint, c.backend)
+			b.padding = strings.Repeat("x", c.padding)
+			b.settings.State.Cache = 2 << 20 // a change of 16 KiB is then a delta
 			b.settings.Discovery, b.settings.Checkpoint.IdleInterval = 50*time.Millisecond, time.Hour
 			b.settings.Timeouts.Transaction = 15 * time.Minute
-			if name == "topic" {
+			if c.topic {
 				topic := &checkpoint.KafkaOptions{Topic: "store", Connection: kafka.Options{Brokers: b.e.Brokers()}}
 				b.settings.Checkpoint.Store = checkpoint.Location{Kafka: topic}
 			}
@@ -71,7 +87,9 @@ func TestLostFilesAreStoredAgain(t *testing.T) {
 				t.Fatalf("before the loss: %s", got)
 			}
 
-			b.loseFiles()
+			if removed := b.loseFiles(); !removed[c.extension] {
+				t.Errorf("the removed files are %v, want one with %s", removed, c.extension)
+			}
 			b.crash()
 			b.settings.State.Dir, b.settings.TakeOver = t.TempDir(), true
 			b.process(100)
