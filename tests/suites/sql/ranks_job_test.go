@@ -150,14 +150,47 @@ func writeRankings(t *testing.T, path, head string, accepts func(script string) 
 			stored.Written[name] = nil
 		}
 	}
+	writeStored(t, path, stored, stored.Script)
+}
 
-	job, err := offline.Start(rankingOptions(t, "job.sql", stored.Script, 1))
+// writeUnions stores a job that unites each ranking with a table and with another ranking.
+func writeUnions(t *testing.T, path string) {
+	stored := storedRankings{Script: rankingSettings["plain"] + rankingTables, Written: map[string]map[string]string{}}
+	for _, name := range slices.Sorted(maps.Keys(formerRankings)) {
+		stored.Script += rankingSink(name, "SELECT id, 0, note FROM "+formerRankings[name]+
+			" UNION ALL SELECT id, 1, note FROM items UNION ALL (SELECT id, 2, note FROM items ORDER BY id LIMIT 2)")
+		stored.Written[name] = nil
+	}
+	writeStored(t, path, stored, stored.Script)
+}
+
+// writeBackfills stores a job that has just begun to compute a further reader of each ranking.
+func writeBackfills(t *testing.T, path string) {
+	stored := storedRankings{Written: map[string]map[string]string{}}
+	first, added := rankingSettings["plain"]+rankingTables, ""
+	for _, name := range slices.Sorted(maps.Keys(formerRankings)) {
+		first += "CREATE VIEW v_" + name + " AS SELECT * FROM " + formerRankings[name] + ";" +
+			rankingSink(name, "SELECT id, 0, note FROM v_"+name)
+		added += rankingSink(name+"_sums", "SELECT n, n, CAST(SUM(price) AS STRING) FROM v_"+name+" GROUP BY n")
+		stored.Written[name], stored.Written[name+"_sums"] = nil, nil
+	}
+	stored.Script = first + added
+	writeStored(t, path, stored, first)
+}
+
+// writeStored stores a job that runs the script first, and changes to stored.Script shortly before the end.
+func writeStored(t *testing.T, path string, stored storedRankings, first string) {
+	job, err := offline.Start(rankingOptions(t, "job.sql", first, 1))
 	must(t, err)
 	appendRanked(t, job, 0, rankingsStored/2)
 	must(t, job.Commit(t.Context()))
 	for i := rankingsStored / 2; i < rankingsStored; i += 5 {
 		appendRanked(t, job, i, i+5)
 		must(t, job.Step(t.Context(), 3))
+	}
+	if first != stored.Script {
+		must(t, job.Restart(rankingOptions(t, "job.sql", stored.Script, 1)))
+		must(t, job.Step(t.Context(), 12))
 	}
 	must(t, job.Checkpoint(t.Context()))
 

@@ -16,7 +16,8 @@ import (
 // unchanged pipeline.
 func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 	work := before.Backfill
-	if work == nil || blueprint.GraphOf(now) == nil || pipelineText(before) != pipelineText(now) ||
+	if work == nil || blueprint.GraphOf(now) == nil ||
+		pipelineText(before) != pipelineText(asRankedIn(before, now)) ||
 		slices.ContainsFunc(pairsOf(before, now), func(p operatorPair) bool { return !sameStep(p.was, p.is) }) {
 		return false
 	}

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
@@ -59,6 +60,9 @@ type rowRanker interface {
 	HasTTL() bool
 	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an aggregate.
 	EditsAsAggregate() bool
+	// StartsSlots reports whether rows that had their positions as keys now keep them as slots, and nothing
+	// else has changed.
+	StartsSlots(was verb.State) bool
 	// NeedsTimers reports whether the entries that were stored as was continue only through WithTimers.
 	NeedsTimers(was verb.State) bool
 	WithTimers(was verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries
@@ -82,6 +86,25 @@ func asCompared(before *blueprint.Blueprint, list []Transition) *blueprint.Bluep
 		return before
 	}
 	return list[0].ranked.before
+}
+
+// asRankedIn returns now with the stored layout of each ranking that takes its entries as they are. A top
+// may start to use slots, and its table may start to borrow.
+func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+	plan := *now
+	plan.Operators = slices.Clone(now.Operators)
+	for i := range plan.Operators {
+		is := &plan.Operators[i]
+		was := before.Operator(is.Name)
+		stored, current := topOf(was), topOf(is)
+
+		keepsLists := stored != nil && current != nil && current.StartsSlots(stored)
+		keepsRows := was != nil && rankings.Borrows(now, is.Name) && !rankings.Borrows(before, is.Name)
+		if keepsLists || keepsRows {
+			is.StateSpec, is.Mirrors = was.StateSpec, was.Mirrors
+		}
+	}
+	return &plan
 }
 
 // InFlightToRankings returns the stored destinations of in-flight records after the conversion of rankings.

@@ -96,11 +96,25 @@ func (c *Conversion) removeUnwrapper(r *ranking) {
 		if did, reads := o.StateArgs[dag.TableArg]; reads && slices.Contains(o.Mirrors, table) {
 			o.StateArgs[dag.TableArg] = strings.ReplaceAll(did, unwrapped, "rows")
 		}
-		if r.state.Several && positions != nil && o.Key == positions.Key {
-			o.Key = dag.RecordKey
+		if r.state.Several && positions != nil {
+			o.Key = withRecordKey(o.Key, positions.Key)
 		}
 	}
 }
+
+// withRecordKey replaces one of the keys that a step lists. Behind a union, it lists that of each input.
+func withRecordKey(listed, former string) string {
+	if !strings.Contains(listed, former) {
+		return listed
+	}
+
+	keys := listedKey.FindAllString(strings.ReplaceAll(listed, former, dag.RecordKey)+dag.OrElse, -1)
+	slices.Sort(keys)
+	return strings.TrimSuffix(strings.Join(slices.Compact(keys), ""), dag.OrElse)
+}
+
+// listedKey matches a key and the separator after it, which may also occur inside of SQL.
+var listedKey = regexp.MustCompile(`(?s)(?:` + sqlPattern + `|.+?)` + dag.OrElse)
 
 // splitSequence gives each row the last position that its list had in the stage Sequence.
 func (c *Conversion) splitSequence(r *ranking) {

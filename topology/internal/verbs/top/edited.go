@@ -1,6 +1,7 @@
 package top
 
 import (
+	"reflect"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -26,6 +27,13 @@ func (s *State) startsTTL(was *State) bool {
 }
 
 func (s *State) renumbers(was *State) bool { return was.Slots && !s.Slots }
+
+// StartsSlots reports whether s has Slots, and differs from the stored state only in that.
+func (s *State) StartsSlots(stored verb.State) bool {
+	byPosition := *s
+	byPosition.Slots = false
+	return s.Slots && reflect.DeepEqual(stored, &byPosition)
+}
 
 // NeedsTimers reports whether the lists that were stored as described need WithTimers to continue as s.
 func (s *State) NeedsTimers(described verb.State) bool {
