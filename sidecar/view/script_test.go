@@ -45,6 +45,16 @@ func scriptView(t *testing.T) *View {
 		script += fmt.Sprintf("CREATE VIEW %s AS %s;\nINSERT INTO to_%[1]s SELECT * FROM %[1]s;\n", v[0], v[3])
 	}
 
+	return viewOfScript(t, script, [][3]string{
+		{"orders", "", `{"id":5,"customer":"7","placed":"2026-03-07","at":"2026-03-07 08:05:09","price":1.5,"paid":true}`},
+		{"customers", `{"customer":"7"}`, `{"customer":"7","tier":"gold"}`},
+		{"days", `{"d":"2026-03-07"}`, `{"d":"2026-03-07","n":3}`},
+		{"shops", `{"shop":2}`, `{"op":"c","before":null,"after":{"shop":2,"owner":"7"}}`},
+	})
+}
+
+// viewOfScript runs a script over records, which are given as topic, key and value.
+func viewOfScript(t *testing.T, script string, records [][3]string) *View {
 	c, err := config.Parse("job.sql", []byte(script), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -54,12 +64,7 @@ func scriptView(t *testing.T) *View {
 		t.Fatal(err)
 	}
 
-	for _, r := range [][3]string{
-		{"orders", "", `{"id":5,"customer":"7","placed":"2026-03-07","at":"2026-03-07 08:05:09","price":1.5,"paid":true}`},
-		{"customers", `{"customer":"7"}`, `{"customer":"7","tier":"gold"}`},
-		{"days", `{"d":"2026-03-07"}`, `{"d":"2026-03-07","n":3}`},
-		{"shops", `{"shop":2}`, `{"op":"c","before":null,"after":{"shop":2,"owner":"7"}}`},
-	} {
+	for _, r := range records {
 		if _, err := job.Append(r[0], record.Record{Key: []byte(r[1]), Value: []byte(r[2])}); err != nil {
 			t.Fatal(err)
 		}
@@ -117,6 +122,49 @@ func TestAFailedLookupNamesViewsAndColumns(t *testing.T) {
 		_, err := v.Get(t.Context(), c.name, c.key)
 		if !errors.As(err, c.kind) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %s: %v, want a %T with %q", c.name, c.key, err, c.kind, c.want)
+		}
+	}
+}
+
+func TestARankingIsFoundByItsViewAndItsPartition(t *testing.T) {
+	const columns = "id INT, shop STRING, note STRING, at TIMESTAMP(3), "
+	tables := "SET 'pipeline.name' = 'job';" +
+		sqlTable("sales", columns+"pt AS PROCTIME(), WATERMARK FOR at AS at", asStream) +
+		sqlTable("stock", columns+"PRIMARY KEY (id) NOT ENFORCED", asUpsert) +
+		sqlTable("results", "id INT, note STRING, PRIMARY KEY (id) NOT ENFORCED", asUpsert)
+
+	for _, ranking := range []string{
+		"sales QUALIFY ROW_NUMBER() OVER (@ ORDER BY at DESC) = 1",
+		"sales QUALIFY ROW_NUMBER() OVER (@ ORDER BY pt DESC) = 1",
+		"sales QUALIFY ROW_NUMBER() OVER (@ ORDER BY id) <= 3",
+		"sales QUALIFY ROW_NUMBER() OVER (@ ORDER BY id) <= 101",
+		"sales QUALIFY RANK() OVER (@ ORDER BY id) <= 3",
+		"stock QUALIFY ROW_NUMBER() OVER (@ ORDER BY id) = 1",
+		"stock QUALIFY DENSE_RANK() OVER (@ ORDER BY id) <= 3",
+	} {
+		for _, c := range []struct {
+			ttl, partition, columns string
+			keys                    []string
+		}{
+			{"0", "PARTITION BY shop", "(shop STRING)", []string{"a", `["a"]`, `{"shop":"a"}`}},
+			{"1 h", "PARTITION BY LOWER(shop)", "(shop STRING)", []string{"a", `{"shop":"a"}`}},
+			{"0", "PARTITION BY shop, id", "(shop STRING, id INT)", []string{`{"shop":"a","id":5}`}},
+			{"0", "", "", []string{"[]"}},
+		} {
+			query := "SELECT id, note FROM " + strings.Replace(ranking, "@", c.partition, 1)
+			script := "SET 'table.exec.state.ttl' = '" + c.ttl + "';" + tables +
+				"CREATE VIEW best AS " + query + "; INSERT INTO results SELECT * FROM best;"
+			topic, _, _ := strings.Cut(ranking, " ")
+			v := viewOfScript(t, script, [][3]string{{topic, `{"id":5}`, `{"id":5,"shop":"a","note":"gold","at":0}`}})
+
+			for _, key := range c.keys {
+				if row, err := v.Get(t.Context(), "best", key); err != nil || !strings.Contains(string(row.Value), "gold") {
+					t.Errorf("%s: the key %s gives %v, %v", query, key, row, err)
+				}
+			}
+			if got := v.Absent("best", "b").columns; got != c.columns {
+				t.Errorf("%s: the key is shown as %s, want %s", query, got, c.columns)
+			}
 		}
 	}
 }

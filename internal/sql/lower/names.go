@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/sql/expr"
@@ -20,6 +21,11 @@ func (p *Pipeline) Item(name string) scriptnames.Item {
 	item := scriptnames.Item{Clause: clauseOf(r), RowKey: rowKey(r), Columns: generatedColumns(r)}
 	if key := p.expressions["operators."+name+".key"]; key != nil {
 		item.Key = keyColumns(key, r)
+	}
+	if k := r.Rank; k != nil && k.Several() {
+		item.RowKey = nil // a slot is no column
+	} else if k != nil && k.Key.Calls("ROW") && item.RowKey != nil {
+		item.RowKey = keyColumns(k.Key, r)
 	}
 	return item
 }
@@ -77,7 +83,7 @@ func keyColumns(key *expr.Expr, r *relation.Relation) (columns []scriptnames.Key
 		}
 	case key.Calls("ROW"):
 		for i, part := range key.Args {
-			name := cmp.Or(selectedAs(r, i), columnIn(part))
+			name := cmp.Or(selectedAs(r, i), rankedAs(r, part), columnIn(part))
 			columns = append(columns, scriptnames.KeyColumn{Name: name, Member: strconv.Itoa(i + 1), Type: part.Type})
 		}
 	default:
@@ -95,6 +101,21 @@ func selectedAs(r *relation.Relation, part int) string {
 	for _, c := range r.Columns {
 		if c.Value != nil && expr.SameText(c.Value, expr.New(expr.Part, "KEY", c.Value.Type, expr.IntLiteral(part+1))) {
 			return c.Name
+		}
+	}
+	return ""
+}
+
+// rankedAs returns the name for a part of the partition of a ranking, or "". A part without a name in the
+// script gets that of the first column in it.
+func rankedAs(r *relation.Relation, part *expr.Expr) string {
+	if r.Rank == nil {
+		return ""
+	}
+
+	for _, c := range r.Rank.Fields {
+		if c.Value != nil && expr.SameText(c.Read, part) && strings.Contains(c.Name, "$") {
+			return columnIn(c.Value)
 		}
 	}
 	return ""

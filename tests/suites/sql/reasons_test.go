@@ -8,6 +8,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+const rankedRows = "-top.rows: incompatible, its state is keyed by "
+
+func topThreeBy(columns string) string {
+	return "SELECT " + columns + " FROM payments QUALIFY ROW_NUMBER() OVER (PARTITION BY @ ORDER BY amount) <= 3"
+}
+
 func TestReasonsShowTheExpressionsOfTheScript(t *testing.T) {
 	for _, c := range []struct{ query, was, is, want string }{
 		{"SELECT payer, SUM(@) + 1 FROM payments GROUP BY payer", "amount * 2", "amount", ".sum(amount * 2): dropped"},
@@ -16,6 +22,8 @@ func TestReasonsShowTheExpressionsOfTheScript(t *testing.T) {
 			"SELECT k, COUNT(*) FROM (SELECT payer % @ AS k FROM payments) GROUP BY k", "2", "3",
 			"keyed by k, but k was payer % 2 and is now payer % 3",
 		},
+		{topThreeBy("payer, amount"), "payer", "amount", rankedRows + "payer, but the key is now amount"},
+		{topThreeBy("@, amount"), "payer % 2", "payer % 3", rankedRows + "payer % 2, but the key is now payer % 3"},
 		{
 			"SELECT owner, COUNT(*) FROM accounts WHERE balance > @ GROUP BY owner", "1", "2",
 			"balance > 2 in place of balance > 1",

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
@@ -16,10 +17,17 @@ import (
 
 // changedKey describes two keys. It adds where their fields come from if only that tells them apart.
 func (p operatorPair) changedKey() string {
-	stored, current := p.was.Key, p.is.Key
+	if owners := p.owners(); p.is != owners.is && topOf(owners.was) != nil && topOf(owners.is) != nil &&
+		owners.was.KeyMeans != owners.is.KeyMeans {
+		return owners.changedKey() // the keys of ranked rows begin with that of their list
+	}
+
+	stored, current := keyWithFormulas(p.before, p.was), keyWithFormulas(p.now, p.is)
 	if key := p.keyInScript(); stored == current && key != "" {
-		change := cmp.Or(p.changedKeyColumns(), "its input now computes that key in another way")
-		return fmt.Sprintf("its state is keyed by %s, but %s", key, change)
+		if columns := p.changedKeyColumns(); columns != "" {
+			return fmt.Sprintf("its state is keyed by %s, but %s", key, columns)
+		}
+		return fmt.Sprintf("its key is now %s, and its stored keys were computed in another way", key)
 	}
 	if stored == current && !dag.IsName(stored) {
 		if columns := p.changedKeyColumns(); columns != "" {
@@ -30,6 +38,17 @@ func (p operatorPair) changedKey() string {
 		stored, current = dag.KeyPhrase(stored, p.was.KeyMeans), dag.KeyPhrase(current, p.is.KeyMeans)
 	}
 	return fmt.Sprintf("its state is keyed by %s, but the key is now %s", stored, current)
+}
+
+// owners returns the operators that the two steps belong to. They are nil for the stages of a source.
+func (p operatorPair) owners() operatorPair {
+	p.was, p.is = p.before.Operator(stepname.Owner(p.was.Name)), p.now.Operator(stepname.Owner(p.is.Name))
+	return p
+}
+
+// keyWithFormulas returns the key of o with the formula of each column that has no alias.
+func keyWithFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
+	return steps.NewWording(stepsUpTo(b, o.Name)).Unnamed(o.Key)
 }
 
 // keyInScript returns the columns of the current key as a script names them, or "".

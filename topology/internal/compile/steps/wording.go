@@ -41,16 +41,29 @@ var (
 	wrappedSQL = regexp.MustCompile(`\bsql\s*\(\s*(` + stringLiteral + `)(?:\s*,\s*` + stringLiteral + `)*\s*\)`)
 	// hashedName matches the generated names that tell the user nothing.
 	hashedName = regexp.MustCompile(`\w*\$[0-9a-f]{12}(\$\w+)*`)
+	// numberedName matches the name of a column without an alias. It takes the quote of a literal with it.
+	numberedName = regexp.MustCompile(`'?\w*EXPR\$\d+`)
 )
 
 // maxNesting limits how often a formula replaces a name inside of another formula.
 const maxNesting = 3
 
 // Message returns text without sql("...") and without generated names.
-func (w Wording) Message(text string) string {
+func (w Wording) Message(text string) string { return w.expand(hashedName, text) }
+
+// Unnamed replaces the columns without an alias in text. Two plans may use such a name for different
+// formulas, so w must be that of one plan.
+func (w Wording) Unnamed(text string) string {
+	if !numberedName.MatchString(text) {
+		return text
+	}
+	return w.expand(numberedName, text)
+}
+
+func (w Wording) expand(names *regexp.Regexp, text string) string {
 	text = unwrap(text)
 	for range maxNesting {
-		text = hashedName.ReplaceAllStringFunc(text, func(name string) string {
+		text = names.ReplaceAllStringFunc(text, func(name string) string {
 			return unwrap(cmp.Or(w.generated[name], name))
 		})
 	}
