@@ -69,3 +69,9 @@ func ContinuedFeatures(transitions []Transition) (features []StateFeature) {
 // StoredAs returns the step under whose name a checkpoint has the entries of t. That is t.From, unless
 // the operator has shared the state of another and now needs its own.
 func StoredAs(t *Transition) string { return migrate.StoredAs(t) }
+
+// HasEntries reports whether a checkpoint has entries for the stored step of t. After a conversion, those
+// may be in several steps. holds tells whether one has any.
+func HasEntries(t *Transition, holds func(step string) bool) bool {
+	return migrate.HasEntries(t, holds)
+}

@@ -177,3 +177,37 @@ func TestTheLastRowToArriveAcceptsTheEditsOfAnAggregate(t *testing.T) {
 		})
 	}
 }
+
+func TestADroppedRankingTakesOnlyItsOwnRowsWithIt(t *testing.T) {
+	for _, c := range []struct{ ranking, settings, was, is string }{
+		{"best", "plain", "n DESC", "id"},
+		{"three", "plain", "n DESC", "id"},
+		{"three", "ttl", "rn <= 3", "rn <= 2"},
+		{"many", "plain", "rn <= 101", "rn <= 2"},
+		{"tied", "plain", "n DESC", "id"},
+	} {
+		t.Run(c.ranking+" "+c.settings, func(t *testing.T) {
+			script := rankingSettings[c.settings] +
+				rankingSink("joined", strings.ReplaceAll(rankingReaders["joined"], "@", formerRankings[c.ranking]))
+			job := startRanking(t, script, 1)
+			appendRanked(t, job, 0, rankingsStored)
+			must(t, job.Commit(t.Context()))
+			items := len(entriesOf(job, "items.rows rows"))
+			if items == 0 || len(entriesOf(job, "joined-join-i.rows rows")) == 0 {
+				t.Fatal("the job has no rows")
+			}
+
+			edited := rankingOptions(t, "job.sql", rankingTables+strings.Replace(script, c.was, c.is, 1), 1)
+			edited.DropState = true
+			must(t, job.Restart(edited))
+			must(t, job.Commit(t.Context()))
+
+			if got := len(entriesOf(job, "items.rows rows")); got != items {
+				t.Errorf("the joined table has %d of its %d rows", got, items)
+			}
+			if rows := entriesOf(job, "joined-join-i.rows rows"); len(rows) > 0 {
+				t.Errorf("rows of the dropped lists remain: %v", rows)
+			}
+		})
+	}
+}

@@ -106,3 +106,18 @@ func (s storedRankings) wantRowsOf(t *testing.T, restored, whole *offline.Job) {
 		}
 	}
 }
+
+func TestTheWaitingRecordsOfALastRowCountAsItsEntries(t *testing.T) {
+	stored := readRankings(t, "testdata/d4beb77/rankings-pruned.json.gz")
+	before, err := topology.ParseBlueprint([]byte(stored.Checkpoint.Blueprint))
+	must(t, err)
+
+	now := load(t, "job.sql", stored.Script).Graph.Blueprint()
+	onlyWaiting := func(step string) bool { return step == "latest-from-last.order" }
+	for _, step := range topology.Compare(before, now, func(string) bool { return false }) {
+		if step.To == "latest-from-top" && topology.HasEntries(&step, onlyWaiting) {
+			return
+		}
+	}
+	t.Error("an edit could drop the records without --drop-state")
+}

@@ -40,7 +40,7 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
 	for at := range list {
 		t := &list[at]
-		empty := !from.Holds(topology.StoredAs(t))
+		empty := !topology.HasEntries(t, from.Holds)
 		t.Changes = slices.DeleteFunc(t.Changes, func(c topology.Change) bool {
 			return c.Warning && c.Field != "" && empty
 		})

@@ -12,8 +12,13 @@ import (
 // Restores reports whether the operator starts with entries. holds tells whether a stored step has any.
 func Restores(t *Transition, holds func(step string) bool) bool {
 	has := func(step string) bool { return slices.ContainsFunc(t.holders(step), holds) }
-	own := !t.Empty && t.From != "" && has(t.source()) || t.waiting != nil && has(t.waiting.step)
+	own := !t.Empty && t.From != "" && HasEntries(t, holds) || t.waiting != nil && has(t.waiting.step)
 	return own || slices.ContainsFunc(t.former, func(f formerTable) bool { return has(f.name) })
+}
+
+// HasEntries reports whether the checkpoint has entries for the stored step of t.
+func HasEntries(t *Transition, holds func(step string) bool) bool {
+	return slices.ContainsFunc(t.holders(t.source()), holds)
 }
 
 // Walk passes the entries of a stored step to visit, in the order of their tables' names, key groups

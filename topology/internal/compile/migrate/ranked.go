@@ -51,12 +51,29 @@ func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Convers
 	}
 }
 
+// droppedLists objects to the table of a top over a stream that starts empty. That top would neither take
+// back a borrowed row, nor free a slot. A backfill replaces the rows of a top over a table.
+func (c *comparison) droppedLists(p operatorPair, _ *Transition) string {
+	owner := p.owners().is
+	ranker := topOf(owner)
+	if p.is.StateKind != stage.Rows || ranker == nil || len(owner.Mirrors) > 0 {
+		return ""
+	}
+
+	needsLists := ranker.RanksSeveral() || rankings.Borrows(c.now, p.is.Name)
+	if !needsLists || transitionTo(c.list, owner.Name).continues {
+		return ""
+	}
+	return "its state is made from " + owner.Name + ", which starts empty"
+}
+
 // rowRanker is the verb.State of a top.
 type rowRanker interface {
 	verb.State
 	dag.TimeNeutral
 	// EmitsRows reports whether the top has output: rows.
 	EmitsRows() bool
+	RanksSeveral() bool
 	HasTTL() bool
 	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an aggregate.
 	EditsAsAggregate() bool

@@ -12,6 +12,9 @@ import (
 // EmitsRows reports whether the operator has top.output: rows.
 func (s *State) EmitsRows() bool { return s.Rows }
 
+// RanksSeveral reports whether the keys of those rows end with a slot.
+func (s *State) RanksSeveral() bool { return s.Several }
+
 // EditsAsAggregate reports whether the operator has the last row of each key of a stream, by arrival or
 // with a TTL.
 func (s *State) EditsAsAggregate() bool {
