@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -288,4 +289,7 @@ type Origin struct {
 	Means string
 	// Type is the static type of a computed result. Only the built-in verbs can set it.
 	Type *scalar.Type
+	// Recipe is Means without spellings. Only the built-in verbs can set it. The copy of an expression and
+	// a column with [RoleColumns] need none.
+	Recipe *recipe.Recipe
 }

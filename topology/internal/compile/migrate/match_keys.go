@@ -33,14 +33,20 @@ func (m keyMatcher) match(p operatorPair) bool {
 		return false
 	}
 
-	stored, current := m.stored.Key(was), m.current.Key(is)
-	same := stored.Equal(current) || released.Unabridged(was, is) && p.sameSteps() ||
-		stored.Within(current) && gainsInput(p.before, p.now, was, is) ||
-		current.Within(stored) && gainsInput(p.now, p.before, is, was)
+	byArguments := keyMatcher{m.stored.ByArguments(), m.current.ByArguments()}
+	same := m.sameIdentity(p) || byArguments.sameIdentity(p) || released.Unabridged(was, is) && p.sameSteps()
 	if same {
 		was.Key, was.KeyMeans = is.Key, is.KeyMeans
 	}
 	return same
+}
+
+// sameIdentity reports whether both steps have one key, apart from an added or a removed input.
+func (m keyMatcher) sameIdentity(p operatorPair) bool {
+	stored, current := m.stored.Key(p.was), m.current.Key(p.is)
+	return stored.Equal(current) ||
+		stored.Within(current) && gainsInput(p.before, p.now, p.was, p.is) ||
+		current.Within(stored) && gainsInput(p.now, p.before, p.is, p.was)
 }
 
 // matchEventTime gives each stored step that sets the same event time as is the description of is.
@@ -51,7 +57,7 @@ func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.Op
 	for i := range stored.Operators {
 		was := &stored.Operators[i]
 		corresponds := was.Name == is.Name || stored.Operator(is.Name) == nil
-		if corresponds && was.Retimes != "" && m.stored.Computation(was).Equal(m.current.Computation(is)) {
+		if corresponds && was.Retimes != "" && m.stored.EventTime(was).Equal(m.current.EventTime(is)) {
 			was.Retimes = is.Retimes
 		}
 	}

@@ -49,19 +49,44 @@ type Lineage struct {
 	ignored map[string][]string
 	// shallow is true if a field stands for its name.
 	shallow bool
-	known   map[read]Identity
+	// byArguments is true if the Origins of added verbs are ignored.
+	byArguments bool
+	known       map[read]Identity
 }
 
-// read is a part of the records of a stream. With the Op Attribute, it is the key or the whole value.
-type read struct {
-	stream string
-	op     steps.Op
-	name   string
+// part is a part of a record. With the op Attribute, it is the key or the whole value. With NamedKey, it
+// is a field or else the key of that name.
+type part struct {
+	op   steps.Op
+	name string
+	// below leads to the only member of a field that is read.
+	below []string
 }
+
+var (
+	recordKey  = part{op: steps.Attribute, name: dag.RecordKey}
+	wholeValue = part{op: steps.Attribute, name: dag.WholeValue}
+)
+
+// read names a part of the records of a stream.
+type read struct{ stream, part string }
 
 // NewLineage returns the lineage of b, without some input columns of some operators.
 func NewLineage(b *blueprint.Blueprint, ignored map[string][]string) *Lineage {
 	return &Lineage{plan: b, ignored: ignored, known: map[read]Identity{}}
+}
+
+// ByArguments returns a lineage in which each result of an added verb depends on all its arguments.
+// That proves keys equal where the verb's own description of a result keeps a spelling.
+func (l *Lineage) ByArguments() *Lineage {
+	other := NewLineage(l.plan, l.ignored)
+	other.byArguments = true
+	return other
+}
+
+// EventTime returns the identity of the event time that an operator sets.
+func (l *Lineage) EventTime(o *blueprint.OperatorBlueprint) Identity {
+	return l.origin(o, o.Step.Origins.EventTime)
 }
 
 // KeyExpression returns the identity of the expressions that have set the key of a step, whatever
@@ -90,7 +115,7 @@ func (l *Lineage) sideKey(o *blueprint.OperatorBlueprint, side int) Identity {
 	streams := blueprint.Sides(o)[side]
 	switch key := o.Step.Keys[side]; {
 	case key.Given():
-		return l.value(key, func(op steps.Op, name string) Identity { return l.read(streams, op, name) })
+		return l.tree(key.Typed(), nil, func(p part) Identity { return l.read(streams, p) })
 	case o.Step.Partial:
 		return nil
 	}
@@ -98,182 +123,97 @@ func (l *Lineage) sideKey(o *blueprint.OperatorBlueprint, side int) Identity {
 }
 
 func (l *Lineage) formerKey(streams []string) Identity {
-	return l.read(streams, steps.Attribute, dag.RecordKey)
+	return l.read(streams, recordKey)
 }
 
 // scope returns the identity of a field, of the key or of the whole value, as an expression sees it.
-type scope func(op steps.Op, name string) Identity
+type scope func(part) Identity
 
 // scopeOf returns the scope of the verb of o.
 func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
 	inputs := blueprint.Sides(o)
-	return func(op steps.Op, name string) Identity {
-		side, field := expression.SideOf(name)
+	return func(p part) Identity {
+		side, field := expression.SideOf(p.name)
 		switch {
-		case op == steps.Attribute && name == dag.RecordKey:
+		case p.op == steps.Attribute && p.name == dag.RecordKey:
 			return l.Key(o)
-		case op == steps.Attribute, joins(o) && side < 0:
-			return derived(name, l.wholeInput(o))
+		case p.op == steps.Attribute, joins(o) && side < 0:
+			return derived(p.name, l.wholeInput(o))
 		case !joins(o):
-			return l.read(o.From, op, name)
+			return l.read(o.From, p)
 		case field == "" || expression.Attribute(field):
-			return derived(name, l.read(inputs[side], steps.Attribute, dag.WholeValue), l.formerKey(inputs[side]))
+			return derived(p.name, l.read(inputs[side], wholeValue), l.formerKey(inputs[side]))
 		}
-		return derived(dag.SideNames[side], l.read(inputs[side], op, field))
+		return derived(dag.SideNames[side], l.read(inputs[side], part{op: steps.NamedKey, name: field}))
 	}
 }
 
-func (l *Lineage) value(v steps.Value, in scope) Identity {
-	switch {
-	case !v.Tree.Known():
-		return derived(v.Text)
-	case v.Type == "" && !v.Decimal:
-		return l.tree(v.Tree, in)
+// origin returns the identity of a tree of the verb of o, or nil for the zero tree.
+func (l *Lineage) origin(o *blueprint.OperatorBlueprint, t steps.Tree) Identity {
+	if !t.Known() {
+		return nil
 	}
-	return derived(fmt.Sprint(v.Type, v.Decimal), l.tree(v.Tree, in))
+	return l.tree(t, nil, l.scopeOf(o))
 }
 
-func (l *Lineage) tree(t steps.Tree, in scope) Identity {
+// tree returns the identity of t, as far as it affects the member at the path below.
+func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	var parts []Identity
+	var belowArgs []string
 	switch {
 	case l.shallow:
 	case t.Copied() != "":
-		return in(steps.Field, t.Name)
+		return in(part{steps.Field, t.Name, below})
+	case t.Op == steps.Member:
+		belowArgs = append([]string{t.Name}, below...)
+	case t.Op == steps.Access:
+		belowArgs = below
 	case t.Op == steps.Field, t.Op == steps.Variable:
-		parts = append(parts, in(steps.Field, t.Name))
+		parts = append(parts, in(part{op: steps.Field, name: t.Name}))
 	case t.Op == steps.NamedKey, t.Op == steps.Attribute && t.Name == dag.RecordKey:
-		parts = append(parts, in(steps.Attribute, dag.RecordKey))
+		parts = append(parts, in(recordKey))
 	case t.Op == steps.Attribute && t.Name == dag.WholeValue:
-		parts = append(parts, in(steps.Attribute, dag.WholeValue))
+		parts = append(parts, in(wholeValue))
 	case t.Op == steps.Unchecked:
 		return nil
 	}
 	for _, arg := range t.Args {
-		parts = append(parts, l.tree(arg, in))
+		parts = append(parts, l.tree(arg, belowArgs, in))
 	}
 	return derived(fmt.Sprintf("%s %q %s", t.Op, t.Name, t.Type), parts...)
 }
 
-func (l *Lineage) read(streams []string, op steps.Op, name string) Identity {
+func (l *Lineage) read(streams []string, p part) Identity {
 	var ways []Identity
 	for _, stream := range streams {
-		r := read{stream, op, name}
+		r := read{stream, fmt.Sprintf("%q", p)}
 		if _, done := l.known[r]; !done {
-			l.known[r] = l.derive(r)
+			l.known[r] = l.derive(stream, p)
 		}
 		ways = append(ways, l.known[r])
 	}
 	return either(ways...)
 }
 
-func (l *Lineage) derive(r read) Identity {
-	switch o := l.plan.Operator(r.stream); {
+func (l *Lineage) derive(stream string, p part) Identity {
+	switch o := l.plan.Operator(stream); {
 	case o == nil:
-		return l.ofSource(r)
-	case r.op == steps.Field:
-		return l.field(o, r.name)
-	case r.name == dag.RecordKey:
+		return l.ofSource(stream, p)
+	case p.op != steps.Attribute:
+		return l.field(o, p)
+	case p.name == dag.RecordKey:
 		return l.resultKey(o)
 	default:
 		return l.wholeResult(o)
 	}
 }
 
-func (l *Lineage) ofSource(r read) Identity {
-	label := string(r.op) + " " + r.name
+func (l *Lineage) ofSource(source string, p part) Identity {
 	switch {
-	case r.op == steps.Field:
-		label += ":" + l.plan.Times[r.stream+"."+r.name]
-	case r.name == dag.RecordKey:
-		label += ":" + blueprint.DecodedKey(l.plan, r.stream)
-	default:
-		label += fmt.Sprint(l.plan.Times)
+	case p.op != steps.Attribute:
+		return derived("field " + p.name + ":" + l.plan.Times[source+"."+p.name])
+	case p.name == dag.RecordKey:
+		return derived("key:" + blueprint.DecodedKey(l.plan, source))
 	}
-	return derived(label)
-}
-
-func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
-	switch s := o.Step; {
-	case s.Partial && s.Kind != steps.Aggregate:
-		return nil
-	case s.ResultKey == "":
-		return l.sideKey(o, verb.Left)
-	case s.ResultKey == steps.LeftKey:
-		return l.formerKey(blueprint.Sides(o)[verb.Left])
-	case l.shallow:
-		return derived(string(s.Kind))
-	case s.Kind == steps.Join, s.Kind == steps.FlatMap:
-		return derived(string(s.Kind), l.Key(o))
-	}
-	return derived("key", l.Computation(o))
-}
-
-func (l *Lineage) field(o *blueprint.OperatorBlueprint, name string) Identity {
-	switch s, c := o.Step, o.Step.Column(name); {
-	case s.Passes && !slices.Contains(s.Edited, name):
-		return l.read(o.From, steps.Field, name)
-	case s.Kind == steps.Added:
-	case c.Tree.Known():
-		return l.value(c, l.scopeOf(o))
-	case s.Columns != nil && !c.Given(): // the bounds of a window, or the named key
-		return derived("implicit "+name, l.resultKey(o))
-	}
-	return derived("field "+name, l.wholeResult(o), l.resultKey(o)) // a join reads a named key as a field
-}
-
-func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
-	if o.Step.Passes && o.Step.Edited == nil {
-		return l.wholeInput(o)
-	}
-	parts := []Identity{l.Computation(o), l.values(o, o.Step.Columns)}
-	if o.Step.Passes || o.Step.ReadsAll {
-		parts = append(parts, l.wholeInput(o))
-	}
-	return derived("results", parts...)
-}
-
-// Computation returns the identity of the verb and the options of an operator.
-func (l *Lineage) Computation(o *blueprint.OperatorBlueprint) Identity {
-	if o.Step.Partial || o.Step.Hidden {
-		return nil
-	}
-	var parts []Identity
-	if o.HasState() || o.Step.ReadsAll {
-		parts = append(parts, l.Key(o))
-	}
-	options := o.Step.Effective(verb.RoleSelection)
-	if o.Step.Kind == steps.Added { // its option order may mean anything
-		options = o.Step.Options
-	}
-	for _, option := range options {
-		parts = append(parts, derived(option.Path, l.values(o, option.Values)))
-	}
-	return derived(string(o.Step.Kind), parts...)
-}
-
-func (l *Lineage) values(o *blueprint.OperatorBlueprint, list []steps.Value) Identity {
-	var parts []Identity
-	for _, v := range list {
-		parts = append(parts, derived(v.Name, l.value(v, l.scopeOf(o))))
-	}
-	return derived("values", parts...)
-}
-
-func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
-	var parts []Identity
-	switch inputs := o.Step.Inputs; {
-	case joins(o):
-		for _, streams := range blueprint.Sides(o) {
-			parts = append(parts, l.read(streams, steps.Attribute, dag.WholeValue))
-		}
-	case len(inputs) == 0 || inputs[0].Columns == nil:
-		return l.read(o.From, steps.Attribute, dag.WholeValue)
-	default:
-		for _, c := range inputs[0].Columns {
-			if !slices.Contains(l.ignored[o.Name], c[0]) {
-				parts = append(parts, derived(c[0], l.read(o.From, steps.Field, c[0])))
-			}
-		}
-	}
-	return derived("input", parts...)
+	return derived(fmt.Sprint("value:", l.plan.Times))
 }

@@ -28,7 +28,7 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 		}
 	}
 	for _, e := range o.Edits() {
-		s.Edited = append(s.Edited, e.Path[0])
+		s.Origins.Fields = append(s.Origins.Fields, Origin{Path: e.Path})
 	}
 
 	ownDoes, ownKey := o.Redescribed()
@@ -36,18 +36,18 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 		s.Keys[verb.Left] = Value{Text: dag.KeyPhrase(o.KeyedBy, o.KeyMeans)}
 	}
 
-	b := builder{step: s, node: o, verb: g.Verbs.Find(o.Verb)}
+	b := builder{step: s, graph: g, node: o, verb: g.Verbs.Find(o.Verb)}
 	if b.verb == nil || ownDoes { // a branch, or a node that a program has made or changed
-		b.addLabel(o.Does)
+		b.addLabel(Value{Text: o.Does})
 		s.Hidden = !o.Branch
 		return s
 	}
 	if g.Verbs.IsAdded(o.Verb) {
 		s.Kind, s.Hidden = Added, o.Compiled.Does != ""
-		b.addLabel(cmp.Or(o.Compiled.Does, o.Verb))
+		b.addLabel(b.addedLabel())
 	}
-	b.addSection("", verb.RoleResults, o.Spec.Args, b.verb.Properties())
-	slices.SortFunc(s.Options, func(a, b Option) int { return cmp.Compare(a.Path, b.Path) })
+	b.addArguments()
+	s.Origins = b.origins()
 
 	s.Immediate = o.State != nil && o.Compiled.Arrival
 	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
@@ -81,14 +81,28 @@ func valueOf(p *expression.Program) Value {
 
 // builder adds the arguments of an operator to its step.
 type builder struct {
-	step *Step
-	node *dag.OperatorNode
-	verb *verb.Verb
+	step  *Step
+	graph *dag.Graph
+	node  *dag.OperatorNode
+	verb  *verb.Verb
 }
 
 // addLabel adds an option without a path, which tells the steps of one Kind apart.
-func (b builder) addLabel(text string) {
-	b.step.Options = append(b.step.Options, Option{Values: []Value{{Text: text}}})
+func (b builder) addLabel(label Value) {
+	b.step.Options = append(b.step.Options, Option{Values: []Value{label}})
+}
+
+func (b builder) addedLabel() Value {
+	does := b.node.Compiled.Does
+	if does == "" {
+		return Value{Text: b.node.Verb}
+	}
+	return Value{Text: does, Tree: template(does, b.quotes(b.expressions(), verb.Expression.Source))}
+}
+
+func (b builder) addArguments() {
+	b.addSection("", verb.RoleResults, b.node.Spec.Args, b.verb.Properties())
+	slices.SortFunc(b.step.Options, func(a, b Option) int { return cmp.Compare(a.Path, b.Path) })
 }
 
 func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.Arg, keys []verb.Property) {

@@ -30,9 +30,10 @@ const (
 
 // The paths of the options that the comparison follows.
 const (
-	JoinOn   = "join.on"
-	JoinType = "join.type"
-	Within   = "deduplicate.within"
+	JoinOn    = "join.on"
+	JoinType  = "join.type"
+	Within    = "deduplicate.within"
+	applyList = "apply.list"
 )
 
 // Step describes an operator or a stage.
@@ -51,9 +52,9 @@ type Step struct {
 	// Inputs describes the values of each input that the state may contain.
 	Inputs []keyed.Values `json:"inputs,omitempty"`
 
-	// Passes is true if the results have the fields of the input, except for those in Edited.
-	Passes bool     `json:"passes,omitempty"`
-	Edited []string `json:"edited,omitempty"`
+	// Passes is true if the results have the fields of the input, except for those in Origins.
+	Passes  bool    `json:"passes,omitempty"`
+	Origins Origins `json:"origins,omitzero"`
 	// ReadsAll is true if the results may depend on fields that no tree names.
 	ReadsAll  bool      `json:"reads_all,omitempty"`
 	ResultKey ResultKey `json:"result_key,omitempty"`

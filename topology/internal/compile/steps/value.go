@@ -1,6 +1,8 @@
 package steps
 
 import (
+	"fmt"
+
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
@@ -30,6 +32,17 @@ func (v Value) Same(w Value) bool { return v.Name == w.Name && v.Means(w) }
 // Means is Same without the names. The types in equal texts can only differ with the input.
 func (v Value) Means(w Value) bool {
 	return v.Text == w.Text || v.Tree.Known() && v.Tree.Equal(w.Tree) && v.Type == w.Type && v.Decimal == w.Decimal
+}
+
+// Typed returns one tree for all that Means compares.
+func (v Value) Typed() Tree {
+	switch {
+	case !v.Tree.Known():
+		return node(Const, "text:"+v.Text)
+	case v.Type == "" && !v.Decimal:
+		return v.Tree
+	}
+	return node(Call, fmt.Sprintf("stored as %s, decimal: %t", v.Type, v.Decimal), v.Tree)
 }
 
 // Parse returns the value of an expression whose input is unknown.

@@ -2,6 +2,7 @@ package managed
 
 import (
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/retry"
 	"github.com/weirstream/weir/topology/verb"
@@ -21,8 +22,9 @@ func Options(aggregate *verb.Verb) []verb.Property {
 // Compile reads Options and describes the operator, except for its New. Checkpoints store the name of
 // the function, so it must never change.
 func Compile(c *verb.Compiler, function string) (verb.Compiled, *State) {
+	origin := &verb.Origin{Means: "value of " + function, Recipe: recipe.Call("value of "+function, nil)}
 	compiled := verb.Compiled{
-		Output:   &verb.Output{Format: format.JSON, Origin: &verb.Origin{Means: "value of " + function}},
+		Output:   &verb.Output{Format: format.JSON, Origin: origin},
 		KeyMeans: "key of " + function, Branches: c.Args.Get("branches").Items, UsesIDs: true,
 	}
 	state := NewState(c)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -22,6 +23,7 @@ func RowsWithBounds(c *verb.Compiler, at verb.Arg) *verb.Output {
 	output := &verb.Output{Format: format.Row}
 	for _, column := range c.In.Fields.Columns {
 		origin := &verb.Origin{Means: "window row with " + cmp.Or(c.In.Made[column.Name], column.Name)}
+		origin.Recipe = &recipe.Recipe{Field: column.Name}
 		output.Columns = append(output.Columns, verb.Column{Name: column.Name, Type: column.Type, Origin: origin})
 	}
 	for _, bound := range Columns() {

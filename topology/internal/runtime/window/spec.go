@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/zone"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -96,8 +97,8 @@ func (s *Spec) Hopping() bool { return s.Every < s.Size }
 // Columns returns the columns that begin each result.
 func Columns() []verb.Column {
 	return []verb.Column{
-		{Name: StartColumn, Type: row.Int, Origin: &verb.Origin{Means: StartColumn}},
-		{Name: EndColumn, Type: row.Int, Origin: &verb.Origin{Means: EndColumn}},
+		{Name: StartColumn, Type: row.Int, Origin: &verb.Origin{Means: StartColumn, Recipe: recipe.Call(StartColumn, nil)}},
+		{Name: EndColumn, Type: row.Int, Origin: &verb.Origin{Means: EndColumn, Recipe: recipe.Call(EndColumn, nil)}},
 	}
 }
 

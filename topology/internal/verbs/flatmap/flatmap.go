@@ -4,7 +4,9 @@ package flatmap
 import (
 	"cmp"
 
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -31,6 +33,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 		c.Errorf(arg, "the expression is of type %s, expected a list", list.Type())
 	}
 	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
+	program, _ := list.(*expression.Program)
+	origin.Recipe = recipe.Call("each element", program)
 	compiled := verb.Compiled{
 		Output: &verb.Output{Format: format.JSON, Origin: origin}, OnlyExpressions: true,
 		Traits: verb.Traits{Results: verb.Elements, Idempotent: true, RejectsCleanly: true},

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
@@ -229,6 +230,7 @@ func (c *compiler) output() *verb.Output {
 		if value, ok := c.Expression(a).(*expression.Program); ok {
 			c.keep = append(c.keep, value)
 			origin := &verb.Origin{From: []verb.Expression{value}, Means: c.Meaning(value), Type: value.StaticType()}
+			origin.Recipe = &recipe.Recipe{Expression: value}
 			add(verb.Column{Name: a.Name, Type: value.Type(), Origin: origin})
 		}
 	}
@@ -239,19 +241,32 @@ func (c *compiler) output() *verb.Output {
 		if c.result.Fields.Index(name) >= 0 {
 			c.Errorf(c.section.Get("keep").Get(name), "is also the name of a column; rename it, or set lookup.prefix")
 		}
-		origin := &verb.Origin{From: c.by, Means: f.Name + " of " + source, Type: f.Type}
+		origin := &verb.Origin{From: c.by, Means: f.Name + " of " + source, Type: f.Type, Recipe: c.recipeOf(f.Name)}
 		add(verb.Column{Name: name, Type: c.found.Columns[i].Type, Origin: origin})
 	}
 	c.readConditions()
 
 	if c.collects {
 		origin := &verb.Origin{From: slices.Concat(c.by, c.keep), Means: "results of " + source}
-		for _, column := range columns {
+		origin.Recipe = &recipe.Recipe{Function: "lookup results", Operands: map[string]*recipe.Recipe{}}
+		for i, column := range columns {
+			origin.Recipe.Operands[fmt.Sprint(i, " ", column.Name)] = column.Origin.Recipe
 			origin.Means += "; " + column.Name + " = " + column.Origin.Means
 		}
 		columns = []verb.Column{{Name: c.section.Get("into").Text, Origin: origin}}
 	}
 	return &verb.Output{Format: format.Row, Columns: columns}
+}
+
+// recipeOf returns the recipe of a column of the table.
+func (c *compiler) recipeOf(column string) *recipe.Recipe {
+	by := map[string]*recipe.Recipe{}
+	for i, value := range c.by {
+		program, _ := value.(*expression.Program)
+		by[c.table.Key[i].Name] = &recipe.Recipe{Expression: program, OnlyCompared: true}
+	}
+	declared := c.section.Get("columns").Get(column).Text
+	return &recipe.Recipe{Function: fmt.Sprintf("lookup %q of %s as %s", column, c.table.Name, declared), Operands: by}
 }
 
 func (c *compiler) meaningOfRows() string {

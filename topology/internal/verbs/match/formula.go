@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/row"
@@ -187,7 +188,10 @@ func (f *formula) add(name string, o operand) {
 // origin describes a field of select. Checkpoints store the wording.
 func (c *formulaCompiler) origin(f *formula) *verb.Origin {
 	origin := &verb.Origin{Type: f.program.StaticType(), Means: "match " + strings.TrimSpace(f.program.Source())}
-	for _, o := range f.operands {
+	origin.Recipe = &recipe.Recipe{Formula: f.program, Operands: map[string]*recipe.Recipe{}}
+	for i, o := range f.operands {
+		origin.Recipe.Operands[f.shape.Fields.Columns[i].Name] = recipe.Call("match "+o.describe("_"), o.column.Argument)
+
 		means := ""
 		if argument := o.column.Argument; argument != nil {
 			origin.From, means = append(origin.From, argument), strings.TrimSpace(c.Meaning(argument))

@@ -1,0 +1,163 @@
+package provenance
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// This file derives the identities of the results of one operator from those of its input.
+
+func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
+	switch s := o.Step; {
+	case s.Partial && s.Kind != steps.Aggregate:
+		return nil
+	case s.ResultKey == "":
+		return l.sideKey(o, verb.Left)
+	case s.ResultKey == steps.LeftKey:
+		return l.formerKey(blueprint.Sides(o)[verb.Left])
+	case l.shallow:
+		return derived(string(s.Kind))
+	case s.Kind == steps.Join, s.Kind == steps.FlatMap:
+		return derived(string(s.Kind), l.Key(o))
+	case s.Origins.Key.Known() && l.followsOrigins(s):
+		return l.origin(o, s.Origins.Key)
+	}
+	return derived("key", l.computation(o))
+}
+
+func (l *Lineage) followsOrigins(s *steps.Step) bool { return s.Kind != steps.Added || !l.byArguments }
+
+func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
+	s := o.Step
+	if s.Origins.Drops(p.name) { // the name may now stand for the key
+		return derived("implicit "+p.name, l.resultKey(o))
+	}
+	if s.Passes {
+		return l.edited(o, append([]string{p.name}, p.below...), l.read(o.From, p))
+	}
+
+	columns := columnsOf(s)
+	i := slices.IndexFunc(columns, func(c steps.Origin) bool { return slices.Equal(c.Path, []string{p.name}) })
+	switch {
+	case !l.followsOrigins(s):
+	case i >= 0 && columns[i].Tree.Known():
+		return l.origin(o, columns[i].Tree)
+	case i < 0 && columns != nil: // the named key
+		return derived("implicit "+p.name, l.resultKey(o))
+	case s.Origins.Value.Known() && p.op == steps.Field:
+		return derived("field "+p.name, l.wholeResult(o))
+	}
+	return derived("field "+p.name, l.wholeResult(o), l.resultKey(o))
+}
+
+// columnsOf returns the columns of the rows that s makes.
+func columnsOf(s *steps.Step) (columns []steps.Origin) {
+	if s.Kind == steps.Added {
+		return s.Origins.Fields
+	}
+	for _, c := range s.Columns {
+		column := steps.Origin{Path: []string{c.Name}}
+		if c.Tree.Known() {
+			column.Tree = c.Typed()
+		}
+		columns = append(columns, column)
+	}
+	return append(columns, s.Origins.Fields...)
+}
+
+// edited returns the identity of what is at path after the edits of o, given that before them.
+func (l *Lineage) edited(o *blueprint.OperatorBlueprint, path edit.Path, id Identity) Identity {
+	for _, e := range o.Step.Origins.Fields {
+		switch at := edit.Path(e.Path); {
+		case at.Contains(path) && len(at) == 1:
+			return l.origin(o, e.Tree)
+		case at.Contains(path):
+			return derived("set "+at.String(), l.origin(o, e.Tree))
+		case path.Contains(at):
+			id = derived("set "+at.String(), l.origin(o, e.Tree), id)
+		}
+	}
+	return id
+}
+
+func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
+	s, columns := o.Step, columnsOf(o.Step)
+	undeclared := func(c steps.Origin) bool { return !c.Tree.Known() }
+	switch {
+	case s.Passes:
+		return l.edited(o, nil, l.wholeInput(o))
+	case s.Partial, !l.followsOrigins(s):
+	case s.Origins.Value.Known():
+		return derived("value", l.origin(o, s.Origins.Value))
+	case columns != nil && !slices.ContainsFunc(columns, undeclared):
+		return l.row(o, columns)
+	}
+
+	parts := []Identity{l.computation(o), l.values(o, s.Columns)}
+	if s.ReadsAll {
+		parts = append(parts, l.wholeInput(o))
+	}
+	return derived("results", parts...)
+}
+
+func (l *Lineage) row(o *blueprint.OperatorBlueprint, columns []steps.Origin) Identity {
+	var parts []Identity
+	if o.HasState() { // a reader may add the named key to the row
+		parts = append(parts, l.Key(o))
+	}
+	for _, c := range columns {
+		parts = append(parts, derived(edit.Path(c.Path).String(), l.origin(o, c.Tree)))
+	}
+	return derived("row", parts...)
+}
+
+// computation returns the identity of the verb and the options of an operator.
+func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
+	if o.Step.Partial || o.Step.Hidden {
+		return nil
+	}
+	var parts []Identity
+	if o.HasState() || o.Step.ReadsAll {
+		parts = append(parts, l.Key(o))
+	}
+	options := o.Step.Effective(verb.RoleSelection)
+	if o.Step.Kind == steps.Added { // its option order may mean anything
+		options = o.Step.Options
+	}
+	for _, option := range options {
+		parts = append(parts, derived(option.Path, l.values(o, option.Values)))
+	}
+	return derived(string(o.Step.Kind), parts...)
+}
+
+func (l *Lineage) values(o *blueprint.OperatorBlueprint, list []steps.Value) Identity {
+	var parts []Identity
+	for _, v := range list {
+		parts = append(parts, derived(v.Name, l.origin(o, v.Typed())))
+	}
+	return derived("values", parts...)
+}
+
+func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
+	var parts []Identity
+	switch inputs := o.Step.Inputs; {
+	case joins(o):
+		for _, streams := range blueprint.Sides(o) {
+			parts = append(parts, l.read(streams, wholeValue))
+		}
+	case len(inputs) == 0 || inputs[0].Columns == nil:
+		return l.read(o.From, wholeValue)
+	default:
+		for _, c := range inputs[0].Columns {
+			if !slices.Contains(l.ignored[o.Name], c[0]) {
+				parts = append(parts, derived(c[0], l.read(o.From, part{op: steps.NamedKey, name: c[0]})))
+			}
+		}
+		slices.SortFunc(parts, slices.Compare) // stored rows are matched by name
+	}
+	return derived("input", parts...)
+}

@@ -1,0 +1,186 @@
+package steps
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Origins tells what the parts of a step's results are computed from. A zero Tree is unknown.
+type Origins struct {
+	// Fields has the edited fields, or the columns of a row that Step.Columns does not define.
+	Fields []Origin `json:"fields,omitempty"`
+	// Value is for a result that is no row.
+	Value Tree `json:"value,omitzero"`
+	// Key is for a key that a function of the user or an added verb makes.
+	Key       Tree `json:"key,omitzero"`
+	EventTime Tree `json:"event_time,omitzero"`
+}
+
+// Origin is the computation of one field.
+type Origin struct {
+	Path []string `json:"path"`
+	Tree Tree     `json:"tree,omitzero"`
+}
+
+var dropped = node(Const, "dropped")
+
+// Drops reports whether the step removes a field of the value.
+func (o Origins) Drops(field string) bool {
+	return slices.ContainsFunc(o.Fields, func(f Origin) bool {
+		return slices.Equal(f.Path, []string{field}) && f.Tree.Equal(dropped)
+	})
+}
+
+func (b builder) origins() (o Origins) {
+	if move := b.node.Compiled.Retimes; move != nil {
+		o.EventTime = node(Call, "wait "+move.Earlier.String(), b.operand(move.From, verb.RoleResults))
+	}
+	out := b.node.Compiled.Output
+	if out == nil {
+		return o
+	}
+
+	o.Key = b.keyOrigin()
+	switch {
+	case len(out.Edits) > 0:
+		for _, e := range out.Edits {
+			o.Fields = append(o.Fields, Origin{e.Path, b.editOrigin(e)})
+		}
+	case out.Format != format.Row:
+		o.Value = b.origin(dag.WholeValue, out.Origin)
+	default:
+		for _, c := range out.Columns {
+			if b.step.Kind == Added || !b.step.Column(c.Name).Tree.Known() {
+				o.Fields = append(o.Fields, Origin{[]string{c.Name}, b.origin(c.Name, c.Origin)})
+			}
+		}
+	}
+	return o
+}
+
+func (b builder) origin(name string, declared *verb.Origin) Tree {
+	switch {
+	case declared != nil && declared.Recipe != nil:
+		return b.recipe(declared.Recipe)
+	case !b.mayStore(dag.Meaning(&b.node.Out, name)):
+	case declared == nil || declared.Means == "":
+		if b.step.Hidden {
+			return node(Call, name, b.allArguments(), node(Attribute, dag.WholeValue), node(Attribute, dag.RecordKey))
+		}
+	case len(declared.From) == 1 && declared.Means == b.meaning(declared.From[0]):
+		return b.operand(declared.From[0], verb.RoleColumns)
+	case b.step.Kind == Added:
+		return template(declared.Means, b.quotes(declared.From, b.meaning))
+	}
+	return Tree{}
+}
+
+func (b builder) editOrigin(e verb.Edit) Tree {
+	switch {
+	case e.Value == nil:
+		return dropped
+	case !b.mayStore(e.Through), !b.mayStore(b.meaning(e.Value)):
+		return Tree{}
+	case e.Through == "":
+		return b.operand(e.Value, verb.RoleColumns)
+	}
+	function := fmt.Sprintf("function %q, list: %t", e.Through, b.step.Value(applyList).Text == "true")
+	return node(Call, function, b.operand(e.Value, verb.RoleResults))
+}
+
+func (b builder) keyOrigin() Tree {
+	means, value := b.node.Compiled.KeyMeans, b.node.Compiled.Output.Origin
+	switch {
+	case means == "", b.node.Op != dag.Extension:
+	case value != nil && value.Recipe != nil: // one function makes the key and the value
+		return node(Call, dag.RecordKey, b.recipe(value.Recipe))
+	case b.step.Kind == Added && b.mayStore(means):
+		former := Value{Text: b.node.In.Made[dag.RecordKey], Tree: node(Attribute, dag.RecordKey)}
+		return template(means, append(b.quotes(b.expressions(), b.meaning), former))
+	}
+	return Tree{}
+}
+
+// mayStore reports whether the step may have what a meaning quotes. An argument of a Hidden step may be
+// a credential, so the plan must have it already, in the meaning of a key.
+func (b builder) mayStore(meaning string) bool {
+	quotes := func(o dag.OperatorNode) bool { return strings.Contains(o.KeyMeans, meaning) }
+	return !b.step.Hidden || slices.ContainsFunc(b.graph.Operators, quotes)
+}
+
+// allArguments returns the tree of all arguments of a Hidden step, except for its secrets.
+func (b builder) allArguments() Tree {
+	b.step = &Step{Kind: Added}
+	b.addArguments()
+
+	all := node(Call, b.node.Verb)
+	for _, o := range append(b.step.Options, Option{Values: b.step.Columns}) {
+		option := node(Call, o.Path)
+		for _, v := range o.Values {
+			option.Args = append(option.Args, node(Call, v.Name, v.Typed()))
+		}
+		all.Args = append(all.Args, option)
+	}
+	return all
+}
+
+func (b builder) recipe(r *recipe.Recipe) Tree {
+	switch {
+	case r.OnlyCompared:
+		return b.operand(r.Expression, verb.RoleResults)
+	case r.Expression != nil:
+		return b.operand(r.Expression, verb.RoleColumns)
+	case r.Field != "":
+		return node(Field, r.Field)
+	case r.Formula != nil:
+		return valueOf(r.Formula).Typed().Replace(func(n Tree) (Tree, bool) {
+			if operand := r.Operands[n.Name]; operand != nil && n.Op == Field {
+				return node(Call, "operand "+n.Type, b.recipe(operand)), true
+			}
+			return n, false
+		})
+	}
+
+	t := node(Call, r.Function)
+	for _, name := range slices.Sorted(maps.Keys(r.Operands)) {
+		t.Args = append(t.Args, node(Call, name, b.recipe(r.Operands[name])))
+	}
+	return t
+}
+
+func (b builder) operand(e verb.Expression, role verb.Role) Tree {
+	p, _ := e.(*expression.Program)
+	if p == nil {
+		return Tree{}
+	}
+	t := b.expression(p, role).Typed()
+	if b.node.Sides != nil {
+		return t.OverSides()
+	}
+	return t
+}
+
+func (b builder) meaning(e verb.Expression) string { return b.node.MeaningOf(dag.ProgramOf(e)) }
+
+func (b builder) expressions() (list []verb.Expression) {
+	for _, e := range b.node.Expressions {
+		list = append(list, e.Program)
+	}
+	return list
+}
+
+// quotes returns the tree of each expression, with the text by which an added verb may quote it.
+func (b builder) quotes(list []verb.Expression, text func(verb.Expression) string) (quotes []Value) {
+	for _, e := range list {
+		quotes = append(quotes, Value{Text: text(e), Tree: b.operand(e, verb.RoleColumns)})
+	}
+	return quotes
+}

@@ -1,0 +1,53 @@
+package steps
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// template returns the tree of a description by an added verb: its own words as constants, and between
+// them the trees of the expressions that it quotes.
+//
+// A text that occurs more often than quotes has it may also be a word of the verb. The whole description
+// is then one constant.
+func template(description string, quotes []Value) Tree {
+	t, unused := node(Call, "description"), slices.Clone(quotes)
+	start := 0
+	for at := 0; at < len(description); at++ {
+		text := longestQuote(description[:at], description[at:], quotes)
+		if text == "" {
+			continue
+		}
+		i := slices.IndexFunc(unused, func(q Value) bool { return q.Text == text })
+		if i < 0 {
+			return node(Const, description)
+		}
+
+		t.Args = append(t.Args, node(Const, description[start:at]), unused[i].Tree)
+		unused = slices.Delete(unused, i, i+1)
+		start = at + len(text)
+		at = start - 1
+	}
+	t.Args = append(t.Args, node(Const, description[start:]))
+	return t
+}
+
+// longestQuote returns the longest text of quotes that begins rest and is no part of a word.
+func longestQuote(before, rest string, quotes []Value) (longest string) {
+	for _, q := range quotes {
+		after, begins := strings.CutPrefix(rest, q.Text)
+		if begins && len(q.Text) > len(longest) && !splitsWord(before, rest) && !splitsWord(q.Text, after) {
+			longest = q.Text
+		}
+	}
+	return longest
+}
+
+func splitsWord(before, after string) bool {
+	inWord := func(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
+	last, _ := utf8.DecodeLastRuneInString(before)
+	first, _ := utf8.DecodeRuneInString(after)
+	return inWord(last) && inWord(first)
+}
