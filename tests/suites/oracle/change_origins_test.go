@@ -58,6 +58,11 @@ var editsBeforeAKey = map[string]string{
 		`o: {from: m, key: k, top: {n: 1, by: [k]}}; out: {from: o, key: 'top[0].x'`,
 	"key in a top": respelledMap + `j: {from: m, key: x, map: {c: k}}; o: {from: j, key: c, top: {n: 1, by: [c]}}; ` +
 		`out: {from: o, key: 'top[0].x'`,
+	"rekeyed side": editedMap + `j: {from: m, key: «k¦x», map: {k: k, x: x}}; ` +
+		`o: {from: j, key: k, join: {with: p, at: as_of}}; out: {from: o, key: left.x`,
+	"rekeyed row": editedMap + `o: {from: m, key: «k¦x», aggregate: {y: ‹max¦min›(x)}}; out: {from: o, key: value`,
+	"key of a group in a top": respelledMap + `j: {from: m, key: x, window: {size: 1s}, aggregate: {c: count()}}; ` +
+		`o: {from: j, key: c, window: {size: 1s}, top: {n: 1, by: [c]}}; out: {from: o, key: 'top[0].x'`,
 	"retime": editedMap + `o: {from: m, retime: {from: x, earlier: ‹1s¦2s›«¦, later: 1h»}}; ` +
 		`out: {from: o, key: k, window: {size: 1s}`,
 	"added with origin": editedMap + `o: {from: m, tag: {of: «x+¦x + »‹1¦2›, mode: ‹up¦down›, token: «one¦two»}}; ` +

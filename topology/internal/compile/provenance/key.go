@@ -141,6 +141,8 @@ func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
 			return derived(p.name, l.wholeInput(o))
 		case !joins(o):
 			return l.read(o.From, p)
+		case field == "" && p.below == nil:
+			return derived(p.name, l.read(inputs[side], wholeValue))
 		case field == "" || expression.Attribute(field):
 			return derived(p.name, l.read(inputs[side], wholeValue), l.formerKey(inputs[side]))
 		}

@@ -106,9 +106,6 @@ func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
 
 func (l *Lineage) row(o *blueprint.OperatorBlueprint, columns []steps.Origin) Identity {
 	var parts []Identity
-	if o.HasState() { // a reader may add the named key to the row
-		parts = append(parts, l.Key(o))
-	}
 	for _, c := range columns {
 		parts = append(parts, derived(edit.Path(c.Path).String(), l.origin(o, c.Tree)))
 	}
@@ -149,6 +146,8 @@ func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 		for _, streams := range blueprint.Sides(o) {
 			parts = append(parts, l.read(streams, wholeValue))
 		}
+	case len(inputs) == 0 && o.Step.Kind == steps.Added && !o.Step.Passes: // see verb.Verb.CarriesKey
+		parts = append(parts, l.read(o.From, wholeValue), l.formerKey(o.From))
 	case len(inputs) == 0 || inputs[0].Columns == nil:
 		return l.read(o.From, wholeValue)
 	default:
