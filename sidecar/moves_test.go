@@ -101,6 +101,8 @@ func newMovingJob(t *testing.T, configure func(*movingJob, *instance)) *movingJo
 	j.settings.Graph = j.revised(j.addBallast)
 	j.settings.Checkpoint.Interval = 250 * time.Millisecond
 	j.settings.Timeouts.Shutdown = time.Hour
+	// Each restore reads the journal, whose size follows the cache. It must be far smaller than the ballast.
+	j.settings.State.Cache = 128 << 10
 	j.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
 		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Hour,
 		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},

@@ -44,7 +44,7 @@ func TestCommandsTakeTheSQLJobOfInit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range [][2]string{
 		{"init job.sql", "wrote job.sql"}, {"validate job.sql", "fine"}, {"test", "2 of 2"},
-		{"plan job.sql --against job.sql", "per_page-group"},
+		{"plan job.sql --against job.sql --steps", "per_page-group"},
 		{"plan job.sql --partitions page-views=1,page-view-counts=1,page-views-dead=1", ": per_page-group: The input"},
 	} {
 		if status, out, errOut := weir(t, strings.Fields(c[0])...); status != exitFine || !strings.Contains(out, c[1]) {
