@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/state/preload"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -25,6 +26,7 @@ import (
 type checkpoints struct {
 	attempt *attempt
 	journal *statestore.Journal
+	plans   topology.PlanTexts
 	latest  chan record.CheckpointID
 	// unread holds stored positions that this attempt does not read. Each manifest carries them
 	// over unchanged.
@@ -91,16 +93,15 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		}
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
-	blueprint, states := a.Plan.CheckpointBlueprint(done.States)
+	plan, states := c.plans.Next(a.Plan, a.Cutoffs, done.States)
 	if states, err = c.journal.Append(ctx, done.Checkpoint, states); err != nil {
 		return record.Blob{}, err
 	}
 	c.size.Store(preload.Size(states))
-	blueprint.Cutoffs = a.Cutoffs
 	m := &checkpoint.Manifest{
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance,
 		Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
-		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: blueprint.Text(), Outputs: a.Written(),
+		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: plan, Outputs: a.Written(),
 		Savepoint: a.Base.Savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight,
 		Cursors: a.cursors.List(),

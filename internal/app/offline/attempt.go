@@ -17,6 +17,7 @@ type attempt struct {
 	stopping bool
 	job      *Job
 	plan     *topology.Plan
+	texts    topology.PlanTexts
 	subtasks []*task.Subtask
 	sinks    []*sink
 	// open is the checkpoint in progress, or nil. next is the ID of the next one.
@@ -187,8 +188,7 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 		}
 		s.sealed = nil
 	}
-	blueprint, _ := a.plan.CheckpointBlueprint(a.open.handles)
-	a.open.blueprint = blueprint.Text()
+	a.open.blueprint, _ = a.texts.Next(a.plan, nil, a.open.handles)
 	a.job.last, a.open = a.open, nil
 	return nil
 }

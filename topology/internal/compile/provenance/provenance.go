@@ -44,7 +44,8 @@ func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
 		if o.Step.Partial || len(o.From) != 1 {
 			return nil
 		}
-		if o = b.Operator(o.From[0]); o == nil || o.Step.ResultKey != "" {
+		o = b.Operator(o.From[0])
+		if o == nil || o.Step.ResultKey != "" {
 			return nil
 		}
 	}

@@ -17,7 +17,8 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
 
-	switch c.Refusal = s.difference(was); {
+	c.Refusal = s.difference(was)
+	switch {
 	case c.Refusal != "":
 	case was.Expires:
 		c.Refusal = s.ExpiryRefusal(was.KeysState)
