@@ -61,6 +61,8 @@ type Blueprint struct {
 	lacking Lacking
 	// clocks is the result of clocksOf.
 	clocks map[string]clock
+	// kafkaTimes is the result of kafkaTimesOf.
+	kafkaTimes []string
 	// repeatable is the result of repeatableOf.
 	repeatable repeatable
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
@@ -186,6 +188,7 @@ func Of(g *dag.Graph) *Blueprint {
 		})
 	}
 	b.clocks = clocksOf(b, g)
+	b.kafkaTimes = kafkaTimesOf(g)
 	b.repeatable = repeatableOf(g)
 	b.Backlogs = backlogsOf(b, g)
 	return b
@@ -279,6 +282,7 @@ type document struct {
 	Version int `json:"plan_version"`
 	*Blueprint
 	EventTimes        map[string]clock       `json:"event_times,omitempty"`
+	KafkaTimes        []string               `json:"kafka_times,omitempty"`
 	IncompleteWindows cutoff.ByOperator      `json:"incomplete_windows,omitempty"`
 	AddedFields       Lacking                `json:"added_fields,omitempty"`
 	RepeatableParts   repeatable             `json:"repeatable,omitzero"`
@@ -300,7 +304,7 @@ func decode(text []byte) (*Blueprint, error) {
 		return nil, err
 	}
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
-	s.repeatable, s.decodedKeys = s.RepeatableParts, s.DecodedKeys
+	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -309,7 +313,9 @@ func decode(text []byte) (*Blueprint, error) {
 
 // Text returns the stored form of the blueprint, which is JSON.
 func (b *Blueprint) Text() string {
-	stored := document{planversion.Current, b, b.clocks, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b)}
+	stored := document{
+		planversion.Current, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
+	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)
 }

@@ -1,6 +1,8 @@
 package blueprint
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
@@ -46,3 +48,19 @@ func ChangesEventTime(before, now *Blueprint, source string) bool {
 	is, has := now.clocks[source]
 	return had && has && !was.equals(is)
 }
+
+// kafkaTimesOf names the streams whose event time only sorts them by their Kafka timestamps. It leaves
+// out tables, because a waiting change could bring back a row that such a source has deleted.
+func kafkaTimesOf(g *dag.Graph) (names []string) {
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		keepsAll := s.Time.IsEventTime() && s.Time.KeepsInvalid && g.LateFor(s.Name) == nil
+		if keepsAll && s.Extraction.Program == nil && s.Rows == nil {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// SortsByKafkaTime reports whether a source is such a stream.
+func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -28,7 +29,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 	expires := hasTTL(now, s.was)
 	usesTimes := expires || !s.was.Step.Arrival
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
-	if usesTimes && losesTimes {
+	if usesTimes && losesTimes && (!s.staysOnKafkaTime() || !s.readsWaitingRecords()) {
 		return
 	}
 	continuous := state.HasEventTime() && continuesClocks(before, now, s.is.Name)
@@ -55,6 +56,38 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 	case !wasDescribed:
 		s.args[dag.InputArg] = input
 	}
+}
+
+// staysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its clock
+// does not jump when it stops sorting.
+func (p operatorPair) staysOnKafkaTime() bool {
+	g := blueprint.GraphOf(p.now)
+	hadOther := func(source string) bool {
+		had, known := blueprint.HadEventTime(p.before, source)
+		return (had || !known) && !blueprint.SortsByKafkaTime(p.before, source)
+	}
+	hasOther := func(source string) bool {
+		s := g.Source(source)
+		return s == nil || s.Extraction.Program != nil
+	}
+
+	return g != nil && !slices.ContainsFunc(sourcesOf(p.before, p.was.Name), hadOther) &&
+		!slices.ContainsFunc(sourcesOf(p.now, p.is.Name), hasOther)
+}
+
+// readsWaitingRecords reports whether the records that wait in the step fit its new input. Nothing converts
+// them for a verb that no longer describes that input.
+func (p operatorPair) readsWaitingRecords() bool {
+	if !describesInput(p.was) || describesInput(p.is) {
+		return true
+	}
+	o := blueprint.GraphOf(p.now).Operator(p.is.Name)
+	if o == nil || len(p.was.Step.Inputs) != 1 {
+		return false
+	}
+
+	columns, ok := keyed.NewReshaping(p.was.Step.Inputs[0], keyed.ValuesOf(&o.In))
+	return ok && !columns.Changes()
 }
 
 // comparesTimes reports whether the results of o go wrong if the clock of its input jumps back.
