@@ -113,7 +113,8 @@ func (k *columnKey) compile() {
 		members = append(members, expr.StringLiteral(c.Member).FullText(), part)
 	}
 
-	forms := []string{"ROW(" + strings.Join(parts, ", ") + ")", "NAMED_ROW(" + strings.Join(members, ", ") + ")"}
+	named := "(" + strings.Join(members, ", ") + ")"
+	forms := []string{"ROW(" + strings.Join(parts, ", ") + ")", "NAMED_ROW" + named, "KEY_OBJECT" + named}
 	if len(parts) == 1 {
 		forms = append(forms, parts[0], "CAST("+parts[0]+" AS STRING)")
 	}

@@ -40,6 +40,7 @@ func scriptView(t *testing.T) *View {
 		{"daily", "n INT, days BIGINT", "n", "SELECT n, COUNT(*) days FROM days GROUP BY n"},
 		{"latest", "id BIGINT, customer STRING", "id", "SELECT id, customer FROM (SELECT *, " +
 			"ROW_NUMBER() OVER (PARTITION BY id ORDER BY at DESC) r FROM orders) WHERE r = 1"},
+		{"owners", "owner STRING, shop INT", "owner", "SELECT owner, shop FROM shops"},
 	} {
 		script += sqlTable("to_"+v[0], v[1]+", PRIMARY KEY ("+v[2]+") NOT ENFORCED", asUpsert)
 		script += fmt.Sprintf("CREATE VIEW %s AS %s;\nINSERT INTO to_%[1]s SELECT * FROM %[1]s;\n", v[0], v[3])
@@ -88,6 +89,7 @@ func TestARowIsFoundByItsViewAndItsColumns(t *testing.T) {
 		{"days", `"n":3`, []string{"2026-03-07", `["2026-03-07"]`, `{"d":"2026-03-07"}`}},
 		{"shops", `"owner":"7"`, []string{"2", "[2]", `{"shop":2}`}},
 		{"owned", "gold", []string{"2", "[2]", `{"shop":2}`, "7", `{"customer":"7"}`}},
+		{"to_owners", `"shop":2`, []string{"7", `["7"]`, `{"owner":"7"}`}},
 		{"daily", `"days":1`, []string{"3", "[3]", `{"n":3}`}},
 		{"latest", `"7"`, []string{"5", "[5]", `{"id":5}`}},
 		{"typed", `"n":1`, []string{`{"placed":"2026-03-07","at":"2026-03-07 08:05:09.000","price":1.50,"paid":true}`}},

@@ -138,8 +138,8 @@ func newStateGet() *cobra.Command {
 record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Several keys are read from
 one checkpoint, and each has a line. The exit status is 1 if the operator keeps nothing for one of the keys.
 
-In a SQL job, OPERATOR may be a view, a table, or the target of an INSERT. KEY is then the value of the key's column, or
-an object such as '{"shop":7,"day":"2026-03-07"}'.
+In a SQL job, OPERATOR may be a view or a table that keeps state. An INSERT has the name of its target.
+KEY is then the value of the key's column, or an object such as '{"shop":7,"day":"2026-03-07"}'.
 
 OPERATOR may also be a table source, or a stage such as totals.order, which holds the records that wait for the watermark.
 A key with more than 16 MiB of windows, join sides, buffered records or timers needs weir state dump.`,

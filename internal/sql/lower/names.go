@@ -24,7 +24,7 @@ func (p *Pipeline) Item(name string) scriptnames.Item {
 	}
 	if k := r.Rank; k != nil && k.Several() {
 		item.RowKey = nil // a slot is no column
-	} else if k != nil && k.Key.Calls("ROW") && item.RowKey != nil {
+	} else if k != nil && (k.Key.Calls("ROW") || k.Kind == relation.Rekey) && item.RowKey != nil {
 		item.RowKey = keyColumns(k.Key, r)
 	}
 	return item
@@ -77,7 +77,7 @@ func keyColumns(key *expr.Expr, r *relation.Relation) (columns []scriptnames.Key
 	}
 
 	switch {
-	case key.Calls("NAMED_ROW"):
+	case key.Calls("NAMED_ROW", "KEY_OBJECT"):
 		for pair := range slices.Chunk(key.Args, 2) {
 			columns = append(columns, scriptnames.KeyColumn{Name: pair[0].Name, Member: pair[0].Name, Type: pair[1].Type})
 		}

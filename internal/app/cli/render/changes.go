@@ -93,6 +93,7 @@ func viewChanges(w io.Writer, changes []topology.Change, names *scriptnames.Name
 // summarize returns one change for those of a view. It has the reasons of the gravest step, and every
 // reason for a flag.
 func summarize(changes []topology.Change, names *scriptnames.Names) topology.Change {
+	changes = withinKeptView(changes)
 	gravest := slices.MaxFunc(changes, func(a, b topology.Change) int { return cmp.Compare(gravity(a), gravity(b)) })
 	if gravest.Stateless && !gravest.Unchanged {
 		if slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != gravest.Fate }) {
@@ -120,6 +121,32 @@ func summarize(changes []topology.Change, names *scriptnames.Names) topology.Cha
 	}
 	gravest.Reason = strings.Join(reasons, ". ")
 	return gravest
+}
+
+// withinKeptView adapts the changes of a view that keeps some state. A step or a column that comes or
+// goes must not make the whole view look new or dropped.
+func withinKeptView(changes []topology.Change) []topology.Change {
+	continues := func(c topology.Change) bool {
+		return !c.Stateless && (c.Fate == topology.Kept || c.Fate == topology.Migrated)
+	}
+	if !slices.ContainsFunc(changes, continues) {
+		return changes
+	}
+
+	changes = slices.Clone(changes)
+	for i := range changes {
+		c := &changes[i]
+		if c.Stateless || c.Fate != topology.New && c.Fate != topology.Dropped {
+			continue
+		}
+		if c.Field == "" {
+			c.Reason = fmt.Sprintf("the stored state continues, except that one step is %s (%s)", c.Fate, c.Reason)
+		}
+		if !c.Loses {
+			c.Fate = topology.Migrated
+		}
+	}
+	return changes
 }
 
 // gravity orders the changes of a view by what a user must know first.
