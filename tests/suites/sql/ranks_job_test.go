@@ -154,6 +154,8 @@ func writeRankings(t *testing.T, path, head string, accepts func(script string) 
 }
 
 // writeUnions stores a job that unites each ranking with a table and with another ranking.
+//
+//nolint:unused // it runs in the tree of a release
 func writeUnions(t *testing.T, path string) {
 	stored := storedRankings{Script: rankingSettings["plain"] + rankingTables, Written: map[string]map[string]string{}}
 	for _, name := range slices.Sorted(maps.Keys(formerRankings)) {
@@ -165,6 +167,8 @@ func writeUnions(t *testing.T, path string) {
 }
 
 // writeBackfills stores a job that has just begun to compute a further reader of each ranking.
+//
+//nolint:unused // it runs in the tree of a release
 func writeBackfills(t *testing.T, path string) {
 	stored := storedRankings{Written: map[string]map[string]string{}}
 	first, added := rankingSettings["plain"]+rankingTables, ""

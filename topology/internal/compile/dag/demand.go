@@ -83,11 +83,16 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	d.History = d.History || o.needsHistory(side)
 	d.addVersionReader(o, side)
 	if o.PassesTombstones() {
-		d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
-		d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(c.Traits.Filters && o.Scope.ReadsValue())
+		d.addDeletes(o)
 	}
 	d.addJoinReader(o, side)
 	d.scanned, d.read = !d.read && o.scansForInput(), true
+}
+
+// addDeletes adds the needs of o, which passes tombstones on.
+func (d *Demand) addDeletes(o *OperatorNode) {
+	d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
+	d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(o.Compiled.Traits.Filters && o.Scope.ReadsValue())
 }
 
 func (o *OperatorNode) needsHistory(side int) bool {

@@ -122,13 +122,12 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		_, w.obstacle = r.fit(was, is, stored, input)
 	}
 
-	usesTimes := r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed
 	redated := func(source string) bool {
 		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
 			blueprint.Reaches(r.now, source, o.Inputs())
 	}
 	switch {
-	case usesTimes && slices.ContainsFunc(sourcesOf(r.before, was.Name), redated):
+	case r.usesTimes(o) && slices.ContainsFunc(sourcesOf(r.before, was.Name), redated):
 		w.obstacle = "their times are those of another clock"
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.obstacle = "the watermark could overtake their results"
@@ -139,6 +138,10 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		return nil
 	}
 	return w
+}
+
+func (r *backlogRules) usesTimes(o *dag.OperatorNode) bool {
+	return r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed
 }
 
 // hasOrderedReader reports whether the results of an operator wait for the watermark in another one.
