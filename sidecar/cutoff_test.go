@@ -108,12 +108,7 @@ func (b *salesBench) sell(seconds ...int) { b.write(time.Now(), seconds) }
 func (b *salesBench) runUntil(rows int) {
 	b.t.Helper()
 	b.start()
-	b.e.Until("a checkpoint", func(context.Context) error {
-		if b.job.Status().Checkpoints.Committed == nil {
-			return errors.New("none is committed")
-		}
-		return nil
-	})
+	b.awaitCommit()
 
 	b.produced = rows
 	b.awaitCopies()

@@ -34,12 +34,7 @@ func TestFault37ARecordThatCannotBeProcessedEndsTheJob(t *testing.T) {
 	}
 	b.settings.Graph, b.settings.Checkpoint.Interval = graph, time.Hour // after the first checkpoint
 	b.start()
-	b.e.Until("the first checkpoint", func(context.Context) error {
-		if b.job.Status().Checkpoints.Committed == nil {
-			return errors.New("not yet")
-		}
-		return nil
-	})
+	b.awaitCommit()
 	b.e.Produce(b.in, kafkatest.Record{Value: []byte(`{"x":1}`)})
 	b.e.Until("an uncommitted result", func(context.Context) error {
 		if len(b.e.ReadAll(b.copies)) == 0 {

@@ -1,7 +1,6 @@
 package sidecar_test
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"time"
@@ -77,12 +76,7 @@ func TestASecondInstanceWithoutTransactions(t *testing.T) {
 	b.settings.Checkpoint.Transactions = 0
 	b.produce(300)
 	b.start()
-	b.e.Until("a checkpoint", func(context.Context) error {
-		if b.job.Status().Checkpoints.Committed == nil {
-			return errors.New("there is none")
-		}
-		return nil
-	})
+	b.awaitCommit()
 	second := *b
 	second.settings.Instance, second.settings.State.Dir = "second", t.TempDir()
 	second.settings.Checkpoint.Interval = watchful

@@ -129,6 +129,18 @@ func (b *bench) process(n int) {
 	b.stop()
 }
 
+// awaitCommit waits until this run has committed a checkpoint. The restored one does not count: a
+// job that stops during its restore stores nothing of its new settings.
+func (b *bench) awaitCommit() {
+	b.t.Helper()
+	b.e.Until("a checkpoint", func(context.Context) error {
+		if c := b.job.Status().Checkpoints.Committed; c == nil || c.Restored {
+			return errors.New("this run has committed none")
+		}
+		return nil
+	})
+}
+
 // awaitCopies waits until the copies are visible, all of them.
 func (b *bench) awaitCopies() {
 	b.t.Helper()
