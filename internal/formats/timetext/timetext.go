@@ -19,6 +19,14 @@ func Parse(text string) (t time.Time, hasOffset, ok bool) {
 	if len(text) < dateLength || text[len("2006")] != '-' {
 		return time.Time{}, false, false
 	}
+	if t, hasOffset, ok = parseUsual(text); ok {
+		return t, hasOffset, true
+	}
+	return parseByLayout(text)
+}
+
+// parseByLayout is Parse for a text that is at least as long as a date.
+func parseByLayout(text string) (t time.Time, hasOffset, ok bool) {
 	if looksLikeRFC3339(text) { // the time package has a fast path for this layout
 		if t, err := time.Parse(time.RFC3339, text); err == nil {
 			return t, true, true

@@ -47,8 +47,8 @@ func formatTime(args []Arg) (row.Value, error) {
 
 // timePattern is a checked pattern of parseTime.
 type timePattern struct {
-	// variants are tried in order.
-	variants  []string
+	// layouts are those of package time. They are tried in order.
+	layouts   []string
 	hasOffset bool
 }
 
@@ -64,11 +64,11 @@ func compileTimePattern(pattern string) (*timePattern, error) {
 	if !strings.ContainsAny(letters, "YyF") {
 		return nil, errors.New("it has no year, expected %Y, %y or %F")
 	}
-	p := &timePattern{
-		variants: []string{fraction.ReplaceAllString(pattern, "$1")}, hasOffset: strings.Contains(letters, "z"),
-	}
+	whole := fraction.ReplaceAllString(pattern, "$1")
+	p := &timePattern{hasOffset: strings.Contains(letters, "z")}
+	p.addLayout(whole)
 	if p.hasOffset {
-		p.variants = append(p.variants, strings.ReplaceAll(p.variants[0], "%z", "%:z"))
+		p.addLayout(strings.ReplaceAll(whole, "%z", "%:z"))
 	}
 	// The library translates to a Go layout, in which a literal or two directives can merge into another directive.
 	sample := strftime.Format(pattern, time.Date(2031, time.October, 27, 19, 48, 56, 0, time.UTC))
@@ -79,9 +79,18 @@ func compileTimePattern(pattern string) (*timePattern, error) {
 	return p, nil
 }
 
+// addLayout translates a pattern, if that is possible. strftime.Layout is stricter than the layout that
+// the library parses with, which only an error tells.
+func (p *timePattern) addLayout(pattern string) {
+	var mismatch *time.ParseError
+	if _, err := strftime.Parse(pattern, ""); errors.As(err, &mismatch) {
+		p.layouts = append(p.layouts, mismatch.Layout)
+	}
+}
+
 func (p *timePattern) parse(text string) (time.Time, bool) {
-	for _, pattern := range p.variants {
-		if t, err := strftime.Parse(pattern, text); err == nil {
+	for _, layout := range p.layouts {
+		if t, err := time.Parse(layout, text); err == nil {
 			return t, true
 		}
 	}
