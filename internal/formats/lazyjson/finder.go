@@ -12,6 +12,12 @@ type Finder struct {
 	// spans and texts are scratch memory, with an element for each name.
 	spans []Span
 	texts [][]byte
+	// inner has the Finder, or nil, for the objects within the value at each position. depth counts
+	// the objects and arrays around those of f.
+	inner []*Finder
+	depth int
+	// spare is the number of inner Finders that may still be added. All of them share it.
+	spare *int
 }
 
 // A Finder remembers up to maxLeads leads of up to maxLeadSize bytes, and parses all others.
@@ -31,8 +37,12 @@ type lead struct {
 
 // NewFinder returns a Finder of the members with the given names.
 func NewFinder(names []string) *Finder {
-	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names))}
+	spare := maxInner
+	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names)), spare: &spare}
 }
+
+// Names returns the argument of NewFinder.
+func (f *Finder) Names() []string { return f.names }
 
 // Fields has the results and the errors of the function Fields.
 func (f *Finder) Fields(data []byte, out [][]byte) error {
@@ -44,11 +54,9 @@ func (f *Finder) Fields(data []byte, out [][]byte) error {
 	return err
 }
 
-// object reports whether data is a valid object with members that starts at the first byte. It has
-// filled out if so.
-func (f *Finder) object(data []byte, out []Span) bool {
-	clear(out)
-	at := 0
+// object returns the end of the valid object that starts at data[at], or -1. It sets the elements of
+// out for the members that it finds.
+func (f *Finder) object(data []byte, at int, out []Span) int {
 	for n := 0; ; n++ {
 		if n < len(f.leads) && f.leads[n].common {
 			end, members := skipMembers(data, at, f.leads[n:], out[:len(f.names)])
@@ -58,25 +66,26 @@ func (f *Finder) object(data []byte, out []Span) bool {
 		switch {
 		case n < len(f.leads) && f.leads[n].starts(data[at:]):
 			at, index = at+f.leads[n].size, f.leads[n].index
-		case n > 0 && closes(data, at):
-			return true
+		case n > 0 && at < len(data) && data[at] == '}':
+			return at + 1
 		default:
+			if end := skipClosing(data, at, n); end > 0 {
+				return end
+			}
 			at, index = f.learn(data, at, n)
 			if at < 0 {
-				return false
+				return -1
 			}
 		}
 		start := at
 		var form Form
 		at, form = skipCommonValue(data, start)
 		if at < 0 {
-			s := scanner{data: data, at: start}
-			s.space()
-			start = s.at
-			if s.value(1) != nil {
-				return false
+			start = skipSpace(data, start)
+			at = f.skipValue(data, start, n)
+			if at < 0 {
+				return -1
 			}
-			at = s.at
 		}
 		if n < len(f.leads) {
 			f.leads[n].common = form != Unknown || data[start] == '"'
@@ -96,18 +105,23 @@ func (l *lead) starts(text []byte) bool {
 		binary.LittleEndian.Uint64(text[8:])&l.masks[1] == l.words[1]
 }
 
-// closes reports whether the document ends with a closing brace at data[at], apart from space.
-func closes(data []byte, at int) bool {
-	if at == len(data)-1 {
-		return data[at] == '}'
+// skipClosing returns the end of an object that has nothing more after n members, or -1. at is the end
+// of the last member, or the start of the object if n is 0.
+func skipClosing(data []byte, at, n int) int {
+	if n == 0 {
+		at++
 	}
+	at = skipSpace(data, at)
+	if at < len(data) && data[at] == '}' {
+		return at + 1
+	}
+	return -1
+}
+
+func skipSpace(data []byte, at int) int {
 	s := scanner{data: data, at: at}
 	s.space()
-	if s.peek() != '}' {
-		return false
-	}
-	s.at++
-	return s.end() == nil
+	return s.at
 }
 
 // skipCommonValue returns the end of the string or the positive int at data[at] within an object. It

@@ -23,6 +23,7 @@ var documents = []string{
 	`{"a": -1.5e3, "\u0061": "é\n", "price" :[1,{"a":2}] , "":null }` + "\n",
 	`{"price":0,"a name of more than sixteen bytes":true,"a":"x"}`,
 	`{"` + wanted[4] + `":1,"` + wanted[4] + `":2,"a":3}`,
+	`{"a":{"a":1,"b":{ },"c":{"price":"x"} },"price":[{"a":1,"b":[{}]}, {"a":2.5} ,7,{}],"b":"0123456789abcdef012345"}`,
 	`{"":1,"":2}`, `{}`, ` {"a":1}`, "\ufeff" + `{"a":1}`, `[1]`, ``,
 }
 
@@ -93,7 +94,7 @@ func TestFinderSeesEveryChangeOfAKnownLayout(t *testing.T) {
 	f := NewFinder(wanted)
 	for _, document := range documents {
 		for at := range len(document) {
-			for _, c := range []byte("\x00 \"\\,:{}[0a1e.-/gu\x7f\xff") {
+			for _, c := range []byte("\x00 \"\\,:{}[]0a1e.-/gu\x7f\xff") {
 				data := []byte(document)
 				checkFinder(t, f, data)
 				data[at] = c
@@ -145,6 +146,17 @@ func TestEveryByteInEveryLane(t *testing.T) {
 				data := bytes.Repeat([]byte("5"), size)
 				data[at] = byte(c)
 				checkSkips(t, data)
+			}
+		}
+	}
+}
+
+func TestFinderHasTheLimitOfNesting(t *testing.T) {
+	f := NewFinder(wanted)
+	for depth := range maxDepth + 2 {
+		for _, around := range [][2]string{{`{"a":`, `}`}, {`{"a":[`, `]}`}, {`{"a":[{},[`, `]]}`}} {
+			for _, core := range []string{"1", "[]", "[{}]"} {
+				checkFinder(t, f, []byte(strings.Repeat(around[0], depth)+core+strings.Repeat(around[1], depth)))
 			}
 		}
 	}

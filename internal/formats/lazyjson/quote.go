@@ -112,3 +112,23 @@ func appendEscape(dst []byte, c byte) []byte {
 	}
 	return append(dst, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&15])
 }
+
+// SkipUnescaped returns the end of the valid string that starts at data[at] and has no escape
+// sequence. It returns -1 for any other text.
+func SkipUnescaped(data []byte, at int) int {
+	if at >= len(data) || data[at] != '"' {
+		return -1
+	}
+
+	for at = skipPlain(data, at+1); at < len(data); at = skipPlain(data, at) {
+		if data[at] == '"' {
+			return at + 1
+		}
+		_, size := utf8.DecodeRune(data[at:])
+		if size == 1 {
+			break
+		}
+		at += size
+	}
+	return -1
+}

@@ -281,7 +281,7 @@ func (s *scanner) next(closing byte, want string) (more bool, err error) {
 }
 
 // Members calls f with the unquoted name and the text of each member of the JSON object data, in order, until f returns
-// an error. The name is valid during the call.
+// an error. The name is a view into data, or has memory of its own.
 func Members(data []byte, f func(name, value []byte) error) error {
 	s := scanner{data: data, lenient: true}
 	s.space()

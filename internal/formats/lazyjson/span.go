@@ -33,9 +33,13 @@ func (f *Finder) Locate(data []byte, out []Span) error {
 	if uint64(len(data)) > math.MaxUint32 {
 		return &SyntaxError{Want: "a document of less than 4 GiB"}
 	}
-	if f.object(data, out) {
-		return nil
+	if len(data) > 0 && data[0] == '{' {
+		clear(out)
+		if end := f.object(data, 0, out); end > 0 && skipSpace(data, end) == len(data) {
+			return nil
+		}
 	}
+
 	err := Fields(data, f.names, f.texts)
 	clear(out)
 	for i, text := range f.texts {

@@ -1,0 +1,64 @@
+package lazyjson
+
+// maxInner limits the Finders for the objects within a document. It keeps their depth below maxDepth.
+const maxInner = 32
+
+// skipValue returns the end of the valid value of member n, which starts at data[at], or -1. The
+// objects within documents repeat their members too, so each place has its own Finder.
+func (f *Finder) skipValue(data []byte, at, n int) int {
+	switch {
+	case at+1 >= len(data):
+	case data[at] == '{' && f.enter(n, 1):
+		return f.inner[n].object(data, at, nil)
+	case data[at] == '[' && data[at+1] == '{' && f.enter(n, 2):
+		return f.inner[n].elements(data, at+1)
+	}
+	return skipAny(data, at, f.depth+1)
+}
+
+func skipAny(data []byte, at, depth int) int {
+	s := scanner{data: data, at: at}
+	if s.value(depth) != nil {
+		return -1
+	}
+	return s.at
+}
+
+// enter prepares f.inner[n] for objects that lie some levels deeper, and reports whether it could.
+func (f *Finder) enter(n, levels int) bool {
+	if n >= len(f.inner) || f.inner[n] == nil {
+		if *f.spare == 0 || n >= maxLeads {
+			return false
+		}
+		*f.spare--
+		f.inner = append(f.inner, make([]*Finder, max(n+1-len(f.inner), 0))...)
+		f.inner[n] = &Finder{spare: f.spare}
+	}
+
+	f.inner[n].depth = f.depth + levels
+	return true
+}
+
+// elements returns the end of the valid array whose first element starts at data[at], or -1.
+func (f *Finder) elements(data []byte, at int) int {
+	for at < len(data) {
+		if data[at] == '{' {
+			at = f.object(data, at, nil)
+		} else {
+			at = skipAny(data, at, f.depth)
+		}
+		if at < 0 {
+			break
+		}
+
+		at = skipSpace(data, at)
+		if at < len(data) && data[at] == ']' {
+			return at + 1
+		}
+		if at == len(data) || data[at] != ',' {
+			break
+		}
+		at = skipSpace(data, at+1)
+	}
+	return -1
+}
