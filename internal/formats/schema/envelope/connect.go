@@ -33,25 +33,65 @@ type connectReader struct {
 	// converter of that schema. Comparing the prefix is much cheaper than scanning it.
 	prefix []byte
 	last   *converter
+	// outer finds the members of a whole text, and inner those of a payload in its envelope.
+	outer, inner *lazyjson.Finder
+	// members are those of the last payload.
+	members members
+}
+
+// members has the text of each member in memberNames, or nil.
+type members [len(memberNames)][]byte
+
+// The indexes of members. One scan serves the envelopes of Connect and of Debezium.
+const (
+	schemaMember = iota
+	payloadMember
+	opMember
+	opTypeMember
+	beforeMember
+	afterMember
+	sourceMember
+	timeMember
+)
+
+var memberNames = [...]string{
+	schemaMember: "schema", payloadMember: "payload", opMember: "op", opTypeMember: "op_type",
+	beforeMember: "before", afterMember: "after", sourceMember: "source", timeMember: "ts_ms",
+}
+
+func newConnectReader(key bool) connectReader {
+	return connectReader{key: key, outer: lazyjson.NewFinder(memberNames[:]), inner: lazyjson.NewFinder(memberNames[:])}
+}
+
+// afterPrefix returns the valid payload of a text that has the last schema and nothing else, or nil.
+func (r *connectReader) afterPrefix(text []byte) []byte {
+	if len(r.prefix) == 0 || !bytes.HasPrefix(text, r.prefix) {
+		return nil
+	}
+
+	payload, isClosed := bytes.CutSuffix(text[len(r.prefix):], []byte("}"))
+	if !isClosed || len(lazyjson.Trim(payload)) < len(payload) || r.inner.Fields(payload, r.members[:]) != nil {
+		return nil
+	}
+	return payload
 }
 
 func (r *connectReader) read(text []byte) (content, error) {
-	if len(r.prefix) > 0 && bytes.HasPrefix(text, r.prefix) {
-		if end, err := lazyjson.Skip(text, len(r.prefix)); err == nil && string(text[end:]) == "}" {
-			return content{text[len(r.prefix):end], true, true, r.last}, nil
-		}
+	if payload := r.afterPrefix(text); payload != nil {
+		return content{payload, true, true, r.last}, nil
 	}
-	var members [2][]byte
-	if err := lazyjson.Fields(text, []string{"schema", "payload"}, members[:]); err != nil {
+	if err := r.outer.Fields(text, r.members[:]); err != nil {
 		return content{}, err
 	}
-	definition, payload := members[0], members[1]
-	switch {
-	case definition == nil || payload == nil || definition[0] != '{' && !isNull(definition):
+
+	definition, payload := r.members[schemaMember], r.members[payloadMember]
+	if definition == nil || payload == nil || definition[0] != '{' && !isNull(definition) {
 		return content{payload: lazyjson.Trim(text)}, nil
-	case isNull(definition):
-		return content{payload: payload, wrapped: true}, nil
 	}
+	if err := r.inner.Fields(payload, r.members[:]); err != nil || isNull(definition) {
+		return content{payload: payload, wrapped: true}, err
+	}
+
 	c, err := r.compile(definition)
 	if err != nil {
 		return content{}, fmt.Errorf("invalid schema in the Connect envelope: %w", err)

@@ -20,16 +20,12 @@ var (
 )
 
 // read sets e to a change event, and returns its new row if the action is Keep.
-func (e *Event) read(event []byte) (row []byte, what Action, err error) {
-	var members [5][]byte
-	if err := lazyjson.Fields(event, []string{"op", "after", "before", "source", "ts_ms"}, members[:]); err != nil {
-		return nil, Skip, err
-	}
-	op, row := members[0], members[1]
+func (e *Event) read(event []byte, m *members) (row []byte, what Action, err error) {
+	op, row := m[opMember], m[afterMember]
 	if op == nil {
-		op = goldenGateOp(event)
+		op = goldenGateOps[string(m[opTypeMember])]
 	}
-	*e = Event{op: op, before: members[2], source: members[3], processed: members[4]}
+	*e = Event{op: op, before: m[beforeMember], source: m[sourceMember], processed: m[timeMember]}
 
 	switch string(op) {
 	case `"r"`, `"c"`, `"u"`:
@@ -55,13 +51,6 @@ func (e *Event) read(event []byte) (row []byte, what Action, err error) {
 // goldenGateOps has the op for each op_type of Oracle GoldenGate, whose events have before and after too.
 var goldenGateOps = map[string][]byte{
 	`"I"`: []byte(`"c"`), `"U"`: []byte(`"u"`), `"D"`: []byte(`"d"`), `"T"`: []byte(`"t"`),
-}
-
-// goldenGateOp returns nil for any other event.
-func goldenGateOp(event []byte) []byte {
-	var opType [1][]byte
-	_ = lazyjson.Fields(event, []string{"op_type"}, opType[:]) // the event is valid JSON
-	return goldenGateOps[string(opType[0])]
 }
 
 // isHeartbeat reports whether event has a time and nothing else.

@@ -80,7 +80,8 @@ func New(kind string, o Options) (*Unwrapper, error) {
 		return nil, err
 	}
 	return &Unwrapper{
-		kind: kind, options: o, unused: map[string]bool{}, configured: configured, keys: connectReader{key: true},
+		kind: kind, options: o, unused: map[string]bool{}, configured: configured,
+		keys: newConnectReader(true), values: newConnectReader(false),
 	}, nil
 }
 
@@ -98,7 +99,7 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 	case isNull(c.payload):
 		return dst, Tombstone, nil
 	case u.kind == Debezium:
-		c.payload, what, err = u.event.read(c.payload)
+		c.payload, what, err = u.event.read(c.payload, &u.values.members)
 		if what == Skip {
 			return dst, what, err
 		}

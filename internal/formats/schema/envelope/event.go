@@ -27,16 +27,16 @@ func (e *Event) Deletes() bool { return string(e.op) == `"d"` }
 
 // Before sets values to some columns of the old row, converted like those of a new row. A column
 // that the event lacks is nil.
-func (e *Event) Before(columns []string, values [][]byte) error {
+func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	clear(values)
 	if isNull(e.before) {
 		return nil
 	}
-	if err := lazyjson.Fields(e.before, columns, values); err != nil {
+	if err := columns.Fields(e.before, values); err != nil {
 		return err
 	}
 
-	for i, name := range columns {
+	for i, name := range columns.Names() {
 		c := e.converter.field(name)
 		switch {
 		case values[i] == nil || isPlaceholder(values[i]):

@@ -21,6 +21,8 @@ var errNullOldKey = fmt.Errorf("%w; if the row really had null there, let on_err
 // rowKeys finds the primary keys in one change event at a time.
 type rowKeys struct {
 	columns rowkey.Columns
+	// inNew and inOld find the columns in the two rows of an event.
+	inNew, inOld *lazyjson.Finder
 	// kafkaKey is the Kafka key as JSON, or nil. inKey has its members for the columns.
 	kafkaKey []byte
 	inKey    [][]byte
@@ -33,7 +35,10 @@ type rowKeys struct {
 }
 
 func newRowKeys(columns rowkey.Columns) *rowKeys {
-	return &rowKeys{columns: columns, inKey: make([][]byte, len(columns)), values: make([][]byte, len(columns))}
+	return &rowKeys{
+		columns: columns, inNew: lazyjson.NewFinder(columns), inOld: lazyjson.NewFinder(columns),
+		inKey: make([][]byte, len(columns)), values: make([][]byte, len(columns)),
+	}
 }
 
 // begin starts an event with the given Kafka key.
@@ -48,7 +53,7 @@ func (k *rowKeys) begin(kafkaKey []byte) {
 
 // newKey returns the key of the new row.
 func (k *rowKeys) newKey(b *record.Batch, row []byte) ([]byte, error) {
-	if err := lazyjson.Fields(row, k.columns, k.values); err != nil {
+	if err := k.inNew.Fields(row, k.values); err != nil {
 		return nil, err
 	}
 	if i := k.complete(); i >= 0 {
@@ -64,7 +69,7 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 	if newKey != nil && !e.Updates() {
 		return nil, 0, nil
 	}
-	if err := e.Before(k.columns, k.values); err != nil {
+	if err := e.Before(k.inOld, k.values); err != nil {
 		return nil, 0, err
 	}
 
