@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
@@ -27,7 +28,7 @@ func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 		p.code.Copies = &c
 	}
 	switch {
-	case e.Op != expr.Field:
+	case e.Op != expr.Field, e.Type.Kind == types.Decimal && s.shape.Format == format.JSON:
 		s.programs++
 		p.number = s.programs
 	case s.shape.Format == format.Row && sqleval.KeepsValues(e.Type) && columns[e].Type == p.result:

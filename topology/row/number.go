@@ -21,6 +21,12 @@ func number(raw []byte) (Value, error) {
 	if n, ok := digits.Parse(raw); ok {
 		return OfInt(n), nil
 	}
+	if small, ok := decimal.ParseSmall(raw); ok && bytes.IndexByte(raw, '.') > 0 {
+		if f, ok := small.Float(); ok {
+			return floatOf(f, raw), nil
+		}
+	}
+
 	s, whole := unsafe.String(unsafe.SliceData(raw), len(raw)), !bytes.ContainsAny(raw, ".eE")
 	if whole {
 		if n, err := strconv.ParseInt(s, 10, 64); err == nil {
@@ -33,10 +39,16 @@ func number(raw []byte) (Value, error) {
 		return Value{}, floatRangeError(raw)
 	case whole:
 		return Value{kind: IsLargeInt, bits: math.Float64bits(f), view: viewOf(raw)}, nil
-	case isShort(raw) && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6:
-		return OfFloat(f), nil
 	}
-	return Value{kind: IsFloat, bits: math.Float64bits(f), view: viewOf(raw)}, nil
+	return floatOf(f, raw), nil
+}
+
+// floatOf returns the float f, which was read from raw.
+func floatOf(f float64, raw []byte) Value {
+	if isShort(raw) && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6 {
+		return OfFloat(f)
+	}
+	return Value{kind: IsFloat, bits: math.Float64bits(f), view: viewOf(raw)}
 }
 
 func floatRangeError(raw []byte) error {

@@ -78,6 +78,12 @@ func Round(a []byte, places int64, mode Rounding) ([]byte, error) {
 	if places < -MaxDigits || places > MaxScale {
 		return nil, fmt.Errorf("cannot round to %d places, expected %d to %d", places, -MaxDigits, MaxScale)
 	}
+	if s, ok := ParseSmall(a); ok && mode == HalfUp {
+		if s, ok = s.Round(int(places)); ok {
+			return s.Append(nil), nil
+		}
+	}
+
 	var x apd.Decimal
 	if err := load(&x, a); err != nil {
 		return nil, err

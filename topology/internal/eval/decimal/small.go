@@ -2,7 +2,6 @@ package decimal
 
 import (
 	"cmp"
-	"math"
 	"math/bits"
 
 	"github.com/weirstream/weir/topology/internal/eval/digits"
@@ -16,6 +15,10 @@ type Small struct {
 }
 
 const smallDigits, smallLimit, maxSmallScale = 18, 1e18, 32
+
+var powersOfTen = [smallDigits + 1]uint64{
+	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
+}
 
 // ParseSmall reports false unless text is in plain form and has at most smallDigits digits.
 func ParseSmall(text []byte) (s Small, ok bool) {
@@ -47,7 +50,7 @@ func SmallInt(n int64) (Small, bool) { return Small{coefficient: n}, -smallLimit
 
 // Fits reports whether s has exactly the given scale, and at most precision digits.
 func (s Small) Fits(precision, scale int) bool {
-	return s.scale == scale && (precision >= smallDigits || s.magnitude() < uint64(math.Pow10(precision)))
+	return s.scale == scale && (precision >= smallDigits || s.magnitude() < powersOfTen[precision])
 }
 
 // IsPlain reports whether text is a short decimal in plain form, which Parse returns unchanged.
@@ -108,6 +111,46 @@ func (s Small) Multiply(t Small) (Small, bool) {
 	high, low := bits.Mul64(s.magnitude(), t.magnitude())
 	product := Small{s.coefficient * t.coefficient, s.scale + t.scale}
 	return product, high == 0 && low < smallLimit && product.scale <= maxSmallScale
+}
+
+// Divide returns s ÷ t with the given scale, rounded by HalfUp. It reports false unless that is small.
+func (s Small) Divide(t Small, scale int) (Small, bool) {
+	ok := t.rescale(s.scale - scale)
+	shift := scale + t.scale - s.scale
+	if !ok || shift > smallDigits || scale < 0 || scale > maxSmallScale {
+		return Small{}, false
+	}
+
+	high, low := bits.Mul64(s.magnitude(), powersOfTen[shift])
+	if high >= t.magnitude() { // includes a division by zero
+		return Small{}, false
+	}
+	whole, rest := bits.Div64(high, low, t.magnitude())
+
+	result := Small{int64(whole), scale}
+	if 2*rest >= t.magnitude() {
+		result.coefficient++
+	}
+	if (s.coefficient < 0) != (t.coefficient < 0) {
+		result.coefficient = -result.coefficient
+	}
+	return result, whole < smallLimit-1
+}
+
+// Round returns s with the given scale, rounded by HalfUp. It reports false unless that is small.
+func (s Small) Round(scale int) (Small, bool) {
+	if scale == s.scale {
+		return s, true
+	}
+	return s.Divide(Small{coefficient: 1}, scale)
+}
+
+// Float returns the nearest float. It reports false unless one division gives that.
+func (s Small) Float() (float64, bool) {
+	if s.magnitude() > 1<<53 || s.scale > smallDigits {
+		return 0, false
+	}
+	return float64(s.coefficient) / float64(powersOfTen[s.scale]), true
 }
 
 // Compare orders s and t. It reports false unless both are small at the greater scale.

@@ -34,7 +34,7 @@ var arrayFunctions = map[string]builder{
 func elementsOf(v row.Value, t types.Type) ([]row.Value, error) {
 	var list []row.Value
 	err := entries(v, func(_, text []byte) error {
-		element, err := parse(text, t.Element())
+		element, err := readMember(text, t.Element())
 		list = append(list, element)
 		return err
 	})

@@ -176,7 +176,7 @@ func then(arg Eval, f func(row.Value) (row.Value, error)) Eval {
 
 // read converts an input to its type.
 func read(e *expr.Expr, input Eval) Eval {
-	what := "field " + e.Name
+	what, l := "field "+e.Name, layoutOf(e.Type)
 	if e.Op == expr.Part {
 		what = e.Text
 		if e.Name == "VALUE" && e.Type.Kind == types.Bytes {
@@ -196,7 +196,7 @@ func read(e *expr.Expr, input Eval) Eval {
 		if err != nil || v.IsNull() {
 			return null, err
 		}
-		if v, err = convert(v, e.Type); err != nil {
+		if v, err = l.convert(v); err != nil {
 			return null, fmt.Errorf("%s: %w", what, err)
 		}
 		return v, nil

@@ -22,17 +22,17 @@ func cannotRead(v row.Value, to types.Type) error {
 	return fmt.Errorf("the %s cannot be read as %s", function.TypeOf(v), to)
 }
 
-// convert reads a value of any kind but null as a type. Every integer type takes 64 bits, because sums
-// have the type of their arguments.
+// convert reads a value of any kind but null as a scalar type. Every integer type takes 64 bits,
+// because sums have the type of their arguments.
 func convert(v row.Value, to types.Type) (row.Value, error) {
 	switch {
 	case to.IsInteger() && v.Kind() == row.IsInt, to.Kind == types.String && v.Kind() == row.IsString:
 		return v, nil
+	case to.Kind == types.String && v.Kind() == row.IsJSON:
+		return row.OfText(v.Text()), nil
 	case to.Kind == types.String:
 		text, err := v.AppendJSON(nil)
 		return row.OfText(text), err
-	case to.IsNested():
-		return rebuild(v, to, to, nil)
 	case v.Kind() == row.IsString:
 		v = row.OfText(bytes.TrimSpace(v.Text()))
 	}
@@ -51,7 +51,7 @@ func convert(v row.Value, to types.Type) (row.Value, error) {
 	return toExact(v, to)
 }
 
-// Respell returns a value that is not null as a sink writes type t, and reports whether it fits t.
+// Respell returns a value that is not null as a sink writes the scalar type t, and reports whether it fits t.
 func Respell(v row.Value, t types.Type) (_ row.Value, ok bool) {
 	v, err := convert(v, t)
 	if err == nil {
@@ -154,9 +154,24 @@ func fit(digits []byte, t types.Type) (row.Value, error) {
 	return row.OfDecimal(digits), nil
 }
 
+// fitSmall is fit without an error.
+func fitSmall(number decimal.Small, t types.Type) (decimal.Small, bool) {
+	number, ok := number.Round(t.Scale)
+	return number, ok && number.Fits(t.Precision, t.Scale)
+}
+
+// parseDecimal reports false unless text is a small number that fits into t.
+func parseDecimal(text []byte, t types.Type) (decimal.Small, bool) {
+	if number, ok := decimal.ParseSmall(text); ok {
+		return fitSmall(number, t)
+	}
+	return decimal.Small{}, false
+}
+
 func cast(e *expr.Expr) body {
+	from, to := layoutOf(e.Args[0].Type), layoutOf(e.Type)
 	return func(args []row.Value) (row.Value, error) {
-		v, err := castValue(args[0], e.Args[0].Type, e.Type)
+		v, err := from.change(args[0], to, castValue)
 		if err != nil && e.Name == implied.LenientCast {
 			v, err = readTime(lenientText, args[0], e.Type)
 		}
@@ -167,12 +182,11 @@ func cast(e *expr.Expr) body {
 	}
 }
 
+// castValue casts to a scalar type.
 func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 	switch {
 	case to.Kind == types.String:
 		return format(v, from)
-	case to.IsNested():
-		return rebuild(v, from, to, castValue)
 	case from.Kind == types.String && to.Kind == types.Bytes:
 		return ofBytes(v.Text())
 	case from.Kind == types.Boolean:
@@ -223,18 +237,20 @@ func format(v row.Value, from types.Type) (row.Value, error) {
 	case from.Kind == types.Date:
 		return row.OfString(timeOf(v, from).Format(time.DateOnly)), nil
 	case from.IsTimestamp():
-		return row.OfString(timeOf(v, from).Format(withFraction(time.DateTime, from))), nil
+		return row.OfString(timeOf(v, from).Format(withFraction(time.DateTime+allDigits, from))), nil
 	case from.Kind == types.Time:
-		return row.OfString(timeOf(v, from).Format(withFraction(time.TimeOnly, from))), nil
+		return row.OfString(timeOf(v, from).Format(withFraction(time.TimeOnly+allDigits, from))), nil
 	case from.Kind == types.Bytes:
 		return charsets["UTF8"].decode(Bytes(v))
 	}
 	return convert(v, types.Of(types.String))
 }
 
-// withFraction adds the digits of t after the seconds of a layout.
+const allDigits = ".000000000"
+
+// withFraction keeps the digits of t in a layout that ends with allDigits.
 func withFraction(layout string, t types.Type) string {
-	return strings.TrimSuffix(layout+"."+strings.Repeat("0", t.Precision), ".")
+	return strings.TrimSuffix(layout[:len(layout)-len(allDigits)+len(".")+t.Precision], ".")
 }
 
 // formatDouble always writes a point, and an exponent below 0.001 and from 10,000,000.

@@ -9,12 +9,11 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
 
 var documents = map[string]builder{
-	"JSON_VALUE": atPath, "JSON_QUERY": atPath, "JSON_EXISTS": atPath, "->>": plain(member),
+	"JSON_VALUE": atPath, "JSON_QUERY": atPath, "JSON_EXISTS": atPath, "->>": typed(member),
 	"ROW": withNulls(list), "KEY_OBJECT": withNulls(object),
 }
 
@@ -76,24 +75,25 @@ func parsePath(text string) (path []step, err error) {
 
 func atPath(e *expr.Expr, args []Eval) (Eval, error) {
 	path, err := parsePath(e.Args[1].Name)
-	return then(args[0], func(text row.Value) (row.Value, error) {
-		switch v, err := row.FromJSON(follow(text, path...)); {
-		case e.Name == "JSON_EXISTS":
-			return row.OfBool(!v.IsNull()), err
-		case err != nil, v.IsNull(), (v.Kind() == row.IsJSON) != (e.Name == "JSON_QUERY"):
-			return null, err
-		default:
-			return convert(v, e.Type)
-		}
-	}), err
+	return then(args[0], func(text row.Value) (row.Value, error) { return resultOfPart(e, follow(text, path...)) }), err
 }
 
-func member(args []row.Value) (row.Value, error) {
-	v, err := row.FromJSON(follow(args[0], step{name: []string{string(args[1].Text())}}))
-	if err != nil || v.IsNull() {
-		return null, err
+func member(e *expr.Expr) body {
+	return func(v []row.Value) (row.Value, error) {
+		return resultOfPart(e, follow(v[0], step{name: []string{string(v[1].Text())}}))
 	}
-	return convert(v, types.Of(types.String))
+}
+
+// resultOfPart returns the result of the call e for the JSON that it has selected, which may be empty.
+func resultOfPart(e *expr.Expr, part []byte) (row.Value, error) {
+	switch v, err := row.FromJSON(part); {
+	case e.Name == "JSON_EXISTS":
+		return row.OfBool(!v.IsNull()), err
+	case err != nil, v.IsNull(), e.Name != "->>" && (v.Kind() == row.IsJSON) != (e.Name == "JSON_QUERY"):
+		return null, err
+	default:
+		return convert(v, e.Type)
+	}
 }
 
 // keyPart returns a function that selects a part of a key. A key without that part is an error: as a

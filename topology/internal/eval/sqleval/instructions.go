@@ -38,7 +38,18 @@ func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 		return m.Emit(m.countedIf(e.Args[0]))
 	case isCall(e, "CARDINALITY") && isCall(e.Args[0], "SPLIT"):
 		return m.countParts(e.Args[0])
+	case isFieldOfInput(e):
+		return m.convert(m.unconverted(e), e.Type)
+	case isCall(e, "JSON_VALUE", "JSON_QUERY", "JSON_EXISTS"):
+		return m.atPath(e)
+	case isCall(e, "->>") && isName(e.Args[1]):
+		return m.selected(e, step{name: []string{e.Args[1].Name}})
 	}
+	return m.call(e)
+}
+
+// call compiles a call that needs all its arguments.
+func (m Emitter) call(e *expr.Expr) *fast.Register {
 	operands, args := make([]*fast.Register, len(e.Args)), make([]Eval, len(e.Args))
 	for i, arg := range e.Args {
 		operands[i] = m.Emit(arg)
@@ -47,7 +58,8 @@ func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 	if isCall(e, "NOT") && operands[0] == m.Builder.Constant(row.OfBool(false)) { // such as the tombstone behind a map
 		return m.Builder.Constant(row.OfBool(true))
 	}
-	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+
+	return m.Builder.Pure("sql "+e.Text, func(out *fast.Register) fast.Instruction {
 		general := generalCall(e, args, out)
 		if shortcut := shortcutOf(e); shortcut != nil && general != nil {
 			if t := Storage(e.Type); t != row.Float {
@@ -94,52 +106,4 @@ func (m Emitter) constant(e *expr.Expr) *fast.Register {
 // KeepsValues reports whether every value of the type Storage(t) is read as t without a change.
 func KeepsValues(t types.Type) bool {
 	return t.IsInteger() || t.Kind == types.String || t.Kind == types.Boolean
-}
-
-// read compiles an input. A value that needs no conversion keeps its JSON text.
-func (m Emitter) read(e *expr.Expr) *fast.Register {
-	x, t := m.Input(e), Storage(e.Type)
-	isWhole := e.Op == expr.Field || e.Name != "KEY"
-	keeps := KeepsValues(e.Type) && isWhole
-	if x == nil || keeps && x.Type == t {
-		return x
-	}
-	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
-		usual, general, frame := row.Null, read(e, valueOf(nil, x)), new(Frame)
-		out.Type = t
-		if keeps {
-			usual = map[row.Type]row.Kind{row.Int: row.IsInt, row.String: row.IsString, row.Bool: row.IsBool}[t]
-		}
-		isValid, index := validatorOf(e), intPartIndex(e)
-		return func() bool {
-			if x.Value.Kind() == usual || isWhole && isValid(x) {
-				out.Value, out.JSON = x.Value, x.JSON
-				return true
-			}
-
-			out.JSON = nil
-			if index >= 0 {
-				if n, ok := intPart(x.Value.Text(), index); ok {
-					return out.Set(row.OfInt(n), nil)
-				}
-			}
-			return out.Set(general(frame))
-		}
-	}, x)
-}
-
-// validatorOf returns a test for times, decimals and arrays that the input e reads without a change.
-func validatorOf(e *expr.Expr) func(*fast.Register) bool {
-	switch t := e.Type; {
-	case t.IsTimestamp():
-		return func(x *fast.Register) bool { return isMillis(x.Value) }
-	case t.Kind == types.Decimal:
-		return func(x *fast.Register) bool {
-			s, ok := x.Small()
-			return ok && x.Value.Kind() == row.IsDecimal && s.Fits(t.Precision, t.Scale)
-		}
-	case e.Op == expr.Field && t.Kind == types.Array && t.Element().Kind == types.String:
-		return func(x *fast.Register) bool { return isPlainArray(x.Value) }
-	}
-	return func(*fast.Register) bool { return false }
 }

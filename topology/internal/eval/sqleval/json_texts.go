@@ -70,13 +70,13 @@ func sortedJSON(text []byte) (row.Value, error) {
 }
 
 func jsonString(e *expr.Expr) body {
-	arg := e.Args[0]
+	arg, l := e.Args[0], layoutOf(e.Args[0].Type)
 	return func(v []row.Value) (row.Value, error) {
 		if givesJSON(arg) {
 			return v[0], nil
 		}
 
-		value, err := written(v[0], arg.Type, []byte("T"))
+		value, err := l.written(v[0], []byte("T"))
 		if err != nil {
 			return null, err
 		}

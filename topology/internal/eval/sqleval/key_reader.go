@@ -14,9 +14,9 @@ import (
 // KeyReader converts the JSON keys of a table to a ROW, so that equal values make one key.
 // It is safe for concurrent use.
 type KeyReader struct {
-	Type    types.Type
-	members []types.Member
-	parts   []func(key row.Value) (row.Value, error)
+	Type   types.Type
+	layout *layout
+	parts  []func(key row.Value) (row.Value, error)
 }
 
 // NewKeyReader takes a type such as ROW<id INT>.
@@ -25,8 +25,8 @@ func NewKeyReader(rowType string) (*KeyReader, error) {
 	if err != nil || t.Kind != types.Struct {
 		return nil, errors.New("expected a SQL type such as ROW<shop STRING, id BIGINT>")
 	}
-	k := &KeyReader{Type: t, members: t.Members()}
-	for _, m := range k.members {
+	k := &KeyReader{Type: t, layout: layoutOf(t)}
+	for _, m := range t.Members() {
 		k.parts = append(k.parts, keyPart(&expr.Expr{Name: m.Name, Text: syntax.QuoteString(m.Name)}))
 	}
 	return k, nil
@@ -36,18 +36,18 @@ func NewKeyReader(rowType string) (*KeyReader, error) {
 // The key of a ROW with one member may also be the bare value of that member, such as 7.
 func (k *KeyReader) Read(key []byte) (row.Value, error) {
 	c := composer{isObject: true}
-	for i, m := range k.members {
+	for i, name := range k.layout.names {
 		v, err := k.parts[i](row.OfText(key))
-		if err != nil && len(k.members) == 1 && isBare(key) {
+		if err != nil && len(k.parts) == 1 && isBare(key) {
 			v, err = row.FromJSON(lazyjson.Trim(key))
 		}
 		if err == nil && !v.IsNull() {
-			v, err = convert(v, m.Type)
+			v, err = k.layout.members[i].convert(v)
 		}
 		if err != nil {
-			return null, fmt.Errorf("%s: %w", m.Name, err)
+			return null, fmt.Errorf("%s: %w", name, err)
 		}
-		c.add(m.Name, v)
+		c.add(name, v)
 	}
 	return c.value()
 }

@@ -26,7 +26,7 @@ var mapFunctions = map[string]builder{
 // appendPairs appends each key and value of a MAP of type t.
 func appendPairs(pairs []row.Value, v row.Value, t types.Type) ([]row.Value, error) {
 	err := entries(v, func(key, text []byte) error {
-		value, err := parse(text, t.Element())
+		value, err := readMember(text, t.Element())
 		pairs = append(pairs, row.OfString(string(key)), value)
 		return err
 	})

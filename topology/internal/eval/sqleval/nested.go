@@ -75,78 +75,13 @@ func entries(v row.Value, visit func(name, text []byte) error) error {
 	return lazyjson.Elements(v.Text(), func(text []byte) error { return visit(nil, text) })
 }
 
-// parse reads JSON as a type. No text is null.
+// parse reads JSON as a scalar type. No text is null.
 func parse(text []byte, t types.Type) (row.Value, error) {
 	v, err := row.FromJSON(text)
 	if err != nil || v.IsNull() {
 		return null, err
 	}
 	return convert(v, t)
-}
-
-// conversion changes a value that is not null from one type to another.
-type conversion func(v row.Value, from, to types.Type) (row.Value, error)
-
-// rebuild reads the members of v as those of from. Unless change is nil, it then converts them to
-// the members of to at the same positions.
-func rebuild(v row.Value, from, to types.Type, change conversion) (row.Value, error) {
-	if result, ok := rebuildInOnePass(v, from, to, change); ok {
-		return result, nil
-	}
-	return rebuildAny(v, from, to, change)
-}
-
-// changeMember is rebuild for the text of one member.
-func changeMember(text []byte, from, to types.Type, change conversion) (row.Value, error) {
-	member, err := parse(text, from)
-	if err != nil || change == nil || member.IsNull() {
-		return member, err
-	}
-	return change(member, from, to)
-}
-
-// rebuildAny is rebuild for any JSON text.
-func rebuildAny(v row.Value, from, to types.Type, change conversion) (row.Value, error) {
-	if v.Kind() != row.IsJSON || (v.Text()[0] == '[') != (from.Kind == types.Array) {
-		return null, cannotRead(v, from)
-	}
-	c := composer{isObject: from.Kind != types.Array}
-	add := func(name string, text []byte, from, to types.Type) error {
-		member, err := changeMember(text, from, to, change)
-		c.add(name, member)
-		return err
-	}
-	var err error
-	switch from.Kind {
-	case types.Array:
-		err = entries(v, func(_, text []byte) error { return add("", text, from.Element(), to.Element()) })
-	case types.Map:
-		err = sortedEntries(v, func(key string, text []byte) error { return add(key, text, from.Element(), to.Element()) })
-	default:
-		was, is := from.Members(), to.Members()
-		err = newFieldReader(was).visit(v.Text(), func(i int, text []byte) error {
-			return add(is[i].Name, text, was[i].Type, is[i].Type)
-		})
-	}
-	if err != nil {
-		return null, err
-	}
-	return c.value()
-}
-
-// sortedEntries visits the last value of each key of an object, in the order of the keys.
-func sortedEntries(v row.Value, visit func(key string, text []byte) error) error {
-	texts := map[string][]byte{}
-	err := entries(v, func(key, text []byte) error {
-		texts[string(key)] = text
-		return nil
-	})
-	for _, key := range slices.Sorted(maps.Keys(texts)) {
-		if err == nil {
-			err = visit(key, texts[key])
-		}
-	}
-	return err
 }
 
 // fieldReader finds the fields of objects of one ROW type. It belongs to one goroutine.
@@ -209,12 +144,13 @@ func mapping(pairs []row.Value) (row.Value, error) {
 }
 
 func item(e *expr.Expr) body {
+	result := layoutOf(e.Type)
 	return func(v []row.Value) (row.Value, error) {
 		s := step{index: int(min(max(v[1].Int(), 0), maxNested)) - 1}
 		if v[1].Kind() == row.IsString {
 			s.name = []string{string(v[1].Text())}
 		}
-		return parse(s.of(v[0].Text()), e.Type)
+		return result.parse(s.of(v[0].Text()))
 	}
 }
 
@@ -228,10 +164,11 @@ func cardinality(v []row.Value) (row.Value, error) {
 }
 
 func contains(e *expr.Expr, args []Eval) (Eval, error) {
+	elements := layoutOf(e.Args[0].Type.Element())
 	return call(args, false, func(v []row.Value) (row.Value, error) {
 		found := false
 		err := entries(v[0], func(_, text []byte) error {
-			element, err := parse(text, e.Args[0].Type.Element())
+			element, err := elements.parse(text)
 			found = found || element == v[1] || equal(element, v[1])
 			return err
 		})
@@ -255,12 +192,12 @@ func document(e *expr.Expr, args []Eval) (Eval, error) {
 	}
 	args = slices.Clone(args)
 	for i := width; i < len(args); i += width {
-		arg := e.Args[i]
+		arg, l := e.Args[i], layoutOf(e.Args[i].Type)
 		args[i] = then(args[i], func(v row.Value) (row.Value, error) {
 			if givesJSON(arg) {
 				return row.FromJSON(v.Text())
 			}
-			return written(v, arg.Type, []byte("T"))
+			return l.written(v, []byte("T"))
 		})
 	}
 	return call(args, false, func(v []row.Value) (row.Value, error) {

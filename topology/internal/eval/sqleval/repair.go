@@ -22,7 +22,7 @@ func ParseType(text string) (types.Type, error) {
 // Repairer replaces each part of a JSON value that does not fit its SQL type by null. It is safe for
 // concurrent use.
 type Repairer struct {
-	typ types.Type
+	layout *layout
 	// members is set for a ROW, and element for an ARRAY or a MAP.
 	members map[string]*Repairer
 	element *Repairer
@@ -30,7 +30,7 @@ type Repairer struct {
 
 // NewRepairer returns the Repairer for values of type t.
 func NewRepairer(t types.Type) *Repairer {
-	r := &Repairer{typ: t}
+	r := &Repairer{layout: layoutOf(t)}
 	switch {
 	case t.Kind == types.Struct:
 		r.members = map[string]*Repairer{}
@@ -46,14 +46,14 @@ func NewRepairer(t types.Type) *Repairer {
 // Repair takes valid JSON without surrounding space. If everything fits, it returns that text and
 // nil. Otherwise it returns a new text, and the reason for the first null.
 func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
-	switch kind := r.typ.Kind; {
-	case kind == types.String:
+	switch kind := r.layout.Kind; {
+	case kind == types.String, r.layout.isNormal(text):
 		return text, nil
 	case kind == types.Array && text[0] == '[', (kind == types.Map || kind == types.Struct) && text[0] == '{':
 		return r.repairEntries(text)
 	}
 
-	if _, err := parse(text, r.typ); err != nil {
+	if _, err := r.layout.parse(text); err != nil {
 		return []byte("null"), err
 	}
 	return text, nil

@@ -31,12 +31,12 @@ var shortcuts = map[string]shortcut{
 	">": compareAs(false, false, true), ">=": compareAs(false, true, true),
 
 	"+": calculateAs(intmath.Add, decimal.Small.Add), "-": calculateAs(intmath.Subtract, decimal.Small.Subtract),
-	"*": calculateAs(intmath.Multiply, decimal.Small.Multiply), "%": site.remainder,
+	"*": calculateAs(intmath.Multiply, decimal.Small.Multiply), "%": site.remainder, "/": site.divide,
 
 	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between, "IN": site.in,
 	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime, "JSON_TIME": site.jsonTime,
 	"ROW": site.compose, "NAMED_ROW": site.compose, "KEY_OBJECT": site.keyObject, "SPLIT": site.split,
-	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract,
+	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract, "CONCAT": site.concat,
 	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
 }
 
@@ -44,6 +44,9 @@ var shortcuts = map[string]shortcut{
 func shortcutOf(e *expr.Expr) shortcut {
 	if e.Op == expr.Cast && e.Type.IsTimestamp() && e.Type.Precision >= 3 && e.Args[0].Type.IsTimestamp() {
 		return site.keepMillis
+	}
+	if e.Op == expr.Cast && e.Type.Kind == types.Decimal && isExact(e.Args[0].Type) {
+		return site.toDecimal
 	}
 	return shortcuts[e.Name]
 }
@@ -145,6 +148,26 @@ func calculateAs(
 	}
 }
 
+func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.Decimal }
+
+func (s site) toDecimal() fast.Instruction {
+	return func() bool {
+		number, ok := s.args[0].Small()
+		if ok {
+			number, ok = fitSmall(number, s.e.Type)
+		}
+		return s.out.SetSmall(number, ok) || s.general()
+	}
+}
+
+func (s site) divide() fast.Instruction {
+	scale := s.e.Type.Scale
+	if s.e.Type.Kind != types.Decimal {
+		return s.general
+	}
+	return calculateAs(nil, func(a, b decimal.Small) (decimal.Small, bool) { return a.Divide(b, scale) })(s)
+}
+
 func (s site) remainder() fast.Instruction {
 	x, y, isInteger := s.args[0], s.args[1], s.e.Type.IsInteger()
 	return func() bool {
@@ -229,6 +252,22 @@ func (s site) compose() fast.Instruction {
 	return write
 }
 
+// concat writes its result into the memory of its register.
+func (s site) concat() fast.Instruction {
+	buf := s.out.Buffer()
+	return func() bool {
+		text := (*buf)[:0]
+		for _, x := range s.args {
+			if x.Value.IsNull() || len(text)+len(x.Value.Text()) > maxSplit {
+				return s.general()
+			}
+			text = append(text, x.Value.Text()...)
+		}
+		*buf = text
+		return s.out.Set(row.OfText(text), nil)
+	}
+}
+
 func textAs(set func(*fast.Register, row.Value) bool) shortcut {
 	return func(s site) fast.Instruction {
 		return func() bool { return set(s.out, s.args[0].Value) || s.general() }
@@ -269,23 +308,6 @@ func (s site) split() fast.Instruction {
 		text[len(text)-1], *buf = ']', text
 		return s.out.Set(row.FromJSON(text))
 	}
-}
-
-// isPlainArray reports whether v is an array of strings without space and escape sequences. Reading
-// it as an ARRAY<STRING> does not change it.
-func isPlainArray(v row.Value) bool {
-	if v.Kind() != row.IsJSON || len(v.Text()) > maxNested {
-		return false
-	}
-	rest := v.Text()
-	for lead := byte('['); len(rest) > 2 && rest[0] == lead && rest[1] == '"'; lead = ',' {
-		size := bytes.IndexByte(rest[2:], '"')
-		if size < 0 || !lazyjson.IsPlain(rest[2:2+size]) {
-			return false
-		}
-		rest = rest[size+3:]
-	}
-	return string(rest) == "]"
 }
 
 // countParts compiles the CARDINALITY of a call of SPLIT. It builds no array.

@@ -44,7 +44,7 @@ func evaluate(t *testing.T, text string) string {
 	case v.IsNull():
 		return "NULL"
 	case e.Type.IsStorable():
-		if stored, err := convert(v, e.Type); err != nil || stored != v {
+		if stored, err := layoutOf(e.Type).convert(v); err != nil || stored != v {
 			t.Fatalf("%s gives %v, which is no %s (%v)", text, v.Go(), e.Type, err)
 		}
 	}

@@ -223,14 +223,17 @@ func fromEpoch(e *expr.Expr, args []Eval) (Eval, error) {
 }
 
 func jsonTime(e *expr.Expr) body {
-	return func(v []row.Value) (row.Value, error) { return written(v[0], e.Args[0].Type, v[1].Text()) }
+	l := layoutOf(e.Args[0].Type)
+	return func(v []row.Value) (row.Value, error) { return l.written(v[0], v[1].Text()) }
 }
 
 // written returns v with its times and bytes as text. separator stands between date and hour.
+func (l *layout) written(v row.Value, separator []byte) (row.Value, error) {
+	return l.change(v, l, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
+}
+
+// written is layout.written for a scalar.
 func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
-	if t.IsNested() {
-		return rebuild(v, t, t, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
-	}
 	switch {
 	case t.Kind == types.Bytes:
 		return row.OfText(base64.StdEncoding.AppendEncode(nil, Bytes(v))), nil

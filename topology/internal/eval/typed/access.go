@@ -32,6 +32,9 @@ func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok boo
 	} else if r.Value, ok = row.View(raw, t); !ok {
 		r.Value, err = row.FromJSON(raw)
 	}
+	if t == row.Any && r.Value.Kind() == row.IsFloat { // a reader of decimals needs the digits
+		r.JSON = raw
+	}
 	return err == nil && r.Set(r.Value.As(t))
 }
 

@@ -31,6 +31,9 @@ type Register struct {
 	// test is set for a comparison with a constant int, and parts for the result of Builder.Split.
 	test  *intTest
 	parts *Parts
+	// object is set for the instruction of Builder.Member, and heldBy by Loop.Hold.
+	object *Object
+	heldBy *Loop
 	// small is the decimal in Value if hasSmall is true.
 	hasSmall bool
 	small    decimal.Small

@@ -1,0 +1,157 @@
+package sqleval
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// layout is a type with all that reading and writing its values needs. It is safe for concurrent use.
+type layout struct {
+	types.Type
+	// members has the fields of a ROW, or the element of an ARRAY or a MAP.
+	members []*layout
+	// names and leads are set for a ROW. A lead is the text before a field's value, such as ,"id":.
+	names, leads []string
+}
+
+func layoutOf(t types.Type) *layout {
+	l, separator := &layout{Type: t}, byte('{')
+	for _, m := range t.Members() {
+		l.members = append(l.members, layoutOf(m.Type))
+		if t.Kind == types.Struct {
+			l.names = append(l.names, m.Name)
+			l.leads = append(l.leads, string(lazyjson.AppendQuoted([]byte{separator}, []byte(m.Name)))+":")
+			separator = ','
+		}
+	}
+	return l
+}
+
+// parse reads JSON as l. No text is null.
+func (l *layout) parse(text []byte) (row.Value, error) {
+	v, err := row.FromJSON(text)
+	if err != nil || v.IsNull() {
+		return null, err
+	}
+	return l.convert(v)
+}
+
+// convert reads a value of any kind but null as l.
+func (l *layout) convert(v row.Value) (row.Value, error) {
+	if !l.IsNested() {
+		return convert(v, l.Type)
+	}
+	return new(rewriter).read(v, l)
+}
+
+// conversion changes a value that is not null to a scalar type.
+type conversion func(v row.Value, from, to types.Type) (row.Value, error)
+
+// change converts each part of a value of l to the scalar that the layout to has at its position.
+func (l *layout) change(v row.Value, to *layout, each conversion) (row.Value, error) {
+	if !to.IsNested() {
+		return each(v, l.Type, to.Type)
+	}
+	w := rewriter{change: each}
+	return w.rewrite(v, l, to)
+}
+
+// isNormal reports whether reading the JSON text as l is certain to succeed, and to keep that text.
+func (l *layout) isNormal(text []byte) bool {
+	return len(text) <= maxNested && l.skip(text, 0) == len(text)
+}
+
+// skip returns the end of the normal value that starts at text[at], or -1.
+func (l *layout) skip(text []byte, at int) int {
+	if at < 0 || at >= len(text) {
+		return -1
+	}
+	if text[at] == 'n' {
+		return skipText(text, at, "null")
+	}
+
+	switch l.Kind {
+	case types.String:
+		return lazyjson.SkipUnescaped(text, at)
+	case types.Boolean:
+		return max(skipText(text, at, "true"), skipText(text, at, "false"))
+	case types.Array:
+		return l.members[0].skipArray(text, skipText(text, at, "["))
+	case types.Map:
+		return l.members[0].skipMap(text, skipText(text, at, "{"))
+	case types.Struct:
+		for i, m := range l.members {
+			at = m.skip(text, skipText(text, at, l.leads[i]))
+		}
+		return skipText(text, at, "}")
+	}
+	return l.skipNumber(text, at)
+}
+
+// skipText returns the end of want if that starts at text[at], or -1. at may be -1.
+func skipText(text []byte, at int, want string) int {
+	if end := at + len(want); at >= 0 && end <= len(text) && string(text[at:end]) == want {
+		return end
+	}
+	return -1
+}
+
+// skipArray is skip for the elements of type l and the closing bracket.
+func (l *layout) skipArray(text []byte, at int) int {
+	for end := at; end >= 0; at = skipText(text, end, ",") {
+		if skipText(text, end, "]") >= 0 {
+			return end + 1
+		}
+		end = l.skip(text, at)
+	}
+	return -1
+}
+
+// skipMap is skip for the entries with values of type l and the closing brace.
+func (l *layout) skipMap(text []byte, at int) int {
+	end := at
+	for last := []byte(nil); at >= 0 && skipText(text, end, "}") < 0; at = skipText(text, end, ",") {
+		colon := lazyjson.SkipUnescaped(text, at)
+		if colon < 0 || bytes.Compare(last, text[at:colon-1]) >= 0 {
+			return -1
+		}
+		last = text[at : colon-1]
+		end = l.skip(text, skipText(text, colon, ":"))
+	}
+	return skipText(text, end, "}")
+}
+
+func (l *layout) skipNumber(text []byte, at int) int {
+	end := at + 1
+	for end < len(text) && (text[end]-'0' <= 9 || text[end] == '.') {
+		end++
+	}
+
+	number, ok := decimal.ParseSmall(text[at:end])
+	switch {
+	case !ok:
+	case l.Kind == types.Decimal && number.Fits(l.Precision, l.Scale), l.IsInteger() && number.Fits(types.MaxPrecision, 0):
+		return end
+	case l.Kind == types.Double || l.IsTemporal():
+		v, _ := row.FromJSON(text[at:end]) // it is a number
+		if l.keeps(v) {
+			return end
+		}
+	}
+	return -1
+}
+
+// keeps reports whether a number has the same text as a DOUBLE or a time.
+func (l *layout) keeps(number row.Value) bool {
+	const exactFloats = 1 << 53
+	if l.Kind == types.Double {
+		return !number.HasLiteral() && math.Abs(number.Float()) < exactFloats
+	}
+	v, err := convert(number, l.Type)
+	return err == nil && v == number
+}

@@ -1,0 +1,154 @@
+package sqleval
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// rewriter writes nested values in their normal form. It belongs to one goroutine.
+type rewriter struct {
+	// change is nil for a value that is only read.
+	change conversion
+	// text is the memory of the result.
+	text []byte
+	// fields and entries are stacks with the members of each ROW and MAP in progress.
+	fields  [][]byte
+	entries []entry
+}
+
+type entry struct{ key, text []byte }
+
+// read returns a value of any kind but null as the nested type l. It does not copy a normal value.
+func (w *rewriter) read(v row.Value, l *layout) (row.Value, error) {
+	if v.Kind() == row.IsJSON && l.isNormal(v.Text()) {
+		return v, nil
+	}
+	return w.rewrite(v, l, l)
+}
+
+// rewrite reads the members of v as those of from, and writes them as those of to.
+func (w *rewriter) rewrite(v row.Value, from, to *layout) (row.Value, error) {
+	w.text, w.fields, w.entries = slices.Grow(w.text[:0], len(v.Text())), w.fields[:0], w.entries[:0]
+	if err := w.nested(v, from, to); err != nil {
+		return null, err
+	}
+	if len(w.text) > maxNested+len("]") {
+		return null, errNestedSize
+	}
+	return row.FromJSON(w.text)
+}
+
+func (w *rewriter) nested(v row.Value, from, to *layout) error {
+	switch {
+	case v.Kind() != row.IsJSON || (v.Text()[0] == '[') != (from.Kind == types.Array):
+		return cannotRead(v, from.Type)
+	case from.Kind == types.Array:
+		return w.array(v.Text(), from.members[0], to.members[0])
+	case from.Kind == types.Map:
+		return w.mapping(v.Text(), from.members[0], to.members[0])
+	}
+	return w.row(v.Text(), from, to)
+}
+
+// member appends one part of a nested value. No text is null.
+func (w *rewriter) member(text []byte, from, to *layout) error {
+	if len(w.text) > maxNested {
+		return errNestedSize
+	}
+	if w.change == nil && from.isNormal(text) {
+		w.text = append(w.text, text...)
+		return nil
+	}
+	if w.change == nil && from.Kind == types.Decimal {
+		if number, ok := parseDecimal(text, from.Type); ok {
+			w.text = number.Append(w.text)
+			return nil
+		}
+	}
+
+	v, err := row.FromJSON(text)
+	switch {
+	case err != nil, v.IsNull():
+	case to.IsNested():
+		return w.nested(v, from, to)
+	default:
+		v, err = w.scalar(v, from, to)
+	}
+	if err == nil {
+		w.text, err = v.AppendJSON(w.text)
+	}
+	return err
+}
+
+func (w *rewriter) scalar(v row.Value, from, to *layout) (row.Value, error) {
+	v, err := from.convert(v)
+	if err != nil || w.change == nil {
+		return v, err
+	}
+	return w.change(v, from.Type, to.Type)
+}
+
+func (w *rewriter) array(text []byte, from, to *layout) error {
+	w.text = append(w.text, '[')
+	err := lazyjson.Elements(text, func(element []byte) error {
+		err := w.member(element, from, to)
+		w.text = append(w.text, ',')
+		return err
+	})
+	w.closeWith(']')
+	return err
+}
+
+// closeWith appends a bracket in place of the comma after the last member.
+func (w *rewriter) closeWith(bracket byte) {
+	w.text = append(bytes.TrimSuffix(w.text, []byte(",")), bracket)
+}
+
+// mapping appends the last value of each key, in the order of the keys.
+func (w *rewriter) mapping(text []byte, from, to *layout) error {
+	base := len(w.entries)
+	err := lazyjson.Members(text, func(key, value []byte) error {
+		w.entries = append(w.entries, entry{key, value})
+		return nil
+	})
+	all := w.entries[base:]
+	slices.SortStableFunc(all, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
+
+	w.text = append(w.text, '{')
+	for i := 0; i < len(all) && err == nil; i++ {
+		if i+1 == len(all) || !bytes.Equal(all[i].key, all[i+1].key) {
+			w.text = append(lazyjson.AppendQuoted(w.text, all[i].key), ':')
+			err = w.member(all[i].text, from, to)
+			w.text = append(w.text, ',')
+		}
+	}
+	w.closeWith('}')
+	w.entries = w.entries[:base]
+	return err
+}
+
+func (w *rewriter) row(text []byte, from, to *layout) error {
+	base := len(w.fields)
+	w.fields = append(w.fields, make([][]byte, len(from.names))...)
+	if err := lazyjson.Fields(text, from.names, w.fields[base:]); err != nil {
+		return err
+	}
+
+	if len(from.names) == 0 {
+		w.text = append(w.text, '{')
+	}
+	for i, field := range w.fields[base:] {
+		w.text = append(w.text, to.leads[i]...)
+		if err := w.member(field, from.members[i], to.members[i]); err != nil {
+			return fmt.Errorf("%s: %w", from.names[i], err)
+		}
+	}
+	w.text = append(w.text, '}')
+	w.fields = w.fields[:base]
+	return nil
+}

@@ -1,0 +1,49 @@
+package sqleval
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	fast "github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// atPath compiles a call with a JSON path.
+func (m Emitter) atPath(e *expr.Expr) *fast.Register {
+	path, err := parsePath(e.Args[1].Name)
+	if err != nil || len(path) == 0 {
+		return m.call(e)
+	}
+	return m.selected(e, path...)
+}
+
+// selected compiles a call that reads a part of its first argument. All such calls share one scan of
+// each object on their paths.
+func (m Emitter) selected(e *expr.Expr, path ...step) *fast.Register {
+	document := m.Emit(e.Args[0])
+	part := document
+	for _, s := range path {
+		part = m.part(part, s)
+	}
+
+	return m.Builder.Pure("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+		return func() bool {
+			if document.Value.IsNull() {
+				return out.Set(null, nil)
+			}
+			return out.Set(resultOfPart(e, part.Value.Text()))
+		}
+	}, document, part)
+}
+
+// part compiles follow for one step. Its result is a string with the JSON of the part, or an empty one.
+func (m Emitter) part(x *fast.Register, s step) *fast.Register {
+	return m.Builder.Pure(fmt.Sprintf("sql part %q %d", s.name, s.index), func(out *fast.Register) fast.Instruction {
+		if s.name == nil {
+			return func() bool { return out.Set(row.OfText(follow(x.Value, s)), nil) }
+		}
+
+		object, i := m.Builder.Member(x, s.name[0])
+		return func() bool { return out.Set(row.OfText(object.Span(i).In(x.Value.Text())), nil) }
+	}, x)
+}

@@ -1,0 +1,137 @@
+package sqleval
+
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	fast "github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// read compiles an input.
+func (m Emitter) read(e *expr.Expr) *fast.Register {
+	x := m.Input(e)
+	if e.Op == expr.Field || e.Name != "KEY" && e.Type.Kind != types.Bytes {
+		return m.convert(x, e.Type)
+	}
+
+	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+		general, frame, index := read(e, valueOf(nil, x)), new(Frame), intPartIndex(e)
+		out.Type = Storage(e.Type)
+		return func() bool {
+			if index >= 0 {
+				if n, ok := intPart(x.Value.Text(), index); ok {
+					return out.Set(row.OfInt(n), nil)
+				}
+			}
+			return out.Set(general(frame))
+		}
+	}, x)
+}
+
+// convert compiles layout.convert. A value that needs no conversion keeps its JSON text. x may be nil.
+func (m Emitter) convert(x *fast.Register, t types.Type) *fast.Register {
+	if x == nil || KeepsValues(t) && x.Type == Storage(t) {
+		return x
+	}
+
+	return m.Builder.Pure("sql as "+t.String(), func(out *fast.Register) fast.Instruction {
+		usual, other := row.Null, converterOf(out, x, t)
+		out.Type = Storage(t)
+		if KeepsValues(t) {
+			usual = map[row.Type]row.Kind{row.Int: row.IsInt, row.String: row.IsString, row.Bool: row.IsBool}[out.Type]
+		}
+		return func() bool {
+			if x.Value.Kind() == usual || x.Value.IsNull() {
+				out.Value, out.JSON = x.Value, x.JSON
+				return true
+			}
+			out.JSON = nil
+			return other()
+		}
+	}, x)
+}
+
+// converterOf returns the instruction that reads x, which is not null, as t.
+func converterOf(out, x *fast.Register, t types.Type) fast.Instruction {
+	general := func() bool { return out.Set(convert(x.Value, t)) }
+	switch {
+	case t.IsNested():
+		l, w, buf := layoutOf(t), new(rewriter), out.Buffer()
+		return func() bool {
+			w.text = (*buf)[:0]
+			ok := out.Set(w.read(x.Value, l))
+			*buf = w.text
+			return ok
+		}
+	case t.IsTimestamp():
+		return func() bool { return isMillis(x.Value) && out.Set(x.Value, nil) || general() }
+	case t.Kind == types.Decimal:
+		return func() bool { return readDecimal(out, x, t) || general() }
+	}
+	return general
+}
+
+// readDecimal handles the small numbers whose digits are known.
+func readDecimal(out, x *fast.Register, t types.Type) bool {
+	text := x.Value.Text()
+	if len(text) == 0 {
+		text = x.JSON
+	}
+
+	number, ok := decimal.ParseSmall(text)
+	if ok && !number.Fits(t.Precision, t.Scale) {
+		number, ok = fitSmall(number, t)
+		text = number.Append((*out.Buffer())[:0])
+		*out.Buffer() = text
+	}
+	out.Value = row.OfDecimal(text)
+	return ok
+}
+
+// isName reports whether e is a string literal.
+func isName(e *expr.Expr) bool { return e.Op == expr.Literal && e.Type.Kind == types.String }
+
+// isFieldOfInput reports whether e selects a field of a ROW in the record, at any depth.
+func isFieldOfInput(e *expr.Expr) bool {
+	return isCall(e, "ITEM") && e.Args[0].Type.Kind == types.Struct && isName(e.Args[1]) &&
+		(e.Args[0].Op == expr.Field || isFieldOfInput(e.Args[0]))
+}
+
+// unconverted returns an input or one of its fields as the record has it. It builds no ROW.
+func (m Emitter) unconverted(e *expr.Expr) *fast.Register {
+	if e.Op != expr.Field {
+		return m.field(m.unconverted(e.Args[0]), e.Args[1].Name)
+	}
+
+	x := m.Input(e)
+	m.validate(x, e.Type)
+	return x
+}
+
+// validate adds the instructions that fail unless x can be read as t. A bad value in any field of a
+// ROW is an error for the reader of another field.
+func (m Emitter) validate(x *fast.Register, t types.Type) {
+	if t.Kind != types.Struct {
+		m.convert(x, t)
+		return
+	}
+
+	for i, member := range t.Members() {
+		if i == 0 || member.Type.Kind != types.String { // every value is a STRING, but x must be an object
+			m.validate(m.field(x, member.Name), member.Type)
+		}
+	}
+}
+
+// field returns a member of x. Its instruction fails unless x is null or an object. x may be nil.
+func (m Emitter) field(x *fast.Register, name string) *fast.Register {
+	return m.Builder.Pure("sql field "+name, func(out *fast.Register) fast.Instruction {
+		object, i := m.Builder.Member(x, name)
+		return func() bool {
+			text := x.Value.Text()
+			isRow := x.Value.Kind() == row.IsJSON && object.Valid && text[0] == '{' && len(text) <= maxSplit
+			return (isRow || x.Value.IsNull()) && out.Decode(text, object.Span(i), row.Any)
+		}
+	}, x)
+}
