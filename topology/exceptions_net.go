@@ -27,17 +27,12 @@ func NetExceptions(g *Graph, aligned bool) []Exception {
 			"A checkpoint may have read one partition further than another, and may end inside a producer's transaction.")
 		list.addIf(!aligned || g.AlignmentTimeout(0) > 0, "unaligned", "checkpoint.alignment",
 			"A barrier may overtake some effects of a record, which then reach the next transaction.")
-		list.addIf(sharesTopic(inner, k), "shared_topic", "sinks."+k.Name,
+		list.addIf(inner.HasOtherWriters(k), "shared_topic", "sinks."+k.Name,
 			"The topic has several inputs. If two of them change one key in a checkpoint, either may win.")
 	}
 
 	list.delays(inner, feeds)
 	return list
-}
-
-func sharesTopic(g *dag.Graph, k *dag.SinkNode) bool {
-	isOtherWriter := func(other dag.SinkNode) bool { return other.Name != k.Name && k.SharesTopic(&other) }
-	return len(k.From) > 1 || slices.ContainsFunc(g.Sinks, isOtherWriter)
 }
 
 // delays adds the steps that can keep a record beyond a barrier, at the streams in feeds or before them.

@@ -109,6 +109,8 @@ type Context struct {
 	// NetColumns, if not nil, permits that verb to merge the changes of a row. The table then goes only
 	// to a sink with net changes, which writes these columns.
 	NetColumns []string
+	// MarksMoves tells a built-in verb to mark each change whose old row continues under another key.
+	MarksMoves bool
 	// Cutoff tells a built-in verb with windows where its input is incomplete. It may be nil.
 	Cutoff *cutoff.Cutoff
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be

@@ -50,6 +50,8 @@ type Traits struct {
 type Ranked struct {
 	// Rows declares that each result is a row of the input. Numbered adds a number to its key.
 	Rows, Numbered bool
+	// ByPosition declares that this number changes when the row moves in its list.
+	ByPosition bool
 	// CanLend declares that the operator supports [Context.OldRows], and that a restore can read its rows.
 	CanLend bool
 	// Latest declares that each record replaces the row of its key.

@@ -19,7 +19,7 @@ func startRanking(t *testing.T, script string, seed uint64) *offline.Job {
 	return job
 }
 
-// randomTopN returns a script that writes the rows of a top-N under their own IDs, without their numbers.
+// randomTopN returns a script that writes the rows of a top-N under their own IDs. Some read their numbers.
 func randomTopN(random *rand.Rand) string {
 	oneOf := func(texts ...string) string { return texts[random.IntN(len(texts))] }
 	input := oneOf("events", "items",
@@ -27,19 +27,24 @@ func randomTopN(random *rand.Rand) string {
 	order := oneOf("n DESC", "n", "n DESC, id DESC", "MOD(id * 7 + n, 13)")
 	limit := oneOf("2", "3", "7", "101")
 	over := oneOf("ROW_NUMBER", "ROW_NUMBER", "RANK", "DENSE_RANK") + "() OVER (" +
-		oneOf("", "PARTITION BY MOD(id, 2) ") + "ORDER BY " + order + ")"
+		oneOf("", "PARTITION BY MOD(id, 2) ", "PARTITION BY MOD(n, 2) ") + "ORDER BY " + order + ")"
 
+	numbered := "(SELECT id, note, " + over + " AS rn FROM " + input + ") WHERE rn <= " + limit
 	ranked := oneOf(
 		"SELECT id, note FROM "+input+" ORDER BY "+order+" LIMIT "+limit,
 		"SELECT id, note FROM "+input+" QUALIFY "+over+" <= "+limit,
-		"SELECT * FROM (SELECT id, note, "+over+" AS rn FROM "+input+") WHERE rn <= "+limit,
+		"SELECT * FROM "+numbered,
+		"SELECT id, note FROM "+input+" ORDER BY "+order+" LIMIT "+limit+" OFFSET "+oneOf("1", "4"),
+		"SELECT id, note FROM "+numbered+" AND rn > 1",
+		"SELECT id, note || '@' || CAST(rn AS STRING) AS note FROM "+numbered,
 	)
 	reader := oneOf(
 		"SELECT id, id, note FROM ranked",
 		"SELECT id, 0, UPPER(note) FROM ranked WHERE MOD(id, 5) > 0",
 		"SELECT id, 0, MAX(note) FROM ranked GROUP BY id",
 	)
-	return oneOf("", rankingSettings["ttl"]) + "CREATE VIEW ranked AS " + ranked + ";" + rankingSink("best", reader)
+	settings := oneOf("", rankingSettings["ttl"], rankingSettings["sorted"])
+	return settings + "CREATE VIEW ranked AS " + ranked + ";" + rankingSink("best", reader)
 }
 
 // appendOneChange appends a record to each topic. Each i has a time of its own.
@@ -58,7 +63,7 @@ func appendOneChange(t *testing.T, job *offline.Job, random *rand.Rand, i int) {
 
 func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
 	tombstones := 0
-	for seed := range uint64(60) {
+	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		script := randomTopN(random)
 		o := rankingOptions(t, "job.sql", rankingTables+bothInputs+script, seed)

@@ -67,6 +67,7 @@ func (g *Graph) Complete() {
 	g.findNeededColumns()
 	g.placeOrder()
 	g.borrowRows()
+	g.findMoves()
 	g.findOrderedStreams()
 	g.placeValidation()
 }

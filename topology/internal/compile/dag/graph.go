@@ -167,6 +167,8 @@ type OperatorNode struct {
 	Sequence *StageNode
 	// NetColumns is verb.Context.NetColumns.
 	NetColumns []string
+	// MarksMoves is true for a top before a sink with AwaitsMoves.
+	MarksMoves bool
 }
 
 // SinkView is a topic to write.
@@ -199,6 +201,8 @@ type SinkNode struct {
 	CSV *csvtext.Dialect
 	// Encodings is nil unless each topic of Route has its own subjects.
 	Encodings map[string]*encode.Sink
+	// AwaitsMoves is true if the sink holds the deletion of a row that moves in a top.
+	AwaitsMoves bool
 
 	// destination is nil unless the sink has a destination without a field in SinkView.
 	destination    kind.Compiled
@@ -257,6 +261,8 @@ type KeyChange struct {
 	Deletes bool
 	// Tagging is set before a verb with verb.Traits.LatestWins.
 	Tagging latest.Tagging
+	// MarksMoves is that of the operator.
+	MarksMoves bool
 }
 
 // String returns the expression.

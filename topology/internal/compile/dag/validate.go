@@ -82,6 +82,8 @@ type StepSetup struct {
 	Immediate  bool
 	Stamps     bool
 	NetColumns []string
+	// MarksMoves is verb.Context.MarksMoves.
+	MarksMoves bool
 	Lookup     func(key []byte) []byte
 	LookupKeys func() []string
 }

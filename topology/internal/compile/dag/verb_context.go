@@ -23,7 +23,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	validator := c.Validator
 	c.Output, c.Timed = o.Out.Fields, o.In.Timed
 	c.Cutoff = ctx.Cutoffs[o.Name]
-	c.OldRows = o.Lends()
+	c.OldRows, c.MarksMoves = o.Lends(), ctx.setup.MarksMoves
 	c.Validator = func() *step.Validator {
 		validates = true
 		return validator()

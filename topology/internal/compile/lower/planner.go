@@ -313,6 +313,9 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 			}
 		})
 	}
+	if o.MarksMoves {
+		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) { setup.MarksMoves = true })
+	}
 	switch {
 	case o.ExpandsTable():
 		st.New = overTable(change.Expand, st.New)
@@ -351,7 +354,9 @@ func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]
 
 func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
 	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
-	if in.shape.Table {
+	if in.shape.Table && k.MarksMoves {
+		build = overTable(change.LiftMarking, build)
+	} else if in.shape.Table {
 		build = overTable(change.Lift, build)
 	}
 	s := p.append(in, physical.Step{Name: name + ".key", Role: dag.RoleKey, Does: "key " + k.String(), New: build})

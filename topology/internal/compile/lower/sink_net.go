@@ -13,7 +13,7 @@ import (
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
-	if k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
+	if k.AwaitsMoves || k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
 		return p.net(name, k, s)
 	}
 	return s
@@ -31,12 +31,17 @@ func (p *planner) isNet(table string) bool {
 	return o.Compiled.EmitsAtBarriers && o.Compiled.Traits.Results == verb.RunningRows
 }
 
-// net adds the step for emit: on_checkpoint.
+// net adds the step for emit: on_checkpoint, or for dag.SinkNode.AwaitsMoves.
 func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
+	newStep, does := netchange.New, "hold the last change of each key until the checkpoint"
+	if k.AwaitsMoves {
+		newStep, does = netchange.NewMoves, "hold the deletion of a row that moves until it returns"
+	}
+
 	plan, table := p.plan, s.shape.Table
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		spill, err := ctx.State("held")
-		return netchange.New(netchange.Options{
+		return newStep(netchange.Options{
 			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,
 			OutputsAhead: plan.OutputsAhead, Routed: k.Route != nil,
 			Spill: spill, SpillGroup: firstGroup(ctx),
@@ -44,8 +49,7 @@ func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	}
 
 	return p.append(s, physical.Step{
-		Name: "sink." + name + ".net", Role: dag.RoleNet, Keyed: true, New: build,
-		Does: "hold the last change of each key until the checkpoint",
+		Name: "sink." + name + ".net", Role: dag.RoleNet, Keyed: true, New: build, Does: does,
 	})
 }
 

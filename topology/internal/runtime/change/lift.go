@@ -35,6 +35,8 @@ type lifted struct {
 	out, one   []record.Record
 	// excused is set by LiftExcused.
 	excused *excusing
+	// marksMoves is set by LiftMarking.
+	marksMoves bool
 	// apply adds the results of one change to out.
 	apply func(*record.Batch, *record.Record) error
 }
@@ -95,6 +97,9 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	}
 	if was.Value != nil && (is.Value == nil || was.Side != is.Side || !bytes.Equal(was.Key, is.Key)) {
 		was.Value = Pack(b, was.Value, nil)
+		if l.marksMoves && is.Value != nil {
+			MarkMoved(&was)
+		}
 		l.out, was.Value = append(l.out, was), nil
 	}
 	if is.Value != nil && !Same(was.Value, is.Value) {

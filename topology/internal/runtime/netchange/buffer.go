@@ -84,15 +84,21 @@ func (b *buffer) find(key []byte) (slot, error) {
 	return slot{key: key, value: value, place: place}, err
 }
 
-// put stores a copy of value, which is not empty, in the slot that find has just returned.
-func (b *buffer) put(s *slot, value []byte) error {
-	key := s.key
+// drop removes the value of the slot that find has just returned, if it has one.
+func (b *buffer) drop(s *slot) error {
 	if s.inMemory != nil {
 		b.remove(s.inMemory)
 	} else if s.value != nil {
-		if err := b.spill.drop(key); err != nil {
-			return err
-		}
+		return b.spill.drop(s.key)
+	}
+	return nil
+}
+
+// put stores a copy of value, which is not empty, in the slot that find has just returned.
+func (b *buffer) put(s *slot, value []byte) error {
+	key := s.key
+	if err := b.drop(s); err != nil {
+		return err
 	}
 
 	length := headBytes + len(key) + len(value)

@@ -1,5 +1,5 @@
 // Package netchange is the step of a sink with emit: on_checkpoint. It holds the last change of each
-// key until the barrier.
+// key until the barrier. NewMoves returns a step that holds only some deletions.
 //
 // The step passes everything on before its state is frozen, so no checkpoint holds an entry of it.
 // It is therefore not in the blueprint, and a job can gain or lose it at any restart.
@@ -49,7 +49,9 @@ type operator struct {
 }
 
 // New returns the step. All records of a key must reach the same subtask.
-func New(o Options) verb.Operator {
+func New(o Options) verb.Operator { return newOperator(o) }
+
+func newOperator(o Options) *operator {
 	return &operator{opts: o, held: newBuffer(memoryBytes, o.Spill, o.SpillGroup)}
 }
 
@@ -92,53 +94,59 @@ func (o *operator) replace(r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	return o.hold(&at, r, always)
+	return o.held.put(&at, o.encode(r, always))
 }
 
-func (o *operator) hold(at *slot, r *record.Record, when byte) error {
+// encode returns r as it is held. The result is valid until the next call.
+func (o *operator) encode(r *record.Record, when byte) []byte {
 	o.encoded = binary.BigEndian.AppendUint32(o.encoded[:0], uint32(r.Group))
 	o.encoded = keyed.AppendRecord(append(o.encoded, when), r, o.opts.Sources)
-	return o.held.put(at, o.encoded)
+	return o.encoded
 }
 
-// merge holds r with the old row of its key's held change. If one change cannot stand for both, it
-// releases the earlier one to b.
+// merge holds r together with the held change of its key.
 func (o *operator) merge(b *record.Batch, r *record.Record) error {
-	when := ifChanged
-	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 {
-		when = always
-	}
-
 	at, err := o.held.find(r.Key)
 	if err != nil {
 		return err
 	}
+	when, err := o.combine(b, &at, r)
+	if err != nil {
+		return err
+	}
+	return o.held.put(&at, o.encode(r, when))
+}
+
+// combine gives r the old row of the change in its slot. If one change cannot stand for both, it
+// releases the earlier one to b.
+func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when byte, err error) {
+	when = ifChanged
+	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 {
+		when = always
+	}
 	earlier := at.value
 	if earlier == nil {
-		return o.hold(&at, r, when)
+		return when, nil
 	}
 
 	first, last, err := heldRows(earlier)
 	if err != nil {
-		return err
+		return when, err
 	}
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
-		return err
+		return when, err
 	}
 
 	// The row between the two changes may concern a topic that neither end does. That topic may have
 	// the row already, or must keep it because it is final.
 	if o.opts.Routed && (earlier[groupBytes] == always || !change.Same(last, before)) {
-		if err := o.release(b, r.Key, earlier); err != nil {
-			return err
-		}
-		return o.hold(&at, r, when)
+		return when, o.release(b, r.Key, earlier)
 	}
 
 	o.merged = change.Append(o.merged[:0], first, after)
 	r.Value = o.merged
-	return o.hold(&at, r, max(when, earlier[groupBytes]))
+	return max(when, earlier[groupBytes]), nil
 }
 
 func heldRows(held []byte) (before, after []byte, err error) {

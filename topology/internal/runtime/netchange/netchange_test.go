@@ -2,14 +2,16 @@ package netchange
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-// parseChange reads OLD>NEW, scan:>ROW or final:ROW.
+// parseChange reads OLD>NEW, scan:>ROW, moved:OLD>NEW or final:ROW.
 func parseChange(text string) record.Record {
 	r := record.Record{Key: []byte("k")}
 	if row, ok := strings.CutPrefix(text, "final:"); ok {
@@ -17,6 +19,10 @@ func parseChange(text string) record.Record {
 		return r
 	}
 
+	text, moved := strings.CutPrefix(text, "moved:")
+	if moved {
+		change.MarkMoved(&r)
+	}
 	text, scanned := strings.CutPrefix(text, "scan:")
 	if scanned {
 		r.Source = -1
@@ -43,31 +49,60 @@ func TestTheChangesOfOneCheckpoint(t *testing.T) {
 		"routed and scanned":      {Options{Routed: true, Backfills: true}, "scan:>a a>b b>c", ">a a>c"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.opts.Table, c.opts.Sources = true, []string{"t"}
-			op := New(c.opts)
-			var passed, owed record.Batch
-			for text := range strings.FieldsSeq(c.in) {
-				passed.Records = append(passed.Records, parseChange(text))
-			}
-
-			if err := op.Process(&passed); err != nil {
-				t.Fatal(err)
-			}
-			if more, err := op.Barrier(1, &owed); more || err != nil {
-				t.Fatal(more, err)
-			}
-
-			var got []string
-			for _, r := range append(passed.Records, owed.Records...) {
-				before, after, err := change.Rows(r.Value)
-				if err != nil {
-					t.Fatal(err)
-				}
-				got = append(got, fmt.Sprintf("%s>%s", before, after))
-			}
-			if strings.Join(got, " ") != c.want {
+			if got := strings.Join(slices.Concat(run(t, New, c.opts, c.in)), " "); got != c.want {
 				t.Errorf("%s: got %q, want %q", c.in, got, c.want)
 			}
 		})
 	}
+}
+
+func TestOnlyTheDeletionOfAMovedRowWaits(t *testing.T) {
+	for name, c := range map[string]struct {
+		opts                  Options
+		in, atOnce, atBarrier string
+	}{
+		"unmarked":      {Options{}, ">a a>b b> >b", ">a a>b b> >b", ""},
+		"updated":       {Options{}, "moved:a>b", "a>b", ""},
+		"moved twice":   {Options{}, "moved:a> >b moved:b> moved:>c c>", "a>b b>c c>", ""},
+		"unchanged":     {Options{}, "moved:a> >a", "", ""},
+		"at least once": {Options{OutputsAhead: true}, "moved:a> >a", "a>a", ""},
+		"filtered":      {Options{}, "moved:a> >b moved:b>", "a>b", "b>"},
+		"routed":        {Options{Routed: true, OutputsAhead: true}, "moved:a> >b", "a> >b", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			passed, owed := run(t, NewMoves, c.opts, c.in)
+			if strings.Join(passed, " ") != c.atOnce || strings.Join(owed, " ") != c.atBarrier {
+				t.Errorf("%s: got %q and %q, want %q and %q", c.in, passed, owed, c.atOnce, c.atBarrier)
+			}
+		})
+	}
+}
+
+// run returns the changes that a step passes on at once, and those at the barrier.
+func run(t *testing.T, build func(Options) verb.Operator, o Options, in string) (atOnce, atBarrier []string) {
+	o.Table, o.Sources = true, []string{"t"}
+	op := build(o)
+	var passed, owed record.Batch
+	for text := range strings.FieldsSeq(in) {
+		passed.Records = append(passed.Records, parseChange(text))
+	}
+
+	if err := op.Process(&passed); err != nil {
+		t.Fatal(err)
+	}
+	if more, err := op.Barrier(1, &owed); more || err != nil {
+		t.Fatal(more, err)
+	}
+	return formatChanges(t, passed.Records), formatChanges(t, owed.Records)
+}
+
+func formatChanges(t *testing.T, records []record.Record) (texts []string) {
+	for _, r := range records {
+		before, after, err := change.Rows(r.Value)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts = append(texts, fmt.Sprintf("%s>%s", before, after))
+	}
+	return texts
 }

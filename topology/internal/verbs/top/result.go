@@ -2,6 +2,7 @@ package top
 
 import (
 	"bytes"
+	"sort"
 	"strconv"
 
 	"github.com/weirstream/weir/record"
@@ -25,7 +26,7 @@ type listing struct {
 	text []byte
 	// ends has the offset after each row.
 	ends []int
-	// keys and keyEnds are the same for the keys of the rows in their tree. Only slots need them.
+	// keys and keyEnds are the same for the keys of the rows in their tree. Only slots and moves need them.
 	keys    []byte
 	keyEnds []int
 	slots   slotting
@@ -42,6 +43,12 @@ func (l *listing) key(i int) []byte {
 		return l.keys[:l.keyEnds[0]]
 	}
 	return l.keys[l.keyEnds[i-1]:l.keyEnds[i]]
+}
+
+// has reports whether the row with a key in the tree is in the list.
+func (l *listing) has(key []byte) bool {
+	_, found := sort.Find(len(l.keyEnds), func(i int) int { return bytes.Compare(key, l.key(i)) })
+	return found
 }
 
 // row returns the text of row i, or nil beyond the end.
@@ -78,7 +85,7 @@ func (k *ranking) addToList(key, text []byte) bool {
 		k.list.text = k.appendWithPlace(k.list.text, text)
 	}
 	k.list.ends = append(k.list.ends, len(k.list.text))
-	if k.keepsSlots {
+	if k.keepsSlots || k.ctx.MarksMoves {
 		k.list.keys = append(k.list.keys, key...)
 		k.list.keyEnds = append(k.list.keyEnds, len(k.list.keys))
 	}

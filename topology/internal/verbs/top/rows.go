@@ -64,8 +64,8 @@ type rowWriter struct {
 	objects *packed.Objects
 	// numbered is true if a key ends with a slot. withOld is verb.Context.OldRows.
 	numbered, withOld bool
-	// These are scratch memory. were and are have the rows by slot.
-	were, are     [][]byte
+	// These are scratch memory. were and are have the indexes of rows by slot.
+	were, are     []int
 	before, after []byte
 }
 
@@ -116,27 +116,35 @@ func (w *rowWriter) sendObjects(c *keyed.Call, slot int, before, after []byte, e
 	return nil
 }
 
-// sendDifferences emits the slots whose rows differ between two lists.
-func (w *rowWriter) sendDifferences(c *keyed.Call, was, is *listing, emit func([]byte)) error {
+// sendDifferences emits the slots whose rows differ between two lists. moves reports whether the change
+// that replaces row i of was gets the mark of a move.
+func (w *rowWriter) sendDifferences(c *keyed.Call, was, is *listing, moves func(i int) bool, emit func([]byte)) error {
 	size := max(was.slots.highest(len(was.ends)), is.slots.highest(len(is.ends)))
 	w.were, w.are = was.bySlot(w.were, size), is.bySlot(w.are, size)
 	for i := range size {
-		if bytes.Equal(w.were[i], w.are[i]) {
+		before, after := was.row(w.were[i]), is.row(w.are[i])
+		if bytes.Equal(before, after) {
 			continue
 		}
-		if err := w.sendObjects(c, i+1, w.were[i], w.are[i], emit); err != nil {
+		if err := w.sendObjects(c, i+1, before, after, emit); err != nil {
 			return err
+		}
+		if before != nil && moves(w.were[i]) {
+			change.MarkMoved(c.LastResult())
 		}
 	}
 	return nil
 }
 
-// bySlot returns the rows of the slots from 1 to size, in the memory of scratch.
-func (l *listing) bySlot(scratch [][]byte, size int) [][]byte {
+// bySlot returns the index of the row in each slot from 1 to size, in the memory of scratch. That of a
+// free slot is beyond the end.
+func (l *listing) bySlot(scratch []int, size int) []int {
 	rows := slices.Grow(scratch[:0], size)[:size]
-	clear(rows)
+	for slot := range rows {
+		rows[slot] = len(l.ends)
+	}
 	for i := range l.ends {
-		rows[l.slots.at(i)-1] = l.row(i)
+		rows[l.slots.at(i)-1] = i
 	}
 	return rows
 }
@@ -157,5 +165,18 @@ func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
 	if err := k.storeSlots(c); err != nil {
 		return err
 	}
-	return k.writer.sendDifferences(c, &k.previous, &k.list, emit)
+	return k.writer.sendDifferences(c, &k.previous, &k.list, k.marksMove, emit)
+}
+
+// marksMove reports whether the readers must learn that row i of the previous list is still in the list.
+func (k *ranking) marksMove(i int) bool {
+	if !k.ctx.MarksMoves || k.keepsSlots {
+		return false
+	}
+
+	key := k.previous.key(i)
+	if bytes.Equal(key, k.assigner.updated[0]) {
+		key = k.assigner.updated[1]
+	}
+	return k.list.has(key)
 }

@@ -193,5 +193,7 @@ func (k *ranking) renumber(c *keyed.Call) error {
 // with the last results of the list, so that a reader which sorts gets them afterwards.
 func (k *ranking) sendPositions(c *keyed.Call) error {
 	byPosition := listing{text: k.list.text, ends: k.list.ends}
-	return k.writer.sendDifferences(c, &k.list, &byPosition, func(value []byte) { c.Emit(value, k.list.slots.changed) })
+	moves := func(int) bool { return k.ctx.MarksMoves }
+	emit := func(value []byte) { c.Emit(value, k.list.slots.changed) }
+	return k.writer.sendDifferences(c, &k.list, &byPosition, moves, emit)
 }

@@ -263,6 +263,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 	compiled.Traits.Ranked = verb.Ranked{
 		Rows: s.asRows, Numbered: s.several, CanLend: state.Packed && !state.Expires, Latest: s.latest,
+		ByPosition: s.several && !s.keepsSlots,
 	}
 	if s.several {
 		compiled.Does, compiled.KeyMeans = describeRows(c.Args), RowKeyMeans(cmp.Or(c.In.Made["key"], "key"))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
@@ -122,9 +123,17 @@ func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 		}
 
 		if !h.several || !bytes.Equal(before, h.after) {
-			c.ReturnTo(u.cause)
-			h.writer.send(c, u.slot, before, h.after, emit)
+			h.send(c, u, before, emit)
 		}
 	}
 	return nil
+}
+
+// send emits an update to the row in h.after. Only the row at position n leaves its list.
+func (h *keeper) send(c *keyed.Call, u *update, before []byte, emit func([]byte)) {
+	c.ReturnTo(u.cause)
+	h.writer.send(c, u.slot, before, h.after, emit)
+	if h.ctx.MarksMoves && before != nil && u.slot < h.n {
+		change.MarkMoved(c.LastResult())
+	}
 }

@@ -1,0 +1,58 @@
+package dag
+
+import "slices"
+
+// findMoves sets SinkNode.AwaitsMoves and OperatorNode.MarksMoves.
+//
+// A table that sorts merges the two changes of a move itself. In a shared topic, a delayed tombstone
+// could delete the row of another input.
+func (g *Graph) findMoves() {
+	// Both have, by table, the tops whose rows move. Those in rekeyed are before a change of the key.
+	all, rekeyed := map[string][]string{}, map[string][]string{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !o.Out.Table || o.SortsRows() {
+			continue
+		}
+
+		for _, input := range o.Inputs() {
+			all[o.Name] = Union(all[o.Name], all[input])
+			rekeyed[o.Name] = Union(rekeyed[o.Name], rekeyed[input])
+		}
+		if o.Key != nil {
+			rekeyed[o.Name] = all[o.Name]
+		}
+		if o.Compiled.Traits.Ranked.ByPosition || o.movesBetweenLists() {
+			all[o.Name] = Union(all[o.Name], []string{o.Name})
+		}
+	}
+
+	for i := range g.Sinks {
+		k := &g.Sinks[i]
+		k.AwaitsMoves = len(k.From) == 1 && len(rekeyed[k.From[0]]) > 0 && !k.Encoding.NetChanges && !g.HasOtherWriters(k)
+		if !k.AwaitsMoves {
+			continue
+		}
+		for _, name := range rekeyed[k.From[0]] {
+			g.Operator(name).markMoves()
+		}
+	}
+}
+
+func (o *OperatorNode) markMoves() {
+	o.MarksMoves = true
+	if o.Key != nil {
+		o.Key.MarksMoves = true
+	}
+}
+
+// movesBetweenLists reports whether o is a top in which an update can give a row another list.
+func (o *OperatorNode) movesBetweenLists() bool {
+	return o.Compiled.Traits.Ranked.Rows && o.In.Table && o.Key != nil && !o.Key.Program.Constant()
+}
+
+// HasOtherWriters reports whether several streams may write a topic of k.
+func (g *Graph) HasOtherWriters(k *SinkNode) bool {
+	isOtherWriter := func(other SinkNode) bool { return other.Name != k.Name && k.SharesTopic(&other) }
+	return len(k.From) > 1 || slices.ContainsFunc(g.Sinks, isOtherWriter)
+}
