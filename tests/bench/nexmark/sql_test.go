@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/bench/driver"
 	"github.com/weirstream/weir/tests/nexmark"
 )
 
@@ -26,6 +27,8 @@ type script struct {
 	broker, results string
 	// sourceOptions and sinkOptions are added to the options of the tables.
 	sourceOptions, sinkOptions options
+	// settings become SET statements.
+	settings options
 }
 
 type options map[string]string
@@ -39,7 +42,7 @@ func (r *rig) newScript(t *testing.T, q nexmark.Query, results string) script {
 	if view == nil {
 		t.Fatalf("queries.sql lacks the view %s", q.Name)
 	}
-	return script{query: q, view: string(view), broker: r.kafka.Brokers()[0], results: results}
+	return script{query: q, view: string(view), broker: r.Broker(), results: results}
 }
 
 // source is a table of queries.sql.
@@ -91,9 +94,12 @@ func typeOf(column string) string {
 	}
 }
 
-// statements returns the tables, the view, and at last the INSERT.
-func (s script) statements() []string {
+// program returns the settings, the tables, the view, and at last the INSERT.
+func (s script) program() driver.Program {
 	var all []string
+	for _, pair := range s.settings.pairs() {
+		all = append(all, "SET "+pair)
+	}
 	for _, table := range sources {
 		if slices.Contains(s.query.Inputs, table.topic) && s.mentions(table.name) {
 			all = append(all, s.createSource(table))
@@ -101,7 +107,7 @@ func (s script) statements() []string {
 	}
 
 	insert := fmt.Sprintf("INSERT INTO results SELECT `%s` FROM %s", strings.Join(s.query.Columns(), "`, `"), s.query.Name)
-	return append(all, s.createSink(), s.view, insert)
+	return driver.Program{Statements: append(all, s.createSink(), s.view, insert), Inputs: s.query.Inputs}
 }
 
 func (s script) mentions(word string) bool {
@@ -141,14 +147,15 @@ func (s script) createTable(name, topic string, columns []string, key string, tu
 	}
 	maps.Copy(with, tuning)
 
-	return fmt.Sprintf("CREATE TABLE %s (%s) WITH (%s)", name, strings.Join(columns, ", "), with.join(", "))
+	return fmt.Sprintf("CREATE TABLE %s (%s) WITH (%s)",
+		name, strings.Join(columns, ", "), strings.Join(with.pairs(), ", "))
 }
 
-// join returns the options as 'key' = 'value', in the order of their keys.
-func (o options) join(separator string) string {
+// pairs returns the options as 'key' = 'value', in the order of their keys.
+func (o options) pairs() []string {
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		pairs = append(pairs, fmt.Sprintf("'%s' = '%s'", key, o[key]))
 	}
-	return strings.Join(pairs, separator)
+	return pairs
 }

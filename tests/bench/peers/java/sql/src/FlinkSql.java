@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.ObjectMapper;
@@ -14,9 +16,13 @@ import org.apache.flink.table.functions.ScalarFunction;
 
 /**
  * Runs SQL jobs one after another in one JVM, so that the JVM stays warm. A line of JSON on stdin starts a job, and the
- * next line cancels it. The program answers "running" and "ready" on stdout.
+ * next line cancels it. The program prints "ready" before each job, and then "running" or "refused". It exits if a job
+ * fails.
  */
 public final class FlinkSql {
+    /** Only Flink's SQL client takes this statement, so the program applies it. */
+    private static final Pattern SET = Pattern.compile("SET '([^']*)' = '([^']*)'");
+
     /** A job: Flink's settings, and statements of which the last is an INSERT. */
     public static final class Job {
         public Map<String, String> settings;
@@ -40,6 +46,7 @@ public final class FlinkSql {
 
     public static void main(String[] args) throws Exception {
         var commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        System.out.println("ready");
         for (String line = commands.readLine(); line != null; line = commands.readLine()) {
             run(new ObjectMapper().readValue(line, Job.class), commands);
             System.gc();
@@ -49,16 +56,39 @@ public final class FlinkSql {
     }
 
     static void run(Job job, BufferedReader commands) throws Exception {
+        JobClient client;
+        try {
+            client = submit(job);
+        } catch (RuntimeException e) {
+            e.printStackTrace();
+            System.out.println("refused");
+            return;
+        }
+
+        var canceled = new AtomicBoolean();
+        var ended = client.getJobExecutionResult().handle((ok, error) -> {
+            if (!canceled.get()) {
+                new IllegalStateException("the job has ended by itself", error).printStackTrace();
+                Runtime.getRuntime().halt(1);
+            }
+            return error;
+        });
+        System.out.println("running");
+        commands.readLine();
+        canceled.set(true);
+        client.cancel().get();
+        ended.get();
+    }
+
+    static JobClient submit(Job job) {
         TableEnvironment env = TableEnvironment.create(Configuration.fromMap(job.settings));
         env.createTemporarySystemFunction("label_of", LabelOf.class);
         TableResult last = null;
-        for (String statement : job.statements) last = env.executeSql(statement);
-        JobClient client = last.getJobClient().orElseThrow();
-        var ended = client.getJobExecutionResult().handle((ok, error) -> error);
-        System.out.println("running");
-        commands.readLine();
-        if (ended.isDone()) throw new IllegalStateException("the job has failed", ended.get());
-        client.cancel().get();
-        ended.get();
+        for (String statement : job.statements) {
+            var setting = SET.matcher(statement);
+            if (setting.matches()) env.getConfig().set(setting.group(1), setting.group(2));
+            else last = env.executeSql(statement);
+        }
+        return last.getJobClient().orElseThrow();
     }
 }

@@ -1,6 +1,6 @@
 //go:build bench
 
-package nexmark
+package driver
 
 import (
 	"sync/atomic"
@@ -45,10 +45,10 @@ func (j job) busyDuring(span time.Duration) bool {
 	return j.used()-before >= span.Seconds()/5
 }
 
-// awaitRest returns when the job is not busy, or after two intervals.
+// awaitRest returns when the job is not busy, or after ten seconds.
 func (j job) awaitRest() {
 	const span = 250 * time.Millisecond
-	for range 2 * interval / span {
+	for range 10 * time.Second / span {
 		if !j.busyDuring(span) {
 			return
 		}

@@ -1,0 +1,161 @@
+//go:build bench
+
+package driver
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/bench/proc"
+)
+
+// These are the names of Flink with each of its state backends.
+const (
+	FlinkHeap    = "flink-heap"
+	FlinkRocksDB = "flink-rocksdb"
+)
+
+// Flink runs all its jobs in one JVM, which it starts for the first one. The JIT
+// compiler runs on the broker's core, and its time is not counted. Neither is planning a query.
+type Flink struct {
+	// owner is the test with which the JVM ends.
+	owner   *testing.T
+	rig     *Rig
+	rocksDB bool
+
+	pid       int
+	compilers []string
+	commands  io.Writer
+	replies   *bufio.Scanner
+}
+
+// The heap starts small and shrinks between jobs, so that the peak memory is that of each job.
+var javaOptions = []string{
+	"-XX:+UseSerialGC", "-Xms512m", "-Xmn256m", "-Xmx8g", "-XX:MinHeapFreeRatio=60", "-XX:MaxHeapFreeRatio=70",
+	"-XX:-ShrinkHeapInSteps",
+	"-XX:-UseDynamicNumberOfCompilerThreads", "-XX:ReservedCodeCacheSize=512m",
+	"-Duser.timezone=UTC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+	"--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED",
+}
+
+const javaBuild = "bin/java"
+
+func newFlink(t *testing.T, r *Rig, name string) *Flink {
+	run(t, "mvn", "-q", "-B", "-f", testrun.File("tests/bench/peers/java/pom.xml"), "-pl", "sql",
+		"package", "-Dbuild="+testrun.File(javaBuild))
+	return &Flink{owner: t, rig: r, rocksDB: name == FlinkRocksDB}
+}
+
+// Cold reports whether the next job starts a JVM. A job that fails ends its JVM.
+func (f *Flink) Cold() bool {
+	_, running := proc.Used(f.pid)
+	return !running
+}
+
+func (f *Flink) boot(t *testing.T) {
+	args := slices.Concat([]string{"-c", f.rig.setup.systemCores(), "java"}, javaOptions,
+		[]string{"-cp", filepath.Join(testrun.File(javaBuild), "sql/lib/*"), "FlinkSql"})
+	cmd := exec.CommandContext(f.owner.Context(), "taskset", args...)
+	cmd.Stderr = os.Stderr
+	commands, err := cmd.StdinPipe()
+	must(t, err)
+	replies, err := cmd.StdoutPipe()
+	must(t, err)
+	must(t, cmd.Start())
+	f.owner.Cleanup(func() { _ = cmd.Wait() }) // the end of the test has killed it
+	f.pid, f.commands, f.replies = cmd.Process.Pid, commands, bufio.NewScanner(replies)
+
+	f.await(t, "ready")
+	f.compilers = proc.Threads(f.pid, "CompilerThre")
+	for _, thread := range f.compilers {
+		run(t, "taskset", "-cp", proc.BrokerCore, thread)
+	}
+}
+
+func (f *Flink) start(t *testing.T, p Program, _ string) job {
+	if f.Cold() {
+		f.boot(t)
+	}
+	dir := t.TempDir()
+	command, err := json.Marshal(map[string]any{"settings": f.settings(dir), "statements": p.Statements})
+	must(t, err)
+	f.ask(t, string(command), "running")
+	must(t, proc.ResetPeak(f.pid))
+	before := f.used()
+	return job{
+		pids: []int{f.pid}, inputs: p.Inputs,
+		used: func() float64 { return f.used() - before },
+		stop: func() int64 {
+			f.ask(t, "cancel", "ready")
+			return sizeOf(filepath.Join(dir, "checkpoints"))
+		},
+	}
+}
+
+func (f *Flink) used() float64 {
+	seconds, _ := proc.Used(f.pid)
+	return seconds - proc.UsedByThreads(f.pid, f.compilers)
+}
+
+func (f *Flink) ask(t *testing.T, command, reply string) {
+	_, err := fmt.Fprintln(f.commands, command)
+	must(t, err)
+	f.await(t, reply)
+}
+
+func (f *Flink) await(t *testing.T, reply string) {
+	for f.replies.Scan() {
+		switch f.replies.Text() {
+		case reply:
+			return
+		case "refused":
+			t.Fatal("Flink has refused the job, and has printed the reason")
+		}
+	}
+	t.Fatalf("Flink has ended without the reply %q", reply)
+}
+
+func (f *Flink) settings(dir string) map[string]string {
+	interval := f.rig.setup.Interval.Milliseconds()
+	s := map[string]string{
+		"execution.checkpointing.interval": fmt.Sprint(interval, "ms"), "execution.checkpointing.mode": "EXACTLY_ONCE",
+		"execution.checkpointing.dir": "file://" + dir + "/checkpoints", "execution.checkpointing.incremental": "true",
+		"execution.checkpointing.externalized-checkpoint-retention": "RETAIN_ON_CANCELLATION",
+		// Without a pause, full snapshots of a large heap would follow each other without end.
+		"execution.checkpointing.min-pause": fmt.Sprint(interval/2, "ms"),
+
+		"parallelism.default":   fmt.Sprint(f.rig.setup.parallelism * f.rig.setup.instances),
+		"pipeline.object-reuse": "true", "restart-strategy.type": "none", "io.tmp.dirs": dir,
+		"rest.bind-address": "127.0.0.1", "rest.address": "127.0.0.1", "rest.bind-port": "0",
+		"state.backend.type": "hashmap", "taskmanager.memory.managed.size": "128m",
+
+		"table.local-time-zone": "UTC",
+	}
+	if f.rocksDB {
+		s["state.backend.type"], s["state.backend.rocksdb.use-bloom-filter"], s["taskmanager.memory.managed.size"] =
+			"rocksdb", "true", "512m"
+	}
+	return s
+}
+
+// sizeOf returns the bytes of the files below dir.
+func sizeOf(dir string) (bytes int64) {
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			if info, err := d.Info(); err == nil {
+				bytes += info.Size()
+			}
+		}
+		return nil // a file may be deleted meanwhile
+	})
+	return bytes
+}

@@ -1,0 +1,79 @@
+//go:build bench
+
+package driver
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/bench/proc"
+)
+
+// Partitions is the number of partitions of each topic.
+const Partitions = 4
+
+const defaultIntervalMS = 5000
+
+// Setup holds the variables that apply to all systems. Only results of one setup are compared.
+type Setup struct {
+	Events int
+	// Interval is the time between checkpoints.
+	Interval time.Duration
+
+	parallelism, cores, instances, memoryMiB uint64
+}
+
+// ReadSetup reads the setup from the environment.
+func ReadSetup(t *testing.T) Setup {
+	s := Setup{
+		Events:      int(testrun.Number(t, "EVENTS", 1_000_000)),
+		Interval:    time.Duration(testrun.Number(t, "INTERVAL_MS", defaultIntervalMS)) * time.Millisecond,
+		parallelism: testrun.Number(t, "PARALLELISM", 1), cores: testrun.Number(t, "CORES", 1),
+		instances: testrun.Number(t, "INSTANCES", 1), memoryMiB: testrun.Number(t, "MEMORY_MIB", 0),
+	}
+	if subtasks := s.parallelism * s.instances; subtasks < 1 || subtasks > Partitions {
+		t.Fatalf("PARALLELISM times INSTANCES: use 1 to %d, which is the number of partitions", Partitions)
+	}
+	if s.cores < 1 || s.cores > 2 {
+		t.Fatal("CORES: use 1 or 2")
+	}
+	return s
+}
+
+// systemCores returns the cores of the system under test. A second one is shared with the broker.
+func (s Setup) systemCores() string {
+	if s.cores == 2 {
+		return proc.AllCores
+	}
+	return proc.SystemCore
+}
+
+// Suffix ends the name of the result files. It omits Events, and the variables that have their default.
+func (s Setup) Suffix() (name string) {
+	if ms := s.Interval.Milliseconds(); ms != defaultIntervalMS {
+		name += fmt.Sprint("-interval", ms)
+	}
+	if s.parallelism > 1 {
+		name += fmt.Sprint("-p", s.parallelism)
+	}
+	if s.cores > 1 {
+		name += fmt.Sprint("-cores", s.cores)
+	}
+	if s.instances > 1 {
+		name += fmt.Sprint("-instances", s.instances)
+	}
+	if s.memoryMiB > 0 {
+		name += fmt.Sprint("-memory", s.memoryMiB)
+	}
+	return name
+}
+
+// Chosen returns the items of a variable, which commas separate. Its default is otherwise.
+func Chosen(variable, otherwise string) []string {
+	return strings.Split(cmp.Or(os.Getenv(variable), otherwise), ",")
+}
