@@ -227,6 +227,11 @@ bench-nexmark: ## Nexmark on Weir and Flink SQL, into bench-results/; Q=5 is one
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 6h -tags bench -v ./tests/bench/nexmark
 
+.PHONY: bench-everyday
+bench-everyday: ## everyday SQL on Weir and Flink, into bench-results/; SCRIPTS=top-pages is one script, SYSTEMS=weir skips Flink; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -timeout 6h -tags bench -v -run '^TestEveryday$$' ./tests/bench/everyday
+
 .PHONY: bench-ttl
 bench-ttl: ## the CPU time of SQL jobs with a TTL against release d4beb77; ORDERS= sets the size, ONLY= selects jobs
 	tests/broker/kafka.sh fetch

@@ -1,0 +1,16 @@
+// Package everyday measures ordinary SQL scripts on Weir and on Flink, with the same text and default
+// settings. `make bench-everyday` runs it, and docs/operate/performance.md has the method.
+// It takes the variables of tests/bench/driver, and these:
+//
+//	SCRIPTS       names of scripts, separated by commas. open (the default) stands for those that
+//	              are not set aside, aside for the others, and all for both
+//	SYSTEMS       flink-heap,weir by default. Each system must give the rows of the first one
+//	WARM_SECONDS  how long Flink runs each script before the run that counts, 3 by default
+//	ROWS_ONLY     1 compares the rows, and neither shows nor stores a figure
+//
+// A file in scripts declares the table results and inserts into it. The files in tables declare the
+// inputs. $SOURCE, $APPEND and $UPSERT stand for the options that connect a table to the broker.
+//
+// A third of the scripts are set aside, to show whether an optimization helps SQL for which it was not
+// written. Time them only for a final figure, and do not study their plans. BENCH_PERF refuses them.
+package everyday

@@ -1,0 +1,88 @@
+package everyday
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"math/big"
+	"strconv"
+	"testing"
+
+	"github.com/weirstream/weir/tests/nexmark"
+)
+
+// doubleDigits is the precision to which a DOUBLE is compared. Flink's sums depend on the order of the rows.
+const doubleDigits = 12
+
+// finalRows returns the rows that the keys and values of a result topic leave.
+func (s *script) finalRows(t *testing.T, output iter.Seq2[[]byte, []byte]) nexmark.Rows {
+	rows, last := nexmark.Rows{}, map[string][]byte{}
+	for key, value := range output {
+		switch {
+		case !s.updates:
+			rows[s.row(t, value)]++
+		case value == nil:
+			delete(last, string(key))
+		default:
+			last[string(key)] = bytes.Clone(value)
+		}
+	}
+
+	for _, value := range last {
+		rows[s.row(t, value)]++
+	}
+	return rows
+}
+
+// row returns a JSON object with its members sorted, and with one spelling for each number.
+func (s *script) row(t *testing.T, value []byte) string {
+	decoder := json.NewDecoder(bytes.NewReader(value))
+	decoder.UseNumber()
+	var columns map[string]any
+	must(t, decoder.Decode(&columns))
+
+	for _, name := range s.doubles {
+		if number, ok := columns[name].(json.Number); ok {
+			double, err := number.Float64()
+			must(t, err)
+			columns[name] = json.Number(strconv.FormatFloat(double, 'g', doubleDigits, 64))
+		}
+	}
+
+	text, err := json.Marshal(withPlainNumbers(columns))
+	must(t, err)
+	return string(text)
+}
+
+// withPlainNumbers rewrites the numbers in a decoded value, so that 1.2E+2 and 120.00 both become 120.
+func withPlainNumbers(value any) any {
+	switch v := value.(type) {
+	case json.Number:
+		exact, _ := new(big.Rat).SetString(string(v)) // the decoder has checked the syntax
+		places, _ := exact.FloatPrec()
+		return json.Number(exact.FloatString(places))
+	case []any:
+		for i := range v {
+			v[i] = withPlainNumbers(v[i])
+		}
+	case map[string]any:
+		for name := range v {
+			v[name] = withPlainNumbers(v[name])
+		}
+	}
+	return value
+}
+
+// digest returns the number of rows, and a hash that does not depend on their order.
+func digest(rows nexmark.Rows) string {
+	var total, sum uint64
+	for row, count := range rows {
+		hash := sha256.Sum256([]byte(row))
+		total += uint64(count)
+		sum += uint64(count) * binary.BigEndian.Uint64(hash[:])
+	}
+	return fmt.Sprintf("%d rows with the hash %016x", total, sum)
+}
