@@ -23,7 +23,9 @@ type fusedSteps interface {
 // fusedRun is a run of fused steps with its place in the plan.
 type fusedRun struct {
 	fusedSteps
-	steps []int
+	// parted is nil unless the run takes a batch in parts.
+	parted partedSteps
+	steps  []int
 	// encoder is the index of a sink's step behind the run, and edge that of the edge to this step.
 	// Each is -1 if the run has none.
 	encoder, edge int
@@ -38,6 +40,7 @@ func fuseFrom(s *Subtask, i int) *fusedRun {
 		return nil
 	}
 	run := &fusedRun{fusedSteps: started.(fusedSteps), steps: []int{i}, encoder: -1, edge: -1}
+	run.parted, _ = started.(partedSteps)
 	out := p.Steps[i].Out
 	for len(run.steps) < maxFused && leadsOnlyTo(out, topology.ToStep) && run.Add(s.steps[out[0].Index].operator) {
 		run.steps, out = append(run.steps, out[0].Index), p.Steps[out[0].Index].Out
@@ -63,9 +66,38 @@ func leadsOnlyTo(targets []topology.Target, kind topology.TargetKind) bool {
 // process is Subtask.process for the first step of the run. Records that have to wait at the edge stay
 // rows, because a checkpoint may store them as input of the encoder.
 func (run *fusedRun) process(s *Subtask, b *record.Batch) error {
-	encode := run.encoder >= 0 && (run.edge < 0 || s.edges[run.edge].direct())
+	s.stats.Steps[run.steps[0]].RecordsIn.Add(int64(len(b.Records)))
+	return run.complete(s, b, run.begin(s, b))
+}
+
+// partedSteps is a run whose first step is a topology.Parted.
+type partedSteps interface {
+	Part(bytes int) (rest []record.Record, err error)
+}
+
+// processPart is process for the first records of b. It returns the others.
+func (run *fusedRun) processPart(s *Subtask, b *record.Batch) (rest []record.Record, err error) {
+	encode := run.begin(s, b)
+	err = s.steps[run.steps[0]].call(func(topology.Operator) (err error) {
+		rest, err = run.parted.Part(partBytes)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return rest, run.complete(s, b, encode)
+}
+
+// begin starts a batch, and reports whether the run encodes it.
+func (run *fusedRun) begin(s *Subtask, b *record.Batch) (encode bool) {
+	encode = run.encoder >= 0 && (run.edge < 0 || s.edges[run.edge].direct())
 	run.Begin(b, encode)
-	records := len(b.Records)
+	return encode
+}
+
+// complete runs the steps and passes their results on. The caller has counted the input of the first.
+func (run *fusedRun) complete(s *Subtask, b *record.Batch, encode bool) error {
+	records := 0
 	for n, i := range run.steps {
 		stats := &s.stats.Steps[i]
 		stats.RecordsIn.Add(int64(records))

@@ -86,6 +86,18 @@ func (c *chain) enqueue(at int, entry Restored) {
 func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err error) {
 	part := &s.steps[i].part
 	part.Records = b.Records
+	rest, err = emitPart(s, i, part)
+	b.Records, part.Records = part.Records, nil
+	part.Reset()
+	return rest, err
+}
+
+// emitPart is processPart within the memory of part.
+func emitPart(s *Subtask, i int, part *record.Batch) (rest []record.Record, err error) {
+	if run := s.steps[i].fused; run != nil && run.parted != nil {
+		return run.processPart(s, part)
+	}
+
 	err = s.steps[i].call(func(topology.Operator) (err error) {
 		rest, err = s.steps[i].parted.ProcessPart(part, partBytes)
 		return err
@@ -93,7 +105,5 @@ func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err
 	if err == nil {
 		err = s.emit(i, part)
 	}
-	b.Records, part.Records = part.Records, nil
-	part.Reset()
 	return rest, err
 }

@@ -11,7 +11,7 @@ import (
 
 // process runs one operator and what follows it.
 func (s *Subtask) process(i int, b *record.Batch) error {
-	if run := s.steps[i].fused; run != nil {
+	if run := s.steps[i].fused; run != nil && run.parted == nil {
 		return run.process(s, b)
 	}
 	if r := s.steps[i].retrier; r.Paused() {

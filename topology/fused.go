@@ -16,6 +16,9 @@ func Fuse(op Operator) any {
 	if run := fuse.StartTable(op); run != nil {
 		return run
 	}
+	if run := fuse.StartUnnest(op); run != nil {
+		return run
+	}
 	return nil
 }
 

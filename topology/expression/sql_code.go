@@ -16,14 +16,8 @@ import (
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)
-	p.code = &typed.Code{Foreign: func(b *typed.Builder, in typed.Input) *typed.Register {
-		return sqleval.Emitter{Builder: b, Record: fmt.Sprintf("%p", in), Input: func(input *expr.Expr) *typed.Register {
-			if c, ok := columns[input]; ok {
-				return in.Read(b, c)
-			}
-			return nil
-		}}.Emit(e)
-	}}
+	p.code = sqlCode(e, columns)
+	p.code.Unnest = unnestCode(e, columns)
 	if c, ok := columns[e]; ok && c.Kind == scalar.Field && e.Type.IsInteger() {
 		p.code.Copies = &c
 	}
@@ -34,6 +28,18 @@ func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	case s.shape.Format == format.Row && sqleval.KeepsValues(e.Type) && columns[e].Type == p.result:
 		p.general = s.field(e.Name)
 	}
+}
+
+// sqlCode returns the code of e, whose inputs are in columns.
+func sqlCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Code {
+	return &typed.Code{Foreign: func(b *typed.Builder, in typed.Input) *typed.Register {
+		return sqleval.Emitter{Builder: b, Record: fmt.Sprintf("%p", in), Input: func(input *expr.Expr) *typed.Register {
+			if c, ok := columns[input]; ok {
+				return in.Read(b, c)
+			}
+			return nil
+		}}.Emit(e)
+	}}
 }
 
 // addSQLReaders adds the inputs of e to columns and to s.readers. It omits a field with a dot in its

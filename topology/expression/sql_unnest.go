@@ -5,21 +5,16 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
 )
 
 // UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
 // it comes from. It returns nil for any other expression. It is for Weir's compiler.
 func (s *Scope) UnnestSources(p *Program) map[string]*Program {
-	e := p.SQL()
-	if e == nil || e.Op != expr.Call || e.Name != "UNNEST_ROWS" {
+	args := unnestArguments(p.SQL())
+	if args == nil {
 		return nil
-	}
-	args := map[string]*expr.Expr{expr.ElementField: e.Args[0], expr.PositionField: e.Args[0]}
-	for pair := range slices.Chunk(e.Args[2:], 2) {
-		if pair[0].Op != expr.Literal || args[pair[0].Name] != nil {
-			return nil
-		}
-		args[pair[0].Name] = pair[1]
 	}
 	sources, scratch := map[string]*Program{}, NewScope(s.shape)
 	for field, arg := range args {
@@ -30,4 +25,35 @@ func (s *Scope) UnnestSources(p *Program) map[string]*Program {
 		sources[field] = source
 	}
 	return sources
+}
+
+// unnestArguments returns the argument behind each field, or nil unless e is a call of UNNEST_ROWS with
+// distinct literal names. e may be nil.
+func unnestArguments(e *expr.Expr) map[string]*expr.Expr {
+	if e == nil || e.Op != expr.Call || e.Name != "UNNEST_ROWS" {
+		return nil
+	}
+	args := map[string]*expr.Expr{expr.ElementField: e.Args[0], expr.PositionField: e.Args[0]}
+	for pair := range slices.Chunk(e.Args[2:], 2) {
+		if pair[0].Op != expr.Literal || args[pair[0].Name] != nil {
+			return nil
+		}
+		args[pair[0].Name] = pair[1]
+	}
+	return args
+}
+
+// unnestCode returns typed.Code.Unnest.
+func unnestCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Unnest {
+	if unnestArguments(e) == nil || e.Args[1].Op != expr.Literal {
+		return nil
+	}
+
+	u := &typed.Unnest{Collection: sqlCode(e.Args[0], columns), Outer: e.Args[1].Name == "TRUE"}
+	for pair := range slices.Chunk(e.Args[2:], 2) {
+		u.Names = append(u.Names, pair[0].Name)
+		u.Carried = append(u.Carried, sqlCode(pair[1], columns))
+	}
+	u.Names = append(u.Names, expr.PositionField, expr.ElementField)
+	return u
 }

@@ -22,13 +22,32 @@ type FlatMap struct {
 	list   *expression.Program
 	format format.Format
 	reject Reject
-	out    []record.Record
-	buf    []byte
+	// shortcut may be nil.
+	shortcut Expander
+	out      []record.Record
+	buf      []byte
 }
 
 // NewFlatMap returns the operator. f is the format of the elements.
 func NewFlatMap(frame *expression.Frame, list *expression.Program, f format.Format, reject Reject) *FlatMap {
 	return &FlatMap{frame: frame, list: list, format: f, reject: reject}
+}
+
+// Expander appends the results of r to out. If it reports false, the operator evaluates its list instead.
+// It is for Weir's compiler.
+type Expander func(r *record.Record, out []record.Record) (_ []record.Record, ok bool)
+
+// Unwrap returns the frame, the expression and the format of m. It is for Weir's compiler.
+func (m *FlatMap) Unwrap() (*expression.Frame, *expression.Program, format.Format) {
+	return m.frame, m.list, m.format
+}
+
+// With returns an operator that first tries shortcut for each valid record, which its frame has loaded.
+// It is for Weir's compiler.
+func (m *FlatMap) With(shortcut Expander) *FlatMap {
+	other := NewFlatMap(m.frame, m.list, m.format, m.reject)
+	other.Validator, other.shortcut = m.Validator, shortcut
+	return other
 }
 
 // Process implements topology.Operator. A record whose list has one bad element is rejected whole.
@@ -70,6 +89,13 @@ func (m *FlatMap) expand(b *record.Batch, r *record.Record) (err error) {
 		return err
 	}
 	m.frame.Load(r)
+	if m.shortcut != nil {
+		if out, ok := m.shortcut(r, m.out); ok {
+			m.out = out
+			return nil
+		}
+	}
+
 	v, err := m.list.Eval(m.frame)
 	if err != nil && r.Value == nil {
 		return nil

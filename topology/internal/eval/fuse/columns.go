@@ -6,7 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -59,25 +58,31 @@ func (c column) read(b *typed.Builder) *typed.Register {
 		c.value.Lazy = false
 		return c.value
 	}
-	return b.Emit("parse", func(out *typed.Register) typed.Instruction {
+	return b.Pure("parse", func(out *typed.Register) typed.Instruction {
 		return func() bool {
 			out.Value, out.JSON = c.value.Value, c.value.JSON
-			kind := out.Value.Kind()
-			return kind != row.IsJSON && kind != row.IsDecimal || out.Set(row.FromJSON(out.Value.Text()))
+			if kind := out.Value.Kind(); kind != row.IsJSON && kind != row.IsDecimal {
+				return true
+			}
+
+			ok := out.Set(row.FromJSON(c.value.Value.Text()))
+			if out.Value.Kind() == row.IsFloat { // a reader of decimals needs the digits
+				out.JSON = c.value.Value.Text()
+			}
+			return ok
 		}
 	}, c.value)
 }
 
 // input is the typed.Input of one step behind the first map.
 type input struct {
-	run   *Run
-	shape *format.Shape
-	step  int
+	run  *Run
+	step int
 }
 
 // Read implements typed.Input. It resolves a name as expression.Scope does.
 func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
-	i, r := in.shape.Fields.Index(c.Name()), in.run
+	i, r := in.run.schema.Index(c.Name()), in.run
 	var attribute string
 	if c.Kind == scalar.Attribute {
 		attribute = strings.TrimPrefix(c.Name(), typed.RecordPrefix)
@@ -88,7 +93,7 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 		return r.columns[i].read(b)
 	case attribute == "tombstone": // a tombstone takes the general path
 		return b.Constant(row.OfBool(false))
-	case c.Kind == scalar.NamedKey, attribute == "key":
+	case c.Kind == scalar.NamedKey && !r.isJSON, attribute == "key":
 		read = func(out *typed.Register) bool {
 			if r.record.Key == nil {
 				return out.Set(row.Value{}, nil)
@@ -109,6 +114,8 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 type writer struct {
 	schema  row.Schema
 	columns []column
+	// isJSON is true if the next step takes the row as an object.
+	isJSON bool
 	// registers has the value of each column.
 	registers []*typed.Register
 	// names has the JSON text before each column.

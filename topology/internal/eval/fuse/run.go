@@ -81,10 +81,15 @@ func (r *Run) Step(n int) (results int, err error) {
 	} else {
 		err = r.general(r.stages[n].operator)
 	}
+	return r.results(n), err
+}
+
+// results returns the number of results of step n, which has just completed.
+func (r *Run) results(n int) (results int) {
 	for i := n + 1; i < len(r.stages); i++ {
 		results += r.stages[i].dropped
 	}
-	return results + len(r.batch.Records), err
+	return results + len(r.batch.Records)
 }
 
 // Split moves the records of other subtasks to the end of others. Their values are rows.
@@ -148,7 +153,7 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 	}
 	var value []byte
 	var err error
-	if r.encode && r.isLocal(in) {
+	if r.isJSON || r.encode && r.isLocal(in) {
 		value, err = r.object()
 	} else {
 		r.mixed = true

@@ -121,7 +121,7 @@ func array(values []row.Value) (row.Value, error) {
 }
 
 func namedRow(pairs []row.Value) (row.Value, error) {
-	c := composer{isObject: true}
+	c := composer{isObject: true, text: slices.Grow([]byte(nil), 16*len(pairs))}
 	for pair := range slices.Chunk(pairs, 2) {
 		c.add(string(pair[0].Text()), pair[1])
 	}

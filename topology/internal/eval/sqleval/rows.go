@@ -1,9 +1,10 @@
 package sqleval
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
@@ -63,46 +64,62 @@ func cumulateEnds(e *expr.Expr) body {
 	}
 }
 
+// MaxUnnested limits the bytes of the rows that an UNNEST writes for one record.
+const MaxUnnested = 64 << 20
+
+var errUnnestedSize = errors.New("the rows of one UNNEST are larger than 64MiB, because each repeats the other " +
+	"columns; compute what the query needs of a large column in a subquery before the UNNEST")
+
 // numbered writes a list of objects that have common members, a position and an element.
 type numbered struct {
-	common, list composer
-	count        int64
+	// lead is the text of an object up to its position. list has a comma after each object.
+	lead, list []byte
+	count      int64
+	err        error
 }
 
 func newNumbered(pairs []row.Value) *numbered {
-	n := &numbered{common: composer{isObject: true}}
-	for pair := range slices.Chunk(pairs, 2) {
-		n.common.add(string(pair[0].Text()), pair[1])
+	lead, err := appendAll(append(make([]byte, 0, 256), '{'), pairs, ":,")
+	if len(pairs) > 0 {
+		lead = append(lead, ',')
 	}
-	return n
+	lead = append(lead, `"`+expr.PositionField+`":`...)
+	return &numbered{lead: lead, list: append(make([]byte, 0, 4*len(lead)), '['), err: err}
 }
 
-func (n *numbered) add(position, element row.Value) error {
-	object := n.common
-	object.text = slices.Clip(object.text)
-	object.add(expr.PositionField, position)
-	object.add(expr.ElementField, element)
-	v, err := object.value()
-	n.list.add("", v)
-	return errors.Join(err, n.list.err)
+func (n *numbered) add(position, element row.Value) (err error) {
+	if len(n.list) > MaxUnnested {
+		return errUnnestedSize
+	}
+
+	n.list, _ = position.AppendJSON(append(n.list, n.lead...)) // only a float can fail
+	n.list, err = element.AppendJSON(append(n.list, `,"`+expr.ElementField+`":`...))
+	n.list = append(n.list, "},"...)
+	return cmp.Or(n.err, err)
 }
 
-func (n *numbered) next(element row.Value) error {
-	n.count++
-	return n.add(row.OfInt(n.count), element)
-}
-
-// addAll adds the elements of an array, or the entries of an object as rows.
 func (n *numbered) addAll(collection row.Value) error {
+	return EachElement(collection, func(element row.Value) error {
+		n.count++
+		return n.add(row.OfInt(n.count), element)
+	})
+}
+
+func (n *numbered) value() (row.Value, error) {
+	return row.FromJSON(append(bytes.TrimSuffix(n.list, []byte(",")), ']'))
+}
+
+// EachElement visits the elements of an array, or the entries of an object as rows. Null has none.
+func EachElement(collection row.Value, visit func(element row.Value) error) error {
 	return entries(collection, func(key, text []byte) error {
 		element, err := row.FromJSON(text)
 		if err == nil && collection.Text()[0] == '{' {
-			element, err = namedRow([]row.Value{row.OfString("key"), row.OfText(key), row.OfString("value"), element})
+			element, err = entryRow(row.OfText(key), element)
 		}
 		if err != nil {
 			return err
 		}
-		return n.next(element)
+		return visit(element)
 	})
 }
 
@@ -115,7 +132,7 @@ func unnestRows(v []row.Value) (row.Value, error) {
 	if err != nil {
 		return null, err
 	}
-	return n.list.value()
+	return n.value()
 }
 
 func rankedRows(v []row.Value) (row.Value, error) {
@@ -127,7 +144,7 @@ func rankedRows(v []row.Value) (row.Value, error) {
 	if err != nil {
 		return null, err
 	}
-	return n.list.value()
+	return n.value()
 }
 
 // versionSize is the length of the text before the row.

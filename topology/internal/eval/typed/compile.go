@@ -31,6 +31,18 @@ type Code struct {
 	// Copies is the field that the expression only reads, or nil. In SQL, it is set only for a field
 	// that is read as an integer.
 	Copies *scalar.Column
+	// Unnest has the parts of an expression that lists the rows of an UNNEST, or is nil.
+	Unnest *Unnest
+}
+
+// Unnest gives an object for each element of Collection. Names lists its members: one for each of
+// Carried, then the position and the element.
+type Unnest struct {
+	Collection *Code
+	Carried    []*Code
+	Names      []string
+	// Outer gives an empty collection one object, whose position and element are null.
+	Outer bool
 }
 
 // Operation defines an operator or a function for all values. An absent argument is null.

@@ -1,0 +1,156 @@
+package fuse
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// UnnestRun is a Run whose first step is the flat_map of an UNNEST. The later steps read each element and
+// the carried columns from registers. If one element is unusual, all of its record take the general path.
+type UnnestRun struct {
+	*Run
+	flatMap *step.FlatMap
+	outer   bool
+	// parent computes the collection and the carried columns, which loop holds.
+	parent                        typed.Block
+	loop                          typed.Loop
+	collection, position, element *typed.Register
+	// dropped has the counters of the working stages before the current record.
+	dropped []int
+}
+
+// errUnusual ends a loop over elements. It never leaves the package.
+var errUnusual = errors.New("an element needs the general path")
+
+// StartUnnest is Start for the flat_map of an UNNEST.
+func StartUnnest(op verb.Operator) *UnnestRun {
+	flatMap, ok := op.(*step.FlatMap)
+	if !ok {
+		return nil
+	}
+
+	frame, list, output := flatMap.Unwrap()
+	r := &UnnestRun{Run: new(Run), position: &typed.Register{Type: row.Int}, element: new(typed.Register)}
+	if r.input(frame) == nil || output != format.JSON {
+		return nil
+	}
+	if code := r.frame.Code(list); code == nil || code.Unnest == nil || !r.compileParent(code.Unnest) {
+		return nil
+	}
+
+	r.flatMap = flatMap.With(r.expand)
+	r.stages = []*stage{{}}
+	return r
+}
+
+func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
+	var columns []column
+	for _, code := range u.Carried {
+		c := store(&r.builder, r.builder.Compile(code, r.frame), row.Any)
+		if c.value == nil {
+			return false
+		}
+		r.loop.Hold(c.value)
+		columns = append(columns, c)
+	}
+
+	var schema row.Schema
+	for _, name := range u.Names {
+		schema.Columns = append(schema.Columns, row.Column{Name: name})
+	}
+	r.writer = newWriter(schema, append(columns, column{value: r.position}, column{value: r.element}))
+	r.isJSON, r.outer = true, u.Outer
+
+	r.collection = r.builder.Compile(u.Collection, r.frame)
+	r.parent = r.builder.Take()
+	return r.collection != nil
+}
+
+// Part does the work of step 0 for the first records of the batch, as topology.Parted does. The caller
+// calls it between Begin and Step.
+func (r *UnnestRun) Part(bytes int) (rest []record.Record, err error) {
+	rest, err = r.flatMap.ProcessPart(r.batch, bytes)
+	r.markUnusual(len(r.batch.Records))
+	return rest, err
+}
+
+// Step is Run.Step.
+func (r *UnnestRun) Step(n int) (results int, err error) {
+	if n == 0 {
+		return r.results(0), nil
+	}
+	return r.Run.Step(n)
+}
+
+// markUnusual notes that the general path has added the results up to end.
+func (r *UnnestRun) markUnusual(end int) {
+	for ; r.kept < end; r.kept++ {
+		r.unusual, r.mixed = append(r.unusual, r.kept), true
+	}
+}
+
+// expand is a step.Expander.
+func (r *UnnestRun) expand(in *record.Record, out []record.Record) ([]record.Record, bool) {
+	r.markUnusual(len(out))
+	if in.Value == nil || !r.parent.Run() {
+		return nil, false
+	}
+
+	r.dropped = r.dropped[:0]
+	for _, s := range r.working {
+		r.dropped = append(r.dropped, s.dropped)
+	}
+
+	out, err := r.appendResults(in, out)
+	if err != nil {
+		for i, s := range r.working {
+			s.dropped = r.dropped[i]
+		}
+		return nil, false
+	}
+
+	r.kept = len(out)
+	r.fused++
+	return out, true
+}
+
+// appendResults takes each element of the loaded record through the later steps.
+func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]record.Record, error) {
+	room := sqleval.MaxUnnested
+	add := func(position, element row.Value) error {
+		r.position.Value, r.element.Value = position, element
+		out = append(out, *in)
+		result := &out[len(out)-1]
+
+		keep, ok := r.fast(result)
+		room -= len(result.Key)
+		if keep {
+			room -= len(result.Value) + record.Overhead(1, 0)
+		} else {
+			out = slices.Delete(out, len(out)-1, len(out))
+		}
+		if !ok || room < 0 {
+			return errUnusual
+		}
+		return nil
+	}
+
+	r.loop.Start()
+	var count int64
+	err := sqleval.EachElement(r.collection.Value, func(element row.Value) error {
+		count++
+		return add(row.OfInt(count), element)
+	})
+	if err == nil && count == 0 && r.outer {
+		err = add(row.Value{}, row.Value{})
+	}
+	return out, err
+}
