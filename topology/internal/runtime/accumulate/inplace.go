@@ -38,11 +38,9 @@ func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ord
 		f := &a.fields[first+i]
 		slot, isInt := acc[f.start:], v.Kind() == row.IsInt
 		switch {
-		case v.IsNull(), f.kind == CountDistinct:
-		case f.kind == Count:
-			if v.Bool() {
-				addInt(slot, weight)
-			}
+		case f.kind == Count: // a processor cannot predict a branch on the condition
+			addInt(slot, weight*row.OfBool(v.Bool()).Int())
+		case f.kind == CountDistinct, v.IsNull():
 		case isInt && f.addsFloats:
 			addInt(slot, weight)
 			add128(slot, v.Int()>>63, v.Int(), weight)
