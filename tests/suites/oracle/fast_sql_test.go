@@ -19,13 +19,16 @@ operators:
       instant: sql("JSON_TIME(t::TIMESTAMP_LTZ(3), ' ')")
       local: sql("JSON_TIME(t::TIMESTAMP(0), 'T')")
   parts: {from: in, map: {second: 'sql("KEY(2)::INT")'}}
+  texts: {from: in, map: {second: 'sql("KEY(2)::STRING")'}}
 sinks:
+  further: {from: texts, topic: texts}
   out: {from: times, topic: times}
   beside: {from: parts, topic: parts}
 `
 	keys := []string{
 		"[7,2]", "[0,0,5]", "[1,9999999999999999]", "[1,99999999999999999999]", "[1,-2]", "[01,2]", "[1,2,]", "[1,,2]",
 		"[1.2]", "[1, 2]", `["a",2]`, "[1,2]]", "[1,2", "[1]", "[]", "", "[1,null]",
+		`["a","é"]`, `["a","","c"]`, `["a"]`, `["a","\n"]`, `["a","b",]`, `["a","b"`, `["a","b"]]`,
 	}
 	run := func(rules bool) (topics []rows) {
 		job, random := start(t, optimizer(rules, false)+pipeline, 1, nil), rand.New(rand.NewPCG(1, 2))
@@ -37,7 +40,7 @@ sinks:
 		}
 
 		must(t, job.Commit(t.Context()))
-		for _, topic := range []string{"times", "parts", "dead"} {
+		for _, topic := range []string{"times", "parts", "texts", "dead"} {
 			topics = append(topics, wholeRecords(job, topic, true))
 		}
 		return topics

@@ -42,6 +42,8 @@ type Operator struct {
 	originals []record.Header
 	// csv is set by csvValue. csvKeys is nil without key_format: csv.
 	csv, csvKeys *csvtext.Decoder
+	// validator checks the values for null_unless.
+	validator *lazyjson.Finder
 	// required is nil without that key.
 	required *presence
 	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
@@ -53,6 +55,7 @@ type Operator struct {
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
 func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
 	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys(), required: newPresence(s.required)}
+	o.validator = lazyjson.NewFinder(nil)
 	o.Each = step.NewEach(o, reject)
 	fields := s.Fields
 	if s.Envelope != "" {

@@ -3,20 +3,40 @@ package sqleval
 import (
 	"strconv"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// intPartIndex returns the index of the part if e reads an integer from a key that is a list, or -1.
-func intPartIndex(e *expr.Expr) int {
-	if e.Op != expr.Part || e.Name != "KEY" || len(e.Args) != 1 || !e.Type.IsInteger() {
+// partIndex returns the index of the part if e reads an integer or a string from a key that is a list, or -1.
+func partIndex(e *expr.Expr) int {
+	if e.Op != expr.Part || e.Name != "KEY" || len(e.Args) != 1 || !e.Type.IsInteger() && e.Type.Kind != types.String {
 		return -1
 	}
 
 	n, _ := strconv.Atoi(e.Args[0].Text) // a name gives 0
 	return n - 1
+}
+
+// readPart sets out to one part of a key, and reports whether all parts are plain values of its type.
+func readPart(out *fast.Register, key []byte, index int) bool {
+	if out.Type == row.Int {
+		n, found := intPart(key, index)
+		return found && out.Set(row.OfInt(n), nil)
+	}
+
+	end := -1
+	for at := skipText(key, 0, "["); at >= 0; at = skipText(key, end, ",") {
+		end = lazyjson.SkipUnescaped(key, at)
+		if index == 0 && end >= 0 {
+			out.Value = row.OfText(key[at+1 : end-1])
+		}
+		index--
+	}
+	return index < 0 && skipText(key, end, "]") == len(key)
 }
 
 // intPart returns one part of a key such as [7,2]. It reports false unless the key is a valid list of

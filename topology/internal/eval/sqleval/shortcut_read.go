@@ -16,15 +16,10 @@ func (m Emitter) read(e *expr.Expr) *fast.Register {
 	}
 
 	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
-		general, frame, index := read(e, valueOf(nil, x)), new(Frame), intPartIndex(e)
+		general, frame, index := read(e, valueOf(nil, x)), new(Frame), partIndex(e)
 		out.Type = Storage(e.Type)
 		return func() bool {
-			if index >= 0 {
-				if n, ok := intPart(x.Value.Text(), index); ok {
-					return out.Set(row.OfInt(n), nil)
-				}
-			}
-			return out.Set(general(frame))
+			return index >= 0 && readPart(out, x.Value.Text(), index) || out.Set(general(frame))
 		}
 	}, x)
 }
@@ -92,13 +87,13 @@ func readDecimal(out, x *fast.Register, t types.Type) bool {
 // isName reports whether e is a string literal.
 func isName(e *expr.Expr) bool { return e.Op == expr.Literal && e.Type.Kind == types.String }
 
-// isFieldOfInput reports whether e selects a field of a ROW in the record, at any depth.
+// isFieldOfInput reports whether e selects a member of a ROW or a MAP in the record, at any depth.
 func isFieldOfInput(e *expr.Expr) bool {
-	return isCall(e, "ITEM") && e.Args[0].Type.Kind == types.Struct && isName(e.Args[1]) &&
+	return isCall(e, "ITEM") && e.Args[0].Type.Kind != types.Array && isName(e.Args[1]) &&
 		(e.Args[0].Op == expr.Field || isFieldOfInput(e.Args[0]))
 }
 
-// unconverted returns an input or one of its fields as the record has it. It builds no ROW.
+// unconverted returns an input or one of its fields as the record has it. It builds no ROW and no MAP.
 func (m Emitter) unconverted(e *expr.Expr) *fast.Register {
 	if e.Op != expr.Field {
 		return m.field(m.unconverted(e.Args[0]), e.Args[1].Name)
@@ -112,26 +107,37 @@ func (m Emitter) unconverted(e *expr.Expr) *fast.Register {
 // validate adds the instructions that fail unless x can be read as t. A bad value in any field of a
 // ROW is an error for the reader of another field.
 func (m Emitter) validate(x *fast.Register, t types.Type) {
-	if t.Kind != types.Struct {
-		m.convert(x, t)
-		return
-	}
-
-	for i, member := range t.Members() {
-		if i == 0 || member.Type.Kind != types.String { // every value is a STRING, but x must be an object
-			m.validate(m.field(x, member.Name), member.Type)
+	switch {
+	case t.Kind == types.Struct:
+		m.requireObject(x)
+		for _, member := range t.Members() {
+			if member.Type.Kind != types.String { // every value is a STRING
+				m.validate(m.field(x, member.Name), member.Type)
+			}
 		}
+	case t.Kind == types.Map && t.Element().Kind == types.String:
+		m.requireObject(x)
+	default:
+		m.convert(x, t)
 	}
 }
 
-// field returns a member of x. Its instruction fails unless x is null or an object. x may be nil.
+// requireObject adds an instruction that fails unless x is null or an object.
+func (m Emitter) requireObject(x *fast.Register) {
+	m.Builder.Pure("sql object", func(*fast.Register) fast.Instruction {
+		return func() bool {
+			text := x.Value.Text()
+			return x.Value.IsNull() || x.Value.Kind() == row.IsJSON && text[0] == '{' && len(text) <= maxSplit
+		}
+	}, x)
+}
+
+// field returns a member of x, which holds null or an object. x may be nil.
 func (m Emitter) field(x *fast.Register, name string) *fast.Register {
 	return m.Builder.Pure("sql field "+name, func(out *fast.Register) fast.Instruction {
 		object, i := m.Builder.Member(x, name)
 		return func() bool {
-			text := x.Value.Text()
-			isRow := x.Value.Kind() == row.IsJSON && object.Valid && text[0] == '{' && len(text) <= maxSplit
-			return (isRow || x.Value.IsNull()) && out.Decode(text, object.Span(i), row.Any)
+			return (object.Valid || x.Value.IsNull()) && out.Decode(x.Value.Text(), object.Span(i), row.Any)
 		}
 	}, x)
 }
