@@ -42,8 +42,11 @@ type job struct {
 }
 
 func start(b *testing.B, pipeline string, in synthetic.Input) *job {
-	plan, err := topology.NewPlan(synthetic.Load(b, pipeline).Graph,
-		topology.Partitions{"left": 1, "right": 1, "out": 1}, 1)
+	return startGraph(b, synthetic.Load(b, pipeline).Graph, in)
+}
+
+func startGraph(b *testing.B, graph *topology.Graph, in synthetic.Input) *job {
+	plan, err := topology.NewPlan(graph, topology.Partitions{"left": 1, "right": 1, "out": 1}, 1)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -82,6 +82,7 @@ func FuzzRoot(f *testing.F) {
 			t.Fatalf("the node has %d entries, and the scan has the error %v", len(entries), scanErr)
 		}
 		_, _, err := tree.Get(key)
+		err = errors.Join(err, tree.Update([][]byte{key}, func(int, []byte) ([]byte, error) { return key, nil }))
 		err = errors.Join(err, tree.Put(Entry{Key: key}), tree.Delete(key))
 		if err != nil && scanErr == nil {
 			t.Fatal(err)

@@ -47,11 +47,14 @@ func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) er
 		return nil
 	}
 	if h.values.CheckFinite(value) != nil {
-		_, err := h.countRejected(c, -1)
+		_, err := h.countRejected(c, recount{removed: 1})
 		return err
 	}
 
-	if _, err := h.add(h.finals.SelectKey(c.Group, c.Key, nil), 1); err != nil {
+	if _, err := h.add(h.finals.SelectKey(c.Group, c.Key, nil), recount{added: 1}); err != nil {
+		return err
+	}
+	if err := h.storeDeferred(h.limit); err != nil {
 		return err
 	}
 	if err := h.dropOutranked(); err != nil {
@@ -64,7 +67,7 @@ func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) er
 func (h *retracting) dropOutranked() error {
 	type rows struct {
 		key, text []byte
-		count     int64
+		count     uint64
 	}
 	var outranked []rows
 
@@ -75,7 +78,7 @@ func (h *retracting) dropOutranked() error {
 			count--
 		}
 		if count > 0 {
-			outranked = append(outranked, rows{bytes.Clone(e.Key), bytes.Clone(text), int64(count)})
+			outranked = append(outranked, rows{bytes.Clone(e.Key), bytes.Clone(text), count})
 		}
 		return true, err
 	})
@@ -86,7 +89,7 @@ func (h *retracting) dropOutranked() error {
 	for _, out := range outranked {
 		h.key, h.text = out.key, out.text
 		for _, tree := range [...]*btree.Tree{h.tree, h.finals} {
-			if _, err := h.add(tree, -out.count); err != nil {
+			if _, err := h.add(tree, recount{removed: out.count}); err != nil {
 				return err
 			}
 		}
@@ -104,7 +107,13 @@ func (h *retracting) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 
 // Timer implements keyed.Handler.
 func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
-	h.selectList(c)
+	if err := h.selectList(c); err != nil {
+		return err
+	}
+	if err := h.storeDeferred(h.limit); err != nil {
+		return err
+	}
+
 	if string(tag) == renumberTag {
 		if _, err := h.readList(); err != nil {
 			return err

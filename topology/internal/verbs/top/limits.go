@@ -4,6 +4,8 @@ import (
 	"bytes"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/record"
 )
 
 // The cache has cachedLimits entries, each of at most maxLimitBytes.
@@ -15,19 +17,35 @@ type limits [cachedLimits]limit
 
 // limit is the end of one list.
 type limit struct {
-	list []byte
+	list  []byte
+	group record.KeyGroup
+	// used is retracting.calls at the last use.
+	used uint64
 	// last is a key in the tree after which no row is in the list. It is empty if that is unknown.
 	last []byte
+	// deferred is nil, or has only keys after last. changesBelow counts up to busyChanges.
+	deferred     *deferred
+	changesBelow int
 }
 
-// of returns the entry of a list, and evicts any other list from it.
+// of returns the entry for a list. That is its own, or else the less recently used one of two.
 func (all *limits) of(list []byte) *limit {
-	l := &all[xxhash.Sum64(list)%cachedLimits]
-	if !bytes.Equal(l.list, list) {
-		l.list = append(l.list[:0], list[:min(len(list), maxLimitBytes)]...)
-		l.forget()
+	hash := xxhash.Sum64(list)
+	first, second := &all[hash%cachedLimits], &all[hash>>32%cachedLimits]
+	if !first.isFor(list) && (second.isFor(list) || second.used < first.used) {
+		return second
 	}
-	return l
+	return first
+}
+
+// isFor is false for a list whose key is too long for the cache.
+func (l *limit) isFor(list []byte) bool { return l.used > 0 && bytes.Equal(l.list, list) }
+
+// claim gives an entry without deferred changes to another list.
+func (l *limit) claim(group record.KeyGroup, list []byte) {
+	l.list = append(l.list[:0], list[:min(len(list), maxLimitBytes)]...)
+	l.group, l.changesBelow = group, 0
+	l.forget()
 }
 
 func (l *limit) forget() { l.last = l.last[:0] }

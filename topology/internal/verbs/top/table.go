@@ -23,10 +23,14 @@ type retracting struct {
 	// rankSize is the length of the rank with which key begins.
 	rankSize int
 	// first is the least key that the current change has touched, apart from those beyond limit.
-	first, value []byte
+	first   []byte
+	counter counter
 	// limit is the entry of the current list in limits.
 	limit  *limit
 	limits *limits
+	// calls counts the uses of limits. deferredBytes is at least the size of their deferred changes.
+	calls         uint64
+	deferredBytes int
 	// finals has the trees of finalTable, and is nil without State.FinalRows.
 	finals *btree.Tree
 	keys   *expiry.Keys
@@ -46,7 +50,14 @@ func newRetracting(s *State, r *ranking) (verb.Operator, error) {
 		}
 		h.finals = btree.New(table)
 	}
-	return keyed.New(r.ctx, keyed.Options{Ordered: s.Timed, Estimates: r.ttl.Estimated()}, h)
+	o, err := keyed.New(r.ctx, keyed.Options{Ordered: s.Timed, Estimates: r.ttl.Estimated()}, h)
+	return tableOperator{o, h}, err
+}
+
+// tableOperator lets its handler store the deferred changes at a barrier.
+type tableOperator struct {
+	*keyed.Operator
+	handler *retracting
 }
 
 // Recomputable reports whether the current rows of a table determine the state.
@@ -95,7 +106,9 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 		return step.Fatal(err)
 	}
 
-	h.selectList(c)
+	if err := h.selectList(c); err != nil {
+		return err
+	}
 	if change.IsFinal(r.Value) {
 		return step.Fatal(h.makeFinal(c, r, before))
 	}
@@ -119,9 +132,24 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	return h.publish(c, r, c.Pass)
 }
 
-func (h *retracting) selectList(c *keyed.Call) {
-	h.tree.SelectKey(c.Group, c.Key, nil)
+func (h *retracting) selectList(c *keyed.Call) error {
+	if h.deferredBytes > maxDeferredBytes {
+		if err := h.storeAllDeferred(); err != nil {
+			return err
+		}
+	}
+
 	h.limit = h.limits.of(c.Key)
+	if !h.limit.isFor(c.Key) {
+		if err := h.storeDeferred(h.limit); err != nil {
+			return err
+		}
+		h.limit.claim(c.Group, c.Key)
+	}
+	h.calls++
+	h.limit.used = h.calls
+	h.tree.SelectKey(c.Group, c.Key, nil)
+	return nil
 }
 
 // insert adds a new row, or applies on_error to it.
@@ -129,9 +157,9 @@ func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error
 	cause := h.read(r, value)
 	if cause == nil {
 		if cause = h.values.CheckFinite(value); cause == nil {
-			return h.count(1)
+			return h.count(recount{added: 1})
 		}
-		if _, err := h.countRejected(c, 1); err != nil {
+		if _, err := h.countRejected(c, recount{added: 1}); err != nil {
 			return err
 		}
 	}
@@ -142,9 +170,9 @@ func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error
 // an earlier release with null in place of the number.
 func (h *retracting) retract(c *keyed.Call, value []byte) error {
 	if h.values.CheckFinite(value) == nil {
-		return h.count(-1)
+		return h.count(recount{removed: 1})
 	}
-	if rejected, err := h.countRejected(c, -1); err != nil || rejected {
+	if rejected, err := h.countRejected(c, recount{removed: 1}); err != nil || rejected {
 		return err
 	}
 	stored, err := h.values.NullNonFinite(value)
@@ -155,12 +183,12 @@ func (h *retracting) retract(c *keyed.Call, value []byte) error {
 	if err := h.identify(stored); err != nil {
 		return step.Fatal(err)
 	}
-	return h.count(-1)
+	return h.count(recount{removed: 1})
 }
 
 // countRejected changes the number of rejected rows that equal the current row. It reports whether
 // there was one.
-func (h *retracting) countRejected(c *keyed.Call, delta int64) (found bool, err error) {
+func (h *retracting) countRejected(c *keyed.Call, delta recount) (found bool, err error) {
 	h.tree.SelectKey(c.Group, c.Key, []byte{rejectedTree})
 	defer h.tree.SelectKey(c.Group, c.Key, nil)
 	return h.add(h.tree, delta)
@@ -187,9 +215,12 @@ func (h *retracting) identify(value []byte) (err error) {
 }
 
 // count changes the number of rows that equal the current row.
-func (h *retracting) count(delta int64) error {
+func (h *retracting) count(delta recount) error {
 	if err := h.touch(); err != nil {
 		return err
+	}
+	if h.limit.excludes(h.key) {
+		return h.countBelow(delta)
 	}
 	_, err := h.add(h.tree, delta)
 	return err
@@ -210,26 +241,32 @@ func (h *retracting) touch() (err error) {
 }
 
 // add changes the count of the current row in a tree, and reports whether it had one.
-func (h *retracting) add(tree *btree.Tree, delta int64) (found bool, err error) {
-	var count uint64
-	stored, found, err := tree.Get(h.key)
-	if err == nil && found {
-		count, _, err = readCounted(stored)
-	}
-	if err != nil {
-		return false, err
-	}
-	delta += int64(count)
-	if delta <= 0 {
-		return found, tree.Delete(h.key)
-	}
-	h.value = append(binary.AppendUvarint(h.value[:0], uint64(delta)), h.text...)
-	return found, tree.Put(btree.Entry{Key: h.key, Value: h.value})
+func (h *retracting) add(tree *btree.Tree, c recount) (found bool, err error) {
+	err = tree.Update([][]byte{h.key}, func(_ int, stored []byte) ([]byte, error) {
+		found = stored != nil
+		return h.counter.apply(c, stored, h.text)
+	})
+	return found, err
 }
 
 // readList lists the best rows, and reports whether the current change is below all of them.
 func (h *retracting) readList() (below bool, err error) {
 	h.beginList()
+	below, err = h.scanList()
+	if d := h.limit.deferred; err != nil || d == nil || h.limit.excludes(d.bestKey()) {
+		return below, err
+	}
+
+	if err := h.storeDeferred(h.limit); err != nil {
+		return false, err
+	}
+	h.list.reset()
+	h.restart()
+	return h.scanList()
+}
+
+// scanList is readList without the deferred changes.
+func (h *retracting) scanList() (below bool, err error) {
 	h.limit.forget()
 	err = h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		count, text, err := readCounted(e.Value)
