@@ -74,7 +74,7 @@ func (h *retracting) dropOutranked() error {
 	h.restart()
 	err := h.finals.Scan(nil, func(e btree.Entry) (bool, error) {
 		count, text, err := readCounted(e.Value)
-		for count > 0 && h.admits(e.Key) {
+		for count > 0 && h.admits(e.Key, text) {
 			count--
 		}
 		if count > 0 {

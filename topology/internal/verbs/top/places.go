@@ -12,8 +12,19 @@ const (
 	denseTies = "dense_rank"
 )
 
-var errTooManyTies = fmt.Errorf("with their ties, the first places have more than %d rows; rank by a further value",
-	maxRows)
+// With top.output: rows, a list with ties may have maxTiedBytes. Each change reads the whole list, so
+// a row counts at least leastTiedBytes.
+const (
+	maxTiedBytes, leastTiedBytes = 32 << 20, 1 << 10
+	maxTiedRows                  = maxTiedBytes / leastTiedBytes
+)
+
+var (
+	errTooManyTies = fmt.Errorf("with their ties, the first places have more than %d rows; rank by a further value",
+		maxRows)
+	errTiesTooLarge = fmt.Errorf("with their ties, the first places have more than %d MiB, at %d KiB or more for a row; "+
+		"rank by a further value", maxTiedBytes>>20, leastTiedBytes>>10)
+)
 
 // places numbers the rows of a list, best first, and tells where the list ends.
 type places struct {
@@ -21,17 +32,19 @@ type places struct {
 	terms []term
 	// shared is true if equal rows share a place, and dense if no place is skipped after them.
 	shared, dense bool
-	// rows counts the rows so far. place and rank are those of the last one.
-	rows, place int
-	rank        []byte
+	// byBytes is true if maxTiedBytes bounds the list in place of maxRows.
+	byBytes bool
+	// rows and size count the rows so far. place and rank are those of the last one.
+	rows, size, place int
+	rank              []byte
 }
 
 // restart begins another list.
-func (p *places) restart() { p.rows, p.place, p.rank = 0, 0, p.rank[:0] }
+func (p *places) restart() { p.rows, p.size, p.place, p.rank = 0, 0, 0, p.rank[:0] }
 
 // admits reports whether the next row, whose key in the tree is given, belongs to the list. It admits
-// one row more than maxRows, so that the stored rows show an overflow.
-func (p *places) admits(key []byte) bool {
+// one row beyond the bound, so that the stored rows show an overflow.
+func (p *places) admits(key, text []byte) bool {
 	if !p.shared {
 		p.place = p.rows + 1
 	} else if p.rows == 0 || !bytes.HasPrefix(key, p.rank) {
@@ -46,10 +59,22 @@ func (p *places) admits(key []byte) bool {
 		return false
 	}
 	p.rows++
+	p.size += max(len(text), leastTiedBytes)
 	return true
 }
 
-func (p *places) overflows() bool { return p.rows > maxRows }
+func (p *places) overflows() bool { return p.overflow() != nil }
+
+// overflow returns the record error for a list that exceeds its bound, or nil.
+func (p *places) overflow() error {
+	switch {
+	case p.byBytes && p.size > maxTiedBytes:
+		return errTiesTooLarge
+	case !p.byBytes && p.rows > maxRows:
+		return errTooManyTies
+	}
+	return nil
+}
 
 // rankSize returns the length of the rank with which key begins; see appendTerm.
 func rankSize(key []byte, terms []term) int {

@@ -74,7 +74,7 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 			k.watches[i].Observe(v.Text(), p.Source(), k.ctx.Notices)
 		}
 	}
-	if size, limit := len(r.Value)+len(dst)-start, maxListBytes/maxRows; k.shared && size > limit {
+	if size, limit := len(r.Value)+len(dst)-start, maxListBytes/maxRows; k.shared && !k.byBytes && size > limit {
 		return nil, fmt.Errorf("the row and the values that rank it have %d bytes, and the limit with ties is %d; "+
 			"remove fields", size, limit)
 	}

@@ -38,6 +38,11 @@ func (l *listing) reset() {
 	l.slots.reset()
 }
 
+// cut keeps at most the first n rows.
+func (l *listing) cut(n int) {
+	l.ends, l.keyEnds = l.ends[:min(n, len(l.ends))], l.keyEnds[:min(n, len(l.keyEnds))]
+}
+
 func (l *listing) key(i int) []byte {
 	if i == 0 {
 		return l.keys[:l.keyEnds[0]]
@@ -71,7 +76,7 @@ func (k *ranking) beginList() {
 
 // addToList appends a row to the next result, and reports whether the row belongs there.
 func (k *ranking) addToList(key, text []byte) bool {
-	if admitted := k.admits(key); !admitted || k.overflows() {
+	if admitted := k.admits(key, text); !admitted || k.overflows() {
 		return admitted
 	}
 	separator := byte(',')
@@ -127,8 +132,8 @@ func (k *ranking) encode(c *keyed.Call, text []byte, leading ...row.Value) (_ []
 // publish emits the list that r has changed, a tombstone for an empty list, or the positions that
 // differ from the previous list. If the list had to be cut, r also goes to on_error.
 func (k *ranking) publish(c *keyed.Call, r *record.Record, emit func(value []byte)) error {
-	if k.overflows() {
-		if err := k.ctx.Reject(r, errTooManyTies); err != nil {
+	if cause := k.overflow(); cause != nil {
+		if err := k.ctx.Reject(r, cause); err != nil {
 			return step.Fatal(err)
 		}
 	}

@@ -93,7 +93,7 @@ func (w *rowWriter) sendFinal(c *keyed.Call, slot int) {
 func (w *rowWriter) address(c *keyed.Call, slot int) {
 	if w.numbered {
 		result := c.LastResult()
-		result.Key = appendRowKey(c.Batch.Alloc(len(c.Key) + len(",1000"))[:0], c.Key, slot)
+		result.Key = appendRowKey(c.Batch.Alloc(len(c.Key) + len(",10000"))[:0], c.Key, slot)
 		result.Group = record.NoGroup
 	}
 }

@@ -91,6 +91,7 @@ func (s *settings) compileRows(c *verb.Compiler) {
 	s.asRows = output.Text == rowsOutput
 	s.several = s.asRows && (s.n > 1 || s.shared)
 	s.keepsSlots = s.several && rowKey.Text != positionKeys
+	s.byBytes = s.asRows && s.shared
 	s.latest = s.asRows && arg.Get(latestKey).Given()
 
 	switch {

@@ -2,6 +2,7 @@ package top
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -12,7 +13,8 @@ import (
 
 // The slot of a row is the number with which its key ends. With top.row_key: position, that is its
 // position. Otherwise a row keeps its slot while it is in the list, and a row that enters takes a free
-// one. A new leader thus changes one key. Slots are stored only where they differ from the positions.
+// one. A new leader thus changes one key. Slots are stored only where they differ from the positions,
+// and for a list with more than maxRows.
 
 // The option top.row_key and its values.
 const rowKeyOption, slotKeys, positionKeys = "row_key", "slot", "position"
@@ -56,12 +58,16 @@ func (s *slotting) differs() bool {
 	return false
 }
 
-// insert returns the slot of a new row with index i, in a list without free slots that has at most n rows.
-func (s *slotting) insert(i, rows, n int) (slot int) {
-	for len(s.order) < min(rows+1, n) {
+// extend gives the rows without an element in order their positions.
+func (s *slotting) extend(rows int) {
+	for len(s.order) < rows {
 		s.order = append(s.order, len(s.order)+1)
 	}
+}
 
+// insert returns the slot of a new row with index i, in a list without free slots that has at most n rows.
+func (s *slotting) insert(i, rows, n int) (slot int) {
+	s.extend(min(rows+1, n))
 	slot = s.order[len(s.order)-1]
 	copy(s.order[i+1:], s.order[i:])
 	s.order[i] = slot
@@ -78,6 +84,13 @@ func (s *slotting) append(dst []byte) []byte {
 
 // read sets s to the slotting of a list with the given number of rows. stored is empty if it has none.
 func (s *slotting) read(stored []byte, rows int) error {
+	if err := s.decode(stored); err != nil || len(stored) > 0 && len(s.order) != rows {
+		return errCorrupt
+	}
+	return nil
+}
+
+func (s *slotting) decode(stored []byte) error {
 	const timeSize = 8
 	s.reset()
 	if len(stored) == 0 {
@@ -90,13 +103,10 @@ func (s *slotting) read(stored []byte, rows int) error {
 	s.changed = record.ReadTime(stored)
 	for rest := stored[timeSize:]; len(rest) > 0; {
 		slot, size := binary.Uvarint(rest)
-		if slot < 1 || slot > maxRows {
+		if slot < 1 || slot > maxTiedRows {
 			return errCorrupt
 		}
 		s.order, rest = append(s.order, int(slot)), rest[size:]
-	}
-	if len(s.order) != rows {
-		return errCorrupt
 	}
 	return nil
 }
@@ -106,12 +116,13 @@ type assigner struct {
 	// updated has the keys in the tree of the old and the new row of an update. The two share a slot.
 	updated [2][]byte
 	// taken is scratch memory.
-	taken [maxRows + 1]bool
+	taken []bool
 }
 
 // assign sets the slots of is, which follows the list was.
 func (a *assigner) assign(was, is *listing) {
-	clear(a.taken[:])
+	highest := max(was.slots.highest(len(was.ends)), len(is.ends))
+	a.taken = append(a.taken[:0], make([]bool, highest+1)...)
 	is.slots.order = append(is.slots.order[:0], make([]int, len(is.ends))...)
 	order, vacated := is.slots.order, 0
 
@@ -134,9 +145,12 @@ func (a *assigner) assign(was, is *listing) {
 			break
 		}
 	}
+
+	free := 1
 	for i := range order {
 		if order[i] == 0 {
-			order[i] = a.take(1 + slices.Index(a.taken[1:], false))
+			free += slices.Index(a.taken[free:], false)
+			order[i] = a.take(free)
 		}
 	}
 }
@@ -146,22 +160,35 @@ func (a *assigner) take(slot int) int {
 	return slot
 }
 
-// loadSlots reads the slots of l, which has the rows that the readers have.
+// loadSlots reads the slots of l, and leaves only the rows that the readers have. Releases have emitted
+// at most maxRows, and an edit of the columns changes how many rows fit into maxTiedBytes.
 func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
 	stored, _, err := k.slots.Get(c.Group, c.Key)
 	if err != nil {
 		return step.Fatal(err)
 	}
-	return l.slots.read(stored, len(l.ends))
+	if !k.byBytes {
+		return l.slots.read(stored, len(l.ends))
+	}
+
+	if err := l.slots.decode(stored); err != nil {
+		return err
+	}
+	if len(l.slots.order) > len(l.ends) {
+		return step.Fatal(errTiesTooLarge)
+	}
+	l.cut(cmp.Or(len(l.slots.order), maxRows))
+	return nil
 }
 
 // storeSlots replaces the slots of the previous list by those of the current one.
 func (k *ranking) storeSlots(c *keyed.Call) error {
 	switch {
-	case k.list.slots.differs():
+	case k.list.slots.differs(), len(k.list.ends) > maxRows:
+		k.list.slots.extend(len(k.list.ends))
 		k.storedSlots = k.list.slots.append(k.storedSlots[:0])
 		return k.slots.Put(c.Group, c.Key, k.storedSlots)
-	case k.previous.slots.differs():
+	case len(k.previous.slots.order) > 0:
 		return k.slots.Delete(c.Group, c.Key)
 	}
 	return nil
@@ -186,7 +213,9 @@ func (k *ranking) renumber(c *keyed.Call) error {
 	if err := k.sendPositions(c); err != nil {
 		return step.Fatal(err)
 	}
-	return step.Fatal(k.forgetSlots(c))
+
+	k.previous.slots, k.list.slots = k.list.slots, slotting{}
+	return step.Fatal(k.storeSlots(c))
 }
 
 // sendPositions emits the rows of the current list whose slots are not their positions. They are due

@@ -153,7 +153,7 @@ func (l *lists) cut(tree *btree.Tree, cutoff []byte) (count uint64, err error) {
 	beyond := false
 	l.restart()
 	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
-		if beyond = !l.admits(e.Key); beyond {
+		if beyond = !l.admits(e.Key, e.Value); beyond {
 			l.scratch = append(l.scratch[:0], e.Key...)
 		}
 		return !beyond, nil
@@ -192,7 +192,7 @@ func (l *lists) Merge(p *window.Pane, cell []byte) error {
 	l.countMergeCut(cell)
 	l.restart()
 	err := l.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
-		if !l.admits(e.Key) || !l.shared && before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
+		if !l.admits(e.Key, e.Value) || !l.shared && before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
 			return false, nil
 		}
 		l.best = append(l.best, btree.Entry{Key: l.keep(e.Key), Value: l.keep(e.Value)})
@@ -201,7 +201,7 @@ func (l *lists) Merge(p *window.Pane, cell []byte) error {
 	if before > 0 && len(l.best) > before {
 		slices.SortFunc(l.best, func(a, b btree.Entry) int { return bytes.Compare(a.Key, b.Key) })
 		l.restart()
-		l.best = slices.DeleteFunc(l.best, func(e btree.Entry) bool { return !l.admits(e.Key) })
+		l.best = slices.DeleteFunc(l.best, func(e btree.Entry) bool { return !l.admits(e.Key, e.Value) })
 	}
 	return err
 }
