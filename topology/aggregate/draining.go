@@ -11,7 +11,7 @@ import (
 // drainedAtOnce is the number of leftovers in one part of the results.
 const drainedAtOnce = 64
 
-// draining is an Operator after an edit that has removed a TTL in a backlog. It adds the records that
+// draining is an Operator after an edit that has removed a TTL or a stage. It adds the records that
 // were waiting before any other record, and before its first checkpoint.
 type draining struct {
 	operator  *Operator

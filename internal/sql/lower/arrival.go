@@ -163,7 +163,9 @@ func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arr
 		return
 	}
 
-	l.dropTombstones(s, r)
+	if r.Over == nil { // that verb ignores tombstones
+		l.dropTombstones(s, r)
+	}
 	o := l.stateful(s, r, role+"-sorted", "stream; records wait for the watermark")
 	o.setExpr("key", u.key)
 	o.set("filter", "true")

@@ -49,18 +49,17 @@ func ChangesEventTime(before, now *Blueprint, source string) bool {
 	return had && has && !was.equals(is)
 }
 
-// kafkaTimesOf names the streams whose event time only sorts them by their Kafka timestamps. It leaves
-// out tables, because a waiting change could bring back a row that such a source has deleted.
+// kafkaTimesOf names the sources whose event time only sorts them by their Kafka timestamps.
 func kafkaTimesOf(g *dag.Graph) (names []string) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		keepsAll := s.Time.IsEventTime() && s.Time.KeepsInvalid && g.LateFor(s.Name) == nil
-		if keepsAll && s.Extraction.Program == nil && s.Rows == nil {
+		if keepsAll && s.Extraction.Program == nil {
 			names = append(names, s.Name)
 		}
 	}
 	return names
 }
 
-// SortsByKafkaTime reports whether a source is such a stream.
+// SortsByKafkaTime reports whether a source is among those.
 func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }

@@ -108,6 +108,8 @@ type Transition struct {
 	stream *keptStream
 	// waiting is set if the records of a backlog need a conversion or a check.
 	waiting *waitingRecords
+	// inherited is the same for the records of removed stages.
+	inherited []*waitingRecords
 	// needsInFlight is true for a computed reader if the scan may not cover its in-flight records.
 	needsInFlight bool
 	// copying tells what becomes of the sorted copy of the step. shared is true for a sorted copy
@@ -155,7 +157,10 @@ func (t *Transition) Nulls() []Change {
 func (t *Transition) ChecksValues() bool { return t.checks }
 
 // MayRefuse reports whether only the stored entries can tell if the conversion succeeds.
-func (t *Transition) MayRefuse() bool { return t.checks || t.mayRefuse || t.waiting.mayRefuse() }
+func (t *Transition) MayRefuse() bool {
+	return t.checks || t.mayRefuse || t.waiting.mayRefuse() ||
+		slices.ContainsFunc(t.inherited, (*waitingRecords).mayRefuse)
+}
 
 func (t *Transition) add(field string, fate verb.Fate, loses bool, reason string, args ...any) {
 	t.Changes = append(t.Changes, Change{

@@ -28,15 +28,25 @@ type backlogRules struct {
 
 func keepBacklogs(before, now *blueprint.Blueprint, list []Transition) {
 	r := backlogRules{before: before, now: now, graph: blueprint.GraphOf(now), list: list}
-	if r.graph == nil || !slices.ContainsFunc(list, func(t Transition) bool { return r.sorted(t.From) }) {
+	if r.graph != nil {
+		r.convertQueues()
+		r.dropSortedResults()
+	}
+}
+
+func (r *backlogRules) convertQueues() {
+	affected := func(t Transition) bool { return r.sorted(t.From) || r.heirOf(&t) != nil }
+	if !slices.ContainsFunc(r.list, affected) {
 		return
 	}
 
 	r.findBypassed()
-	for i := range list {
-		switch t := &list[i]; {
+	for i := range r.list {
+		switch t := &r.list[i]; {
+		case r.heirOf(t) != nil:
+			r.handOver(t, r.heirOf(t))
 		case !r.sorted(t.From):
-		case before.Operator(t.From).StateKind == stage.Order:
+		case r.before.Operator(t.From).StateKind == stage.Order:
 			r.orderStage(t)
 		case t.finals != nil:
 			t.waiting = &waitingRecords{step: t.source(), obstacle: "its table may no longer have their rows"}
@@ -57,6 +67,9 @@ func (r *backlogRules) findBypassed() {
 		if owner := stepname.Owner(t.From); r.sorted(t.From) && wiring.current[owner] != "" {
 			wiring.waiting[owner] = ordering.Always
 		}
+		if heir := r.heirOf(&t); heir != nil {
+			wiring.waiting[heir.From] = ordering.Always
+		}
 	}
 
 	r.bypassed = map[string]string{}
@@ -70,22 +83,13 @@ func (r *backlogRules) findBypassed() {
 	}
 }
 
-// orderStage handles a stage that stores nothing but a backlog. If it is removed, its aggregate gets
-// the records.
+// orderStage handles a stage that both pipelines have, and that stores nothing but a backlog.
 func (r *backlogRules) orderStage(t *Transition) {
-	owner := slices.IndexFunc(r.list, func(o Transition) bool { return o.continues && o.From == stepname.Owner(t.From) })
-	if owner < 0 {
+	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
 		return
 	}
 
 	switch losses := t.Losses(); {
-	case t.To == "":
-		r.list[owner].waiting = r.judge(t, &r.list[owner])
-		if r.before.Operator(t.From).Copied { // the loss also stands for that of the sorted copy
-			return
-		}
-		t.Changes = nil
-		t.add("", verb.Dropped, false, "%s takes over any records that wait in it", r.list[owner].To)
 	case !t.Empty:
 		t.waiting = r.judge(t, t)
 		if nulls := t.Nulls(); len(nulls) > 0 && !r.before.Operator(t.From).Copied {
@@ -108,16 +112,19 @@ func lacks(field string) string { return "they lack the field " + field }
 func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
 	o := r.graph.Operator(stepname.Owner(to.To))
-	stored, _ := blueprint.BacklogIn(r.before, from.From)
 	input := blueprint.DescribeInput(r.now, o)
+	stored, isBacklog := blueprint.BacklogIn(r.before, from.From)
+	if !isBacklog {
+		stored = r.sortedRecords(was, is, input)
+	}
 	drains := is.State != nil && (is.State.Life == nil || is.State.Life.By != aggregate.EventTime)
 
 	w := &waitingRecords{step: from.source(), changes: stored.Changes, moves: from != to || drains}
 	if was.SameAs != "" && from.To == "" {
 		w.step = was.SameAs
 	}
-	if stored.Values.Format != "" && (!describesInput(was) || !describesInput(is)) {
-		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(from.From)), is, stored, input)
+	if stored.Values.Format != "" && (from != to || !describesInput(was) || !describesInput(is)) {
+		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
 	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
 		_, w.obstacle = r.fit(was, is, stored, input)
 	}
@@ -133,7 +140,7 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		w.obstacle = "the watermark could overtake their results"
 	}
 
-	w.obstacle = cmp.Or(w.obstacle, r.bypassed[stepname.Owner(from.From)])
+	w.obstacle = cmp.Or(w.obstacle, r.bypassed[stepname.Owner(to.From)])
 	if w.obstacle == "" && w.columns == nil && !w.moves {
 		return nil
 	}

@@ -22,7 +22,7 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		for i := range now.Operators {
 			is := &now.Operators[i]
 			p := operatorPair{before, now, was, is}
-			if ownsState(now, is) && blueprint.Predecessor(before, is.Name, is.Previously) == nil && p.samePlace() {
+			if ownsEntries(now, is) && blueprint.Predecessor(before, is.Name, is.Previously) == nil && p.samePlace() {
 				pairs = append(pairs, p)
 			}
 		}
@@ -48,13 +48,18 @@ func ownsState(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return stepname.Owner(o.Name) == o.Name && (o.HasState() || b.Operator(o.Name+stepname.Rows) != nil)
 }
 
+// ownsEntries is ownsState, and is also true for an operator that only sorts.
+func ownsEntries(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return ownsState(b, o) || sortsFor(b, o) != nil
+}
+
 // removedOwners returns the stored operators whose state no operator claims, and which the user has
 // not asked to drop.
 func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.OperatorBlueprint) {
 	for i := range before.Operators {
 		was := &before.Operators[i]
 		claims := func(is blueprint.OperatorBlueprint) bool { return is.Name == was.Name || is.Previously == was.Name }
-		if ownsState(before, was) && !slices.ContainsFunc(now.Operators, claims) &&
+		if ownsEntries(before, was) && !slices.ContainsFunc(now.Operators, claims) &&
 			!slices.Contains(before.Dropping, was.Name) {
 			removed = append(removed, was)
 		}

@@ -27,12 +27,14 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 
 	// Kafka timestamps may be far ahead of the stored event times, and would end each TTL at once.
 	expires := hasTTL(now, s.was)
-	usesTimes := expires || !s.was.Step.Arrival
+	usesTimes := expires || !s.was.Step.Arrival && !s.was.Step.OnlySelects()
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
-	if usesTimes && losesTimes && (!s.staysOnKafkaTime() || !s.readsWaitingRecords()) {
+	sameClock := losesTimes && s.staysOnKafkaTime()
+	mayWait := expires || !s.was.Step.Arrival
+	if losesTimes && (usesTimes && !sameClock || mayWait && !s.readsWaitingRecords()) {
 		return
 	}
-	continuous := state.HasEventTime() && continuesClocks(before, now, s.is.Name)
+	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.is.Name)
 	if !continuous && (comparesTimes(now, s.was) || comparesTimes(now, s.is)) {
 		return
 	}

@@ -50,7 +50,7 @@ func (p *paths) sameInputs(a, b []string) bool {
 	if p.skipSelections {
 		a, b = beforeSelections(p.from, a), beforeSelections(p.to, b)
 	}
-	return eachMatches(a, b, p.sameStream)
+	return eachMatches(beforeSorting(p.from, a), beforeSorting(p.to, b), p.sameStream)
 }
 
 // beforeSelections replaces each stream that only selects records by the streams that it selects from.

@@ -12,14 +12,14 @@ import (
 // redundant reports whether the state of a removed step follows from state that continues.
 func redundant(before, now *blueprint.Blueprint, list []Transition, step *blueprint.OperatorBlueprint) bool {
 	p := backfillPlanner{before: before, now: now, list: list}
-	return blueprint.GraphOf(now) != nil && (p.derived(step.Name) || p.yieldsToTTL(step))
+	waits := waitingIn(blueprint.VerbsOf(now), before, step.Name) != ordering.Never
+	return blueprint.GraphOf(now) != nil && (p.derived(step.Name) || !waits && p.yieldsToTTL(step))
 }
 
 // yieldsToTTL reports whether a step has only the results of an aggregate or a top that continues with
-// a TTL, and the sinks have them all.
+// a TTL, and the sinks have all that do not wait in it.
 func (p *backfillPlanner) yieldsToTTL(step *blueprint.OperatorBlueprint) bool {
-	waits := waitingIn(blueprint.VerbsOf(p.now), p.before, step.Name) != ordering.Never
-	if step.StateKind != stage.Rows || waits || p.before.Backfill != nil {
+	if step.StateKind != stage.Rows || p.before.Backfill != nil {
 		return false
 	}
 

@@ -53,9 +53,15 @@ func (c *columnPaths) sameInputs(a, b []string, use needed.Columns) bool {
 		return same
 	}
 	return !slices.ContainsFunc(use.With(noColumn).Names(), func(name string) bool {
-		editsOthers := func(o *blueprint.OperatorBlueprint) bool { return o.Step.PassesOn(name) }
-		were, are := blueprint.Skipping(c.whole.from, a, editsOthers), blueprint.Skipping(c.whole.to, b, editsOthers)
+		were, are := writersOf(name, c.whole.from, a), writersOf(name, c.whole.to, b)
 		return !eachMatches(were, are, func(a, b string) bool { return c.sameStream(a, b, name) })
+	})
+}
+
+// writersOf replaces each stream that only passes a column on by its inputs.
+func writersOf(column string, b *blueprint.Blueprint, streams []string) []string {
+	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
+		return o.Step.PassesOn(column) || sortsFor(b, o) != nil
 	})
 }
 

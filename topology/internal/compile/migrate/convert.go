@@ -31,7 +31,7 @@ type Converter struct {
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
 // key groups stays the same.
 func (t *Transition) Rewrites() bool {
-	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.waiting != nil ||
+	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.waiting != nil || t.inherited != nil ||
 		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil
 }
 
@@ -118,6 +118,9 @@ func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
 
 // regroup emits a migrated entry for the new key groups.
 func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
+	if regrouper := c.regroupers[e.Table]; regrouper != nil {
+		return regrouper.Add(e, emit)
+	}
 	if c.from == c.to {
 		return emit(e)
 	}
@@ -130,9 +133,7 @@ func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 	case err != nil:
 		return RegroupError{err}
 	case table.Keys == verb.MixedKeys:
-		if c.regroupers[e.Table] == nil {
-			c.regroupers[e.Table] = table.Regroup(c.to)
-		}
+		c.regroupers[e.Table] = table.Regroup(c.to)
 		return c.regroupers[e.Table].Add(e, emit)
 	case table.Keys != verb.GroupKey:
 		e.Group = record.GroupOf(key, c.to)

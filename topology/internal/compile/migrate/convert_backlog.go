@@ -68,11 +68,17 @@ func (w *waitingRecords) convert(c *Converter, walk Walk, emit func(verb.Entry) 
 		return nil
 	}
 
+	// One Regrouper merges these records with the timers and the records that the step has of its own.
+	if table := keyed.QueueTable(); c.regroupers[table.Name] == nil {
+		c.regroupers[table.Name] = table.Regroup(c.to)
+	}
+	merge := func(e verb.Entry) error { return c.regroup(e, emit) }
+
 	queue := keyed.Rewrite(w.rewrite).Extractor(c.to)
-	if err := walk(w.step, func(e verb.Entry) error { return queue.Add(e, emit) }); err != nil {
+	if err := walk(w.step, func(e verb.Entry) error { return queue.Add(e, merge) }); err != nil {
 		return err
 	}
-	return queue.Finish(emit)
+	return queue.Finish(merge)
 }
 
 func (w *waitingRecords) refuse(e verb.Entry) error {

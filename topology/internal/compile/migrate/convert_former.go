@@ -13,7 +13,8 @@ import (
 func Restores(t *Transition, holds func(step string) bool) bool {
 	has := func(step string) bool { return slices.ContainsFunc(t.holders(step), holds) }
 	own := !t.Empty && t.From != "" && HasEntries(t, holds) || t.waiting != nil && has(t.waiting.step)
-	return own || slices.ContainsFunc(t.former, func(f formerTable) bool { return has(f.name) })
+	inherits := slices.ContainsFunc(t.inherited, func(w *waitingRecords) bool { return has(w.step) })
+	return own || inherits || slices.ContainsFunc(t.former, func(f formerTable) bool { return has(f.name) })
 }
 
 // HasEntries reports whether the checkpoint has entries for the stored step of t.
@@ -54,6 +55,11 @@ func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 func convertOwn(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	if err := t.waiting.convert(c, walk, emit); err != nil {
 		return err
+	}
+	for _, records := range t.inherited {
+		if err := records.convert(c, walk, emit); err != nil {
+			return err
+		}
 	}
 	if err := t.places.convert(t.source(), c, walk, emit); err != nil {
 		return err

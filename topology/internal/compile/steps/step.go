@@ -23,6 +23,7 @@ const (
 	FlatMap     Kind = "flat_map"
 	Aggregate   Kind = "aggregate"
 	Over        Kind = "over"
+	Match       Kind = "match"
 	Join        Kind = "join"
 	// Added stands for each verb that a program has added.
 	Added Kind = "added"
@@ -136,6 +137,9 @@ func (s *Step) Quoted(text string) Value {
 func (s *Step) OnlySelects() bool {
 	return s.Kind == Filter || s.Kind == Route || s.Kind == Deduplicate
 }
+
+// PassesAll reports whether s is a filter that drops nothing.
+func (s *Step) PassesAll() bool { return s.Kind == Filter && s.Own().Tree.Equal(node(Const, "bool:true")) }
 
 // OnlyEdits reports whether s passes each record on, and changes only its Columns.
 func (s *Step) OnlyEdits() bool { return s.Kind == Set && s.Columns != nil }

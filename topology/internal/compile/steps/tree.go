@@ -65,6 +65,12 @@ func (t Tree) Copied() string {
 	return t.Name
 }
 
+// ReadsKey reports whether t may depend on the key of a record.
+func (t Tree) ReadsKey() bool {
+	isKey := t.Op == NamedKey || t.Op == Attribute && t.Name != dag.WholeValue
+	return isKey || t.Op == Unchecked || slices.ContainsFunc(t.Args, Tree.ReadsKey)
+}
+
 // Replace returns a copy of t in which the outermost nodes for which with reports true are replaced.
 func (t Tree) Replace(with func(Tree) (Tree, bool)) Tree {
 	if other, replaced := with(t); replaced {

@@ -75,3 +75,9 @@ func (o *Operator) releaseBuffered() (err error) {
 
 // InOrder reports whether every record that the key has afterwards is due at c.Time or later.
 func (c *Call) InOrder() bool { return c.inOrder && c.Time > c.Renewed() }
+
+// WasSorted reports, for a source without event time, whether the record was queued while the source had it.
+// Only then does a record leave the queue with an origin.
+func (c *Call) WasSorted() bool {
+	return c.cause == &c.op.stored && c.cause.Stamp != nil && c.cause.Stamp.Origin != ""
+}

@@ -19,7 +19,7 @@ func greater(a, b []byte) []byte {
 }
 
 // greatestDisorder stores the current disorder where it is greater than the stored one, and returns
-// the greatest.
+// the greatest. It stores nothing without event time.
 func greatestDisorder(ctx *verb.Context, current int64) (int64, error) {
 	table, err := ctx.Table(disorderTable)
 	if err != nil {
@@ -37,7 +37,7 @@ func greatestDisorder(ctx *verb.Context, current int64) (int64, error) {
 			err = errCorrupt
 		case found && record.ReadTime(stored) >= current:
 			greatest = max(greatest, record.ReadTime(stored))
-		default:
+		case ctx.Timed:
 			err = table.Put(group, nil, encoded)
 		}
 		if err != nil {

@@ -117,7 +117,8 @@ type rows struct {
 	table verb.Table
 	group func(*record.Record) record.KeyGroup
 	// byOffset is true behind a source with event time. Its changes come in the order of their due
-	// times, but within a partition the highest offset must win, as in compaction.
+	// times, but within a partition the highest offset must win, as in compaction. It is also true for
+	// each change that was waiting when the source lost its event time.
 	byOffset bool
 	// disorder is the greatest that the source has had. No change is due more than that after one
 	// with a higher offset.
@@ -178,11 +179,9 @@ func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 			r.Value = ctx.Prune(b, r.Value)
 		}
 	}
-	if h.byOffset {
-		var err error
-		if h.disorder, err = greatestDisorder(ctx, o.Disorder.Milliseconds()); err != nil {
-			return nil, err
-		}
+	var err error
+	if h.disorder, err = greatestDisorder(ctx, o.Disorder.Milliseconds()); err != nil {
+		return nil, err
 	}
 	return newRows(ctx, h)
 }
@@ -216,6 +215,10 @@ func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
 func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	if r.Side == ChangeSide {
 		return h.applyBorrowed(c, r)
+	}
+	if h.ofSource && !h.timed && c.WasSorted() {
+		h.byOffset = true
+		defer func() { h.byOffset = false }()
 	}
 	if h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp {
 		c.Time, r.Stamp = r.Timestamp, nil // the date is meant for the sorted copy of the table

@@ -108,8 +108,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 
 			options := keyed.Options{Ordered: timed && !arrival, Arrival: arrival, Estimates: estimates}
 			operator, err := keyed.New(ctx, options, h)
-			if err != nil || !timed {
-				return operator, err
+			if err != nil {
+				return nil, err
 			}
 			earlier, err := ctx.Table(earlierTable)
 			h.earlier = btree.New(earlier)
@@ -125,7 +125,7 @@ type handler struct {
 	ctx     *verb.Context
 	within  int64
 	timers  expiry.Timers
-	// earlier is nil without event time.
+	// earlier gets entries only with event time. They expire also after the input has lost it.
 	earlier *btree.Tree
 	buf     []byte
 }

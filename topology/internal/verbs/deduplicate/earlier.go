@@ -47,7 +47,7 @@ func (h *handler) remember(c *keyed.Call, at int64) error {
 
 // forget handles the timer of an entry. within may have grown since it was set.
 func (h *handler) forget(c *keyed.Call, tag []byte) error {
-	if len(tag) != timeSize || h.earlier == nil {
+	if len(tag) != timeSize {
 		return errCorrupt
 	}
 	if expiry := c.Outlast(h.timers.Removal(record.ReadTime(tag))); expiry > c.Time {

@@ -1,0 +1,154 @@
+package sql
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+const (
+	lastNotes  = "SELECT k, k, LAST_VALUE(note) || CAST(COUNT(*) AS STRING) FROM events GROUP BY k"
+	firstNotes = "(SELECT k, n, note, ROW_NUMBER() OVER (PARTITION BY k, n ORDER BY pt) AS rn FROM events) WHERE rn = 1"
+	notesSoFar = "(SELECT k, id, SUM(id) OVER (PARTITION BY k ORDER BY pt) AS s FROM events)"
+)
+
+// queriesOnArrival have other rows if a record is lost, repeated or overtaken.
+var queriesOnArrival = map[string]string{
+	"last value": lastNotes,
+	"shared":     lastNotes + ";" + strings.TrimSuffix(rankingSink("again", lastNotes), ";\n"),
+	"first row":  "SELECT k, n, MAX(note) || CAST(COUNT(*) AS STRING) FROM " + firstNotes + " GROUP BY k, n",
+	"over":       "SELECT id, s, CAST(COUNT(*) AS STRING) FROM " + notesSoFar + " GROUP BY id, s",
+	"range": "SELECT k, k, CAST(SUM(id) OVER (PARTITION BY k ORDER BY pt " +
+		"RANGE BETWEEN INTERVAL '9' SECOND PRECEDING AND CURRENT ROW) AS STRING) FROM events",
+	"pattern": "SELECT x, y, CAST(COUNT(*) AS STRING) FROM events MATCH_RECOGNIZE (PARTITION BY k ORDER BY pt " +
+		"MEASURES A.id AS x, B.id AS y PATTERN (A B) DEFINE B AS B.n >= A.n) GROUP BY x, y",
+	"table": "SELECT id, id, LAST_VALUE(note) FROM items GROUP BY id",
+}
+
+func TestWaitingRecordsContinueWithoutTheOrderOfKafkaTime(t *testing.T) {
+	for name, query := range queriesOnArrival {
+		for _, settings := range []string{"plain", "ttl"} {
+			t.Run(name+" "+settings, func(t *testing.T) {
+				script := rankingSettings[settings] + rankingSink("last_rows", query)
+				for _, seed := range []uint64{1, 2} {
+					wantRowsAfterHandOver(t, script, seed)
+				}
+			})
+		}
+	}
+}
+
+func wantRowsAfterHandOver(t *testing.T, script string, seed uint64) {
+	job, fresh := startWithoutWatermark(t, byKafkaTime+script, seed), startWithoutWatermark(t, script, seed)
+	must(t, job.Commit(t.Context()))
+	if len(waitingSteps(t, job)) == 0 {
+		t.Fatal("no record waits")
+	}
+
+	edited := withoutWatermark(t, script, seed)
+	edited.Groups *= 1 + int(seed/2)
+	must(t, job.Restart(edited))
+	if seed%2 == 1 { // a crash during the release
+		must(t, job.Checkpoint(t.Context()))
+		must(t, job.Restart(edited))
+		wantSameTopics(t, job, fresh, []string{"last_rows"})
+	}
+
+	read := rankingsStored
+	for _, to := range []int{rankingsStored + 2, rankingsExpired, rankingsEnd} {
+		appendRanked(t, job, read, to)
+		appendRanked(t, fresh, read, to)
+		wantSameTopics(t, job, fresh, []string{"last_rows"})
+		read = to
+	}
+}
+
+func TestAStepWithoutEntriesStillGetsTheWaitingRecords(t *testing.T) {
+	script := rankingSettings["plain"] + rankingSink("last_rows", lastNotes)
+	before := startWithoutWatermark(t, byKafkaTime+script, 0).Plan().Blueprint()
+	list := topology.Compare(before, withoutWatermark(t, script, 0).Graph.Blueprint(), func(string) bool { return false })
+
+	onlyWaiting := func(step string) bool { return step == "last_rows-group.order" }
+	if !slices.ContainsFunc(list, func(step topology.Transition) bool { return topology.Restores(&step, onlyWaiting) }) {
+		t.Error("no step restores the records")
+	}
+}
+
+func TestWaitingRecordsDoNotMoveToAStepThatNeedsOtherColumns(t *testing.T) {
+	query := strings.Replace(lastNotes, "events", "(SELECT k, note FROM events)", 1)
+	script := rankingSettings["plain"] + rankingSink("last_rows", query)
+	job := startWithoutWatermark(t, byKafkaTime+script, 0)
+	must(t, job.Commit(t.Context()))
+
+	wider := strings.NewReplacer("k, note", "k, note, n", "COUNT(*)", "COUNT(*) + SUM(n)").Replace(script)
+	edited := withoutWatermark(t, wider, 0)
+	edited.AcceptNulls = true
+	if err := job.Restart(edited); !strings.Contains(fmt.Sprint(err), "they lack the field n") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheHighestOffsetWinsWhenATableStopsSorting(t *testing.T) {
+	script := rankingSettings["plain"] + rankingSink("last_rows", queriesOnArrival["table"])
+	start := func(script string) *offline.Job {
+		job, err := offline.Start(withoutWatermark(t, script, 0))
+		must(t, err)
+		must(t, job.Commit(t.Context()))
+
+		// Each key has a row, and then a delete or another row with an earlier timestamp.
+		// For the keys 0 and 1, only the first record still waits.
+		for i, second := range []int{6, 6, 9, 9, 3, 3, 8, 8, 10, 10} {
+			id := i%4 + i/8*4
+			r := record.Record{Key: fmt.Appendf(nil, `{"id":%d}`, id), Partition: int32(id % 2)}
+			r.Timestamp = rankingStart.Add(time.Duration(second) * time.Second).UnixMilli()
+			if i != 4 && i != 6 {
+				r.Value = fmt.Appendf(nil, `{"id":%d,"note":"%d"}`, id, i)
+			}
+			_, err := job.Append("items", r)
+			must(t, err)
+		}
+		must(t, job.Commit(t.Context()))
+		return job
+	}
+
+	job := start(byKafkaTime + script)
+	must(t, job.Restart(withoutWatermark(t, script, 0)))
+	wantSameTopics(t, job, start(script), []string{"last_rows", "all_items"})
+}
+
+func TestAJobInTheOrderOfKafkaTimeIsEdited(t *testing.T) {
+	viewed := "CREATE VIEW sums AS SELECT * FROM " + notesSoFar + ";" +
+		rankingSink("last_rows", "SELECT id, s, 'x' FROM sums")
+
+	for name, c := range map[string]struct{ script, was, is string }{
+		"renamed view": {viewed, "sums", "totals"},
+		"first TTL":    {rankingSink("last_rows", lastNotes), rankingSettings["plain"], rankingSettings["ttl"]},
+	} {
+		t.Run(name, func(t *testing.T) {
+			script := byKafkaTime + rankingSettings["plain"] + c.script
+			edited := strings.ReplaceAll(script, c.was, c.is)
+			job, fresh := startWithoutWatermark(t, script, 0), startWithoutWatermark(t, edited, 0)
+			must(t, job.Commit(t.Context()))
+			must(t, job.Restart(withoutWatermark(t, edited, 0)))
+
+			appendRanked(t, job, rankingsStored, rankingsExpired)
+			appendRanked(t, fresh, rankingsStored, rankingsExpired)
+			wantSameTopics(t, job, fresh, []string{"last_rows"})
+		})
+	}
+}
+
+func TestTheRecordsBeforeAnUpsertTableAreNotDropped(t *testing.T) {
+	script := rankingSettings["plain"] + rankingSink("last_rows", "SELECT k, k, note FROM events")
+	job := startWithoutWatermark(t, byKafkaTime+script, 0)
+	must(t, job.Commit(t.Context()))
+	if err := job.Restart(withoutWatermark(t, script, 0)); !strings.Contains(fmt.Sprint(err), "would lose state") {
+		t.Errorf("got %v", err)
+	}
+}
