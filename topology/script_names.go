@@ -1,6 +1,9 @@
 package topology
 
-import "github.com/weirstream/weir/internal/report/scriptnames"
+import (
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+)
 
 // ScriptNames returns Spec.Names of the spec of g, which may be nil. It is for Weir's commands.
 func ScriptNames(g *Graph) *scriptnames.Names {
@@ -9,3 +12,11 @@ func ScriptNames(g *Graph) *scriptnames.Names {
 	}
 	return g.compiled.Names
 }
+
+// ComparedNames is ScriptNames with the operators that a result of Compare removes.
+func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
+	return ScriptNames(g).WithFormer(migrate.StoredViews(list))
+}
+
+// DroppedWith returns the other operators for which --drop-state covers the losses of t.
+func DroppedWith(t *Transition) []string { return migrate.DroppedWith(t) }

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/topology"
 )
 
 // refusalAheadError means that weir run would refuse to start the pipeline.
@@ -78,17 +77,17 @@ func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output str
 	if err != nil {
 		return err
 	}
-	return reportComparison(cmd, c, comparison, file, against, output)
+	return reportComparison(cmd, comparison, file, against, output)
 }
 
 // reportComparison prints a comparison, and returns an error if a start would be refused.
 func reportComparison(
-	cmd *cobra.Command, c *config.Config, comparison *sidecar.Comparison, file, against, output string,
+	cmd *cobra.Command, comparison *sidecar.Comparison, file, against, output string,
 ) (err error) {
 	if output == "json" {
 		err = writeJSON(cmd.OutOrStdout(), comparison)
 	} else {
-		err = writeComparison(cmd.OutOrStdout(), comparison, shownNames(cmd, c))
+		err = writeComparison(cmd.OutOrStdout(), comparison, shownNames(cmd, comparison))
 	}
 	if len(comparison.Refusals) > 0 {
 		savepoint, _ := strings.CutPrefix(against, "savepoint:")
@@ -101,11 +100,11 @@ func reportComparison(
 }
 
 // shownNames returns the names for the changes of a job. They are nil if its steps are to be shown.
-func shownNames(cmd *cobra.Command, c *config.Config) *scriptnames.Names {
+func shownNames(cmd *cobra.Command, c *sidecar.Comparison) *scriptnames.Names {
 	if steps, _ := cmd.Flags().GetBool("steps"); steps { // only weir plan has the flag
 		return nil
 	}
-	return topology.ScriptNames(c.Graph)
+	return c.Names
 }
 
 func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Names) error {

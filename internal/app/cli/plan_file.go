@@ -50,7 +50,7 @@ func planAgainstFile(cmd *cobra.Command, args []string, oldFile, output string) 
 		comparison.Assumptions = append(comparison.Assumptions,
 			"The job finds its last checkpoint, although its ledger topic or its guarantee has changed.")
 	}
-	return reportComparison(cmd, now, comparison, file, oldFile, output)
+	return reportComparison(cmd, comparison, file, oldFile, output)
 }
 
 // loadPipelineOnly loads a pipeline with its schemas, on a machine that may lack the job's credentials.

@@ -44,7 +44,7 @@ func (c *upgradeCommand) run(ctx context.Context) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := writeComparison(c.text, u.Comparison, shownNames(c.cmd, c.conf)); err != nil {
+	if err := writeComparison(c.text, u.Comparison, shownNames(c.cmd, u.Comparison)); err != nil {
 		return u, err
 	}
 	if refusals := u.Comparison.Refusals; len(refusals) > 0 {

@@ -1,5 +1,5 @@
 // Package scriptnames translates between the steps of a SQL job and the views, tables and columns of
-// its script. Messages and commands use it. No stored state depends on it.
+// its script. Messages and commands use it. A checkpoint stores only the Place of each operator.
 package scriptnames
 
 import (
@@ -14,8 +14,14 @@ import (
 type Names struct {
 	// Items has the sources, operators and sinks by name.
 	Items map[string]Item
-	// Mixed is true if a pipeline file defines some of them.
-	Mixed bool
+	// former has the places of the stored operators.
+	former map[string]Place
+}
+
+// Place is the part of an Item that a checkpoint stores.
+type Place struct {
+	View   string `json:"view"`
+	Clause string `json:"clause,omitempty"`
 }
 
 // Item is a source, an operator or a sink.
@@ -44,30 +50,43 @@ func (n *Names) Of(step string) Item {
 		return Item{View: step}
 	}
 
-	owner := stepname.Owner(step)
-	if item, ok := n.Items[owner]; ok {
+	if item, ok := n.find(step); ok {
 		return item
-	}
-	if view, ok := n.formerView(owner); ok {
-		return Item{View: view}
 	}
 	return Item{View: step}
 }
 
-// generated matches the name of an operator that a script defines: a view, and roles after hyphens.
-var generated = regexp.MustCompile(`^\w+(-\w+)+$`)
+func (n *Names) find(step string) (Item, bool) {
+	owner := stepname.Owner(step)
+	if item, ok := n.Items[owner]; ok {
+		return item, true
+	}
+	place, ok := n.former[owner]
+	return Item{View: place.View, Clause: place.Clause}, ok
+}
 
-// formerView returns the view of an operator that only a checkpoint has, which stores no more than its name.
-func (n *Names) formerView(operator string) (view string, ok bool) {
-	for _, item := range n.Items {
-		if len(item.View) > len(view) && strings.HasPrefix(operator, item.View+"-") {
-			view = item.View
+// Places returns the place of each item that is not its own view.
+func (n *Names) Places() map[string]Place {
+	if n == nil {
+		return nil
+	}
+
+	places := map[string]Place{}
+	for name, item := range n.Items {
+		if item.View != name {
+			places[name] = Place{item.View, item.Clause}
 		}
 	}
-	if view == "" && !n.Mixed && generated.MatchString(operator) {
-		view, _, _ = strings.Cut(operator, "-")
+	return places
+}
+
+// WithFormer returns names that also cover removed operators. places is the result of Places in a
+// checkpoint. The releases up to d4beb77 have stored none, so their removed steps belong to no view.
+func (n *Names) WithFormer(places map[string]Place) *Names {
+	if n == nil {
+		return nil
 	}
-	return view, view != ""
+	return &Names{Items: n.Items, former: places}
 }
 
 // View returns the view or the table of a step.
@@ -117,7 +136,7 @@ func (n *Names) Reword(message string) string {
 	}
 
 	return mention.ReplaceAllStringFunc(message, func(word string) string {
-		if _, ok := n.Items[stepname.Owner(word)]; ok {
+		if _, ok := n.find(word); ok {
 			return n.Step(word)
 		}
 		for _, item := range n.Items {

@@ -30,6 +30,24 @@ type Script struct {
 
 	// named has the tables and views.
 	named []binding
+	// subjects has the syntax.Subject of each statement that has one.
+	subjects []syntax.Name
+}
+
+func (s *Script) noteSubject(statement syntax.Statement) {
+	if kind, name := syntax.Subject(statement); kind != "" {
+		s.subjects = append(s.subjects, name)
+	}
+}
+
+// SubjectAt returns the table or the view of the statement at a position, or "".
+func (s *Script) SubjectAt(at syntax.Pos) string {
+	for _, name := range slices.Backward(s.subjects) {
+		if name.Pos <= at {
+			return name.Text
+		}
+	}
+	return ""
 }
 
 // checker walks the statements of a script, and the queries that they nest.
@@ -88,6 +106,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 		c.statement(&syntax.CreateTable{Name: syntax.Name{Text: name}})
 	}
 	for _, s := range statements {
+		c.script.noteSubject(s)
 		c.statement(s)
 		if c.Exhausted() || c.Relations > clause.MaxRelations {
 			break

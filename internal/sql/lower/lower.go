@@ -57,6 +57,8 @@ type Pipeline struct {
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
+	// views has scriptnames.Item.View of each source, operator and sink.
+	views map[string]string
 }
 
 // Source is a source of a Pipeline.
@@ -100,7 +102,10 @@ type stream struct {
 
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
 func Lower(o Options, report *syntax.Report) *Pipeline {
-	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report), relations: map[string]*relation.Relation{}}
+	p := &Pipeline{
+		Lines: map[string]int{}, Document: newDocument(report),
+		relations: map[string]*relation.Relation{}, views: map[string]string{},
+	}
 	l := lowering{
 		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},
 	}
@@ -183,6 +188,7 @@ func (l *lowering) add(to, rival section, name string, at syntax.Pos, about stri
 	item := to.at(at).sub(unique)
 	line, _ := l.Text.Position(at)
 	l.Lines[unique] = line
+	l.views[unique] = l.Script.SubjectAt(at)
 	item.key.HeadComment = fmt.Sprintf("line %d: %s", line, about)
 	return item
 }

@@ -11,14 +11,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// Item describes a source or an operator in the words of the script. It leaves View empty.
+// Item describes a source, an operator or a sink in the words of the script. One of a pipeline file is its
+// own view.
 func (p *Pipeline) Item(name string) scriptnames.Item {
-	r := p.relations[name]
+	r, view := p.relations[name], cmp.Or(p.views[name], name)
 	if r == nil {
-		return scriptnames.Item{}
+		return scriptnames.Item{View: view}
 	}
 
-	item := scriptnames.Item{Clause: clauseOf(r), RowKey: rowKey(r), Columns: generatedColumns(r)}
+	item := scriptnames.Item{View: view, Clause: clauseOf(r), RowKey: rowKey(r), Columns: generatedColumns(r)}
 	if key := p.expressions["operators."+name+".key"]; key != nil {
 		item.Key = keyColumns(key, r)
 	}

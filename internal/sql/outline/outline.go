@@ -29,7 +29,7 @@ func Of(file string, firstLine int, text syntax.Source, nodes map[string]syntax.
 	}
 
 	for _, s := range parsed {
-		if kind, name := subject(s); kind != "" {
+		if kind, name := syntax.Subject(s); kind != "" {
 			statement := statementAt(name.Pos)
 			statement.Kind = kind
 			statement.Name = name.Text
@@ -55,19 +55,6 @@ func assemble(file string, firstLine int, masked []syntax.Masked) *jobstatus.Scr
 		whole.WriteString(m.Before + m.Text)
 	}
 	return &jobstatus.Script{File: file, Line: firstLine, SQL: whole.String(), Statements: statements}
-}
-
-// subject returns the table or the view that a statement declares or writes.
-func subject(s syntax.Statement) (kind string, name syntax.Name) {
-	switch s := s.(type) {
-	case *syntax.CreateTable:
-		return "table", s.Name
-	case *syntax.View:
-		return "view", s.Name
-	case *syntax.Insert:
-		return "insert", s.Table
-	}
-	return "", syntax.Name{}
 }
 
 // plainOptions are known to hold no secret. The value of any other option is hidden.

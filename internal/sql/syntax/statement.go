@@ -252,3 +252,16 @@ func (p *parser) columnDef(t *CreateTable) ColumnDef {
 	}
 	return c
 }
+
+// Subject returns the table or the view that a statement declares or writes.
+func Subject(s Statement) (kind string, name Name) {
+	switch s := s.(type) {
+	case *CreateTable:
+		return "table", s.Name
+	case *View:
+		return "view", s.Name
+	case *Insert:
+		return "insert", s.Table
+	}
+	return "", Name{}
+}

@@ -28,6 +28,10 @@ func TestReasonsShowTheExpressionsOfTheScript(t *testing.T) {
 			"SELECT owner, COUNT(*) FROM accounts WHERE balance > @ GROUP BY owner", "1", "2",
 			"balance > 2 in place of balance > 1",
 		},
+		{
+			"SELECT k, COUNT(*) FROM (SELECT payer % @ AS k FROM payments GROUP BY payer) GROUP BY k", "2", "3",
+			"key column 1 % 3",
+		},
 	} {
 		plan := func(part string) *topology.Blueprint {
 			return load(t, "job.sql", bankScript(strings.ReplaceAll(c.query, "@", part))).Graph.Blueprint()

@@ -30,9 +30,9 @@ type StateLossError struct {
 	names     *scriptnames.Names
 }
 
-// NewStateLoss returns an error without losses, for a start of g.
-func NewStateLoss(from string, g *topology.Graph) *StateLossError {
-	return &StateLossError{From: from, names: topology.ScriptNames(g)}
+// NewStateLoss returns an error without losses. names is nil for a job without a script.
+func NewStateLoss(from string, names *scriptnames.Names) *StateLossError {
+	return &StateLossError{From: from, names: names}
 }
 
 // Error names what would be lost, and what else can be done.

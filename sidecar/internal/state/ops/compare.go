@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -28,6 +29,8 @@ type Comparison struct {
 	Assumptions []string `json:"assumptions,omitempty"`
 	// Refusals are the errors that would prevent a start.
 	Refusals []error `json:"-"`
+	// Names has the words of the script for the steps in Changes. It is for Weir's commands.
+	Names *scriptnames.Names `json:"-"`
 }
 
 // ErrAgainst means that the target of a comparison is invalid.
@@ -191,7 +194,7 @@ func compareState(
 		return nil, nil, err
 	}
 	list = append(list, stored.CursorTransitions(s, cursors)...)
-	c := &Comparison{Against: from.String(), Conversion: conversionOf(from)}
+	c := &Comparison{Against: from.String(), Conversion: conversionOf(from), Names: topology.ComparedNames(s.Graph, list)}
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
 	}

@@ -35,7 +35,8 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 // operators that have no entries.
 func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
 	same := func(operator string) bool {
-		return slices.Contains(s.Restore.SameKeys, operator) || inViews(s, s.Restore.SameKeys, operator)
+		view := topology.ScriptNames(s.Graph).View(operator)
+		return slices.Contains(s.Restore.SameKeys, operator) || slices.Contains(s.Restore.SameKeys, view)
 	}
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
 	for at := range list {
@@ -63,13 +64,13 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 // state that is dropped on request.
 func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
 	flags := flagsFor(s, list)
-	loss := failure.NewStateLoss(from.String(), s.Graph)
+	loss := failure.NewStateLoss(from.String(), topology.ComparedNames(s.Graph, list))
 	for _, t := range list {
 		lost := t.Losses()
 		if len(lost) == 0 {
 			continue
 		}
-		if covers(flags.DropState, t.Name()) {
+		if drops(flags.DropState, &t) {
 			for _, c := range lost {
 				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
 			}

@@ -13,18 +13,20 @@ func covers(names []string, step string) bool {
 	return slices.Contains(names, step) || slices.Contains(names, stepname.Owner(step))
 }
 
-// inViews reports whether names has the view of a step. Without a script, a step is its own view.
-func inViews(s *settings.Settings, names []string, step string) bool {
-	return slices.Contains(names, topology.ScriptNames(s.Graph).View(step))
+// drops reports whether the names of --drop-state accept the losses of t.
+func drops(names []string, t *topology.Transition) bool {
+	named := func(step string) bool { return covers(names, step) }
+	return named(t.Name()) || slices.ContainsFunc(topology.DroppedWith(t), named)
 }
 
 // flagsFor returns the flags of a start, with the steps in list of each view that they name.
 func flagsFor(s *settings.Settings, list []topology.Transition) settings.Restore {
+	script := topology.ComparedNames(s.Graph, list)
 	withSteps := func(names []string) []string {
 		all := slices.Clone(names)
 		for _, t := range list {
 			for _, step := range []string{t.From, t.To} {
-				if step != "" && !covers(names, step) && inViews(s, names, step) {
+				if step != "" && !covers(names, step) && slices.Contains(names, script.View(step)) {
 					all = append(all, step)
 				}
 			}
@@ -41,7 +43,7 @@ func flagsFor(s *settings.Settings, list []topology.Transition) settings.Restore
 // dropName returns the value of --drop-state for a step. That is its view, unless the flag would then
 // also reset a step that is migrated or renamed.
 func dropName(s *settings.Settings, list []topology.Transition, step string) string {
-	names := topology.ScriptNames(s.Graph)
+	names := topology.ComparedNames(s.Graph, list)
 	migrated := func(c topology.Change) bool { return c.Fate == topology.Migrated || c.Field != "" }
 	for _, t := range list {
 		if t.From == "" || t.To == "" || len(t.Losses()) > 0 || covers([]string{step}, t.To) {

@@ -1,8 +1,10 @@
 package stored
 
 import (
+	"encoding/json"
 	"errors"
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/topology"
 )
 
 func TestDropStateTakesTheNameOfAView(t *testing.T) {
@@ -50,4 +53,92 @@ INSERT INTO shops SELECT * FROM totals;`
 			t.Errorf("the option is %s, and the error is: %v", loss.Option(), loss)
 		}
 	}
+}
+
+const flagTables = `SET 'pipeline.name' = 'job';
+CREATE TABLE orders (shop INT, amount INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json', 'properties.bootstrap.servers' = '127.0.0.1:1');
+CREATE TABLE shops (shop INT PRIMARY KEY NOT ENFORCED, n BIGINT) WITH ('connector' = 'upsert-kafka', 'topic' = 'shops',
+  'key.format' = 'json', 'value.format' = 'json', 'properties.bootstrap.servers' = '127.0.0.1:1');
+CREATE TABLE others WITH ('topic' = 'others') LIKE shops;
+`
+
+func graphOfScript(t *testing.T, script string) *topology.Graph {
+	c, err := config.Parse("job.sql", []byte(script), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c.Graph
+}
+
+// fullState is a checkpoint in which each step has entries.
+type fullState struct{ Checkpoint }
+
+func (fullState) Holds(string) bool { return true }
+
+// wantDrops checks which values of --drop-state let a script start from a stored plan.
+func wantDrops(t *testing.T, plan, script string, allowed map[string]bool) {
+	t.Helper()
+	from := fullState{Checkpoint{&checkpoint.Manifest{Plan: plan}}}
+	s := &settings.Settings{Graph: graphOfScript(t, script), Logger: slog.New(slog.DiscardHandler)}
+	for names, want := range allowed {
+		s.Restore.DropState = strings.Split(names, ",")
+		list, err := Transitions(s, from)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := CheckLoss(s, from, list); (err == nil) != want {
+			t.Errorf("--drop-state=%s: got %v", names, err)
+		}
+	}
+}
+
+// The golden plan has the members views and kafka_times.
+func TestARemovedStepBelongsToItsStoredView(t *testing.T) {
+	const golden = "testdata/views-1.json"
+	kept := strings.Replace(flagTables, ", WATERMARK FOR ts AS ts", ", pt AS PROCTIME()", 1) +
+		"CREATE VIEW a AS SELECT shop, amount FROM orders QUALIFY " +
+		"ROW_NUMBER() OVER (PARTITION BY shop ORDER BY pt DESC) = 1; INSERT INTO shops SELECT * FROM a;"
+	removed := "CREATE VIEW `a-b` AS SELECT amount, COUNT(*) FROM orders GROUP BY amount;" +
+		"INSERT INTO others SELECT * FROM `a-b`;"
+	current := graphOfScript(t, "SET 'weir.order' = 'time';"+kept+removed).Blueprint().Text()
+
+	stored, err := os.ReadFile(golden)
+	if err != nil && os.Getenv("WEIR_WRITE_STATE") != "" {
+		stored = []byte(current + "\n")
+		err = os.WriteFile(golden, stored, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, plan := range []string{current, string(stored)} {
+		wantDrops(t, plan, kept, map[string]bool{"a": false, "a-b": true})
+	}
+	wantDrops(t, withoutMember(t, stored, "views"), kept, map[string]bool{"a": false, "a-b": false})
+	wantDrops(t, withoutMember(t, stored, "kafka_times"), kept, map[string]bool{"a-b": false})
+}
+
+func withoutMember(t *testing.T, plan []byte, name string) string {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(plan, &members); err != nil || members[name] == nil {
+		t.Fatalf("the plan lacks %s: %v", name, err)
+	}
+	delete(members, name)
+	text, _ := json.Marshal(members) // it was read from JSON
+	return string(text)
+}
+
+func TestDropStateOfARankingCoversWhatOnlyItFills(t *testing.T) {
+	const script = flagTables + `CREATE VIEW best AS SELECT shop, amount FROM orders
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY shop ORDER BY amount DESC) = 1;
+INSERT INTO shops SELECT amount, COUNT(*) FROM best GROUP BY amount;
+INSERT INTO others SELECT shop, SUM(amount) FROM orders GROUP BY shop;`
+	plan, edited := graphOfScript(t, script).Blueprint().Text(), strings.Replace(script, " DESC", "", 1)
+	wantDrops(t, plan, edited, map[string]bool{"best-top": true, "best": true, "shops": false, "best-last": false})
+	wantDrops(t, plan, strings.Replace(edited, "SUM", "MAX", 1), map[string]bool{"best": false, "best,others": true})
+
+	last := "SET 'table.exec.state.ttl' = '1 h';" + strings.Replace(script, "amount DESC", "ts DESC", 1)
+	edited = strings.Replace(last, "PARTITION BY shop", "PARTITION BY amount", 1)
+	plan = graphOfScript(t, last).Blueprint().Text()
+	wantDrops(t, plan, edited, map[string]bool{"best-last,shops": true, "shops": false})
 }

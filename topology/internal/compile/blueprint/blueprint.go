@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -63,6 +64,8 @@ type Blueprint struct {
 	clocks map[string]clock
 	// kafkaTimes is the result of kafkaTimesOf.
 	kafkaTimes []string
+	// views has the place of each operator in its script.
+	views map[string]scriptnames.Place
 	// repeatable is the result of repeatableOf.
 	repeatable repeatable
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
@@ -189,6 +192,7 @@ func Of(g *dag.Graph) *Blueprint {
 	}
 	b.clocks = clocksOf(b, g)
 	b.kafkaTimes = kafkaTimesOf(g)
+	b.views = g.Names.Places()
 	b.repeatable = repeatableOf(g)
 	b.Backlogs = backlogsOf(b, g)
 	return b
@@ -196,6 +200,9 @@ func Of(g *dag.Graph) *Blueprint {
 
 // GraphOf returns the graph that b describes, and nil for a parsed blueprint.
 func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
+
+// ViewsOf returns the place of each operator of b in its script.
+func ViewsOf(b *Blueprint) map[string]scriptnames.Place { return b.views }
 
 // VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
 func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
@@ -288,6 +295,8 @@ type document struct {
 	RepeatableParts   repeatable             `json:"repeatable,omitzero"`
 	DecodedKeys       map[string]string      `json:"decoded_keys,omitempty"`
 	Steps             map[string]*steps.Step `json:"steps,omitempty"`
+
+	Views map[string]scriptnames.Place `json:"views,omitempty"`
 }
 
 // decode reads a stored plan of any version up to the current one.
@@ -305,6 +314,7 @@ func decode(text []byte) (*Blueprint, error) {
 	}
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
 	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
+	s.views = s.Views
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -315,6 +325,7 @@ func decode(text []byte) (*Blueprint, error) {
 func (b *Blueprint) Text() string {
 	stored := document{
 		planversion.Current, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
+		b.views,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)

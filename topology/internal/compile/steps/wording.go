@@ -118,6 +118,8 @@ func untyped(e *expr.Expr) *expr.Expr {
 	switch {
 	case e.Op == expr.Field:
 		return &expr.Expr{Op: e.Op, Text: strings.TrimSuffix(e.Name, "$")}
+	case e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1:
+		return &expr.Expr{Op: expr.Field, Text: "key column " + e.Args[0].Name}
 	case e.Op == expr.Cast && e.Type.IsInteger() && e.Args[0].Type.IsInteger() && e.Type.Kind > e.Args[0].Type.Kind:
 		return untyped(e.Args[0])
 	}
