@@ -71,7 +71,7 @@ func TestCompareStages(t *testing.T) {
 		},
 		"time removed": {edits{timed}, nil, []string{
 			"per_page: kept, its state is restored",
-			"*per_page.order: dropped, per_page no longer has this step, whose task was to buffer records",
+			"per_page.order: dropped, per_page takes over any records that wait in it",
 		}},
 		"disorder changed": {
 			edits{timed}, edits{func(s *Spec) { s.Sources[0].Time = section("time", "disorder", "1m") }},

@@ -70,7 +70,7 @@ func eventTimeIsVisible(t *testing.T, r *rig) {
 	shows(t, at(55)+" "+at(60), "savepoint", "inspect", file, "s")
 	shows(t, `"value":"30"}`, "state", "get", file, "count.order", "k", "--savepoint", "s")
 	shows(t, `"operator":"count.order","key":"k"`, "state", "dump", file, "--operator", "count")
-	shows(t, "--drop-state=count.order", "plan", r.file(), "--against", "savepoint:s")
+	shows(t, "count takes over any records", "plan", r.file(), "--against", "savepoint:s")
 	_, _, advice := weir(t, "plan", r.file("-in}", "-in, table: true}"), "--against", "savepoint:s")
 	if !strings.Contains(advice, "replace in by a copy with a new name") || strings.Contains(advice, "--drop-state") {
 		t.Errorf("the advice for a table that would lack its rows: %s", advice)

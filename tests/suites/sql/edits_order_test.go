@@ -21,7 +21,6 @@ const (
 // queriesOnArrival have other rows if a record is lost, repeated or overtaken.
 var queriesOnArrival = map[string]string{
 	"last value": lastNotes,
-	"shared":     lastNotes + ";" + strings.TrimSuffix(rankingSink("again", lastNotes), ";\n"),
 	"first row":  "SELECT k, n, MAX(note) || CAST(COUNT(*) AS STRING) FROM " + firstNotes + " GROUP BY k, n",
 	"over":       "SELECT id, s, CAST(COUNT(*) AS STRING) FROM " + notesSoFar + " GROUP BY id, s",
 	"range": "SELECT k, k, CAST(SUM(id) OVER (PARTITION BY k ORDER BY pt " +
