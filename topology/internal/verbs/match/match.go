@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// defaultLimit is for the runs of one key, and maxKeyBytes limits their cells.
-	defaultLimit, maxKeyBytes = 1000, 4 << 20
+	// maxKeyBytes limits the cells in the runs of one key.
+	maxKeyBytes = 4 << 20
 	// maxSortKey limits the values of then_by for one record, in bytes.
 	maxSortKey = 4 << 10
 	// forever is longer than the distance of any two times.
@@ -58,7 +58,7 @@ func Verb() verb.Verb {
 			Name: "timeout", Doc: "The name of a branch that gets the fields of select for each partial match " +
 				"that runs out of time.",
 		},
-		{Name: "limit", Doc: "The most partial matches of one key, from 1 to 100000; the default is 1000. " +
+		{Name: "limit", Doc: "The most partial matches of one key, from 1 to 100000, which is the default. " +
 			"Beyond it, the newest are discarded and counted."},
 		{Name: "values", Form: verb.Map, Doc: "Names for calls such as `last(failed.ip)`. " +
 			"The form `sql(\"...\")` reads the match only through these names."},
@@ -126,7 +126,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 }
 
 func (p *plan) compileOptions(c *verb.Compiler, section verb.Arg) {
-	p.within, p.limit = forever, defaultLimit
+	p.within, p.limit = forever, rowpattern.MaxPartial
 	p.relaxed, p.timeouts = section.Get("contiguity").Text == "relaxed", section.Get("timeout").Given()
 	if within := section.Get("within"); within.Text != "forever" {
 		p.within = c.Duration(within, time.Millisecond).Milliseconds()
