@@ -22,6 +22,8 @@ type enclosing struct {
 	replaced map[*syntax.Select]*syntax.Expr
 	// earlier counts the errors before the query.
 	earlier int
+	// filtered is true once WHERE has been joined.
+	filtered bool
 	// ReadIf is the entry of branches for the subquery that is being joined.
 	readIf   []*syntax.Expr
 	branches branchConditions
@@ -56,6 +58,7 @@ func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Re
 		return nil
 	}
 	s.Items, s.Where = o.named(s.Items), o.filter(s.Where)
+	o.filtered = true
 	s = syntax.Rewriter(o.replace).Select(s)
 	if o.failed() {
 		return nil
@@ -156,10 +159,23 @@ func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 		o.readIf = o.branches[e.Query]
 		if s := openSubquery(o, e); s != nil {
 			o.replaced[e.Query] = s.value()
+			o.warnOfRewrites(s)
 		}
 		o.readIf = around
 	}
 	return o.replaced[e.Query]
+}
+
+// warnOfRewrites warns of an aggregate that has just been joined, if it is a part of each result.
+func (o *enclosing) warnOfRewrites(s *subquery) {
+	if o.failed() || o.c.RunsOnce || !o.filtered || s.present == nil {
+		return
+	}
+
+	if j := o.in.Join; j != nil && j.Broadcast && j.On == nil && j.Left.Grows() {
+		o.c.Warnf(s.expr.Pos, "each change of this value rewrites all earlier results, so ten times the rows "+
+			"can cost a hundred times the work; use OVER for the value so far, or write it to a table of its own")
+	}
 }
 
 // join joins the input with the rows of a subquery.

@@ -1,0 +1,46 @@
+package joins
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// warnOfAllPairs warns of a regular join in which each row meets a fixed share of a growing side.
+func warnOfAllPairs(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
+	if b.RunsOnce || j.Equal != nil || !j.Left.Grows() || !j.Right.Grows() || j.Filters() && on == nil {
+		return
+	}
+
+	if j.Type == syntax.Inner {
+		on = slices.Concat(on, where())
+	}
+	if !narrows(b, j, on) {
+		b.Warnf(at, "the join compares each row with all stored rows of %s, so ten times the rows cost "+
+			"a hundred times the work; add an equality, or a lower and an upper bound", j.Right.Alias)
+	}
+}
+
+// narrows reports whether conditions can leave a row with few others to meet.
+func narrows(b *clause.Builder, j *relation.Join, conditions []*expr.Expr) bool {
+	var lower, upper bool
+	for _, c := range comparisons(j, conditions) {
+		if !c.Left.Constant() && !c.Right.Constant() {
+			lower = lower || c.Op != "<" && c.Op != "<="
+			upper = upper || c.Op != ">" && c.Op != ">="
+		}
+	}
+
+	firstMatchDecides := j.Filters() && !j.Left.Input.Updating && !j.Right.Input.Updating
+	if lower && upper || firstMatchDecides && (lower || upper) {
+		return true
+	}
+
+	isWide := func(operand *expr.Expr) bool { return !narrows(b, j, b.Conjuncts(operand)) }
+	return slices.ContainsFunc(conditions, func(e *expr.Expr) bool {
+		return e.Calls("OR") && !slices.ContainsFunc(e.Args, isWide)
+	})
+}
