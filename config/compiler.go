@@ -10,6 +10,7 @@ type Compiler struct {
 	AllowNoSinks  bool `key:"allow_no_sinks" default:"false" doc:"Accept a pipeline without sinks, for example to measure its operators."`
 
 	ShareOperators bool `key:"share_operators" default:"false" doc:"Run two equal operators with state once, if both start empty and their results meet again. With false, each gets its own copy of shared state."`
+	WholeLists     bool `key:"whole_lists" default:"false" doc:"Let collect and its variants with the highest limit, 1000, keep any number of values up to 2 MiB."`
 }
 
 // resolveCompiler gives the unset keys of c.Compiler the defaults of optimizer.sql_rules, and passes
@@ -26,6 +27,7 @@ func (c *Config) resolveCompiler() {
 	resolve("trace_elements", &c.Compiler.TraceElements, defaults.TraceElements)
 	resolve("allow_no_sinks", &c.Compiler.AllowNoSinks, defaults.AllowNoSinks)
 	resolve("share_operators", &c.Compiler.ShareOperators, defaults.ShareOperators)
+	resolve("whole_lists", &c.Compiler.WholeLists, defaults.WholeLists)
 
 	if settings := topology.CompilerSettings(c.Compiler); settings != defaults {
 		c.Spec.Compiler = &settings

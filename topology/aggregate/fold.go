@@ -58,7 +58,7 @@ func newFold(
 		return nil, err
 	}
 
-	f.accumulators.ReportTo(ctx.Notices)
+	f.accumulators.RunIn(ctx)
 	formulas.Follow(ctx.Frame)
 	f.arguments = accumulate.NewArguments(columns, ctx.Frame, ctx.Notices)
 	f.rows = newRowMaker(ctx.Output, f.accumulators, len(columns), formulas)

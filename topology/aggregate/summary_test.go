@@ -52,9 +52,9 @@ func TestSummariesAtCheckpointsAndInState(t *testing.T) {
 
 func TestCollectRejectsALargeValue(t *testing.T) {
 	b := newBench(t, false, "collect(v, 1000)")
-	b.feed("k", `{"v":"`+strings.Repeat("x", 1047)+`"}`)
+	b.feed("k", `{"v":"`+strings.Repeat("x", 1<<20-1)+`"}`)
 	if got := b.feed("k", `{"v":1}`); got != "[1]" || len(b.rejected) != 1 ||
-		!strings.Contains(b.rejected[0].Error(), "allows 1048 bytes") {
+		!strings.Contains(b.rejected[0].Error(), "allows 1048576 bytes") {
 		t.Errorf("got %s and the errors %v", got, b.rejected)
 	}
 }

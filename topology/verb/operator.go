@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -116,6 +117,10 @@ type Context struct {
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be
 	// nil, and is nil for all but the built-in verbs.
 	Prune func(b *record.Batch, value []byte) []byte
+	// Pairing tells the built-in join how to find its pairs. It may be nil.
+	Pairing *pairing.Plan
+	// WholeLists is compiler.whole_lists.
+	WholeLists bool
 	// Lookup returns the row of a key, or nil. It is set if the second input has [Side.File].
 	Lookup func(key []byte) []byte
 	// LookupKeys returns the keys that Lookup has, sorted.

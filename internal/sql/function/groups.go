@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// MaxListed limits the values of LISTAGG and ARRAY_AGG, as the verb aggregate does. MaxCopies limits
-// the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
+// MaxListed is the highest limit of a list in the verb aggregate, which compiler.whole_lists lifts.
+// MaxCopies limits the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
 const (
 	MaxListed = 1000
 	MaxCopies = 10_000
@@ -30,7 +30,7 @@ func groupAggregates() []Function {
 			"Over a stream, it is [exact up to 4,096 different values](sql.md#percentiles)",
 	}, {
 		Name: "ARRAY_AGG", Params: "value", result: array, Aggregate: "collect",
-		Doc: "A [list](../build/tables.md#lists) of up to 1,000 values. It keeps nulls, except with `IGNORE NULLS`",
+		Doc: "A [list](../build/tables.md#lists) of up to 2 MiB. It keeps nulls, except with `IGNORE NULLS`",
 	}, {
 		Name: "LISTAGG", Params: "string, ['literal']", result: gives(types.String), Aggregate: "collect",
 		Doc: "Such a list as one string, with a comma or another separator",

@@ -16,7 +16,7 @@ import (
 const (
 	sqlRules    = "optimizer:\n  sql_rules: 1\n"
 	sqlSettings = "compiler: {follow_renames: true, keep_kafka_keys: true, trace_elements: true, " +
-		"allow_no_sinks: true, share_operators: true}\n"
+		"allow_no_sinks: true, share_operators: true, whole_lists: true}\n"
 )
 
 // spellings pairs what the lowering writes with another spelling.

@@ -24,6 +24,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -165,6 +166,8 @@ type OperatorNode struct {
 	Merge *StageNode
 	// Sequence is the stage between the verb and Rows, for NeededSequence.
 	Sequence *StageNode
+	// Pairing is verb.Context.Pairing for a join without a shortcut.
+	Pairing *pairing.Plan
 	// NetColumns is verb.Context.NetColumns.
 	NetColumns []string
 	// MarksMoves is true for a top before a sink with AwaitsMoves.

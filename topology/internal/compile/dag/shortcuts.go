@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -22,6 +23,8 @@ type Shortcut struct {
 	Test  skip.Test
 	Side  int
 	Scope *expression.Scope
+	// Pairing replaces that of the operator, even if Off is true. It comes with Skips, and without Test.
+	Pairing *pairing.Plan
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
@@ -85,6 +88,20 @@ func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 		}
 		return operator, nil
 	}
+}
+
+// Pairing returns build, which is that of a step of the join o, with its verb.Context.Pairing.
+func (list Shortcuts) Pairing(o *OperatorNode, build Builder) Builder {
+	plan := o.Pairing
+	for _, s := range list {
+		switch {
+		case s.Operator == o.Name && s.Pairing != nil:
+			plan = s.Pairing
+		case s.SameAs == o.Name && plan == o.Pairing: // the other query may have other filters
+			plan = nil
+		}
+	}
+	return Configure(build, func(setup *StepSetup) { setup.Pairing = plan })
 }
 
 // Pruning returns the shortcut with Fields for a step, or nil.

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -73,6 +74,9 @@ type StepSetup struct {
 	Objects []bool
 	// Marks are those of the rules.
 	Marks Marks
+	// Pairing and WholeLists are those of verb.Context.
+	Pairing    *pairing.Plan
+	WholeLists bool
 	// General makes the step take the general path for all records.
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.

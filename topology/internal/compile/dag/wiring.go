@@ -54,6 +54,7 @@ func (g *Graph) Rewire() {
 	}
 	for _, o := range operators {
 		o.Stream, o.KeyValidation, o.VerbValidation = Stream{}, ValidateNone, ValidateNone
+		o.Pairing = nil
 		g.AddOperator(o)
 	}
 	g.Complete()

@@ -12,6 +12,7 @@ import (
 func (p *planner) twoInputs(o *dag.OperatorNode) {
 	var inputs []*stream
 	st := p.verbStep(o, dag.ValidateNone)
+	st.New = p.plan.Shortcuts().Pairing(o, st.New)
 	for side := range o.Sides {
 		for _, from := range o.Sides[side].From {
 			if p.graph.File(from) != nil {
@@ -49,6 +50,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	}
 	name, key, v := o.Name+"."+dag.SideNames[side], dag.RecordKey, dag.ValidateNone
 	build := p.plan.Shortcuts().Skipping(o.Name, side, o.BuildSide(side, from))
+	build = p.plan.Shortcuts().Pairing(o, build)
 	build = p.marked(name, p.pruned(o.Name, side, &node.Shape, build))
 	if len(node.From) > 1 {
 		name += "." + from

@@ -18,6 +18,7 @@ func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) d
 	}
 	return dag.Configure(build, func(s *dag.StepSetup) {
 		s.KeyRules, s.Validation, s.Objects = rules, v, objects
+		s.WholeLists = p.graph.Settings.WholeLists
 	})
 }
 

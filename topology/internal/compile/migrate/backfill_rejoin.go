@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -71,7 +72,7 @@ func (p *backfillPlanner) lacksPruned(was, is *blueprint.OperatorBlueprint, side
 	if other := 1 - side; other < len(stored.Kept) {
 		stored.Kept[other] = nil
 	}
-	return prunedNeed(stored, successor) != "" || neededSkips(p.now, was, is) != ""
+	return prunedNeed(stored, successor) != "" || slices.ContainsFunc(neededSkips(p.now, was, is), (*skip.Rows).OfInput)
 }
 
 // rejoin computes the results of o from its stored stream and the scan of its table.

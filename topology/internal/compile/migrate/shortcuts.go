@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
 // A blueprint describes each operator as if it had no shortcut, so all other rules judge it that way.
@@ -21,22 +22,27 @@ func offered(b *blueprint.Blueprint) dag.Shortcuts {
 
 // skippedRows objects to the state of a join that has skipped rows which it may now need.
 func skippedRows(p operatorPair, _ *Transition) string {
-	if rows := neededSkips(p.now, p.was, p.is); rows != "" {
-		return fmt.Sprintf("with optimizer.prune_state, it has not stored %s, and may now need them; "+
-			"undo that change to keep the state", rows)
+	needed := neededSkips(p.now, p.was, p.is)
+	if needed == nil {
+		return ""
 	}
-	return ""
+
+	reason := fmt.Sprintf("it has not stored %s, and may now need them; undo that change to keep the state", needed[0])
+	if needed[0].OfInput() {
+		return "with optimizer.prune_state, " + reason
+	}
+	return reason
 }
 
-// neededSkips describes rows that was has skipped and that is may need. It returns "" for none.
-func neededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
+// neededSkips returns the rows that was has skipped and that is may need.
+func neededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
 	for _, rows := range was.Skips {
 		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }
 		if !slices.ContainsFunc(offered(now), same) && !slices.ContainsFunc(is.Skips, rows.Equal) {
-			return rows.String()
+			needed = append(needed, &rows)
 		}
 	}
-	return ""
+	return needed
 }
 
 // continueShortcuts notes the stored shortcuts that go on. An operator that can no longer share the
@@ -45,7 +51,7 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 	var kept dag.Shortcuts
 	for _, s := range offered(now) {
 		t := continuedStep(list, s.Operator)
-		if t == nil {
+		if t == nil || pairsAnew(list, s) {
 			continue
 		}
 
@@ -72,6 +78,12 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 			t.storedAs = was.SameAs
 		}
 	}
+}
+
+// pairsAnew reports whether s concerns only the pairs of a join, and a backfill forms those again.
+func pairsAnew(list []Transition, s *dag.Shortcut) bool {
+	t := continuedStep(list, s.Operator)
+	return s.Pairing != nil && t != nil && t.stream != nil
 }
 
 // continuedStep returns the transition of a step that takes over stored state, or nil.
@@ -131,7 +143,7 @@ func chooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
 
 	var taken dag.Shortcuts
 	for _, s := range p.KeyRules().Graph.Shortcuts {
-		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs]
+		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs] || pairsAnew(list, s)
 		starts := mayStart && !s.Off && empty && taken.Allow(s)
 		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)

@@ -2,7 +2,6 @@ package shortcut
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
@@ -12,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
-// storingJoin is a regular join or an interval join.
+// storingJoin is a join that stores several rows for a key.
 type storingJoin struct {
 	*dag.OperatorNode
 	state *join.State
@@ -31,6 +30,17 @@ func (g *graph) asJoin(o *dag.OperatorNode) *storingJoin {
 		return nil
 	}
 	return &storingJoin{o, state, o.Copies()}
+}
+
+// on returns join.on, or nil.
+func (j *storingJoin) on() *expression.Program {
+	path := arguments(j.OperatorNode).Get(j.Verb).Get("on").Path
+	for _, e := range j.Expressions {
+		if e.Arg.Path == path {
+			return e.Program
+		}
+	}
+	return nil
 }
 
 // takesRows reports whether a side is a stream of rows. A table is left alone, because a backfill can
@@ -85,11 +95,8 @@ func (l *conditionList) addParts(p *expression.Program, inOn bool, rename func(s
 // have names such as left.id. The search ends at the SELECT of a view, which a later query may read too.
 func (g *graph) conditions(j *storingJoin) []condition {
 	var list conditionList
-	on := arguments(j.OperatorNode).Get(j.Verb).Get("on")
-	for _, e := range j.Expressions {
-		if e.Arg.Path == on.Path {
-			list.addParts(e.Program, true, func(field string) string { return field })
-		}
+	if on := j.on(); on != nil {
+		list.addParts(on, true, func(field string) string { return field })
 	}
 
 	next := g.onlyReader(j.OperatorNode)
@@ -160,8 +167,8 @@ func (j *storingJoin) skipping(side int, list ...*expr.Expr) (s dag.Shortcut, al
 	s = dag.Shortcut{Operator: j.Name, Side: side, Scope: expression.NewScope(j.Sides[side].Shape)}
 	s.Skips = &skip.Rows{Version: skip.Version, Side: dag.SideNames[side]}
 	for _, e := range list {
-		p, err := s.Scope.Compile("sql(" + strconv.Quote(e.Text) + ")")
-		if err != nil {
+		p := compileIn(s.Scope, e)
+		if p == nil {
 			return s, nil, false
 		}
 		all = append(all, p)

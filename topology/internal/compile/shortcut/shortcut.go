@@ -7,6 +7,7 @@ package shortcut
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -25,6 +26,8 @@ var rules = []rule{
 	{name: "share_equal", find: shareEqual},
 	{name: "filter_before_join", find: filterBeforeJoin},
 	{name: "best_before_join", find: bestBeforeJoin},
+	{name: "key_lookup", find: keyLookup},
+	{name: "compare_in_join", find: compareInJoin},
 	{name: "prune_table", ofSource: pruneTable},
 	{name: "prune_before_join", find: pruneBeforeJoin},
 }
@@ -47,6 +50,10 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 		if o := &g.Operators[i]; o.Lends() && !options.NoRules {
 			o.NetColumns = indexed.netColumns(o)
 		}
+	}
+
+	if !options.NoRules {
+		indexJoins(indexed)
 	}
 
 	for _, r := range rules {
@@ -92,6 +99,8 @@ func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.Skips != nil && s.Skips.Copies != nil:
+		return "has the key " + strings.Join(s.Skips.Copies, " and ") + " and no broadcast, if it starts empty"
 	case s.Fields != nil:
 		return "stores " + describeFields(s.Fields) + ", if it starts empty"
 	}

@@ -12,6 +12,8 @@ type Settings struct {
 	AllowNoSinks bool `json:"allow_no_sinks,omitempty"`
 	// ShareOperators lets equal operators of one query run once.
 	ShareOperators bool `json:"share_operators,omitempty"`
+	// WholeLists bounds a list with the highest limit only by its bytes.
+	WholeLists bool `json:"whole_lists,omitempty"`
 }
 
 // SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil. Released
@@ -25,5 +27,6 @@ func SettingsOr(given *Settings, sqlRules int) Settings {
 	}
 	return Settings{
 		FollowRenames: true, KeepKafkaKeys: true, TraceElements: true, AllowNoSinks: true, ShareOperators: true,
+		WholeLists: true,
 	}
 }

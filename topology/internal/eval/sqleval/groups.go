@@ -15,6 +15,9 @@ var groups = map[string]builder{
 	"SORTED_VALUES": typed(sortedValues), "JOINED_VALUES": plain(joinedValues), "ROW_COPIES": plain(rowCopies),
 }
 
+// longList is a size in bytes below which only the number of its values can have cut a list.
+const longList = 1 << 20
+
 func sortedValues(e *expr.Expr) body {
 	members, directions := e.Args[0].Type.Element().Members(), e.Args[2].Name
 	first := len(members) - len(directions)
@@ -23,9 +26,10 @@ func sortedValues(e *expr.Expr) body {
 		if err != nil || items == nil {
 			return null, err
 		}
-		if count := v[1].Int(); count > function.MaxListed && len(items) == function.MaxListed {
-			return null, fmt.Errorf("a group has %d values for a list such as LISTAGG, and the limit is %d; "+
-				"group by more columns, or keep the first rows with ROW_NUMBER", count, function.MaxListed)
+		mayBeCut := len(items) >= function.MaxListed || len(v[0].Text()) > longList
+		if count := v[1].Int(); mayBeCut && count > int64(len(items)) {
+			return null, fmt.Errorf("a group has %d values for a list such as LISTAGG, and only %d fit; "+
+				"group by more columns, or keep the first rows with ROW_NUMBER", count, len(items))
 		}
 
 		slices.SortStableFunc(items, func(a, b []row.Value) int { return compareTerms(a[first:], b[first:], directions) })

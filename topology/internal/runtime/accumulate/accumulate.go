@@ -16,9 +16,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // ErrOverflow is the error of a sum that is too large for an int or a float.
@@ -158,18 +158,11 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 	return &percentile{percent: parameter}, countSize, err
 }
 
-// ReportTo makes collect count the values that its limit cuts, and percentile_cont its rounding.
-func (a *Accumulators) ReportTo(notices *notice.Counters) {
+// RunIn gives the functions the notices and the limits of an operator.
+func (a *Accumulators) RunIn(ctx *verb.Context) {
 	for _, f := range a.fields {
-		switch c := f.function.(type) {
-		case *collection:
-			c.notices = notices
-		case *firstOccurrences:
-			c.notices = notices
-		case *continuous:
-			c.notices = notices
-		case *sortedCollection:
-			c.notices = notices
+		if limited, ok := f.function.(interface{ runIn(*verb.Context) }); ok {
+			limited.runIn(ctx)
 		}
 	}
 }

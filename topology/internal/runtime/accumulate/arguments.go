@@ -3,7 +3,6 @@ package accumulate
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/report/notice"
@@ -108,11 +107,10 @@ func (a *Arguments) checkText(column int, v row.Value) (err error) {
 	case v.Kind() == row.IsString && (c.Function == Min || c.Function == Max):
 		a.watches[column].Observe(v.Text(), c.Argument.Source(), a.notices)
 	case c.Function.Collects():
-		n, _ := strconv.Atoi(c.Parameter) // Compile has checked it
 		a.buf, err = v.AppendJSON(a.buf[:0])
-		if limit := collectedBytes / max(n, 1); len(a.buf) > limit {
-			return fmt.Errorf("the value has %d bytes as JSON, and a list of %d values allows %d bytes for each; "+
-				"collect fewer or smaller values", len(a.buf), n, limit)
+		if len(a.buf) > valueBytes {
+			return fmt.Errorf("the value has %d bytes as JSON, and a list allows %d bytes for each; "+
+				"shorten the value", len(a.buf), valueBytes)
 		}
 		if err == nil && c.Function.Sorts() {
 			a.buf, _, err = AppendSortKey(a.buf[:0], v)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // continuous implements percentile_cont. The slot has the number of values, and then the number of low
@@ -20,6 +21,8 @@ type continuous struct {
 	notices  *notice.Counters
 	buf      []byte
 }
+
+func (f *continuous) runIn(ctx *verb.Context) { f.notices = ctx.Notices }
 
 // Without fractionBits, only the signs and exponents remain, and those are fewer than maxTallies.
 const floatSize, tallySize, maxTallies, fractionBits = 8, 16, 4096, 52
@@ -131,6 +134,12 @@ type Interpolation struct {
 func NewInterpolation(fraction float64, n int64) Interpolation {
 	return Interpolation{position: fraction * float64(n-1)}
 }
+
+// Unneeded returns the number of least values that the result does not depend on.
+func (s *Interpolation) Unneeded() int64 { return int64(s.position) }
+
+// Skip replaces the calls of Next for the n least values. n is at most Unneeded.
+func (s *Interpolation) Skip(n int64) { s.seen = n }
 
 // Next takes a value that occurs count times, and reports whether the search needs another.
 func (s *Interpolation) Next(x float64, count int64) (more bool) {

@@ -34,6 +34,7 @@ func (f *firstOccurrences) merge(c *cell, other cell) error {
 		f.listed[string(it.text)], rest = false, rest[it.size:]
 	}
 	var n int64
+	var size listSize
 	f.buf = f.buf[:0]
 	for kept, added := c.tail, other.tail; len(kept)+len(added) > 0; {
 		it, keptErr := firstItem(kept)
@@ -47,16 +48,17 @@ func (f *firstOccurrences) merge(c *cell, other cell) error {
 		}
 		if f.isFirst(it) {
 			n++
-			if n <= f.limit {
+			if f.hasRoom(size) {
+				size.add(it)
 				f.buf = append(f.buf, (*from)[:it.size]...)
 			}
 		}
 		*from = (*from)[it.size:]
 	}
-	if n > f.limit {
-		f.notices.Add(notice.CollectCut, n-f.limit)
+	if n > size.values {
+		f.notices.Add(notice.CollectCut, n-size.values)
 	}
-	putInt(c.slot, min(n, f.limit))
+	putInt(c.slot, size.values)
 	c.tail = f.buf
 	return nil
 }

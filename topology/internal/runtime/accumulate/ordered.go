@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // edge implements first and last. The slot is what row.Value.PutFixed writes. The tail is the position
@@ -63,9 +64,19 @@ func (*edge) result(c cell) (row.Value, error) {
 	return storedValue(c.slot, text)
 }
 
-// A list of n values allows collectedBytes / n bytes of JSON for each. A limit for each value, unlike
-// one for their sum, rejects the same records in any order.
-const defaultCollected, maxCollected, collectedBytes = 100, 1000, 1 << 20
+const defaultCollected, maxCollected = 100, 1000
+
+// ListBytes limits the JSON of a list. The list ends with the value that reaches this size, so it is
+// the same for any order of the merges. A value above valueBytes is a record error.
+const ListBytes, valueBytes = 2 << 20, 1 << 20
+
+// ListLimit returns the most values in a list with the parameter n.
+func ListLimit(n int64, ctx *verb.Context) int64 {
+	if ctx.WholeLists && n == maxCollected {
+		return ListBytes
+	}
+	return n
+}
 
 // collection implements collect. The slot has the number of values. For each value in order, the tail
 // has the position of its record and its JSON, both as btree.AppendField writes them.
@@ -76,6 +87,21 @@ type collection struct {
 	notices         *notice.Counters
 	buf, text, item []byte
 }
+
+func (f *collection) runIn(ctx *verb.Context) {
+	f.notices = ctx.Notices
+	f.limit = ListLimit(f.limit, ctx)
+}
+
+// listSize measures a list while it is built.
+type listSize struct{ values, bytes int64 }
+
+func (s *listSize) add(it item) {
+	s.values++
+	s.bytes += int64(len(it.text) + len(","))
+}
+
+func (f *collection) hasRoom(s listSize) bool { return s.values < f.limit && s.bytes < ListBytes }
 
 // item is the first value of a tail. size is its length there.
 type item struct {
@@ -124,9 +150,9 @@ func (f *collection) merge(c *cell, other cell) error {
 
 // mergeItems merges a tail with count values into c.
 func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
-	kept, n := c.tail, int64(0)
+	kept, size := c.tail, listSize{}
 	f.buf = f.buf[:0]
-	for ; n < f.limit && len(kept)+len(added) > 0; n++ {
+	for f.hasRoom(size) && len(kept)+len(added) > 0 {
 		old, err := firstItem(kept)
 		if err != nil {
 			return err
@@ -140,14 +166,16 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 		}
 		if next.before(old) {
 			f.buf, added = append(f.buf, added[:next.size]...), added[next.size:]
+			size.add(next)
 		} else {
 			f.buf, kept = append(f.buf, kept[:old.size]...), kept[old.size:]
+			size.add(old)
 		}
 	}
-	if cut := readInt(c.slot) + count - f.limit; cut > 0 {
+	if cut := readInt(c.slot) + count - size.values; cut > 0 {
 		f.notices.Add(notice.CollectCut, cut)
 	}
-	putInt(c.slot, n)
+	putInt(c.slot, size.values)
 	c.tail = f.buf
 	return nil
 }

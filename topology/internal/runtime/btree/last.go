@@ -18,3 +18,24 @@ func (t *Tree) LastKey() (key []byte, err error) {
 		id = linkedID(link)
 	}
 }
+
+// Before returns the entry with the greatest key below key. It is valid until the next call of t.
+func (t *Tree) Before(key []byte) (e Entry, found bool, err error) { return t.before(0, root, key) }
+
+func (t *Tree) before(depth int, id uint64, key []byte) (e Entry, found bool, err error) {
+	n, err := t.load(depth, id)
+	if err != nil {
+		return e, false, err
+	}
+	if !n.inner {
+		if at := lowerBound(n.entries, key); at > 0 {
+			return n.entries[at-1], true, nil
+		}
+		return e, false, nil
+	}
+
+	for i := n.child(key); i >= 0 && !found && err == nil; i-- {
+		e, found, err = t.before(depth+1, n.childID(i), key)
+	}
+	return e, found, err
+}

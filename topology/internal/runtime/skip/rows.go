@@ -9,7 +9,8 @@ import (
 // Version is the value of Rows.Version that this binary reads and writes.
 const Version = 1
 
-// Rows identifies the rows that a Test drops. Checkpoints store it as JSON. It has either Unless or Best.
+// Rows identifies the rows that a join does not store. Checkpoints store it as JSON. It has one of the
+// members after Side.
 type Rows struct {
 	Version int `json:"version"`
 	// Side is left or right.
@@ -17,7 +18,16 @@ type Rows struct {
 	// Unless is the condition that the rows fail, in the canonical form that sql("...") stores.
 	Unless string `json:"unless,omitempty"`
 	Best   *Best  `json:"best,omitempty"`
+	// Copies has the equalities by which a broadcast lookup stores each row once, under its key.
+	Copies []string `json:"copies,omitempty"`
+	// Pairs is the condition that the pairs fail which the table of the results lacks.
+	Pairs string `json:"pairs,omitempty"`
+	// Updates is such a condition too. The pairs that meet it may have an earlier version of their right row.
+	Updates string `json:"updates,omitempty"`
 }
+
+// OfInput reports whether the join lacks rows of its input, and not only what it derives from them.
+func (r *Rows) OfInput() bool { return r.Unless != "" || r.Best != nil }
 
 // Best identifies the rows that Beaten drops.
 type Best struct {
@@ -42,7 +52,14 @@ func (r *Rows) Equal(other Rows) bool { return r != nil && r.ID() == other.ID() 
 
 // String describes the rows for a message. Nothing stores or compares the result.
 func (r *Rows) String() string {
-	if r.Best == nil {
+	switch {
+	case r.Copies != nil:
+		return "the copies of its table for a lookup without " + strings.Join(r.Copies, " and ")
+	case r.Pairs != "":
+		return "the pairs that fail " + r.Pairs
+	case r.Updates != "":
+		return "the new right values of the pairs that still meet " + r.Updates
+	case r.Best == nil:
 		return fmt.Sprintf("the %s rows that fail %s", r.Side, r.Unless)
 	}
 

@@ -1,6 +1,8 @@
 package join
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -9,19 +11,26 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // A broadcast has a fixed set of join keys, the replicas. Each right row goes to all of them, and
 // each left row to one. The state is ordinary keyed state, so the number of replicas must not change.
+// With pairing.Plan.Key, a row of either side goes only to its key.
 const replicas = 64
 
 const defaultMaxBroadcast = 10_000
 
 func tooLargeToBroadcast(limit uint64) error {
-	return fmt.Errorf("the right side has more than %d rows, which is the limit of this broadcast; "+
-		"raise join.max_per_key, or join by a key", limit)
+	return step.Stop(fmt.Errorf("the right side has more than %d rows to compare with each record, "+
+		"which is the limit of this broadcast; filter the table, join by an equality of two columns, "+
+		"or raise join.max_per_key in a pipeline file", limit))
 }
+
+var errOtherKey = errors.New("the record was waiting for the table when an edit changed the key of the lookup; " +
+	"let the previous version process it first")
 
 // broadcast compiles what all joins with join.broadcast share.
 func (c *compiler) broadcast() {
@@ -45,12 +54,26 @@ func replicaKeys() (keys [][]byte) {
 	return keys
 }
 
+// lookupKey is keyOf for a key that replaces the broadcast.
+func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, err error) {
+	s.buf, err = s.pairing.AppendKey(s.buf[:0], s.side, half{Key: r.Key, Value: r.Value})
+	if len(s.buf) > 0 {
+		key.text = format.Copy(b, s.buf)
+	}
+	return key, err
+}
+
 // spread sends the last result of the step to its replicas. The left records of one key, or of one
 // partition if they have no key, go to the same replica and so keep their order.
 func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	out, keys := s.out[len(s.out)-1], s.replicas
-	if s.side == verb.Left {
+	switch {
+	case s.pairing != nil && !e.nullKey:
+		keys = [][]byte{out.Key}
+	case s.side == verb.Left:
 		keys = keys[record.Hash(out.Key)%replicas:][:1]
+	case s.pairing != nil: // the row matches nothing
+		keys = nil
 	}
 	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag)|flag(e.final, finalFlag))
 	if e.key != nil {
@@ -67,13 +90,17 @@ func (s *sideStep) spread(b *record.Batch, e *envelope) {
 // their keys.
 type broadcastLookup struct {
 	*output
-	store rowStore
+	store   rowStore
+	indexes *indexes
 	// file has the rows of a file.
 	file []half
+	// change and key are scratch memory.
+	change pairing.Change
+	key    []byte
 }
 
 func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
-	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables)}
+	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables), indexes: newIndexes(out)}
 	if !h.File {
 		return h, nil
 	}
@@ -101,16 +128,38 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		if e.final {
 			e.row = nil
 		}
-		return h.store.save(c, &storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}, old.Value != nil)
+		row := storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}
+		h.indexes.remove(c, &old)
+		h.indexes.add(c, &row)
+		return h.store.save(c, &row, old.Value != nil)
 	case h.Kind == asOf && c.Time > r.Timestamp:
 		return h.late(r)
+	}
+	if err := h.checkKey(c, e.own()); err != nil {
+		return err
 	}
 	return h.lookUp(c, r, e.own())
 }
 
+// checkKey rejects a record that an earlier pipeline has sent to a key which now lacks its matches.
+func (h *broadcastLookup) checkKey(c *keyed.Call, left half) (err error) {
+	if h.pairing.Key[verb.Left] == nil {
+		if c.Key[0] == pairing.KeyMark {
+			return errOtherKey
+		}
+		return nil
+	}
+
+	h.key, err = h.pairing.AppendKey(h.key[:0], verb.Left, left)
+	if len(h.key) > 0 && !bytes.Equal(h.key, c.Key) {
+		return errOtherKey
+	}
+	return err
+}
+
 func (h *broadcastLookup) lookUp(c *keyed.Call, r *record.Record, left half) error {
 	var matches uint64
-	err := h.scan(c, func(right half) (more bool, err error) {
+	err := h.scan(c, left, func(right half) (more bool, err error) {
 		if is, err := h.matchesOrReject(r, [2]half{left, right}); !is {
 			return true, err
 		}
@@ -126,8 +175,8 @@ func (h *broadcastLookup) lookUp(c *keyed.Call, r *record.Record, left half) err
 	return h.emit(c, r, [2]half{verb.Left: left})
 }
 
-// scan passes the rows of the table to f while it returns true.
-func (h *broadcastLookup) scan(c *keyed.Call, f func(half) (more bool, err error)) error {
+// scan passes the rows of the table that may match left to f while it returns true.
+func (h *broadcastLookup) scan(c *keyed.Call, left half, f func(half) (more bool, err error)) error {
 	if h.File {
 		for _, row := range h.file {
 			if more, err := f(row); err != nil || !more {
@@ -137,7 +186,9 @@ func (h *broadcastLookup) scan(c *keyed.Call, f func(half) (more bool, err error
 		return nil
 	}
 	var row storedRow
-	return h.store.tree(c, verb.Right).Scan(nil, func(e btree.Entry) (bool, error) {
+	h.change = pairing.Change{Side: verb.Left, New: left}
+	pass := treeScan{tree: h.store.tree(c, verb.Right), name: verb.Right, change: &h.change}
+	return h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
 		if err := row.read(e, nil); err != nil {
 			return false, err
 		}

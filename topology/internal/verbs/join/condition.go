@@ -24,8 +24,19 @@ func (c *compiler) condition() {
 	}
 }
 
-// matches reports whether a pair has both sides and meets join.on. Null counts as false.
+// matches reports whether a pair has both sides, and meets join.on and pairing.Plan.Filter.
 func (o *output) matches(result *record.Record, pair [2]half) (bool, error) {
+	meets, err := o.meetsOn(result, pair)
+	if !meets || o.pairing.Filter == nil {
+		return meets, err
+	}
+
+	o.noteMatch()
+	return o.pairing.Passes(pair[0], pair[1]), nil
+}
+
+// meetsOn reports whether a pair has both sides and meets join.on. Null counts as false.
+func (o *output) meetsOn(result *record.Record, pair [2]half) (bool, error) {
 	if both := pair[0].Value != nil && pair[1].Value != nil; !both || o.condition == nil {
 		return both, nil
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -107,4 +108,4 @@ func wrappedRow(value []byte) ([]byte, error) {
 func (e *envelope) own() half { return half{Key: e.key, Value: e.row} }
 
 // half is one side of a result. Its Value is nil if the side is absent.
-type half struct{ Key, Value []byte }
+type half = pairing.Row

@@ -144,13 +144,14 @@ func (h *regularJoin) expire(c *keyed.Call) (done bool, err error) {
 		h.forget(c, &h.row, nil)
 	} else if h.makesTable() && !h.filters() {
 		h.cause = c.Blank()
-		if done, err := h.scan(c, h.forgetPair); err != nil {
+		if done, err := h.scan(c, h.changeFrom(half{}), h.forgetPair); err != nil {
 			return false, err
 		} else if !done {
 			h.row.expired = true
 			return false, h.store.save(c, &h.row, true)
 		}
 	}
+	h.indexes.remove(c, &h.row)
 	h.row.Value = nil
 	return true, h.store.save(c, &h.row, true)
 }

@@ -41,8 +41,8 @@ func readWaiting(stored, key []byte, sources []string) (w waiting, err error) {
 	return w, err
 }
 
-// readWaiting sets h to waiting.own, and returns the times of the record.
-func (h *half) readWaiting(stored, key []byte) (times keyed.Times, err error) {
+// readOwn sets h to waiting.own, and returns the times of the record.
+func readOwn(h *half, stored, key []byte) (times keyed.Times, err error) {
 	if len(stored) == 0 {
 		return times, errCorrupt
 	}
@@ -161,7 +161,7 @@ func (h *intervalJoin) match(
 	pair[r.Side] = own
 	result := *r
 	err = h.scan(c, n, other, from, func(e btree.Entry, inTree bool) (bool, error) {
-		times, err := pair[other].readWaiting(e.Value, c.Key)
+		times, err := readOwn(&pair[other], e.Value, c.Key)
 		if err != nil || times.Event > last {
 			return false, err
 		}
@@ -186,10 +186,26 @@ func (h *intervalJoin) match(
 		return !h.decidedByOneMatch(r.Side), h.emitMatch(c, &result, pair)
 	})
 	if err == nil && len(h.marked) > 0 {
-		err = h.tree(c, other).Put(h.marked...)
+		err = h.storeMarked(c, other)
 	}
 	// An earlier call has found a match, even if a changed join.between leaves none for this one.
 	return matched || c.Cursor != nil, next, err
+}
+
+// storeMarked stores h.marked. A record that is decided leaves the tree, so that no scan passes it
+// again. It counts as waiting until its timer fires.
+func (h *intervalJoin) storeMarked(c *keyed.Call, side uint8) error {
+	tree := h.tree(c, side)
+	if !h.decidedByOneMatch(side) {
+		return tree.Put(h.marked...)
+	}
+
+	for _, e := range h.marked {
+		if err := tree.Delete(e.Key); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // decidedByOneMatch reports whether only the first match counts for a record of the side.
@@ -299,8 +315,8 @@ func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 
 // expire emits the result of a waiting record if it has had no match.
 func (h *intervalJoin) expire(c *keyed.Call, side uint8, key []byte) error {
-	stored, _, err := h.tree(c, side).Get(key)
-	if err != nil || len(stored) > 0 && stored[0] == 1 {
+	stored, found, err := h.tree(c, side).Get(key)
+	if err != nil || !found && h.decidedByOneMatch(side) || len(stored) > 0 && stored[0] == 1 {
 		return err
 	}
 	// The headers of the result refer to the stored bytes, which the tree reuses.

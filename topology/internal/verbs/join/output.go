@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -20,6 +21,7 @@ type output struct {
 	project step.Project
 	// condition is nil without join.on.
 	condition *expression.Program
+	pairing   *pairing.Evaluator
 	// result and halves are the records that select sees.
 	result record.Record
 	halves [2]record.Record
@@ -30,6 +32,7 @@ type output struct {
 func newOutput(ctx *verb.Context, j *join) *output {
 	o := &output{join: j, ctx: ctx, project: step.Project{Frame: ctx.Frame, Schema: ctx.Output}}
 	o.condition, o.hasMatched = ctx.Program(j.on), j.Broadcast // a broadcast has no keys that could differ
+	o.pairing = pairing.NewEvaluator(ctx.Pairing)
 	for _, e := range j.columns {
 		o.project.Values = append(o.project.Values, ctx.Program(e))
 	}

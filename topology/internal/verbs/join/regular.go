@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -20,6 +21,7 @@ const scanBytes = 1 << 20
 type regularJoin struct {
 	results
 	store   rowStore
+	indexes *indexes
 	sweeper *sweeper
 	// deadline is nil without final_at.
 	deadline *expiry.Deadline
@@ -28,12 +30,15 @@ type regularJoin struct {
 	id, tag   []byte
 	// old and row are the versions of the call's row, and other is the row that they meet.
 	old, row, other storedRow
+	// change is the result of changeFrom.
+	change pairing.Change
 }
 
 func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
 	h := &regularJoin{
 		results: results{output: out}, store: newRowStore(out.join, own), deadline: out.finalAt.Deadline(out.ctx),
 	}
+	h.indexes = newIndexes(out)
 	h.sweeper = newSweeper(out, &h.store)
 	return h
 }
@@ -105,6 +110,9 @@ func (h *regularJoin) finish(c *keyed.Call, r *record.Record) error {
 	if !h.counts(r.Side) {
 		h.row.matches = 0
 	}
+
+	h.indexes.remove(c, &h.old)
+	h.indexes.add(c, &h.row)
 	if !h.OfTable[r.Side] {
 		return h.store.add(c, &h.row)
 	}
@@ -139,8 +147,10 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 	switch {
 	case h.row.tree.isNull():
 		return true, nil
+	case h.indexes.decides && h.row.tree == verb.Left && h.indexes.of(c, verb.Right) != nil:
+		return true, h.meetFirst(c)
 	case !h.filters() || h.condition != nil:
-		return h.scan(c, h.meet)
+		return h.scan(c, h.changeFrom(h.old.half), h.meet)
 	case h.row.tree == verb.Left: // all rows of the key match, so a count is 0 or 1
 		return true, h.store.tree(c, verb.Right).Scan(nil, func(btree.Entry) (bool, error) {
 			h.row.matches = 1
@@ -152,7 +162,7 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 	if has, err := h.store.hasSibling(c, &h.row); err != nil || has || h.old.Value != nil && h.row.Value != nil {
 		return true, err
 	}
-	return h.scan(c, func(c *keyed.Call) error {
+	return h.scan(c, nil, func(c *keyed.Call) error {
 		if skip, err := h.skipExpired(c); err != nil || skip {
 			return err
 		}
@@ -161,9 +171,40 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 	})
 }
 
-// scan calls visit with each row of the other side in h.other. Its cursor is the count of h.row so
-// far (uvarint) and the next identity.
-func (h *regularJoin) scan(c *keyed.Call, visit func(*keyed.Call) error) (done bool, err error) {
+// changeFrom describes the change from an old version to h.row.
+func (h *regularJoin) changeFrom(old half) *pairing.Change {
+	h.change = pairing.Change{Side: h.row.tree.side(), Old: old, New: h.row.half}
+	return &h.change
+}
+
+// meetFirst is meetAll for a left row whose first match decides. The right side has an index.
+func (h *regularJoin) meetFirst(c *keyed.Call) error {
+	tree := h.store.tree(c, verb.Right)
+	for id := range h.indexes.of(c, verb.Right).Candidates(h.changeFrom(half{})) {
+		e, err := h.indexes.entry(tree, id)
+		if err != nil {
+			return err
+		}
+		if err := h.other.read(e, c.Key); err != nil {
+			return err
+		}
+
+		h.recounted = h.recounted[:0]
+		if err := h.meet(c); err != nil {
+			return err
+		}
+		if err := tree.Put(h.recounted...); err != nil || h.row.matches > 0 {
+			return err
+		}
+	}
+	return nil
+}
+
+// scan calls visit with each row of the other side in h.other, or at least with those that a change
+// concerns. Its cursor is the count of h.row so far (uvarint) and the next identity.
+func (h *regularJoin) scan(
+	c *keyed.Call, change *pairing.Change, visit func(*keyed.Call) error,
+) (done bool, err error) {
 	from, read := c.Cursor, 0
 	if from != nil {
 		var size int
@@ -175,7 +216,8 @@ func (h *regularJoin) scan(c *keyed.Call, visit func(*keyed.Call) error) (done b
 	}
 	done, h.recounted = true, h.recounted[:0]
 	tree := h.store.tree(c, h.row.tree.other())
-	err = tree.Scan(from, func(e btree.Entry) (bool, error) {
+	pass := treeScan{tree: tree, name: h.row.tree.other(), from: from, change: change}
+	err = h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
 		if read >= scanBytes || read > 0 && c.Full() {
 			done = false
 			c.Resume(append(binary.AppendUvarint(nil, h.row.matches), e.Key...))
@@ -223,6 +265,10 @@ func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
 	if !h.counts(side) || other.matches == matches {
 		return nil
 	}
+	if h.indexes.decides {
+		h.indexes.hide(c, other)
+	}
+
 	had := h.standsAlone(side, other.matches)
 	other.matches = matches
 	h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(other.id), Value: other.append(nil)})

@@ -80,7 +80,7 @@ func (s *State) WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error {
 // emitUnmatched emits the results that the rows of a tree have alone.
 func (h *regularJoin) emitUnmatched(c *keyed.Call, name treeName) error {
 	h.row = storedRow{tree: name.other()} // scan visits the tree opposite h.row
-	_, err := h.scan(c, h.emitIfUnmatched)
+	_, err := h.scan(c, nil, h.emitIfUnmatched)
 	return err
 }
 

@@ -13,3 +13,20 @@ func (s *State) EmitsUnmatched(side int) bool { return s.standsAlone(uint8(side)
 
 // LooksUpAgain reports whether each change of a row of a side reads the other table again.
 func (s *State) LooksUpAgain(side int) bool { return s.looksUpRows() && side == verb.Left }
+
+// TakesIndex reports whether the join can use pairing.Plan.Terms. A sweep removes rows without reading
+// them one by one, so a join with a time bound cannot.
+func (s *State) TakesIndex() bool {
+	return (s.Kind == regular || s.Broadcast) && !s.File && s.Until == [2]string{}
+}
+
+// TakesKey reports whether the join can use pairing.Plan.Key.
+func (s *State) TakesKey() bool { return s.Kind == latest && s.Broadcast && !s.File }
+
+// TakesFilter reports whether the join can use pairing.Plan.Filter, together with its terms.
+func (s *State) TakesFilter() bool {
+	return s.Type == leftJoin && (s.Kind == foreignKey || s.Kind == regular && s.OfTable[verb.Right])
+}
+
+// StreamsPairs reports whether the results are only the matches, and no table stores them.
+func (s *State) StreamsPairs() bool { return s.Type == innerJoin && !s.makesTable() }

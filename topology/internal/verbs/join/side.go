@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -25,7 +26,9 @@ type sideStep struct {
 	prefix []byte
 	// replicas has the join keys of a broadcast, and is nil otherwise.
 	replicas [][]byte
-	out      []record.Record
+	// pairing is set if a key replaces the broadcast.
+	pairing *pairing.Evaluator
+	out     []record.Record
 	// row is a change with one of its rows as the value.
 	row record.Record
 	buf []byte
@@ -36,6 +39,9 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	s := &sideStep{ctx: ctx, side: uint8(side), key: ctx.Program(j.sides[side].Key)}
 	if j.Broadcast {
 		s.replicas = replicaKeys()
+	}
+	if p := ctx.Pairing; p != nil && p.Key[side] != nil {
+		s.pairing = pairing.NewEvaluator(p)
 	}
 	apply, reject, class := s.streamRecord, ctx.Reject, byte(1)
 	if j.sides[side].Shape.Table { // tables come before streams
@@ -96,7 +102,7 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		return nil
 	}
 
-	if s.key == nil {
+	if s.key == nil && s.pairing == nil {
 		s.send(b, r, joinKey{text: r.Key}, &envelope{row: after})
 		return nil
 	}
@@ -135,6 +141,9 @@ func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key 
 }
 
 func (s *sideStep) keyOf(b *record.Batch, r *record.Record) (joinKey, error) {
+	if s.pairing != nil {
+		return s.lookupKey(b, r)
+	}
 	if s.key == nil {
 		return joinKey{text: r.Key}, nil
 	}

@@ -36,6 +36,7 @@ type storedRow struct {
 	// since is the time at which join.ttl begins.
 	since int64
 	// matches includes matches that have expired. It is kept only if State.counts is true.
+	// With indexes.decides, it may stop at any number above 0.
 	matches uint64
 	// expired is true for a row that matches nothing more, and that its timer has yet to remove.
 	expired bool

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -50,13 +51,42 @@ type foreignKeyJoin struct {
 	*output
 	right      verb.Table
 	referrers  *btree.Tree
+	indexes    *indexes
 	owner, buf []byte
 	// inTimer is true during Timer. A join that has gained event time may still have such a timer.
 	inTimer bool
 }
 
 func newForeignKeyJoin(out *output, tables map[string]verb.Table) *foreignKeyJoin {
-	return &foreignKeyJoin{output: out, right: tables[rightTable], referrers: btree.New(tables[referrersTable])}
+	h := &foreignKeyJoin{output: out, right: tables[rightTable], referrers: btree.New(tables[referrersTable])}
+	h.indexes = newIndexes(out)
+	h.indexes.read = func(row *storedRow, e btree.Entry, _ []byte) error {
+		*row = *referrer(e.Key, present(e.Value))
+		return nil
+	}
+	return h
+}
+
+func referrer(key, row []byte) *storedRow {
+	return &storedRow{half: half{Key: key, Value: row}, tree: verb.Left, id: key}
+}
+
+// setReferrer stores a left row, or deletes it for nil.
+func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
+	tree := h.referrers.SelectKey(c.Group, c.Key, nil)
+	if h.indexes.of(c, verb.Left) != nil {
+		old, _, err := tree.Get(key)
+		if err != nil {
+			return err
+		}
+		h.indexes.remove(c, referrer(key, old))
+		h.indexes.add(c, referrer(key, row))
+	}
+
+	if row == nil {
+		return tree.Delete(key)
+	}
+	return tree.Put(btree.Entry{Key: key, Value: row})
 }
 
 // Record implements keyed.Handler.
@@ -68,12 +98,22 @@ func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	case isLeft(r):
 		return h.leftChange(c, r, &e)
 	case c.Cursor != nil:
-		return h.fanOut(c, r, c.Cursor)
+		return h.fanOut(c, r, nil, c.Cursor)
+	}
+
+	var change *pairing.Change
+	if h.pairing.Terms != nil {
+		old, err := load(c, h.right)
+		if err != nil {
+			return err
+		}
+		old.Value = bytes.Clone(old.Value)
+		change = &pairing.Change{Side: verb.Right, Old: old, New: half{Key: c.Key, Value: e.row}}
 	}
 	if err := store(c, h.right, e.row); err != nil {
 		return err
 	}
-	return h.fanOut(c, r, nil)
+	return h.fanOut(c, r, change, nil)
 }
 
 // Timer implements keyed.Handler. It continues a fan-out of a join that is not ordered. The tag is
@@ -86,7 +126,7 @@ func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
 	h.inTimer = true
 	defer func() { h.inTimer = false }()
 	return h.fanOut(c, &record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1},
-		tag[timeSize:])
+		nil, tag[timeSize:])
 }
 
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
@@ -94,10 +134,10 @@ func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope
 	if e.nullKey { // its owner is the empty one
 		return h.send(c, r, pair, update)
 	}
-	if tree := h.referrers.SelectKey(c.Group, c.Key, nil); update.Ends || e.nullPart {
-		err = tree.Delete(e.key)
+	if e.nullPart {
+		err = h.setReferrer(c, e.key, nil)
 	} else {
-		err = tree.Put(btree.Entry{Key: e.key, Value: e.row})
+		err = h.setReferrer(c, e.key, e.row)
 	}
 	if err == nil && !e.nullPart {
 		pair[verb.Right], err = load(c, h.right)
@@ -116,20 +156,26 @@ func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
 }
 
 // fanOut joins the current right row with the left rows from the primary key from on. It leaves the
-// rest to a later call once the results of this one are large.
-func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, from []byte) error {
+// rest to a later call once the results of this one are large. That call has no change, and so visits
+// all rows. A call with a change therefore finishes a short list of candidates itself.
+func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, change *pairing.Change, from []byte) error {
 	right, err := load(c, h.right)
 	if err != nil {
 		return err
 	}
 	var next []byte
-	update, sent := stage.Update{Owner: h.ownerOf(c)}, false
-	err = h.referrers.SelectKey(c.Group, c.Key, nil).Scan(from, func(e btree.Entry) (bool, error) {
-		if sent && c.Full() {
+	update, owed := stage.Update{Owner: h.ownerOf(c)}, 1
+	if change != nil {
+		owed = minIndexed
+	}
+
+	pass := treeScan{tree: h.referrers.SelectKey(c.Group, c.Key, nil), name: verb.Left, from: from, change: change}
+	err = h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
+		if owed <= 0 && c.Full() {
 			next = bytes.Clone(e.Key)
 			return false, nil
 		}
-		sent = true
+		owed--
 		return true, h.send(c, r, [2]half{{Key: present(e.Key), Value: present(e.Value)}, right}, update)
 	})
 	switch {

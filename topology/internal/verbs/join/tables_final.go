@@ -184,7 +184,7 @@ func (h *foreignKeyJoin) announceLeft(c *keyed.Call, e *envelope) {
 
 func (h *foreignKeyJoin) endLeft(c *keyed.Call, key []byte) error {
 	h.sendFinal(c, key, stage.Update{Owner: h.ownerOf(c), Final: true, Ends: true})
-	return h.referrers.SelectKey(c.Group, c.Key, nil).Delete(key)
+	return h.setReferrer(c, key, nil)
 }
 
 func (h *foreignKeyJoin) sendFinal(c *keyed.Call, key []byte, update stage.Update) {

@@ -63,7 +63,7 @@ func newEvaluator(p *plan, ctx *verb.Context) (*evaluator, error) {
 			b.program = ctx.Program(r.column.Argument)
 		} else {
 			b.arguments = accumulate.Columns{r.column}.Bind(ctx)
-			codec.aggregate.ReportTo(ctx.Notices)
+			codec.aggregate.RunIn(ctx)
 		}
 		e.references = append(e.references, b)
 	}

@@ -48,7 +48,7 @@ func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	if c.column.Function.FoldsDistinct() {
 		return &distinct{frame: f, slides: c.Size > 0, total: &running{frame: f, accumulators: a}}, nil
 	}
-	a.ReportTo(ctx.Notices)
+	a.RunIn(ctx)
 	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg}
 	if c.Size == 0 || c.column.Function.Deviates() || slices.Contains(retractable, c.column.Function) {
 		return &running{frame: f, accumulators: a, slides: c.Size > 0}, nil

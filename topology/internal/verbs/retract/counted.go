@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -30,6 +31,8 @@ type counted struct {
 	name      []byte
 	tree      *btree.Tree
 	arguments *accumulate.Arguments
+	notices   *notice.Counters
+	bookmarks bookmarks
 	// key and value are scratch memory. value also holds the text of the last result.
 	key, value []byte
 }
@@ -40,13 +43,14 @@ func isCounted(f accumulate.Function) bool {
 	return f == accumulate.Min || f == accumulate.Max || f.Distinct() || f.Ranks() || f.Sorts()
 }
 
-func newCounted(i int, column accumulate.Column, tree *btree.Tree, arguments *accumulate.Arguments) *counted {
+func newCounted(i int, column accumulate.Column, tree *btree.Tree, h *handler) *counted {
 	f := &counted{
-		column: i, function: column.Function, name: binary.AppendUvarint(nil, uint64(i)), tree: tree, arguments: arguments,
+		column: i, function: column.Function, name: binary.AppendUvarint(nil, uint64(i)), tree: tree,
+		arguments: h.arguments, notices: h.ctx.Notices,
 	}
 	f.percent, _ = strconv.ParseFloat(column.Parameter, 64) // Compile has checked the parameter
 	if f.function.Sorts() {
-		f.limit = int64(f.percent)
+		f.limit = accumulate.ListLimit(int64(f.percent), h.ctx)
 	}
 	return f
 }
@@ -104,6 +108,7 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 		return 0, errCorrupt
 	}
 	rows += weight
+	f.bookmarks.count(c.Key, f.key, weight)
 	if rows == 0 || !found || !f.isDistinct() {
 		added = weight
 	}
@@ -145,20 +150,6 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 		return rank >= 0, err
 	})
 	return result, err
-}
-
-func (f *counted) interpolate(c *keyed.Call, count int64) (row.Value, error) {
-	search := accumulate.NewInterpolation(f.percent, count)
-	err := f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
-		rows, n := binary.Varint(e.Value)
-		if n <= 0 {
-			return false, errCorrupt
-		}
-
-		v, err := readValue(e.Value[n:])
-		return search.Next(v.Float(), rows), err
-	})
-	return search.Result, err
 }
 
 // read returns the value of an entry, without its number of rows.

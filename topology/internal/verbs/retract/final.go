@@ -33,6 +33,10 @@ func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error
 }
 
 func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
+	if lacks, err := h.lacksRow(c, values); err != nil || lacks {
+		return err
+	}
+
 	for _, field := range h.counted {
 		if err := field.keepBest(c, values[field.column]); err != nil {
 			return err
@@ -155,6 +159,7 @@ func (f *counted) removeOne(c *keyed.Call, key []byte) error {
 
 // drop removes the trees of the call's key.
 func (f *counted) drop(c *keyed.Call) error {
+	delete(f.bookmarks.byGroup, string(c.Key))
 	err := f.tree.SelectKey(c.Group, c.Key, f.name).DeleteRange(nil, nil)
 	if err != nil || !f.keepsValues() {
 		return err

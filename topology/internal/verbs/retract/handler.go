@@ -58,9 +58,9 @@ func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (
 			h.edges = append(h.edges, newEdge(i, column, tree))
 			fields[i].Function = accumulate.CountDistinct.String() // an accumulator that ignores its values
 		case column.Function.FoldsDistinct():
-			h.folded = append(h.folded, newCounted(i, column, tree, h.arguments))
+			h.folded = append(h.folded, newCounted(i, column, tree, h))
 		case isCounted(column.Function):
-			h.counted = append(h.counted, newCounted(i, column, tree, h.arguments))
+			h.counted = append(h.counted, newCounted(i, column, tree, h))
 			fields[i].Function = accumulate.CountDistinct.String() // only a count, which the handler sets
 		}
 	}
@@ -148,6 +148,12 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		return nil
 	}
 	values, err := h.evaluate(r, value)
+	if err == nil && weight < 0 {
+		if lacks, err := h.lacksRow(c, values); err != nil || lacks {
+			return err
+		}
+	}
+
 	g := &h.group
 	switch {
 	case err == nil:

@@ -3,6 +3,7 @@ package retract
 import (
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -23,6 +24,10 @@ func (f *counted) list(c *keyed.Call) (row.Value, error) {
 			rows = 1
 		}
 		for range min(rows, room) {
+			if len(f.value) >= accumulate.ListBytes {
+				f.notices.Add(notice.CollectCut, 1)
+				return false, nil
+			}
 			if room < f.limit {
 				f.value = append(f.value, ',')
 			}
@@ -35,4 +40,26 @@ func (f *counted) list(c *keyed.Call) (row.Value, error) {
 	}
 	f.value = append(f.value, ']')
 	return row.FromJSON(f.value)
+}
+
+// shortText is a length at which a text has at most 1 KiB as JSON, even if each byte is escaped.
+const shortText = 170
+
+// lacksRow reports whether the group has never taken an old row with these values. The releases up to
+// d4beb77 rejected a row whose value had more than its share of a list, which was at least 1 KiB.
+func (h *handler) lacksRow(c *keyed.Call, values []row.Value) (lacks bool, err error) {
+	for _, f := range h.counted {
+		v := values[f.column]
+		if !f.function.Sorts() || len(v.Text()) <= shortText {
+			continue
+		}
+
+		if f.key, _, err = accumulate.AppendSortKey(f.key[:0], v); err != nil {
+			return false, err
+		}
+		if _, found, err := f.tree.SelectKey(c.Group, c.Key, f.name).Get(f.key); err != nil || !found {
+			return true, err
+		}
+	}
+	return false, nil
 }

@@ -57,7 +57,7 @@ func newCombiner(ctx *verb.Context, columns accumulate.Columns, s *State) (_ ver
 	if f.accumulators, err = accumulate.New(s.Fields); err != nil {
 		return nil, err
 	}
-	f.accumulators.ReportTo(ctx.Notices)
+	f.accumulators.RunIn(ctx)
 	return combine.New(f, ctx.Validator()), nil
 }
 

@@ -43,7 +43,7 @@ func newContents(ctx *verb.Context, columns accumulate.Columns, s *State) (*cont
 	if err != nil {
 		return nil, err
 	}
-	accumulators.ReportTo(ctx.Notices)
+	accumulators.RunIn(ctx)
 	w := &contents{
 		schema: ctx.Output, arguments: columns.Bind(ctx), accumulators: accumulators,
 		results: make([]row.Value, leadingColumns+len(columns)),

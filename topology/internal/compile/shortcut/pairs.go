@@ -1,0 +1,178 @@
+package shortcut
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// scanningJoin is a join that would compare a record with all stored rows of its key.
+type scanningJoin struct {
+	*storingJoin
+	// inOn has the parts of join.on, and later those conditions that follow the join.
+	inOn  []*expr.Expr
+	later []condition
+}
+
+// asScanningJoin returns nil unless o is such a join of typed rows, with a repeatable condition.
+func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
+	state, isJoin := o.Compiled.State.(*join.State)
+	untyped := func(s dag.SideNode) bool { return s.Shape.Format != format.Row }
+	if !isJoin || !state.TakesIndex() && !state.TakesFilter() || slices.ContainsFunc(o.Sides, untyped) {
+		return nil
+	}
+
+	j := &scanningJoin{storingJoin: &storingJoin{o, state, o.Copies()}}
+	if on := j.on(); on != nil {
+		if on.SQL() == nil || !on.SQL().Repeatable() {
+			return nil
+		}
+		j.inOn = on.SQL().Conjuncts()
+	}
+	if len(j.copies) == len(j.Outputs) && !o.Unpacks { // select cannot fail
+		j.later = slices.DeleteFunc(g.conditions(j.storingJoin), func(c condition) bool { return c.inOn })
+	}
+	return j
+}
+
+// indexJoins sets the Pairing of the joins whose conditions permit an index. That changes no stored format.
+func indexJoins(g *graph) {
+	for i := range g.Operators {
+		j := g.asScanningJoin(&g.Operators[i])
+		if j == nil || !j.state.TakesIndex() {
+			continue
+		}
+
+		conditions := j.inOn
+		for _, c := range j.later {
+			if j.state.StreamsPairs() && !c.afterError {
+				conditions = append(conditions, c.Expr)
+			}
+		}
+
+		f := newTermFinder(j.storingJoin)
+		f.Terms = f.terms(conditions)
+		f.CannotFail = !slices.ContainsFunc(j.inOn, (*expr.Expr).CanFail)
+		if f.Terms != nil {
+			j.Pairing = f.Plan
+			note := dag.Note{Rule: "index_join", Node: j.Name, Did: "finds its pairs through an index in memory"}
+			g.Explanation.Rules = append(g.Explanation.Rules, note)
+		}
+	}
+}
+
+// offering returns the offer to run j with a plan, by which it lacks some rows.
+func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) offer {
+	lacks.Version, lacks.Side = skip.Version, dag.SideNames[verb.Right]
+	return offer{Shortcut: dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}}
+}
+
+// keyLookup replaces the broadcast of a lookup by the key that its equalities give.
+func keyLookup(g *graph, o *dag.OperatorNode) []offer {
+	j := g.asScanningJoin(o)
+	if j == nil || !j.state.TakesKey() {
+		return nil
+	}
+
+	f, equalities := newTermFinder(j.storingJoin), map[string]*sideComparison{}
+	var others []*expr.Expr
+	for _, e := range j.inOn {
+		hidesErrors := e.CanFail() || slices.ContainsFunc(others, (*expr.Expr).CanFail)
+		if c := f.comparison(e); c != nil && c.equal && !hidesErrors {
+			equalities[e.Text] = c
+		} else {
+			others = append(others, e)
+		}
+	}
+	if len(equalities) == 0 {
+		return nil
+	}
+
+	texts := slices.Sorted(maps.Keys(equalities))
+	for _, text := range texts {
+		for side, operand := range equalities[text].operands {
+			f.Key[side] = append(f.Key[side], operand)
+		}
+	}
+	f.Terms = f.terms(others)
+	return []offer{j.offering(f.Plan, skip.Rows{Copies: texts}, false)}
+}
+
+// compareInJoin lets a left join with a table test a comparison that follows it, as in
+// WHERE n = (SELECT MAX ...). A row that thereby loses its match gets nulls, and fails the comparison
+// as its pair would have. A new join takes the first such comparison.
+func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
+	j := g.asScanningJoin(o)
+	if j == nil || !j.state.TakesFilter() {
+		return nil
+	}
+
+	for _, c := range j.later {
+		plan := j.filtering(c.Expr)
+		if plan == nil {
+			continue
+		}
+
+		off := c.afterError || offers != nil
+		offers = append(offers, j.offering(plan, skip.Rows{Pairs: c.Text}, off))
+		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
+			crossings := *plan
+			crossings.OnlyCrossings = true
+			offers = append(offers, j.offering(&crossings, skip.Rows{Updates: c.Text}, off))
+		}
+	}
+	return offers
+}
+
+// filtering returns the plan that has a condition as its Filter, or nil if there is none.
+func (j *scanningJoin) filtering(e *expr.Expr) *pairing.Plan {
+	f := newTermFinder(j.storingJoin)
+	c := f.comparison(e)
+	if c == nil || !keepsNull(c.operands[verb.Right].SQL()) {
+		return nil
+	}
+
+	f.Pairs = expression.NewJoinScope(j.Sides[verb.Left].Shape, j.Sides[verb.Right].Shape)
+	f.Filter = compileIn(f.Pairs, e)
+	if f.Filter == nil {
+		return nil
+	}
+	f.Terms = f.terms(append(slices.Clone(j.inOn), e))
+	return f.Plan
+}
+
+// keepsNull reports whether e is known to be null if all its fields are.
+func keepsNull(e *expr.Expr) bool {
+	strict := e.Op == expr.Cast || e.Calls("+", "-", "*", "/")
+	return e.Op == expr.Field || strict && slices.ContainsFunc(e.Args, keepsNull)
+}
+
+// readsRightOnlyIn reports whether filters and a map follow j, in which only one condition reads the
+// right side. That map emits no change while a pair meets the condition.
+func (g *graph) readsRightOnlyIn(j *scanningJoin, only *expr.Expr) bool {
+	readsMore := func(e *expr.Expr) bool {
+		renamed := e.Renamed(j.origin)
+		return renamed == nil || !e.Repeatable() || renamed.Text != only.Text && ofSide(renamed, verb.Left) == nil
+	}
+
+	for o := g.onlyReader(j.OperatorNode); isFilter(o) || isMap(o); o = g.onlyReader(o) {
+		for _, e := range o.Expressions {
+			p := e.Program
+			if p.SQL() == nil || p != p.Unguarded() || slices.ContainsFunc(p.SQL().Conjuncts(), readsMore) {
+				return false
+			}
+		}
+		if isMap(o) {
+			return true
+		}
+	}
+	return false
+}

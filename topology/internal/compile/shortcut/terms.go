@@ -1,0 +1,137 @@
+package shortcut
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// maxTerms limits the alternatives of an OR that get an index each.
+const maxTerms = 8
+
+// termFinder derives a pairing.Plan from conditions.
+type termFinder struct{ *pairing.Plan }
+
+func newTermFinder(j *storingJoin) termFinder {
+	plan := &pairing.Plan{}
+	for side := range plan.Sides {
+		plan.Sides[side] = expression.NewScope(j.Sides[side].Shape)
+	}
+	return termFinder{plan}
+}
+
+// sideComparison compares a value of the left side with one of the right side.
+type sideComparison struct {
+	operands [2]*expression.Program
+	// greater is the side with the greater value, unless equal is true.
+	equal   bool
+	greater int
+}
+
+// comparison returns nil unless e compares the sides in a way that spans can describe.
+func (f termFinder) comparison(e *expr.Expr) *sideComparison {
+	if e.Op != expr.Call || expr.Mirrored[e.Name] == "" || e.ComparesTextWithNumber() {
+		return nil
+	}
+
+	op, args := e.Name, e.Args
+	if ofSide(args[0], verb.Left) == nil {
+		op, args = expr.Mirrored[op], []*expr.Expr{args[1], args[0]}
+	}
+	c := &sideComparison{equal: op == "="}
+	if op == "<" || op == "<=" {
+		c.greater = verb.Right
+	}
+
+	for side, arg := range args {
+		isText := arg.Type.Kind == types.String || arg.Type.Kind == types.Bytes
+		if arg.Constant() || !arg.Type.IsScalar() || isText && !c.equal {
+			return nil
+		}
+		c.operands[side] = compileIn(f.Sides[side], ofSide(arg, side))
+		if c.operands[side] == nil {
+			return nil
+		}
+	}
+	return c
+}
+
+// compileIn returns nil if e is nil, or does not compile in the scope.
+func compileIn(scope *expression.Scope, e *expr.Expr) *expression.Program {
+	if e == nil {
+		return nil
+	}
+
+	p, err := scope.Compile("sql(" + strconv.Quote(e.Text) + ")")
+	if err != nil {
+		return nil
+	}
+	return p
+}
+
+// terms returns the terms for conditions that are computed in order, or nil. It prefers an equality or
+// an OR to inequalities. It passes a condition that can fail only by using it, which hides no error.
+func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
+	// bounds has, for each side, an inequality in which that side is the greater.
+	var bounds [2]*sideComparison
+	boundsCanFail := false
+
+	for _, e := range conditions {
+		c := f.comparison(e)
+		if c != nil && !c.equal && bounds[c.greater] == nil {
+			bounds[c.greater] = c
+			boundsCanFail = boundsCanFail || e.CanFail()
+			continue
+		}
+
+		found := f.alternatives(e)
+		if c != nil && c.equal {
+			found = []pairing.Term{{Low: c.operands, High: c.operands}}
+		}
+		if found != nil && !boundsCanFail {
+			return found
+		}
+		if e.CanFail() {
+			break
+		}
+	}
+	return termsOfBounds(bounds)
+}
+
+// alternatives returns the terms of an OR, or nil if e is none or an operand has none.
+func (f termFinder) alternatives(e *expr.Expr) (all []pairing.Term) {
+	if !e.Calls("OR") {
+		return nil
+	}
+
+	for _, operand := range e.Args {
+		found := f.terms(operand.Conjuncts())
+		all = append(all, found...)
+		if found == nil || len(all) > maxTerms {
+			return nil
+		}
+	}
+	return all
+}
+
+func termsOfBounds(bounds [2]*sideComparison) []pairing.Term {
+	if missing := slices.Index(bounds[:], nil); missing >= 0 {
+		c := bounds[1-missing]
+		if c == nil {
+			return nil
+		}
+		return []pairing.Term{{Low: c.operands, High: c.operands, OneSided: true, Greater: c.greater}}
+	}
+
+	var t pairing.Term
+	for side := range bounds {
+		t.High[side] = bounds[side].operands[side]
+		t.Low[side] = bounds[1-side].operands[side]
+	}
+	return []pairing.Term{t}
+}

@@ -1,0 +1,147 @@
+package pairing
+
+import (
+	"hash/maphash"
+	"math"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Row is a row of one side. Its Value is nil if it is absent.
+type Row struct{ Key, Value []byte }
+
+// Evaluator runs the expressions of a Plan. It belongs to one goroutine.
+type Evaluator struct {
+	Plan
+	sides [2]*expression.Frame
+	pairs *expression.Frame
+	rows  [2]record.Record
+	pair  record.Record
+	seed  maphash.Seed
+}
+
+// NewEvaluator returns the evaluator of p. A nil plan permits any pair.
+func NewEvaluator(p *Plan) *Evaluator {
+	if p == nil {
+		return &Evaluator{}
+	}
+
+	e := &Evaluator{Plan: *p, pair: record.Record{Value: []byte{}}, seed: maphash.MakeSeed()}
+	for side, scope := range p.Sides {
+		e.sides[side] = scope.Frame(nil)
+	}
+	if p.Filter != nil {
+		e.pairs = p.Pairs.Frame(nil)
+	}
+	return e
+}
+
+func (e *Evaluator) recordOf(side uint8, r Row) *record.Record {
+	e.rows[side].Key, e.rows[side].Value = r.Key, r.Value
+	return &e.rows[side]
+}
+
+// Passes is false if Filter, which must be set, drops a pair. The later step reports an error.
+func (e *Evaluator) Passes(left, right Row) bool {
+	e.pairs.SetSides(e.recordOf(0, left), e.recordOf(1, right))
+	e.pairs.Load(&e.pair)
+	v, err := e.Filter.Eval(e.pairs)
+	return err != nil || v == row.OfBool(true)
+}
+
+// KeyMark precedes each part of a key.
+const KeyMark = '='
+
+// AppendKey appends the Key of a row, or nothing if a part is null. Checkpoints store these bytes.
+func (e *Evaluator) AppendKey(dst []byte, side uint8, r Row) ([]byte, error) {
+	frame, start := e.sides[side], len(dst)
+	frame.Load(e.recordOf(side, r))
+
+	for _, part := range e.Key[side] {
+		v, err := part.Eval(frame)
+		if err != nil || v.IsNull() {
+			return dst[:start], err
+		}
+
+		dst = append(dst, KeyMark)
+		if v.Kind() == row.IsString {
+			dst = append(dst, v.Text()...)
+		} else {
+			dst = strconv.AppendFloat(dst, e.number(v), 'g', -1, 64)
+		}
+	}
+	return dst, nil
+}
+
+// number is the same for equal values. It keeps the order of all values but strings.
+func (e *Evaluator) number(v row.Value) float64 {
+	switch v.Kind() {
+	case row.IsString:
+		return float64(maphash.Bytes(e.seed, v.Text()))
+	case row.IsBool:
+		return float64(v.Int())
+	}
+	if x := v.Float(); x != 0 {
+		return x
+	}
+	return 0 // without a sign
+}
+
+// spanOf returns the span of a row. If a bound fails, the span overlaps all others, so that the join
+// reports the same errors as without an index. A null bound overlaps only such spans.
+func (e *Evaluator) spanOf(t Term, side uint8, r Row) span {
+	frame := e.sides[side]
+	frame.Load(e.recordOf(side, r))
+
+	var bounds [2]float64
+	hasNull := false
+	for i, bound := range [2]*expression.Program{t.Low[side], t.High[side]} {
+		v, err := bound.Eval(frame)
+		bounds[i] = e.number(v)
+		if err != nil || math.IsNaN(bounds[i]) {
+			return span{math.Inf(-1), math.Inf(1)}
+		}
+		hasNull = hasNull || v.IsNull()
+	}
+
+	if hasNull {
+		return span{math.Inf(1), math.Inf(-1)}
+	}
+	return span{bounds[0], bounds[1]}
+}
+
+// Change has the versions of a row whose pairs are sought. Either may be absent.
+type Change struct {
+	Side     uint8
+	Old, New Row
+}
+
+// appendProbes appends the spans in which the other side has the rows that c concerns.
+func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
+	start := len(dst)
+	for _, version := range [2]Row{c.Old, c.New} {
+		if version.Value != nil {
+			dst = append(dst, e.spanOf(t, c.Side, version))
+		}
+	}
+
+	own := dst[start:]
+	switch {
+	case !t.OneSided:
+		return dst
+	case e.OnlyCrossings && c.Side == 1 && len(own) == 2 && own[0].isPoint() && own[1].isPoint():
+		return append(dst[:start], span{min(own[0].low, own[1].low), max(own[0].high, own[1].high)})
+	}
+
+	for i := range own {
+		if int(c.Side) == t.Greater {
+			own[i].low = math.Inf(-1)
+		} else {
+			own[i].high = math.Inf(1)
+		}
+	}
+	return dst
+}

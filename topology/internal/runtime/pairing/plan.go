@@ -1,0 +1,36 @@
+// Package pairing finds the rows of a join that can meet its condition, without testing each row.
+//
+// A comparison such as left.at BETWEEN right.first AND right.last gives each row a span of numbers. Two
+// rows can only match if their spans overlap. The join still tests each such pair, so a span may be too
+// wide, and different values may share a number.
+package pairing
+
+import "github.com/weirstream/weir/topology/expression"
+
+// Plan is what the optimizer knows about the pairs of one join. All subtasks share it. Each array has
+// the left side first.
+type Plan struct {
+	// Sides has the scopes of Terms and Key.
+	Sides [2]*expression.Scope
+	// Terms are alternatives: the spans of a match overlap in at least one. Nil permits any pair.
+	Terms []Term
+	// CannotFail is true if join.on has a result for each pair.
+	CannotFail bool
+	// Key has values that are equal in each match of a broadcast lookup. It replaces the broadcast.
+	Key [2][]*expression.Program
+	// Filter, if not nil, is a later condition that the join applies like join.on. Its scope is Pairs.
+	Filter *expression.Program
+	Pairs  *expression.Scope
+	// OnlyCrossings is true if a change of a right row matters only to the pairs that it makes or ends.
+	// Filter is then the whole condition, and the only term.
+	OnlyCrossings bool
+}
+
+// Term has the expressions for the bounds of a span.
+type Term struct {
+	Low, High [2]*expression.Program
+	// OneSided is true for a single inequality. Low and High are then the same, and Greater is the side
+	// that has the greater value in a match.
+	OneSided bool
+	Greater  int
+}

@@ -1,0 +1,194 @@
+package join
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	// minIndexed is the length of a scan after which its tree gets an index.
+	minIndexed = 16
+	// indexBytes limits the indexes of one join in one subtask. An empty index takes emptyIndexBytes.
+	indexBytes, emptyIndexBytes = 32 << 20, 160
+	// maxCandidates is the most rows that a call reads one by one.
+	maxCandidates = 1 << 14
+)
+
+// indexes finds the stored rows that a change may concern. It builds the index of a long tree from the
+// stored rows, so a checkpoint has no trace of it. A tree without an index is scanned.
+type indexes struct {
+	eval *pairing.Evaluator
+	// read decodes an entry of a tree.
+	read func(row *storedRow, e btree.Entry, joinKey []byte) error
+	// decides is true if only the first match of a left row counts. The row then leaves its index.
+	decides bool
+	// bySide has the indexes by their join keys.
+	bySide       [2]map[string]*treeIndex
+	bytes, limit int
+	// pause is the number of rows to scan before the next index is built. It is set when the memory runs
+	// out. All indexes are dropped at its end, which makes room for the keys that are now in use.
+	pause int
+	ids   []string
+	id    []byte
+}
+
+type treeIndex struct {
+	*pairing.Index
+	// rows counts the rows of the tree.
+	rows int
+}
+
+func newIndexes(out *output) *indexes {
+	decides := out.Kind == regular && out.filters() && out.OfTable == [2]bool{} && out.pairing.CannotFail
+	return &indexes{
+		eval: out.pairing, read: (*storedRow).read, decides: decides,
+		bySide: [2]map[string]*treeIndex{{}, {}}, limit: indexBytes,
+	}
+}
+
+// of returns the index of a tree, or nil.
+func (x *indexes) of(c *keyed.Call, name treeName) *treeIndex {
+	if x.bytes == 0 || name.isNull() {
+		return nil
+	}
+	return x.bySide[name][string(c.Key)]
+}
+
+// add notes a row that enters its tree. The row may be absent.
+func (x *indexes) add(c *keyed.Call, row *storedRow) {
+	index := x.of(c, row.tree)
+	if index == nil || row.Value == nil {
+		return
+	}
+
+	index.rows++
+	if !x.decides || row.matches == 0 {
+		before := index.Bytes()
+		index.Add(string(row.id), row.half)
+		x.bytes += index.Bytes() - before
+	}
+
+	if x.bytes > x.limit {
+		x.bytes -= index.Bytes() + emptyIndexBytes + len(c.Key)
+		delete(x.bySide[row.tree], string(c.Key))
+		x.pause = x.limit / 4 // about 20 times the rows that fit, so that building stays a small part of the work
+	}
+}
+
+// remove notes a row that leaves its tree. The row may be absent.
+func (x *indexes) remove(c *keyed.Call, row *storedRow) {
+	if index := x.of(c, row.tree); index != nil && row.Value != nil {
+		index.rows--
+		x.hide(c, row)
+	}
+}
+
+// hide keeps a row from being a candidate.
+func (x *indexes) hide(c *keyed.Call, row *storedRow) {
+	if index := x.of(c, row.tree); index != nil {
+		before := index.Bytes()
+		index.Remove(string(row.id), row.half)
+		x.bytes += index.Bytes() - before
+	}
+}
+
+// treeScan describes a pass over a tree.
+type treeScan struct {
+	tree *btree.Tree
+	name treeName
+	from []byte
+	// change is nil if all rows are needed.
+	change *pairing.Change
+}
+
+// scan is btree.Tree.Scan, but may leave out the rows that the change does not concern.
+func (x *indexes) scan(c *keyed.Call, s treeScan, f func(btree.Entry) (bool, error)) error {
+	if x.eval.Terms == nil || s.change == nil || s.name.isNull() {
+		return s.tree.Scan(s.from, f)
+	}
+	index := x.of(c, s.name)
+	if index == nil {
+		return x.scanAndBuild(c, s, f)
+	}
+	if !x.findFew(index, s.change) {
+		return s.tree.Scan(s.from, f)
+	}
+
+	first, _ := slices.BinarySearch(x.ids, string(s.from))
+	for _, id := range x.ids[first:] {
+		e, err := x.entry(s.tree, id)
+		if err != nil {
+			return err
+		}
+		if more, err := f(e); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// entry reads a candidate. The result is valid until the next call of x or of the tree.
+func (x *indexes) entry(tree *btree.Tree, id string) (btree.Entry, error) {
+	x.id = append(x.id[:0], id...)
+	value, found, err := tree.Get(x.id)
+	if err == nil && !found {
+		err = errCorrupt
+	}
+	return btree.Entry{Key: x.id, Value: value}, err
+}
+
+// findFew sets x.ids to the sorted candidates. It reports false if a scan is cheaper.
+func (x *indexes) findFew(index *treeIndex, change *pairing.Change) bool {
+	x.ids = x.ids[:0]
+	for id := range index.Candidates(change) {
+		if len(x.ids) > min(index.rows/2, maxCandidates) {
+			return false
+		}
+		x.ids = append(x.ids, id)
+	}
+
+	slices.Sort(x.ids)
+	x.ids = slices.Compact(x.ids)
+	return true
+}
+
+func (x *indexes) scanAndBuild(c *keyed.Call, s treeScan, f func(btree.Entry) (bool, error)) error {
+	scanned := 0
+	err := s.tree.Scan(s.from, func(e btree.Entry) (bool, error) {
+		scanned++
+		return f(e)
+	})
+	if err != nil || scanned < minIndexed || !x.mayBuild(scanned) {
+		return err
+	}
+
+	x.bySide[s.name][string(c.Key)] = &treeIndex{Index: x.eval.NewIndex(s.name.side())}
+	x.bytes += emptyIndexBytes + len(c.Key)
+	var row storedRow
+	return s.tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		if err := x.read(&row, e, c.Key); err != nil {
+			return false, err
+		}
+		x.add(c, &row)
+		return x.pause == 0, nil
+	})
+}
+
+// mayBuild counts the rows of a scan towards the pause, and reports whether that is over.
+func (x *indexes) mayBuild(scanned int) bool {
+	if x.pause > scanned {
+		x.pause -= scanned
+		return false
+	}
+
+	if x.pause > 0 {
+		clear(x.bySide[verb.Left])
+		clear(x.bySide[verb.Right])
+		x.bytes, x.pause = 0, 0
+	}
+	return true
+}
