@@ -46,7 +46,8 @@ func Verb() verb.Verb {
 				{
 					Name: "ties", Enum: []string{breakTies, rankTies, denseTies},
 					Doc: "How rows with equal values of by are placed: 1, 2, 3 with row_number (the default), 1, " +
-						"1, 3 with rank, or 1, 1, 2 with dense_rank. The list has the places up to n, and at most 1000 rows.",
+						"1, 3 with rank, or 1, 1, 2 with dense_rank. The list has the places up to n, " +
+						"and at most 1000 rows, or 32 MiB with output: rows.",
 				},
 				{Name: "place_as", Doc: "Name of a new field for the place of each row that is an object."},
 				{
