@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/internal/base/reuse"
@@ -149,5 +150,24 @@ func TestBytesThatWereReadAreThoseOfKafka(t *testing.T) {
 	read := len(data) - batchHeader
 	if got := p.lane.Poll(); got.Bytes != read+record.Overhead(1, 3) || p.stats.bytes.Load() != int64(read) {
 		t.Errorf("a record of %d bytes counts as %d that were read, and %d in memory", read, p.stats.bytes.Load(), got.Bytes)
+	}
+}
+
+func TestFollowingShowsWhatPollReturnsNext(t *testing.T) {
+	p := newPartition()
+	p.bound = bound{set: true, end: 7}
+	p.fetch(t, append(encode(t, 0, 4), encode(t, 4, 5)...))
+	p.lane.Limit(3)
+
+	for _, want := range [][]int64{{3, 4, 5, 6}, {6}, nil} {
+		b := p.lane.Poll()
+		var got []int64
+		for r := range p.lane.Following() {
+			got = append(got, r.Offset)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the offsets %v follow a batch that ends at %d, want %v", got, b.Next, want)
+		}
+		p.lane.Release(b)
 	}
 }

@@ -44,7 +44,7 @@ func New(o Options) (*Subtask, error) {
 	}
 	holdRestored(s)
 	s.intake = newIntake(s)
-	s.pace = newPace(&s.opts)
+	s.pace = newPace(s)
 	if s.gate != nil {
 		s.opts.Source = s.gate
 	}

@@ -1,12 +1,13 @@
 package task
 
 import (
-	"math"
+	"iter"
 	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/lately"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task/internal/sourceclock"
 )
 
 const (
@@ -14,13 +15,12 @@ const (
 	firstBatch = 16
 	// batchParts is the number of parts that one batch should become. Chain 0 cannot stop between them.
 	batchParts = 4
+	// mostUnnested is what a batch may become if each of its records is the worst for UNNEST.
+	mostUnnested = 8 << 20
 )
 
 // pace sizes the batches of the sources by their cost. A barrier passes only between two batches, and
 // backpressure acts only there.
-//
-// A nil pace has no limit. A plan with event time has none, because the source clock recognizes a fast
-// clock only by the other records of its batch.
 type pace struct {
 	now  func() time.Time
 	read lately.Sum
@@ -28,45 +28,56 @@ type pace struct {
 	parts int
 	// fitting is the number of records whose results are expected to fit into batchParts.
 	fitting int
+	// ahead is nil unless chain 0 can make many results of one record.
+	ahead sourceclock.Lookahead
 }
 
-func newPace(o *Options) *pace {
-	if slices.ContainsFunc(o.Plan.Sources, func(s topology.Source) bool { return s.Time != nil }) {
-		return nil
+func newPace(s *Subtask) pace {
+	p := pace{now: s.opts.Now, fitting: firstBatch}
+	if slices.ContainsFunc(s.chains[0].steps, func(i int) bool { return s.steps[i].parted != nil }) {
+		p.ahead, _ = s.opts.Source.(sourceclock.Lookahead)
 	}
-	return &pace{now: o.Now, fitting: firstBatch}
+	return p
 }
 
 // limit returns the most records of the next batch.
 func (p *pace) limit() int {
-	if p == nil {
-		return math.MaxInt
+	most := min(p.fitting, max(firstBatch, int(p.read.Add(p.now(), 0))))
+	if p.ahead == nil {
+		return most
 	}
-	return min(p.fitting, max(firstBatch, int(p.read.Add(p.now(), 0))))
+	return max(1, safeToUnnest(p.ahead.Following(), most))
+}
+
+// safeToUnnest returns how many of the first most records fit into mostUnnested. Earlier batches cannot
+// tell that, because large records may follow small ones.
+func safeToUnnest(records iter.Seq[*record.Record], most int) (n int) {
+	const elementBytes = 4
+
+	var bytes int64
+	for r := range records {
+		half := int64(len(r.Value) / 2) // one half is an array, and each element repeats the other half
+		bytes += half / elementBytes * half
+		if n == most || bytes > mostUnnested {
+			break
+		}
+		n++
+	}
+	return n
 }
 
 // begin precedes the processing of a batch. Its records count from then, so that a slow batch has
 // aged when it ends.
 func (p *pace) begin(records int) {
-	if p != nil {
-		p.parts = 0
-		p.read.Add(p.now(), int64(records))
-	}
-}
-
-func (p *pace) notePart() {
-	if p != nil {
-		p.parts++
-	}
+	p.parts = 0
+	p.read.Add(p.now(), int64(records))
 }
 
 // end follows the processing of a batch.
 func (p *pace) end(records int) {
-	switch {
-	case p == nil:
-	case p.parts > 0:
+	if p.parts > 0 {
 		p.fitting = max(1, records*batchParts/(p.parts+1))
-	default:
+	} else {
 		p.fitting = max(p.fitting, 2*records)
 	}
 }

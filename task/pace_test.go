@@ -32,7 +32,7 @@ func TestBatchesFollowTheirCost(t *testing.T) {
 			p.begin(records)
 			now = now.Add(time.Duration(records) * c.each)
 			for range (records - 1) / c.perPart {
-				p.notePart()
+				p.parts++
 			}
 			p.end(records)
 		}

@@ -28,7 +28,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			return nil
 		}
 		if c.index == 0 {
-			s.pace.notePart()
+			s.pace.parts++
 		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
 		mayWait := c.index > 0 && c.phase != passingBarrier && !c.scanning

@@ -56,7 +56,7 @@ type Subtask struct {
 	// gate is nil in a plan without gated steps.
 	gate    *gate
 	intake  *intake
-	pace    *pace
+	pace    pace
 	rereads rereads
 }
 

@@ -92,12 +92,13 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			return nil, errors.New("the plan has event time or a table, and the source does not implement task.ClockedSource")
 		}
 		observer, _ := input.(sourceclock.Observer)
+		lookahead, _ := input.(sourceclock.Lookahead)
 		w.clock = sourceclock.New(sourceclock.Options{
 			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions,
 			Input: s.gate.clocked(input), Now: s.opts.Now,
 			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks,
 			Budget:   cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
-			Observer: observer, Feed: s.opts.Feed,
+			Observer: observer, Lookahead: lookahead, Feed: s.opts.Feed,
 		})
 		w.clock.Resume(s.opts.Idleness)
 		if s.opts.Bounded || s.opts.Finite {

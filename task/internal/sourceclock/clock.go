@@ -43,8 +43,9 @@ type Options struct {
 	// Start are the positions at which the subtask's partitions start.
 	Start map[record.SourcePartition]record.Position
 	Input Input
-	// Observer may be nil.
-	Observer Observer
+	// Observer and Lookahead may be nil.
+	Observer  Observer
+	Lookahead Lookahead
 	// Now is the wall clock. Stopwatch measures periods, and is Now if it is nil.
 	Now, Stopwatch func() time.Time
 	// Budget is the number of bytes that a partition may read ahead of the others.
@@ -60,13 +61,16 @@ type Clock struct {
 	partitions []*partition
 	byAt       map[record.SourcePartition]*partition
 	current    *partition
+	// uncounted is the size of its batches that Done has left for later.
+	uncounted int64
 	// groups, circles, readers and relays are those of the whole plan.
 	groups  []*group
 	circles []*circle
 	readers []*Reader
 	relays  []*relay
-	// leads is scratch memory.
-	leads record.Leads
+	// leads and surveyed are scratch memory.
+	leads    record.Leads
+	surveyed []record.Record
 	// own is the result of Job.
 	own record.Watermark
 	// tick is the longest time between two calls of Update.
@@ -241,7 +245,7 @@ func (c *Clock) Read(b *record.Batch) error {
 	wall, watch := c.now()
 	p.wall = wall.UnixMilli()
 	if p.source.time != nil {
-		p.future.spikes = appendSpikes(nil, b.Records, p.source.tolerated)
+		c.survey(p, b.Records)
 	}
 	if p.onKafkaTime {
 		p.noteKafkaTimes(b.Records)
@@ -265,8 +269,14 @@ func (c *Clock) Stamp(r *record.Record, hasTime bool) {
 // Done must be called when the batch of the last Read is processed. bytes is its size.
 func (c *Clock) Done(bytes int) {
 	p := c.current
+	c.uncounted += int64(bytes)
+	if p.mayUndoJump() {
+		return
+	}
+
 	p.future.jumps = p.future.jumps[:0]
-	p.count(int64(bytes), c.opts.Budget)
+	p.count(c.uncounted, c.opts.Budget)
+	c.uncounted = 0
 	if p.offset > p.end { // the consumer has skipped a gap, or knows no end
 		c.noteEnd(p, p.offset)
 	}
@@ -316,6 +326,10 @@ func (c *Clock) Bound() { c.bounded = true }
 // returned in each other subtask. Update returns when it must be called again at the latest.
 func (c *Clock) Update(others []*record.Watermark) time.Time {
 	wall, watch := c.now()
+	if c.current != nil && c.current.mayUndoJump() {
+		return wall.Add(c.tick)
+	}
+
 	for _, p := range c.partitions {
 		c.look(p, wall, watch)
 	}

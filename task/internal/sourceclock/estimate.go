@@ -41,6 +41,9 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 	if p.offset < p.end {
 		last = min(last, beforeJump)
 	}
+	if s := p.future.survey; s.undelivered > 0 && s.lastTime > 0 {
+		last = min(last, s.lastTime)
+	}
 	if stamped && last <= now.wall.Add(p.source.time.Ahead).UnixMilli() {
 		p.observe(last)
 		p.noteLag(now.wall)

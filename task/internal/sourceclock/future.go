@@ -37,9 +37,10 @@ type future struct {
 	first, began, offset int64
 	// early is the offset of the last record that was ahead of its Kafka timestamp, which was written.
 	early, written int64
-	// spikes are those of the current batch.
+	// spikes are those that the survey has found.
+	survey survey
 	spikes []spike
-	// jumps are those of the current batch since the last watermark.
+	// jumps are those of the surveyed records since the last watermark.
 	jumps []jump
 	// stored is the clock of the checkpoint while it is doubted, and otherwise nil.
 	stored *record.Clock

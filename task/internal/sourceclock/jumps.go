@@ -27,6 +27,12 @@ func (p *partition) noteJump(r *record.Record, t int64) {
 	}
 }
 
+// mayUndoJump reports whether the next batch may take a jump back. No watermark may leave until then.
+func (p *partition) mayUndoJump() bool {
+	jumps := p.future.jumps
+	return len(jumps) > 0 && p.future.survey.undelivered > 0 && p.offset-jumps[len(jumps)-1].offset <= maxSpikeRecords
+}
+
 // undoJumps resets the clock if r continues the times from before a recent jump.
 func (p *partition) undoJumps(r *record.Record) {
 	f := &p.future

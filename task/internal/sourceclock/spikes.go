@@ -53,11 +53,15 @@ func beginWithin(records []record.Record, from, to int64) bool {
 
 // spikeAt returns the spike of an offset, or nil. The offsets of the calls must ascend.
 func (f *future) spikeAt(offset int64) *spike {
-	for len(f.spikes) > 0 && f.spikes[0].last < offset {
-		f.spikes = f.spikes[1:]
-	}
+	f.dropSpikesBefore(offset)
 	if len(f.spikes) == 0 || offset < f.spikes[0].first {
 		return nil
 	}
 	return &f.spikes[0]
+}
+
+func (f *future) dropSpikesBefore(offset int64) {
+	for len(f.spikes) > 0 && f.spikes[0].last < offset {
+		f.spikes = f.spikes[1:]
+	}
 }

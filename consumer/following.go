@@ -1,0 +1,32 @@
+package consumer
+
+import (
+	"iter"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Following yields the records that were fetched with the last batch, and that Poll returns next. Each
+// is valid until the next one is yielded. It belongs to the goroutine of the lane's subtask.
+func (l *Lane) Following() iter.Seq[*record.Record] {
+	return func(yield func(*record.Record) bool) {
+		if l.reading != nil && !l.damaged {
+			l.reading.peek(yield)
+		}
+	}
+}
+
+// peek yields the unread records before the bound. It ends at a damaged one, which read reports.
+func (f *fetched) peek(yield func(*record.Record) bool) {
+	one := make([]record.Record, 1)
+	for _, unread := range f.batches { // a copy of each reader
+		for unread.records.Left() > 0 {
+			if _, err := unread.records.Append(one[:0], record.Record{}, 1); err != nil {
+				return
+			}
+			if f.partition.bound.excludes(one[0].Offset) || !yield(&one[0]) {
+				return
+			}
+		}
+	}
+}

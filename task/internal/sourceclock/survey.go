@@ -1,0 +1,64 @@
+package sourceclock
+
+import (
+	"iter"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Only the later records show that a producer's clock was fast. A costly query reads few records at
+// once, so the clock looks beyond a short batch.
+
+// surveyRecords is the number of records that the clock judges together, if that many are fetched.
+const surveyRecords = 2048
+
+// Lookahead is an input that shows records before it delivers them.
+type Lookahead interface {
+	// Following yields the records that were fetched with the last batch, and come next. Each is
+	// valid until the next one is yielded.
+	Following() iter.Seq[*record.Record]
+}
+
+// survey is what the clock has seen of a batch and of the records that follow it.
+type survey struct {
+	// undelivered counts those records after the current batch. lastTime is the timestamp of the last one.
+	undelivered int
+	lastTime    int64
+}
+
+// survey finds the spikes of a batch and of the records that follow it, unless an earlier call has.
+func (c *Clock) survey(p *partition, records []record.Record) {
+	f := &p.future
+	if len(records) <= f.survey.undelivered {
+		f.survey.undelivered -= len(records)
+		return
+	}
+
+	all := c.withFollowing(records)
+	f.dropSpikesBefore(records[0].Offset)
+	f.spikes = appendSpikes(f.spikes, all, p.source.tolerated)
+	f.survey = survey{undelivered: len(all) - len(records), lastTime: all[len(all)-1].Timestamp}
+}
+
+// withFollowing extends a batch to surveyRecords. Only the offsets and timestamps of the result are valid.
+func (c *Clock) withFollowing(records []record.Record) []record.Record {
+	if c.opts.Lookahead == nil || len(records) >= surveyRecords {
+		return records
+	}
+
+	c.surveyed = c.surveyed[:0]
+	for i := range records {
+		c.addSurveyed(&records[i])
+	}
+	for r := range c.opts.Lookahead.Following() {
+		c.addSurveyed(r)
+		if len(c.surveyed) == surveyRecords {
+			break
+		}
+	}
+	return c.surveyed
+}
+
+func (c *Clock) addSurveyed(r *record.Record) {
+	c.surveyed = append(c.surveyed, record.Record{Offset: r.Offset, Timestamp: r.Timestamp})
+}
