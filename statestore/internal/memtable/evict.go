@@ -56,11 +56,19 @@ func (c *Cache) Maintain() error {
 	}
 	clear(c.grown)
 	c.grown = c.grown[:0]
-	// While changes wait to be persisted in bulk, eviction would mostly copy what must stay.
-	if c.cold != nil && int64(c.bytes) > c.Limit() && !c.Full() && !c.futile(c.flushed.Load()) {
+	if c.cold != nil && int64(c.bytes) > c.evictAbove() && !c.futile(c.flushed.Load()) {
 		return c.evict()
 	}
 	return nil
+}
+
+// evictAbove returns the memory from which eviction is due. While changes wait to be persisted in bulk,
+// it would mostly copy what must stay. But large rows can reach the dirty limit with every batch.
+func (c *Cache) evictAbove() int64 {
+	if c.Full() {
+		return c.Limit() + c.config.DirtyBytes
+	}
+	return c.Limit()
 }
 
 // futile reports whether eviction is pointless: the last pass ended above the limit, nothing was

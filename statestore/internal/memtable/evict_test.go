@@ -31,3 +31,21 @@ func TestTombstonesCauseARebuildOnlyAfterTheirFreeze(t *testing.T) {
 		t.Errorf("%d tombstones are left, want the 500 of the current generation", s.used)
 	}
 }
+
+func TestRowsThatEachReachTheDirtyLimitAreEvicted(t *testing.T) {
+	const cacheBytes, rowBytes = 1 << 20, 1 << 19
+	m := newModelled(t, cacheBytes)
+	m.cache.Resize(cacheBytes, rowBytes)
+
+	for i := range 20 {
+		m.must(m.table.Put(0, []byte(strconv.Itoa(i)), make([]byte, rowBytes)))
+		m.must(m.cache.Maintain())
+		if m.cache.Bytes() > 2*cacheBytes {
+			t.Fatalf("%d rows take %d bytes of a cache of %d", i+1, m.cache.Bytes(), cacheBytes)
+		}
+
+		frozen := m.cache.Freeze(Changes)
+		frozen.MarkFlushed()
+		frozen.Release()
+	}
+}

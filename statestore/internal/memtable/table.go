@@ -341,3 +341,6 @@ func (t *Table) reserve(s *shard, place int, hash uint32, key []byte) int {
 	}
 	return place
 }
+
+// CacheBytes returns the size of the cache that the table shares with the others of its store.
+func (t *Table) CacheBytes() int64 { return t.cache.config.CacheBytes }

@@ -45,7 +45,7 @@ func withinContainer(c *config.Config, most config.Size, logger *slog.Logger) co
 }
 
 // outsideHeap is the memory that the Go runtime does not count, mostly the executable.
-const outsideHeap = 32 << 20
+const outsideHeap = 64 << 20
 
 // collectAt is Go's default GC percentage, and the highest one used here.
 const collectAt = 100

@@ -3,7 +3,7 @@
 //
 // New items go to time buckets in memory. Flush moves them to a B+ tree for each key group, so an item
 // that leaves before the next barrier never touches the state. A leaf returns to memory when its first
-// item is about to leave. If the items in memory exceed memoryBytes, the half that is due last goes to
+// item is about to leave. If the items in memory exceed their limit, the half that is due last goes to
 // the trees early.
 package queue
 
@@ -19,9 +19,8 @@ import (
 )
 
 const (
-	// memoryBytes bounds the items in memory, apart from one leaf for each key group. They may keep
-	// three times as much memory alive.
-	memoryBytes = 16 << 20
+	// These are the bounds of Queue.limit.
+	leastMemoryBytes, memoryBytes = 1 << 20, 16 << 20
 	// leafBytes is about the memory of the items of one leaf.
 	leafBytes = 12 << 10
 )
@@ -33,6 +32,9 @@ type Queue struct {
 	// memory holds the items that are not in the state. heads holds the first item of each tree,
 	// without its value.
 	memory, heads sorter
+	// limit bounds the items in memory, apart from one leaf for each key group. They may keep three
+	// times as much memory alive.
+	limit int64
 	// summaries are those of the key groups with stored items, and dirty marks the changed ones.
 	summaries map[record.KeyGroup]summary
 	dirty     map[record.KeyGroup]bool
@@ -58,6 +60,7 @@ func Open(ctx *verb.Context, name string) (*Queue, error) {
 		table: table, tree: btree.New(table), summaries: map[record.KeyGroup]summary{}, dirty: map[record.KeyGroup]bool{},
 	}
 	q.groups = ctx.Groups
+	q.limit = memoryLimit(table)
 	for group := range record.KeyGroup(ctx.Groups) {
 		if ctx.Owns(group) {
 			if err := q.restore(ctx, group); err != nil {
@@ -66,6 +69,15 @@ func Open(ctx *verb.Context, name string) (*Queue, error) {
 		}
 	}
 	return q, nil
+}
+
+// memoryLimit follows the cache of the table, because each barrier moves all items into it.
+func memoryLimit(table verb.Table) int64 {
+	cached, ok := table.(interface{ CacheBytes() int64 })
+	if !ok {
+		return memoryBytes
+	}
+	return min(max(cached.CacheBytes()/4, leastMemoryBytes), memoryBytes)
 }
 
 func (q *Queue) restore(ctx *verb.Context, group record.KeyGroup) error {
@@ -132,7 +144,7 @@ func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, t
 // shrink keeps the memory within its bounds. The leaves that Peek has loaded do not count, or many
 // key groups would have each leaf written back before its next item is due.
 func (q *Queue) shrink() error {
-	if q.memory.size() > memoryBytes+int64(q.heads.len())*leafBytes {
+	if q.memory.size() > q.limit+int64(q.heads.len())*leafBytes {
 		return q.flush(q.memory.middle())
 	}
 	return nil
