@@ -35,6 +35,8 @@ type Job struct {
 	departure *departure
 	// revision is that of this instance's pipeline.
 	revision string
+	// graphWarnings returns what the records have shown to be wrong with the pipeline.
+	graphWarnings func() []string
 	// deferred is nil unless the instance has joined its cluster without a topic that it needs.
 	deferred *preflight.Deferred
 	// view is noPeers until the instance has joined a cluster.
@@ -80,7 +82,7 @@ func New(s Settings) *Job {
 	if s.Until != "" {
 		s.Checkpoint.IdleInterval, s.Savepoints.Every = 0, 0 // see bounded.CheckSavepoint
 	}
-	j := &Job{started: time.Now(), departure: newDeparture()}
+	j := &Job{started: time.Now(), departure: newDeparture(), graphWarnings: s.Graph.WatchWarnings()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
 		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.draining, rollback: new(rollbackwatch.Watcher),

@@ -46,20 +46,24 @@ func (g *Graph) RegisterSchemas(ctx context.Context) ([]Fault, error) {
 
 // SchemaProblems tells why sources wait for the schema registry, which sinks leave a field out, and
 // which comparisons of timestamps are wrong. Any goroutine may call it.
-func (g *Graph) SchemaProblems() []string {
+func (g *Graph) SchemaProblems() []string { return schemaProblems(g.inner()) }
+
+func schemaProblems(g *dag.Graph) []string {
 	var problems []string
-	if catalog := g.inner().Catalog; catalog != nil {
-		if problem := catalog.Problem(); problem != "" {
+	if g.Catalog != nil {
+		if problem := g.Catalog.Problem(); problem != "" {
 			problems = []string{problem}
 		}
 	}
-	return slices.Concat(problems, g.LeftOutFields(), g.WrongTimeComparisons())
+	return slices.Concat(problems, leftOutFields(g), check.WrongTimeComparisons(g))
 }
 
 // LeftOutFields returns a message for each sink that has left out a field that its schema lacks. Any
 // goroutine may call it.
-func (g *Graph) LeftOutFields() (messages []string) {
-	for _, s := range g.inner().SinksBySubject() {
+func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
+
+func leftOutFields(g *dag.Graph) (messages []string) {
+	for _, s := range g.SinksBySubject() {
 		if name := s.Encoding.LeftOut(); name != "" {
 			messages = append(messages,
 				fmt.Sprintf("sinks.%s: the field %q is not written, because the sink's schema lacks it; "+

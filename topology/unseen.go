@@ -3,6 +3,7 @@ package topology
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -14,8 +15,16 @@ import (
 // that an operator drops or computes from their old values. A message begins with the path of the
 // operator or sink, contains a count of records that grows, and disappears once a record has the
 // field. Any goroutine may call UnseenFields.
-func (g *Graph) UnseenFields() []string {
-	inner := g.inner()
+func (g *Graph) UnseenFields() []string { return unseenFields(g.inner()) }
+
+// WatchWarnings returns a function that gives SchemaProblems and UnseenFields, cheaply enough for each
+// status. g must not change afterwards. It is for Weir's own packages.
+func (g *Graph) WatchWarnings() func() []string {
+	inner := sync.OnceValue(g.inner)
+	return func() []string { return append(schemaProblems(inner()), unseenFields(inner())...) }
+}
+
+func unseenFields(inner *dag.Graph) []string {
 	var messages []string
 	for i := range inner.Sources {
 		messages = appendUnseen(messages, "sources."+inner.Sources[i].Name+".time.from", inner.Sources[i].Extraction.Scope)

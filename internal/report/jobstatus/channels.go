@@ -34,23 +34,25 @@ func (s *Status) CondenseChannels() {
 	if len(s.Channels) <= maxListedChannels {
 		return
 	}
-	byEdge := map[string][]Channel{}
-	for _, c := range s.Channels {
+	byEdge := map[string][]*Channel{}
+	for i := range s.Channels {
+		c := &s.Channels[i]
 		byEdge[c.Edge] = append(byEdge[c.Edge], c)
 	}
-	s.Channels = nil
+	s.Channels = make([]Channel, 0, len(byEdge)*(fullestChannels+1))
 	for _, edge := range slices.Sorted(maps.Keys(byEdge)) {
-		s.Channels = append(s.Channels, condenseEdge(edge, byEdge[edge])...)
+		s.Channels = appendCondensed(s.Channels, edge, byEdge[edge])
 	}
 }
 
-// condenseEdge reorders channels, which may include earlier sums.
-func condenseEdge(edge string, channels []Channel) (kept []Channel) {
-	slices.SortStableFunc(channels, func(a, b Channel) int { return cmp.Compare(b.Bytes, a.Bytes) })
+// appendCondensed reorders channels, which may include earlier sums.
+func appendCondensed(kept []Channel, edge string, channels []*Channel) []Channel {
+	most := len(kept) + fullestChannels
+	slices.SortStableFunc(channels, func(a, b *Channel) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	rest := Channel{Edge: edge, From: -1, To: -1, Sum: &ChannelSum{}}
 	for _, c := range channels {
-		if c.Sum == nil && len(kept) < fullestChannels {
-			kept = append(kept, c)
+		if c.Sum == nil && len(kept) < most {
+			kept = append(kept, *c)
 			continue
 		}
 		counts := c.Counts()
