@@ -74,7 +74,7 @@ public final class FlinkSql {
             return error;
         });
         System.out.println("running");
-        commands.readLine();
+        if (commands.readLine() == null) Runtime.getRuntime().halt(1); // the driver has ended
         canceled.set(true);
         client.cancel().get();
         ended.get();
