@@ -224,7 +224,18 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	if pause {
 		return sleep.For(ctx, retryPause)
 	}
-	return sleep.For(ctx, f.consumer.linger(bytes))
+
+	linger := f.consumer.linger(bytes)
+	if linger > 0 && slices.ContainsFunc(f.holding(), (*partition).mayLag) {
+		linger = min(linger, f.consumer.opts.PausedWait)
+	}
+	return sleep.For(ctx, linger)
+}
+
+// mayLag reports whether records may be waiting for the next fetch. The responses of a backlog can be
+// small too, as with good compression.
+func (p *partition) mayLag() bool {
+	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lane.Full() || p.next < p.progress.end.Load()
 }
 
 // linger returns the delay before the next fetch, after a response of the given size. Only small

@@ -149,3 +149,14 @@ func TestWhatGrowsWaitsCompressed(t *testing.T) {
 		t.Errorf("%d of %d records were read", read, batches*records)
 	}
 }
+
+func TestOnlyAPartitionAtItsEndLingersLong(t *testing.T) {
+	p := newPartition()
+	p.progress.end.Store(2)
+	for offset, want := range []bool{true, false} {
+		p.fetch(t, encode(t, int64(offset), 1))
+		if p.mayLag() != want {
+			t.Errorf("after offset %d of 2, mayLag is %v", offset, !want)
+		}
+	}
+}

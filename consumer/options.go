@@ -50,7 +50,7 @@ type Options struct {
 	// PausedWait limits MaxWait while a partition is left out of the fetch; 5ms if it is 0.
 	PausedWait time.Duration
 	// Linger is the delay before the next fetch after a small, non-empty response. One request
-	// costs a broker as much as hundreds of records.
+	// costs a broker as much as hundreds of records. PausedWait limits it while a partition lags.
 	Linger time.Duration
 	// Discovery is the interval of partition discovery.
 	Discovery time.Duration

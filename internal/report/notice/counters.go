@@ -1,7 +1,7 @@
 package notice
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -105,14 +105,15 @@ type Reading struct {
 func (r *Registry) Read() (all []Reading) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, node := range slices.Sorted(maps.Keys(r.nodes)) {
+	for node, counters := range r.nodes {
 		for cause := range causes {
-			c := &r.nodes[node].of[cause]
+			c := &counters.of[cause]
 			if n := c.count.Load(); n > 0 {
 				all = append(all, Reading{Node: node, Cause: cause, Count: n, Most: c.most.Load()})
 			}
 		}
 	}
+	slices.SortStableFunc(all, func(a, b Reading) int { return cmp.Compare(a.Node, b.Node) })
 	return all
 }
 

@@ -150,12 +150,11 @@ func (dep *Deployment) identify(ctx context.Context) error {
 
 func (dep *Deployment) buildWriter() {
 	set := dep.env.Settings
-	_, linger := lingers(set)
 	dep.writer = txsink.NewWriter(dep.env.Kafka, txsink.WriterOptions{
 		Outputs: plans.Outputs(dep.plan), Subtasks: dep.plan.Subtasks, Wake: dep.wake, Transactional: set.ExactlyOnce(),
 		Acked:  func(subtask int, n record.CheckpointID) { dep.subtasks[subtask].Written(n) },
 		Buffer: int64(set.Buffers.Sink), BatchRecords: set.Buffers.BatchRecords, BatchBytes: set.Buffers.BatchBytes,
-		Codec: set.Buffers.Compression, Linger: linger, RequestTimeout: set.Kafka.RequestTimeout,
+		Codec: set.Buffers.Compression, Linger: linger(set), RequestTimeout: set.Kafka.RequestTimeout,
 		RefusedFor: settings.WriteTimeout(set), Logger: set.Logger,
 		Limits: dep.limits, Warn: dep.env.Status.Warn,
 	})
@@ -166,14 +165,14 @@ func (dep *Deployment) outputConfigs() outputConfigs {
 	return outputConfigs{cluster: dep.env.Kafka, topics: topics, limits: dep.limits, logger: dep.env.Settings.Logger}
 }
 
-// lingers returns the linger times of fetches and of results. Transactional results are invisible
+// linger returns the linger time of fetches and of results. Transactional results are invisible
 // before their barrier, which flushes them. Without transactions, lingering would delay consumers,
-// so both are 0.
-func lingers(s *settings.Settings) (fetch, results time.Duration) {
+// so it is 0.
+func linger(s *settings.Settings) time.Duration {
 	if !s.ExactlyOnce() {
-		return 0, 0
+		return 0
 	}
-	return min(s.Checkpoint.Interval/20, 5*time.Millisecond), min(s.Checkpoint.Interval/10, 100*time.Millisecond)
+	return min(s.Checkpoint.Interval/10, 100*time.Millisecond)
 }
 
 // unreachableTimeout returns how long an instance keeps its subtasks while it reaches no broker.
@@ -187,7 +186,6 @@ func unreachableTimeout(s *settings.Settings) time.Duration {
 
 func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	set := dep.env.Settings
-	linger, _ := lingers(set)
 	asking, cancel := progress.WithTimeout(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
@@ -195,7 +193,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait,
-		Linger: linger, Discovery: set.Discovery,
+		Linger: linger(set), Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
 	if err = cmp.Or(dep.sameRemotes(), err); err != nil { // a mistake of this instance alone must not end the job
