@@ -16,7 +16,8 @@ type Finder struct {
 	// the objects and arrays around those of f.
 	inner []*Finder
 	depth int
-	// spare is the number of inner Finders that may still be added. All of them share it.
+	// spare is the number of inner Finders that may still be added. All of them share it. It is nil
+	// in the zero Finder.
 	spare *int
 }
 
@@ -41,8 +42,8 @@ func NewFinder(names []string) *Finder {
 	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names)), spare: &spare}
 }
 
-// Names returns the argument of NewFinder.
-func (f *Finder) Names() []string { return f.names }
+// NamesOf returns the argument of NewFinder. A method would be public, through package topology/lazyjson.
+func NamesOf(f *Finder) []string { return f.names }
 
 // Fields has the results and the errors of the function Fields.
 func (f *Finder) Fields(data []byte, out [][]byte) error {

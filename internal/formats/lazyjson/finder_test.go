@@ -161,3 +161,12 @@ func TestFinderHasTheLimitOfNesting(t *testing.T) {
 		}
 	}
 }
+
+func TestTheZeroFinderValidatesNestedObjects(t *testing.T) {
+	var f Finder
+	for text, isValid := range map[string]bool{`{"a":{"b":[{}]}}`: true, `{"a":[{"b":}]}`: false} {
+		if err := f.Fields([]byte(text), nil); (err == nil) != isValid {
+			t.Errorf("%s gives the error %v", text, err)
+		}
+	}
+}

@@ -27,7 +27,7 @@ func skipAny(data []byte, at, depth int) int {
 // enter prepares f.inner[n] for objects that lie some levels deeper, and reports whether it could.
 func (f *Finder) enter(n, levels int) bool {
 	if n >= len(f.inner) || f.inner[n] == nil {
-		if *f.spare == 0 || n >= maxLeads {
+		if f.spare == nil || *f.spare == 0 || n >= maxLeads {
 			return false
 		}
 		*f.spare--

@@ -36,7 +36,7 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 		return err
 	}
 
-	for i, name := range columns.Names() {
+	for i, name := range lazyjson.NamesOf(columns) {
 		c := e.converter.field(name)
 		switch {
 		case values[i] == nil || isPlaceholder(values[i]):

@@ -24,7 +24,7 @@ func (b *Builder) Member(x *Register, name string) (o *Object, index int) {
 		}
 	}, x).object
 
-	names := o.finder.Names()
+	names := lazyjson.NamesOf(o.finder)
 	if i := slices.Index(names, name); i >= 0 {
 		return o, i
 	}
