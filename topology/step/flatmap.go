@@ -23,7 +23,7 @@ type FlatMap struct {
 	format format.Format
 	reject Reject
 	// shortcut may be nil.
-	shortcut Expander
+	shortcut expander
 	out      []record.Record
 	buf      []byte
 }
@@ -33,9 +33,9 @@ func NewFlatMap(frame *expression.Frame, list *expression.Program, f format.Form
 	return &FlatMap{frame: frame, list: list, format: f, reject: reject}
 }
 
-// Expander appends the results of r to out. If it reports false, the operator evaluates its list instead.
-// It is for Weir's compiler.
-type Expander func(r *record.Record, out []record.Record) (_ []record.Record, ok bool)
+// expander appends the results of r to out. If it reports false, the operator evaluates its list instead.
+// written counts the bytes that it has taken from the batch, also for results that it has discarded.
+type expander func(r *record.Record, out []record.Record) (_ []record.Record, written int, ok bool)
 
 // Unwrap returns the frame, the expression and the format of m. It is for Weir's compiler.
 func (m *FlatMap) Unwrap() (*expression.Frame, *expression.Program, format.Format) {
@@ -44,7 +44,7 @@ func (m *FlatMap) Unwrap() (*expression.Frame, *expression.Program, format.Forma
 
 // With returns an operator that first tries shortcut for each valid record, which its frame has loaded.
 // It is for Weir's compiler.
-func (m *FlatMap) With(shortcut Expander) *FlatMap {
+func (m *FlatMap) With(shortcut expander) *FlatMap {
 	other := NewFlatMap(m.frame, m.list, m.format, m.reject)
 	other.Validator, other.shortcut = m.Validator, shortcut
 	return other
@@ -63,15 +63,19 @@ func (m *FlatMap) ProcessPart(b *record.Batch, bytes int) (rest []record.Record,
 	for ; done < len(in) && bytes > 0; done++ {
 		r := &in[done]
 		before := len(m.out)
-		if cause := m.expand(b, r); cause != nil {
+		written, cause := m.expand(b, r)
+		if cause != nil {
 			m.out = m.out[:before]
 			if err := Refuse(m.reject, r, cause); err != nil {
 				return nil, err
 			}
 		}
+
+		size := 0
 		for i := before; i < len(m.out); i++ {
-			bytes -= len(r.Key) + len(m.out[i].Value) + record.Overhead(1, len(r.Headers))
+			size += len(r.Key) + len(m.out[i].Value) + record.Overhead(1, len(r.Headers))
 		}
+		bytes -= max(size, written)
 	}
 
 	clear(in[:done])
@@ -83,19 +87,28 @@ func (m *FlatMap) ProcessPart(b *record.Batch, bytes int) (rest []record.Record,
 	return nil, nil
 }
 
-func (m *FlatMap) expand(b *record.Batch, r *record.Record) (err error) {
+// expand adds the results of r to m.out. written is that of the shortcut.
+func (m *FlatMap) expand(b *record.Batch, r *record.Record) (written int, err error) {
 	defer Recover(&err)
 	if err := m.Validator.Validate(r); err != nil {
-		return err
-	}
-	m.frame.Load(r)
-	if m.shortcut != nil {
-		if out, ok := m.shortcut(r, m.out); ok {
-			m.out = out
-			return nil
-		}
+		return 0, err
 	}
 
+	m.frame.Load(r)
+	if m.shortcut == nil {
+		return 0, m.evaluate(b, r)
+	}
+
+	out, written, ok := m.shortcut(r, m.out)
+	if !ok {
+		return written, m.evaluate(b, r)
+	}
+	m.out = out
+	return written, nil
+}
+
+// evaluate adds a result for each element in the list of the loaded record r.
+func (m *FlatMap) evaluate(b *record.Batch, r *record.Record) error {
 	v, err := m.list.Eval(m.frame)
 	if err != nil && r.Value == nil {
 		return nil

@@ -97,11 +97,11 @@ func (r *UnnestRun) markUnusual(end int) {
 	}
 }
 
-// expand is a step.Expander.
-func (r *UnnestRun) expand(in *record.Record, out []record.Record) ([]record.Record, bool) {
+// expand is the shortcut of step.FlatMap.With.
+func (r *UnnestRun) expand(in *record.Record, out []record.Record) (_ []record.Record, written int, ok bool) {
 	r.markUnusual(len(out))
 	if in.Value == nil || !r.parent.Run() {
-		return nil, false
+		return nil, 0, false
 	}
 
 	r.dropped = r.dropped[:0]
@@ -109,35 +109,36 @@ func (r *UnnestRun) expand(in *record.Record, out []record.Record) ([]record.Rec
 		r.dropped = append(r.dropped, s.dropped)
 	}
 
-	out, err := r.appendResults(in, out)
+	out, written, err := r.appendResults(in, out)
 	if err != nil {
 		for i, s := range r.working {
 			s.dropped = r.dropped[i]
 		}
-		return nil, false
+		return nil, written, false
 	}
 
 	r.kept = len(out)
 	r.fused++
-	return out, true
+	return out, written, true
 }
 
-// appendResults takes each element of the loaded record through the later steps.
-func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]record.Record, error) {
-	room := sqleval.MaxUnnested
+// appendResults takes each element of the loaded record through the later steps. It also returns
+// the bytes that they have written.
+func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]record.Record, int, error) {
+	written := 0
 	add := func(position, element row.Value) error {
 		r.position.Value, r.element.Value = position, element
 		out = append(out, *in)
 		result := &out[len(out)-1]
 
 		keep, ok := r.fast(result)
-		room -= len(result.Key)
+		written += len(result.Key)
 		if keep {
-			room -= len(result.Value) + record.Overhead(1, 0)
+			written += len(result.Value) + record.Overhead(1, 0)
 		} else {
 			out = slices.Delete(out, len(out)-1, len(out))
 		}
-		if !ok || room < 0 {
+		if !ok || written > sqleval.MaxUnnested {
 			return errUnusual
 		}
 		return nil
@@ -152,5 +153,5 @@ func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]rec
 	if err == nil && count == 0 && r.outer {
 		err = add(row.Value{}, row.Value{})
 	}
-	return out, err
+	return out, written, err
 }
