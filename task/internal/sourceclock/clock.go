@@ -269,6 +269,11 @@ func (c *Clock) Stamp(r *record.Record, hasTime bool) {
 // Done must be called when the batch of the last Read is processed. bytes is its size.
 func (c *Clock) Done(bytes int) {
 	p := c.current
+	if p.source.timed() && p.first != record.NoTime {
+		_, watch := c.now()
+		p.endSilence(watch)
+	}
+
 	c.uncounted += int64(bytes)
 	if p.mayUndoJump() {
 		return
@@ -283,11 +288,6 @@ func (c *Clock) Done(bytes int) {
 	p.reach.noteRead(p.offset, p.end)
 	for i := range p.quiet.trails {
 		p.quiet.trails[i].read(p.offset, p.clock.Greatest)
-	}
-
-	if p.source.timed() && p.first != record.NoTime {
-		_, watch := c.now()
-		p.endSilence(watch)
 	}
 }
 
@@ -349,6 +349,7 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	for _, p := range c.partitions {
 		if paused := p.tooFarAhead(loading, c.opts.Budget); paused != p.paused {
 			p.paused = paused
+			p.future.survey.undelivered = 0 // the input may fetch them again, and find fewer
 			c.opts.Input.Pause(p.at, paused)
 		}
 	}

@@ -19,38 +19,57 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 		p.markInitial(records)
 	}
 
-	last, beforeJump := p.future.last, record.EndOfTime
-	if !p.future.judged {
-		last = p.clock.Greatest
-	}
+	times := p.newCourse()
 	for i := range records {
 		at := records[i].Timestamp
-		if at < 0 || at > record.MaxTime || p.believed(&records[i]) < at {
+		if !isTimestamp(at) || p.believed(&records[i]) < at {
 			continue
 		}
 
-		if at < last-minJump && last > 0 {
-			beforeJump = record.EndOfTime
-		} else if at > last+minJump && last > 0 {
-			beforeJump = last
-		}
-		stamped, last = true, at
+		stamped = true
+		times.add(at)
 		p.latest = max(p.latest, at)
 	}
 
-	if p.offset < p.end {
-		last = min(last, beforeJump)
-	}
-	if s := p.future.survey; s.undelivered > 0 && s.lastTime > 0 {
-		last = min(last, s.lastTime)
+	last, s := times.last, p.future.survey
+	if p.offset < p.end || s.undelivered > 0 {
+		last = min(times.trusted(), s.trusted)
 	}
 	if stamped && last <= now.wall.Add(p.source.time.Ahead).UnixMilli() {
 		p.observe(last)
 		p.noteLag(now.wall)
-		p.noteSteadyLag(now.watch)
+		if s.undelivered == 0 { // the first records of a burst seem to lag more
+			p.noteSteadyLag(now.watch)
+		}
 	}
 	return stamped
 }
+
+func isTimestamp(at int64) bool { return at >= 0 && at <= record.MaxTime }
+
+// course follows the Kafka timestamps of consecutive records. beforeJump is record.EndOfTime unless
+// their last jump was forward.
+type course struct{ last, beforeJump int64 }
+
+// newCourse returns a course that begins after the records that p has read.
+func (p *partition) newCourse() course {
+	if !p.future.judged {
+		return course{p.clock.Greatest, record.EndOfTime}
+	}
+	return course{p.future.last, record.EndOfTime}
+}
+
+func (c *course) add(at int64) {
+	if at < c.last-minJump && c.last > 0 {
+		c.beforeJump = record.EndOfTime
+	} else if at > c.last+minJump && c.last > 0 {
+		c.beforeJump = c.last
+	}
+	c.last = at
+}
+
+// trusted returns the time that counts if further records follow.
+func (c *course) trusted() int64 { return min(c.last, c.beforeJump) }
 
 // minJump is the least number of milliseconds between two timestamps that may come from different clocks.
 const minJump = 2000

@@ -28,9 +28,13 @@ func (p *partition) noteJump(r *record.Record, t int64) {
 }
 
 // mayUndoJump reports whether the next batch may take a jump back. No watermark may leave until then.
+// In a sparse history each record is a jump, so the wait ends after surveyRecords.
 func (p *partition) mayUndoJump() bool {
 	jumps := p.future.jumps
-	return len(jumps) > 0 && p.future.survey.undelivered > 0 && p.offset-jumps[len(jumps)-1].offset <= maxSpikeRecords
+	if len(jumps) == 0 || p.future.survey.undelivered == 0 {
+		return false
+	}
+	return p.offset-jumps[len(jumps)-1].offset <= maxSpikeRecords && p.offset-jumps[0].offset < surveyRecords
 }
 
 // undoJumps resets the clock if r continues the times from before a recent jump.

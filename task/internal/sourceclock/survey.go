@@ -21,9 +21,10 @@ type Lookahead interface {
 
 // survey is what the clock has seen of a batch and of the records that follow it.
 type survey struct {
-	// undelivered counts those records after the current batch. lastTime is the timestamp of the last one.
+	// undelivered counts those records after the current batch.
 	undelivered int
-	lastTime    int64
+	// trusted bounds the estimates of short batches by that of one batch with all those records.
+	trusted int64
 }
 
 // survey finds the spikes of a batch and of the records that follow it, unless an earlier call has.
@@ -37,7 +38,21 @@ func (c *Clock) survey(p *partition, records []record.Record) {
 	all := c.withFollowing(records)
 	f.dropSpikesBefore(records[0].Offset)
 	f.spikes = appendSpikes(f.spikes, all, p.source.tolerated)
-	f.survey = survey{undelivered: len(all) - len(records), lastTime: all[len(all)-1].Timestamp}
+	f.survey = survey{undelivered: len(all) - len(records), trusted: record.EndOfTime}
+	if f.survey.undelivered > 0 && p.source.estimated() {
+		f.survey.trusted = p.trustedAfter(all)
+	}
+}
+
+// trustedAfter returns the estimate that the next records of a backlog allow.
+func (p *partition) trustedAfter(records []record.Record) int64 {
+	times := p.newCourse()
+	for i := range records {
+		if at := records[i].Timestamp; isTimestamp(at) {
+			times.add(at)
+		}
+	}
+	return times.trusted()
 }
 
 // withFollowing extends a batch to surveyRecords. Only the offsets and timestamps of the result are valid.
