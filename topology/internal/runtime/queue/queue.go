@@ -144,8 +144,10 @@ func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, t
 // shrink keeps the memory within its bounds. The leaves that Peek has loaded do not count, or many
 // key groups would have each leaf written back before its next item is due.
 func (q *Queue) shrink() error {
-	if q.memory.size() > q.limit+int64(q.heads.len())*leafBytes {
-		return q.flush(q.memory.middle())
+	for q.memory.size() > q.limit+int64(q.heads.len())*leafBytes {
+		if err := q.flush(q.memory.middle()); err != nil {
+			return err
+		}
 	}
 	return nil
 }

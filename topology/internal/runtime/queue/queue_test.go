@@ -152,3 +152,31 @@ func TestItemsThatStayDoNotKeepTheMemoryOfOthers(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise each further item would cause a flush of its own.
+func TestAnEarlyItemBeyondTheLimitDoesNotStayInMemory(t *testing.T) {
+	q := open(t, memstate.NewTable(), 1)
+	q.limit = leastMemoryBytes
+	must(t, q.Push(2, 0, nil, nil, nil))
+	must(t, q.Push(1, 0, nil, nil, make([]byte, 2*q.limit)))
+
+	if size := q.memory.size(); size > q.limit {
+		t.Errorf("%d bytes are in memory, with a limit of %d", size, q.limit)
+	}
+}
+
+// The next Push would write back what exceeds the limit.
+func TestPrepareKeepsToASmallLimit(t *testing.T) {
+	const items, itemBytes = 1000, 4000
+	q := open(t, memstate.NewTable(), 1)
+	q.limit = leastMemoryBytes
+	for i := range int64(items) {
+		must(t, q.Push(i, 0, nil, nil, make([]byte, itemBytes)))
+	}
+
+	_, err := q.Prepare(items)
+	must(t, err)
+	if size := q.memory.size(); size > q.limit+leafBytes {
+		t.Errorf("%d bytes are in memory, with a limit of %d", size, q.limit)
+	}
+}

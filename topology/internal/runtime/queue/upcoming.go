@@ -7,7 +7,7 @@ const preparedItems, preparedBytes = 1024, 1 << 20
 // number of items that Upcoming can show. That may be zero although an item is due.
 func (q *Queue) Prepare(limit int64) (int, error) {
 	m := &q.memory
-	for most := min(m.size()+preparedBytes, memoryBytes); q.Next() < limit; {
+	for most := min(m.size()+preparedBytes, q.limit); q.Next() < limit; {
 		// A leaf is loaded before the wheel reaches its time, so that its items join the run.
 		if end := min(limit, q.heads.next()); m.next() < end {
 			m.extend(end-1, preparedItems)
