@@ -59,6 +59,8 @@ type Rollback struct {
 	WhyNot string `json:"cannot_continue_because,omitempty"`
 	// Warnings name the records that would be late, missed or repeated if the old pipeline continued.
 	Warnings []topology.Change `json:"continue_warnings,omitempty"`
+	// Uncommitted are the manifests after checkpoint Until, as paths in the store. Only the stage Manual has them.
+	Uncommitted []string `json:"uncommitted_manifests,omitempty"`
 	// Refusals are the errors with which the job would stop at the savepoint.
 	Refusals []error `json:"-"`
 
@@ -156,8 +158,11 @@ func (r *Rollback) refresh(ctx context.Context) error {
 		return err
 	}
 	r.last, err = r.job.lastCommitted(ctx)
-	if err != nil || r.Stage == Manual {
+	if err != nil {
 		return err
+	}
+	if r.Stage == Manual {
+		return r.findUncommitted(ctx)
 	}
 	r.Stage, r.Expires = Planned, time.Time{}
 	if request != nil && request.Pending(r.last, time.Now()) && request.Digest == r.saved.Digest {
@@ -185,6 +190,17 @@ func (r *Rollback) refresh(ctx context.Context) error {
 	r.Stage, r.Until, r.Outputs, r.CanContinue, r.WhyNot = Restored, int64(origin.Replayed), nil, false, ""
 	r.Warnings = nil
 	return nil
+}
+
+// findUncommitted lists the manifests that a kill before their commit has left. A starting binary reads
+// them before it looks at --from-savepoint, and stops if it does not know their version.
+func (r *Rollback) findUncommitted(ctx context.Context) error {
+	refs, err := r.job.Catalog.Prepared(ctx, r.last.Checkpoint)
+	r.Uncommitted = nil
+	for _, ref := range refs {
+		r.Uncommitted = append(r.Uncommitted, ref.Location)
+	}
+	return err
 }
 
 // preview finds what the rollback would write twice now, and why the job would refuse it.

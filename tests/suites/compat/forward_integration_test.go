@@ -6,7 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"github.com/weirstream/weir/internal/testhook/failpoint"
@@ -59,6 +61,14 @@ func (j *job) rollbackFlags(current *tree) []string {
 	}
 	flags, _, _ := strings.Cut(rest, "\n")
 	return strings.Fields(flags)
+}
+
+// removeUncommitted removes the manifests that weir rollback lists from a store in a directory.
+func (j *job) removeUncommitted(current *tree, store string) {
+	out := current.run(j.t, "rollback", j.file, "--dry-run", "--output=json")
+	for _, manifest := range decode[upgrade.Rollback](j.t, out).Uncommitted {
+		must(j.t, os.Remove(filepath.Join(store, manifest)))
+	}
 }
 
 // requireRefusal checks that a release stops at the last checkpoint, and names the remedy.

@@ -126,6 +126,43 @@ func testWayBack(t *testing.T, r *release) {
 	load.awaitReplay(j, 300)
 }
 
+// TestRollbackAfterAKillBeforeTheCommit leaves a manifest whose transaction is aborted. The first release
+// does not know its version, and needs the remedy that weir rollback prints.
+func TestRollbackAfterAKillBeforeTheCommit(t *testing.T) {
+	t.Parallel()
+	forEach(t, releases, testUncommitted)
+}
+
+func testUncommitted(t *testing.T, r *release) {
+	const orders = 100
+	released, current := r.trees(t)
+	kafka, store, load := kafkatest.Fake(t).Endpoint, t.TempDir(), newWorkload()
+	j := newJob(t, kafka, kafka.CreateTopic("orders", partitions), store, "pebble")
+	for _, version := range []*tree{released, current} {
+		kafka.Produce(j.inputs[0], load.next(orders)...)
+		p := j.start(version, j.listen, nil)
+		j.awaitInput(p)
+		p.stop()
+	}
+
+	j.killAt(current, failpoint.ManifestWritten)
+	current.run(t, "txn", "abort", j.file, "--yes")
+	if steps := string(current.run(t, "rollback", j.file, "--dry-run")); !strings.Contains(steps, "manifest.json") {
+		t.Errorf("weir rollback does not list the manifest:\n%s", steps)
+	}
+
+	flags := j.rollbackFlags(current)
+	if r == first {
+		_, err := output("", released.weir, append([]string{"run", j.file}, flags...)...)
+		if err == nil || !strings.Contains(err.Error(), "unknown version") {
+			t.Errorf("the release does not stop at the manifest: %v", err)
+		}
+		j.removeUncommitted(current, store)
+	}
+	j.start(released, j.listen, nil, flags...)
+	load.awaitReplay(j, orders)
+}
+
 // TestClusterRollsBackOnRequest undoes a complete roll by another roll, in which no instance has a flag.
 func TestClusterRollsBackOnRequest(t *testing.T) {
 	t.Parallel()

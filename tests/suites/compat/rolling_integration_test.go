@@ -36,8 +36,8 @@ func TestRollingUpgradeFromRelease(t *testing.T) {
 
 func testRoll(t *testing.T, r *release) {
 	released, current := r.trees(t)
-	kafka, load := kafkatest.Start(t).Endpoint, newWorkload()
-	c := newCluster(newJob(t, kafka, kafka.CreateTopic("orders", partitions), t.TempDir(), "pebble"))
+	kafka, store, load := kafkatest.Start(t).Endpoint, t.TempDir(), newWorkload()
+	c := newCluster(newJob(t, kafka, kafka.CreateTopic("orders", partitions), store, "pebble"))
 	topics := c.addViews()
 	if r != first {
 		c.readings = c.addReadings()
@@ -79,6 +79,9 @@ func testRoll(t *testing.T, r *release) {
 	c.kill(current)
 	load.verify(t, c.job, 0)
 
+	if r == first { // see TestRollbackAfterAKillBeforeTheCommit
+		c.removeUncommitted(current, store)
+	}
 	c.flags = c.rollbackFlags(current)
 	for i := range c.members {
 		c.startMember(i, released)

@@ -145,6 +145,17 @@ func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 		fmt.Sprintf("     weir run %s --from-savepoint=%s --replay=%d", job, r.Savepoint.Name, r.Until),
 		"",
 	}, "\n"))
+	if len(r.Uncommitted) == 0 {
+		return
+	}
+
+	fmt.Fprint(w, strings.Join([]string{
+		"",
+		"The manifests below are not committed. If step 2 lists any, run weir txn abort --yes and repeat step 2.",
+		"If the old binary then stops at the version of a listed file, move that file out of the checkpoint store.",
+		"  " + strings.Join(r.Uncommitted, "\n  "),
+		"",
+	}, "\n"))
 }
 
 // Canceled says what weir rollback --cancel has done.
