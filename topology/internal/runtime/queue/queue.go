@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -60,7 +61,7 @@ func Open(ctx *verb.Context, name string) (*Queue, error) {
 		table: table, tree: btree.New(table), summaries: map[record.KeyGroup]summary{}, dirty: map[record.KeyGroup]bool{},
 	}
 	q.groups = ctx.Groups
-	q.limit = memoryLimit(table)
+	q.limit = tables.BufferLimit(table, leastMemoryBytes, memoryBytes)
 	for group := range record.KeyGroup(ctx.Groups) {
 		if ctx.Owns(group) {
 			if err := q.restore(ctx, group); err != nil {
@@ -69,15 +70,6 @@ func Open(ctx *verb.Context, name string) (*Queue, error) {
 		}
 	}
 	return q, nil
-}
-
-// memoryLimit follows the cache of the table, because each barrier moves all items into it.
-func memoryLimit(table verb.Table) int64 {
-	cached, ok := table.(interface{ CacheBytes() int64 })
-	if !ok {
-		return memoryBytes
-	}
-	return min(max(cached.CacheBytes()/4, leastMemoryBytes), memoryBytes)
 }
 
 func (q *Queue) restore(ctx *verb.Context, group record.KeyGroup) error {

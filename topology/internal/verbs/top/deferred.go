@@ -13,8 +13,10 @@ import (
 // Changes below a busy list wait in memory. Those of one row cancel out there, and the others reach
 // the tree in the order of their keys. They are stored before the list needs them, and at each barrier.
 const (
-	// maxDeferredBytes bounds all lists of a subtask together. A row counts deferredRowBytes and its texts.
-	maxDeferredBytes, deferredRowBytes = 4 << 20, 64
+	// These are the bounds of retracting.deferredLimit.
+	leastDeferredBytes, maxDeferredBytes = 256 << 10, 4 << 20
+	// A row counts deferredRowBytes and its texts.
+	deferredRowBytes = 64
 	// busyChanges is the number of changes below a cached list that go to its tree at once.
 	busyChanges = 16
 )

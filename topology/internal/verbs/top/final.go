@@ -51,10 +51,15 @@ func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) er
 		return err
 	}
 
-	if _, err := h.add(h.finals.SelectKey(c.Group, c.Key, nil), recount{added: 1}); err != nil {
+	if err := h.storeDeferred(h.limit); err != nil {
 		return err
 	}
-	if err := h.storeDeferred(h.limit); err != nil {
+	// The tree lacks a row that a release with a lower limit has rejected. Such a row outranks no other.
+	if _, found, err := h.tree.Get(h.key); err != nil || !found {
+		return err
+	}
+
+	if _, err := h.add(h.finals.SelectKey(c.Group, c.Key, nil), recount{added: 1}); err != nil {
 		return err
 	}
 	if err := h.dropOutranked(); err != nil {

@@ -59,7 +59,7 @@ func (p *places) admits(key, text []byte) bool {
 		return false
 	}
 	p.rows++
-	p.size += max(len(text), leastTiedBytes)
+	p.size += max(len(key), len(text), leastTiedBytes)
 	return true
 }
 

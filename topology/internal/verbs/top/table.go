@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -31,6 +32,8 @@ type retracting struct {
 	// calls counts the uses of limits. deferredBytes is at least the size of their deferred changes.
 	calls         uint64
 	deferredBytes int
+	// deferredLimit is the value of deferredBytes beyond which all changes are stored.
+	deferredLimit int
 	// finals has the trees of finalTable, and is nil without State.FinalRows.
 	finals *btree.Tree
 	keys   *expiry.Keys
@@ -43,6 +46,7 @@ func newRetracting(s *State, r *ranking) (verb.Operator, error) {
 	}
 
 	h := &retracting{ranking: r, keys: keys, limits: new(limits)}
+	h.deferredLimit = int(tables.BufferLimit(r.tree.Table(), leastDeferredBytes, maxDeferredBytes))
 	if s.FinalRows {
 		table, err := r.ctx.Table(finalTable)
 		if err != nil {
@@ -133,7 +137,7 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 }
 
 func (h *retracting) selectList(c *keyed.Call) error {
-	if h.deferredBytes > maxDeferredBytes {
+	if h.deferredBytes > h.deferredLimit {
 		if err := h.storeAllDeferred(); err != nil {
 			return err
 		}

@@ -1,0 +1,11 @@
+package tables
+
+// BufferLimit returns the most bytes that may wait in memory for a table: a quarter of its cache,
+// between least and most. The limit follows the cache because each barrier moves those bytes into it.
+func BufferLimit(table any, least, most int64) int64 {
+	cached := Optional[interface{ CacheBytes() int64 }](table)
+	if cached == nil {
+		return most
+	}
+	return min(max(cached.CacheBytes()/4, least), most)
+}
