@@ -68,6 +68,27 @@ func wantRowsAfterHandOver(t *testing.T, script string, seed uint64) {
 	}
 }
 
+// A record in flight behind a queue is older than the records in that queue.
+func TestWaitingRecordsDoNotOvertakeThoseInFlight(t *testing.T) {
+	script := rankingSettings["plain"] + rankingSink("last_rows", "SELECT k, id, CAST(s AS STRING) FROM "+notesSoFar)
+	sorted, edited := startWithoutWatermark(t, byKafkaTime+script, 0).Plan(), startWithoutWatermark(t, script, 0).Plan()
+	over := slices.IndexFunc(sorted.Steps, func(s topology.Step) bool { return s.Name == "last_rows-from-arrivals-k" })
+	stored := sorted.Destinations([]topology.Target{{Kind: topology.ToStep, Index: over}})[0]
+
+	if _, refused := sorted.MatchInFlight(sorted.Blueprint())(stored); refused {
+		t.Error("the unchanged job refuses the records")
+	}
+	if _, refused := edited.MatchInFlight(sorted.Blueprint())(stored); !refused {
+		t.Error("the edited job takes the records after those of the queue")
+	}
+}
+
+func TestAggregatesThatShareTheirStateGetTheWaitingRecordsOnce(t *testing.T) {
+	first, second := rankingSink("last_rows", lastNotes), rankingSink("again", lastNotes)
+	wantRowsAfterHandOver(t, rankingSettings["plain"]+first+second, 1)
+	wantRowsAfterHandOver(t, rankingSettings["plain"]+second+first, 2)
+}
+
 func TestAStepWithoutEntriesStillGetsTheWaitingRecords(t *testing.T) {
 	script := rankingSettings["plain"] + rankingSink("last_rows", lastNotes)
 	before := startWithoutWatermark(t, byKafkaTime+script, 0).Plan().Blueprint()

@@ -57,6 +57,14 @@ func beforeSorting(b *blueprint.Blueprint, streams []string) []string {
 	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return sortsFor(b, o) != nil })
 }
 
+// followsSorter reports whether the input of o is an operator that only sorts for it.
+func followsSorter(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return slices.ContainsFunc(o.From, func(name string) bool {
+		input := b.Operator(name)
+		return input != nil && sortsFor(b, input) != nil && !input.Step.Arrival
+	})
+}
+
 // heirBehind is heirOf for the stage of an operator without state.
 func (r *backlogRules) heirBehind(sorter *blueprint.OperatorBlueprint) *Transition {
 	reader := sortsFor(r.before, sorter)

@@ -82,6 +82,9 @@ func misreadsInFlight(
 	if is == nil {
 		return false
 	}
+	if followsSorter(before, was) && !followsSorter(now, is) { // the records of that queue would overtake them
+		return true
+	}
 	inputs := &paths{from: before, to: now, stopAtAggregates: true}
 	readers := &paths{from: now, to: before, stopAtAggregates: true}
 	return !inputs.sameInputs(was.From, is.From) && !readers.sameReader(is, was)

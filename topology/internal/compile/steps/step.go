@@ -139,7 +139,9 @@ func (s *Step) OnlySelects() bool {
 }
 
 // PassesAll reports whether s is a filter that drops nothing.
-func (s *Step) PassesAll() bool { return s.Kind == Filter && s.Own().Tree.Equal(node(Const, "bool:true")) }
+func (s *Step) PassesAll() bool {
+	return s.Kind == Filter && s.Own().Tree.Equal(node(Const, "bool:true"))
+}
 
 // OnlyEdits reports whether s passes each record on, and changes only its Columns.
 func (s *Step) OnlyEdits() bool { return s.Kind == Set && s.Columns != nil }
