@@ -185,7 +185,6 @@ func TestTheLastRowToArriveAcceptsTheEditsOfAnAggregate(t *testing.T) {
 
 func TestADroppedRankingTakesOnlyItsOwnRowsWithIt(t *testing.T) {
 	for _, c := range []struct{ ranking, settings, was, is string }{
-		{"best", "plain", "n DESC", "id"},
 		{"three", "plain", "n DESC", "id"},
 		{"three", "ttl", "rn <= 3", "rn <= 2"},
 		{"many", "plain", "rn <= 101", "rn <= 2"},

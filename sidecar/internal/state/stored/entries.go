@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -49,8 +50,10 @@ func (e Entries) Convert(
 	ctx context.Context, t *topology.Transition, groups int, dir string, progress func(), emit func(verb.Entry) error,
 ) error {
 	var walkErr error
+	walks := 0 // each has its own directory, because two may be open at a time
 	walk := func(step string, visit func(verb.Entry) error) error {
-		walkErr = e.walkStep(ctx, step, dir, func(entry statestore.Entry) error {
+		walks++
+		walkErr = e.walkStep(ctx, step, filepath.Join(dir, strconv.Itoa(walks)), func(entry statestore.Entry) error {
 			progress()
 			return redact.Wrap(visit(verb.Entry(entry)))
 		})
@@ -78,10 +81,13 @@ func (e Entries) walkStep(ctx context.Context, step, dir string, visit func(stat
 	if !e.Holds(step) {
 		return nil
 	}
-	if err := os.RemoveAll(dir); err != nil { // an operator may read several steps
+	if err := os.RemoveAll(dir); err != nil { // an earlier attempt may have failed
 		return err
 	}
-	return e.Walk(ctx, step, dir, visit)
+	if err := e.Walk(ctx, step, dir, visit); err != nil {
+		return err
+	}
+	return os.RemoveAll(dir)
 }
 
 // Obstacle is the error of a trial conversion of one operator.

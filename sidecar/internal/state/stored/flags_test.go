@@ -128,7 +128,7 @@ func withoutMember(t *testing.T, plan []byte, name string) string {
 	return string(text)
 }
 
-func TestDropStateOfARankingCoversWhatOnlyItFills(t *testing.T) {
+func TestDropStateOfARankingCoversNoReader(t *testing.T) {
 	const script = flagTables + `CREATE VIEW best AS SELECT shop, amount FROM orders
   QUALIFY ROW_NUMBER() OVER (PARTITION BY shop ORDER BY amount DESC) = 1;
 INSERT INTO shops SELECT amount, COUNT(*) FROM best GROUP BY amount;
@@ -136,6 +136,10 @@ INSERT INTO others SELECT shop, SUM(amount) FROM orders GROUP BY shop;`
 	plan, edited := graphOfScript(t, script).Blueprint().Text(), strings.Replace(script, " DESC", "", 1)
 	wantDrops(t, plan, edited, map[string]bool{"best-top": true, "best": true, "shops": false, "best-last": false})
 	wantDrops(t, plan, strings.Replace(edited, "SUM", "MAX", 1), map[string]bool{"best": false, "best,others": true})
+
+	three := strings.Replace(script, "= 1;", "<= 3;", 1)
+	plan, edited = graphOfScript(t, three).Blueprint().Text(), strings.Replace(three, " DESC", "", 1)
+	wantDrops(t, plan, edited, map[string]bool{"best": false, "best,shops": true})
 
 	last := "SET 'table.exec.state.ttl' = '1 h';" + strings.Replace(script, "amount DESC", "ts DESC", 1)
 	edited = strings.Replace(last, "PARTITION BY shop", "PARTITION BY amount", 1)

@@ -96,8 +96,9 @@ type Transition struct {
 	remarked bool
 	// overruled is true if a rule about several operators has given up the state.
 	overruled bool
-	// emptiedBy is the step whose empty start is the only reason for that. droppedWith is the result of DroppedWith.
-	emptiedBy   string
+	// outlivesTop is true for the table of a top-1 that starts empty.
+	outlivesTop bool
+	// droppedWith is the result of DroppedWith.
 	droppedWith []string
 	// marking prepares the stored rows of a table for the backfill.
 	marking stage.Marking

@@ -23,7 +23,7 @@ func HasEntries(t *Transition, holds func(step string) bool) bool {
 }
 
 // Walk passes the entries of a stored step to visit, in the order of their tables' names, key groups
-// and keys.
+// and keys. Two walks may be open at a time.
 type Walk = func(step string, visit func(verb.Entry) error) error
 
 // ConvertAll emits all entries with which the operator of t starts. c is a new Converter of t.

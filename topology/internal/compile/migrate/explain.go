@@ -22,7 +22,7 @@ func (c *comparison) explain() {
 
 	for i := range c.list {
 		c.word(&c.list[i])
-		c.list[i].droppedWith = c.causingRankings(&c.list[i])
+		c.list[i].droppedWith = c.releasedNames(&c.list[i])
 	}
 }
 

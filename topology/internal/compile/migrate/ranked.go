@@ -39,7 +39,7 @@ func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Convers
 		}
 		switch scans := t.marking == stage.MarkRows || t.marking == stage.MarkKeys; {
 		case !rankings.Borrows(before, t.From):
-		case rankings.Borrows(now, t.To) && !scans:
+		case rankings.Borrows(now, t.To) && !scans && !t.outlivesTop:
 			t.ranked.borrower = t.From
 		default:
 			t.note("it gets its own copy of the rows in " + stepname.Owner(t.From))
@@ -51,20 +51,29 @@ func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Convers
 	}
 }
 
-// droppedLists objects to the table of a top over a stream that starts empty. That top would neither take
-// back a borrowed row, nor free a slot. A backfill replaces the rows of a top over a table.
-func (c *comparison) droppedLists(p operatorPair, _ *Transition) string {
+// droppedLists objects to the table of a top over a stream that starts empty, because that top would not free
+// a slot. The next record of a key replaces the row of a top-1, and a backfill those of a top over a table.
+func (c *comparison) droppedLists(p operatorPair, t *Transition) string {
 	owner := p.owners().is
 	ranker := topOf(owner)
 	if p.is.StateKind != stage.Rows || ranker == nil || len(owner.Mirrors) > 0 {
 		return ""
 	}
 
-	needsLists := ranker.RanksSeveral() || rankings.Borrows(c.now, p.is.Name)
-	if !needsLists || transitionTo(c.list, owner.Name).continues {
+	if transitionTo(c.list, owner.Name).continues {
 		return ""
 	}
-	return "its state is made from " + owner.Name + ", which starts empty"
+	if ranker.RanksSeveral() || ranksSeveral(c.before, p.was.Name) {
+		return "its state is made from " + owner.Name + ", which starts empty"
+	}
+	t.outlivesTop = true
+	return ""
+}
+
+// ranksSeveral reports whether a step belongs to a top with more than one row in a list.
+func ranksSeveral(b *blueprint.Blueprint, step string) bool {
+	ranker := topOf(b.Operator(stepname.Owner(step)))
+	return ranker != nil && ranker.RanksSeveral()
 }
 
 // rowRanker is the verb.State of a top.
@@ -143,7 +152,7 @@ func (r *ranked) rewrites(step string) bool {
 // holders returns the steps of the checkpoint that have the entries of a stored step, the main one first.
 func (r *ranked) holders(step string) []string {
 	if r.copies(step) {
-		step = stepname.Owner(step)
+		return slices.Concat(r.conversion.Holders(stepname.Owner(step)), r.conversion.Holders(step))
 	}
 	return r.conversion.Holders(step)
 }
@@ -157,7 +166,11 @@ func (r *ranked) reading(walk Walk, c *Converter) Walk {
 	return func(step string, visit func(verb.Entry) error) error {
 		entries := r.conversion.Entries(step, stored, c.from)
 		if r.copies(step) {
-			entries = rankings.Unpacked(r.before, step, r.conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
+			lent := rankings.Unpacked(r.before, step, r.conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
+			if ranksSeveral(r.before, step) {
+				return lent(visit)
+			}
+			entries = stage.WithOwnRows(lent, entries)
 		} else if r.is != nil {
 			entries = r.is.WithTimers(r.was, entries, c.from, c.taken)
 		}

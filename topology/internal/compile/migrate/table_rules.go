@@ -43,11 +43,10 @@ func spreadEmptiness(list []Transition, readers []blueprint.OperatorBlueprint) {
 		for _, o := range readers {
 			for _, name := range o.Mirrors {
 				switch reader, table := find(o.Name), find(name); {
-				case reader.computedAs != notRecomputable:
+				case reader.computedAs != notRecomputable, reader.outlivesTop:
 					continue
 				case reader.continues && !table.continues:
 					reader.giveUp("its state is made from %s, which starts empty", name)
-					reader.emptiedBy = name
 				case table.continues && !reader.continues:
 					table.giveUp("%s starts empty and would miss the stored rows", o.Name)
 				default:

@@ -12,6 +12,8 @@ import (
 // A table with State.Borrowed stores no rows, because its operator has them and sends whole changes.
 // If a backfill or a later pipeline needs the rows here, the restore copies them from that operator.
 // Such a copy is ahead of the readers by the changes that were in flight to the stage.
+//
+// If a top-1 starts empty, its table keeps each row until the operator sends another for that key.
 
 // ChangeSide is the record.Record.Side of a record for the stage Rows whose value is a change.
 const ChangeSide = record.PartialSide - 1
@@ -45,6 +47,9 @@ func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	if before == nil && s.version != copiedVersion { // the operator may have lost the row that the readers have
+		before = s.emitted
+	}
 	s.emitted, s.unscanned = before, s.unscanned && before != nil
 	r.Value, r.Side = after, 0
 	if err := h.apply(c, r, &s, true); err != nil || h.scan != nil {
@@ -57,6 +62,24 @@ func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 func CopiedRow(group record.KeyGroup, key, value []byte) verb.Entry {
 	row := storedRow{version: copiedVersion, row: value}
 	return verb.Entry{Table: rowsTable, Group: group, Key: key, Value: row.append(nil)}
+}
+
+// WithOwnRows returns all rows in the table of a top-1. lent has the copies from the operator, and own the
+// entries of the stage. No copy is ahead of the readers, because both steps are in one chain.
+func WithOwnRows(lent, own keyed.Entries) keyed.Entries {
+	return overlaid(settledRows(lent), settledRows(own))
+}
+
+// settledRows returns only the rows among entries, without their versions and marks.
+func settledRows(entries keyed.Entries) keyed.Entries {
+	return entries.Migrated(verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
+		if e.Table != rowsTable {
+			return nil, false, nil
+		}
+		s, err := readRow(e.Value)
+		settled := storedRow{version: noVersion, row: s.row}
+		return settled.append(nil), s.row != nil, err
+	}})
 }
 
 // Process implements verb.Operator.
