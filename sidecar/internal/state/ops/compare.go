@@ -78,11 +78,13 @@ func Compare(
 func CompareUpgrade(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*Comparison, error) {
-	c, err := CompareCheckpoint(s, m)
+	from := stored.Checkpoint{Manifest: m}
+	from = from.WithoutDrainedQueues(ctx, s, stored.WalkCheckpoint(from, s, catalog))
+	c, err := CompareCheckpoint(s, from.Manifest)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(stored.Checkpoint{Manifest: m}, s, catalog)); err != nil {
+	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(from, s, catalog)); err != nil {
 		return nil, err
 	}
 	return c, c.compareStarts(ctx, s, catalog, m.Positions)

@@ -189,7 +189,8 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 		return err
 	}
 	from := stored.Checkpoint{Manifest: m}
-	list, err := stored.Transitions(a.Settings, from)
+	walk := stored.WalkCheckpoint(from, a.Settings, a.Catalog)
+	list, err := stored.Transitions(a.Settings, from.WithoutDrainedQueues(ctx, a.Settings, walk))
 	if err != nil {
 		return &failure.LostCheckpointError{
 			Job: a.Settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err,
