@@ -118,6 +118,15 @@ func TestARemovedStepBelongsToItsStoredView(t *testing.T) {
 	wantDrops(t, withoutMember(t, stored, "kafka_times"), kept, map[string]bool{"a-b": false})
 }
 
+// A released plan has no typed steps, and does not sort before a pattern or before its target.
+func TestAReleasedPatternContinuesBetweenNewQueues(t *testing.T) {
+	script := strings.Replace(flagTables, ", WATERMARK FOR ts AS ts", ", pt AS PROCTIME()", 1) +
+		"INSERT INTO shops SELECT shop, n FROM orders MATCH_RECOGNIZE (PARTITION BY shop ORDER BY pt " +
+		"MEASURES B.amount AS n PATTERN (A B) DEFINE B AS B.amount > A.amount);"
+	plan := withoutMember(t, []byte(graphOfScript(t, script).Blueprint().Text()), "steps")
+	wantDrops(t, plan, "SET 'weir.order' = 'time';"+script, map[string]bool{"": true})
+}
+
 func withoutMember(t *testing.T, plan []byte, name string) string {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(plan, &members); err != nil || members[name] == nil {

@@ -37,8 +37,7 @@ func (r *backlogRules) heirOf(t *Transition) *Transition {
 
 // sortsFor returns the only reader of o, if o does nothing but sort records by the key of that reader.
 func sortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint.OperatorBlueprint {
-	key := o.Step.Keys[verb.Left]
-	if !o.Step.PassesAll() || !key.Given() || key.Tree.ReadsKey() || b.Operator(o.Name+stepname.Order) == nil {
+	if !o.Step.PassesAll() || b.Operator(o.Name+stepname.Order) == nil {
 		return nil
 	}
 
@@ -46,10 +45,20 @@ func sortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint
 	if len(operators) != 1 || len(sinks) > 0 {
 		return nil
 	}
-	if reader := operators[0]; len(reader.From) == 1 && key.Same(reader.Step.Keys[verb.Left]) {
+	if reader := operators[0]; len(reader.From) == 1 && sortsByKeyOf(b, o, reader) {
 		return reader
 	}
 	return nil
+}
+
+// sortsByKeyOf reports whether the stage Order of sorter has the keys of reader.
+func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlueprint) bool {
+	if sorter.Step.Partial { // a released plan has only the texts of keys
+		order := b.Operator(sorter.Name + stepname.Order)
+		return order.Key == reader.Key && order.KeyMeans == reader.KeyMeans
+	}
+	key := sorter.Step.Keys[verb.Left]
+	return key.Given() && !key.Tree.ReadsKey() && key.Same(reader.Step.Keys[verb.Left])
 }
 
 // beforeSorting replaces each stream that only sorts by its inputs.

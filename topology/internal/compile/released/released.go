@@ -62,7 +62,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	rest := steps.Value{Text: fields.Rest}
 	switch {
 	case s.Kind == steps.Filter, s.Kind == steps.FlatMap, s.Kind == steps.Map && s.Columns == nil:
-		add(name, verb.RoleResults, steps.Parse(own))
+		add(name, verb.RoleResults, steps.Parse(strings.TrimSuffix(own, "; order: event_time")))
 		return s
 	case s.Kind == steps.Join:
 		add(steps.JoinOn, verb.RoleResults, column(s.Kind, "", described.Option(o, "on")))
