@@ -94,3 +94,27 @@ func TestLargeCostsGetAWarning(t *testing.T) {
 		}
 	}
 }
+
+// The releases up to d4beb77 stored a row with a long value in its table, and rejected it in the group.
+func TestLargeListsDoNotRetractARejectedRow(t *testing.T) {
+	script := pairScript("SELECT COUNT(*) p, CHAR_LENGTH(LISTAGG(e, '' ORDER BY id)) q FROM u GROUP BY k")
+	job := startRuleJob(t, script, offline.Options{})
+	add := func(id, size int) offline.Saved {
+		job.put("u", id, fmt.Sprintf(`"k":1,"e":"%0*d"`, size, id))
+		job.commit(nil)
+		saved, err := job.Save()
+		must(t, err)
+		return saved
+	}
+
+	add(1, 5)
+	released, later := add(2, 500), add(3, 1100)
+	released.States["u.rows"], released.Positions = later.States["u.rows"], later.Positions
+	must(t, job.Restore(released, job.Options()))
+
+	job.put("u", 3, "")
+	job.put("u", 2, "")
+	if rows := job.finish(); !slices.Contains(rows, `{"p":1,"q":5,"n":1}`) {
+		t.Errorf("got %q, want a group with only the first row", rows)
+	}
+}
