@@ -133,6 +133,7 @@ func TestPairRulesKeepTheRows(t *testing.T) {
 // These queries also run with TTLs, crashes, late records and dead letters.
 func TestPairRulesKeepErrorsAndExpiry(t *testing.T) {
 	const band = "[x.d > y.d AND x.n < y.n|(x.d = y.d OR x.n = y.d)|x.d > y.d]"
+	const comparison = 4 // with a TTL, the rule of this query needs prune_state
 	queries := []string{
 		"$APPEND SELECT x.n, y.n FROM a x JOIN b y ON [" + band + "|x.d >= y.d AND x.d < y.d + 2 / y.m] [|AND $ANY]",
 		"$APPEND SELECT x.n, y.n FROM a x, b y WHERE $ANY AND " + band,
@@ -142,7 +143,11 @@ func TestPairRulesKeepErrorsAndExpiry(t *testing.T) {
 		"$APPEND SELECT x.n, y.n FROM a x JOIN b y ON x.d + 2 / x.m > y.d AND x.d < y.d + 1",
 	}
 	for seed := range testrun.Number(t, "WEIR_SEEDS", 18) {
-		compareRules(t, seed, "", []string{"", prunesState}[seed%7/5], queries[int(seed)%len(queries)])
+		pruning, i := "", int(seed)%len(queries)
+		if seed%7 >= 5 || i == comparison {
+			pruning = prunesState
+		}
+		compareRules(t, seed, "", pruning, queries[i])
 	}
 }
 

@@ -86,6 +86,9 @@ func (o *OperatorNode) waits() bool {
 	return o.In.Timed && o.ByKey() && !o.Compiled.Arrival && !o.looksUp()
 }
 
+// FollowsTime reports whether the results of the verb follow the order of time, and not that of arrival.
+func (o *OperatorNode) FollowsTime() bool { return o.waits() && !o.Pace.Immediate }
+
 // needsOrder returns what one side of o adds to Demand.Order of its input.
 func (o *OperatorNode) needsOrder(side int) bool {
 	if !o.In.Timed || o.looksUp() && side == verb.Right {

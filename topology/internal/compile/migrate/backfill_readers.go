@@ -119,8 +119,11 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 	switch {
 	case was == nil || !was.HasState():
 		t.Changes = nil
+	case wasLookup && neededSkips(p.now, was, is) != nil && (t.apartFromPairs != nil || p.sameStreamSide(was, is)):
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, held: heldElsewhere}
+		t.mayRefuse = true
 	case wasLookup && p.sameStreamSide(was, is):
-		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords}
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords, held: heldInPlace}
 	case t.continues:
 		t.giveUp("both its stream and its table have changed, and it may hold records of the stream")
 	}
@@ -149,4 +152,22 @@ func (p *backfillPlanner) sameStreamSide(was, is *blueprint.OperatorBlueprint) b
 func keepHeldRecords(_, _ time.Time) verb.Migration {
 	queue := keyed.QueueTable().Name
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
+}
+
+// heldRecords tells where the records are that a computed lookup may hold.
+type heldRecords uint8
+
+const (
+	// heldInPlace means that they are under the keys which the table will get.
+	heldInPlace heldRecords = iota + 1
+	// heldElsewhere means that they would miss their matches, because the lookup gets another key.
+	heldElsewhere
+)
+
+// check refuses a checkpoint in which the lookup holds a record under a former key.
+func (h heldRecords) check(step string, walk Walk) error {
+	if h != heldElsewhere {
+		return nil
+	}
+	return walk(step, func(e verb.Entry) error { return refuseWaiting(step, verb.Left, e) })
 }

@@ -26,9 +26,11 @@ type rejoiner interface {
 type keptStream struct {
 	join rejoiner
 	side int
+	// changed is the verdict that has accepted an edit of the stream, or nil.
+	changed *Transition
 }
 
-// streamToKeep returns nil unless o is a join whose stream is unchanged and completely stored.
+// streamToKeep returns nil unless o is a join whose stream can continue and is completely stored.
 func (p *backfillPlanner) streamToKeep(o *dag.OperatorNode) *keptStream {
 	join, ok := o.Compiled.State.(rejoiner)
 	if !ok || o.Unpacks || o.Compiled.MakesFinal {
@@ -43,16 +45,22 @@ func (p *backfillPlanner) streamToKeep(o *dag.OperatorNode) *keptStream {
 
 	was, is := p.before.Operator(from), p.now.Operator(o.Name)
 	expired := p.followsExpiry(p.before, from) || p.followsExpiry(p.now, o.Name)
-	if expired || !p.storesAlike(was, is, side) || p.lacksPruned(was, is, side) {
+	if expired || was.Copied || is.Copied || p.lacksPruned(was, is, side) {
 		return nil
 	}
-	return &keptStream{join, side}
+	if p.storesAlike(was, is, side) {
+		return &keptStream{join: join, side: side}
+	}
+	if verdict := transitionTo(p.list, o.Name).apartFromPairs; verdict != nil {
+		return &keptStream{join: join, side: side, changed: verdict}
+	}
+	return nil
 }
 
 // storesAlike reports whether two joins get the same rows on one side, and store them under the same keys.
 func (p *backfillPlanner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bool {
 	were, are := blueprint.Sides(was)[side], blueprint.Sides(is)[side]
-	if was.Copied || is.Copied || copiedInputs(p.before, &blueprint.OperatorBlueprint{From: were}) != nil {
+	if copiedInputs(p.before, &blueprint.OperatorBlueprint{From: were}) != nil {
 		return false
 	}
 
@@ -87,6 +95,9 @@ func (p *backfillPlanner) rejoin(o *dag.OperatorNode, stream *keptStream, reason
 	t.tables, t.keyForm = o.Tables, p.before.Operator(t.From).KeyForm
 	t.storedSources = sourcesOf(p.before, t.From)
 	t.stream, t.needsInFlight = stream, true
+	if stream.changed != nil {
+		t.convertLike(stream.changed)
+	}
 	t.migrateFirst(stream.join.KeepStream)
 	t.note(needsStop)
 
@@ -101,14 +112,10 @@ func (k *keptStream) convert(step string, c *Converter, walk Walk, emit func(ver
 		return nil
 	}
 
-	timers, waits := keyed.NewTimerWriter(c.to, emit), false
-	notePending := func(_ int64, r *record.Record) { waits = waits || r != nil && int(r.Side) == k.side }
+	timers := keyed.NewTimerWriter(c.to, emit)
 	err := walk(step, func(e verb.Entry) error {
-		if err := keyed.Pending(e, notePending); err != nil {
+		if err := refuseWaiting(step, k.side, e); err != nil {
 			return err
-		}
-		if waits {
-			return prematureError{moment: "records were waiting in the join " + step}
 		}
 		return k.join.WakeUnmatched(e, timers)
 	})
@@ -116,4 +123,14 @@ func (k *keptStream) convert(step string, c *Converter, walk Walk, emit func(ver
 		return err
 	}
 	return timers.Finish()
+}
+
+// refuseWaiting returns an error if a stored entry of a join has a waiting record of the side.
+func refuseWaiting(step string, side int, e verb.Entry) error {
+	waits := false
+	err := keyed.Pending(e, func(_ int64, r *record.Record) { waits = waits || r != nil && int(r.Side) == side })
+	if waits {
+		return prematureError{moment: "records were waiting in the join " + step}
+	}
+	return err
 }

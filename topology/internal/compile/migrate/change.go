@@ -110,6 +110,10 @@ type Transition struct {
 	places *keptPlaces
 	// stream is set for a computed join that keeps the rows of its stream.
 	stream *keptStream
+	// held is set for a computed lookup that keeps the records of its stream.
+	held heldRecords
+	// apartFromPairs is the verdict on a join that only its stored pairing keeps from continuing.
+	apartFromPairs *Transition
 	// waiting is set if the records of a backlog need a conversion or a check.
 	waiting *waitingRecords
 	// inherited is the same for the records of removed stages.

@@ -26,6 +26,7 @@ func (c *comparison) judge() {
 	// These objections concern the input of a step, so they need the verdicts on the other steps.
 	c.hear(c.otherKeyForm(), c.otherTable, c.otherCopy, c.inexactRetractions, c.reopenedTime(), otherEventTime,
 		c.staleRecords(), c.droppedLists)
+	c.judgePairings()
 }
 
 // objection returns why a step cannot continue with its state, or "". It may add a check or a note to t.

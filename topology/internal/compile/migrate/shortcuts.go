@@ -23,15 +23,35 @@ func offered(b *blueprint.Blueprint) dag.Shortcuts {
 // skippedRows objects to the state of a join that has skipped rows which it may now need.
 func skippedRows(p operatorPair, _ *Transition) string {
 	needed := neededSkips(p.now, p.was, p.is)
-	if needed == nil {
-		return ""
+	if i := slices.IndexFunc(needed, (*skip.Rows).OfInput); i >= 0 {
+		return fmt.Sprintf("with optimizer.prune_state, "+lacksSkipped, needed[i])
 	}
+	return ""
+}
 
-	reason := fmt.Sprintf("it has not stored %s, and may now need them; undo that change to keep the state", needed[0])
-	if needed[0].OfInput() {
-		return "with optimizer.prune_state, " + reason
+const lacksSkipped = "it has not stored %s, and may now need them; undo that change to keep the state"
+
+// judgePairings gives up each join that would continue, but needs other pairs. It follows all objections,
+// so that a backfill can rely on Transition.apartFromPairs.
+func (c *comparison) judgePairings() {
+	for i, p := range c.pairs {
+		verdict := c.list[i]
+		if !verdict.continues {
+			continue
+		}
+
+		if needed := neededSkips(p.now, p.was, p.is); needed != nil {
+			c.list[i].giveUp(lacksSkipped, needed[0])
+			c.list[i].apartFromPairs = &verdict
+		}
 	}
-	return reason
+}
+
+// convertLike makes t convert the stored records as another verdict on its step would.
+func (t *Transition) convertLike(verdict *Transition) {
+	t.migrate, t.inputs = verdict.migrate, verdict.inputs
+	t.checks, t.mayRefuse = verdict.checks, verdict.mayRefuse
+	t.Changes = append(t.Changes, verdict.Changes[1:]...)
 }
 
 // neededSkips returns the rows that was has skipped and that is may need.
@@ -50,7 +70,7 @@ func neededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint)
 func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 	var kept dag.Shortcuts
 	for _, s := range offered(now) {
-		t := continuedStep(list, s.Operator)
+		t := cmp.Or(continuedStep(list, s.Operator), holdingLookup(list, s))
 		if t == nil || pairsAnew(list, s) {
 			continue
 		}
@@ -84,6 +104,16 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 func pairsAnew(list []Transition, s *dag.Shortcut) bool {
 	t := continuedStep(list, s.Operator)
 	return s.Pairing != nil && t != nil && t.stream != nil
+}
+
+// holdingLookup returns the transition of a computed lookup whose held records depend on whether it
+// takes s, or nil.
+func holdingLookup(list []Transition, s *dag.Shortcut) *Transition {
+	i := slices.IndexFunc(list, func(t Transition) bool { return t.To == s.Operator && t.held == heldInPlace })
+	if i < 0 || s.Pairing == nil {
+		return nil
+	}
+	return &list[i]
 }
 
 // continuedStep returns the transition of a step that takes over stored state, or nil.
@@ -136,15 +166,17 @@ func continuesShortcut(list []Transition) bool {
 func chooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
 	var stored []string
 	hasState := map[string]bool{}
+	for i := range list {
+		stored = append(stored, list[i].shortcuts...)
+	}
 	for _, t := range continuing(list) {
-		stored = append(stored, t.shortcuts...)
 		hasState[stepname.Owner(t.To)] = true
 	}
 
 	var taken dag.Shortcuts
 	for _, s := range p.KeyRules().Graph.Shortcuts {
 		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs] || pairsAnew(list, s)
-		starts := mayStart && !s.Off && empty && taken.Allow(s)
+		starts := mayStart && !s.Off && empty && holdingLookup(list, s) == nil && taken.Allow(s)
 		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)
 		}

@@ -20,6 +20,8 @@ type scanningJoin struct {
 	// inOn has the parts of join.on, and later those conditions that follow the join.
 	inOn  []*expr.Expr
 	later []condition
+	// rulesOut is that of its offers.
+	rulesOut string
 }
 
 // asScanningJoin returns nil unless o is such a join of typed rows, with a repeatable condition.
@@ -72,14 +74,18 @@ func indexJoins(g *graph) {
 // offering returns the offer to run j with a plan, by which it lacks some rows.
 func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) offer {
 	lacks.Version, lacks.Side = skip.Version, dag.SideNames[verb.Right]
-	return offer{Shortcut: dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}}
+	return offer{dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}, j.rulesOut}
 }
 
-// keyLookup replaces the broadcast of a lookup by the key that its equalities give.
+// keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
+// different lookup keys can then overtake each other.
 func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
-	if j == nil || !j.state.TakesKey() {
+	if j == nil || !j.state.TakesKey() || g.orderMatters(o) {
 		return nil
+	}
+	if g.hindersScan(o.Sides[verb.Right].From) {
+		j.rulesOut = "changing those equalities"
 	}
 
 	f, equalities := newTermFinder(j.storingJoin), map[string]*sideComparison{}
@@ -113,6 +119,9 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.TakesFilter() {
 		return nil
+	}
+	if !j.state.PairsAgain() || g.hindersScan([]string{o.Name}) || !g.takesNewRows(o) {
+		j.rulesOut = "changing that comparison"
 	}
 
 	for _, c := range j.later {

@@ -52,8 +52,8 @@ func (e *Evaluator) Passes(left, right Row) bool {
 	return err != nil || v == row.OfBool(true)
 }
 
-// KeyMark precedes each part of a key.
-const KeyMark = '='
+// keyMark precedes each part of a key.
+const keyMark = '='
 
 // AppendKey appends the Key of a row, or nothing if a part is null. Checkpoints store these bytes.
 func (e *Evaluator) AppendKey(dst []byte, side uint8, r Row) ([]byte, error) {
@@ -66,7 +66,7 @@ func (e *Evaluator) AppendKey(dst []byte, side uint8, r Row) ([]byte, error) {
 			return dst[:start], err
 		}
 
-		dst = append(dst, KeyMark)
+		dst = append(dst, keyMark)
 		if v.Kind() == row.IsString {
 			dst = append(dst, v.Text()...)
 		} else {

@@ -1,8 +1,6 @@
 package join
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -25,12 +23,9 @@ const defaultMaxBroadcast = 10_000
 
 func tooLargeToBroadcast(limit uint64) error {
 	return step.Stop(fmt.Errorf("the right side has more than %d rows to compare with each record, "+
-		"which is the limit of this broadcast; filter the table, join by an equality of two columns, "+
+		"which is the limit of this broadcast; filter the table, join by its primary key, "+
 		"or raise join.max_per_key in a pipeline file", limit))
 }
-
-var errOtherKey = errors.New("the record was waiting for the table when an edit changed the key of the lookup; " +
-	"let the previous version process it first")
 
 // broadcast compiles what all joins with join.broadcast share.
 func (c *compiler) broadcast() {
@@ -94,13 +89,13 @@ type broadcastLookup struct {
 	indexes *indexes
 	// file has the rows of a file.
 	file []half
-	// change and key are scratch memory.
+	// change is scratch memory.
 	change pairing.Change
-	key    []byte
 }
 
 func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
-	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables), indexes: newIndexes(out)}
+	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables)}
+	h.indexes = newIndexes(out, tables[storedTable])
 	if !h.File {
 		return h, nil
 	}
@@ -135,26 +130,7 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	case h.Kind == asOf && c.Time > r.Timestamp:
 		return h.late(r)
 	}
-	if err := h.checkKey(c, e.own()); err != nil {
-		return err
-	}
 	return h.lookUp(c, r, e.own())
-}
-
-// checkKey rejects a record that an earlier pipeline has sent to a key which now lacks its matches.
-func (h *broadcastLookup) checkKey(c *keyed.Call, left half) (err error) {
-	if h.pairing.Key[verb.Left] == nil {
-		if c.Key[0] == pairing.KeyMark {
-			return errOtherKey
-		}
-		return nil
-	}
-
-	h.key, err = h.pairing.AppendKey(h.key[:0], verb.Left, left)
-	if len(h.key) > 0 && !bytes.Equal(h.key, c.Key) {
-		return errOtherKey
-	}
-	return err
 }
 
 func (h *broadcastLookup) lookUp(c *keyed.Call, r *record.Record, left half) error {

@@ -12,8 +12,9 @@ import (
 const (
 	// minIndexed is the length of a scan after which its tree gets an index.
 	minIndexed = 16
-	// indexBytes limits the indexes of one join in one subtask. An empty index takes emptyIndexBytes.
-	indexBytes, emptyIndexBytes = 32 << 20, 160
+	// The indexes of one join in one subtask may take leastIndexBytes, and indexBytes if its store has no cache.
+	leastIndexBytes, indexBytes = 1 << 20, 32 << 20
+	emptyIndexBytes             = 160
 	// maxCandidates is the most rows that a call reads one by one.
 	maxCandidates = 1 << 14
 )
@@ -42,11 +43,20 @@ type treeIndex struct {
 	rows int
 }
 
-func newIndexes(out *output) *indexes {
+// indexLimit follows the cache of the table, which memory.limit bounds.
+func indexLimit(table verb.Table) int {
+	cached, ok := table.(interface{ CacheBytes() int64 })
+	if !ok {
+		return indexBytes
+	}
+	return int(max(cached.CacheBytes()/4, leastIndexBytes))
+}
+
+func newIndexes(out *output, trees verb.Table) *indexes {
 	decides := out.Kind == regular && out.filters() && out.OfTable == [2]bool{} && out.pairing.CannotFail
 	return &indexes{
 		eval: out.pairing, read: (*storedRow).read, decides: decides,
-		bySide: [2]map[string]*treeIndex{{}, {}}, limit: indexBytes,
+		bySide: [2]map[string]*treeIndex{{}, {}}, limit: indexLimit(trees),
 	}
 }
 

@@ -20,6 +20,8 @@ type nodeTable struct {
 	nodes map[string][]byte
 }
 
+func (nodeTable) CacheBytes() int64 { return 8 << 20 }
+
 func (t nodeTable) Get(_ record.KeyGroup, key []byte) ([]byte, bool, error) {
 	value, found := t.nodes[string(key)]
 	return value, found, nil
@@ -38,7 +40,10 @@ func TestIndexesShareTheirMemoryAmongTheKeysInUse(t *testing.T) {
 	}
 	both := [2]*expression.Program{n, n}
 	plan := &pairing.Plan{Sides: [2]*expression.Scope{scope, scope}, Terms: []pairing.Term{{Low: both, High: both}}}
-	x := newIndexes(&output{join: &join{}, pairing: pairing.NewEvaluator(plan)})
+	x := newIndexes(&output{join: &join{}, pairing: pairing.NewEvaluator(plan)}, nodeTable{})
+	if x.limit != 2<<20 {
+		t.Errorf("the indexes may take %d bytes, want a quarter of the cache", x.limit)
+	}
 	x.limit = 10_000 // one index fits
 
 	var entries []btree.Entry

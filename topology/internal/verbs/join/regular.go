@@ -38,7 +38,7 @@ func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
 	h := &regularJoin{
 		results: results{output: out}, store: newRowStore(out.join, own), deadline: out.finalAt.Deadline(out.ctx),
 	}
-	h.indexes = newIndexes(out)
+	h.indexes = newIndexes(out, own[storedTable])
 	h.sweeper = newSweeper(out, &h.store)
 	return h
 }

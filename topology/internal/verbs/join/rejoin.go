@@ -25,13 +25,15 @@ func (s *State) RejoinedSide(stored verb.State) (side int, ok bool) {
 	}
 
 	// The type decides whether rows with a null key are stored.
-	return s.streamSide(), was.Form == s.Form && was.OfTable == s.OfTable && was.Type == s.Type
+	sameRows := was.OfTable == s.OfTable && was.Type == s.Type
+	return s.streamSide(), sameRows && was.Form == s.Form && was.Broadcast == s.Broadcast
 }
 
 // keepsWholeStream reports whether one stream meets one table on arrival, and no row expires.
+// A stream that is broadcast does not qualify, because KeepStream drops the counts of its rows.
 func (s *State) keepsWholeStream() bool {
 	return s.Kind == regular && s.OfTable[verb.Left] != s.OfTable[verb.Right] &&
-		!s.Broadcast && !s.Ordered && !s.expires()
+		(!s.Broadcast || s.OfTable[verb.Right]) && !s.Ordered && !s.expires()
 }
 
 func (s *State) streamSide() int { return slices.Index(s.OfTable[:], false) }

@@ -59,7 +59,7 @@ type foreignKeyJoin struct {
 
 func newForeignKeyJoin(out *output, tables map[string]verb.Table) *foreignKeyJoin {
 	h := &foreignKeyJoin{output: out, right: tables[rightTable], referrers: btree.New(tables[referrersTable])}
-	h.indexes = newIndexes(out)
+	h.indexes = newIndexes(out, tables[referrersTable])
 	h.indexes.read = func(row *storedRow, e btree.Entry, _ []byte) error {
 		*row = *referrer(e.Key, present(e.Value))
 		return nil

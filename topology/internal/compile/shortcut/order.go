@@ -1,0 +1,46 @@
+package shortcut
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/verbs/merge"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// orderMatters reports whether a final row may depend on the order in which the results of from arrive.
+// That includes the last record of a key in a topic.
+func (g *graph) orderMatters(from *dag.OperatorNode) bool {
+	shuffled := map[string]bool{from.Name: true}
+	isShuffled := func(name string) bool { return shuffled[name] }
+
+	for i := range g.Operators {
+		switch o := &g.Operators[i]; {
+		case !slices.ContainsFunc(inputs(o), isShuffled), o.FollowsTime(), foldsInAnyOrder(o):
+		case passesOrderOn(o):
+			shuffled[o.Name] = true
+		default:
+			return true
+		}
+	}
+
+	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
+		return slices.ContainsFunc(k.From, isShuffled) && !k.Encoding.OmitsKey
+	})
+}
+
+// foldsInAnyOrder reports whether o is an aggregate without a function such as last.
+func foldsInAnyOrder(o *dag.OperatorNode) bool {
+	traits := &o.Compiled.Traits
+	if o.In.Table {
+		return traits.Results == verb.RunningRows && isRecomputable(o)
+	}
+	return o.State != nil && traits.Pace.Order != pace.ByArrival
+}
+
+// passesOrderOn reports whether the order of the input of o decides only the order of its results.
+func passesOrderOn(o *dag.OperatorNode) bool {
+	_, merges := o.Compiled.State.(*merge.State)
+	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil
+}
