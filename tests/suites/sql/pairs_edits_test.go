@@ -125,3 +125,13 @@ func TestPairRulesLoseNoWaitingRecord(t *testing.T) {
 		})
 	}
 }
+
+func TestPairRulesKeyALookupOnlyForATopicWithoutKeyColumns(t *testing.T) {
+	for options, want := range map[string]bool{"": true, ", 'key.format' = 'json', 'key.fields' = 'p'": false} {
+		sink := "CREATE TABLE o (p INT, q BIGINT) WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json'" + options
+		job := startRuleJob(t, pairStatements(sink+"); INSERT INTO o "+pairLookup+"x.e = y.e"), offline.Options{})
+		if job.hasRule("key_lookup") != want {
+			t.Errorf("with the options %q, want key_lookup to be %t", options, want)
+		}
+	}
+}

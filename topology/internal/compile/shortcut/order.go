@@ -10,7 +10,7 @@ import (
 )
 
 // orderMatters reports whether a final row may depend on the order in which the results of from arrive.
-// That includes the last record of a key in a topic.
+// That includes the last record of a key that the pipeline gives to a topic.
 func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	shuffled := map[string]bool{from.Name: true}
 	isShuffled := func(name string) bool { return shuffled[name] }
@@ -26,8 +26,15 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	}
 
 	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
-		return slices.ContainsFunc(k.From, isShuffled) && !k.Encoding.OmitsKey
+		return slices.ContainsFunc(k.From, isShuffled) && replacesRows(&k)
 	})
+}
+
+// replacesRows reports whether a record of the sink may be meant to replace an earlier one.
+func replacesRows(k *dag.SinkNode) bool {
+	keyed := func(in dag.SinkInput) bool { return in.Key != nil || in.Shape.Table }
+	delivered := k.Deliver != nil || k.Postgres != nil || k.Destination != nil
+	return delivered || k.Encoding.NetChanges || slices.ContainsFunc(k.Inputs, keyed)
 }
 
 // foldsInAnyOrder reports whether o is an aggregate without a function such as last.
@@ -40,7 +47,8 @@ func foldsInAnyOrder(o *dag.OperatorNode) bool {
 }
 
 // passesOrderOn reports whether the order of the input of o decides only the order of its results.
+// A step that only sets a key prepares the rows of a sink.
 func passesOrderOn(o *dag.OperatorNode) bool {
 	_, merges := o.Compiled.State.(*merge.State)
-	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil
+	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil && o.Key == nil
 }
