@@ -17,7 +17,7 @@ const maxStagger = 1500 * time.Millisecond
 // injectRounds carries out at least FAULTS faults, in rounds of overlapping ones. Each round has a
 // fault of the pods and one of Kafka, and every second round has an outage too. A commit must
 // follow each round. By default, each kind of fault comes at least once.
-func (b *bed) injectRounds(ofPods, ofKafka, outages []fault) {
+func (b *bed) injectRounds(ofPods, ofKafka, outages []fault, afterRound func()) {
 	count := int(testrun.Number(b.t, "FAULTS", uint64(3*max(len(ofPods), len(ofKafka)))))
 	ofPods = draw(ofPods, count, b.random)
 	ofKafka = draw(ofKafka, count, b.random)
@@ -40,6 +40,7 @@ func (b *bed) injectRounds(ofPods, ofKafka, outages []fault) {
 		for _, f := range round {
 			b.faults.add(f.name, took)
 		}
+		afterRound()
 		b.kafka.InSync()
 	}
 }

@@ -21,7 +21,7 @@ import (
 func TestASQLDeploymentAtRandom(t *testing.T) {
 	testrun.OnlyLong(t, "TestClusterAtRandom and TestASQLJobIsUpgradedBetweenKills")
 	s := startShopJob(t)
-	s.injectRounds(slices.Concat(s.podFaults(), s.preloadFaults()), kafkaFaults(), s.outages())
+	s.injectRounds(slices.Concat(s.podFaults(), s.preloadFaults()), kafkaFaults(), s.outages(), s.readState)
 	s.judge()
 }
 
