@@ -16,8 +16,11 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/tests/bench/proc"
@@ -76,6 +79,7 @@ func TestQuietStores(t *testing.T) {
 
 	first := inS3.status().Checkpoints.Committed.ID
 	before := inKafka.status().Store.WrittenBytes
+	batches := r.countBatches("quiet-checkpoints")
 	bucket.take()
 	var feeding sync.WaitGroup
 	feeding.Go(func() { inS3.feed(10, period) })
@@ -88,10 +92,42 @@ func TestQuietStores(t *testing.T) {
 	}
 	written := float64(inKafka.status().Store.WrittenBytes - before)
 	fmt.Printf("Kafka, bytes a day: %.0f, for %.0f of input\n", written*perDay, inKafka.bytes*perDay)
+	batches = r.countBatches("quiet-checkpoints") - batches
+	fmt.Printf("Kafka, produce requests a day: at most %.0f\n", batches*perDay)
 	checkpoints := float64(inS3.status().Checkpoints.Committed.ID - first)
 	r.line("quiet-puts-per-checkpoint", counts[http.MethodPut]/checkpoints, 2)
 	r.line("quiet-manifest-reads-per-checkpoint", counts["manifest reads"]/checkpoints, 0.1)
 	r.line("quiet-topic-bytes-per-input-byte", written/inKafka.bytes, 20)
+}
+
+// countBatches returns the number of record batches in a topic. A produce request has at least one.
+func (r *rig) countBatches(topic string) float64 {
+	var unread int64
+	for _, offsets := range r.e.Offsets(topic) {
+		unread += offsets.High
+	}
+
+	var counter batchCounter
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.e.Brokers()...), kgo.ConsumeTopics(topic), kgo.WithHooks(&counter))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer client.Close()
+
+	r.e.Until("the end of "+topic, func(ctx context.Context) error {
+		unread -= int64(client.PollFetches(ctx).NumRecords())
+		if unread > 0 {
+			return fmt.Errorf("%d records are unread", unread)
+		}
+		return nil
+	})
+	return float64(counter.Load())
+}
+
+type batchCounter struct{ atomic.Int64 }
+
+func (c *batchCounter) OnFetchBatchRead(kgo.BrokerMetadata, string, int32, kgo.FetchBatchMetrics) {
+	c.Add(1)
 }
 
 // requestCounter is a proxy that counts the requests to an S3 server, and the bytes that they carry.
