@@ -99,8 +99,8 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.UnmatchedKept:
 		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", n.Node, records)
 	case notice.CollectCut:
-		return fmt.Sprintf("%s left %s out of full lists of collect. The limit is 100 by default; collect(x, "+
-			"1000) sets the highest.",
+		return fmt.Sprintf("%s left %s out of full lists of collect. A list holds up to 2 MiB, so shorten or "+
+			"filter its values. In a pipeline file, collect(x, 1000) also raises the default of 100 values.",
 			n.Node, counted(n.Count, "value"))
 	case notice.PercentileRounded:
 		return fmt.Sprintf("%s approximates the percentiles of %s with more than 4,096 different values. "+
