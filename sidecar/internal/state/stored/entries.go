@@ -50,10 +50,10 @@ func (e Entries) Convert(
 	ctx context.Context, t *topology.Transition, groups int, dir string, progress func(), emit func(verb.Entry) error,
 ) error {
 	var walkErr error
-	walks := 0 // each has its own directory, because two may be open at a time
+	walks := 0 // each has its own path beside dir, because two may be open at a time
 	walk := func(step string, visit func(verb.Entry) error) error {
 		walks++
-		walkErr = e.walkStep(ctx, step, filepath.Join(dir, strconv.Itoa(walks)), func(entry statestore.Entry) error {
+		walkErr = e.walkStep(ctx, step, dir+"-"+strconv.Itoa(walks), func(entry statestore.Entry) error {
 			progress()
 			return redact.Wrap(visit(verb.Entry(entry)))
 		})
