@@ -117,7 +117,7 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	if !isBacklog {
 		stored = r.sortedRecords(was, is, input)
 	}
-	drains := is.State != nil && (is.State.Life == nil || is.State.Life.By != aggregate.EventTime)
+	drains := drainsAtOnce(is)
 
 	w := &waitingRecords{step: from.source(), changes: stored.Changes, moves: from != to || drains}
 	if was.SameAs != "" && from.To == "" {
@@ -145,6 +145,11 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		return nil
 	}
 	return w
+}
+
+// drainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL.
+func drainsAtOnce(o *blueprint.OperatorBlueprint) bool {
+	return o.State != nil && (o.State.Life == nil || o.State.Life.By != aggregate.EventTime)
 }
 
 func (r *backlogRules) usesTimes(o *dag.OperatorNode) bool {

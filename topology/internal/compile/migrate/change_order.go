@@ -25,13 +25,10 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 		return
 	}
 
-	// Kafka timestamps may be far ahead of the stored event times, and would end each TTL at once.
 	expires := hasTTL(now, s.was)
-	usesTimes := expires || !s.was.Step.Arrival && !s.was.Step.OnlySelects()
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
 	sameClock := losesTimes && s.staysOnKafkaTime()
-	mayWait := expires || !s.was.Step.Arrival
-	if losesTimes && (usesTimes && !sameClock || mayWait && !s.readsWaitingRecords()) {
+	if losesTimes && s.needsEventTimes(expires, sameClock) {
 		return
 	}
 	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.is.Name)
@@ -58,6 +55,14 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 	case !wasDescribed:
 		s.args[dag.InputArg] = input
 	}
+}
+
+// needsEventTimes reports whether the entries are unusable once the input carries no event times.
+// Kafka timestamps may be far ahead of the stored times, and would end each TTL at once.
+func (s *stateChange) needsEventTimes(expires, sameClock bool) bool {
+	usesTimes := expires || !s.was.Step.Arrival && !s.was.Step.OnlySelects()
+	mayWait := expires || !s.was.Step.Arrival
+	return usesTimes && !sameClock || mayWait && !s.readsWaitingRecords()
 }
 
 // staysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its clock
