@@ -26,6 +26,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/reads"
 	"github.com/weirstream/weir/sidecar/internal/topics/preflight"
+	"github.com/weirstream/weir/topology"
 )
 
 // Job is one instance of a job.
@@ -35,8 +36,8 @@ type Job struct {
 	departure *departure
 	// revision is that of this instance's pipeline.
 	revision string
-	// graphWarnings returns what the records have shown to be wrong with the pipeline.
-	graphWarnings func() []string
+	// graphWarnings has what the records have shown to be wrong with the pipeline.
+	graphWarnings *topology.Warnings
 	// deferred is nil unless the instance has joined its cluster without a topic that it needs.
 	deferred *preflight.Deferred
 	// view is noPeers until the instance has joined a cluster.

@@ -47,7 +47,7 @@ func (j *Job) Own() admin.Status {
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
 		Revision: j.revision, Started: j.started,
-		Warnings: j.graphWarnings(),
+		Warnings: j.graphWarnings.List(),
 		Graph:    load.Describe(j.settings.Graph), SavepointVersion: checkpoint.InFlightSavepointVersion,
 	}
 	if j.settings.ExactlyOnce() {

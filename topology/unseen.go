@@ -17,11 +17,16 @@ import (
 // field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string { return unseenFields(g.inner()) }
 
-// WatchWarnings returns a function that gives SchemaProblems and UnseenFields, cheaply enough for each
-// status. g must not change afterwards. It is for Weir's own packages.
-func (g *Graph) WatchWarnings() func() []string {
-	inner := sync.OnceValue(g.inner)
-	return func() []string { return append(schemaProblems(inner()), unseenFields(inner())...) }
+// Warnings gives the SchemaProblems and UnseenFields of a graph, cheaply enough for each status. It is
+// for Weir's own packages.
+type Warnings struct{ graph func() *dag.Graph }
+
+// WatchWarnings returns the Warnings of g, which must not change afterwards.
+func (g *Graph) WatchWarnings() *Warnings { return &Warnings{sync.OnceValue(g.inner)} }
+
+// List returns the current messages. Any goroutine may call it.
+func (w *Warnings) List() []string {
+	return append(schemaProblems(w.graph()), unseenFields(w.graph())...)
 }
 
 func unseenFields(inner *dag.Graph) []string {

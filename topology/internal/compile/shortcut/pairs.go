@@ -109,7 +109,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 		}
 	}
 	f.Terms = f.terms(others)
-	return []offer{j.offering(f.Plan, skip.Rows{Copies: texts}, false)}
+	return []offer{j.offering(f.Plan, skip.Rows{Copies: &texts}, false)}
 }
 
 // compareInJoin lets a left join with a table test a comparison that follows it, as in

@@ -100,7 +100,7 @@ func describe(s *dag.Shortcut) string {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
 	case s.Skips != nil && s.Skips.Copies != nil:
-		return "has the key " + strings.Join(s.Skips.Copies, " and ") + " and no broadcast, if it starts empty"
+		return "has the key " + strings.Join(*s.Skips.Copies, " and ") + " and no broadcast, if it starts empty"
 	case s.Fields != nil:
 		return "stores " + describeFields(s.Fields) + ", if it starts empty"
 	}

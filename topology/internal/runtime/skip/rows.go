@@ -19,7 +19,8 @@ type Rows struct {
 	Unless string `json:"unless,omitempty"`
 	Best   *Best  `json:"best,omitempty"`
 	// Copies has the equalities by which a broadcast lookup stores each row once, under its key.
-	Copies []string `json:"copies,omitempty"`
+	// It is a pointer, so that Rows stays comparable.
+	Copies *[]string `json:"copies,omitempty"`
 	// Pairs is the condition that the pairs fail which the table of the results lacks.
 	Pairs string `json:"pairs,omitempty"`
 	// Updates is such a condition too. The pairs that meet it may have an earlier version of their right row.
@@ -54,7 +55,7 @@ func (r *Rows) Equal(other Rows) bool { return r != nil && r.ID() == other.ID() 
 func (r *Rows) String() string {
 	switch {
 	case r.Copies != nil:
-		return "the copies of its table for a lookup without " + strings.Join(r.Copies, " and ")
+		return "the copies of its table for a lookup without " + strings.Join(*r.Copies, " and ")
 	case r.Pairs != "":
 		return "the pairs that fail " + r.Pairs
 	case r.Updates != "":
