@@ -16,7 +16,7 @@ import (
 func TestPreflightOnKafka(t *testing.T) {
 	c := kafkatest.Start(t)
 	acceptPreflight(t, c.Endpoint)
-	t.Run("WhatIsThinIsWarnedOfAndATimeoutThatIsTooLongRefused", func(t *testing.T) {
+	t.Run("ADevelopmentBrokerGetsNoWarningAndATimeoutThatIsTooLongIsRefused", func(t *testing.T) {
 		out := c.CreateTopic("out", 1)
 		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, c.Endpoint, c.Brokers()), txsink.PreflightOptions{
 			Outputs: []string{out}, Ledger: out + "-ledger", TransactionTimeout: 48 * time.Hour, Transactional: true,
@@ -28,15 +28,8 @@ func TestPreflightOnKafka(t *testing.T) {
 				t.Errorf("%q is not told in: %v", want, err)
 			}
 		}
-		all := strings.Join(warnings, "\n")
-		if is43 := strings.HasPrefix(kafkatest.Release(t), "4.3."); strings.Contains(all, "KAFKA-20734") != is43 ||
-			strings.Contains(all, "KIP-890") {
-			t.Errorf("warnings about Kafka %s:\n%s", kafkatest.Release(t), all)
-		}
-		for _, want := range []string{out + ", " + out + "-ledger", ": replication factor 1"} {
-			if strings.Count(all, want) != 1 {
-				t.Errorf("%q is not told once in:\n%s", want, all)
-			}
+		if len(warnings) > 0 {
+			t.Errorf("warnings: %q", warnings)
 		}
 	})
 }
@@ -74,4 +67,24 @@ func TestKafkaBefore36ExplainsAHangingLedger(t *testing.T) {
 func TestPreflightOnThreeNodes(t *testing.T) {
 	c := kafkatest.Start(t, kafkatest.Nodes(3))
 	acceptPreflight(t, c.Endpoint)
+	t.Run("WhatIsThinIsWarnedOf", func(t *testing.T) {
+		out := c.CreateTopic("out", 1, "replication=1")
+		ledger := c.CreateTopic("ledger", 1, "replication=1", "cleanup.policy=compact")
+		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, c.Endpoint, c.Brokers()), txsink.PreflightOptions{
+			Outputs: []string{out}, Ledger: ledger, TransactionTimeout: time.Minute, Transactional: true,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		all := strings.Join(warnings, "\n")
+		if is43 := strings.HasPrefix(kafkatest.Release(t), "4.3."); strings.Contains(all, "KAFKA-20734") != is43 ||
+			strings.Contains(all, "KIP-890") {
+			t.Errorf("warnings about Kafka %s:\n%s", kafkatest.Release(t), all)
+		}
+		for _, want := range []string{out + ", " + ledger, ": replication factor 1"} {
+			if strings.Count(all, want) != 1 {
+				t.Errorf("%q is not told once in:\n%s", want, all)
+			}
+		}
+	})
 }

@@ -60,8 +60,12 @@ func acceptPreflight(t *testing.T, e *kafkatest.Endpoint) {
 		o.Outputs = []string{e.CreateTopic("thin", 1, "replication=1"), e.CreateTopic("thin", 2, "replication=1")}
 		o.Transactional = false
 		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, e, e.Brokers()), o)
-		if err != nil || len(warnings) != 1 ||
-			!strings.Contains(warnings[0], "topics "+strings.Join(o.Outputs, ", ")+": replication factor 1") {
+		want := 1
+		if len(e.Brokers()) == 1 { // a development broker
+			want = 0
+		}
+		thin := containing(warnings, "topics "+strings.Join(o.Outputs, ", ")+": replication factor 1")
+		if err != nil || len(warnings) != want || len(thin) != want {
 			t.Errorf("%q, %v", warnings, err)
 		}
 	})

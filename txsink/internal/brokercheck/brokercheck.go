@@ -277,6 +277,9 @@ func (p *checker) checkReplication(ctx context.Context) {
 	}
 	settings, err := p.cluster.TopicSettings(ctx, names, minISRSetting)
 	p.unreadSettings(minISRSetting+" was", err)
+	if kafka.IsDevelopment(p.cluster.Brokers()) {
+		return
+	}
 	var found findings
 	for _, t := range topics {
 		checkReplicas(t, settings[t.Name], &found)

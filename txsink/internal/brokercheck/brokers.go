@@ -56,7 +56,7 @@ func (p *checker) checkBroker(ctx context.Context, id int32, found *findings) er
 		return err
 	}
 	name := strconv.Itoa(int(id))
-	if release.MetadataLevel == metadataLevel43 {
+	if release.MetadataLevel == metadataLevel43 && !kafka.IsDevelopment(p.cluster.Brokers()) {
 		found.add(name, false,
 			"Kafka 4.3 may end a transaction without its marker in a partition that has no leader (KAFKA-20734); "+
 				"Weir repairs its own, other producers do not: use replication factor 3 and min.insync.replicas 2")

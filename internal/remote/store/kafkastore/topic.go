@@ -202,6 +202,10 @@ func (t *topicInfo) refusal() error {
 
 // warnings returns the risks of the topic's replication.
 func (t *topicInfo) warnings() []string {
+	if t.replicas == 1 && kafka.IsDevelopment(t.brokers) {
+		return nil
+	}
+
 	cause := "has one replica"
 	if t.replicas > 1 {
 		if t.settings[minInSync] != "1" {

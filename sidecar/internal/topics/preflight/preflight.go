@@ -107,6 +107,10 @@ func awaitReady(
 	for _, sink := range s.Graph.ReadingBack() {
 		o.ReadBack = append(o.ReadBack, sink.Topic)
 	}
+	if kafka.IsDevelopment(cluster.Brokers()) {
+		s.Logger.Info("Kafka is a single development broker, so its failure can lose results and checkpoints; " +
+			"in production, use three replicas and min.insync.replicas=2")
+	}
 	unready := func(err error) bool { return errors.As(err, new(*txsink.UnreadyError)) }
 	w := wait{settings: s, what: "the cluster is not ready", report: report, again: func(err error) bool {
 		return unready(err) && (!errors.Is(err, kafka.ErrTopicMissing) || awaitsTopic())
