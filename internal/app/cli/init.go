@@ -40,7 +40,7 @@ func newInit() *cobra.Command {
 	var output *string
 	cmd := &cobra.Command{
 		Use:   "init [FILE]",
-		Short: "Write a commented pipeline file to start from",
+		Short: "Write a SQL script or a pipeline file to start from",
 		Long: `Writes a pipeline with comments, pipeline.yaml unless another file is named. An existing file is never overwritten.
 Tests for weir test are written beside it, as pipeline_test.yaml. A FILE that ends in .sql gets a SQL job.
 
@@ -52,6 +52,7 @@ With --from-topic, the pipeline reads that topic and has the fields of its schem
 JSON records. No value of a record and no credential is written to the file.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml
+  weir init job.sql
   weir init --lang python shop
   weir init orders.yaml --from-topic orders --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),

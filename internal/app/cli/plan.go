@@ -21,7 +21,7 @@ type partitionsOf func(ctx context.Context, c *config.Config, topics []string) (
 func newPlan(ask partitionsOf) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan FILE",
-		Short: "Show how a pipeline is laid out over subtasks",
+		Short: "Show the layout of a job, or what an edit does to its state",
 		Long: `Shows the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
 and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
 It then shows the columns, the key and the order of each stream, and what the optimizer's rules did.

@@ -17,14 +17,17 @@ func newRoot(p Program) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "weir",
 		Short: "Process Kafka topics exactly once, next to your service",
-		Long: `Weir reads Kafka topics, filters, maps and aggregates their records, and writes the results to other
-topics. A read_committed reader of the results sees the effect of each record exactly once, whatever is killed.
+		Long: `Weir is a stateful stream processor for Kafka. A job is a SQL script or a YAML pipeline file. It can filter,
+aggregate, window, join and rank records, match patterns of events, and call your own code. Results go to Kafka
+topics, and from there to PostgreSQL, files or a service. A job runs as one process or as a cluster.
+
+A read_committed consumer sees the effect of each record exactly once, also after a crash.
 
 Exit status: 0 success, 1 failed at run time, 2 wrong command line or configuration, 3 stopped because an
 administrator must decide how to continue, 4 stopped as asked, but without a last checkpoint.`,
-		Example: `  weir init pipeline.yaml
-  weir validate pipeline.yaml
-  weir playground pipeline.yaml`,
+		Example: `  weir init job.sql
+  weir validate job.sql
+  weir playground job.sql`,
 		Version:       p.build().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

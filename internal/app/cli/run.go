@@ -28,7 +28,7 @@ import (
 func newRun() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run FILE",
-		Short: "Run a pipeline",
+		Short: "Run a SQL script or a pipeline file as a job",
 		Long: `Runs a pipeline until it is stopped. SIGTERM and SIGINT start a graceful shutdown, which commits a last checkpoint and
 leaves no transaction open. After shutdown_timeout, or at a second signal, the process exits with status 4. Nothing is lost
 then: the next start resumes from the last committed checkpoint.

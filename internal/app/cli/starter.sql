@@ -1,9 +1,12 @@
 -- A job for weir: it counts the views of each page.
 --
 --   weir validate FILE         checks it
+--   weir playground FILE       runs it on an embedded broker, with generated records
 --   weir sql -f FILE EXPLAIN   shows its operators and their state
 --   weir topics create FILE    creates its topics on your broker
 --   weir run FILE              runs it there
+--   weir produce FILE views    writes records from standard input to the table
+--   weir tail FILE counts      prints the results
 --
 -- docs/build/sql.md describes the language. Options may refer to variables: ${NAME} or ${NAME:default}.
 
@@ -12,8 +15,8 @@ SET 'pipeline.name' = 'page-views';
 SET 'weir.kafka.brokers' = '${KAFKA:localhost:9092}';
 SET 'execution.checkpointing.interval' = '1 s';
 SET 'table.exec.state.ttl' = '0';  -- keep every page forever
--- Checkpoints go to /var/lib/weir. With this line, the job needs only Kafka:
--- SET 'weir.checkpoint.store' = 'kafka://page-views-weir-checkpoints';
+-- The job cannot continue without its checkpoints. They can also go to file:///PATH or s3://BUCKET/PREFIX.
+SET 'weir.checkpoint.store' = 'kafka://page-views-weir-checkpoints';
 
 CREATE TABLE views (page STRING, status INT, latency_ms DOUBLE) WITH (
   'connector' = 'kafka', 'topic' = 'page-views', 'format' = 'json',
@@ -25,7 +28,7 @@ CREATE TABLE counts (page STRING PRIMARY KEY NOT ENFORCED, views BIGINT, slowest
   'weir.emit' = 'on_checkpoint'  -- only the last row of each page and checkpoint
 );
 
--- State belongs to the name of the view and to the aliases of its aggregates.
+-- Renaming the view or an alias keeps the state. Check other edits with: weir plan FILE --against checkpoint
 CREATE VIEW per_page AS
 SELECT page, COUNT(*) AS views, MAX(latency_ms) AS slowest_ms
 FROM views

@@ -15,7 +15,7 @@ import (
 func newValidate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "validate FILE...",
-		Short: "Check pipeline files without running them",
+		Short: "Check SQL scripts and pipeline files without running them",
 		Long: `Checks pipeline files: keys, values, names, expressions and their types. All errors are reported at once, one
 per line, with their positions. Warnings about likely mistakes go to standard error and do not change the exit
 status. Kafka is not contacted. The schema registry is, unless --offline is given, and nothing is registered.`,

@@ -3,7 +3,8 @@
 #
 #   weir test pipeline_test.yaml                          tests it; the service must be running
 #   weir dev pipeline.yaml --input orders=orders.jsonl    tries it without Kafka
-#   weir run pipeline.yaml                                runs it; the three topics must exist
+#   weir topics create pipeline.yaml                      creates its topics on your broker
+#   weir run pipeline.yaml                                runs it there
 version: 1
 job: totals
 
@@ -11,7 +12,7 @@ kafka:
   brokers: ["${KAFKA:localhost:9092}"]
 
 checkpoint:
-  store: file://${WEIR_DATA:/var/lib/weir}/checkpoints    # or kafka://totals-weir-checkpoints
+  store: kafka://totals-weir-checkpoints    # or file:///PATH, s3://BUCKET/PREFIX
 
 sources:
   orders:
