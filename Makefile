@@ -29,13 +29,24 @@ $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
 .DEFAULT_GOAL := help
 
+# "make help" lists these targets first.
+FIRST_TARGETS := build|demo|test
+LIST_TARGETS = awk -F ':.*\#\# ' '/^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@echo 'Start here; these need only Go:'
+	@$(LIST_TARGETS) | grep -E '^  ($(FIRST_TARGETS)) '
+	@printf '\nFor contributors; see CONTRIBUTING.md:\n'
+	@$(LIST_TARGETS) | grep -Ev '^  ($(FIRST_TARGETS)|bench[a-z-]*) '
+	@printf '\nBenchmarks:\n'
+	@$(LIST_TARGETS) | grep '^  bench'
 
-# The binary is built anew whenever it is asked for: the Go tool knows best what has changed.
+# The target always runs, because the Go tool knows best what has changed.
 .PHONY: build
 build: ## bin/weir, with version and commit in it
+	@[ -e $(BIN) ] || printf '%s\n' 'Building $(BIN). The first build downloads and compiles all dependencies, and can be silent for minutes.' \
+		'Later builds and "make test" reuse the compiled packages.'
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o $(BIN) ./cmd/weir
 
 .PHONY: demo
@@ -57,6 +68,7 @@ TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
 test: export GOGC ?= 400
 test: ## all tests that need nothing but Go
+	@echo 'Compiling and running the tests. The slowest packages come first, so the first result can take minutes.'
 	$(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
