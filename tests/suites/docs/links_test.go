@@ -90,7 +90,22 @@ func (p page) anchors() (anchors []string) {
 	return anchors
 }
 
-// TestCitedTestsExist accepts a prefix of a test's name, as go test -run does.
+// guaranteesPage must give tests their whole names, so that no other test stands in for a deleted one.
+const guaranteesPage = "docs/start/guarantees.md"
+
+func TestEachGuaranteeCitesATest(t *testing.T) {
+	sections := strings.Split(strings.Join(readPage(t, guaranteesPage).prose, "\n"), "\n## ")[1:]
+	if len(sections) == 0 {
+		t.Fatal("found no guarantees")
+	}
+	for _, section := range sections {
+		if title, text, _ := strings.Cut(section, "\n"); !citedTest.MatchString(text) {
+			t.Errorf("%s: %q cites no test", guaranteesPage, title)
+		}
+	}
+}
+
+// TestCitedTestsExist accepts a prefix of a test's name, as go test -run does, except on guaranteesPage.
 func TestCitedTestsExist(t *testing.T) {
 	var declared []string
 	for name, text := range sources(t, "_test.go") {
@@ -103,8 +118,11 @@ func TestCitedTestsExist(t *testing.T) {
 	for _, p := range allPages(t) {
 		for i, line := range p.prose {
 			for _, m := range citedTest.FindAllStringSubmatch(line, -1) {
-				if !slices.ContainsFunc(declared, func(name string) bool { return strings.HasPrefix(name, m[1]) }) {
-					t.Errorf("%s:%d: no test name starts with %s", p.name, i+1, m[1])
+				matches := func(name string) bool {
+					return name == m[1] || p.name != guaranteesPage && strings.HasPrefix(name, m[1])
+				}
+				if !slices.ContainsFunc(declared, matches) {
+					t.Errorf("%s:%d: no test matches %s", p.name, i+1, m[1])
 				}
 			}
 		}
