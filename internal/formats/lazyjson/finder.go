@@ -31,8 +31,9 @@ type lead struct {
 	size         int
 	// index is that of the member's name in Finder.names, or -1.
 	index int
-	text  [maxLeadSize]byte
-	// common is true if the last value here was a string or a positive int, which is worth skipMembers.
+	// text must follow at least 32 bytes of other fields, which skipMembers loads and ignores.
+	text [maxLeadSize]byte
+	// common is true if the last value here was neither an object nor an array, which is worth skipMembers.
 	common bool
 }
 
@@ -89,7 +90,7 @@ func (f *Finder) object(data []byte, at int, out []Span) int {
 			}
 		}
 		if n < len(f.leads) {
-			f.leads[n].common = form != Unknown || data[start] == '"'
+			f.leads[n].common = data[start] != '{' && data[start] != '['
 		}
 		if index >= 0 {
 			out[index] = Span{uint32(start), uint32(at), form}

@@ -15,10 +15,11 @@ var wanted = []string{"a", "price", "", "a name of more than sixteen bytes", str
 // commonMembers has only the values that skipMembers handles.
 const commonMembers = `{"a":1234567890123,"b":"","price":"\"\\\/\n` +
 	`\u00eF", "c": 9,"":"0123456789abcdef0123456789abcdef",` +
-	`"a name of 22 bytes ...":"\t\u0026"}`
+	`"a name of 22 bytes ...":"\t\u0026","d":-10.50,"e":"Köln","f":null,"g":false,"h":0,"i":true,"j":0.25}`
 
 var documents = []string{
 	commonMembers,
+	`{"a":1234567890123456789012345678901.5,"price":-0.12345678901234567890123456789,"":"é","b":false}`,
 	`{"a":12345678901,"price":"0123456789abcdef0123456789abcdef0123456789","b":7}`,
 	`{"a": -1.5e3, "\u0061": "é\n", "price" :[1,{"a":2}] , "":null }` + "\n",
 	`{"price":0,"a name of more than sixteen bytes":true,"a":"x"}`,

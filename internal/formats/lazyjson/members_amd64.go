@@ -3,10 +3,10 @@
 package lazyjson
 
 // skipMembers steps over the members from data[at] on, as long as each has the next of leads and a
-// string of ASCII or a positive int as its value. It may stop earlier. It stores their spans in out,
+// value that is neither an object nor an array. It may stop earlier. It stores their spans in out,
 // and returns the end of the last one and their number.
 func skipMembers(data []byte, at int, leads []lead, out []Span) (end, n int) {
-	if !hasVectors || len(data)-at < vectorSize {
+	if !hasVectors || len(data) < vectorSize {
 		return at, 0
 	}
 	return skipMembersVectors(data, at, leads, out, &escapeClasses)
