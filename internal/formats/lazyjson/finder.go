@@ -19,6 +19,8 @@ type Finder struct {
 	// spare is the number of inner Finders that may still be added. All of them share it. It is nil
 	// in the zero Finder.
 	spare *int
+	// lister is nil unless the Finder works for one.
+	lister *Lister
 }
 
 // A Finder remembers up to maxLeads leads of up to maxLeadSize bytes, and parses all others.
@@ -61,7 +63,7 @@ func (f *Finder) Fields(data []byte, out [][]byte) error {
 func (f *Finder) object(data []byte, at int, out []Span) int {
 	for n := 0; ; n++ {
 		if n < len(f.leads) && f.leads[n].common {
-			end, members := skipMembers(data, at, f.leads[n:], out[:len(f.names)])
+			end, members := skipMembers(data, at, f.leads[n:], out)
 			at, n = end, n+members
 		}
 		var index int
@@ -166,6 +168,12 @@ func (f *Finder) learn(data []byte, at, n int) (end, index int) {
 		return -1, -1
 	}
 	index = indexOf(name, f.names)
+	if f.lister != nil {
+		if s.at-at > maxLeadSize || !f.lister.setName(n, name) {
+			return -1, -1
+		}
+		index = n
+	}
 	if n < maxLeads {
 		f.remember(n, data[at:s.at], index)
 	}

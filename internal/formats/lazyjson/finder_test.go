@@ -38,6 +38,33 @@ func checkFinder(t *testing.T, f *Finder, data []byte) {
 	}
 }
 
+// checkLister compares a Lister with the function Members, and reports whether it has taken data.
+func checkLister(t *testing.T, l *Lister, data []byte) bool {
+	t.Helper()
+	var got, want [][]byte
+	names, values, ok := l.List(data)
+	for i, name := range names {
+		got = append(got, name, values[i].In(data))
+	}
+	_ = Members(data, func(name, value []byte) error { // Fields has the stricter check
+		want = append(want, name, value)
+		return nil
+	})
+	if ok && (Fields(data, nil, nil) != nil || !slices.EqualFunc(got, want, bytes.Equal)) {
+		t.Fatalf("%q has the members %q, want %q", data, got, want)
+	}
+	return ok
+}
+
+func TestListerTakesALimitedNumberOfMembers(t *testing.T) {
+	l := NewLister()
+	for _, n := range []int{3, maxLeads, maxLeads + 1, 1} {
+		if checkLister(t, l, []byte(`{"a":1`+strings.Repeat(`, "b":[{}]`, n-1)+"}")) != (n <= maxLeads) {
+			t.Errorf("an object of %d members takes the wrong path", n)
+		}
+	}
+}
+
 // checkSkips compares the vector and the portable search with a loop over bytes, from every index.
 func checkSkips(t *testing.T, data []byte) {
 	t.Helper()
@@ -73,6 +100,9 @@ func checkWithEncodingJSON(t *testing.T, f *Finder, data []byte) {
 	if err := json.Unmarshal(quoted, &text); err != nil || !utf8.Valid(quoted) || text != string([]rune(string(data))) {
 		t.Fatalf("%q is quoted as %q, %v", data, quoted, err)
 	}
+	if again, err := Unquote(nil, quoted); err != nil || string(again) != text {
+		t.Fatalf("%q is unquoted as %q, %v", quoted, again, err)
+	}
 }
 
 // FuzzScanners compares the vector code, the portable code, a Finder, Fields and encoding/json.
@@ -81,9 +111,10 @@ func FuzzScanners(f *testing.F) {
 		f.Add([]byte(d), []byte(documents[(i+1)%len(documents)]))
 	}
 	f.Fuzz(func(t *testing.T, first, second []byte) {
-		finder := NewFinder(wanted)
+		finder, lister := NewFinder(wanted), NewLister()
 		for _, data := range [][]byte{first, second, second, first} {
 			checkFinder(t, finder, data)
+			checkLister(t, lister, data)
 		}
 		checkSkips(t, second)
 		checkValidation(t, second)
@@ -92,13 +123,16 @@ func FuzzScanners(f *testing.F) {
 }
 
 func TestFinderSeesEveryChangeOfAKnownLayout(t *testing.T) {
-	f := NewFinder(wanted)
+	f, l := NewFinder(wanted), NewLister()
 	for _, document := range documents {
 		for at := range len(document) {
 			for _, c := range []byte("\x00 \"\\,:{}[]0a1e.-/gu\x7f\xff") {
 				data := []byte(document)
 				checkFinder(t, f, data)
+				checkLister(t, l, data)
 				data[at] = c
+				checkLister(t, l, data)
+				checkWithEncodingJSON(t, NewFinder(wanted), data)
 				checkFinder(t, f, data)
 				checkFinder(t, f, data[:at+1])
 			}

@@ -2,6 +2,8 @@ package lazyjson
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -23,8 +25,29 @@ func Unquote(dst, quoted []byte) ([]byte, error) {
 		if size == 0 {
 			return nil, &SyntaxError{Offset: len(quoted) - 1 - len(text) + n, Want: "a known escape sequence"}
 		}
-		text = text[n+size:]
+		dst, text = unescapeQuotes(dst, text[n+size:])
 	}
+}
+
+// unescapeQuotes appends the start of text, up to the first escape sequence that is not a quote. JSON
+// inside a string has a quote every few bytes. It may stop earlier, and returns the rest of text.
+func unescapeQuotes(dst, text []byte) (_, rest []byte) {
+	// This much text gives at least eight bytes, so no word is written beyond the final result.
+	const least = 8 * len(`\u0000`)
+	for len(text) >= least {
+		w := binary.LittleEndian.Uint64(text)
+		others := w ^ ones*'\\'
+		n := bits.TrailingZeros64((others-ones)&^others&highBits) / 8
+		dst, text = binary.LittleEndian.AppendUint64(dst, w)[:len(dst)+n], text[n:]
+		if n == 8 {
+			continue
+		}
+		if text[1] != '"' {
+			break
+		}
+		dst, text = append(dst, '"'), text[2:]
+	}
+	return dst, text
 }
 
 // unescape appends what the escape sequence at the start of text stands for and returns its length, 0 if it is none.
@@ -32,10 +55,13 @@ func unescape(dst, text []byte) ([]byte, int) {
 	if len(text) < 2 {
 		return dst, 0
 	}
+	if text[1] == '"' {
+		return append(dst, '"'), 2
+	}
 	if r, ok := unicodeEscape(text); ok {
 		return unescapeUnicode(dst, text, r)
 	}
-	const from, to = `"\/bfnrt`, "\"\\/\b\f\n\r\t"
+	const from, to = `\/bfnrt`, "\\/\b\f\n\r\t"
 	if i := bytes.IndexByte([]byte(from), text[1]); i >= 0 {
 		return append(dst, to[i]), 2
 	}

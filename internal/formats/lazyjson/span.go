@@ -35,7 +35,7 @@ func (f *Finder) Locate(data []byte, out []Span) error {
 	}
 	if len(data) > 0 && data[0] == '{' {
 		clear(out)
-		if end := f.object(data, 0, out); end > 0 && skipSpace(data, end) == len(data) {
+		if end := f.object(data, 0, out[:len(f.names)]); end > 0 && skipSpace(data, end) == len(data) {
 			return nil
 		}
 	}
