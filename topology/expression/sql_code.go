@@ -22,7 +22,7 @@ func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 		p.code.Copies = &c
 	}
 	switch {
-	case e.Op != expr.Field, e.Type.Kind == types.Decimal && s.shape.Format == format.JSON:
+	case e.Op != expr.Field, (e.Type.Kind == types.Decimal || e.Type.IsTime()) && s.shape.Format == format.JSON:
 		s.programs++
 		p.number = s.programs
 	case s.shape.Format == format.Row && sqleval.KeepsValues(e.Type) && columns[e].Type == p.result:

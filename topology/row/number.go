@@ -21,9 +21,9 @@ func number(raw []byte) (Value, error) {
 	if n, ok := digits.Parse(raw); ok {
 		return OfInt(n), nil
 	}
-	if small, ok := decimal.ParseSmall(raw); ok && bytes.IndexByte(raw, '.') > 0 {
+	if small, ok := decimal.ParseSmall(raw); ok { // it has a point, because it is no int
 		if f, ok := small.Float(); ok {
-			return floatOf(f, raw), nil
+			return floatOf(f, raw, len(raw) <= maxShort), nil
 		}
 	}
 
@@ -40,12 +40,12 @@ func number(raw []byte) (Value, error) {
 	case whole:
 		return Value{kind: IsLargeInt, bits: math.Float64bits(f), view: viewOf(raw)}, nil
 	}
-	return floatOf(f, raw), nil
+	return floatOf(f, raw, isShort(raw)), nil
 }
 
-// floatOf returns the float f, which was read from raw.
-func floatOf(f float64, raw []byte) Value {
-	if isShort(raw) && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6 {
+// floatOf returns the float f, which was read from raw. short is the result of isShort.
+func floatOf(f float64, raw []byte, short bool) Value {
+	if short && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6 {
 		return OfFloat(f)
 	}
 	return Value{kind: IsFloat, bits: math.Float64bits(f), view: viewOf(raw)}
@@ -55,10 +55,13 @@ func floatRangeError(raw []byte) error {
 	return fmt.Errorf("%.60q is not a number that fits into 64 bits", raw)
 }
 
+// maxShort is the length of 15 digits and a point.
+const maxShort = 16
+
 // isShort reports whether a number with a point has no exponent and at most 15 digits. A float64
 // distinguishes all such numbers.
 func isShort(raw []byte) bool {
-	if len(raw) > 16 {
+	if len(raw) > maxShort {
 		return false
 	}
 	for _, c := range raw {

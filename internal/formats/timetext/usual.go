@@ -67,7 +67,7 @@ func readClock(text string) (seconds, nanos int64, ok bool) {
 }
 
 // number returns -1 unless text has only digits.
-func number(text string) (n int64) {
+func number[T string | []byte](text T) (n int64) {
 	for i := range len(text) {
 		digit := text[i] - '0'
 		if digit > 9 {

@@ -29,6 +29,18 @@ func ParseSmall(text []byte) (s Small, ok bool) {
 	if len(text) == 0 || len(text) > smallDigits || len(text) > 1 && text[0] == '0' && text[1] != '.' {
 		return s, false
 	}
+	s.coefficient, s.scale, ok = digits.ParsePointed(text)
+	if !ok {
+		s, ok = parseUnsigned(text)
+	}
+	if negative {
+		s.coefficient = -s.coefficient
+	}
+	return s, ok && (!negative || s.coefficient != 0)
+}
+
+// parseUnsigned reads digits that may have a point between them.
+func parseUnsigned(text []byte) (s Small, ok bool) {
 	for i, c := range text {
 		switch {
 		case c-'0' <= 9:
@@ -39,10 +51,7 @@ func ParseSmall(text []byte) (s Small, ok bool) {
 			return s, false
 		}
 	}
-	if negative {
-		s.coefficient = -s.coefficient
-	}
-	return s, !negative || s.coefficient != 0
+	return s, true
 }
 
 // SmallInt returns n as a decimal, and reports whether that is small.

@@ -102,3 +102,19 @@ func Known(text []byte, start, end int) int64 {
 	high := (binary.LittleEndian.Uint64(text[start:end]) ^ zeroDigits) << (8 * (16 - n) & 63)
 	return valueOf(high)*eightDigits + valueOf(low)
 }
+
+// ParsePointed reads four to eight bytes that are digits with one point between them. It returns the
+// number without its point, and the digits after that point. The length causes no branch.
+func ParsePointed(raw []byte) (n int64, scale int, ok bool) {
+	size := len(raw)
+	if size < 4 || size > 8 {
+		return 0, 0, false
+	}
+
+	w := uint64(binary.LittleEndian.Uint32(raw)^zeroDigits>>32)<<(8*uint(8-size)&63) |
+		uint64(binary.LittleEndian.Uint32(raw[size-4:])^zeroDigits>>32)<<32
+	point := uint(bits.TrailingZeros64(w&(ones*0x10))) & 56 // no digit has this bit
+	scale = 7 - int(point/8)
+	joined := w&(1<<point-1)<<8 | w&(0xffffffffffffff00<<point)
+	return valueOf(joined), scale, byte(w>>point) == '.'^'0' && areDigits(joined) && scale > 0 && scale < size-1
+}

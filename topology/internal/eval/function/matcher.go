@@ -2,15 +2,15 @@ package function
 
 import (
 	"bytes"
+	"encoding/binary"
 	"regexp/syntax"
 	"slices"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// matcher extracts one group of a simple pattern from plain ASCII text, by backtracking. A simple
+// matcher extracts one group of a simple pattern from ASCII text, by backtracking. A simple
 // pattern has literals, anchors, groups, alternatives, and greedy repetitions of one character.
 type matcher struct {
 	group int
@@ -43,14 +43,47 @@ func newMatcher(source string, group int) *matcher {
 
 // extract returns the group of the first match. It reports false if it cannot tell.
 func (m *matcher) extract(text []byte) (row.Value, bool) {
-	if !lazyjson.IsPlain(text) {
+	if !isASCII(text) {
 		return row.Value{}, false
 	}
-	m.text, m.start, m.end, m.budget = text, -1, -1, matcherBudget
-	for at := 0; at <= len(text) && m.budget >= 0 && !m.root(at); at++ {
+	m.text, m.budget = text, matcherBudget
+	m.search(0)
+	return submatch(text, []int{m.start, m.end}, 0), m.budget >= 0
+}
+
+// search sets start and end for the first match from m.text[at] on.
+func (m *matcher) search(at int) {
+	m.start, m.end = -1, -1
+	for ; at <= len(m.text) && m.budget >= 0 && !m.root(at); at++ {
 		m.budget--
 	}
-	return submatch(text, []int{m.start, m.end}, 0), m.budget >= 0
+}
+
+// appendReplaced appends text with a literal in place of each match. The group must be 0. It reports
+// false if it cannot tell, and for an empty match.
+func (m *matcher) appendReplaced(dst, text, literal []byte) ([]byte, bool) {
+	if !isASCII(text) {
+		return dst, false
+	}
+
+	m.text, m.budget = text, matcherBudget
+	from := 0
+	for m.search(0); m.start < m.end; m.search(from) {
+		dst = append(append(dst, text[from:m.start]...), literal...)
+		from = m.end
+	}
+	return append(dst, text[from:]...), m.start < 0 && m.budget >= 0
+}
+
+func isASCII(text []byte) bool {
+	var all uint64
+	for ; len(text) >= 8; text = text[8:] {
+		all |= binary.LittleEndian.Uint64(text)
+	}
+	for _, c := range text {
+		all |= uint64(c)
+	}
+	return all&0x8080808080808080 == 0
 }
 
 // compile returns the continuation for re followed by next, or nil.
@@ -132,10 +165,8 @@ func (m *matcher) either(choices []*syntax.Regexp, next continuation) continuati
 
 // repeat matches from least to most characters of a class. most is -1 for no limit.
 func (m *matcher) repeat(class *syntax.Regexp, least, most int, next continuation) continuation {
-	ranges := class.Rune
-	if class.Op == syntax.OpAnyChar || class.Op == syntax.OpAnyCharNotNL { // plain text has no newline
-		ranges = []rune{0, utf8.MaxRune}
-	} else if class.Op != syntax.OpCharClass {
+	ranges := rangesOf(class)
+	if ranges == nil {
 		return nil
 	}
 	has := new([256]bool)
@@ -156,4 +187,19 @@ func (m *matcher) repeat(class *syntax.Regexp, least, most int, next continuatio
 		}
 		return false
 	}
+}
+
+// rangesOf returns the first and the last character of each range, or nil unless class is one character.
+func rangesOf(class *syntax.Regexp) []rune {
+	switch {
+	case class.Op == syntax.OpCharClass:
+		return class.Rune
+	case class.Op == syntax.OpAnyChar:
+		return []rune{0, utf8.MaxRune}
+	case class.Op == syntax.OpAnyCharNotNL:
+		return []rune{0, '\n' - 1, '\n' + 1, utf8.MaxRune}
+	case class.Op == syntax.OpLiteral && len(class.Rune) == 1 && class.Flags&syntax.FoldCase == 0:
+		return []rune{class.Rune[0], class.Rune[0]}
+	}
+	return nil
 }

@@ -94,3 +94,26 @@ func extractByMatcher(constants []Arg) Special {
 		return m.extract(text)
 	}
 }
+
+// replaceByMatcher is regexReplace for the patterns that a matcher supports, and a short replacement
+// without references.
+func replaceByMatcher(constants []Arg) Special {
+	const sharedBytes = 4 << 10 // results share an allocation
+	m, literal := newMatcher(constants[1].prepared.(*pattern).String(), 0), constants[2].Text()
+	if m == nil || len(literal) > maxSimplePattern || slices.Contains(literal, '$') {
+		return nil
+	}
+
+	var free []byte
+	return func(v row.Value) (row.Value, bool) {
+		if v.Kind() != row.IsString || len(v.Text()) > matcherBudget {
+			return v, false
+		}
+		if cap(free) <= len(v.Text()) {
+			free = make([]byte, 0, sharedBytes)
+		}
+		text, ok := m.appendReplaced(free, v.Text(), literal)
+		free = text[len(text):]
+		return row.OfText(text), ok
+	}
+}

@@ -54,7 +54,7 @@ func TestRememberedPeriodsEndWithTheirText(t *testing.T) {
 }
 
 func TestMatcherAgreesWithRegexp(t *testing.T) {
-	random, taken := rand.New(rand.NewPCG(1, 2)), 0
+	random, taken, replaced := rand.New(rand.NewPCG(1, 2)), 0, 0
 	join := func(parts []string, most int) (text string) {
 		for range random.IntN(most + 1) {
 			text += parts[random.IntN(len(parts))]
@@ -62,17 +62,22 @@ func TestMatcherAgreesWithRegexp(t *testing.T) {
 		return text
 	}
 	parts := strings.Fields(`a b ab & ^ $ . | (&|^) ([^&]*) (a|ab)? ([ab]+) .* (.{1,2}) \w*? (?i:A) (b*) ((a)|b) ` +
-		`[^é] (|a) \b (?m:$)`)
+		`[^é] (|a) \b (?m:$) a+ (?i:a)+ (?s:.) [\s"]`)
 	for range 1500 {
 		check := specialChecker(t, "regexExtract", row.OfString(join(parts, 4)), row.OfInt(random.Int64N(3)))
+		replace := specialChecker(t, "regexReplace", row.OfString(join(parts, 3)), row.OfString(join(parts, 1)))
 		for range 20 {
-			if check(row.OfString(join(strings.Split("aaaaabbbbb&&&Aé\n", ""), 9))) {
+			text := row.OfString(join(strings.Split("aaaaabbbbb&&&Aé\n\"", ""), 9))
+			if check(text) {
 				taken++
+			}
+			if replace(text) {
+				replaced++
 			}
 		}
 	}
-	if taken < 3000 {
-		t.Errorf("the matcher took only %d texts", taken)
+	if min(taken, replaced) < 3000 {
+		t.Errorf("the matcher took only %d texts to extract from, and %d to replace in", taken, replaced)
 	}
 	if specialChecker(t, "regexExtract", row.OfString(`.*.*.*.*.*[bc]`))(row.OfString(strings.Repeat("a", 500))) {
 		t.Error("the matcher did not give up")
@@ -84,5 +89,6 @@ func FuzzMatcher(f *testing.F) {
 	f.Add(`^(\d{2,3})-?(a|bc)?.+$`, "123-bcd", uint8(1))
 	f.Fuzz(func(t *testing.T, pattern, text string, group uint8) {
 		specialChecker(t, "regexExtract", row.OfString(pattern), row.OfInt(int64(group%3)))(row.OfString(text))
+		specialChecker(t, "regexReplace", row.OfString(pattern), row.OfString("-"))(row.OfString(text))
 	})
 }

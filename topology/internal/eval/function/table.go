@@ -76,7 +76,7 @@ func texts() Group {
 		Doc:   "That group of every match", Example: `regexExtractAll("#a and #b", "#(\\w+)")`, Gives: `["a","b"]`,
 	}, {
 		Name: "regexReplace", params: []param{text("text"), regexParam(), text("replacement")}, Result: String,
-		apply:   regexReplace,
+		apply: regexReplace, specialize: replaceByMatcher,
 		check:   withConstants(checkReplacement),
 		Doc:     "The text with every match replaced. `$1` and `$name` are groups, and `$$` is a dollar sign",
 		Example: `regexReplace("4111111111111234", "^.*(.{4})$", "****$1")`, Gives: `"****1234"`,

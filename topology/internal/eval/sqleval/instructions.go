@@ -38,6 +38,8 @@ func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 		return m.Emit(m.countedIf(e.Args[0]))
 	case isCall(e, "CARDINALITY") && isCall(e.Args[0], "SPLIT"):
 		return m.countParts(e.Args[0])
+	case renamedRow(e) != nil:
+		return m.call(renamedRow(e))
 	case isFieldOfInput(e):
 		return m.convert(m.unconverted(e), e.Type)
 	case isCall(e, "JSON_VALUE", "JSON_QUERY", "JSON_EXISTS"):

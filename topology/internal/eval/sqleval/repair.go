@@ -59,6 +59,18 @@ func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 	return text, nil
 }
 
+// Keeps reports whether text is certain to be a valid object in which all fields of a ROW fit.
+func (r *Repairer) Keeps(text []byte, fields *lazyjson.Lister) bool {
+	names, values, ok := fields.List(text)
+	for i, name := range names {
+		if inner := r.members[string(name)]; inner != nil {
+			_, reason := inner.Repair(values[i].In(text))
+			ok = ok && reason == nil
+		}
+	}
+	return ok
+}
+
 func (r *Repairer) repairEntries(text []byte) (repaired []byte, reason error) {
 	copied := 0
 	visit := func(name, entry []byte) error { //nolint:unparam // lazyjson.Members needs this signature

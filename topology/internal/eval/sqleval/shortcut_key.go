@@ -11,32 +11,56 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// partIndex returns the index of the part if e reads an integer or a string from a key that is a list, or -1.
-func partIndex(e *expr.Expr) int {
-	if e.Op != expr.Part || e.Name != "KEY" || len(e.Args) != 1 || !e.Type.IsInteger() && e.Type.Kind != types.String {
-		return -1
+// partPath returns the index at each depth if e reads an integer, a timestamp or a string from a key
+// that is a list, or nil.
+func partPath(e *expr.Expr) (path []int) {
+	if e.Name != "KEY" || !e.Type.IsInteger() && !e.Type.IsTimestamp() && e.Type.Kind != types.String {
+		return nil
 	}
 
-	n, _ := strconv.Atoi(e.Args[0].Text) // a name gives 0
-	return n - 1
+	for _, selector := range e.Args {
+		n, _ := strconv.Atoi(selector.Text) // a name gives 0
+		if n < 1 {
+			return nil
+		}
+		path = append(path, n-1)
+	}
+	return path
 }
 
-// readPart sets out to one part of a key, and reports whether all parts are plain values of its type.
-func readPart(out *fast.Register, key []byte, index int) bool {
-	if out.Type == row.Int {
-		n, found := intPart(key, index)
-		return found && out.Set(row.OfInt(n), nil)
+// readPart sets out to one part of a key, and reports whether that is a plain value of its type.
+func readPart(out *fast.Register, key []byte, path ...int) (ok bool) {
+	if out.Type == row.Int && len(path) == 1 {
+		if n, found := intPart(key, path[0]); found {
+			return out.Set(row.OfInt(n), nil)
+		}
 	}
 
+	for _, index := range path {
+		key = listPart(key, index)
+	}
+	out.Value, ok = row.View(key, out.Type)
+	return ok && key != nil
+}
+
+// listPart returns the JSON of one element. It returns nil unless list is valid, and has no space
+// between its elements.
+func listPart(list []byte, index int) (part []byte) {
 	end := -1
-	for at := skipText(key, 0, "["); at >= 0; at = skipText(key, end, ",") {
-		end = lazyjson.SkipUnescaped(key, at)
-		if index == 0 && end >= 0 {
-			out.Value = row.OfText(key[at+1 : end-1])
+	for at := skipText(list, 0, "["); at >= 0; at = skipText(list, end, ",") {
+		var err error
+		if end, err = lazyjson.Skip(list, at); err != nil {
+			return nil
+		}
+		if index == 0 {
+			part = list[at:end]
 		}
 		index--
 	}
-	return index < 0 && skipText(key, end, "]") == len(key)
+	if skipText(list, end, "]") != len(list) {
+		return nil
+	}
+	return part
 }
 
 // intPart returns one part of a key such as [7,2]. It reports false unless the key is a valid list of

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-var listKeys = []string{`["a","é",""]`, `[7,0,123456]`}
+var listKeys = []string{`["a","é",""]`, `[7,0,123456]`, `[["a"],-7,"b",1]`}
 
 // compareParts checks readPart against the general reader. It returns how many parts readPart has read.
 func compareParts(t *testing.T, key string) (count int) {

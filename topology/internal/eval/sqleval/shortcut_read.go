@@ -16,10 +16,12 @@ func (m Emitter) read(e *expr.Expr) *fast.Register {
 	}
 
 	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
-		general, frame, index := read(e, valueOf(nil, x)), new(Frame), partIndex(e)
+		general, frame, path := read(e, valueOf(nil, x)), new(Frame), partPath(e)
+		isTimestamp := e.Type.IsTimestamp()
 		out.Type = Storage(e.Type)
 		return func() bool {
-			return index >= 0 && readPart(out, x.Value.Text(), index) || out.Set(general(frame))
+			found := path != nil && readPart(out, x.Value.Text(), path...)
+			return found && (!isTimestamp || isMillis(out.Value)) || out.Set(general(frame))
 		}
 	}, x)
 }
@@ -59,12 +61,23 @@ func converterOf(out, x *fast.Register, t types.Type) fast.Instruction {
 			*buf = w.text
 			return ok
 		}
-	case t.IsTimestamp():
-		return func() bool { return isMillis(x.Value) && out.Set(x.Value, nil) || general() }
+	case t.IsTime():
+		return timeReader(out, x, t, general)
+	case t.Kind == types.Double:
+		return func() bool { return readDouble(out, x) || general() }
 	case t.Kind == types.Decimal:
 		return func() bool { return readDecimal(out, x, t) || general() }
 	}
 	return general
+}
+
+// readDouble handles a float that has its shortest digits, and keeps their text.
+func readDouble(out, x *fast.Register) bool {
+	if x.Value.Kind() != row.IsFloat || x.Value.HasLiteral() {
+		return false
+	}
+	out.JSON = x.JSON
+	return out.Set(finite(x.Value.Float()))
 }
 
 // readDecimal handles the small numbers whose digits are known.
@@ -76,11 +89,10 @@ func readDecimal(out, x *fast.Register, t types.Type) bool {
 
 	number, ok := decimal.ParseSmall(text)
 	if ok && !number.Fits(t.Precision, t.Scale) {
-		number, ok = fitSmall(number, t)
-		text = number.Append((*out.Buffer())[:0])
-		*out.Buffer() = text
+		return out.SetSmall(fitSmall(number, t))
 	}
 	out.Value = row.OfDecimal(text)
+	out.NoteSmall(number, ok)
 	return ok
 }
 

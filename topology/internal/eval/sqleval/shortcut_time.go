@@ -3,8 +3,10 @@ package sqleval
 import (
 	"bytes"
 	"math"
-	"time"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/internal/sql/types"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -14,14 +16,19 @@ import (
 func (s site) jsonTime() fast.Instruction {
 	const day = 24 * 60 * 60 * 1000
 	t := s.e.Args[0].Type
+	if t.Kind == types.Date {
+		return s.jsonDate()
+	}
 	if !t.IsTimestamp() {
 		return s.general
 	}
 
 	x, separator, buf := s.args[0], s.args[1], s.out.Buffer()
 	midnight := int64(math.MinInt64)
+	isPlain := s.e.Args[1].Constant() && lazyjson.IsPlain(separator.Value.Text())
 	var date []byte
 	return func() bool {
+		s.out.Plain = isPlain && isMillis(x.Value)
 		if !isMillis(x.Value) {
 			return s.general()
 		}
@@ -29,10 +36,10 @@ func (s site) jsonTime() fast.Instruction {
 		millis := x.Value.Int()
 		if millis < midnight || millis >= midnight+day {
 			midnight = floorTo(millis, day)
-			date = time.UnixMilli(midnight).UTC().AppendFormat(date[:0], time.DateOnly)
+			date = logical.AppendDate(date[:0], int32(midnight/day))
 		}
 
-		text := append(append((*buf)[:0], date...), separator.Value.Text()...)
+		text := append(append((*buf)[:0], date[1:len(date)-1]...), separator.Value.Text()...)
 		text = appendClock(text, millis-midnight)
 		if t.Kind == types.TimestampLTZ {
 			text = append(text, 'Z')
@@ -40,6 +47,43 @@ func (s site) jsonTime() fast.Instruction {
 
 		*buf = text
 		return s.out.Set(row.OfText(text), nil)
+	}
+}
+
+func (s site) jsonDate() fast.Instruction {
+	x, buf := s.args[0], s.out.Buffer()
+	return func() bool {
+		s.out.JSON = nil
+		if !isDays(x.Value) {
+			return s.general()
+		}
+
+		quoted := logical.AppendDate((*buf)[:0], int32(x.Value.Int()))
+		*buf, s.out.JSON = quoted, quoted
+		return s.out.Set(row.OfText(quoted[1:len(quoted)-1]), nil)
+	}
+}
+
+// isDays reports whether v is a valid DATE.
+func isDays(v row.Value) bool {
+	return v.Kind() == row.IsInt && v.Int() >= firstMillis/types.Day && v.Int() < endMillis/types.Day
+}
+
+// timeReader returns the instruction that reads x as a timestamp or a DATE.
+func timeReader(out, x *fast.Register, t types.Type, general fast.Instruction) fast.Instruction {
+	isValid := isMillis
+	if t.Kind == types.Date {
+		isValid = isDays
+	}
+
+	var texts timetext.Reader
+	return func() bool {
+		if x.Value.Kind() != row.IsString {
+			out.Value = x.Value
+			return isValid(x.Value) || general()
+		}
+		millis, ok := texts.Millis(x.Value.Text())
+		return ok && out.Set(timeValue(millis, t)) || general()
 	}
 }
 

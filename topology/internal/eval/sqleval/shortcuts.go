@@ -3,11 +3,14 @@ package sqleval
 import (
 	"bytes"
 	"cmp"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/internal/eval/digits"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/internal/eval/intmath"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -38,17 +41,25 @@ var shortcuts = map[string]shortcut{
 	"ROW": site.compose, "NAMED_ROW": site.compose, "KEY_OBJECT": site.keyObject, "SPLIT": site.split,
 	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract, "CONCAT": site.concat,
 	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
+	"LIKE": site.like, "REGEXP": site.regexpMatches, "REGEXP_REPLACE": site.regexpReplace,
+	"FROM_UNIXTIME": site.formatSeconds,
 }
 
 // shortcutOf returns nil if e has no shortcut.
 func shortcutOf(e *expr.Expr) shortcut {
-	if e.Op == expr.Cast && e.Type.IsTimestamp() && e.Type.Precision >= 3 && e.Args[0].Type.IsTimestamp() {
+	if e.Op != expr.Cast {
+		return shortcuts[e.Name]
+	}
+
+	switch from, to := e.Args[0].Type, e.Type; {
+	case to.IsTimestamp() && to.Precision >= 3 && from.IsTimestamp():
 		return site.keepMillis
-	}
-	if e.Op == expr.Cast && e.Type.Kind == types.Decimal && isExact(e.Args[0].Type) {
+	case to.Kind == types.Decimal && isExact(from):
 		return site.toDecimal
+	case isExact(to) && from.Kind == types.String:
+		return site.parseNumber
 	}
-	return shortcuts[e.Name]
+	return nil
 }
 
 func isTrue(v row.Value) bool { return v.Kind() == row.IsBool && v.Bool() }
@@ -117,6 +128,8 @@ func orderOf(x, y *fast.Register) (order int, ok bool) {
 		return cmp.Compare(x.Value.Int(), y.Value.Int()), true
 	case bothAre(row.IsString, x, y):
 		return bytes.Compare(x.Value.Text(), y.Value.Text()), true
+	case x.Value.Kind() == row.IsFloat && y.Value.IsNumber():
+		return x.Value.Order(y.Value), true
 	}
 	a, okA := x.Small()
 	b, okB := y.Small()
@@ -129,10 +142,13 @@ func calculateAs(
 ) shortcut {
 	return func(s site) fast.Instruction {
 		t := s.e.Type
-		if len(s.args) != 2 || !t.IsInteger() && t.Kind != types.Decimal {
+		if !isExact(t) {
 			return s.general
 		}
-		x, y := s.args[0], s.args[1]
+		x, y := s.args[0], s.args[len(s.args)-1]
+		if len(s.args) == 1 { // a sign
+			x = &fast.Register{Value: zero}
+		}
 		if t.IsInteger() {
 			return func() bool {
 				n, err := ints(x.Value.Int(), y.Value.Int())
@@ -157,6 +173,21 @@ func (s site) toDecimal() fast.Instruction {
 			number, ok = fitSmall(number, s.e.Type)
 		}
 		return s.out.SetSmall(number, ok) || s.general()
+	}
+}
+
+// parseNumber casts the plain text of a small number.
+func (s site) parseNumber() fast.Instruction {
+	x, t := s.args[0], s.e.Type
+	if t.Kind == types.Decimal {
+		return func() bool { return s.out.SetSmall(parseDecimal(x.Value.Text(), t)) || s.general() }
+	}
+
+	unused := 64 - t.Bits()
+	return func() bool {
+		n, ok := digits.Parse(x.Value.Text())
+		s.out.Value = row.OfInt(n)
+		return ok && n<<unused>>unused == n || s.general()
 	}
 }
 
@@ -206,18 +237,38 @@ func (s site) formatTime() fast.Instruction {
 	return s.specialize("formatTime", withZone(s.e, operand{}, pattern))
 }
 
-func (s site) regexpExtract() fast.Instruction {
-	return s.specialize("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
-}
-
-// specialize uses the special form of a function of package function, if it has one for the constants
-// among operands.
-func (s site) specialize(name string, operands []operand) fast.Instruction {
-	bound, err := bind(name, operands)
-	if err != nil {
+// formatSeconds is formatTime for the seconds since 1970.
+func (s site) formatSeconds() fast.Instruction {
+	pattern, err := patternOf(s.e)
+	if err != nil || !s.e.Args[0].Type.IsInteger() {
 		return s.general
 	}
-	special := bound.Specialize()
+
+	x, millis := s.args[0], new(fast.Register)
+	s.args = []*fast.Register{millis}
+	write := s.specialize("formatTime", withZone(s.e, operand{}, pattern))
+	return func() bool {
+		if x.Value.IsNull() || uint64(x.Value.Int()) >= endMillis/1000 {
+			return s.general()
+		}
+		millis.Value = row.OfInt(1000 * x.Value.Int())
+		return write()
+	}
+}
+
+// specialOf returns the special form of a function of package function, or nil if it has none for the
+// constants among operands.
+func specialOf(name string, operands []operand) function.Special {
+	bound, err := bind(name, operands)
+	if err != nil {
+		return nil
+	}
+	return bound.Specialize()
+}
+
+// specialize applies the result of specialOf to the first argument.
+func (s site) specialize(name string, operands []operand) fast.Instruction {
+	special := specialOf(name, operands)
 	if special == nil {
 		return s.general
 	}
@@ -250,6 +301,26 @@ func (s site) compose() fast.Instruction {
 		return fast.SimpleList(s.out, s.args, write)
 	}
 	return write
+}
+
+// renamedRow returns the NAMED_ROW that equals e, or nil unless e is a cast of such a call that changes
+// only the names of its fields.
+func renamedRow(e *expr.Expr) *expr.Expr {
+	if e.Op != expr.Cast || e.Name != "CAST" || e.Type.Kind != types.Struct || !isCall(e.Args[0], "NAMED_ROW") {
+		return nil
+	}
+
+	renamed := *e.Args[0]
+	renamed.Type, renamed.Text, renamed.Args = e.Type, e.Text, nil
+	for i, m := range e.Type.Members() {
+		value := e.Args[0].Args[2*i+1]
+		keeps := slices.Contains([]types.Kind{types.String, types.Boolean, types.BigInt, types.Decimal}, m.Type.Kind)
+		if value.Type != m.Type || !keeps {
+			return nil
+		}
+		renamed.Args = append(renamed.Args, expr.StringLiteral(m.Name), value)
+	}
+	return &renamed
 }
 
 // concat writes its result into the memory of its register.

@@ -52,7 +52,13 @@ func join(separator row.Value, parts []row.Value) (row.Value, error) {
 	if separator.IsNull() {
 		return null, nil
 	}
-	var joined, between []byte
+	size := 0
+	for _, part := range parts {
+		size += len(separator.Text()) + len(part.Text())
+	}
+
+	var between []byte
+	joined := make([]byte, 0, min(size, function.MaxResult))
 	for _, part := range parts {
 		if part.IsNull() {
 			continue

@@ -1,9 +1,11 @@
 package typed
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -24,18 +26,29 @@ func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok boo
 			return true
 		}
 	}
+	return r.decodeText(raw, t)
+}
+
+// decodeText is Decode for valid JSON of any form. No text is null.
+func (r *Register) decodeText(raw []byte, t row.Type) bool {
 	var err error
 	r.JSON = nil
-	if len(raw) > 0 && raw[0] == '"' {
+	switch isString := len(raw) > 0 && raw[0] == '"'; {
+	case isString && (t == row.String || t == row.Any) && bytes.IndexByte(raw, '\\') < 0:
+		r.Value, r.JSON = row.OfText(raw[1:len(raw)-1]), raw
+		return true
+	case isString:
 		r.buf, err = lazyjson.Unquote(r.buf[:0], raw)
 		r.Value = row.OfText(r.buf)
-	} else if r.Value, ok = row.View(raw, t); !ok {
+	case t == row.Decimal && decimal.IsPlain(raw):
+		r.Value = row.OfDecimal(raw)
+	default:
 		r.Value, err = row.FromJSON(raw)
 	}
 	if t == row.Any && r.Value.Kind() == row.IsFloat { // a reader of decimals needs the digits
 		r.JSON = raw
 	}
-	return err == nil && r.Set(r.Value.As(t))
+	return err == nil && (t == row.Any || r.Set(r.Value.As(t)))
 }
 
 // access compiles a member with a constant name, or an element with a constant index.

@@ -34,7 +34,8 @@ func (r *Register) Small() (decimal.Small, bool) {
 	return r.small, ok
 }
 
-// SetSmall stores s if ok is true, and returns ok. An instruction must call it always or never.
+// SetSmall stores s if ok is true, and returns ok. An instruction must call it for all its
+// decimals, or for none.
 func (r *Register) SetSmall(s decimal.Small, ok bool) bool {
 	r.small, r.hasSmall = s, ok
 	if ok {
@@ -43,3 +44,6 @@ func (r *Register) SetSmall(s decimal.Small, ok bool) bool {
 	}
 	return ok
 }
+
+// NoteSmall is SetSmall for a register whose Value already is the text of s.
+func (r *Register) NoteSmall(s decimal.Small, ok bool) { r.small, r.hasSmall = s, ok }

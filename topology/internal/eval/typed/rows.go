@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file moves ints and strings between registers and rows. row.Schema describes the layout, and
+// This file moves the usual values between registers and rows. row.Schema describes the layout, and
 // handles the other kinds.
 
 // Columns loads the columns of a row. It reports false for a tombstone and for a corrupt row.
@@ -15,12 +15,22 @@ func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
 	if len(value) < schema.FixedSize() {
 		return false
 	}
-	slots := value[(len(schema.Columns)+7)/8:]
+	slots, tail := value[(len(schema.Columns)+7)/8:], value[schema.FixedSize():]
 	for n := range ls {
 		l := &ls[n]
-		if i := uint(l.Index); l.Type == row.Int && value[i/8]>>(i%8)&1 != 0 {
-			l.out.Value = row.OfInt(int64(bytewise.BigEndian.Uint64(slots[8*i:])))
-		} else if !l.out.Set(schema.Get(value, l.Index)) {
+		i := uint(l.Index)
+		bits := bytewise.BigEndian.Uint64(slots[8*i:])
+		start, end := bits>>32, bits>>32+uint64(uint32(bits))
+		switch {
+		case value[i/8]>>(i%8)&1 == 0:
+			l.out.Value = row.Value{}
+		case l.Type == row.Int:
+			l.out.Value = row.OfInt(int64(bits))
+		case l.Type == row.String && end <= uint64(len(tail)):
+			l.out.Value = row.OfText(tail[start:end])
+		case l.Type == row.Decimal && end <= uint64(len(tail)):
+			l.out.Value = row.OfDecimal(tail[start:end])
+		case !l.out.Set(schema.Get(value, l.Index)):
 			return false
 		}
 	}
@@ -33,7 +43,7 @@ func Row(b *record.Batch, schema *row.Schema, values []*Register) []byte {
 	columns, fixed := schema.Columns[:len(values)], schema.FixedSize()
 	size := fixed
 	for i, x := range values {
-		if storedAsIs[columns[i].Type]>>(x.Value.Kind()&15)&1 == 0 {
+		if storedAsIs[columns[i].Type]>>(x.Value.Kind()&15)&1 == 0 || x.Value.HasLiteral() {
 			return nil
 		}
 		size += len(x.Value.Text())
@@ -65,7 +75,7 @@ var storedAsIs = [...]uint16{
 	row.Any:     1<<row.Null | 1<<row.IsJSON | 1<<row.IsDecimal,
 	row.Bool:    1<<row.Null | 1<<row.IsBool,
 	row.Int:     1<<row.Null | 1<<row.IsInt,
-	row.Float:   1 << row.Null,
+	row.Float:   1<<row.Null | 1<<row.IsFloat,
 	row.String:  1<<row.Null | 1<<row.IsString,
 	row.Decimal: 1<<row.Null | 1<<row.IsDecimal,
 }

@@ -1,0 +1,58 @@
+package sqleval
+
+import (
+	"bytes"
+	"strings"
+
+	fast "github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// like handles a literal pattern whose only wildcard is %. The replacement character is left out,
+// because it also matches bytes that are not UTF-8.
+func (s site) like() fast.Instruction {
+	pattern := s.e.Args[1]
+	if len(s.args) > 2 || !isName(pattern) || strings.ContainsAny(pattern.Name, "_\ufffd") {
+		return s.general
+	}
+
+	x, pieces := s.args[0], bytes.Split([]byte(pattern.Name), []byte("%"))
+	return func() bool {
+		s.out.Value = row.OfBool(hasPieces(x.Value.Text(), pieces))
+		return !x.Value.IsNull() || s.general()
+	}
+}
+
+// hasPieces reports whether text is the pieces with any bytes between them.
+func hasPieces(text []byte, pieces [][]byte) bool {
+	text, ok := bytes.CutPrefix(text, pieces[0])
+	last := len(pieces) - 1
+	if last == 0 {
+		return ok && len(text) == 0
+	}
+	for i := 1; ok && i < last; i++ {
+		_, text, ok = bytes.Cut(text, pieces[i])
+	}
+	return ok && bytes.HasSuffix(text, pieces[last])
+}
+
+func (s site) regexpExtract() fast.Instruction {
+	return s.specialize("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
+}
+
+// regexpReplace need not double a dollar sign, because the special form refuses it.
+func (s site) regexpReplace() fast.Instruction {
+	return s.specialize("regexReplace", operandsOf(s.e, make([]Eval, len(s.args))))
+}
+
+func (s site) regexpMatches() fast.Instruction {
+	extract := specialOf("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
+	if extract == nil {
+		return s.general
+	}
+	return func() bool {
+		match, ok := extract(s.args[0].Value)
+		s.out.Value = row.OfBool(!match.IsNull())
+		return ok || s.general()
+	}
+}
