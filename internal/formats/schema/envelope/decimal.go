@@ -71,6 +71,12 @@ func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 	return logical.AppendDecimal(dst, unscaled, max(scale, c.scale))
 }
 
+// keeps reports whether value is a number that appendDecimal is certain to copy.
+func (c *converter) keeps(value []byte) bool {
+	isOther := func(b byte) bool { return b-'0' > 9 && b != '.' }
+	return c.kind == convertUnscaled && len(value) <= logical.MaxDigits && !slices.ContainsFunc(value, isOther)
+}
+
 // appendDecimalOrCopy leaves an invalid value to a later step. Base64 without a scale stays an error,
 // because it shows a missing setting.
 func (c *converter) appendDecimalOrCopy(dst, value []byte) ([]byte, error) {

@@ -4,6 +4,7 @@
 package envelope
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -68,6 +69,7 @@ type Unwrapper struct {
 	configured   *converter
 	keys, values connectReader
 	event        Event
+	columns      *lazyjson.Lister
 }
 
 // New returns an Unwrapper for one of Kinds.
@@ -81,7 +83,7 @@ func New(kind string, o Options) (*Unwrapper, error) {
 	}
 	return &Unwrapper{
 		kind: kind, options: o, unused: map[string]bool{}, configured: configured,
-		keys: newConnectReader(true), values: newConnectReader(false),
+		keys: newConnectReader(true), values: newConnectReader(false), columns: lazyjson.NewLister(),
 	}, nil
 }
 
@@ -126,6 +128,40 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	if row[0] != '{' || c != nil && c.kind != convertStruct {
 		return c.convert(dst, row)
 	}
+	if out, ok := u.copyRow(dst, row, c); ok {
+		return out, nil
+	}
+	return u.rebuildRow(dst, row, c)
+}
+
+// copyRow is rebuildRow for a row without space, placeholders and errors. It copies the text between
+// the converted values, and reports false for any other row.
+func (u *Unwrapper) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
+	names, values, ok := u.columns.List(row)
+	var copied, end uint32
+	for i, at := range values {
+		value := at.In(row)
+		if int(at.Start-end) != len(names[i])+len(`,"":`) || isPlaceholder(value) {
+			return nil, false
+		}
+		end = at.End
+		if c == nil {
+			continue
+		}
+
+		if inner := c.fields[string(names[i])]; inner != nil && !inner.keeps(value) {
+			var err error
+			if dst, err = inner.convert(append(dst, row[copied:at.Start]...), value); err != nil {
+				return nil, false
+			}
+			copied = end
+		}
+	}
+	return append(dst, row[copied:]...), ok && int(end) == len(row)-1
+}
+
+// rebuildRow appends an object with converted values and without space.
+func (u *Unwrapper) rebuildRow(dst, row []byte, c *converter) ([]byte, error) {
 	dst = append(dst, '{')
 	err := lazyjson.Members(row, func(name, value []byte) (err error) {
 		switch {
@@ -144,6 +180,10 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 // Key appends the JSON of a key to dst, without the envelope of Connect if it has one. A connector
 // has its own converter for keys, so a key that is not JSON is appended unchanged.
 func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
+	if bytes.IndexByte(key, '{') < 0 {
+		return append(dst, key...), nil
+	}
+
 	c, err := u.keys.read(key)
 	if err != nil {
 		if syntax := (*lazyjson.SyntaxError)(nil); errors.As(err, &syntax) {

@@ -16,10 +16,15 @@ func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 	d, forms := node.Decoding, p.plan.Forms()
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		o, err := d.New(ctx.Reject, ctx.Wake, ctx.Notices)
-		if err == nil && slices.Contains(forms.KafkaKeys, node.Name+stepname.Rows) {
+		if err != nil {
+			return nil, err
+		}
+
+		o.Scans = ctx.Scans
+		if slices.Contains(forms.KafkaKeys, node.Name+stepname.Rows) {
 			o.KeepKafkaKeys()
 		}
-		return o, err
+		return o, nil
 	}
 	s = p.append(s, physical.Step{
 		Name: node.Name + stepname.Decode, Role: dag.RoleDecode, Does: d.Does(), Gated: d.HasSchema(), New: build,

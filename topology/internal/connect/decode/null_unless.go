@@ -61,6 +61,10 @@ func (o *Operator) nullUnfit(r *record.Record, value []byte) ([]byte, error) {
 		return value, nil
 	}
 
+	if o.csv == nil && o.source.nulling.Keeps(value, o.fields) {
+		return value, nil
+	}
+
 	object, err := lazyjson.Trim(value), o.validator.Locate(value, nil)
 	if err != nil || object[0] != '{' { // a later step refuses a value that has no fields
 		return value, err

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -25,6 +26,8 @@ import (
 // Operator decodes the records of one subtask. It implements topology.Gated.
 type Operator struct {
 	*step.Each
+	// Scans lets the later steps share their scans of the decoded values. It may be nil.
+	Scans   *scanshare.Table
 	source  *Source
 	notices *notice.Counters
 	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
@@ -42,8 +45,9 @@ type Operator struct {
 	originals []record.Header
 	// csv is set by csvValue. csvKeys is nil without key_format: csv.
 	csv, csvKeys *csvtext.Decoder
-	// validator checks the values for null_unless.
+	// validator and fields check the values for null_unless.
 	validator *lazyjson.Finder
+	fields    *lazyjson.Lister
 	// required is nil without that key.
 	required *presence
 	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
@@ -55,7 +59,7 @@ type Operator struct {
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
 func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
 	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys(), required: newPresence(s.required)}
-	o.validator = lazyjson.NewFinder(nil)
+	o.validator, o.fields = lazyjson.NewFinder(nil), lazyjson.NewLister()
 	o.Each = step.NewEach(o, reject)
 	fields := s.Fields
 	if s.Envelope != "" {

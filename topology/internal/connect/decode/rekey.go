@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -41,6 +42,7 @@ func (o *Operator) Process(b *record.Batch) error {
 	if err == nil && o.rekeyer != nil {
 		b.Records = o.rekeyer.finish(b.Records)
 	}
+	scanshare.Renew(o.Scans, b)
 	return err
 }
 
@@ -156,7 +158,8 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 
 	switch value, invalid := lazyjson.Value(text); {
 	case invalid != nil:
-		return lazyjson.AppendQuoted(nil, r.Key), nil //nolint:nilerr // a key that is not JSON is a string
+		o.canonical = lazyjson.AppendQuoted(text[:0], r.Key)
+		return o.canonical, nil //nolint:nilerr // a key that is not JSON is a string
 	case isNull(value):
 		return nil, nil
 	default:

@@ -23,6 +23,8 @@ type Table struct {
 	readers int
 	sources map[int32]*source
 	current *source
+	// held is the argument of Begin.
+	held *record.Batch
 	// entries is indexed by the offset of a record, less first. spans has width elements for each.
 	entries []entry
 	first   int64
@@ -73,8 +75,18 @@ func (t *Table) Begin(b *record.Batch) {
 	offsets := max(b.Records[len(b.Records)-1].Offset-t.first+1, 0)
 	n := int(min(offsets, maxRecords, int64(maxSpans/max(t.width, 1))))
 	t.entries, t.spans = slices.Grow(t.entries, n)[:n], slices.Grow(t.spans[:0], n*t.width)[:n*t.width]
+	t.held = b
+	Renew(t, b)
+}
+
+// Renew makes t share the values that a decoder has given the records of b. They must stay valid as long
+// as b does. It ignores any other batch than that of Begin. t may be nil.
+func Renew(t *Table, b *record.Batch) {
+	if t == nil || t.held != b {
+		return
+	}
 	for i := range b.Records {
-		if r := &b.Records[i]; uint64(r.Offset-t.first) < uint64(n) && len(r.Value) > 0 {
+		if r := &b.Records[i]; uint64(r.Offset-t.first) < uint64(len(t.entries)) && len(r.Value) > 0 {
 			t.entries[r.Offset-t.first] = entry{value: &r.Value[0], size: len(r.Value)}
 		}
 	}
@@ -86,7 +98,7 @@ func (t *Table) End() {
 		t.current.pause = pauseBatches
 	}
 	clear(t.entries)
-	t.entries, t.reused = t.entries[:0], 0
+	t.entries, t.reused, t.held = t.entries[:0], 0, nil
 }
 
 // Reader finds the members that one step reads.

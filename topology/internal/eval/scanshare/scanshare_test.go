@@ -49,4 +49,11 @@ func TestOnlyTheValuesOfTheCurrentBatchAreShared(t *testing.T) {
 	table.Begin(batch)
 	expect(b, first, "33")
 	expect(a, first, "")
+
+	batch.Records[0].Value = []byte(`{"a":"decoded"}`)
+	Renew(&table, batch.Clone())
+	expect(a, batch.Records[0], "own scan")
+	Renew(&table, batch)
+	expect(a, batch.Records[0], `"decoded"`)
+	expect(b, first, "own scan")
 }
