@@ -197,12 +197,15 @@ func (t *Tree) Put(entries ...Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	if len(entries) == 1 {
-		if done, err := t.putInPlace(entries[0]); done || err != nil {
-			return err
-		}
+	if len(entries) > 1 {
+		return t.put(entries)
 	}
-	return t.put(entries)
+
+	var at Place
+	if err := t.Locate(&at, entries[0].Key); err != nil {
+		return err
+	}
+	return t.PutAt(&at, entries[0].Value)
 }
 
 // put is Put with decoded nodes.

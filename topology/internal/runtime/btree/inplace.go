@@ -41,19 +41,43 @@ func (t *Tree) descend(p *page, key, to []byte) (alone bool, err error) {
 	}
 }
 
-// putInPlace stores e, and reports false instead if the tree is empty or a leaf may have to be split.
-func (t *Tree) putInPlace(e Entry) (done bool, err error) {
-	var p page
-	if _, err := t.descend(&p, e.Key, nil); err != nil || p.bytes == nil {
-		return false, err
+// Place is where a tree has a key, or would have it. It saves the search of a change that follows a
+// read. It is valid until the next call of the tree or of its table.
+type Place struct {
+	// Value is nil if the tree lacks the key.
+	Value    []byte
+	key      []byte
+	leaf     page
+	from, to int
+}
+
+// Locate sets at to the place of key.
+func (t *Tree) Locate(at *Place, key []byte) error {
+	if _, err := t.descend(&at.leaf, key, nil); err != nil {
+		return err
 	}
-	_, from, to := p.find(p.start, e.Key)
-	free := pageBytes - len(e.Key) - len(e.Value)
-	if len(p.bytes)-(to-from) > free && p.payload(p.start, from)+p.payload(to, len(p.bytes)) > free {
-		return false, nil
+	at.key = key
+	at.Value, at.from, at.to = at.leaf.lookUp(at.leaf.start, key)
+	return at.leaf.err()
+}
+
+// PutAt is Put for the key of a place.
+func (t *Tree) PutAt(at *Place, value []byte) error {
+	p, free := &at.leaf, pageBytes-len(at.key)-len(value)
+	splits := len(p.bytes)-(at.to-at.from) > free && p.payload(p.start, at.from)+p.payload(at.to, len(p.bytes)) > free
+	if splits || p.bytes == nil {
+		return t.put([]Entry{{at.key, value}})
 	}
-	t.buf = AppendField(AppendField(t.buf[:0], e.Key), e.Value)
-	return true, t.splice(&p, from, to, t.buf)
+	t.buf = AppendField(AppendField(t.buf[:0], at.key), value)
+	return t.splice(p, at.from, at.to, t.buf)
+}
+
+// DeleteAt is Delete for the key of a place.
+func (t *Tree) DeleteAt(at *Place) error {
+	if at.Value == nil || at.from == at.leaf.start && at.to == len(at.leaf.bytes) {
+		return t.Delete(at.key)
+	}
+	return t.splice(&at.leaf, at.from, at.to, nil)
 }
 
 // removeInPlace is DeleteRange, and reports false instead if an inner node may have to change.

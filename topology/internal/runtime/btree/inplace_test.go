@@ -89,3 +89,45 @@ func FuzzRoot(f *testing.F) {
 		}
 	})
 }
+
+// Most entries have the same lengths, as IDs do.
+func TestPlacesAndMovesAgreeWithDecodedNodes(t *testing.T) {
+	random, model := rand.New(rand.NewPCG(1, 5)), map[string]string{}
+	want, got := memstate.NewTable(), memstate.NewTable()
+	decoded, tree := New(want).SelectKey(0, nil, []byte("a")), New(got).SelectKey(0, nil, []byte("a"))
+	key := func(n int) []byte { return fmt.Appendf(nil, "customer-%04d%s", n, strings.Repeat("x", n%30/29)) }
+	for step := range 4000 {
+		var at Place
+		e := Entry{key(random.IntN(min(step/20*step/20+1, 2000))), make([]byte, random.IntN(30)/29)}
+		err := tree.Locate(&at, e.Key)
+		if value, found := model[string(e.Key)]; found != (at.Value != nil) || value != string(at.Value) {
+			t.Fatalf("%s has %q, want %q, %v", e.Key, at.Value, value, found)
+		}
+
+		if step%4 > 0 {
+			err, model[string(e.Key)] = errors.Join(err, decoded.put([]Entry{e}), tree.PutAt(&at, e.Value)), string(e.Value)
+		} else {
+			_, removeErr := decoded.remove(0, root, e.Key, append(e.Key, 0))
+			err = errors.Join(err, removeErr, tree.DeleteAt(&at))
+			delete(model, string(e.Key))
+		}
+		if err != nil || !maps.EqualFunc(want.Entries, got.Entries, bytes.Equal) {
+			t.Fatalf("the nodes differ after step %d, error %v", step, err)
+		}
+	}
+
+	var moved []Entry
+	before := len(model)
+	for n := 0; n < 2100; n += 3 {
+		moved = append(moved, Entry{key(n), []byte("moved")})
+		if _, found := model[string(key(n))]; !found {
+			model[string(key(n))] = "moved"
+		}
+	}
+	putErr := tree.SelectKey(0, nil, []byte("b")).Put(moved...)
+	added, err := tree.Move(0, nil, []byte("b"), []byte("a"))
+	if err := errors.Join(putErr, err); err != nil || added != len(model)-before {
+		t.Fatalf("%d entries are added, want %d; error %v", added, len(model)-before, err)
+	}
+	compare(t, tree.SelectKey(0, nil, []byte("a")), model, "")
+}

@@ -13,7 +13,8 @@ func (t *Tree) Move(group record.KeyGroup, recordKey, from, to []byte) (added in
 	return t.MoveFunc(group, recordKey, from, to, func(Entry) error { return nil })
 }
 
-// MoveFunc is Move with a call of dropped for each entry that is dropped. dropped must not call t.
+// MoveFunc is Move with a call of dropped for each entry that is dropped. dropped must not call t
+// or its table.
 func (t *Tree) MoveFunc(
 	group record.KeyGroup, recordKey, from, to []byte, dropped func(Entry) error,
 ) (added int, err error) {
@@ -22,27 +23,46 @@ func (t *Tree) MoveFunc(
 		if err != nil || len(leaf) == 0 {
 			return added, err
 		}
-		entries := make([]Entry, len(leaf))
-		for i, e := range leaf {
-			entries[i] = Entry{Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)}
-		}
-		t.SelectKey(group, recordKey, to)
-		absent := entries[:0]
-		for _, e := range entries {
-			if _, found, err := t.Get(e.Key); err != nil {
-				return 0, err
-			} else if !found {
-				absent = append(absent, e)
-			} else if err := dropped(e); err != nil {
-				return 0, err
-			}
-		}
-		if len(absent) == 0 {
-			continue
+		absent, err := t.SelectKey(group, recordKey, to).absentOf(leaf, dropped)
+		if err != nil {
+			return 0, err
 		}
 		if err := t.Put(absent...); err != nil {
 			return 0, err
 		}
 		added += len(absent)
 	}
+}
+
+// absentOf returns copies of the sorted entries whose keys the tree lacks, and calls present for the
+// others. The keys of one leaf share a search. It decodes no node, so entries may be a result of TakeFirst.
+func (t *Tree) absentOf(entries []Entry, present func(Entry) error) (absent []Entry, err error) {
+	keys := make([][]byte, len(entries))
+	for i, e := range entries {
+		keys[i] = e.Key
+	}
+
+	var p page
+	var at, end int
+	for i := 0; i < len(entries) && err == nil; i++ {
+		if i == end {
+			count, err := t.descendWith(&p, keys[i:])
+			if err != nil {
+				return nil, err
+			}
+			at, end = p.start, i+count
+		}
+
+		var stored []byte
+		stored, _, at = p.lookUp(at, keys[i])
+		switch {
+		case p.corrupt:
+			err = p.err()
+		case stored == nil:
+			absent = append(absent, Entry{bytes.Clone(keys[i]), bytes.Clone(entries[i].Value)})
+		default:
+			err = present(entries[i])
+		}
+	}
+	return absent, err
 }

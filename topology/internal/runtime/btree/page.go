@@ -50,10 +50,38 @@ func (p *page) entry(at int) (key, value []byte, next int) {
 	return key, value, len(p.bytes) - len(rest)
 }
 
-// skip returns the position that is count entries after at, or the end.
-func (p *page) skip(at, count int) int {
+// uniformSize returns the size of each of the seekStride entries from at on, or 0 unless they have the
+// same short lengths. Unlike those of skip, its loads do not wait for each other.
+func (p *page) uniformSize(at int) int {
+	b := p.bytes[at:]
+	if len(b) == 0 || int(b[0])+1 >= len(b) {
+		return 0
+	}
+	key, values := b[0], b[int(b[0])+1:]
+	value := values[0]
+	size := 2 + int(key) + int(value)
+	if key|value >= 0x80 || seekStride*size > len(b) {
+		return 0
+	}
+
+	var differences byte
+	for i := size; i < seekStride*size; i += size {
+		differences |= (b[i] ^ key) | (values[i] ^ value)
+	}
+	if differences != 0 {
+		return 0
+	}
+	return size
+}
+
+// skip returns the position that is seekStride entries after at, or the end.
+func (p *page) skip(at int) int {
+	if size := p.uniformSize(at); size > 0 {
+		return at + seekStride*size
+	}
+
 	b := p.bytes
-	for fields := 2 * count; fields > 0 && at < len(b); fields-- {
+	for fields := 2 * seekStride; fields > 0 && at < len(b); fields-- {
 		if length := int(b[at]); length < 0x80 {
 			at += 1 + length
 		} else {
@@ -98,7 +126,7 @@ const seekStride = 8
 // position of the entry in front of that one, or 0 if seek has passed none.
 func (p *page) seek(at int, key []byte) (before, found int) {
 	before, at = p.passHeads(at, key)
-	for far := at; far < len(p.bytes); far = p.skip(far, seekStride) {
+	for far := at; far < len(p.bytes); far = p.skip(far) {
 		if k, _, _ := Cut(p.bytes[far:]); bytes.Compare(k, key) >= 0 {
 			break
 		}
@@ -137,6 +165,9 @@ func (p *page) child(key []byte) int {
 
 // payload returns the size of the keys and values between two positions.
 func (p *page) payload(from, to int) (size int) {
+	for each := p.uniformSize(from); each > 0 && from+seekStride*each <= to; each = p.uniformSize(from) {
+		size, from = size+seekStride*(each-2), from+seekStride*each
+	}
 	for b := p.bytes; from < to; {
 		if length := int(b[from]); length < 0x80 {
 			size, from = size+length, from+1+length

@@ -99,11 +99,12 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 	if err != nil {
 		return 0, err
 	}
-	stored, found, err := f.tree.SelectKey(c.Group, c.Key, f.name).Get(f.key)
-	if err != nil {
+	var at btree.Place
+	if err := f.tree.SelectKey(c.Group, c.Key, f.name).Locate(&at, f.key); err != nil {
 		return 0, err
 	}
-	rows, n := binary.Varint(stored)
+	found := at.Value != nil
+	rows, n := binary.Varint(at.Value)
 	if found && n <= 0 {
 		return 0, errCorrupt
 	}
@@ -113,7 +114,7 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 		added = weight
 	}
 	if rows == 0 {
-		return added, f.tree.Delete(f.key)
+		return added, f.tree.DeleteAt(&at)
 	}
 	f.value = binary.AppendVarint(f.value[:0], rows)
 	if f.keepsValues() {
@@ -123,7 +124,7 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 			return 0, err
 		}
 	}
-	return added, f.tree.Put(btree.Entry{Key: f.key, Value: f.value})
+	return added, f.tree.PutAt(&at, f.value)
 }
 
 // result returns the result for the count in the accumulator. It is valid until the next call.

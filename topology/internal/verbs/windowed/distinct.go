@@ -77,10 +77,11 @@ func (d *distinct) add(p *window.Pane, value, payload []byte) (added bool, err e
 		d.key = append(append(d.key[:0], plainKey), value...)
 	}
 	d.choose(p)
-	if _, found, err := d.panes.Get(d.key); err != nil || found {
+	var at btree.Place
+	if err := d.panes.Locate(&at, d.key); err != nil || at.Value != nil {
 		return false, err
 	}
-	return true, d.panes.Put(btree.Entry{Key: d.key, Value: payload})
+	return true, d.panes.PutAt(&at, payload)
 }
 
 // inUnion returns the number that the union has for key.
