@@ -1,6 +1,7 @@
 package accumulate
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"github.com/weirstream/weir/topology/row"
@@ -49,14 +50,63 @@ func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ord
 		case isInt && f.kind == Max && row.Kind(slot[0]) == row.IsInt:
 			putInt(slot[1:], max(v.Int(), readInt(slot[1:])))
 		case !ordered && f.kind.Ordered() && f.pickInPlace(acc, v):
-		case v.Kind() == row.IsFloat && f.addsFloats && addFloatInPlace(a.tail(acc, f), v.Float()*float64(weight)):
-			addInt(slot, weight)
-			addInt(slot[floatsAt:], weight)
+		case a.addFractionInPlace(acc, f, v, weight):
 		default:
 			left = append(left, first+i)
 		}
 	}
 	return left
+}
+
+// addFractionInPlace is addInPlace for one float or decimal. It reports whether it has added v.
+func (a *Accumulators) addFractionInPlace(acc []byte, f *field, v row.Value, weight int64) bool {
+	slot, isDecimal := acc[f.start:], v.Kind() == row.IsDecimal
+	_, addsDecimals := f.function.(*decimalSum)
+	switch {
+	case v.Kind() == row.IsFloat && f.addsFloats && addFloatInPlace(a.tail(acc, f), v.Float()*float64(weight)):
+		addInt(slot[floatsAt:], weight)
+	case isDecimal && addsDecimals && addDecimalInPlace(a.tail(acc, f), v.Text(), weight):
+	case isDecimal && (f.kind == Min || f.kind == Max) && row.Kind(slot[0]) == row.IsDecimal:
+		return keepExtremeInPlace(a.tail(acc, f), v.Text(), f.kind == Max)
+	default:
+		return false
+	}
+	addInt(slot, weight)
+	return true
+}
+
+// addDecimalInPlace changes the tail of a decimalSum that has one word, and only the scale of plain. It
+// changes nothing and reports false unless the result has that form too.
+func addDecimalInPlace(tail, plain []byte, weight int64) bool {
+	var total narrow
+	term, isNarrow := narrowDecimal(plain)
+	rest, ok := total.load(tail)
+	if !ok || !isNarrow || len(rest) != binSize || len(tail) != exactHeader+wordSize+binSize {
+		return false
+	}
+
+	scales := histogram(rest)
+	count := readInt(scales.count(0)) + weight
+	if int(scales.key(0)) != -term.exponent || count == 0 || !total.add(term, weight, true) ||
+		total.high != 0 || total.low == 0 {
+		return false
+	}
+	total.append(tail[:0])
+	putInt(scales.count(0), count)
+	return true
+}
+
+// keepExtremeInPlace overwrites kept with a decimal that beats it. It reports false unless their
+// texts have their order: both have no sign, and as many digits on each side of the point.
+func keepExtremeInPlace(kept, plain []byte, greatest bool) bool {
+	if len(kept) != len(plain) || kept[0] == '-' || plain[0] == '-' ||
+		bytes.IndexByte(kept, '.') != bytes.IndexByte(plain, '.') {
+		return false
+	}
+	if bytes.Compare(plain, kept) > 0 == greatest {
+		copy(kept, plain)
+	}
+	return true
 }
 
 // pickInPlace adds v to a first or a last in the order of arrival. It reports false if a tail must move.

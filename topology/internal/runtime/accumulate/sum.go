@@ -41,14 +41,22 @@ func (f *sum) add(c *cell, v row.Value, _ []byte, weight int64) error {
 	}
 	addInt(c.slot[floatsAt:], weight)
 
-	var total narrow
-	if _, ok := total.load(c.tail); ok && total.add(narrowFloat(v.Float()), weight, false) {
-		f.buf = total.append(f.buf[:0])
-		c.tail = f.buf
+	if f.addNarrow(c, narrowFloat(v.Float()), weight) {
 		return nil
 	}
 	f.term.set(v)
 	return f.addTerm(c, weight)
+}
+
+// addNarrow reports false if the total needs addTerm.
+func (f *sum) addNarrow(c *cell, term narrow, weight int64) bool {
+	var total narrow
+	if _, ok := total.load(c.tail); !ok || !total.add(term, weight, false) {
+		return false
+	}
+	f.buf = total.append(f.buf[:0])
+	c.tail = f.buf
+	return true
 }
 
 func (f *sum) addTerm(c *cell, weight int64) error {
@@ -68,6 +76,11 @@ func (f *sum) merge(c *cell, other cell) error {
 		return nil
 	}
 	addInt(c.slot[floatsAt:], readInt(other.slot[floatsAt:]))
+
+	var term narrow
+	if _, ok := term.load(other.tail); ok && f.addNarrow(c, term, 1) {
+		return nil
+	}
 	if _, err := f.term.load(other.tail); err != nil {
 		return err
 	}

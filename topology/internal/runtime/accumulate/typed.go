@@ -1,6 +1,8 @@
 package accumulate
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/topology/internal/eval/fastpath"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -44,6 +46,9 @@ func (c Column) usualKinds() (kinds uint32) {
 	if c.Function == First || c.Function == Last {
 		object, _ := row.Verbatim([]byte("{}"))
 		samples = append(samples, object)
+	}
+	if c.Argument.Type() == row.Decimal && slices.Contains([]Function{Sum, Avg, Min, Max, First, Last}, c.Function) {
+		samples = append(samples, row.OfDecimal([]byte("1.5")))
 	}
 	for _, v := range samples {
 		if same, err := v.As(c.Argument.Type()); err == nil && same == v && c.Function.check(v) == nil {
