@@ -13,6 +13,15 @@ func Pack(b *record.Batch, before, after []byte) []byte {
 	return Append(b.Alloc(Size(before, after))[:0], before, after)
 }
 
+// repack is Pack, but returns a valid change that has those rows already. That saves the copy behind
+// a filter or a key change.
+func repack(b *record.Batch, change, before, after []byte) []byte {
+	if was, is, _ := Rows(change); Same(was, before) && Same(is, after) {
+		return change
+	}
+	return Pack(b, before, after)
+}
+
 // Unpack is a step.Func that replaces a change by its new row, or by a tombstone. It drops a
 // final change.
 type Unpack struct{}
@@ -96,14 +105,14 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 		return err
 	}
 	if was.Value != nil && (is.Value == nil || was.Side != is.Side || !bytes.Equal(was.Key, is.Key)) {
-		was.Value = Pack(b, was.Value, nil)
+		was.Value = repack(b, r.Value, was.Value, nil)
 		if l.marksMoves && is.Value != nil {
 			MarkMoved(&was)
 		}
 		l.out, was.Value = append(l.out, was), nil
 	}
 	if is.Value != nil && !Same(was.Value, is.Value) {
-		is.Value = Pack(b, was.Value, is.Value)
+		is.Value = repack(b, r.Value, was.Value, is.Value)
 		l.out = append(l.out, is)
 	}
 	return nil

@@ -3,6 +3,7 @@ package packed
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -43,7 +44,7 @@ func valueOf(text []byte, t row.Type) (row.Value, error) {
 	switch {
 	case len(text) == 0, text[0] == '"' && len(text) == 1:
 		return row.Value{}, errCorrupt
-	case t == row.Decimal && !bytes.ContainsAny(text, `"neE`):
+	case t == row.Decimal && (decimal.IsPlain(text) || !bytes.ContainsAny(text, `"neE`)):
 		return row.OfDecimal(text), nil
 	}
 	return row.FromJSON(text)

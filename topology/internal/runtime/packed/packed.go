@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
@@ -85,6 +86,7 @@ func (c *Codec) FixedSize() int { return c.schema.FixedSize() }
 
 // Pack appends the packed form of a row whose numbers are finite.
 func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
+	hasMarkup := typed.HasMarkup(value[min(c.FixedSize(), len(value)):])
 	for i := range c.schema.Columns {
 		v, err := c.schema.Get(value, i)
 		if err != nil {
@@ -97,8 +99,10 @@ func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
 		case kind == row.IsInt:
 			var number [binary.MaxVarintLen64]byte
 			dst = appendColumn(dst, intKind, binary.AppendVarint(number[:0], v.Int()))
-		case kind == row.IsString && lazyjson.IsPlain(v.Text()) && !typed.HasMarkup(v.Text()):
+		case kind == row.IsString && lazyjson.IsPlain(v.Text()) && !(hasMarkup && typed.HasMarkup(v.Text())):
 			dst = appendColumn(dst, plainKind, v.Text())
+		case kind == row.IsDecimal:
+			dst = appendColumn(dst, jsonKind, v.Text())
 		default:
 			text, err := c.compact(v)
 			if err != nil {
@@ -108,6 +112,30 @@ func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
 		}
 	}
 	return dst, nil
+}
+
+// Restores reports whether Pack and Unpack are certain to give the bytes of a row back. The numbers of
+// the row must be finite.
+func (c *Codec) Restores(value []byte) bool {
+	if len(value) < c.FixedSize() {
+		return false
+	}
+
+	const negativeZero = 1 << 63
+	slots, tail := value[(len(c.columns)+7)/8:], value[c.FixedSize():]
+	ok, end := utf8.Valid(tail), uint64(0)
+	for i := uint(0); ok && i < uint(len(c.columns)); i++ {
+		switch t, bits := c.schema.Columns[i].Type, binary.BigEndian.Uint64(slots[8*i:]); {
+		case value[i/8]>>(i%8)&1 == 0:
+			ok = bits == 0
+		case t == row.String, t == row.Decimal:
+			ok = bits>>32 == end && (end >= uint64(len(tail)) || utf8.RuneStart(tail[end]))
+			end += uint64(uint32(bits))
+		default:
+			ok = t == row.Int || t == row.Bool && bits <= 1 || t == row.Float && bits != negativeZero
+		}
+	}
+	return ok && end == uint64(len(tail))
 }
 
 func appendColumn(dst []byte, kind uint64, data []byte) []byte {

@@ -151,6 +151,10 @@ func (o *openLists) pack(row int) (_ []byte, err error) {
 
 // appendRow appends a row as the table has it.
 func (o *openLists) appendRow(dst []byte, row int) ([]byte, error) {
+	if from := o.rows[row].from; from != nil && o.codec.Restores(from.Value) {
+		return append(dst, from.Value...), nil
+	}
+
 	stored, err := o.pack(row)
 	if err != nil {
 		return nil, err
