@@ -62,14 +62,17 @@ func (c *Clock) withFollowing(records []record.Record) []record.Record {
 	}
 
 	c.surveyed = c.surveyed[:0]
-	for i := range records {
-		c.addSurveyed(&records[i])
-	}
 	for r := range c.opts.Lookahead.Following() {
+		for i := len(c.surveyed); i < len(records); i++ { // only before the first record that follows
+			c.addSurveyed(&records[i])
+		}
 		c.addSurveyed(r)
 		if len(c.surveyed) == surveyRecords {
 			break
 		}
+	}
+	if len(c.surveyed) == 0 {
+		return records
 	}
 	return c.surveyed
 }
