@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -73,8 +72,10 @@ type Clock struct {
 	surveyed []record.Record
 	// own is the result of Job.
 	own record.Watermark
-	// tick is the longest time between two calls of Update.
-	tick time.Duration
+	// tick is the longest time between two calls of Update, while the input moves. moved is the time
+	// of the stopwatch at the last batch or change of a watermark.
+	tick  time.Duration
+	moved time.Time
 	// bounded is true if the input ends; see Bound.
 	bounded   bool
 	published time.Time
@@ -110,8 +111,9 @@ type source struct {
 	writers []string
 	relay   *relay
 	// initial is the stamp of preloaded rows.
-	initial   *record.Stamp
-	watermark record.Watermark
+	initial *record.Stamp
+	// watermark is that of the last Update, and previous that of the one before.
+	watermark, previous record.Watermark
 	// raised counts the records that idleness has delayed.
 	raised int64
 	report report
@@ -244,6 +246,7 @@ func (c *Clock) Read(b *record.Batch) error {
 	c.current, p.offset, p.first = p, b.Next, record.NoTime
 	wall, watch := c.now()
 	p.wall = wall.UnixMilli()
+	c.moved = watch
 	if p.source.time != nil {
 		c.survey(p, b.Records)
 	}
@@ -335,16 +338,18 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	}
 	c.updateGroups(others, watch)
 	c.updateCircles(others, watch)
-	told := c.own.Leads
+	told := c.own
 	c.own = record.LastWatermark()
 	for i := range c.sources {
-		c.sources[i].watermark = record.LastWatermark()
+		s := &c.sources[i]
+		s.previous = s.watermark
+		s.watermark = record.LastWatermark()
 	}
 	for _, p := range c.partitions {
 		c.update(p, instant{wall, watch})
 	}
 	c.updateReaders(others)
-	c.own.Leads = c.ownLeads(told)
+	c.own.Leads = c.ownLeads(told.Leads)
 	loading := c.own.Loading || slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Loading })
 	for _, p := range c.partitions {
 		if paused := p.tooFarAhead(loading, c.opts.Budget); paused != p.paused {
@@ -354,10 +359,10 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 		}
 	}
 	c.publish(wall)
-	if c.opts.Feed == Kafka {
-		return sleep.NextTick(wall, c.tick)
+	if c.own != told || c.sourceMoved() {
+		c.moved = watch
 	}
-	return wall.Add(c.tick)
+	return c.nextTick(instant{wall, watch})
 }
 
 // look asks the consumer how far a partition is from its end, and finds out whether it is idle. The
