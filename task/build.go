@@ -111,6 +111,7 @@ func buildSteps(s *Subtask) error {
 		if err := buildStep(s, i, st); err != nil {
 			return fmt.Errorf("operator %s: %w", st.Name, err)
 		}
+		s.steps[i].rest = &s.chains[st.Chain].rest
 	}
 	for i := range s.steps {
 		s.steps[i].fused = fuseFrom(s, i)

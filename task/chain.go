@@ -54,6 +54,7 @@ type chain struct {
 	paused   int
 	// triggered is the last barrier that the subtask has seen, and passed the last one to pass the chain.
 	triggered, passed record.CheckpointID
+	rest              rest
 }
 
 // phase is what a chain is doing. A chain goes through the phases in their order, once for each

@@ -92,7 +92,7 @@ func TestPartsShareTheirMemory(t *testing.T) {
 	op := inflating{places: map[*byte]bool{}}
 	s := &Subtask{
 		opts: Options{Plan: &topology.Plan{Steps: make([]topology.Step, 1)}}, chains: []*chain{{}},
-		steps: []step{{parted: op}},
+		steps: []step{{parted: op, rest: new(rest)}},
 	}
 	s.stats.detail = &detail{Steps: make([]StepStats, len(s.steps))}
 	if err := s.process(0, &record.Batch{Records: make([]record.Record, parts)}); err != nil {

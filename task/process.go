@@ -83,6 +83,7 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 }
 
 func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
+	c.rest.disturbed = true
 	if m.Batch != nil && c.parked {
 		parkBatch(c, &c.inputs[input], s.opts.Index, m.Batch)
 		s.opts.Mesh.Recycle(m.Batch)

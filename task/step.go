@@ -22,6 +22,8 @@ type step struct {
 	// probe is told the index of the step at each call.
 	probe *Probe
 	index int
+	// rest is that of the chain.
+	rest *rest
 	// notices counts what the operator drops or cuts.
 	notices *notice.Counters
 	// parted is the operator if it has chunked output, and nil otherwise.
@@ -53,6 +55,7 @@ func (st *step) call(f func(topology.Operator) error) (err error) {
 		}
 	}()
 	st.probe.enter(st.index)
+	st.rest.disturbed = true
 	if err = f(st.operator); err != nil {
 		err = fmt.Errorf("%w %s: %w", ErrOperator, st.name, redact.Wrap(err))
 	}

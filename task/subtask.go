@@ -186,6 +186,7 @@ func (s *Subtask) turn() (worked bool, err error) {
 	}
 	if s.time != nil {
 		s.time.alarm = time.Time{}
+		s.time.now = s.opts.Now()
 	}
 	s.urge()
 	s.pause.tell(s.chains)

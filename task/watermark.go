@@ -49,8 +49,10 @@ type watermarks struct {
 	tell   []*exchange.Channel
 	told   record.Watermark
 	// alarm is when the subtask must do another turn. It is zero if nothing waits for the wall clock.
-	alarm   time.Time
-	flushes flushes
+	alarm time.Time
+	// now is the start of the turn, and tick is when the clock needs its next update.
+	now, tick time.Time
+	flushes   flushes
 }
 
 type watermarkChain struct {
@@ -75,6 +77,8 @@ type watermarkNode struct {
 	reader     *sourceclock.Reader
 	buffersFor []*sourceclock.Reader
 }
+
+func (n *watermarkNode) usesClock() bool { return n.reader != nil || n.buffersFor != nil }
 
 // buildWatermarks returns nil for a plan without watermarks.
 func buildWatermarks(s *Subtask) (*watermarks, error) {
@@ -106,6 +110,9 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		}
 	}
 	w.connect(s)
+	for i, c := range s.chains {
+		c.rest.forbidden = i == 0 || slices.ContainsFunc(w.chains[i].nodes, (*watermarkNode).usesClock)
+	}
 	w.chains[0].more = s.opts.Feed == FeedFiles // the operators must know before the first record that it is live
 	return w, nil
 }
@@ -194,7 +201,8 @@ func (w *watermarks) updateSources() {
 	if w.clock == nil {
 		return
 	}
-	w.wakeAt(w.clock.Update(w.others))
+	w.tick = w.clock.Update(w.others)
+	w.wakeAt(w.tick)
 	for i := range w.sources {
 		w.sources[i] = w.clock.Watermark(i)
 	}
@@ -222,7 +230,14 @@ func (w *watermarks) behind() bool {
 // work. A watermark must not pass the records in the replay queue or those of a paused step, so the
 // pass stops while there are any.
 func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
-	if w == nil || c.ended || c.paused > 0 || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
+	if w == nil || c.ended {
+		return false, nil
+	}
+	if c.rest.lasts(w.now) {
+		w.wakeAt(c.rest.until)
+		return false, nil
+	}
+	if c.paused > 0 || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
 		return false, nil
 	}
 	if c.index == 0 {
@@ -230,6 +245,7 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 		w.updateSources()
 	}
 	pass := &w.chains[c.index]
+	c.rest.beginPass(w.tick)
 	for ; pass.next < len(pass.nodes); pass.next++ {
 		if len(c.ahead) > 0 || c.paused > 0 {
 			return true, nil
@@ -241,7 +257,9 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 		}
 	}
 	pass.next, pass.more = 0, slices.ContainsFunc(pass.nodes, func(n *watermarkNode) bool { return n.more })
-	return worked || pass.more, nil
+	worked = worked || pass.more
+	c.rest.endPass(worked)
+	return worked, nil
 }
 
 func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err error) {
@@ -253,6 +271,7 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 		}
 		next, n.more, worked = p.Watermark, p.More, p.Fired > 0
 		w.wakeAt(p.Alarm)
+		s.steps[n.step].rest.endBy(p.Alarm)
 		if p.Buffered == 0 {
 			for _, r := range n.buffersFor {
 				r.Emptied(next.Time)

@@ -1,0 +1,44 @@
+package task
+
+import "time"
+
+// rest spares the operators of a chain the calls of Advance while nothing happens to them. A quiet job
+// takes several turns for each record, and most of them concern one chain.
+type rest struct {
+	// forbidden is true if the watermarks of the chain depend on more than its inputs and the time.
+	forbidden bool
+	// disturbed is true if the chain has had a message or a call of an operator since its last whole pass.
+	disturbed bool
+	// until is when the chain needs its next pass at the latest.
+	until time.Time
+}
+
+// lasts reports whether the chain needs no pass now.
+func (r *rest) lasts(now time.Time) bool {
+	return !r.forbidden && !r.disturbed && now.Before(r.until)
+}
+
+// beginPass plans a rest until the next tick of the source clock, which is zero if there is no clock.
+// A pass that follows a disturbance is always followed by another.
+func (r *rest) beginPass(tick time.Time) {
+	r.until = tick
+	if r.disturbed {
+		r.until = time.Time{}
+	}
+	r.disturbed = true
+}
+
+// endBy ends the planned rest at the alarm of an operator, unless that is zero.
+func (r *rest) endBy(alarm time.Time) {
+	if !alarm.IsZero() && alarm.Before(r.until) {
+		r.until = alarm
+	}
+}
+
+// endPass begins the planned rest, unless the pass has done work.
+func (r *rest) endPass(worked bool) {
+	r.disturbed = false
+	if worked {
+		r.until = time.Time{}
+	}
+}
