@@ -13,6 +13,8 @@ type leaderTransport struct {
 	// under the same leader.
 	contact *contact
 	moves   *moveGate
+	pulse   *pulse
+	closed  <-chan struct{}
 }
 
 // AppendEntries implements raft.Transport.
@@ -26,8 +28,9 @@ func (t leaderTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress,
 		}
 		return err
 	}
-	if req.PrevLogEntry == 0 && len(req.Entries) == 0 {
-		return send() // a heartbeat, which has a goroutine of its own
+	if req.PrevLogEntry == 0 && len(req.Entries) == 0 { // a heartbeat, which has a goroutine of its own
+		t.pulse.await(id, t.closed)
+		return send()
 	}
 	return t.moves.replicate(id, to, send)
 }

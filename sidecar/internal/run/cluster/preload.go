@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
-// preloadPoll is how often an instance looks at the state of its preload.
-const preloadPoll = 100 * time.Millisecond
+// preloadPoll is how often an instance looks at the state of its preload. It divides the interval
+// of the heartbeats, to share their wake-ups.
+const preloadPoll = 125 * time.Millisecond
 
 // preloaded returns the report of this instance.
 func (c *Node) preloaded(onDisk []int) control.Preloaded {
