@@ -102,9 +102,9 @@ func (f *fetcher) run(ctx context.Context) error {
 		if len(parts) == 0 {
 			continue
 		}
-		maxWait := f.consumer.opts.MaxWait
+		maxWait := f.consumer.maxWait(time.Now())
 		if paused || len(parts) < asked {
-			maxWait = min(maxWait, f.consumer.opts.PausedWait)
+			maxWait = min(f.consumer.opts.MaxWait, f.consumer.opts.PausedWait)
 		}
 		if err := f.fetch(ctx, parts, maxWait); err != nil {
 			return err
@@ -231,32 +231,6 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	}
 	return sleep.For(ctx, linger)
 }
-
-// mayLag reports whether records may be waiting for the next fetch. The responses of a backlog can be
-// small too, as with good compression.
-func (p *partition) mayLag() bool {
-	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lane.Full() || p.next < p.progress.end.Load()
-}
-
-// linger returns the delay before the next fetch, after a response of the given size. Only small
-// responses cause a delay. For an empty one the broker has already waited, and half of FetchBytes
-// does not count as small.
-func (c *Consumer) linger(bytes int) time.Duration {
-	o := &c.opts
-	if bytes == 0 || bytes >= min(littleBytes, int(o.FetchBytes)/2) {
-		return 0
-	}
-	if due := c.barrier.Load(); due != nil {
-		if left := time.Until(*due); left > -o.Linger { // a barrier that is more overdue is unpredictable
-			return min(max(left-o.Linger, 0), o.Linger)
-		}
-	}
-	return o.Linger
-}
-
-// ExpectBarrier tells when the next barrier is due. No fetch lingers just before that: a record
-// that misses a barrier waits a whole interval for its commit. Any goroutine may call it.
-func (c *Consumer) ExpectBarrier(due time.Time) { c.barrier.Store(&due) }
 
 // room returns the byte limit of one response: the free capacity of the lanes, but at least the
 // largest limit of any one partition.

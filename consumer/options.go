@@ -45,7 +45,8 @@ type Options struct {
 	Prefetch int
 	// FetchBytes is what one fetch asks of a partition at most. A record batch larger than that is fetched all the same.
 	FetchBytes int32
-	// MaxWait is how long a broker may wait for data before it answers a fetch.
+	// MaxWait is how long a broker may wait for data before it answers a fetch. The default grows to
+	// 250ms while the barrier of ExpectBarrier is long overdue.
 	MaxWait time.Duration
 	// PausedWait limits MaxWait while a partition is left out of the fetch; 5ms if it is 0.
 	PausedWait time.Duration

@@ -1,0 +1,47 @@
+package consumer
+
+import "time"
+
+// An idle job skips checkpoints. Once a barrier is overdue by idleAfter, an empty fetch may take idleWait.
+// A broker still answers as soon as a record arrives. idleWait is below sight.Jitter, so it is no outage.
+const (
+	idleAfter = time.Second
+	idleWait  = 250 * time.Millisecond
+)
+
+// maxWait returns how long the broker may wait for records.
+func (c *Consumer) maxWait(now time.Time) time.Duration {
+	if c.opts.MaxWait != DefaultMaxWait {
+		return c.opts.MaxWait
+	}
+	if due := c.barrier.Load(); due != nil && now.Sub(*due) >= idleAfter {
+		return idleWait
+	}
+	return c.opts.MaxWait
+}
+
+// mayLag reports whether records may be waiting for the next fetch. The responses of a backlog can be
+// small too, as with good compression.
+func (p *partition) mayLag() bool {
+	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lane.Full() || p.next < p.progress.end.Load()
+}
+
+// linger returns the delay before the next fetch, after a response of the given size. Only small
+// responses cause a delay. For an empty one the broker has already waited, and half of FetchBytes
+// does not count as small.
+func (c *Consumer) linger(bytes int) time.Duration {
+	o := &c.opts
+	if bytes == 0 || bytes >= min(littleBytes, int(o.FetchBytes)/2) {
+		return 0
+	}
+	if due := c.barrier.Load(); due != nil {
+		if left := time.Until(*due); left > -o.Linger { // a barrier that is more overdue is unpredictable
+			return min(max(left-o.Linger, 0), o.Linger)
+		}
+	}
+	return o.Linger
+}
+
+// ExpectBarrier tells when the next barrier is due. No fetch lingers just before that: a record
+// that misses a barrier waits a whole interval for its commit. Any goroutine may call it.
+func (c *Consumer) ExpectBarrier(due time.Time) { c.barrier.Store(&due) }
