@@ -55,7 +55,7 @@ const collectAt = 100
 // same for any size of state. Only the frequency matters.
 const (
 	collectEach               = 250 * time.Millisecond
-	leastGarbage, mostGarbage = 4 << 20, 32 << 20
+	leastGarbage, mostGarbage = 16 << 20, 32 << 20
 )
 
 // leastGrowth is the lowest GC percentage. Without it, a 0.5 GB state with updates throughout is

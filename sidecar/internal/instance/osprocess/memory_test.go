@@ -62,7 +62,7 @@ func TestGarbageFollowsHowFastItComes(t *testing.T) {
 	for _, c := range []struct {
 		liveMiB, perSecond uint64
 		percent            int
-	}{{40, 0, 11}, {40, 32, 21}, {40, 5000, 81}, {1, 0, collectAt}, {0, 0, collectAt}, {1000, 5000, leastGrowth}} {
+	}{{40, 0, 41}, {40, 96, 61}, {40, 5000, 81}, {1, 0, collectAt}, {0, 0, collectAt}, {1000, 5000, leastGrowth}} {
 		before := heap{at: time.Unix(0, 0), allocated: 1 << 30}
 		now := heap{time.Unix(2, 0), c.liveMiB << 20, before.allocated + 2*c.perSecond<<20}
 		if got := now.growth(before); got != c.percent {
