@@ -29,7 +29,9 @@ const NoSource = -1
 // subtask writes to them. A nil *Counters counts nothing.
 type Counters struct {
 	exhaustive bool
-	of         [causes]counter
+	// used is true once a count is not zero.
+	used atomic.Bool
+	of   [causes]counter
 }
 
 type counter struct {
@@ -45,8 +47,11 @@ func (c *Counters) Exhaustive() bool { return c != nil && c.exhaustive }
 
 // Add counts n occurrences.
 func (c *Counters) Add(cause Cause, n int64) {
-	if c != nil {
-		c.of[cause].count.Add(n)
+	if c == nil || n == 0 {
+		return
+	}
+	if c.of[cause].count.Add(n) == n {
+		c.used.Store(true)
 	}
 }
 
@@ -106,6 +111,9 @@ func (r *Registry) Read() (all []Reading) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for node, counters := range r.nodes {
+		if !counters.used.Load() {
+			continue
+		}
 		for cause := range causes {
 			c := &counters.of[cause]
 			if n := c.count.Load(); n > 0 {
