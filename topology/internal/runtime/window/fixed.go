@@ -19,8 +19,9 @@ type fixed struct {
 	store
 	grid        *grid
 	provisional bool
-	// sealed is nil unless results are merged from several panes.
+	// sealed and blocks are nil unless results are merged from several panes.
 	sealed *btree.Tree
+	blocks *blockCache
 	ahead  lookahead
 	buf    []byte
 }
@@ -40,6 +41,7 @@ func newFixed(s store, o Options) (h *fixed, err error) {
 	h.grid, err = newGrid(o.Spec)
 	if err == nil && o.Merges() {
 		h.sealed, err = openTree(s.ctx, sealedTable)
+		h.blocks = newBlockCache(s.contents, o.Spec, h.sealed.Table())
 	}
 	return h, err
 }
@@ -155,14 +157,22 @@ func (h *fixed) seal(c *keyed.Call) error {
 	if err != nil {
 		return err
 	}
-	h.buf = appendSealedKey(h.buf[:0], &h.pane)
-	if err := h.sealed.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.buf, Value: cell}); err != nil {
+	if err := h.putSealed(c, &h.pane, cell); err != nil {
 		return err
 	}
 	if err := h.cells.Delete(c.Group, h.key); err != nil {
 		return step.Fatal(err)
 	}
 	return h.setWindowTimer(c, h.pane.First)
+}
+
+// putSealed adds a pane to the tree of the key.
+func (h *fixed) putSealed(c *keyed.Call, p *Pane, cell []byte) error {
+	if err := h.blocks.add(c.Key, p.Last, cell); err != nil {
+		return err
+	}
+	h.buf = appendSealedKey(h.buf[:0], p)
+	return h.sealed.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.buf, Value: cell})
 }
 
 func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
@@ -175,12 +185,16 @@ func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
 func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
 	p, tree, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
 	p.Group, p.Key = c.Group, c.Key
+	blocks, remaining := h.blocks.advance(c.Key, window), 0
 	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		if !p.readSealedKey(e.Key) {
 			return false, errCorrupt
 		}
+		if blocks != nil && p.Last >= firstBlocked(window) {
+			return false, nil
+		}
 		if err := h.contents.Merge(p, e.Value); err != nil || p.Last > window {
-			more = true
+			remaining++
 			return true, err
 		}
 		dropped = true
@@ -190,5 +204,12 @@ func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
 		h.buf = record.AppendTime(h.buf[:0], window+1)
 		err = tree.DeleteRange(nil, h.buf)
 	}
-	return more, err
+
+	switch {
+	case err != nil:
+		return false, err
+	case blocks != nil:
+		return true, h.blocks.each(blocks, func(cell []byte) error { return h.contents.Merge(p, cell) })
+	}
+	return remaining > 0, h.blocks.build(c.Key, tree, window, remaining)
 }

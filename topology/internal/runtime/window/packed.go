@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -262,15 +261,14 @@ func (h *packed) trim(c *keyed.Call, k pack, window int64, from int) error {
 
 // moveSealed moves the sealed panes of a copy of a pack to the tree, and stores the rest.
 func (h *packed) moveSealed(c *keyed.Call, k pack, window int64) error {
-	tree, size := h.sealed.SelectKey(c.Group, c.Key, nil), len(k)
+	size := len(k)
 	err := k.each(func(p *Pane, cell []byte) error {
 		if p.First > window {
 			return nil
 		}
 		size -= paneHeader + len(cell)
 		k.setHeader(k.cellsUntil(), max(k.treeUntil(), p.Last))
-		h.buf = appendSealedKey(h.buf[:0], p)
-		return tree.Put(btree.Entry{Key: h.buf, Value: cell})
+		return h.putSealed(c, p, cell)
 	})
 	if err != nil {
 		return err

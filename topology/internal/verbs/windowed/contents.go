@@ -170,13 +170,19 @@ func (w *contents) Move(to *window.Pane, cell []byte, from *window.Pane, fromCel
 	return acc, nil
 }
 
+// MergeCells implements window.CellMerger. Result takes the distinct fields from their unions.
+func (w *contents) MergeCells(dst, src []byte) ([]byte, error) {
+	merged, err := w.accumulators.Merge(dst, src)
+	if len(merged) != len(dst) {
+		dst = append(dst[:0], merged...)
+	}
+	return dst, err
+}
+
 // Merge implements window.Contents.
-func (w *contents) Merge(p *window.Pane, cell []byte) error {
+func (w *contents) Merge(p *window.Pane, cell []byte) (err error) {
 	if len(w.merged) > 0 {
-		merged, err := w.accumulators.Merge(w.merged, cell)
-		if len(merged) != len(w.merged) {
-			w.merged = append(w.merged[:0], merged...)
-		}
+		w.merged, err = w.MergeCells(w.merged, cell)
 		return err
 	}
 	w.merged = append(w.merged, cell...)
