@@ -197,6 +197,15 @@ func TestStoredMatchesContinue(t *testing.T) {
 	job := start(t, editedMatch("sum(v)", "[first(v, 1), last(low.v, 2), collect(v)]", "1m",
 		"1m, then_by: v, skip: to_next"), 1, nil)
 	sendValues(t, job, 1, 1, 2, 4)
+	restoreMatches(t, job, "testdata/state-match-1.json")
+	sendValues(t, job, 3, 3, 7) // 3 sorts before the stored 4
+	expectMatches(t, job, `{"n":4,"x":[2,2,[1,2,3,4,7]]}`, `{"n":3,"x":[3,2,[2,3,4,7]]}`,
+		`{"n":2,"x":[4,null,[3,4,7]]}`, `{"n":1,"x":[7,null,[4,7]]}`)
+}
+
+// restoreMatches replaces the state of a job by that in a file.
+func restoreMatches(t *testing.T, job *offline.Job, file string) {
+	t.Helper()
 	if path := os.Getenv("WEIR_WRITE_MATCH_STATE"); path != "" {
 		saved, err := job.Save()
 		must(t, err)
@@ -204,14 +213,11 @@ func TestStoredMatchesContinue(t *testing.T) {
 		must(t, err)
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}
-	text, err := os.ReadFile("testdata/state-match-1.json")
+	text, err := os.ReadFile(file)
 	must(t, err)
 	var saved offline.Saved
 	must(t, json.Unmarshal(text, &saved))
 	o := job.Options()
 	o.Subtasks, o.Groups = 2, 5
 	must(t, job.Restore(saved, o))
-	sendValues(t, job, 3, 3, 7) // 3 sorts before the stored 4
-	expectMatches(t, job, `{"n":4,"x":[2,2,[1,2,3,4,7]]}`, `{"n":3,"x":[3,2,[2,3,4,7]]}`,
-		`{"n":2,"x":[4,null,[3,4,7]]}`, `{"n":1,"x":[7,null,[4,7]]}`)
 }

@@ -2,6 +2,7 @@ package match
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
@@ -72,9 +73,12 @@ func (c *cellCodec) fromOffset(list []byte) (rest []byte, reached bool) {
 	return rest, reached
 }
 
+// isFirst reports whether the cell is a position that counts from the first record.
+func (c *cellCodec) isFirst() bool { return c.aggregate == nil && !c.last }
+
 // final reports whether no further record changes the cell.
 func (c *cellCodec) final(cell []byte) bool {
-	if c.aggregate != nil || c.last {
+	if !c.isFirst() {
 		return string(cell) == unknown
 	}
 	rest, _ := c.fromOffset(cell)
@@ -99,6 +103,24 @@ func (c *cellCodec) appendAggregate(dst, cell []byte, value []row.Value) ([]byte
 	dst = append(dst, c.accumulator(cell)...)
 	added, err := c.aggregate.Add(dst[start:], value, nil)
 	return append(dst[:start], added...), err
+}
+
+// merged returns a new cell with the records of earlier, and then those of later. isFirst must be false.
+func (c *cellCodec) merged(earlier, later []byte) ([]byte, error) {
+	switch {
+	case len(earlier) == 0, len(later) == 0:
+		return slices.Concat(earlier, later), nil
+	case c.aggregate != nil:
+		both, err := c.aggregate.Merge(slices.Clone(earlier), later)
+		return slices.Clone(both), err
+	}
+
+	list := slices.Concat(later, earlier)
+	rest, _ := c.fromOffset(list)
+	if len(rest) > 0 {
+		_, rest, _ = btree.Cut(rest)
+	}
+	return slices.Clone(list[:len(list)-len(rest)]), nil
 }
 
 func (c *cellCodec) accumulator(cell []byte) []byte {

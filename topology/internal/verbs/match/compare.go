@@ -67,24 +67,32 @@ func (s *State) moveCells(sources []int) verb.Migration {
 	var e entry
 	steps := len(s.steps())
 	return verb.Migration{Value: func(stored verb.Entry) ([]byte, bool, error) {
-		if stored.Table != partialTable {
+		if stored.Table != partialTable && stored.Table != parkedTable {
 			return stored.Value, true, nil
 		}
 		if err := e.decode(stored.Value, steps, len(s.Cells)); err != nil {
 			return nil, false, err
 		}
-		for i, r := range e.runs {
-			cells := make([][]byte, len(sources))
-			for j, source := range sources {
-				cells[j] = []byte(unknown)
-				if source >= 0 {
-					cells[j] = r.cells[source]
-				}
-			}
-			e.runs[i].cells = cells
+		for i := range e.runs {
+			e.runs[i].moveCells(sources)
+		}
+		if e.parked.count() > 0 {
+			e.parked.delta.moveCells(sources)
+			e.parked.tested = nil // the next call unparks the runs
 		}
 		return e.appendTo(nil), true, nil
 	}}
+}
+
+func (r *run) moveCells(sources []int) {
+	cells := make([][]byte, len(sources))
+	for i, source := range sources {
+		cells[i] = []byte(unknown)
+		if source >= 0 {
+			cells[i] = r.cells[source]
+		}
+	}
+	r.cells = cells
 }
 
 // Requote replaces the text of each expression in the description.

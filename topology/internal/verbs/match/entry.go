@@ -14,6 +14,9 @@ var errCorrupt = step.Fatal(errors.New("a partial match in the state is corrupt"
 // complete is the step of a run that is a match, and waits only for earlier attempts.
 const complete = -1
 
+// parkedMark is the varint -1, with which no run begins.
+const parkedMark = 1
+
 // run is one way in which records fit the beginning of the pattern.
 type run struct {
 	// first is the number of the first record, which identifies the attempt. start is its event time.
@@ -41,6 +44,8 @@ type entry struct {
 	taken, last int64
 	// timer is the time of a timer that has yet to fire, or record.EndOfTime.
 	timer int64
+	// parked is stored after parkedMark, and only if it has runs. Plan version 0 lacks it.
+	parked parked
 	// runs are ordered by attempt, and then by preference.
 	runs []run
 
@@ -67,13 +72,22 @@ func cutVarints(src []byte, numbers ...*int64) (rest []byte, ok bool) {
 	return src, true
 }
 
+func (r *run) appendTo(dst []byte) []byte {
+	dst = appendVarints(dst, r.first, r.start, r.resume, int64(r.step), int64(r.count))
+	for _, cell := range r.cells {
+		dst = btree.AppendField(dst, cell)
+	}
+	return dst
+}
+
 func (e *entry) appendTo(dst []byte) []byte {
 	dst = appendVarints(dst, e.taken, e.last, e.timer)
-	for _, r := range e.runs {
-		dst = appendVarints(dst, r.first, r.start, r.resume, int64(r.step), int64(r.count))
-		for _, cell := range r.cells {
-			dst = btree.AppendField(dst, cell)
-		}
+	if p := &e.parked; p.count() > 0 {
+		dst = appendVarints(append(dst, parkedMark), p.head, p.tail, p.bytes)
+		dst = p.delta.appendTo(btree.AppendField(dst, p.tested))
+	}
+	for i := range e.runs {
+		dst = e.runs[i].appendTo(dst)
 	}
 	return dst
 }
@@ -85,24 +99,44 @@ func (e *entry) decode(stored []byte, steps, cells int) error {
 		return nil
 	}
 	rest, ok := cutVarints(stored, &e.taken, &e.last, &e.timer)
+	if len(rest) > 0 && rest[0] == parkedMark {
+		rest, ok = e.cutParked(rest[1:], steps, cells)
+	}
 	for ok && len(rest) > 0 {
 		var r run
-		var index, count int64
-		rest, ok = cutVarints(rest, &r.first, &r.start, &r.resume, &index, &count)
-		ok = ok && index >= complete && index < int64(steps)
-		from := len(e.lists)
-		for i := 0; i < cells && ok; i++ {
-			var cell []byte
-			cell, rest, ok = btree.Cut(rest)
-			e.lists = append(e.lists, cell)
-		}
-		r.step, r.count, r.cells = int(index), int(count), e.lists[from:]
+		rest, ok = e.cutRun(&r, rest, steps, cells)
 		e.runs = append(e.runs, r)
 	}
 	if !ok {
 		return errCorrupt
 	}
 	return nil
+}
+
+func (e *entry) cutParked(src []byte, steps, cells int) (rest []byte, ok bool) {
+	p := &e.parked
+	rest, ok = cutVarints(src, &p.head, &p.tail, &p.bytes)
+	if ok {
+		p.tested, rest, ok = btree.Cut(rest)
+	}
+	if ok {
+		rest, ok = e.cutRun(&p.delta, rest, steps, cells)
+	}
+	return rest, ok && p.count() > 0 && len(rest) > 0
+}
+
+func (e *entry) cutRun(r *run, src []byte, steps, cells int) (rest []byte, ok bool) {
+	var index, count int64
+	rest, ok = cutVarints(src, &r.first, &r.start, &r.resume, &index, &count)
+	ok = ok && index >= complete && index < int64(steps)
+	from := len(e.lists)
+	for i := 0; i < cells && ok; i++ {
+		var cell []byte
+		cell, rest, ok = btree.Cut(rest)
+		e.lists = append(e.lists, cell)
+	}
+	r.step, r.count, r.cells = int(index), int(count), e.lists[from:]
+	return rest, ok
 }
 
 // cutAttempt returns the runs of the first attempt, and the others.

@@ -23,6 +23,7 @@ type handler struct {
 	ctx     *verb.Context
 	table   verb.Table
 	matcher matcher
+	parking *parking
 	// entry is that of the current call, and stored is the value that it was read from.
 	entry       entry
 	stored, buf []byte
@@ -38,7 +39,10 @@ func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
 		return nil, err
 	}
 	h := &handler{plan: p, ctx: ctx, table: table}
-	h.matcher = matcher{plan: p, eval: eval, empty: make([][]byte, len(p.cells)), seen: map[string]bool{}}
+	if h.parking, err = newParking(p, eval); err != nil {
+		return nil, err
+	}
+	h.matcher = matcher{plan: p, eval: eval, parking: h.parking, empty: h.parking.empty, seen: map[string]bool{}}
 	options := keyed.Options{Ordered: !p.arrival, Arrival: p.arrival, NewValues: true}
 	if p.thenBy != nil {
 		options.SortKey = h.appendSortKey
@@ -95,7 +99,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.release(c, c.Time-1); err != nil {
 		return err
 	}
-	return h.store(c)
+	return h.store(c, h.matcher.taken)
 }
 
 // Timer implements keyed.Handler. The attempt that has set the timer may be gone.
@@ -109,26 +113,36 @@ func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	if err := h.release(c, c.Time); err != nil {
 		return err
 	}
-	return h.store(c)
+	return h.store(c, false)
 }
 
 func (h *handler) load(c *keyed.Call) (err error) {
 	if h.stored, _, err = h.table.Get(c.Group, c.Key); err != nil {
 		return err
 	}
-	return h.entry.decode(h.stored, len(h.steps), len(h.cells))
+	if err := h.entry.decode(h.stored, len(h.steps), len(h.cells)); err != nil {
+		return err
+	}
+	return h.parking.begin(c, &h.entry)
 }
 
 // store writes the entry, and makes sure that a timer fires by the deadline of its first attempt.
-func (h *handler) store(c *keyed.Call) error {
+func (h *handler) store(c *keyed.Call, tookRecord bool) error {
 	e := &h.entry
+	if err := h.parking.save(e, tookRecord); err != nil {
+		return step.Fatal(err)
+	}
 	if len(e.runs) == 0 {
 		if len(h.stored) == 0 {
 			return nil
 		}
 		return h.table.Delete(c.Group, c.Key)
 	}
-	if deadline := h.deadline(e.runs[0]); deadline < e.timer {
+	oldest, err := h.parking.oldest(e)
+	if err != nil {
+		return err
+	}
+	if deadline := h.deadline(oldest); deadline < e.timer {
 		e.timer = deadline
 		if err := c.SetTimer(deadline, nil); err != nil {
 			return err
@@ -144,8 +158,28 @@ func (h *handler) store(c *keyed.Call) error {
 // deadline returns the last event time at which r can take a record.
 func (h *handler) deadline(r run) int64 { return min(r.start+h.within-1, record.MaxTime) }
 
+// expireParked removes the parked runs whose deadline is at most past. It unparks all if those have results.
+func (h *handler) expireParked(past int64) error {
+	e := &h.entry
+	for ; e.parked.count() > 0; e.parked.head++ {
+		oldest, err := h.parking.oldest(e)
+		if err != nil || h.deadline(oldest) > past {
+			return err
+		}
+		if h.timeouts || h.mayEnd(e.runs[0]) {
+			return h.parking.unpark(e)
+		}
+		e.parked.bytes -= int64(oldest.size())
+	}
+	return nil
+}
+
 // release emits and removes the leading attempts that are complete, or whose deadline is at most past.
 func (h *handler) release(c *keyed.Call, past int64) error {
+	if err := h.expireParked(past); err != nil {
+		return err
+	}
+
 	runs := h.entry.runs
 	for len(runs) > 0 && (runs[0].step == complete || h.deadline(runs[0]) <= past) {
 		var attempt []run

@@ -8,10 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
-// matcher advances the runs of a key by one record. It does not touch the state.
+// matcher advances the runs of a key by one record. It does not change the state.
 type matcher struct {
 	*plan
-	eval *evaluator
+	eval    *evaluator
+	parking *parking
 	// empty has the cells of a run without records.
 	empty [][]byte
 	// number is that of the current record, and taken is true once a run has taken it.
@@ -20,6 +21,8 @@ type matcher struct {
 	// next has the runs after the record so far, and bytes is their size.
 	next  []run
 	bytes int
+	// parkedRuns is the number of parked runs, whose size is part of bytes.
+	parkedRuns int
 	// successors, seen and identity are scratch memory.
 	successors []run
 	seen       map[string]bool
@@ -32,7 +35,11 @@ func (m *matcher) advance(e *entry, r *record.Record, now int64) (discarded int6
 	m.eval.load(r)
 	m.number, m.taken, m.next, m.bytes = e.taken+1, false, m.next[:0], 0
 	e.runs = append(e.runs, run{first: m.number, start: now, cells: m.empty})
-	for rest := e.runs; len(rest) > 0; {
+	rest, err := m.advanceParked(e)
+	if err != nil {
+		return 0, err
+	}
+	for len(rest) > 0 {
 		var attempt []run
 		attempt, rest = cutAttempt(rest)
 		runs, bytes, used := len(m.next), m.bytes, len(m.eval.bytes)
@@ -51,7 +58,36 @@ func (m *matcher) advance(e *entry, r *record.Record, now int64) (discarded int6
 	return discarded, nil
 }
 
-func (m *matcher) exceeded() bool { return len(m.next) > m.limit || m.bytes > maxKeyBytes }
+// advanceParked advances the parked runs through their proxy, and returns the runs that have yet to
+// advance. It unparks the runs if the proxy completes, splits or reaches a limit.
+func (m *matcher) advanceParked(e *entry) (rest []run, err error) {
+	m.parkedRuns = 0
+	if e.parked.count() == 0 {
+		return e.runs, nil
+	}
+	if err := m.advanceRun(e.runs[0]); err != nil {
+		return nil, err
+	}
+	if len(m.successors) == 0 {
+		e.parked.discard()
+		return e.runs[1:], nil
+	}
+
+	proxy := m.successors[0]
+	bytes := int(e.parked.bytes) + proxy.size()
+	if len(m.successors) > 1 || proxy.step == complete || e.parked.count() >= m.limit || bytes > maxKeyBytes {
+		err = m.parking.unpark(e)
+		return e.runs, err
+	}
+
+	m.next, m.bytes, m.parkedRuns = append(m.next, proxy), bytes, e.parked.count()
+	if m.taken {
+		err = m.parking.follow(&e.parked.delta, &proxy, m.number, m.steps[proxy.step].Variable)
+	}
+	return e.runs[1:], err
+}
+
+func (m *matcher) exceeded() bool { return m.parkedRuns+len(m.next) > m.limit || m.bytes > maxKeyBytes }
 
 // advanceAttempt adds the successors of an attempt to m.next, or only the first that is complete.
 func (m *matcher) advanceAttempt(attempt []run) error {

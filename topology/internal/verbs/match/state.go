@@ -13,9 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-const partialTable = "partial"
+const partialTable, parkedTable = "partial", "parked"
 
-// State describes the state. The table "partial" has an entry for each key with runs.
+// State describes the state. The table "partial" has an entry for each key with runs, and "parked"
+// has one for each parked run, by key and number.
 type State struct {
 	Form    int    `json:"form"`
 	Pattern string `json:"pattern"`
@@ -60,7 +61,10 @@ func (s *State) Closes() bool { return !s.Arrival }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	return []verb.TableSpec{keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: partialTable, Render: s.render}}
+	return []verb.TableSpec{
+		keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: partialTable, Render: s.render},
+		{Name: parkedTable, Keys: verb.CompositeKeys, Hidden: true},
+	}
 }
 
 // Reshaped implements keyed.Reshaper.
@@ -103,7 +107,11 @@ func (s *State) render(stored verb.Entry, _ verb.GroupValues) (_ verb.Rendered, 
 			}
 		}
 	}
-	text, err := json.Marshal(map[string]any{"matches": runs})
+	shown := map[string]any{"matches": runs}
+	if n := e.parked.count(); n > 0 {
+		shown["earlier_matches"] = n
+	}
+	text, err := json.Marshal(shown)
 	return verb.Rendered{JSON: text}, err
 }
 

@@ -1,0 +1,238 @@
+package match
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// In a long series of records for high+ low, each record starts an attempt, and all those attempts
+// accept the same further records. Only the newest, the proxy, then stays in the entry of the key.
+// The older ones are parked in parkedTable, where a record costs them nothing.
+//
+// A delta has the cells and the resume of the records that the proxy has taken during some time.
+// A parked run catches up by merging all later deltas.
+
+const (
+	// minParked is the number of alike attempts at which a key starts to park.
+	minParked = 8
+	// parkEvery is the number of records between two tries to start. It bounds the wasted work
+	// for a pattern that needs its parked runs again at once.
+	parkEvery = 16
+)
+
+// parked describes the parked runs of a key. Their proxy is the first run of the entry.
+type parked struct {
+	// The runs have the numbers from head up to but not including tail. bytes is their size.
+	head, tail, bytes int64
+	// tested is the parking.tested under which the runs were alike.
+	tested []byte
+	// delta covers the records since the last run was parked.
+	delta run
+}
+
+func (p *parked) count() int { return int(p.tail - p.head) }
+
+// parking accesses parkedTable for the key of the current call. A value is an entry with two runs:
+// the parked one, and the delta since the run before it was parked. Only save changes the table, so
+// a record that fails leaves no trace.
+type parking struct {
+	eval  *evaluator
+	skip  skip
+	steps int
+	table verb.Table
+	// permitted is false if a cell cannot be merged cheaply.
+	permitted bool
+	// tested has a byte for each cell, which is 1 if a condition reads the cell.
+	tested []byte
+	empty  [][]byte
+
+	call *keyed.Call
+	// storedHead is parked.head at the start of the call.
+	storedHead int64
+	// value, key and buf are scratch memory.
+	value    entry
+	key, buf []byte
+}
+
+func newParking(p *plan, eval *evaluator) (_ *parking, err error) {
+	k := &parking{
+		eval: eval, skip: p.skip, steps: len(p.steps), permitted: true,
+		tested: make([]byte, len(p.cells)), empty: make([][]byte, len(p.cells)),
+	}
+	for i, c := range p.cells {
+		if c.Tested {
+			k.tested[i] = 1
+		}
+		if f := c.column.Function; f.Collects() || f.Ranks() {
+			k.permitted = false
+		}
+	}
+	k.table, err = eval.ctx.Table(parkedTable)
+	return k, err
+}
+
+// begin starts a call. After an edit that changes the tested cells, the parked runs may differ.
+func (k *parking) begin(c *keyed.Call, e *entry) error {
+	k.call, k.storedHead = c, e.parked.head
+	if e.parked.count() > 0 && !bytes.Equal(e.parked.tested, k.tested) {
+		return k.unpark(e)
+	}
+	return nil
+}
+
+func (k *parking) keyOf(number int64) []byte {
+	k.key = binary.BigEndian.AppendUint64(verb.AppendKey(k.key[:0], k.call.Key, nil), uint64(number))
+	return k.key
+}
+
+// read returns a parked run and the delta before it. Their cells are valid until the next call of k.
+func (k *parking) read(number int64) (r, before run, err error) {
+	stored, _, err := k.table.Get(k.call.Group, k.keyOf(number))
+	if err != nil {
+		return r, before, step.Fatal(err)
+	}
+	if k.value.decode(stored, k.steps, len(k.empty)) != nil || len(k.value.runs) != 2 {
+		return r, before, errCorrupt
+	}
+	return k.value.runs[0], k.value.runs[1], nil
+}
+
+// oldest returns the first run of a key that has runs. The cells of a parked one are out of date.
+func (k *parking) oldest(e *entry) (run, error) {
+	if e.parked.count() == 0 {
+		return e.runs[0], nil
+	}
+	r, _, err := k.read(e.parked.head)
+	return r, err
+}
+
+// follow adds the current record to the delta. The proxy has taken that record for a variable.
+func (k *parking) follow(delta, proxy *run, number int64, variable string) (err error) {
+	delta.resume = k.skip.resume(delta.resume, number, variable)
+	for i, r := range k.eval.cells {
+		if r.codec.isFirst() || r.codec.final(proxy.cells[i]) {
+			continue
+		}
+		if delta.cells[i], err = k.eval.extend(r, delta.cells[i], variable); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unpark brings the parked runs up to date, and puts them before the other runs of e. If they have
+// outgrown maxKeyBytes, it discards the newest.
+func (k *parking) unpark(e *entry) error {
+	var newestFirst []run
+	proxy, delta, size := e.runs[0], e.parked.delta, 0
+	for number := e.parked.tail - 1; number >= e.parked.head; number-- {
+		r, before, err := k.read(number)
+		if err != nil {
+			return err
+		}
+		if r, err = k.merged(r, delta, proxy); err != nil {
+			return err
+		}
+		if delta, err = k.merged(before, delta, delta); err != nil {
+			return err
+		}
+
+		newestFirst, proxy = append(newestFirst, r), r
+		for size += r.size(); size > maxKeyBytes; newestFirst = newestFirst[1:] {
+			size -= newestFirst[0].size()
+			newestFirst[0] = run{}
+			k.eval.ctx.Notices.Add(notice.MatchCut, 1)
+		}
+	}
+
+	slices.Reverse(newestFirst)
+	e.runs = slices.Insert(e.runs, 0, newestFirst...)
+	e.parked.discard()
+	return nil
+}
+
+func (p *parked) discard() { *p = parked{head: p.tail, tail: p.tail} }
+
+// merged returns a copy of r after the records of delta. proxy was alike, and has taken those records.
+func (k *parking) merged(r, delta, proxy run) (_ run, err error) {
+	cells := make([][]byte, len(r.cells))
+	for i, cell := range r.cells {
+		switch codec := k.eval.cells[i].codec; {
+		case codec.final(cell):
+			cells[i] = bytes.Clone(cell)
+		case codec.isFirst():
+			cells[i] = proxy.cells[i]
+		default:
+			if cells[i], err = codec.merged(cell, delta.cells[i]); err != nil {
+				return r, err
+			}
+		}
+	}
+
+	r.cells, r.step, r.count = cells, proxy.step, proxy.count
+	if delta.resume != 0 && (r.resume == 0 || k.skip.strategy != toFirst) {
+		r.resume = delta.resume
+	}
+	return r, nil
+}
+
+// alike reports whether two runs accept the same records, and evaluate the same arguments for them.
+func (k *parking) alike(a, b *run) bool {
+	if a.step == complete || a.step != b.step || a.count != b.count {
+		return false
+	}
+	for i, r := range k.eval.cells {
+		x, y := a.cells[i], b.cells[i]
+		mustEqual := r.Tested || r.codec.isFirst() && !r.codec.final(x)
+		if r.codec.final(x) != r.codec.final(y) || mustEqual && !bytes.Equal(x, y) {
+			return false
+		}
+	}
+	return true
+}
+
+// parkable returns the number of leading runs for which the run after them can be the proxy.
+// Each of them, and the proxy, is the only run of its attempt.
+func (k *parking) parkable(runs []run) (n int) {
+	endsAttempt := func(i int) bool { return i+1 == len(runs) || runs[i].first != runs[i+1].first }
+	for n+1 < len(runs) && endsAttempt(n) && endsAttempt(n+1) && k.alike(&runs[n], &runs[n+1]) {
+		n++
+	}
+	return n
+}
+
+// save deletes the runs that are no longer parked, and parks the leading runs of e that are alike.
+func (k *parking) save(e *entry, tookRecord bool) error {
+	for number := k.storedHead; number < e.parked.head; number++ {
+		if err := k.table.Delete(k.call.Group, k.keyOf(number)); err != nil {
+			return err
+		}
+	}
+
+	if e.parked.count() == 0 {
+		if !k.permitted || !tookRecord || e.taken%parkEvery != 0 || k.parkable(e.runs) < minParked {
+			return nil
+		}
+		e.parked = parked{tested: k.tested, delta: run{cells: k.empty}}
+	}
+
+	p, n := &e.parked, k.parkable(e.runs)
+	for _, r := range e.runs[:n] {
+		value := entry{runs: []run{r, p.delta}}
+		k.buf = value.appendTo(k.buf[:0])
+		if err := k.table.Put(k.call.Group, k.keyOf(p.tail), k.buf); err != nil {
+			return err
+		}
+		p.tail++
+		p.bytes += int64(r.size())
+		p.delta = run{cells: k.empty}
+	}
+	e.runs = slices.Delete(e.runs, 0, n)
+	return nil
+}
