@@ -35,6 +35,8 @@ var shapes = []struct {
 }{
 	{"lookup by email", 2000, `SELECT x.id, MAX(y.n) FROM s x
 		LEFT JOIN u FOR SYSTEM_TIME AS OF x.pt y ON x.e = y.e GROUP BY x.id`},
+	{"lookup by email into an upsert sink", 2000, `SELECT x.id, y.n FROM s x
+		LEFT JOIN u FOR SYSTEM_TIME AS OF x.pt y ON x.e = y.e`},
 	{"equal to MAX", 1000, "SELECT id, n FROM s x WHERE id = (SELECT MAX(id) FROM s y WHERE y.k = x.k)"},
 	{"above AVG", 1000, "SELECT id, n FROM s x WHERE n > (SELECT AVG(n) FROM s y WHERE y.k = x.k)"},
 	{"above AVG in a table", 1000, "SELECT id, n FROM u x WHERE n > (SELECT AVG(n) FROM u y WHERE y.k = x.k)"},

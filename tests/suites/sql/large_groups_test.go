@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/record"
@@ -116,5 +117,24 @@ func TestLargeListsDoNotRetractARejectedRow(t *testing.T) {
 	job.put("u", 2, "")
 	if rows := job.finish(); !slices.Contains(rows, `{"p":1,"q":5,"n":1}`) {
 		t.Errorf("got %q, want a group with only the first row", rows)
+	}
+}
+
+func TestLargeComparisonsWithAnAggregateGetAWarning(t *testing.T) {
+	withTTL := strings.Replace(pairScript(pairLatest), "'0'", "'1 d'", 1)
+	for script, want := range map[string]bool{
+		pairScript(pairLatest): false,
+		withTTL:                true,
+		prunesState + withTTL:  false,
+
+		pairScript("SELECT id p, n q FROM s WHERE n > (SELECT COUNT(*) FROM z)"): true,
+		pairScript("SELECT id p, n q FROM s WHERE n > (SELECT COUNT(*) FROM u)"): true,
+	} {
+		c, err := config.Parse("job.sql", []byte(script), nil)
+		must(t, err)
+		warnings := fmt.Sprint(c.Warnings)
+		if strings.Contains(warnings, "a hundred times the work") != want {
+			t.Errorf("%s: want a warning to be %t, and got %s", script, want, warnings)
+		}
 	}
 }

@@ -39,8 +39,8 @@ func TestPairRulesKeepTheOrderOfAKey(t *testing.T) {
 			want = append(want, fmt.Sprintf(`{"p":%d,"q":0,"n":%d}`, id, id+19))
 		}
 		wantRuleRows(t, job.finish(), want)
-		if job.hasRule("key_lookup") != keyed {
-			t.Errorf("%s: want key_lookup to be %t", query, keyed)
+		if !job.hasRule("key_lookup") || job.hasLanes() == keyed {
+			t.Errorf("%s: the job has the shortcuts %q", query, job.Shortcuts())
 		}
 	}
 }
@@ -123,15 +123,5 @@ func TestPairRulesLoseNoWaitingRecord(t *testing.T) {
 			must(t, err)
 			wantRuleRows(t, job.finish(), []string{`{"p":1,"q":7,"n":1}`})
 		})
-	}
-}
-
-func TestPairRulesKeyALookupOnlyForATopicWithoutKeyColumns(t *testing.T) {
-	for options, want := range map[string]bool{"": true, ", 'key.format' = 'json', 'key.fields' = 'p'": false} {
-		sink := "CREATE TABLE o (p INT, q BIGINT) WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json'" + options
-		job := startRuleJob(t, pairStatements(sink+"); INSERT INTO o "+pairLookup+"x.e = y.e"), offline.Options{})
-		if job.hasRule("key_lookup") != want {
-			t.Errorf("with the options %q, want key_lookup to be %t", options, want)
-		}
 	}
 }

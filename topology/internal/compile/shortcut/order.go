@@ -10,7 +10,7 @@ import (
 )
 
 // orderMatters reports whether a final row may depend on the order in which the results of from arrive.
-// That includes the last record of a key that the pipeline gives to a topic.
+// That includes the order in which a sink writes the records of a key.
 func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	shuffled := map[string]bool{from.Name: true}
 	isShuffled := func(name string) bool { return shuffled[name] }
@@ -25,16 +25,7 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 		}
 	}
 
-	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
-		return slices.ContainsFunc(k.From, isShuffled) && replacesRows(&k)
-	})
-}
-
-// replacesRows reports whether a record of the sink may be meant to replace an earlier one.
-func replacesRows(k *dag.SinkNode) bool {
-	keyed := func(in dag.SinkInput) bool { return in.Key != nil || in.Shape.Table }
-	delivered := k.Deliver != nil || k.Postgres != nil || k.Destination != nil
-	return delivered || k.Encoding.NetChanges || slices.ContainsFunc(k.Inputs, keyed)
+	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool { return slices.ContainsFunc(k.From, isShuffled) })
 }
 
 // foldsInAnyOrder reports whether o is an aggregate without a function such as last.

@@ -78,10 +78,10 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 }
 
 // keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
-// different lookup keys can then overtake each other.
+// different lookup keys can then overtake each other. Where that matters, the lookup gets lanes.
 func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
-	if j == nil || !j.state.TakesKey() || g.orderMatters(o) {
+	if j == nil || !j.state.TakesKey() {
 		return nil
 	}
 	if g.hindersScan(o.Sides[verb.Right].From) {
@@ -109,7 +109,15 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 		}
 	}
 	f.Terms = f.terms(others)
-	return []offer{j.offering(f.Plan, skip.Rows{Copies: &texts}, false)}
+
+	ordered := *f.Plan
+	ordered.KeepsOrder = true
+	lanes := j.offering(&ordered, skip.Rows{Copies: &texts, InLanes: true}, false)
+	if g.orderMatters(o) {
+		return []offer{lanes}
+	}
+	lanes.Off = true
+	return []offer{j.offering(f.Plan, skip.Rows{Copies: &texts}, false), lanes}
 }
 
 // compareInJoin lets a left join with a table test a comparison that follows it, as in

@@ -64,6 +64,10 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 			}
 		})
 	}
+
+	for i := range g.Operators {
+		warnOfRevisions(indexed, &g.Operators[i], options.PruneState)
+	}
 }
 
 // apply passes on the offers for one node at a time, because those for the next may depend on them.
@@ -99,6 +103,8 @@ func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.Skips != nil && s.Skips.InLanes:
+		return "finds its rows by " + strings.Join(*s.Skips.Copies, " and ") + " and keeps the order, if it starts empty"
 	case s.Skips != nil && s.Skips.Copies != nil:
 		return "has the key " + strings.Join(*s.Skips.Copies, " and ") + " and no broadcast, if it starts empty"
 	case s.Fields != nil:

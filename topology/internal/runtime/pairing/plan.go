@@ -18,6 +18,8 @@ type Plan struct {
 	CannotFail bool
 	// Key has values that are equal in each match of a broadcast lookup. It replaces the broadcast.
 	Key [2][]*expression.Program
+	// KeepsOrder is true if left records must not be routed by Key, because their order matters.
+	KeepsOrder bool
 	// Filter, if not nil, is a later condition that the join applies like join.on. Its scope is Pairs.
 	Filter *expression.Program
 	Pairs  *expression.Scope

@@ -16,7 +16,7 @@ import (
 
 // A broadcast has a fixed set of join keys, the replicas. Each right row goes to all of them, and
 // each left row to one. The state is ordinary keyed state, so the number of replicas must not change.
-// With pairing.Plan.Key, a row of either side goes only to its key.
+// With pairing.Plan.Key, a row of either side goes only to its key, or to lanes; see lanes.go.
 const replicas = 64
 
 const defaultMaxBroadcast = 10_000
@@ -49,6 +49,15 @@ func replicaKeys() (keys [][]byte) {
 	return keys
 }
 
+func (s *sideStep) useLookupKey(p *pairing.Plan) {
+	if p.KeepsOrder {
+		s.replicas = laneKeys()
+	}
+	if !p.KeepsOrder || s.side == verb.Right {
+		s.pairing = pairing.NewEvaluator(p)
+	}
+}
+
 // lookupKey is keyOf for a key that replaces the broadcast.
 func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, err error) {
 	s.buf, err = s.pairing.AppendKey(s.buf[:0], s.side, half{Key: r.Key, Value: r.Value})
@@ -63,11 +72,11 @@ func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, er
 func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	out, keys := s.out[len(s.out)-1], s.replicas
 	switch {
-	case s.pairing != nil && !e.nullKey:
+	case s.pairing != nil && !s.pairing.KeepsOrder && !e.nullKey:
 		keys = [][]byte{out.Key}
 	case s.side == verb.Left:
-		keys = keys[record.Hash(out.Key)%replicas:][:1]
-	case s.pairing != nil: // the row matches nothing
+		keys = keys[record.Hash(out.Key)%uint32(len(keys)):][:1]
+	case s.pairing != nil && e.nullKey: // the row matches nothing
 		keys = nil
 	}
 	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag)|flag(e.final, finalFlag))
@@ -89,13 +98,18 @@ type broadcastLookup struct {
 	indexes *indexes
 	// file has the rows of a file.
 	file []half
-	// change is scratch memory.
-	change pairing.Change
+	// The others are scratch memory.
+	lookupKey []byte
+	selected  keyed.Call
+	change    pairing.Change
 }
 
 func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
 	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables)}
 	h.indexes = newIndexes(out, tables[storedTable])
+	if h.pairing.KeepsOrder {
+		h.store.sizes = nil
+	}
 	if !h.File {
 		return h, nil
 	}
@@ -112,6 +126,11 @@ func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLo
 // Record implements keyed.Handler.
 func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
+	if err != nil {
+		return err
+	}
+
+	selected, err := h.selectRows(c, r.Side, e.own())
 	switch {
 	case err != nil:
 		return err
@@ -124,22 +143,25 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 			e.row = nil
 		}
 		row := storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}
-		h.indexes.remove(c, &old)
-		h.indexes.add(c, &row)
+		h.indexes.remove(selected, &old)
+		h.indexes.add(selected, &row)
 		return h.store.save(c, &row, old.Value != nil)
 	case h.Kind == asOf && c.Time > r.Timestamp:
 		return h.late(r)
 	}
-	return h.lookUp(c, r, e.own())
+	return h.lookUp(c, selected, r, e.own())
 }
 
-func (h *broadcastLookup) lookUp(c *keyed.Call, r *record.Record, left half) error {
+func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left half) error {
 	var matches uint64
-	err := h.scan(c, left, func(right half) (more bool, err error) {
+	err := h.scan(c, selected, left, func(right half) (more bool, err error) {
 		if is, err := h.matchesOrReject(r, [2]half{left, right}); !is {
 			return true, err
 		}
 		matches++
+		if h.pairing.KeepsOrder && matches > h.maxPerKey {
+			return false, step.Fatal(tooManyMatches(h.maxPerKey))
+		}
 		if h.filters() {
 			return false, nil
 		}
@@ -152,7 +174,7 @@ func (h *broadcastLookup) lookUp(c *keyed.Call, r *record.Record, left half) err
 }
 
 // scan passes the rows of the table that may match left to f while it returns true.
-func (h *broadcastLookup) scan(c *keyed.Call, left half, f func(half) (more bool, err error)) error {
+func (h *broadcastLookup) scan(c, selected *keyed.Call, left half, f func(half) (more bool, err error)) error {
 	if h.File {
 		for _, row := range h.file {
 			if more, err := f(row); err != nil || !more {
@@ -164,7 +186,7 @@ func (h *broadcastLookup) scan(c *keyed.Call, left half, f func(half) (more bool
 	var row storedRow
 	h.change = pairing.Change{Side: verb.Left, New: left}
 	pass := treeScan{tree: h.store.tree(c, verb.Right), name: verb.Right, change: &h.change}
-	return h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
+	return h.indexes.scan(selected, pass, func(e btree.Entry) (bool, error) {
 		if err := row.read(e, nil); err != nil {
 			return false, err
 		}

@@ -6,15 +6,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 const (
 	// minIndexed is the length of a scan after which its tree gets an index.
 	minIndexed = 16
-	// The indexes of one join in one subtask may take leastIndexBytes, and indexBytes if its store has no cache.
-	leastIndexBytes, indexBytes = 1 << 20, 32 << 20
-	emptyIndexBytes             = 160
+	// The indexes of one join in one subtask may take between these numbers of bytes.
+	leastIndexBytes, mostIndexBytes = 1 << 20, 256 << 20
+	emptyIndexBytes                 = 160
 	// maxCandidates is the most rows that a call reads one by one.
 	maxCandidates = 1 << 14
 )
@@ -43,20 +44,11 @@ type treeIndex struct {
 	rows int
 }
 
-// indexLimit follows the cache of the table, which memory.limit bounds.
-func indexLimit(table verb.Table) int {
-	cached, ok := table.(interface{ CacheBytes() int64 })
-	if !ok {
-		return indexBytes
-	}
-	return int(max(cached.CacheBytes()/4, leastIndexBytes))
-}
-
 func newIndexes(out *output, trees verb.Table) *indexes {
 	decides := out.Kind == regular && out.filters() && out.OfTable == [2]bool{} && out.pairing.CannotFail
 	return &indexes{
 		eval: out.pairing, read: (*storedRow).read, decides: decides,
-		bySide: [2]map[string]*treeIndex{{}, {}}, limit: indexLimit(trees),
+		bySide: [2]map[string]*treeIndex{{}, {}}, limit: int(tables.BufferLimit(trees, leastIndexBytes, mostIndexBytes)),
 	}
 }
 

@@ -26,7 +26,7 @@ type sideStep struct {
 	prefix []byte
 	// replicas has the join keys of a broadcast, and is nil otherwise.
 	replicas [][]byte
-	// pairing is set if a key replaces the broadcast.
+	// pairing is set if the step computes the key of a lookup.
 	pairing *pairing.Evaluator
 	out     []record.Record
 	// row is a change with one of its rows as the value.
@@ -41,7 +41,7 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 		s.replicas = replicaKeys()
 	}
 	if p := ctx.Pairing; p != nil && p.Key[side] != nil {
-		s.pairing = pairing.NewEvaluator(p)
+		s.useLookupKey(p)
 	}
 	apply, reject, class := s.streamRecord, ctx.Reject, byte(1)
 	if j.sides[side].Shape.Table { // tables come before streams
@@ -113,12 +113,21 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	newKey, is, err := s.rowKey(b, r, after)
 	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
 	if was && (moved || !is) {
-		s.send(b, r, oldKey, &envelope{moved: moved})
+		s.send(b, r, oldKey, s.removal(before, moved))
 	}
 	if is {
 		s.send(b, r, newKey, &envelope{row: after, moved: moved})
 	}
 	return err
+}
+
+// removal returns the envelope by which a row leaves its join key.
+func (s *sideStep) removal(row []byte, moved bool) *envelope {
+	e := &envelope{moved: moved}
+	if s.pairing != nil && s.pairing.KeepsOrder {
+		e.row, e.final = row, true
+	}
+	return e
 }
 
 // joinKey is the key by which a record is joined.

@@ -77,20 +77,24 @@ func (s *storedRow) with(other half) (pair [2]half) {
 // rowStore accesses the trees in storedTable.
 type rowStore struct {
 	trees *btree.Tree
-	// sizes has the number of right rows of each key as a uvarint. It is nil without broadcast.
+	// sizes has the number of right rows of each key as a uvarint. It is nil without broadcast,
+	// and with lanes.
 	sizes       verb.Table
 	limit       uint64
 	loaded, buf []byte
+	// name is that of the last tree: a treeName, and in a lane the lookup key with its length.
+	name []byte
 	// gap is the place for the row of the last newID.
 	gap btree.Gap
 }
 
 func newRowStore(j *join, tables map[string]verb.Table) rowStore {
-	return rowStore{trees: btree.New(tables[storedTable]), sizes: tables[countsTable], limit: j.maxPerKey}
+	return rowStore{trees: btree.New(tables[storedTable]), sizes: tables[countsTable], limit: j.maxPerKey, name: []byte{0}}
 }
 
 func (s *rowStore) tree(c *keyed.Call, name treeName) *btree.Tree {
-	return s.trees.SelectKey(c.Group, c.Key, []byte{byte(name)})
+	s.name[0] = byte(name)
+	return s.trees.SelectKey(c.Group, c.Key, s.name)
 }
 
 // load returns a row that is valid until the next load. Its Value is nil if it is not stored.

@@ -1,0 +1,43 @@
+package shortcut
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// warnOfRevisions warns of a comparison with a running aggregate that compareInJoin does not make cheap.
+func warnOfRevisions(g *graph, o *dag.OperatorNode, pruneState bool) {
+	j := g.asScanningJoin(o)
+	if j == nil || !j.state.TakesFilter() || !g.isRunningAggregate(o.Sides[verb.Right].From[0]) {
+		return
+	}
+	compares := func(c condition) bool { return newTermFinder(j.storingJoin).comparison(c.Expr) != nil }
+	if !slices.ContainsFunc(j.later, compares) {
+		return
+	}
+
+	remedy := "use a top-N, or OVER for the value so far"
+	if offers := compareInJoin(g, o); offers != nil && !offers[0].Off {
+		if offers[0].rulesOut == "" || pruneState {
+			return
+		}
+		remedy = "in a new job, SET 'weir.optimizer.prune_state' = 'true' avoids that"
+	}
+	g.Warnings = append(g.Warnings, written.Fault{
+		Path: "operators." + o.Name + "." + o.Verb,
+		Message: "each change of this aggregate revises all stored rows that are compared with it, " +
+			"so ten times those rows can cost a hundred times the work; " + remedy,
+	})
+}
+
+// isRunningAggregate reports whether a stream has the rows of an aggregate without a window.
+func (g *graph) isRunningAggregate(stream string) bool {
+	o := g.Operator(stream)
+	for isPlain(o) {
+		o = g.Operator(o.From[0])
+	}
+	return o != nil && (o.State != nil || o.Compiled.Traits.Results == verb.RunningRows)
+}
