@@ -128,6 +128,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec.PruneTables = c.Optimizer.PruneTables
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules
 	c.Spec.Names = d.script.names(c.Spec)
+	c.Spec.Reordering = d.reordering(c.Spec)
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)
 	first := len(d.faults)

@@ -97,7 +97,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		TailBytes:          tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks),
 		Widths:             a.Widths,
 		Cutoffs:            a.Cutoffs,
-		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
+		StartingWatermarks: topology.StartingWatermarks(a.Plan.Blueprint(), a.Transitions, a.Base.Positions),
 	}
 	if !a.FromSavepoint {
 		d.Idleness = a.membership.Idleness(d.Manifest)

@@ -63,6 +63,9 @@ func schemaProblems(g *dag.Graph) []string {
 func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
 
 func leftOutFields(g *dag.Graph) (messages []string) {
+	if g.Reordered != nil { // only the graph that runs has written records
+		messages = leftOutFields(g.Reordered)
+	}
 	for _, s := range g.SinksBySubject() {
 		if name := s.Encoding.LeftOut(); name != "" {
 			messages = append(messages,

@@ -15,6 +15,9 @@ const (
 	FeatureKafkaKeys StateFeature = "kafka_keys"
 	// FeatureShortcuts stands for the optimizer's rules that change what is stored.
 	FeatureShortcuts StateFeature = "shortcuts"
+	// FeatureJoinOrder marks a plan whose comma joins have left the written order. A plan gets it from
+	// its graph; see [GraphFor] and [GraphWith].
+	FeatureJoinOrder StateFeature = "join_order"
 	// FeatureExactSums is in no plan, because all sums of floats are exact.
 	FeatureExactSums StateFeature = "exact_sums"
 )
@@ -43,6 +46,9 @@ func (p *Plan) Features() map[StateFeature][]string {
 		if uses := f.Uses(p.inner()); len(uses) > 0 {
 			features[f.name] = uses
 		}
+	}
+	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsReordered {
+		features[FeatureJoinOrder] = []string{"by_equalities"}
 	}
 	return features
 }

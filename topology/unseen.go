@@ -31,6 +31,9 @@ func (w *Warnings) List() []string {
 
 func unseenFields(inner *dag.Graph) []string {
 	var messages []string
+	if inner.Reordered != nil { // only the graph that runs has seen records
+		messages = unseenFields(inner.Reordered)
+	}
 	for i := range inner.Sources {
 		messages = appendUnseen(messages, "sources."+inner.Sources[i].Name+".time.from", inner.Sources[i].Extraction.Scope)
 	}

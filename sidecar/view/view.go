@@ -75,6 +75,7 @@ func OfSavepoint(s *checkpoint.Saved, g *topology.Graph) (*View, error) {
 }
 
 func (v *View) describe(plan []byte) (err error) {
+	v.graph = topology.GraphFor(v.graph, plan)
 	if v.blueprint, err = topology.ParseBlueprint(plan); err != nil {
 		return fmt.Errorf("%s: %w", v.Origin, err)
 	}

@@ -79,3 +79,17 @@ INSERT INTO nowhere SELECT COUNT(*) AS n FROM numbers`)
 	run(`"n":10`)
 	run(`"n":20`)
 }
+
+func TestASQLJobKeepsTheOrderOfItsCommaJoins(t *testing.T) {
+	const query = `SET 'weir.optimizer.rules' = '%t';
+INSERT INTO counts SELECT 'all', COUNT(*) FROM numbers a, numbers b, numbers c WHERE a.n = c.n AND b.n = c.n;`
+	for _, reorders := range []bool{true, false} {
+		r := &rollRig{rig: newRigOn(t, kafkatest.Start(t).Endpoint), listen: ports.Free(t), crash: func() {}}
+		t.Cleanup(func() { r.crash() })
+		r.restart("v1", r.sqlScript("INSERT INTO counts", fmt.Sprintf(query, reorders)), 20)
+		file := r.sqlScript("INSERT INTO counts", fmt.Sprintf(query, !reorders))
+		r.restart("v1", file, 10)
+		r.awaitOutput(`{"digit":"all","n":30}`, "sql", "-f", file, "SELECT * FROM counts",
+			"--final", "-ojsonl", "--brokers", r.kafka.Brokers()[0])
+	}
+}

@@ -35,7 +35,7 @@ type attempt struct {
 
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	o := &j.opts
-	plan, err := topology.NewPlanWithGroups(o.Graph, counts, o.Subtasks, o.Groups)
+	plan, err := topology.NewPlanWithGroups(topology.GraphFor(o.Graph, j.last.storedPlan()), counts, o.Subtasks, o.Groups)
 	if err != nil {
 		return nil, err
 	}

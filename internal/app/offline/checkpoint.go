@@ -76,6 +76,14 @@ func (c *checkpoint) replay(to *task.Replay) error {
 	return nil
 }
 
+// storedPlan returns nil for a nil c.
+func (c *checkpoint) storedPlan() []byte {
+	if c == nil {
+		return nil
+	}
+	return []byte(c.blueprint)
+}
+
 // restore returns c as the plan takes it over. A nil c is the empty beginning.
 func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*checkpoint, error) {
 	if c == nil {

@@ -5,18 +5,21 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/check/clause"
 	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // product is a FROM with commas or CROSS JOIN between three or more inputs. The written order can
-// pair all rows of two inputs that WHERE connects only through a later one. A job keeps that order,
-// because its state depends on it, and gets a warning. A query that runs once avoids such pairs.
+// pair all rows of two inputs that WHERE connects only through a later one. A query that runs once
+// avoids such pairs. A job is checked in both orders, because its stored state decides between them.
 type product struct {
 	c       *checker
 	q       clause.Context
 	factors []*factor
+	// reordered is true if the joins of a job leave the written order.
+	reordered bool
 }
 
 // factor is an input of a product.
@@ -53,7 +56,12 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 		p.addCondition(e)
 	}
 	order := p.connectedOrder()
+	if c.tables.ReordersJoins && !slices.Equal(order, p.factors) {
+		p.reordered = true
+		return p.withWrittenColumns(p.join(order), order)
+	}
 	if !c.RunsOnce || p.mayHaveTimeBounds() {
+		c.script.HasBetterOrder = c.script.HasBetterOrder || !slices.Equal(order, p.factors)
 		p.warnOfOrder(order)
 		return p.join(p.factors)
 	}
@@ -111,8 +119,8 @@ func (p product) connectedOrder() (order []*factor) {
 func (p product) warnOfOrder(better []*factor) {
 	for i, f := range p.factors {
 		if f != better[i] && f.partners != nil {
-			p.c.Warnf(f.at, "joins run in the written order, and no equality connects %s to an earlier table; put %s before it",
-				f.Alias, better[i].Alias)
+			p.c.Warnf(f.at, "no equality connects %s to an earlier table, and a job with a TTL or with stored pairs "+
+				"keeps the written order; put %s before it", f.Alias, better[i].Alias)
 		}
 		if f != better[i] {
 			return
@@ -147,8 +155,19 @@ func (p product) join(order []*factor) *clause.Input {
 		}
 		q.Joined = p.q.Joined || f != order[len(order)-1]
 		in = joins.Check(p.c.Builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.Input)
+		if p.reordered && in != nil && showsOrder(in.Join) {
+			p.c.script.OrderShows = true
+		}
 	}
 	return in
+}
+
+// showsOrder reports whether the results or the errors of a join can depend on its place among others.
+func showsOrder(j *relation.Join) bool {
+	forgetsOrFails := func(s *relation.Side) bool {
+		return s.TTL != "" && s.TTL != connector.Forever || s.Key != nil && s.Key.CanFail()
+	}
+	return j.Kind == relation.Interval || j.Bounded() || forgetsOrFails(j.Left) || forgetsOrFails(j.Right)
 }
 
 // withWrittenColumns sorts the columns of in, which is nil or the join of order, as FROM lists them.

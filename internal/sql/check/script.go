@@ -27,6 +27,9 @@ type Script struct {
 	Last    []*relation.Output
 	LastPos syntax.Pos
 	Explain bool
+	// HasBetterOrder is true if Catalog.ReordersJoins would change a join. With that option,
+	// OrderShows is true if the change can affect a result.
+	HasBetterOrder, OrderShows bool
 
 	// named has the tables and views.
 	named []binding

@@ -54,6 +54,10 @@ type Pipeline struct {
 	Upserts []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
+	// Reordered is the same job with comma joins that follow their equalities, or nil if they do already.
+	Reordered *Pipeline
+	// OrderShows is check.Script.OrderShows.
+	OrderShows bool
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
@@ -151,6 +155,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pipeline {
 	ofJob := *cmp.Or(known, new(catalog.Catalog))
 	ofJob.SkipsSelects = true
+	rememberColumns(&ofJob)
 
 	script := check.Check(text, &ofJob, false, report)
 	switch {
@@ -162,7 +167,12 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	case script.Last != nil:
 		report.Warnf(script.LastPos, "a job ignores SELECT, EXPLAIN and the connector print; weir sql runs them")
 	}
-	return Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
+
+	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
+	if p != nil && script.HasBetterOrder {
+		p.Reordered = reordered(text, ofJob)
+	}
+	return p
 }
 
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9_-]|^[0-9-]`)

@@ -29,6 +29,8 @@ type Catalog struct {
 	SkipsSelects bool
 	// RenamesTopics is true if the records arrive without the name of their topic.
 	RenamesTopics bool
+	// ReordersJoins is true if the comma joins of a job are to follow their equalities.
+	ReordersJoins bool
 }
 
 // Tables checks the tables of a script, and completes them from a Catalog.

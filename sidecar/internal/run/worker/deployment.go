@@ -105,7 +105,8 @@ func (dep *Deployment) buildMesh() {
 // makePlan rebuilds the coordinator's plan locally and checks that it matches.
 func (dep *Deployment) makePlan() (err error) {
 	d := dep.deploy
-	dep.plan, err = topology.NewPlanWithWidths(dep.env.Settings.Graph, d.Partitions, d.Widths, d.Subtasks, d.Groups)
+	graph := topology.GraphWith(dep.env.Settings.Graph, d.Features)
+	dep.plan, err = topology.NewPlanWithWidths(graph, d.Partitions, d.Widths, d.Subtasks, d.Groups)
 	if err != nil {
 		return &failure.PlanError{Cause: err}
 	}

@@ -159,6 +159,7 @@ func (c *Comparison) checkInFlight(
 	if len(records.Files) == 0 {
 		return nil
 	}
+	s = stored.Continuing(s, records.From)
 	plan, err := inputs.StoredPlan(s, records.From.Offsets(), max(s.Subtasks, 1), outputs...)
 	if err != nil {
 		return err
@@ -191,6 +192,7 @@ func compare(s *settings.Settings, from stored.State, cursors []record.Position)
 func compareState(
 	s *settings.Settings, from stored.State, cursors []record.Position,
 ) (*Comparison, []topology.Transition, error) {
+	s = stored.Continuing(s, from)
 	list, err := stored.Transitions(s, from)
 	if err != nil {
 		return nil, nil, err

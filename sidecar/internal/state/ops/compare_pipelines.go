@@ -15,11 +15,12 @@ import (
 // ComparePipelines compares now with the checkpoint that a job of before would have. name is the
 // file of before.
 func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
-	plan, err := inputs.StoredPlan(&settings.Settings{Graph: before}, nil, 1)
+	plan, err := inputs.StoredPlan(&settings.Settings{Graph: topology.GraphFor(before, nil)}, nil, 1)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	plan.ChooseFeatures(nil, func(f topology.StateFeature) bool { return f == topology.FeatureShortcuts })
+	now = topology.GraphFor(now, []byte(plan.Blueprint().Text()))
 	empty := topology.RemovedArrivalSteps(plan.Blueprint(), now.Blueprint())
 	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now), empty}
 	var cursors []record.Position
@@ -47,7 +48,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	for _, step := range empty {
 		c.Assumptions = append(c.Assumptions, "The step "+step+" is empty, because no record waits in it.")
 	}
-	if plan.Features()[topology.FeatureShortcuts] != nil {
+	if f := plan.Features(); f[topology.FeatureShortcuts] != nil || f[topology.FeatureJoinOrder] != nil {
 		c.Assumptions = append(c.Assumptions,
 			"The operators started empty with the rules that weir plan lists for "+name+".")
 	}

@@ -15,7 +15,7 @@ import (
 // newWindowSources returns the sources that feed an operator with windows and without stored state.
 func (a *attempt) newWindowSources() map[string]bool {
 	sources := map[string]bool{}
-	a.Settings.Graph.Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
+	a.graph().Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
 		sources[source] = true
 		return cutoff.None()
 	})
@@ -24,7 +24,7 @@ func (a *attempt) newWindowSources() map[string]bool {
 
 // placeCutoffs sets Point.Cutoffs.
 func (a *attempt) placeCutoffs(ctx context.Context) error {
-	a.point.Cutoffs = a.Settings.Graph.Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
+	a.point.Cutoffs = a.graph().Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
 		return a.cutoffOf(ctx, source)
 	})
 	a.warnOfPartialState()

@@ -167,7 +167,7 @@ func (a *attempt) planForSavepoint(s stored.Savepoint, widths topology.Partition
 	if len(s.InFlight) > 0 { // the records are stored with their key groups
 		groups = s.Groups
 	}
-	if err := a.replan(widths, groups); err != nil {
+	if err := a.replan(s.Blueprint(), widths, groups); err != nil {
 		return err
 	}
 	return a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs})

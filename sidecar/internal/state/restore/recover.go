@@ -182,7 +182,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if len(m.States)+len(m.InFlight) > 0 {
 		groups = m.Groups
 	}
-	if err := a.replan(outputs.Widths(a.Settings.Graph, m, a.outputs), groups); err != nil {
+	if err := a.replan([]byte(m.Plan), outputs.Widths(a.Settings.Graph, m, a.outputs), groups); err != nil {
 		return err
 	}
 	if err := a.sameOutputs(m); err != nil {

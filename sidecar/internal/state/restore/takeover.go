@@ -138,7 +138,7 @@ func (a *attempt) migrateState(
 // keepKeyForms makes the attempt's plan compute keys as the restored state has them.
 func (a *attempt) keepKeyForms(list []topology.Transition) {
 	a.plan.KeepKeyForms(list)
-	for _, note := range a.Settings.Graph.KeyFormNotes(list) {
+	for _, note := range a.graph().KeyFormNotes(list) {
 		a.Settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)
 	}
 }

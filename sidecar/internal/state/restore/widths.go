@@ -19,7 +19,8 @@ import (
 func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 	s := r.Settings
 	r.chooseSubtasks(l.Partitions)
-	l.Plan, err = topology.NewPlan(s.Graph, l.Partitions, r.subtasks)
+	graph := topology.GraphFor(s.Graph, nil)
+	l.Plan, err = topology.NewPlan(graph, l.Partitions, r.subtasks)
 	if err == nil {
 		return nil
 	}
@@ -29,7 +30,7 @@ func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 		return cmp.Or(readErr, err)
 	}
 	l.Widths = outputs.Widths(s.Graph, m, l.Outputs)
-	l.Plan, err = topology.NewPlanWithWidths(s.Graph, l.Partitions, l.Widths, r.subtasks, 0)
+	l.Plan, err = topology.NewPlanWithWidths(graph, l.Partitions, l.Widths, r.subtasks, 0)
 	return err
 }
 
@@ -46,13 +47,19 @@ func (r *Resolver) chooseSubtasks(partitions topology.Partitions) {
 	}
 }
 
-// replan gives the plan the widths of the outputs, and the number of key groups of stored data. groups
-// is 0 if no data depends on it.
-func (a *attempt) replan(widths topology.Partitions, groups int) error {
-	if maps.Equal(widths, a.widths) && (groups == 0 || groups == a.plan.Groups) {
+// graph returns the graph of the plan.
+func (a *attempt) graph() *topology.Graph {
+	return topology.GraphWith(a.Settings.Graph, a.plan.Features())
+}
+
+// replan gives the plan the widths of the outputs, and the order of joins and the number of key groups
+// of stored data. groups is 0 if no data depends on it.
+func (a *attempt) replan(storedPlan []byte, widths topology.Partitions, groups int) error {
+	graph := topology.GraphFor(a.Settings.Graph, storedPlan)
+	if graph == a.graph() && maps.Equal(widths, a.widths) && (groups == 0 || groups == a.plan.Groups) {
 		return nil
 	}
-	plan, err := topology.NewPlanWithWidths(a.Settings.Graph, a.partitions, widths, a.plan.Subtasks, groups)
+	plan, err := topology.NewPlanWithWidths(graph, a.partitions, widths, a.plan.Subtasks, groups)
 	if err != nil {
 		return &failure.PlanError{Cause: err}
 	}

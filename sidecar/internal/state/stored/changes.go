@@ -10,10 +10,22 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// Continuing returns s with the graph that continues from the stored state; see topology.GraphFor.
+func Continuing(s *settings.Settings, from State) *settings.Settings {
+	graph := topology.GraphFor(s.Graph, from.Blueprint())
+	if graph == s.Graph {
+		return s
+	}
+	continuing := *s
+	continuing.Graph = graph
+	return &continuing
+}
+
 // Transitions returns what happens to each operator when the pipeline of s continues from the
 // stored state. An operator without entries loses nothing. A new table that would lack earlier
 // rows has no stored state, and still counts as a loss.
 func Transitions(s *settings.Settings, from State) ([]topology.Transition, error) {
+	s = Continuing(s, from)
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", from, err)
@@ -63,6 +75,7 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 // The name of an operator or source covers its stages, such as totals.order. CheckLoss logs the
 // state that is dropped on request.
 func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
+	s = Continuing(s, from)
 	flags := flagsFor(s, list)
 	loss := failure.NewStateLoss(from.String(), topology.ComparedNames(s.Graph, list))
 	for _, t := range list {
@@ -87,6 +100,7 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 // CheckNulls returns a *failure.NullsError if the pipeline reads a field that stored rows lack, and
 // --accept-nulls does not name their operator. It logs the fields that are accepted.
 func CheckNulls(s *settings.Settings, from State, list []topology.Transition) error {
+	s = Continuing(s, from)
 	flags := flagsFor(s, list)
 	refusal := failure.NewNulls(from.String(), s.Graph)
 	for _, t := range list {
@@ -110,7 +124,7 @@ func LateHistory(s *settings.Settings, from State, list []topology.Transition) [
 	if err != nil {
 		return nil // Transitions reports the error
 	}
-	return s.Graph.LateHistory(before, list, from.Offsets())
+	return Continuing(s, from).Graph.LateHistory(before, list, from.Offsets())
 }
 
 // Rewired returns a warning for each reader that will miss or repeat records that wait in an operator.
@@ -119,7 +133,7 @@ func Rewired(s *settings.Settings, from State, list []topology.Transition) []top
 	if err != nil {
 		return nil // Transitions reports the error
 	}
-	return s.Graph.Rewired(before, list, from.Holds)
+	return Continuing(s, from).Graph.Rewired(before, list, from.Holds)
 }
 
 // Fits reports whether the pipeline of s can keep all of the stored state.

@@ -20,7 +20,7 @@ var errHasEntries = errors.New("the step has entries")
 // WithoutDrainedQueues returns c without the state of each removed stage Order that has no entries.
 // Holds cannot tell that, because the files of a queue also have its deleted records.
 func (c Checkpoint) WithoutDrainedQueues(ctx context.Context, s *settings.Settings, walk Walker) Checkpoint {
-	now, drained := s.Graph.Blueprint(), map[string]bool{}
+	now, drained := Continuing(s, c).Graph.Blueprint(), map[string]bool{}
 	for _, h := range c.States {
 		_, checked := drained[h.Operator]
 		if checked || !strings.HasSuffix(h.Operator, stepname.Order) || now.Operator(h.Operator) != nil {

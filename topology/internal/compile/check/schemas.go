@@ -17,6 +17,9 @@ func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error)
 	for _, s := range g.SinksBySubject() {
 		s.Encoding.Register(ctx, resolver)
 	}
+	if c.faults == nil && resolver.Err == nil && g.Reordered != nil {
+		return RegisterSchemas(ctx, g.Reordered)
+	}
 	return c.faults, resolver.Err
 }
 

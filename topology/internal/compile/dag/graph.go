@@ -55,6 +55,10 @@ type Graph struct {
 	Explanation Explanation
 	// Shortcuts are those that an attempt may take.
 	Shortcuts Shortcuts
+	// Reordered is the graph of written.Reordered, or nil. StartsReordered is true if a new job runs
+	// that graph, in which IsReordered is true.
+	Reordered                    *Graph
+	StartsReordered, IsReordered bool
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
 }

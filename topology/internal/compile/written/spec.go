@@ -30,6 +30,8 @@ type Spec struct {
 	Places map[string]string
 	// Names has the views and columns of that script, for messages and commands. It may be nil.
 	Names *scriptnames.Names
+	// Reordering is nil unless the comma joins of that script can run in a better order.
+	Reordering *Reordering
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
 	// Compiler is nil for the defaults, which depend on SQLRules.

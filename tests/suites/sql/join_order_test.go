@@ -1,0 +1,74 @@
+package sql
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/topology"
+)
+
+const unluckyOrder = "SELECT x.id p, y.id q FROM s x, z y, s w WHERE x.n = w.n AND y.m = w.m"
+
+func (j ruleJob) wantReordered(want bool) {
+	j.t.Helper()
+	if got := j.Plan().Features()[topology.FeatureJoinOrder] != nil; got != want {
+		j.t.Errorf("the joins are reordered: got %t, want %t", got, want)
+	}
+}
+
+// Each job keeps the order with which it has started, whichever order a new job would get.
+func TestJoinOrderKeepsTheRows(t *testing.T) {
+	queries := []string{
+		"SELECT x.id p, y.id q FROM [s|u] x, [z|u] y, [s|z|u] w WHERE x.n = w.n AND y.m = w.m [|AND x.d < y.d]",
+		"SELECT x.n p, y.m q FROM u x CROSS JOIN u y CROSS JOIN [s|u] w WHERE x.id = w.m AND y.id = w.[id|n]",
+		"SELECT x.id p, y.id q FROM [s|u] x, z y, u t, s w WHERE x.e = t.e AND t.k = w.k AND w.n = y.n",
+	}
+	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			query := spellOut(rand.New(rand.NewPCG(seed, 0)), queries[int(seed)%len(queries)])
+			t.Log(query)
+			rows := func(first, later string) []string {
+				job := startRuleJob(t, first+pairScript(query), offline.Options{Subtasks: 2})
+				job.pairRounds(seed, 0, 4)
+				must(t, job.edit(load(t, "job.sql", later+pairScript(query)).Graph))
+				job.wantReordered(first != rulesOff)
+				job.pairRounds(seed, 4, 7)
+				return job.finish()
+			}
+			wantRuleRows(t, rows("", rulesOff), rows(rulesOff, ""))
+		})
+	}
+}
+
+func TestJoinOrderContinuesAfterEdits(t *testing.T) {
+	script := pairScript(unluckyOrder)
+	whole := startRuleJob(t, script, offline.Options{})
+	whole.pairRounds(1, 0, 9)
+	want := whole.finish()
+	if !whole.hasRule("reorder_joins") {
+		t.Error("the plan does not list the rule")
+	}
+
+	for _, edit := range [][2]string{{"z y, s w", "s w, z y"}, {"w.m", "w.m AND x.id >= 0"}, {"'0'", "'1 d'"}} {
+		job := startRuleJob(t, script, offline.Options{})
+		job.pairRounds(1, 0, 5)
+		must(t, job.edit(load(t, "job.sql", strings.Replace(script, edit[0], edit[1], 1)).Graph))
+		job.pairRounds(1, 5, 9)
+		wantRuleRows(t, job.finish(), want)
+	}
+}
+
+func TestJoinOrderStaysIfAResultCouldShowIt(t *testing.T) {
+	withTime := strings.NewReplacer("pt AS PROCTIME()", "ts AS TO_TIMESTAMP_LTZ(id), WATERMARK FOR ts AS ts").Replace
+	for _, script := range []string{
+		strings.Replace(pairScript(unluckyOrder), "'0'", "'1 d'", 1),
+		pairScript(unluckyOrder + " / w.k"),
+		withTime(pairScript(unluckyOrder + " AND w.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
+	} {
+		startRuleJob(t, script, offline.Options{}).wantReordered(false)
+	}
+}

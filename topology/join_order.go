@@ -1,0 +1,63 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/written"
+)
+
+// Reordering is the type of Spec.Reordering. It is for Weir's commands.
+type Reordering = written.Reordering
+
+// GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
+// is g, unless g is a script whose comma joins can run in a better order. The order that keeps more
+// of the stored state is then chosen. Both graphs have the same sources and sinks.
+func GraphFor(g *Graph, stored []byte) *Graph {
+	other := reordered(g)
+	if other == g {
+		return g
+	}
+
+	order := slices.Compare(disruption(other, stored), disruption(g, stored))
+	if order < 0 || order == 0 && g.compiled.StartsReordered {
+		return other
+	}
+	return g
+}
+
+// GraphWith returns the result of GraphFor whose plan has the given features.
+func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
+	if features[FeatureJoinOrder] == nil {
+		return g
+	}
+	return reordered(g)
+}
+
+// reordered returns the graph with the other order of joins, or g if there is none.
+func reordered(g *Graph) *Graph {
+	if g == nil || g.compiled == nil || g.compiled.Reordered == nil || g.inner().Edited {
+		return g
+	}
+	other := graphOf(g.compiled.Reordered)
+	other.Job = g.Job
+	return other
+}
+
+// disruption counts the stored operators that would lose state in g, and those that would not continue.
+func disruption(g *Graph, stored []byte) []int {
+	before, err := ParseBlueprint(stored)
+	if err != nil {
+		return nil // the job is new, or its restore reports the error
+	}
+
+	var losing, emptied int
+	for _, t := range Compare(before, g.Blueprint(), func(string) bool { return false }) {
+		if t.From != "" && len(t.Losses()) > 0 {
+			losing++
+		}
+		if t.From != "" && (t.To == "" || t.Empty) {
+			emptied++
+		}
+	}
+	return []int{losing, emptied}
+}
