@@ -3,5 +3,5 @@
 //
 //	go test -tags bench -v ./tests/bench/growth
 //
-// docs/operate/optimizer.md lists the shapes that are known to fail.
+// docs/operate/optimizer.md lists other queries, whose cost still grows faster.
 package growth
