@@ -37,7 +37,8 @@ func TestLongSeriesAgreeWithBacktracking(t *testing.T) {
 
 		pipeline, showsTimeouts := m.pipeline(), random.IntN(3) == 0
 		if !showsTimeouts {
-			pipeline = strings.NewReplacer("timeout: slow", "", "timeouts: {from: m.slow, topic: timeouts}", "").Replace(pipeline)
+			hide := strings.NewReplacer("timeout: slow", "", "timeouts: {from: m.slow, topic: timeouts}", "")
+			pipeline = hide.Replace(pipeline)
 		}
 		job := runWithFaults(t, random, pipeline, nil, events)
 		expect(t, "matches", output(t, job, "matches"), matches)

@@ -14,7 +14,8 @@ func (c *compilation) offerReordered() {
 		return
 	}
 	g := c.graph
-	if g.Reordered, _ = Compile(g.Verbs, spec, c.schemas); g.Reordered == nil {
+	g.Reordered, _ = Compile(g.Verbs, spec, c.schemas)
+	if g.Reordered == nil {
 		return
 	}
 

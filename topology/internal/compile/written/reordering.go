@@ -27,7 +27,7 @@ func Reordered(spec Spec) (_ Spec, ok bool) {
 	}
 
 	others := slices.DeleteFunc(slices.Clone(spec.Operators), func(o OperatorSpec) bool {
-		return slices.ContainsFunc(r.Written, func(w OperatorSpec) bool { return w.Name == o.Name && reflect.DeepEqual(w, o) })
+		return slices.ContainsFunc(r.Written, func(w OperatorSpec) bool { return reflect.DeepEqual(w, o) })
 	})
 	ok = len(others)+len(r.Written) == len(spec.Operators)
 	spec.Operators = slices.Concat(others, r.Operators)
