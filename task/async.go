@@ -13,7 +13,6 @@ import (
 func attachAsync(s *Subtask, i int) {
 	c := s.chains[s.opts.Plan.Steps[i].Chain]
 	c.async, _ = s.steps[i].operator.(verb.Async)
-	c.rest.forbidden = true
 	if caller, ok := c.async.(interface{ ServiceStats() *service.Stats }); ok {
 		s.stats.Steps[i].Service = caller.ServiceStats()
 	}

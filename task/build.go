@@ -112,6 +112,9 @@ func buildSteps(s *Subtask) error {
 			return fmt.Errorf("operator %s: %w", st.Name, err)
 		}
 		s.steps[i].rest = &s.chains[st.Chain].rest
+		if st.Async || s.steps[i].keyRetries.Enabled.Load() { // they wake the subtask, and set no alarm
+			s.steps[i].rest.forbidden = true
+		}
 	}
 	for i := range s.steps {
 		s.steps[i].fused = fuseFrom(s, i)

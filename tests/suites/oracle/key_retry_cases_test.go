@@ -74,6 +74,22 @@ func TestAKeyThatFailsForTenMinutesDelaysNoOther(t *testing.T) {
 	})
 }
 
+func TestARetryDoesNotWaitForATickOfTheSourceClock(t *testing.T) {
+	t.Parallel()
+	forBothVerbs(t, func(t *testing.T, numbering numberer) {
+		verb, f := numbering(func(e try) bool { return e.tries < 3 })
+		job := retryStart(t, retrySources[1], verb+", retry: {after: [10ms, 10ms, 10ms]}", f)
+		want := rows{}
+		retrySend(t, job, want, "stuck", "1")
+		job.End()
+		must(t, job.Commit(t.Context()))
+
+		must(t, job.Elapse(t.Context(), 35*time.Millisecond))
+		must(t, job.Commit(t.Context()))
+		expect(t, "results", output(t, job, "out"), want)
+	})
+}
+
 func TestTheLimitOfWaitingEventsIsBackpressure(t *testing.T) {
 	t.Parallel()
 	forBothVerbs(t, func(t *testing.T, numbering numberer) {
