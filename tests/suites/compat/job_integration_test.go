@@ -117,9 +117,20 @@ type manifest struct {
 	InFlight  []record.InFlight `json:"in_flight"`
 }
 
-// awaitInput waits until a committed checkpoint covers all input, and returns its manifest. The
+// awaitInput waits until the results of all input are committed. An unaligned checkpoint does not show that.
+func (j *job) awaitInput(p *process) {
+	j.t.Helper()
+	j.kafka.Until("a checkpoint without in-flight records", func(context.Context) error {
+		if files := len(j.awaitPositions(p).InFlight); files > 0 {
+			return fmt.Errorf("the last checkpoint has %d in-flight files", files)
+		}
+		return nil
+	})
+}
+
+// awaitPositions waits until a committed checkpoint covers all input, and returns its manifest. The
 // positions in the status do not show that: they count records that are fetched but not yet processed.
-func (j *job) awaitInput(p *process) (m manifest) {
+func (j *job) awaitPositions(p *process) (m manifest) {
 	j.t.Helper()
 	ends := map[string]map[int32]kafkatest.Offsets{}
 	for _, topic := range j.inputs {

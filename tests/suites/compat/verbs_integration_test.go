@@ -150,7 +150,7 @@ func (r *release) newVerbJob(t *testing.T, kafka *kafkatest.Endpoint, store, del
 func (j *job) awaitInFlight(p *process) {
 	j.t.Helper()
 	j.kafka.Until("an unaligned checkpoint", func(context.Context) error {
-		if len(j.awaitInput(p).InFlight) == 0 {
+		if len(j.awaitPositions(p).InFlight) == 0 {
 			return errors.New("the last checkpoint has no in-flight records")
 		}
 		return nil
