@@ -38,7 +38,7 @@ type Flink struct {
 	replies   *bufio.Scanner
 }
 
-// The heap starts small and shrinks between jobs, so that the peak memory is that of each job.
+// The heap starts small and shrinks between jobs, so that little of one job counts for the peak memory of the next.
 var javaOptions = []string{
 	"-XX:+UseSerialGC", "-Xms512m", "-Xmn256m", "-Xmx8g", "-XX:MinHeapFreeRatio=60", "-XX:MaxHeapFreeRatio=70",
 	"-XX:-ShrinkHeapInSteps",

@@ -90,6 +90,7 @@ type comparison struct {
 	script *script
 	// want holds the rows of the first run, and reference names its system.
 	want      nexmark.Rows
+	digest    string
 	reference string
 }
 
@@ -122,7 +123,7 @@ func (c *comparison) measure(t *testing.T, system string) driver.Result {
 	w := c.workload()
 	w.Check = func(output iter.Seq2[[]byte, []byte]) error { return c.check(system, c.script.finalRows(t, output)) }
 	result := c.rig.Measure(t, c.rig.systems[system], w)
-	result.Rows = digest(c.want)
+	result.Rows = c.digest
 	t.Log(result.Rows)
 	return result
 }
@@ -133,6 +134,7 @@ func (c *comparison) check(system string, got nexmark.Rows) error {
 	}
 	if c.want == nil {
 		c.want, c.reference = got, system
+		c.digest = digest(got)
 	}
 	if err := c.want.Diff(got); err != nil {
 		return fmt.Errorf("compared with %s, %w", c.reference, err)

@@ -7,9 +7,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"maps"
 	"math/big"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/tests/nexmark"
 )
@@ -19,48 +24,72 @@ const doubleDigits = 12
 
 // finalRows returns the rows that the keys and values of a result topic leave.
 func (s *script) finalRows(t *testing.T, output iter.Seq2[[]byte, []byte]) nexmark.Rows {
-	rows, last := nexmark.Rows{}, map[string][]byte{}
+	values := s.finalValues(output)
+	texts := make([]string, len(values))
+	const workers = 2
+	var group errgroup.Group
+	for worker := range workers {
+		group.Go(func() (err error) {
+			for i := worker; i < len(values) && err == nil; i += workers {
+				texts[i], err = s.row(values[i])
+			}
+			return err
+		})
+	}
+	must(t, group.Wait())
+
+	rows := make(nexmark.Rows, len(texts))
+	for _, text := range texts {
+		rows[text]++
+	}
+	return rows
+}
+
+func (s *script) finalValues(output iter.Seq2[[]byte, []byte]) (values [][]byte) {
+	last := map[string][]byte{}
 	for key, value := range output {
 		switch {
 		case !s.updates:
-			rows[s.row(t, value)]++
+			values = append(values, bytes.Clone(value))
 		case value == nil:
 			delete(last, string(key))
 		default:
 			last[string(key)] = bytes.Clone(value)
 		}
 	}
-
-	for _, value := range last {
-		rows[s.row(t, value)]++
-	}
-	return rows
+	return slices.AppendSeq(values, maps.Values(last))
 }
 
 // row returns a JSON object with its members sorted, and with one spelling for each number.
-func (s *script) row(t *testing.T, value []byte) string {
+func (s *script) row(value []byte) (string, error) {
 	decoder := json.NewDecoder(bytes.NewReader(value))
 	decoder.UseNumber()
 	var columns map[string]any
-	must(t, decoder.Decode(&columns))
+	if err := decoder.Decode(&columns); err != nil {
+		return "", err
+	}
 
 	for _, name := range s.doubles {
 		if number, ok := columns[name].(json.Number); ok {
 			double, err := number.Float64()
-			must(t, err)
+			if err != nil {
+				return "", err
+			}
 			columns[name] = json.Number(strconv.FormatFloat(double, 'g', doubleDigits, 64))
 		}
 	}
 
 	text, err := json.Marshal(withPlainNumbers(columns))
-	must(t, err)
-	return string(text)
+	return string(text), err
 }
 
 // withPlainNumbers rewrites the numbers in a decoded value, so that 1.2E+2 and 120.00 both become 120.
 func withPlainNumbers(value any) any {
 	switch v := value.(type) {
 	case json.Number:
+		if !strings.ContainsAny(string(v), "eE") && !strings.HasSuffix(string(v), "0") {
+			return v
+		}
 		exact, _ := new(big.Rat).SetString(string(v)) // the decoder has checked the syntax
 		places, _ := exact.FloatPrec()
 		return json.Number(exact.FloatString(places))
