@@ -202,9 +202,14 @@ func TestPairRulesLetALookupExceedABroadcast(t *testing.T) {
 }
 
 func TestTooManyRowsForALookupStopTheJob(t *testing.T) {
-	job := startRuleJob(t, pairScript(pairLookup+"x.e = y.e"), offline.Options{})
-	for i := range 10_001 {
-		job.put("u", i, `"e":""`)
+	job := startRuleJob(t, pairScript(pairLookup+"x.k = y.k AND x.e <> y.e"), offline.Options{})
+	for i := range 12_000 {
+		job.put("u", i, `"k":1,"e":""`)
+	}
+	job.commit(nil) // the rows are small
+
+	for i := range 40 {
+		job.put("u", 12_000+i, fmt.Sprintf(`"k":1,"e":"%0100000d"`, i))
 	}
 
 	var stops interface{ OperatorDecides() bool }

@@ -19,7 +19,13 @@ import (
 // With pairing.Plan.Key, a row of either side goes only to its key, or to lanes; see lanes.go.
 const replicas = 64
 
-const defaultMaxBroadcast = 10_000
+// By default, a broadcast is full once it has reached both of these limits.
+const defaultMaxBroadcast, defaultBroadcastBytes = 10_000, 4 << 20
+
+func tooManyMatches(limit uint64) error {
+	return step.Stop(fmt.Errorf("a record matches more than %d rows of the right side, which is the limit of this "+
+		"lookup; filter the table, add a condition, or raise join.max_per_key in a pipeline file", limit))
+}
 
 func tooLargeToBroadcast(limit uint64) error {
 	return step.Stop(fmt.Errorf("the right side has more than %d rows to compare with each record, "+
@@ -36,9 +42,9 @@ func (c *compiler) broadcast() {
 	if !c.args.Get("ttl").Given() && (j.sides[verb.Left].Shape.Table || !j.sides[verb.Right].Shape.Table) {
 		c.Errorf(at, "needs a stream in from and a table in join.with; to store both sides instead, set join.ttl")
 	}
-	j.maxPerKey = defaultMaxBroadcast
+	j.maxPerKey, j.spareBytes = defaultMaxBroadcast, defaultBroadcastBytes
 	if a := c.args.Get("max_per_key"); a.Given() {
-		j.maxPerKey = uint64(c.Int(a, 1, math.MaxInt32))
+		j.maxPerKey, j.spareBytes = uint64(c.Int(a, 1, math.MaxInt32)), 0
 	}
 }
 
@@ -159,8 +165,8 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 			return true, err
 		}
 		matches++
-		if h.pairing.KeepsOrder && matches > h.maxPerKey {
-			return false, step.Fatal(tooManyMatches(h.maxPerKey))
+		if matches > max(h.maxPerKey, defaultMaxBroadcast) {
+			return false, step.Fatal(tooManyMatches(matches - 1))
 		}
 		if h.filters() {
 			return false, nil

@@ -109,7 +109,8 @@ func Verb() verb.Verb {
 		{
 			Name: "max_per_key", Doc: "For two streams: the most records of one key and side that wait for a match; " +
 				"100000 by default. A further record goes to on_error. For broadcast: " +
-				"the most rows of the right side; 10000 by default. A further row fails the job.",
+				"the most rows of the right side; by default 10000, or as many of a topic as fit into 4 MiB. " +
+				"A further row fails the job.",
 		},
 	}
 	for i := range keys {
@@ -140,7 +141,9 @@ type join struct {
 	until     [2]verb.Expression
 	rowTime   verb.Expression
 	maxPerKey uint64
-	finalAt   expiry.TTL
+	// spareBytes is the size up to which a broadcast may have more rows than maxPerKey.
+	spareBytes uint64
+	finalAt    expiry.TTL
 	// arrival is true for order: arrival, which continues from the same State.
 	arrival bool
 }

@@ -1,11 +1,8 @@
 package join
 
 import (
-	"fmt"
-
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/step"
 )
 
 // With pairing.Plan.KeepsOrder, a lookup has lanes in place of replicas. A left record takes the lane
@@ -21,11 +18,6 @@ func laneKeys() (keys [][]byte) {
 		keys = append(keys, []byte(key))
 	}
 	return keys
-}
-
-func tooManyMatches(limit uint64) error {
-	return step.Stop(fmt.Errorf("a record matches more than %d rows of the right side, which is the limit of this "+
-		"lookup; filter the table, add a condition, or raise join.max_per_key in a pipeline file", limit))
 }
 
 // selectRows makes h.store access the rows that a row of a side can concern. The Key of the result

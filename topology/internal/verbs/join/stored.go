@@ -77,11 +77,11 @@ func (s *storedRow) with(other half) (pair [2]half) {
 // rowStore accesses the trees in storedTable.
 type rowStore struct {
 	trees *btree.Tree
-	// sizes has the number of right rows of each key as a uvarint. It is nil without broadcast,
-	// and with lanes.
-	sizes       verb.Table
-	limit       uint64
-	loaded, buf []byte
+	// sizes has the number of right rows of each key and their bytes, as uvarints. Plan version 0
+	// lacks the bytes. sizes is nil without broadcast, and with lanes.
+	sizes             verb.Table
+	limit, spareBytes uint64
+	loaded, buf       []byte
 	// name is that of the last tree: a treeName, and in a lane the lookup key with its length.
 	name []byte
 	// gap is the place for the row of the last newID.
@@ -89,7 +89,10 @@ type rowStore struct {
 }
 
 func newRowStore(j *join, tables map[string]verb.Table) rowStore {
-	return rowStore{trees: btree.New(tables[storedTable]), sizes: tables[countsTable], limit: j.maxPerKey, name: []byte{0}}
+	return rowStore{
+		trees: btree.New(tables[storedTable]), name: []byte{0},
+		sizes: tables[countsTable], limit: j.maxPerKey, spareBytes: j.spareBytes,
+	}
 }
 
 func (s *rowStore) tree(c *keyed.Call, name treeName) *btree.Tree {
@@ -111,7 +114,7 @@ func (s *rowStore) load(c *keyed.Call, name treeName, id []byte) (storedRow, err
 // save stores a row, or deletes it if its Value is nil.
 func (s *rowStore) save(c *keyed.Call, row *storedRow, existed bool) error {
 	if exists := row.Value != nil; s.sizes != nil && row.tree == verb.Right && exists != existed {
-		if err := s.resize(c, exists); err != nil {
+		if err := s.resize(c, row); err != nil {
 			return step.Fatal(err)
 		}
 	}
@@ -122,23 +125,27 @@ func (s *rowStore) save(c *keyed.Call, row *storedRow, existed bool) error {
 	return s.tree(c, row.tree).Put(btree.Entry{Key: row.id, Value: s.buf})
 }
 
-// resize counts a right row that is added or removed.
-func (s *rowStore) resize(c *keyed.Call, grows bool) error {
+// resize counts a right row that is added, or removed if its Value is nil. The bytes are an estimate:
+// a row enters with its first size, and leaves with the mean size.
+func (s *rowStore) resize(c *keyed.Call, row *storedRow) error {
 	stored, _, err := s.sizes.Get(c.Group, c.Key)
-	n, _ := binary.Uvarint(stored)
-	switch {
+	n, read := binary.Uvarint(stored)
+	size, _ := binary.Uvarint(stored[max(read, 0):])
+	switch grows := row.Value != nil; {
 	case err != nil:
 		return err
-	case grows && n >= s.limit:
-		return tooLargeToBroadcast(s.limit)
+	case grows && n >= s.limit && size >= s.spareBytes:
+		return tooLargeToBroadcast(n)
 	case grows:
+		size += uint64(len(row.id) + len(row.wrapped))
 		n++
 	case n <= 1:
 		return s.sizes.Delete(c.Group, c.Key)
 	default:
+		size -= size / n
 		n--
 	}
-	s.buf = binary.AppendUvarint(s.buf[:0], n)
+	s.buf = appendUvarints(s.buf[:0], n, size)
 	return s.sizes.Put(c.Group, c.Key, s.buf)
 }
 
@@ -168,7 +175,7 @@ func (s *rowStore) newID(dst []byte, c *keyed.Call, name treeName) ([]byte, erro
 // add stores the row that has the last result of newID. Its tree must not have changed since.
 func (s *rowStore) add(c *keyed.Call, row *storedRow) error {
 	if s.sizes != nil && row.tree == verb.Right {
-		if err := s.resize(c, true); err != nil {
+		if err := s.resize(c, row); err != nil {
 			return step.Fatal(err)
 		}
 	}
