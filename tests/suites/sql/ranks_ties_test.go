@@ -1,8 +1,11 @@
 package sql
 
 import (
+	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/app/offline"
 )
 
 func startTies(t *testing.T, note string) *scores {
@@ -50,5 +53,28 @@ func TestTiesAreBoundedInBytes(t *testing.T) {
 	s.set(t, leaderID, -1)
 	if err := s.job.Settle(t.Context()); err == nil || !strings.Contains(err.Error(), "more than 32 MiB") {
 		t.Errorf("the error is %v, want one that names the limit", err)
+	}
+}
+
+// A ranking keeps only the first of its large rows in memory.
+func TestTiesOfLargeRowsAreThoseOfSmallOnes(t *testing.T) {
+	for seed := range uint64(6) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		oneOf := func(texts ...string) string { return texts[random.IntN(len(texts))] }
+		query := "SELECT id, " + oneOf("0", "rn") + ", LEFT(note, 5) FROM (SELECT id, note, " + oneOf("RANK", "DENSE_RANK") +
+			"() OVER (ORDER BY n DESC) AS rn FROM (SELECT id, n, RPAD(note, @, '.') AS note FROM " +
+			oneOf("events", "items") + ")) WHERE rn <= " + oneOf("1", "3")
+		start := func(length string) *offline.Job {
+			job, err := offline.Start(withoutWatermark(t, rankingSink("best", strings.Replace(query, "@", length, 1)), seed))
+			must(t, err)
+			return job
+		}
+		large, small := start("140000"), start("5")
+
+		for from := 0; from < 40; from += 10 {
+			appendRanked(t, large, from, from+10)
+			appendRanked(t, small, from, from+10)
+			wantSameTopics(t, large, small, []string{"best"})
+		}
 	}
 }

@@ -29,6 +29,7 @@ type ranking struct {
 	writer   rowWriter
 	slots    verb.Table
 	assigner assigner
+	omitted  omittedRows
 	// These are scratch memory.
 	columns     []row.Value
 	storedSlots []byte
@@ -37,6 +38,7 @@ type ranking struct {
 func newRanking(ctx *verb.Context, s settings, state *State) (*ranking, error) {
 	r := &ranking{ctx: ctx, settings: s, values: state.Input.Writer(), watches: make([]textrank.Watch, len(s.terms))}
 	r.writer = rowWriter{objects: packed.NewObjects(ctx.Output), numbered: s.several, withOld: ctx.OldRows}
+	r.omitted.counted = state.Table
 	for _, t := range s.terms {
 		r.programs = append(r.programs, ctx.Program(t.expression))
 	}

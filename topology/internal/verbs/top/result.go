@@ -26,15 +26,19 @@ type listing struct {
 	text []byte
 	// ends has the offset after each row.
 	ends []int
-	// keys and keyEnds are the same for the keys of the rows in their tree. Only slots and moves need them.
+	// keys and keyEnds are the same for the keys of the rows in their tree. Only slots, moves and
+	// omitted rows need them.
 	keys    []byte
 	keyEnds []int
 	slots   slotting
+	// places has the place of each row, if the text of a row may be omitted; see omitted.go.
+	places []int
 }
 
 func (l *listing) reset() {
 	l.text, l.ends = l.text[:0], l.ends[:0]
 	l.keys, l.keyEnds = l.keys[:0], l.keyEnds[:0]
+	l.places = l.places[:0]
 	l.slots.reset()
 }
 
@@ -84,21 +88,25 @@ func (k *ranking) addToList(key, text []byte) bool {
 		separator = '['
 	}
 	k.list.text = append(k.list.text, separator)
-	if k.placeField == nil {
-		k.list.text = append(k.list.text, text...)
-	} else {
-		k.list.text = k.appendWithPlace(k.list.text, text)
+	if !k.byBytes || len(k.list.text) < listedBytes {
+		k.list.text = k.appendWithPlace(k.list.text, text, k.place)
+	}
+	if k.byBytes {
+		k.list.places = append(k.list.places, k.place)
 	}
 	k.list.ends = append(k.list.ends, len(k.list.text))
-	if k.keepsSlots || k.ctx.MarksMoves {
+	if k.keepsSlots || k.ctx.MarksMoves || k.byBytes {
 		k.list.keys = append(k.list.keys, key...)
 		k.list.keyEnds = append(k.list.keyEnds, len(k.list.keys))
 	}
 	return true
 }
 
-// appendWithPlace appends a row with its place as the last field, if the row is an object.
-func (k *ranking) appendWithPlace(dst, text []byte) []byte {
+// appendWithPlace appends a row. With top.place_as, an object gets its place as the last field.
+func (k *ranking) appendWithPlace(dst, text []byte, place int) []byte {
+	if k.placeField == nil {
+		return append(dst, text...)
+	}
 	members, isObject := bytes.CutSuffix(bytes.TrimSpace(text), []byte{'}'})
 	dst = append(dst, members...)
 	if !isObject {
@@ -108,7 +116,7 @@ func (k *ranking) appendWithPlace(dst, text []byte) []byte {
 		dst = append(dst, ',')
 	}
 	dst = append(append(dst, k.placeField...), ':')
-	return append(strconv.AppendInt(dst, int64(k.place), 10), '}')
+	return append(strconv.AppendInt(dst, int64(place), 10), '}')
 }
 
 // result returns a row of the leading values and the list, which must not be empty.

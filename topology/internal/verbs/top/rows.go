@@ -118,11 +118,15 @@ func (w *rowWriter) sendObjects(c *keyed.Call, slot int, before, after []byte, e
 
 // sendDifferences emits the slots whose rows differ between two lists. moves reports whether the change
 // that replaces row i of was gets the mark of a move.
-func (w *rowWriter) sendDifferences(c *keyed.Call, was, is *listing, moves func(i int) bool, emit func([]byte)) error {
+func (k *ranking) sendDifferences(c *keyed.Call, was, is *listing, moves func(i int) bool, emit func([]byte)) error {
+	w := &k.writer
 	size := max(was.slots.highest(len(was.ends)), is.slots.highest(len(is.ends)))
 	w.were, w.are = was.bySlot(w.were, size), is.bySlot(w.are, size)
 	for i := range size {
-		before, after := was.row(w.were[i]), is.row(w.are[i])
+		before, after, err := k.rowsOfSlot(was, w.were[i], is, w.are[i])
+		if err != nil {
+			return err
+		}
 		if bytes.Equal(before, after) {
 			continue
 		}
@@ -165,7 +169,7 @@ func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
 	if err := k.storeSlots(c); err != nil {
 		return err
 	}
-	return k.writer.sendDifferences(c, &k.previous, &k.list, k.marksMove, emit)
+	return k.sendDifferences(c, &k.previous, &k.list, k.marksMove, emit)
 }
 
 // marksMove reports whether the readers must learn that row i of the previous list is still in the list.

@@ -2,6 +2,7 @@ package top
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
@@ -48,10 +49,10 @@ func (h *running) apply(c *keyed.Call, r *record.Record) error {
 	if err == nil && !done {
 		listed, err = h.enterLong(&p, cell)
 	}
-	if err != nil || !listed {
-		return err
+	if err == nil && listed {
+		err = h.publish(c, r, func(value []byte) { c.Emit(value, c.Time) })
 	}
-	return h.publish(c, r, func(value []byte) { c.Emit(value, c.Time) })
+	return cmp.Or(h.removeCut(), err)
 }
 
 // enterLong offers a row that qualifies to any list. It reports whether the row is in the next result.
@@ -72,7 +73,7 @@ func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error
 func (h *running) readList(p *window.Pane) (listed bool, err error) {
 	h.beginList()
 	err = h.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
-		listed = listed || bytes.Equal(e.Key, h.key)
+		listed = listed || bytes.Equal(e.Key, h.key) && !bytes.Equal(e.Key, h.cutFrom)
 		return h.addToList(e.Key, e.Value), nil
 	})
 	return listed, err

@@ -221,8 +221,9 @@ func (k *ranking) renumber(c *keyed.Call) error {
 // sendPositions emits the rows of the current list whose slots are not their positions. They are due
 // with the last results of the list, so that a reader which sorts gets them afterwards.
 func (k *ranking) sendPositions(c *keyed.Call) error {
-	byPosition := listing{text: k.list.text, ends: k.list.ends}
+	byPosition := k.list
+	byPosition.slots = slotting{}
 	moves := func(int) bool { return k.ctx.MarksMoves }
 	emit := func(value []byte) { c.Emit(value, k.list.slots.changed) }
-	return k.writer.sendDifferences(c, &k.list, &byPosition, moves, emit)
+	return k.sendDifferences(c, &k.list, &byPosition, moves, emit)
 }

@@ -42,6 +42,8 @@ type lists struct {
 	call       *keyed.Call
 	key, value []byte
 	admitted   bool
+	// cutFrom, if not empty, is the first key of the rows that cut has left for removeCut.
+	cutFrom []byte
 	// best has the best rows of the merged panes, in order.
 	best []btree.Entry
 	// merging holds the bytes of best. The others are scratch memory.
@@ -149,20 +151,31 @@ func (l *lists) displace(tree *btree.Tree, cutoff []byte) (better bool, err erro
 }
 
 // cut removes the rows beyond the list, updates the cutoff, and returns the number of the others.
+// Rows that a listing may have omitted stay until removeCut.
 func (l *lists) cut(tree *btree.Tree, cutoff []byte) (count uint64, err error) {
-	beyond := false
 	l.restart()
 	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
-		if beyond = !l.admits(e.Key, e.Value); beyond {
-			l.scratch = append(l.scratch[:0], e.Key...)
+		admitted := l.admits(e.Key, e.Value)
+		if !admitted {
+			l.cutFrom = append(l.cutFrom[:0], e.Key...)
+			clear(cutoff[copy(cutoff, e.Key):])
 		}
-		return !beyond, nil
+		return admitted, nil
 	})
-	if err == nil && beyond {
-		clear(cutoff[copy(cutoff, l.scratch):])
-		err = tree.DeleteRange(l.scratch, nil)
+	if err == nil && !l.byBytes {
+		err = l.removeCut()
 	}
 	return uint64(l.rows), err
+}
+
+// removeCut completes cut in the selected tree.
+func (l *lists) removeCut() error {
+	from := l.cutFrom
+	if len(from) == 0 {
+		return nil
+	}
+	l.cutFrom = from[:0]
+	return l.tree.DeleteRange(from, nil)
 }
 
 // Seal implements window.Contents.

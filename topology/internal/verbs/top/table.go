@@ -226,6 +226,9 @@ func (h *retracting) count(delta recount) error {
 	if h.limit.excludes(h.key) {
 		return h.countBelow(delta)
 	}
+	if h.byBytes && delta.removed > 0 {
+		h.omitted.noteRetracted(h.key, h.text)
+	}
 	_, err := h.add(h.tree, delta)
 	return err
 }

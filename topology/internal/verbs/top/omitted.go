@@ -1,0 +1,72 @@
+package top
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+)
+
+// A list with ties can be larger than the state cache. Beyond listedBytes, its listing has an empty
+// text for each row. The few rows that a change emits are read from the tree again.
+const listedBytes = 256 << 10
+
+// omittedRows has what is needed to read such rows.
+type omittedRows struct {
+	// counted is true if the tree is that of a table. retracted is then the row that has left it last.
+	counted   bool
+	retracted btree.Entry
+	// before and after are scratch memory.
+	before, after []byte
+}
+
+func (o *omittedRows) noteRetracted(key, text []byte) {
+	o.retracted.Key = append(o.retracted.Key[:0], key...)
+	o.retracted.Value = append(o.retracted.Value[:0], text...)
+}
+
+// rowsOfSlot returns row i of was and row j of is. It may return nil for both if they are equal.
+func (k *ranking) rowsOfSlot(was *listing, i int, is *listing, j int) (before, after []byte, err error) {
+	before, after = was.row(i), is.row(j)
+	if !k.byBytes {
+		return before, after, nil
+	}
+	if before != nil && after != nil && bytes.Equal(was.key(i), is.key(j)) {
+		if k.placeField == nil || was.places[i] == is.places[j] {
+			return nil, nil, nil
+		}
+	}
+
+	if before, err = k.wholeRow(was, i, &k.omitted.before); err != nil {
+		return nil, nil, err
+	}
+	after, err = k.wholeRow(is, j, &k.omitted.after)
+	return before, after, err
+}
+
+// wholeRow is listing.row for a row that may be omitted. The tree of the list must be selected.
+func (k *ranking) wholeRow(l *listing, i int, scratch *[]byte) ([]byte, error) {
+	if text := l.row(i); text == nil || len(text) > 0 {
+		return text, nil
+	}
+	text, err := k.storedRow(l.key(i))
+	if err != nil {
+		return nil, err
+	}
+	*scratch = k.appendWithPlace((*scratch)[:0], text, l.places[i])
+	return *scratch, nil
+}
+
+func (k *ranking) storedRow(key []byte) ([]byte, error) {
+	if bytes.Equal(key, k.omitted.retracted.Key) {
+		return k.omitted.retracted.Value, nil
+	}
+	text, found, err := k.tree.Get(key)
+	if err != nil || !found {
+		return nil, cmp.Or(err, errCorrupt)
+	}
+	if k.omitted.counted {
+		_, text, err = readCounted(text)
+	}
+	return text, err
+}
