@@ -3,6 +3,7 @@ package aggregate
 import (
 	"cmp"
 
+	"github.com/weirstream/weir/internal/base/headroom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
@@ -214,7 +215,7 @@ func (f *fold) store(group record.KeyGroup, key, acc []byte) error {
 		return nil
 	}
 
-	f.scratch.entry = append(append(f.scratch.entry[:0], header...), acc...)
-	f.stored = f.scratch.entry
+	f.stored = append(append(headroom.Grow(f.scratch.entry, len(header)+len(acc)), header...), acc...)
+	f.scratch.entry = headroom.Scratch(f.stored)
 	return step.Fatal(f.table.Put(group, key, f.stored))
 }

@@ -10,6 +10,8 @@ import (
 	"math/bits"
 	"sync"
 	"unsafe"
+
+	"github.com/weirstream/weir/internal/base/headroom"
 )
 
 // Sizes go from least to most bytes, with 1<<stepBits steps between two powers of two: so an eighth
@@ -39,6 +41,7 @@ func Take(n int) []byte {
 	if first, ok := unused[class].Get().(*byte); ok {
 		return unsafe.Slice(first, size)[:n] //nolint:gosec // GiveBack has seen that it has this size
 	}
+	headroom.Await(size)
 	return make([]byte, n, size)
 }
 

@@ -3,6 +3,8 @@ package memtable
 import (
 	"errors"
 	"math/bits"
+
+	"github.com/weirstream/weir/internal/base/headroom"
 )
 
 // An arena holds the entries of one shard in byte chunks, so that the garbage collector sees a handful of pointers
@@ -55,16 +57,30 @@ func (a *arena) grow(n int) error {
 	if next+n > size {
 		size = next + n
 	}
+	headroom.Await(size)
 	if size > maxChunk {
-		size, next = n, 0
-		if len(a.chunks) == 0 { // an oversize first entry must not get ref 0
-			a.chunks = append(a.chunks, nil)
-		}
+		_, err := a.attach(make([]byte, n))
+		a.next = 0
+		return err
 	}
 	a.chunks = append(a.chunks, make([]byte, size))
 	a.next = next
 	a.size += size
 	return nil
+}
+
+// attach adds a chunk that one entry fills, and returns the ref of that entry.
+func (a *arena) attach(chunk []byte) (ref uint32, err error) {
+	if len(a.chunks) == maxChunks {
+		return 0, errArenaFull
+	}
+	if len(a.chunks) == 0 { // keeps ref 0 free
+		a.chunks = append(a.chunks, nil)
+	}
+	a.chunks = append(a.chunks, chunk)
+	a.next = len(chunk)
+	a.size += len(chunk)
+	return refTo(len(a.chunks)-1, 0), nil
 }
 
 // end returns a lower bound on the ref of the next allocation.

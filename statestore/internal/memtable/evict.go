@@ -114,7 +114,7 @@ func (c *Cache) advance() (*Table, *shard) {
 func (c *Cache) rebuild(t *Table, sh *shard, keep keeper) error {
 	before := sh.bytes()
 	c.marks = c.marks[:0]
-	trimmed, err := sh.rebuild(c.generation, t.hash, t.expired, keep)
+	trimmed, err := sh.rebuild(t, keep)
 	if err != nil {
 		return err
 	}

@@ -49,3 +49,31 @@ func TestRowsThatEachReachTheDirtyLimitAreEvicted(t *testing.T) {
 		frozen.Release()
 	}
 }
+
+func TestARebuildCopiesALargeEntryOnlyWhileASnapshotReadsIt(t *testing.T) {
+	m := newModelled(t, 1<<30)
+	key := []byte("list")
+	m.must(m.table.Put(0, key, make([]byte, 2*maxChunk)))
+	rebuildCopies := func() bool {
+		s := m.table.shards[0]
+		before, _, err := m.table.Get(0, key)
+		m.must(errors.Join(err, m.cache.rebuild(m.table, s, keepAll(s, 0))))
+		after, _, err := m.table.Get(0, key)
+		m.must(err)
+		return &before[0] != &after[0]
+	}
+
+	if rebuildCopies() {
+		t.Error("a changed entry was copied")
+	}
+	m.cache.Freeze(Changes).Release()
+	if rebuildCopies() {
+		t.Error("a persisted entry was copied")
+	}
+
+	m.must(m.table.Put(0, key, make([]byte, 2*maxChunk)))
+	defer m.cache.Freeze(Changes).Release()
+	if !rebuildCopies() {
+		t.Error("the new arena shares an entry with a snapshot")
+	}
+}

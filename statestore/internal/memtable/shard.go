@@ -150,9 +150,8 @@ type keeper func(slot uint64, e entry, exists bool) bool
 //
 // A value that gets a new entry moves to the end of the dirty list. Only the last quarter of that
 // list keeps its spare capacity, and trimmed is the number of bytes that the rest has lost.
-func (s *shard) rebuild(
-	generation uint32, hash func([]byte) uint32, expired int64, keep keeper,
-) (trimmed int, err error) {
+func (s *shard) rebuild(t *Table, keep keeper) (trimmed int, err error) {
+	generation := t.cache.generation
 	fresh := shard{
 		index: newIndex(indexFor(s.used)), buried: s.buried, spare: s.spare, changed: s.changed, hasCold: s.hasCold,
 	}
@@ -170,7 +169,7 @@ func (s *shard) rebuild(
 			room = len(e.value())
 			trimmed += e.size() - entrySize(len(e.key()), room)
 		}
-		to, err := fresh.adopt(hash(e.key()), e, room, !e.tombstone())
+		to, err := fresh.adopt(t.hash(e.key()), e, room, !e.tombstone(), s.mayMove(t.cache, ref, e))
 		if err != nil {
 			return 0, err
 		}
@@ -188,11 +187,12 @@ func (s *shard) rebuild(
 			continue
 		}
 		e := s.arena.entry(uint32(slot))
-		exists := !e.tombstone() && !e.expiredBefore(expired)
+		exists := !e.tombstone() && !e.expiredBefore(t.expired)
 		if e.generation() == generation || !keep(slot, e, exists) {
 			continue
 		}
-		if _, err := fresh.adopt(slotHash(slot), e, len(e.value()), exists); err != nil {
+		movable := s.mayMove(t.cache, uint32(slot), e)
+		if _, err := fresh.adopt(slotHash(slot), e, len(e.value()), exists, movable); err != nil {
 			return 0, err
 		}
 	}
@@ -212,22 +212,35 @@ func (s *shard) prefetchSlot(place int) {
 // prefetchEntry has the processor load an entry ahead of its use.
 func (s *shard) prefetchEntry(ref uint32) { prefetch.At(&s.arena.entry(ref)[0]) }
 
+// mayMove reports whether the entry at ref has a chunk of its own that no snapshot reads.
+func (s *shard) mayMove(c *Cache, ref uint32, e entry) bool {
+	return len(e) > maxChunk && c.mayChange(s, ref, e.generation())
+}
+
 // adopt adds a copy of an entry with room for a value of room bytes, or a tombstone in its place.
-func (s *shard) adopt(hash uint32, e entry, room int, exists bool) (ref uint32, err error) {
+// A movable entry keeps its chunk, because copies of large entries outrun the garbage collector.
+func (s *shard) adopt(hash uint32, e entry, room int, exists, movable bool) (ref uint32, err error) {
 	if !exists {
 		room = 0
 	}
 	size := entrySize(len(e.key()), room)
-	ref, b, _, err := s.arena.alloc(size)
+	b, moves := []byte(e), movable && exists && size == len(e)
+	if moves {
+		ref, err = s.arena.attach(e)
+	} else {
+		ref, b, _, err = s.arena.alloc(size)
+	}
 	if err != nil {
 		return 0, err
 	}
 	s.index[s.free(hash)] = uint64(hash)<<32 | uint64(ref)
 	s.used++
 	if exists {
-		if size == e.size() {
+		switch {
+		case moves:
+		case size == e.size():
 			copy(b, e[:size])
-		} else {
+		default:
 			entry(b).init(e.generation(), e.key(), room)
 			entry(b).resize(copy(entry(b).value(), e.value()))
 		}

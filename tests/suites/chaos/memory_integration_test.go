@@ -35,14 +35,14 @@ var (
 	}
 )
 
-// SEED is the first seed, and SEEDS their number.
+// SEED is the first seed, and SEEDS their number. Every fourth script keeps lists or ties.
 func TestRandomSQLStaysWithinItsMemory(t *testing.T) {
 	t.Parallel()
 	first := testrun.Number(t, "SEED", 0)
-	for seed := first; seed < first+testrun.Number(t, "SEEDS", 3); seed++ {
+	for seed := first; seed < first+testrun.Number(t, "SEEDS", 4); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			heavy := heavyDocuments[seed%uint64(len(heavyDocuments))]
-			script := randomDocumentScript(rand.New(rand.NewPCG(seed, 0)))
+			script := randomDocumentScript(rand.New(rand.NewPCG(seed, 0)), seed%4 == 3)
 			t.Logf("%+v\n%s", heavy, script)
 
 			l := newLibrary(t)

@@ -39,15 +39,27 @@ var (
 		"SELECT id, shelf, body FROM $v WHERE shelf IN (SELECT room FROM shelves)",
 		"SELECT id, shelf, body FROM $v QUALIFY ROW_NUMBER() OVER (PARTITION BY id / 3 ORDER BY id) <= 3",
 	}
+	// A list has up to 1 MB, and the ties of a partition have up to 25 MB.
+	queriesOfLists = []string{
+		"SELECT id, shelf, body FROM $v QUALIFY RANK() OVER (PARTITION BY id / 50 ORDER BY id / 100) = 1",
+		"SELECT u.id, u.shelf, u.body FROM (SELECT ARRAY_AGG(ROW(id, shelf, body) ORDER BY id) AS list FROM $v " +
+			"GROUP BY id / 2) CROSS JOIN UNNEST(list) AS u(id, shelf, body)",
+		"SELECT id, shelf, LISTAGG(SUBSTRING(body, 1 + c * CHAR_LENGTH(body) / 2, CHAR_LENGTH(body) / 2), '' " +
+			"ORDER BY c) AS body FROM $v CROSS JOIN UNNEST(ARRAY[0, 1]) AS u(c) GROUP BY id, shelf",
+	}
 )
 
-// randomDocumentScript returns a script of two queries before the totals.
-func randomDocumentScript(r *rand.Rand) string {
+// randomDocumentScript returns a script of two queries before the totals. With lists, the first one
+// is among queriesOfLists.
+func randomDocumentScript(r *rand.Rand, lists bool) string {
 	clock := "ts AS PROCTIME()"
 	kinds := [][]string{queriesOfAStream, queriesOfAnyRows}
 	if r.IntN(2) == 0 {
 		clock = "ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '5' SECOND"
 		kinds = append(kinds, queriesOfEventTime)
+	}
+	if lists {
+		kinds = [][]string{queriesOfLists}
 	}
 
 	var script strings.Builder

@@ -94,7 +94,8 @@ func compareTerms(a, b []row.Value, directions string) int {
 var errJoinedSize = errors.New("the result of LISTAGG is larger than 16MiB; use a shorter separator")
 
 func joinedValues(v []row.Value) (row.Value, error) {
-	var joined, separator []byte
+	var separator []byte
+	joined := make([]byte, 0, len(v[0].Text()))
 	err := entries(v[0], func(_, text []byte) error {
 		element, err := row.FromJSON(text)
 		joined, separator = append(append(joined, separator...), element.Text()...), v[1].Text()

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/headroom"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -306,7 +307,12 @@ func (a *Accumulators) join(acc []byte) []byte {
 		}
 		return acc
 	}
-	a.spare = append(a.spare[:0], acc[:a.size]...)
+
+	size := a.size
+	for i := range a.cells {
+		size += len(a.cells[i].tail)
+	}
+	a.spare = append(headroom.Grow(a.spare, size), acc[:a.size]...)
 	for i := range a.cells {
 		a.spare = append(a.spare, a.cells[i].tail...)
 	}
@@ -314,8 +320,9 @@ func (a *Accumulators) join(acc []byte) []byte {
 		copy(acc, a.spare)
 		return acc
 	}
-	a.packed, a.spare = a.spare, a.packed
-	return a.packed
+	acc = a.spare
+	a.packed, a.spare = headroom.Scratch(acc), a.packed
+	return acc
 }
 
 // Results sets the first elements of dst to the results of the fields. They are views into acc and a,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/weirstream/weir/internal/base/headroom"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
@@ -151,7 +152,7 @@ func (f *collection) merge(c *cell, other cell) error {
 // mergeItems merges a tail with count values into c.
 func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 	kept, size := c.tail, listSize{}
-	f.buf = f.buf[:0]
+	f.buf = headroom.Grow(f.buf, len(kept)+len(added))
 	for f.hasRoom(size) && len(kept)+len(added) > 0 {
 		old, err := firstItem(kept)
 		if err != nil {
@@ -176,7 +177,7 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 		f.notices.Add(notice.CollectCut, cut)
 	}
 	putInt(c.slot, size.values)
-	c.tail = f.buf
+	c.tail, f.buf = f.buf, headroom.Scratch(f.buf)
 	return nil
 }
 
