@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"time"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
@@ -109,4 +111,24 @@ func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
 // RemovedArrivalSteps returns the steps NAME.order of before that let no record wait, and that now lacks.
 func RemovedArrivalSteps(before, now *Blueprint) []string {
 	return migrate.RemovedArrivalSteps(before, now)
+}
+
+// LosesQueue reports whether t gives up a removed step that stores only waiting records.
+func LosesQueue(t *Transition) bool { return migrate.LosesQueue(t) }
+
+// Forwards reports whether the waiting records of t become in-flight records; see [Plan.Forward].
+func Forwards(t *Transition) bool { return migrate.Forwards(t) }
+
+// Forward calls emit with those records and their target, oldest first. They are valid during that
+// call. walk visits the entries of a stored step. Call [Plan.ChooseFeatures] before.
+func (p *Plan) Forward(
+	t *Transition, now time.Time, walk migrate.Walk, emit func(Target, []record.Record) error,
+) error {
+	return migrate.Forward(p.inner(), t, now, walk, emit)
+}
+
+// ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask has
+// received them, so they follow the stored in-flight records, which are older. Their file must come last.
+func (p *Plan) ForwardedChannel(to Target) record.Channel {
+	return record.Channel{To: -1, Into: p.Destinations([]Target{to})}
 }

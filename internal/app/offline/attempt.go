@@ -48,6 +48,9 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 		return nil, err
 	}
 	plan.ChooseFeatures(from.transitions, o.mayStart)
+	if err := from.forward(j.last, plan, j.now); err != nil {
+		return nil, err
+	}
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
 	limit := 1 << 20
 	if o.Random != nil {

@@ -126,6 +126,25 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 	return &next, nil
 }
 
+// forward adds the in-flight records that the waiting records in stored become. c is its result of restore.
+func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.Time) error {
+	add := func(to topology.Target, records []record.Record) error {
+		file, err := exchange.AppendRecords(nil, 0, records)
+		handle := record.InFlight{Channels: []record.Channel{plan.ForwardedChannel(to)}}
+		c.inFlight = append(c.inFlight, InFlight{handle, file})
+		return err
+	}
+	for _, t := range c.transitions {
+		if !topology.Forwards(&t) {
+			continue
+		}
+		if err := plan.Forward(&t, now, stored.walk, add); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // checkInFlight returns an error if the plan has no place for an in-flight record. It gives the
 // destinations their names in the plan.
 func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Plan) error {

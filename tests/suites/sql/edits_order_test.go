@@ -27,6 +27,10 @@ var queriesOnArrival = map[string]string{
 		"RANGE BETWEEN INTERVAL '9' SECOND PRECEDING AND CURRENT ROW) AS STRING) FROM events",
 	"pattern": "SELECT x, y, CAST(COUNT(*) AS STRING) FROM events MATCH_RECOGNIZE (PARTITION BY k ORDER BY pt " +
 		"MEASURES A.id AS x, B.id AS y PATTERN (A B) DEFINE B AS B.n >= A.n) GROUP BY x, y",
+	"upserts":        "SELECT k, n, note FROM events",
+	"single upserts": "SELECT id, id, note FROM events",
+	"upserted matches": "SELECT k, k, CAST(y AS STRING) FROM events MATCH_RECOGNIZE (PARTITION BY k ORDER BY pt " +
+		"MEASURES B.id AS y PATTERN (A B) DEFINE B AS B.n >= A.n)",
 	"table": "SELECT id, id, LAST_VALUE(note) FROM items GROUP BY id",
 }
 
@@ -164,11 +168,61 @@ func TestAJobInTheOrderOfKafkaTimeIsEdited(t *testing.T) {
 	}
 }
 
+func TestTheRecordsBeforeAnUpsertTablePrecedeNewerOnes(t *testing.T) {
+	script := rankingSettings["plain"] + rankingSink("last_rows", queriesOnArrival["upserts"])
+	for seed := range uint64(8) {
+		job, fresh := startWithoutWatermark(t, byKafkaTime+script, seed), startWithoutWatermark(t, script, seed)
+		must(t, job.Commit(t.Context()))
+		appendRanked(t, job, rankingsStored, rankingsStored+8)
+		appendRanked(t, fresh, rankingsStored, rankingsStored+8)
+
+		must(t, job.Restart(withoutWatermark(t, script, seed+1)))
+		wantSameTopics(t, job, fresh, []string{"last_rows"})
+	}
+}
+
 func TestTheRecordsBeforeAnUpsertTableAreNotDropped(t *testing.T) {
-	script := rankingSettings["plain"] + rankingSink("last_rows", "SELECT k, k, note FROM events")
-	job := startWithoutWatermark(t, byKafkaTime+script, 0)
-	must(t, job.Commit(t.Context()))
-	if err := job.Restart(withoutWatermark(t, script, 0)); !strings.Contains(fmt.Sprint(err), "would lose state") {
-		t.Errorf("got %v", err)
+	const query = "SELECT k, k, note FROM events"
+	for refusal, c := range map[string]struct{ query, topic string }{
+		"would lose state":   {query, "others"},
+		"they exceed 32 MiB": {"SELECT k, k, RPAD(note, 900000, '.') FROM events, UNNEST(ARRAY[1, 2, 3]) u(c)", "last_rows"},
+	} {
+		job := startWithoutWatermark(t, byKafkaTime+rankingSink("last_rows", c.query), 0)
+		must(t, job.Commit(t.Context()))
+		err := job.Restart(withoutWatermark(t, rankingSink(c.topic, c.query), 0))
+		if !strings.Contains(fmt.Sprint(err), refusal) {
+			t.Errorf("got %v, want %q", err, refusal)
+		}
+	}
+}
+
+// The events count another clock than the items, and lose it together with the order.
+func TestAJoinWithOneWatermarkStopsSorting(t *testing.T) {
+	query := rankingSink("last_rows", "SELECT e.k, e.k, LAST_VALUE(e.note) || CAST(COUNT(*) AS STRING) "+
+		"FROM events e JOIN items i ON e.k = i.id GROUP BY e.k")
+	for _, lead := range []time.Duration{-48 * time.Hour, 0, 30 * time.Minute} {
+		job := startRanking(t, byKafkaTime+rankingSettings["plain"]+query, 1)
+		put := func(topic string, second int) {
+			at := rankingStart.Add(time.Duration(second) * time.Second)
+			r := record.Record{Key: fmt.Appendf(nil, `{"id":%d}`, second%2), Partition: int32(second % 2)}
+			r.Timestamp = at.UnixMilli()
+			r.Value = fmt.Appendf(nil, `{"id":%d,"k":%[1]d,"note":"%d/","ts":%d}`, second%2, second, at.Add(lead).UnixMilli())
+			_, err := job.Append(topic, r)
+			must(t, err)
+		}
+		for second := range 20 {
+			put("items", second)
+			put("events", second)
+		}
+		must(t, job.Commit(t.Context()))
+
+		must(t, job.Restart(rankingOptions(t, "job.sql", rankingTables+rankingSettings["plain"]+query, 2)))
+		must(t, job.Commit(t.Context()))
+		put("events", 20)
+		must(t, job.Commit(t.Context()))
+		rows := compactedTopic(job, "last_rows")
+		if !strings.Contains(rows[`{"a":0,"b":0}`], `"20/11"`) || !strings.Contains(rows[`{"a":1,"b":1}`], `/10"`) {
+			t.Errorf("with event times that lead by %s, the rows are %v", lead, rows)
+		}
 	}
 }

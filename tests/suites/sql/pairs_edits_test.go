@@ -90,6 +90,30 @@ func TestPairRulesRefuseNoEdit(t *testing.T) {
 	}
 }
 
+func TestWaitingRecordsKeepTheirOrderUnderAnotherLookupKey(t *testing.T) {
+	script := pairStatements("INSERT INTO counted SELECT x.id, 0, 100 * COUNT(*) + LAST_VALUE(y.n) " +
+		"FROM s x JOIN u FOR SYSTEM_TIME AS OF x.pt y ON x.e = y.e GROUP BY x.id")
+	edited := load(t, "job.sql", strings.Replace(script, "x.e = y.e", "UPPER(x.e) = UPPER(y.e)", 1)).Graph
+
+	for seed := range uint64(4) {
+		job := startRuleJob(t, script, offline.Options{Subtasks: 3, Random: rand.New(rand.NewPCG(seed, 0))})
+		for i := range 9 {
+			job.put("u", i, fmt.Sprintf(`"n":%d,"e":"E%[1]d"`, i))
+		}
+		_, err := job.AppendHeld("u", record.Record{Key: []byte(`{"id":9}`), Value: []byte(`{"n":9,"e":"E9"}`)})
+		must(t, err)
+		for i := range 20 {
+			job.put("s", i%2, fmt.Sprintf(`"e":"e%d"`, i/2))
+		}
+		job.commit(nil)
+
+		job.put("s", 1, `"e":"e3"`)
+		must(t, job.edit(edited))
+		job.Deliver("u", 0)
+		wantRuleRows(t, job.finish(), []string{`{"p":0,"q":0,"n":1009}`, `{"p":1,"q":0,"n":1103}`})
+	}
+}
+
 func TestPairRulesLoseNoWaitingRecord(t *testing.T) {
 	script := pairScript(pairLookup + "x.e = y.e")
 	otherTable := strings.Replace(script, "x.e = y.e", "x.e = y.e AND y.m >= x.id", 1)
@@ -98,15 +122,17 @@ func TestPairRulesLoseNoWaitingRecord(t *testing.T) {
 		before, after string
 		premature     bool
 	}{
-		"a broadcast stays": {rulesOff + script, otherTable, false},
-		"a key stays":       {script, rulesOff + otherTable, false},
-		"another key":       {script, strings.Replace(script, "x.e = y.e", "UPPER(x.e) = UPPER(y.e)", 1), true},
+		"a broadcast stays":       {rulesOff + script, otherTable, false},
+		"a key stays":             {script, rulesOff + otherTable, false},
+		"another key":             {script, strings.Replace(script, "x.e = y.e", "UPPER(x.e) = UPPER(y.e)", 1), false},
+		"no key":                  {script, strings.Replace(script, "x.e = y.e", "x.e >= y.e", 1), false},
+		"a column that they lack": {script, strings.Replace(script, "x.e =", "LEFT(x.e, x.m) =", 1), true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			job := startRuleJob(t, c.before, offline.Options{})
 			_, err := job.AppendHeld("u", record.Record{Key: []byte(`{"id":1}`), Value: []byte(`{"n":7,"m":1,"e":"a"}`)})
 			must(t, err)
-			job.put("s", 1, `"e":"a"`)
+			job.put("s", 1, `"e":"a","m":1`)
 			job.commit(nil)
 
 			before, after := job.Options().Graph, load(t, "job.sql", c.after).Graph

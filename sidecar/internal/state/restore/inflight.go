@@ -41,3 +41,18 @@ func (a *attempt) addOriginals(ctx context.Context, o stored.Originals) (err err
 		"records", o.Records)
 	return nil
 }
+
+// forwardWaiting stores the waiting records that have no place in the new state as the last in-flight file.
+func (a *attempt) forwardWaiting(ctx context.Context) error {
+	f, err := a.entries.Forward(ctx, a.Settings, a.plan, a.point.Transitions)
+	if err != nil || f.Records == 0 {
+		return err
+	}
+
+	if f.Handle.Blob, err = a.Catalog.Put(ctx, a.point.Run+"/in-flight-forwarded", f.File); err != nil {
+		return fmt.Errorf("storing the waiting records of changed steps: %w", err)
+	}
+	a.point.Base.InFlight = append(a.point.Base.InFlight, f.Handle)
+	a.Settings.Logger.Info("forwarding the waiting records of changed steps", "records", f.Records)
+	return nil
+}

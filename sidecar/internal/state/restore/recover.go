@@ -190,7 +190,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	}
 	from := stored.Checkpoint{Manifest: m}
 	walk := stored.WalkCheckpoint(from, a.Settings, a.Catalog)
-	list, err := stored.Transitions(a.Settings, from.WithoutDrainedQueues(ctx, a.Settings, walk))
+	_, list, err := from.Compare(ctx, a.Settings, walk)
 	if err != nil {
 		return &failure.LostCheckpointError{
 			Job: a.Settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err,

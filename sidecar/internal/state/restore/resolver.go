@@ -171,6 +171,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	err := a.recover(ctx)
 	if err == nil {
+		err = a.forwardWaiting(ctx)
+	}
+	if err == nil {
 		err = a.startAtGroups(ctx)
 	}
 	if err == nil {

@@ -6,46 +6,42 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strings"
 
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
-	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
 )
 
 var errHasEntries = errors.New("the step has entries")
 
-// WithoutDrainedQueues returns c without the state of each removed stage Order that has no entries.
-// Holds cannot tell that, because the files of a queue also have its deleted records.
-func (c Checkpoint) WithoutDrainedQueues(ctx context.Context, s *settings.Settings, walk Walker) Checkpoint {
-	now, drained := Continuing(s, c).Graph.Blueprint(), map[string]bool{}
-	for _, h := range c.States {
-		_, checked := drained[h.Operator]
-		if checked || !strings.HasSuffix(h.Operator, stepname.Order) || now.Operator(h.Operator) != nil {
-			continue
+// Compare is Transitions, but reads each queue that would be lost, because the files of an empty queue
+// still have its deleted records. It also returns c without those files.
+func (c Checkpoint) Compare(
+	ctx context.Context, s *settings.Settings, walk Walker,
+) (Checkpoint, []topology.Transition, error) {
+	list, err := Transitions(s, c)
+	drained := map[string]bool{}
+	for i := range list {
+		if t := &list[i]; topology.LosesQueue(t) && (Entries{State: c, Walk: walk}).isEmpty(ctx, s, t.From) {
+			drained[t.From] = true
 		}
-
-		err := checkEmpty(ctx, s, walk, h.Operator)
-		drained[h.Operator] = err == nil
-		if err != nil && !errors.Is(err, errHasEntries) {
-			cmp.Or(s.Logger, slog.Default()).Warn("could not read a removed step, so it counts as having records",
-				"operator", h.Operator, "from", c.String(), "error", err)
-		}
+	}
+	if len(drained) == 0 {
+		return c, list, err
 	}
 
 	m := *c.Manifest
 	m.States = slices.DeleteFunc(slices.Clone(m.States), func(h record.StateHandle) bool { return drained[h.Operator] })
-	return Checkpoint{&m}
+	list, err = Transitions(s, Checkpoint{&m})
+	return Checkpoint{&m}, list, err
 }
 
-// checkEmpty returns errHasEntries if a step has any.
-func checkEmpty(ctx context.Context, s *settings.Settings, walk Walker, step string) error {
-	scratch, err := statedir.NewScratch(s)
-	if err != nil {
-		return err
+func (e Entries) isEmpty(ctx context.Context, s *settings.Settings, step string) bool {
+	err := e.scan(ctx, s, step, func(statestore.Entry) error { return errHasEntries })
+	if err != nil && !errors.Is(err, errHasEntries) {
+		cmp.Or(s.Logger, slog.Default()).Warn("could not read a removed step, so it counts as having records",
+			"operator", step, "from", e.String(), "error", err)
 	}
-	err = walk(ctx, step, scratch.Path("in"), func(statestore.Entry) error { return errHasEntries })
-	return errors.Join(err, scratch.Close())
+	return err == nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -20,7 +21,8 @@ func TestOnlyAnEmptyQueueIsRemovedWithoutAFlag(t *testing.T) {
 			{Operator: "shops-keyed-upsert-sorted.order", KeyGroups: []record.KeyGroup{0}, Blobs: []record.Blob{{}}},
 		},
 	}}
-	s := &settings.Settings{Graph: graphOfScript(t, script), Logger: slog.New(slog.DiscardHandler)}
+	edited := strings.Replace(script, "'topic' = 'shops'", "'topic' = 'others'", 1)
+	s := &settings.Settings{Graph: graphOfScript(t, edited), Logger: slog.New(slog.DiscardHandler)}
 	s.State.Dir = t.TempDir()
 
 	for _, queue := range []string{"empty", "filled", "unreadable"} {
@@ -33,7 +35,8 @@ func TestOnlyAnEmptyQueueIsRemovedWithoutAFlag(t *testing.T) {
 			}
 			return nil
 		}
-		if fits := Fits(s, c.WithoutDrainedQueues(t.Context(), s, walk)); fits != (queue == "empty") {
+		_, list, err := c.Compare(t.Context(), s, walk)
+		if fits := err == nil && CheckLoss(s, c, list) == nil; fits != (queue == "empty") {
 			t.Errorf("%s: Fits is %v", queue, fits)
 		}
 	}

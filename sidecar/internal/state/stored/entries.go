@@ -112,17 +112,21 @@ func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.
 	}
 
 	for _, t := range list {
-		err := e.try(ctx, s, &t)
-		if err == nil {
-			continue
+		if err := e.try(ctx, s, &t); err != nil {
+			found = append(found, e.Obstacle(t.To, err))
 		}
-		needsStop := isCheckpoint && errors.As(err, new(interface{ NeedsGracefulStop() }))
-		found = append(found, Obstacle{
-			Operator: t.To, Err: fmt.Errorf("checking the state of operator %s in %s: %w", t.To, e.State, err),
-			Refused: failure.NeedsIntervention(err) && !needsStop, NeedsStop: needsStop,
-		})
 	}
 	return found
+}
+
+// Obstacle classifies the error of a trial with the entries of an operator.
+func (e Entries) Obstacle(operator string, err error) Obstacle {
+	_, isCheckpoint := e.State.(Checkpoint)
+	needsStop := isCheckpoint && errors.As(err, new(interface{ NeedsGracefulStop() }))
+	return Obstacle{
+		Operator: operator, Err: fmt.Errorf("checking the state of operator %s in %s: %w", operator, e.State, err),
+		Refused: failure.NeedsIntervention(err) && !needsStop, NeedsStop: needsStop,
+	}
 }
 
 func (e Entries) try(ctx context.Context, s *settings.Settings, t *topology.Transition) error {

@@ -1,10 +1,13 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -120,10 +123,9 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 	case was == nil || !was.HasState():
 		t.Changes = nil
 	case wasLookup && neededSkips(p.now, was, is) != nil && (t.apartFromPairs != nil || p.sameStreamSide(was, is)):
-		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, held: heldElsewhere}
-		t.mayRefuse = true
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, forwarded: p.forwardHeld(o, t)}
 	case wasLookup && p.sameStreamSide(was, is):
-		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords, held: heldInPlace}
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords, keepsHeld: true}
 	case t.continues:
 		t.giveUp("both its stream and its table have changed, and it may hold records of the stream")
 	}
@@ -154,20 +156,29 @@ func keepHeldRecords(_, _ time.Time) verb.Migration {
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
 }
 
-// heldRecords tells where the records are that a computed lookup may hold.
-type heldRecords uint8
+// unwrapper is the verb.State of a join whose waiting records can enter it again.
+type unwrapper interface {
+	Unwrap(*record.Record) error
+}
 
-const (
-	// heldInPlace means that they are under the keys which the table will get.
-	heldInPlace heldRecords = iota + 1
-	// heldElsewhere means that they would miss their matches, because the lookup gets another key.
-	heldElsewhere
-)
-
-// check refuses a checkpoint in which the lookup holds a record under a former key.
-func (h heldRecords) check(step string, walk Walk) error {
-	if h != heldElsewhere {
-		return nil
+// forwardHeld describes the records that a lookup holds under keys which its table will not get.
+func (p *backfillPlanner) forwardHeld(o *dag.OperatorNode, t *Transition) *forwarding {
+	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
+	f := &forwarding{step: cmp.Or(was.SameAs, was.Name), into: o.Name}
+	join, ok := o.Compiled.State.(unwrapper)
+	if !ok || len(o.Sides[verb.Left].From) > 1 || was.Copied || is.Copied || p.lacksPruned(was, is, verb.Left) {
+		f.obstacle = misread
+		return f
 	}
-	return walk(step, func(e verb.Entry) error { return refuseWaiting(step, verb.Left, e) })
+
+	f.unwrap = join.Unwrap
+	if verdict := t.apartFromPairs; verdict != nil && verdict.inputs != nil {
+		f.columns = verdict.inputs[verb.Left]
+	}
+	if f.columns != nil {
+		if i := slices.IndexFunc(f.columns.Added, o.NeededColumns(verb.Left).Has); i >= 0 {
+			f.obstacle = lacks(f.columns.Added[i])
+		}
+	}
+	return f
 }

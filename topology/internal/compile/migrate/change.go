@@ -110,8 +110,12 @@ type Transition struct {
 	places *keptPlaces
 	// stream is set for a computed join that keeps the rows of its stream.
 	stream *keptStream
-	// held is set for a computed lookup that keeps the records of its stream.
-	held heldRecords
+	// keepsHeld is true for a computed lookup that keeps the records of its stream under their keys.
+	keepsHeld bool
+	// forwarded is set if the waiting records of the step become in-flight records.
+	forwarded *forwarding
+	// wasQueue is true for a removed stage Order.
+	wasQueue bool
 	// apartFromPairs is the verdict on a join that only its stored pairing keeps from continuing.
 	apartFromPairs *Transition
 	// waiting is set if the records of a backlog need a conversion or a check.

@@ -60,9 +60,25 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 // needsEventTimes reports whether the entries are unusable once the input carries no event times.
 // Kafka timestamps may be far ahead of the stored times, and would end each TTL at once.
 func (s *stateChange) needsEventTimes(expires, sameClock bool) bool {
-	usesTimes := expires || !s.was.Step.Arrival && !s.was.Step.OnlySelects()
+	usesTimes := expires || !s.ignoresClock()
 	mayWait := expires || !s.was.Step.Arrival
 	return usesTimes && !sameClock || mayWait && !s.readsWaitingRecords()
+}
+
+// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones.
+// The table of an operator's results follows that operator.
+func (p operatorPair) ignoresClock() bool {
+	o := p.was
+	if o.Step.Arrival || o.Step.OnlySelects() {
+		return true
+	}
+	if owner := p.before.Operator(stepname.Owner(o.Name)); owner != nil && o.StateKind == stage.Rows {
+		o = owner
+	}
+
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o) // Compare reports the error
+	timeless, ok := state.(interface{ IgnoresClock() bool })
+	return ok && timeless.IgnoresClock()
 }
 
 // staysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its clock

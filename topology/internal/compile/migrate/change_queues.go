@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -115,6 +116,77 @@ func (r *backlogRules) handOver(t, heir *Transition) {
 	}
 	t.Changes = nil
 	t.add("", verb.Dropped, false, "%s takes over any records that wait in it", heir.To)
+}
+
+// LosesQueue reports whether t gives up a removed stage Order, which stores only waiting records.
+func LosesQueue(t *Transition) bool { return t.wasQueue && len(t.Losses()) > 0 }
+
+// forwardQueues saves the records of each removed stage that has sorted them only for sinks.
+func (r *backlogRules) forwardQueues() {
+	for i := range r.list {
+		t := &r.list[i]
+		dropped := func(name string) bool { return name == t.From || name == stepname.Owner(t.From) }
+		if !LosesQueue(t) || slices.ContainsFunc(r.before.Dropping, dropped) {
+			continue
+		}
+		if t.forwarded = r.toSinks(r.before.Operator(t.From)); t.forwarded != nil {
+			t.Changes = nil
+			t.add("", verb.Migrated, false, "it no longer sorts, and any waiting records are written first")
+		}
+	}
+}
+
+// toSinks returns nil unless the new pipeline writes the records of a stage as the old one would.
+func (r *backlogRules) toSinks(order *blueprint.OperatorBlueprint) *forwarding {
+	state, _ := blueprint.StateOf(nil, order) // its removal reports the error
+	stored, ok := state.(*stage.State)
+	sorter := r.before.Operator(stepname.Owner(order.Name))
+	if !ok || stored.Changes || order.Copied || sorter == nil {
+		return nil
+	}
+	was := sortsFor(r.before, sorter)
+	if was == nil || !r.writesAlike(was, r.now.Operator(was.Name)) {
+		return nil
+	}
+
+	o := r.graph.Operator(was.Name)
+	columns, ok := keyed.NewReshaping(stored.Values, keyed.ValuesOf(&o.In))
+	if !ok || o.In.Table || slices.ContainsFunc(columns.Added, o.NeededColumns(verb.Left).Has) {
+		return nil
+	}
+	return &forwarding{step: cmp.Or(order.SameAs, order.Name), into: o.Name, columns: columns, droppable: sorter.Name}
+}
+
+// writesAlike reports whether two stateless operators give the same results to the same topics. is may be nil.
+func (r *backlogRules) writesAlike(was, is *blueprint.OperatorBlueprint) bool {
+	if is == nil || len(is.From) != 1 || prunedInFlight(r.before, r.now, was.Name) {
+		return false
+	}
+	same := new(paths).sameOperator(was, is) && was.Step.Keys[verb.Left].Same(is.Step.Keys[verb.Left])
+	topics := topicsBehind(r.before, was)
+	return same && topics != nil && slices.Equal(topics, topicsBehind(r.now, is))
+}
+
+// topicsBehind returns the sorted topics that get the results of o. It returns nil if o has state, or
+// if an operator after o does more than filter.
+func topicsBehind(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (topics []string) {
+	if o.HasState() || b.Operator(o.Name+stepname.Order) != nil {
+		return nil
+	}
+
+	operators, sinks := readers(b, o.Name)
+	for _, reader := range operators {
+		behind := topicsBehind(b, reader)
+		if behind == nil || !onlySelects(b, reader) {
+			return nil
+		}
+		topics = append(topics, behind...)
+	}
+	for _, sink := range sinks {
+		topics = append(topics, sink.Topic)
+	}
+	slices.Sort(topics)
+	return topics
 }
 
 // sortedRecords describes the records in a stage that sorts. input describes those that reach its heir.

@@ -64,9 +64,6 @@ func convertOwn(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 	if err := t.places.convert(t.source(), c, walk, emit); err != nil {
 		return err
 	}
-	if err := t.held.check(t.source(), walk); err != nil {
-		return err
-	}
 	if err := t.stream.convert(t.source(), c, walk, emit); err != nil {
 		return err
 	}

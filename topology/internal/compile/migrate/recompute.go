@@ -3,6 +3,7 @@ package migrate
 import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -44,7 +45,7 @@ func (c *comparison) addRemovals() {
 func removal(
 	before, now *blueprint.Blueprint, list []Transition, o *blueprint.OperatorBlueprint, replacement string,
 ) Transition {
-	t := Transition{From: o.Name, Empty: true}
+	t := Transition{From: o.Name, Empty: true, wasQueue: o.StateKind == stage.Order}
 	switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
 	case err != nil:
 		t.add("", verb.Dropped, true, "%v", err)

@@ -109,7 +109,7 @@ func pairsAnew(list []Transition, s *dag.Shortcut) bool {
 // holdingLookup returns the transition of a computed lookup whose held records depend on whether it
 // takes s, or nil.
 func holdingLookup(list []Transition, s *dag.Shortcut) *Transition {
-	i := slices.IndexFunc(list, func(t Transition) bool { return t.To == s.Operator && t.held == heldInPlace })
+	i := slices.IndexFunc(list, func(t Transition) bool { return t.To == s.Operator && t.keepsHeld })
 	if i < 0 || s.Pairing == nil {
 		return nil
 	}

@@ -1,6 +1,9 @@
 package keyed
 
 import (
+	"bytes"
+	"cmp"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 	"github.com/weirstream/weir/topology/verb"
@@ -31,6 +34,43 @@ func Pending(e verb.Entry, visit func(due int64, r *record.Record)) error {
 		visit(it.Time, &r)
 	}
 	return nil
+}
+
+// Queued is a record in a stored QueueTable. It owns its memory.
+type Queued struct {
+	record.Record
+	time  int64
+	order []byte
+}
+
+// Compare sorts the records of one key as they would leave the queue.
+func (q Queued) Compare(other Queued) int {
+	return cmp.Or(cmp.Compare(q.time, other.time), bytes.Compare(q.order, other.order))
+}
+
+// QueuedIn returns the records in a stored entry. Their sources are indexes in sources.
+func QueuedIn(e verb.Entry, sources []string) (list []Queued, _ error) {
+	if e.Table != queueTable {
+		return nil, nil
+	}
+	e.Value = bytes.Clone(e.Value)
+	items, err := queue.Items(e)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, it := range items {
+		_, order := it.Parts()
+		if !isRecord(order) {
+			continue
+		}
+		r, err := queuedRecord(&it, sources)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, Queued{r, it.Time, order})
+	}
+	return list, nil
 }
 
 // queuedRecord returns the record of an item, with its key.

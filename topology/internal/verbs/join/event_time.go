@@ -16,3 +16,6 @@ func (s *State) WithEventTime(timed bool) verb.State {
 	other.Ordered = timed
 	return &other
 }
+
+// IgnoresClock reports whether only a TTL compares a stored time with that of a new record.
+func (s *State) IgnoresClock() bool { return s.Kind == regular }

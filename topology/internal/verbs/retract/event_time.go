@@ -16,3 +16,6 @@ func (s *State) WithEventTime(timed bool) verb.State {
 	other.Timed = timed
 	return &other
 }
+
+// IgnoresClock reports whether only a TTL compares a stored time with that of a new record.
+func (*State) IgnoresClock() bool { return true }

@@ -1,0 +1,76 @@
+package physical
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// Passage takes records through stateless steps before the job runs. It ends at the next edges, because
+// only a record that is restored behind an edge is sure to precede the newer ones of all subtasks.
+type Passage struct {
+	plan      *Plan
+	ctx       dag.OperatorContext
+	operators map[int]dag.Operator
+	arrive    func(at Target, records []record.Record) error
+}
+
+// NewPassage returns a Passage that calls arrive with the in-flight records for a target. They are valid
+// during that call. reject returns the error for a record that a step cannot process.
+func NewPassage(
+	p *Plan, now time.Time, reject func(*record.Record, error) error, arrive func(Target, []record.Record) error,
+) *Passage {
+	ctx := dag.OperatorContext{
+		Groups: p.Groups, Reject: reject, Late: reject, Sources: SourceNames(p),
+		Now:        func() time.Time { return now },
+		Owns:       func(record.KeyGroup) bool { return true },
+		SourceName: func(source int32) string { return subscription.SourceOf(p.Sources[source].Name) },
+		TopicName:  func(source int32) string { return p.Sources[source].Topic },
+	}
+	return &Passage{plan: p, ctx: ctx, operators: map[int]dag.Operator{}, arrive: arrive}
+}
+
+// SourceNames returns the names behind record.Record.Source.
+func SourceNames(p *Plan) (names []string) {
+	for i := range p.Sources {
+		names = append(names, p.Sources[i].Name)
+	}
+	return names
+}
+
+// Pass gives records to a target, and leaves them unchanged.
+func (p *Passage) Pass(to Target, records []record.Record) error {
+	if to.Kind != ToStep {
+		return p.arrive(to, records)
+	}
+	operator, err := p.operator(to.Index)
+	if err != nil {
+		return err
+	}
+
+	var b record.Batch
+	defer b.Reset()
+	b.Records = append(b.Records, records...)
+	if err := operator.Process(&b); err != nil {
+		return err
+	}
+	for _, next := range p.plan.Steps[to.Index].Out {
+		if err := p.Pass(next, b.Records); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Passage) operator(step int) (_ dag.Operator, err error) {
+	switch s := &p.plan.Steps[step]; {
+	case s.Keyed, s.Async, s.Retries, s.Combiner:
+		return nil, p.ctx.Reject(nil, fmt.Errorf("%s needs a running job", s.Name))
+	case p.operators[step] == nil:
+		p.operators[step], err = s.New(p.ctx)
+	}
+	return p.operators[step], err
+}
