@@ -71,7 +71,8 @@ func TestFastPathAgreesOnConversionsAndPatterns(t *testing.T) {
 	var documents [][]byte
 	for value := range strings.SplitSeq(`null|0|-0.0|1.5|1.50|42.0|99.995|1e999|-1|-719162|-719163|2932896|2932897|`+
 		`253402300799|253402300800|-9223372036854775808|""|"007"|"-0"|"-"|"127"|"128"|" 1"|"1.005"|"aba"|"ab"|"a"|`+
-		`"a\"b\nba"|"éab"|"0000-01-01"|"2026-02-30"|"1969-12-31 23:59:59.9995"|"2026-01-31T08:00:00+01:00"|true`, "|") {
+		`"a\"b\nba"|"éab"|"0000-01-01"|"2026-02-30"|"1969-12-31 23:59:59.9995"|"2026-01-31T08:00:00+01:00"|`+
+		`true|0.0000001`, "|") {
 		documents = append(documents, []byte(`{"o":`+value+`}`))
 	}
 
@@ -83,7 +84,7 @@ func TestFastPathAgreesOnConversionsAndPatterns(t *testing.T) {
 		"o::STRING LIKE '%a%%b%'", "o::STRING LIKE '_ab'", "o::STRING LIKE '%'", "REGEXP(o::STRING, 'a.*a|^$')",
 		"REGEXP_REPLACE(o::STRING, '^a|[0-9]+', '*')", "REGEXP_REPLACE(o::STRING, '(a)', '$1')",
 		"CAST(NAMED_ROW('a', o::STRING, 'b', TRY_CAST(o::STRING AS DECIMAL(4,2))) AS ROW<y STRING, x DECIMAL(4,2)>)",
-		"CAST(NAMED_ROW('a', o::INT) AS ROW<b INT>)",
+		"CAST(NAMED_ROW('a', o::INT) AS ROW<b INT>)", "JSON_VALUE(CONCAT('[', o::STRING, ']'), '$[0]')",
 	} {
 		expression := func(*rand.Rand) string { return `sql("` + source + `")` }
 		if comparePaths(t, rand.New(rand.NewPCG(1, 1)), documents, expression) == 0 {

@@ -42,11 +42,7 @@ func (f *Finder) enter(n, levels int) bool {
 // elements returns the end of the valid array whose first element starts at data[at], or -1.
 func (f *Finder) elements(data []byte, at int) int {
 	for at < len(data) {
-		if data[at] == '{' {
-			at = f.object(data, at, nil)
-		} else {
-			at = skipAny(data, at, f.depth)
-		}
+		at = SkipWith(f, data, at)
 		if at < 0 {
 			break
 		}
@@ -61,4 +57,13 @@ func (f *Finder) elements(data []byte, at int) int {
 		at = skipSpace(data, at+1)
 	}
 	return -1
+}
+
+// SkipWith returns the end of the valid value that starts at data[at], or -1. f must have no names, and
+// remembers the members of an object. A method would be public.
+func SkipWith(f *Finder, data []byte, at int) int {
+	if at < len(data) && data[at] == '{' {
+		return f.object(data, at, nil)
+	}
+	return skipAny(data, at, f.depth)
 }

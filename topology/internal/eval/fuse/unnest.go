@@ -23,6 +23,7 @@ type UnnestRun struct {
 	parent                        typed.Block
 	loop                          typed.Loop
 	collection, position, element *typed.Register
+	elements                      sqleval.Elements
 	// dropped has the counters of the working stages before the current record.
 	dropped []int
 }
@@ -146,7 +147,7 @@ func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]rec
 
 	r.loop.Start()
 	var count int64
-	err := sqleval.EachElement(r.collection.Value, func(element row.Value) error {
+	err := r.elements.Each(r.collection.Value, func(element row.Value) error {
 		count++
 		return add(row.OfInt(count), element)
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -121,6 +122,47 @@ func EachElement(collection row.Value, visit func(element row.Value) error) erro
 		}
 		return visit(element)
 	})
+}
+
+// Elements is EachElement for a stream of collections, whose rows repeat their fields. The zero value
+// is ready for use. It belongs to one goroutine.
+type Elements struct {
+	rows lazyjson.Finder
+	// ends has the end of each element of a short array.
+	ends [256]int
+}
+
+// Each is EachElement.
+func (e *Elements) Each(collection row.Value, visit func(element row.Value) error) error {
+	text, start := collection.Text(), len("[")
+	ends := e.locate(text)
+	if ends == nil {
+		return EachElement(collection, visit)
+	}
+
+	for _, end := range ends {
+		element, err := row.FromJSON(text[start:end])
+		if err == nil {
+			err = visit(element)
+		}
+		if err != nil {
+			return err
+		}
+		start = end + len(",")
+	}
+	return nil
+}
+
+// locate returns nil unless text is a short array with elements, and without space between them.
+func (e *Elements) locate(text []byte) (ends []int) {
+	for n, at := 0, skipText(text, 0, "["); at >= 0 && n < len(e.ends); n++ {
+		e.ends[n] = lazyjson.SkipWith(&e.rows, text, at)
+		if skipText(text, e.ends[n], "]") == len(text) {
+			return e.ends[:n+1]
+		}
+		at = skipText(text, e.ends[n], ",")
+	}
+	return nil
 }
 
 func unnestRows(v []row.Value) (row.Value, error) {

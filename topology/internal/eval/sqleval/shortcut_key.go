@@ -49,7 +49,11 @@ func listPart(list []byte, index int) (part []byte) {
 	end := -1
 	for at := skipText(list, 0, "["); at >= 0; at = skipText(list, end, ",") {
 		var err error
-		if end, err = lazyjson.Skip(list, at); err != nil {
+		end = lazyjson.SkipUnescaped(list, at)
+		if end < 0 {
+			end, err = lazyjson.Skip(list, at)
+		}
+		if err != nil {
 			return nil
 		}
 		if index == 0 {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -27,9 +29,13 @@ func (m Emitter) selected(e *expr.Expr, path ...step) *fast.Register {
 	}
 
 	return m.Builder.Pure("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+		copiesNumbers := e.Type.Kind == types.String && e.Name != "JSON_QUERY"
 		return func() bool {
 			if document.Value.IsNull() {
 				return out.Set(null, nil)
+			}
+			if copiesNumbers && decimal.IsPlain(part.Value.Text()) {
+				return out.Set(part.Value, nil)
 			}
 			return out.Set(resultOfPart(e, part.Value.Text()))
 		}
@@ -40,7 +46,13 @@ func (m Emitter) selected(e *expr.Expr, path ...step) *fast.Register {
 func (m Emitter) part(x *fast.Register, s step) *fast.Register {
 	return m.Builder.Pure(fmt.Sprintf("sql part %q %d", s.name, s.index), func(out *fast.Register) fast.Instruction {
 		if s.name == nil {
-			return func() bool { return out.Set(row.OfText(follow(x.Value, s)), nil) }
+			return func() bool {
+				part := listPart(x.Value.Text(), s.index)
+				if part == nil {
+					part = follow(x.Value, s)
+				}
+				return out.Set(row.OfText(part), nil)
+			}
 		}
 
 		object, i := m.Builder.Member(x, s.name[0])
