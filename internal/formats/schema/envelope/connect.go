@@ -37,6 +37,8 @@ type connectReader struct {
 	outer, inner *lazyjson.Finder
 	// members are those of the last payload.
 	members members
+	// columns lists the members of a row.
+	columns *lazyjson.Lister
 }
 
 // members has the text of each member in memberNames, or nil.
@@ -60,7 +62,10 @@ var memberNames = [...]string{
 }
 
 func newConnectReader(key bool) connectReader {
-	return connectReader{key: key, outer: lazyjson.NewFinder(memberNames[:]), inner: lazyjson.NewFinder(memberNames[:])}
+	return connectReader{
+		key: key, outer: lazyjson.NewFinder(memberNames[:]), inner: lazyjson.NewFinder(memberNames[:]),
+		columns: lazyjson.NewLister(),
+	}
 }
 
 // afterPrefix returns the valid payload of a text that has the last schema and nothing else, or nil.

@@ -71,10 +71,25 @@ func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 	return logical.AppendDecimal(dst, unscaled, max(scale, c.scale))
 }
 
-// keeps reports whether value is a number that appendDecimal is certain to copy.
-func (c *converter) keeps(value []byte) bool {
-	isOther := func(b byte) bool { return b-'0' > 9 && b != '.' }
-	return c.kind == convertUnscaled && len(value) <= logical.MaxDigits && !slices.ContainsFunc(value, isOther)
+// plainNumber returns the result of appendDecimal if that is a part of value, and otherwise nil.
+func (c *converter) plainNumber(value []byte) []byte {
+	isString := value[0] == '"'
+	if isString {
+		value = value[1 : len(value)-1]
+	}
+
+	whole, fraction, hasPoint := bytes.Cut(value, []byte("."))
+	switch {
+	case c.kind != convertUnscaled, !isDigits(whole), len(whole) > 1 && whole[0] == '0':
+	case hasPoint && isDigits(fraction), !hasPoint && !isString: // a string of digits may be base64
+		return value
+	}
+	return nil
+}
+
+func isDigits(text []byte) bool {
+	isOther := func(b byte) bool { return b-'0' > 9 }
+	return len(text) > 0 && len(text) <= logical.MaxDigits && !slices.ContainsFunc(text, isOther)
 }
 
 // appendDecimalOrCopy leaves an invalid value to a later step. Base64 without a scale stays an error,

@@ -69,7 +69,6 @@ type Unwrapper struct {
 	configured   *converter
 	keys, values connectReader
 	event        Event
-	columns      *lazyjson.Lister
 }
 
 // New returns an Unwrapper for one of Kinds.
@@ -83,7 +82,7 @@ func New(kind string, o Options) (*Unwrapper, error) {
 	}
 	return &Unwrapper{
 		kind: kind, options: o, unused: map[string]bool{}, configured: configured,
-		keys: newConnectReader(true), values: newConnectReader(false), columns: lazyjson.NewLister(),
+		keys: newConnectReader(true), values: newConnectReader(false),
 	}, nil
 }
 
@@ -128,16 +127,16 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	if row[0] != '{' || c != nil && c.kind != convertStruct {
 		return c.convert(dst, row)
 	}
-	if out, ok := u.copyRow(dst, row, c); ok {
+	if out, ok := u.values.copyRow(dst, row, c); ok {
 		return out, nil
 	}
 	return u.rebuildRow(dst, row, c)
 }
 
-// copyRow is rebuildRow for a row without space, placeholders and errors. It copies the text between
-// the converted values, and reports false for any other row.
-func (u *Unwrapper) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
-	names, values, ok := u.columns.List(row)
+// copyRow is Unwrapper.rebuildRow for a row without space, placeholders and errors. It copies the text
+// between the converted values, and reports false for any other row.
+func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
+	names, values, ok := r.columns.List(row)
 	var copied, end uint32
 	for i, at := range values {
 		value := at.In(row)
@@ -145,16 +144,17 @@ func (u *Unwrapper) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 			return nil, false
 		}
 		end = at.End
-		if c == nil {
+		inner := c.field(string(names[i]))
+		if inner == nil {
 			continue
 		}
 
-		if inner := c.fields[string(names[i])]; inner != nil && !inner.keeps(value) {
-			var err error
-			if dst, err = inner.convert(append(dst, row[copied:at.Start]...), value); err != nil {
-				return nil, false
-			}
-			copied = end
+		var err error
+		dst, copied = append(dst, row[copied:at.Start]...), end
+		if number := inner.plainNumber(value); number != nil {
+			dst = append(dst, number...)
+		} else if dst, err = inner.convert(dst, value); err != nil {
+			return nil, false
 		}
 	}
 	return append(dst, row[copied:]...), ok && int(end) == len(row)-1
@@ -196,6 +196,11 @@ func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
 		return append(dst, key...), nil
 	case !c.hasSchema:
 		c.converter = u.configured
+	}
+	if c.converter != nil && c.converter.kind == convertStruct {
+		if out, ok := u.keys.copyRow(dst, c.payload, c.converter); ok {
+			return out, nil
+		}
 	}
 	out, err := c.converter.convert(dst, c.payload)
 	if err != nil {
