@@ -57,6 +57,12 @@ func parseUnsigned(text []byte) (s Small, ok bool) {
 // SmallInt returns n as a decimal, and reports whether that is small.
 func SmallInt(n int64) (Small, bool) { return Small{coefficient: n}, -smallLimit < n && n < smallLimit }
 
+// NewSmall returns n × 10^-scale, and reports whether that is small.
+func NewSmall(n int64, scale int) (Small, bool) {
+	_, ok := SmallInt(n)
+	return Small{n, scale}, ok && scale >= 0 && scale <= maxSmallScale
+}
+
 // Fits reports whether s has exactly the given scale, and at most precision digits.
 func (s Small) Fits(precision, scale int) bool {
 	return s.scale == scale && (precision >= smallDigits || s.magnitude() < powersOfTen[precision])

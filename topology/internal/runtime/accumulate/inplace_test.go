@@ -35,6 +35,17 @@ func TestDecimalsInPlaceGiveTheBytesOfTheirFunctions(t *testing.T) {
 				t.Fatalf("%s with %d times %s gives %x, want %x; error %v", function, weight, v.Text(), got, want, err)
 			}
 			acc = want
+			if function == Sum {
+				checkSmallTotal(t, a.tail(acc, &a.fields[0]))
+			}
 		}
+	}
+}
+
+func checkSmallTotal(t *testing.T, tail []byte) {
+	want := exact{decimal: true}
+	_, err := want.load(tail)
+	if got, ok := smallTotal(tail); err != nil || ok && !bytes.Equal(got.Append(nil), want.appendPlain(nil)) {
+		t.Fatalf("the total is %s, want %s; error %v", got.Append(nil), want.appendPlain(nil), err)
 	}
 }

@@ -184,6 +184,11 @@ func (f *decimalSum) result(c cell) (row.Value, error) {
 	if n == 0 {
 		return row.Value{}, nil
 	}
+	if total, ok := smallTotal(c.tail); ok && !f.average {
+		f.text = total.Append(f.text[:0])
+		return row.OfDecimal(f.text), nil
+	}
+
 	rest, err := f.total.load(c.tail)
 	scales := histogram(rest)
 	if err != nil || len(scales) == 0 || !scales.valid() {
@@ -205,6 +210,20 @@ func (f *decimalSum) result(c cell) (row.Value, error) {
 		return row.Value{}, fmt.Errorf("the sum is out of range: %w", err)
 	}
 	return row.OfDecimal(digits), nil
+}
+
+// smallTotal reads the tail of a decimalSum. It reports false unless the sum is small, and has the scale
+// of all its values.
+func smallTotal(tail []byte) (decimal.Small, bool) {
+	var total narrow
+	scales, ok := total.load(tail)
+	if !ok || len(scales) != binSize || int(histogram(scales).key(0)) != -total.exponent || total.bitLen() >= wordBits {
+		return decimal.Small{}, false
+	}
+	if total.negative {
+		return decimal.NewSmall(-int64(total.low), -total.exponent)
+	}
+	return decimal.NewSmall(int64(total.low), -total.exponent)
 }
 
 // deviation implements standard deviations and variances. The slot has the number of values. The tail

@@ -116,6 +116,10 @@ func TestPlacesAndMovesAgreeWithDecodedNodes(t *testing.T) {
 		}
 	}
 
+	if first, err := tree.First(); err != nil || string(first.Key) != slices.Sorted(maps.Keys(model))[0] {
+		t.Errorf("the first key is %s; error %v", first.Key, err)
+	}
+
 	var moved []Entry
 	before := len(model)
 	for n := 0; n < 2100; n += 3 {

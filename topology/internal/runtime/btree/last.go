@@ -1,5 +1,21 @@
 package btree
 
+// First returns the entry with the least key, whose Value is nil for an empty tree. Unlike Scan, it copies
+// no node. The entry is valid until the next call of t or of its table.
+func (t *Tree) First() (e Entry, err error) {
+	var p page
+	for depth, id := 0, uint64(root); ; depth++ {
+		if err := t.view(&p, depth, id); err != nil || p.bytes == nil {
+			return Entry{}, err
+		}
+		e.Key, e.Value, _ = p.entry(p.start)
+		if !p.inner || p.corrupt {
+			return e, p.err()
+		}
+		id = linkedID(e.Value)
+	}
+}
+
 // LastKey returns the greatest key, or nil for an empty tree. It is valid until the next call of t or
 // of its table.
 func (t *Tree) LastKey() (key []byte, err error) {

@@ -138,6 +138,16 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 	if f.function == accumulate.PercentileCont {
 		return f.interpolate(c, count)
 	}
+	if f.keepsValues() {
+		first, err := f.tree.SelectKey(c.Group, c.Key, f.name).First()
+		if err != nil {
+			return result, err
+		}
+		if rows, n := binary.Varint(first.Value); rows > 0 {
+			return f.read(first.Key, first.Value[n:])
+		}
+	}
+
 	rank := accumulate.Rank(f.percent, count) // 0 for min and max
 	err = f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
 		rows, n := binary.Varint(e.Value)
