@@ -138,7 +138,7 @@ func (p *partition) push(f *fetched) {
 func (f *fetched) read(out *record.Batch) (more bool, err error) {
 	p := f.partition
 	out.At = p.at
-	for len(f.batches) > 0 && len(out.Records) < p.lane.batchLimit() && err == nil {
+	for len(f.batches) > 0 && !p.lane.isFull(out) && err == nil {
 		err = f.readSome(out)
 	}
 	if more = len(f.batches) > 0; !more {
@@ -147,6 +147,11 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 	p.stats.records.Add(int64(len(out.Records)))
 	p.stats.polled.Store(max(out.Next, f.from))
 	return more, err
+}
+
+// isFull reports whether b has enough records to be handed on.
+func (l *Lane) isFull(b *record.Batch) bool {
+	return len(b.Records) >= l.batchLimit() || b.Bytes >= max(wideBatch, wideRecord*len(b.Records))
 }
 
 // readSome appends records of the first record batch, as many as there is room for.

@@ -171,3 +171,33 @@ func TestFollowingShowsWhatPollReturnsNext(t *testing.T) {
 		p.lane.Release(b)
 	}
 }
+
+func TestWideRecordsComeInShortBatches(t *testing.T) {
+	const each, batches = 100, 8
+	for size, want := range map[int]int{200: each * batches, 1000: each} {
+		var data []byte
+		for i := range uint64(batches) {
+			var b wire.Builder
+			b.Reset(nil)
+			for range each {
+				b.Add(&record.Record{Value: make([]byte, size)})
+			}
+			sealed, err := b.Seal(wire.Anonymous(), &wire.Compressor{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			binary.BigEndian.PutUint64(sealed, i*each) // the base offset
+			data = append(data, sealed...)
+		}
+
+		p := newPartition()
+		p.fetch(t, data)
+		for next := want; next <= each*batches; next += want {
+			b := p.lane.Poll()
+			if len(b.Records) != want || b.Next != int64(next) {
+				t.Fatalf("%d records of %d bytes end at %d, want %d up to %d", len(b.Records), size, b.Next, want, next)
+			}
+			p.lane.Release(b)
+		}
+	}
+}

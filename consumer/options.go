@@ -83,6 +83,9 @@ const (
 	// batchRecords is the most records that are handed on at once: enough to spread the cost of a hand-over, few enough to
 	// stay in a core's cache on their way through the operators.
 	batchRecords = 2048
+	// Records of wideRecord bytes on average fill that cache sooner. Their batch takes no further record
+	// batch once it has wideBatch bytes.
+	wideRecord, wideBatch = 768, 96 << 10
 )
 
 func (o *Options) setDefaults() {
