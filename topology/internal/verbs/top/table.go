@@ -19,6 +19,8 @@ import (
 // taken back.
 type retracting struct {
 	*ranking
+	// current is the record of a change with one of its rows.
+	current record.Record
 	// key and text are those of the current row.
 	key, text []byte
 	// rankSize is the length of the rank with which key begins.
@@ -199,12 +201,12 @@ func (h *retracting) countRejected(c *keyed.Call, delta recount) (found bool, er
 }
 
 func (h *retracting) read(r *record.Record, value []byte) (err error) {
-	one := *r
-	one.Value = value
-	if _, err := h.keys.TimeOf(&one); err != nil {
+	h.current = *r
+	h.current.Value = value
+	if _, err := h.keys.TimeOf(&h.current); err != nil {
 		return err
 	}
-	if h.key, err = h.appendRank(h.key[:0], &one); err != nil {
+	if h.key, err = h.appendRank(h.key[:0], &h.current); err != nil {
 		return err
 	}
 	h.rankSize = len(h.key)
