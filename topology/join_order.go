@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/written"
@@ -35,12 +36,25 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 
 // reordered returns the graph with the other order of joins, or g if there is none.
 func reordered(g *Graph) *Graph {
-	if g == nil || g.compiled == nil || g.compiled.Reordered == nil || g.inner().Edited {
+	if g == nil || g.compiled == nil || g.compiled.Reordered == nil || g.inner().Edited || isChanged(g) {
 		return g
 	}
 	other := graphOf(g.compiled.Reordered)
 	other.Job = g.Job
 	return other
+}
+
+// isChanged reports whether a program has set a field of a node. The other order would lack that change.
+func isChanged(g *Graph) bool {
+	compiled := graphOf(g.compiled)
+	return !reflect.DeepEqual(g.Sources, compiled.Sources) || !reflect.DeepEqual(g.Sinks, compiled.Sinks) ||
+		!slices.EqualFunc(g.Operators, compiled.Operators, sameOperatorNode)
+}
+
+func sameOperatorNode(a, b OperatorNode) bool {
+	sameCode := reflect.ValueOf(a.New).Pointer() == reflect.ValueOf(b.New).Pointer()
+	a.New, b.New = nil, nil // functions are never deeply equal
+	return sameCode && reflect.DeepEqual(a, b)
 }
 
 // disruption counts the stored operators that would lose state in g, and those that would not continue.

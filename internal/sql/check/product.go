@@ -18,8 +18,8 @@ type product struct {
 	c       *checker
 	q       clause.Context
 	factors []*factor
-	// reordered is true if the joins of a job leave the written order.
-	reordered bool
+	// hasTwoOrders is true if the order of the equalities differs from the written one.
+	hasTwoOrders bool
 }
 
 // factor is an input of a product.
@@ -56,12 +56,12 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 		p.addCondition(e)
 	}
 	order := p.connectedOrder()
-	if c.tables.ReordersJoins && !slices.Equal(order, p.factors) {
-		p.reordered = true
+	p.hasTwoOrders = !slices.Equal(order, p.factors)
+	if c.tables.ReordersJoins && p.hasTwoOrders {
 		return p.withWrittenColumns(p.join(order), order)
 	}
 	if !c.RunsOnce || p.mayHaveTimeBounds() {
-		c.script.HasBetterOrder = c.script.HasBetterOrder || !slices.Equal(order, p.factors)
+		c.script.HasBetterOrder = c.script.HasBetterOrder || p.hasTwoOrders
 		p.warnOfOrder(order)
 		return p.join(p.factors)
 	}
@@ -155,7 +155,7 @@ func (p product) join(order []*factor) *clause.Input {
 		}
 		q.Joined = p.q.Joined || f != order[len(order)-1]
 		in = joins.Check(p.c.Builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.Input)
-		if p.reordered && in != nil && showsOrder(in.Join) {
+		if p.hasTwoOrders && in != nil && showsOrder(in.Join) {
 			p.c.script.OrderShows = true
 		}
 	}

@@ -27,8 +27,8 @@ type Script struct {
 	Last    []*relation.Output
 	LastPos syntax.Pos
 	Explain bool
-	// HasBetterOrder is true if Catalog.ReordersJoins would change a join. With that option,
-	// OrderShows is true if the change can affect a result.
+	// HasBetterOrder is true if Catalog.ReordersJoins would change a join. OrderShows is true if
+	// such a join, in the order that was checked, can have other results in another place.
 	HasBetterOrder, OrderShows bool
 
 	// named has the tables and views.

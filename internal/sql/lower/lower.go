@@ -56,7 +56,7 @@ type Pipeline struct {
 	Probes []Probe
 	// Reordered is the same job with comma joins that follow their equalities, or nil if they do already.
 	Reordered *Pipeline
-	// OrderShows is check.Script.OrderShows.
+	// OrderShows is set in Reordered if either order has check.Script.OrderShows.
 	OrderShows bool
 
 	// relations has the relation of each source and operator, by name.
@@ -170,7 +170,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 
 	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
 	if p != nil && script.HasBetterOrder {
-		p.Reordered = reordered(text, ofJob)
+		p.Reordered = reordered(text, ofJob, script)
 	}
 	return p
 }

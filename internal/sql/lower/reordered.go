@@ -8,7 +8,7 @@ import (
 )
 
 // reordered returns Pipeline.Reordered, or nil if the script is not valid in that order.
-func reordered(text syntax.Source, known catalog.Catalog) *Pipeline {
+func reordered(text syntax.Source, known catalog.Catalog, written *check.Script) *Pipeline {
 	var report syntax.Report
 	known.ReordersJoins = true
 	script := check.Check(text, &known, false, &report)
@@ -18,7 +18,7 @@ func reordered(text syntax.Source, known catalog.Catalog) *Pipeline {
 
 	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, &report)
 	if p != nil {
-		p.OrderShows = script.OrderShows
+		p.OrderShows = written.OrderShows || script.OrderShows
 	}
 	return p
 }

@@ -63,12 +63,43 @@ func TestJoinOrderContinuesAfterEdits(t *testing.T) {
 }
 
 func TestJoinOrderStaysIfAResultCouldShowIt(t *testing.T) {
+	const byPrimaryKeys = "u x, u y, u w WHERE x.id = w.n AND y.id = w.m"
 	withTime := strings.NewReplacer("pt AS PROCTIME()", "ts AS TO_TIMESTAMP_LTZ(id), WATERMARK FOR ts AS ts").Replace
-	for _, script := range []string{
+	for i, script := range []string{
 		strings.Replace(pairScript(unluckyOrder), "'0'", "'1 d'", 1),
 		pairScript(unluckyOrder + " / w.k"),
 		withTime(pairScript(unluckyOrder + " AND w.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
+		// Only the written order has the time bounds, the TTL or the key that can fail.
+		"SET 'weir.event_time' = 'declared';" +
+			withTime(pairScript(unluckyOrder+" AND y.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
+		pairScript("SELECT /*+ STATE_TTL('y' = '1d') */ x.id p, y.id q FROM " + byPrimaryKeys),
+		pairScript("SELECT x.id p, y.id q FROM " + byPrimaryKeys + " AND y.n = w.n / w.k"),
 	} {
-		startRuleJob(t, script, offline.Options{}).wantReordered(false)
+		t.Run(fmt.Sprint(i), func(t *testing.T) { startRuleJob(t, script, offline.Options{}).wantReordered(false) })
 	}
+}
+
+func TestJoinOrderKeepsTheChangesOfAProgram(t *testing.T) {
+	graph := load(t, "job.sql", pairScript(unluckyOrder)).Graph
+	graph.Sinks[0].Topic = "elsewhere"
+
+	job := startRuleGraph(t, offline.Options{Graph: graph})
+	job.pairRounds(1, 0, 6)
+	if len(job.Output("elsewhere")) == 0 {
+		t.Error("the topic that the program has set is empty")
+	}
+}
+
+// With the added statement, the script has only the written order.
+func TestJoinOrderContinuesOnceTheTableIsMoved(t *testing.T) {
+	added := "CREATE TABLE o (p INT, q INT, n INT, PRIMARY KEY (p, q, n) NOT ENFORCED) " + upserts + "'o');" +
+		"INSERT INTO o SELECT x.id, y.id, w.id FROM u x, u y, u w WHERE x.id = w.n AND y.id = w.m"
+	script := pairScript(unluckyOrder)
+	whole, job := startRuleJob(t, script, offline.Options{}), startRuleJob(t, script, offline.Options{})
+	whole.pairRounds(1, 0, 9)
+	job.pairRounds(1, 0, 5)
+
+	must(t, job.edit(load(t, "job.sql", strings.Replace(script, "z y, s w", "s w, z y", 1)+added).Graph))
+	job.pairRounds(1, 5, 9)
+	wantRuleRows(t, job.finish(), whole.finish())
 }
