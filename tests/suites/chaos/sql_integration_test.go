@@ -52,7 +52,7 @@ type till struct {
 // further view. At that time the join has unpaid orders, and the window of minute 4 is open.
 func TestASQLJobIsUpgradedBetweenKills(t *testing.T) {
 	t.Parallel()
-	s := startTill(t)
+	s := startTill(t, paidScript)
 	s.feed(0, 1, 2)
 	s.await("revenue", revenueRows(0, false))
 	s.feed(3)
@@ -79,6 +79,27 @@ func TestASQLJobIsUpgradedBetweenKills(t *testing.T) {
 	s.await("audit", large)
 }
 
+// The script has two graphs, and each instance must run the one that the coordinator has chosen.
+func TestAClusterAgreesOnTheOrderOfCommaJoins(t *testing.T) {
+	t.Parallel()
+	tables, _, _ := strings.Cut(paidScript, "CREATE TABLE revenue")
+	script := tables + `SET 'table.exec.state.ttl' = '0';
+CREATE TABLE audit (id INT) WITH ('connector' = 'kafka', 'topic' = 'JOB-audit', 'format' = 'json');
+INSERT INTO audit SELECT a.id FROM orders a, orders b, payments p WHERE a.id = p.id AND b.id = p.cents;`
+	s := startTill(t, script)
+	s.feed(0)
+
+	var paid []string
+	for minute, in := range s.instances {
+		s.feed(minute + 1)
+		for range ordersPerMinute {
+			paid = append(paid, fmt.Sprintf(`{"id":%d}`, len(paid)))
+		}
+		s.await("audit", paid)
+		s.restart(in)
+	}
+}
+
 // revenueRows returns the results of the window that starts at a minute.
 func revenueRows(start int, upgraded bool) (rows []string) {
 	for shop := range tillShops {
@@ -94,7 +115,7 @@ func revenueRows(start int, upgraded bool) (rows []string) {
 	return rows
 }
 
-func startTill(t *testing.T) *till {
+func startTill(t *testing.T, script string) *till {
 	s := &till{t: t, kafka: kafkatest.Start(t), name: fmt.Sprintf("till-%08x", rand.Uint32()), dir: t.TempDir()}
 	program, err := buildWeir()
 	s.must(err)
@@ -104,7 +125,7 @@ func startTill(t *testing.T) *till {
 	s.kafka.CreateExactTopic(s.name+"-weir-ledger", 1, "cleanup.policy=compact")
 	s.instances = startInstances(t, filepath.Join(s.dir, "weir"), 3, func(int) []string {
 		return []string{"WEIR__HTTP__LISTEN=" + ports.Free(t), "WEIR__CHECKPOINT__STORE=file://" + s.dir + "/checkpoints"}
-	}, program, "run", s.write(paidScript), "--brokers", s.kafka.Brokers()[0])
+	}, program, "run", s.write(script), "--brokers", s.kafka.Brokers()[0])
 	return s
 }
 
