@@ -56,7 +56,8 @@ type Pipeline struct {
 	Probes []Probe
 	// Reordered is the same job with comma joins that follow their equalities, or nil if they do already.
 	Reordered *Pipeline
-	// OrderShows is set in Reordered if either order has check.Script.OrderShows.
+	// OrderShows is set in Reordered if either order has check.Script.OrderShows, or if a sink may
+	// ask for the key of a join.
 	OrderShows bool
 
 	// relations has the relation of each source and operator, by name.

@@ -18,7 +18,7 @@ func reordered(text syntax.Source, known catalog.Catalog, written *check.Script)
 
 	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, &report)
 	if p != nil {
-		p.OrderShows = written.OrderShows || script.OrderShows
+		p.OrderShows = p.OrderShows || written.OrderShows || script.OrderShows
 	}
 	return p
 }

@@ -178,7 +178,9 @@ func (l *lowering) output(out *relation.Output) {
 	}
 	switch {
 	case out.Key == nil:
-		omitInternalKey(sink, out)
+		if omitInternalKey(sink, out) {
+			l.OrderShows = true
+		}
 	case !r.Updating:
 		projection.setExpr("key", out.Key)
 	default:

@@ -69,6 +69,8 @@ func TestJoinOrderStaysIfAResultCouldShowIt(t *testing.T) {
 		strings.Replace(pairScript(unluckyOrder), "'0'", "'1 d'", 1),
 		pairScript(unluckyOrder + " / w.k"),
 		withTime(pairScript(unluckyOrder + " AND w.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
+		pairScript("SELECT id p, n q FROM s") + "CREATE TABLE o (p INT, q INT) WITH ('connector' = 'kafka', " +
+			"'topic' = 'o', 'format' = 'json', 'weir.omit_key' = 'false'); INSERT INTO o " + unluckyOrder,
 		// Only the written order has the time bounds, the TTL or the key that can fail.
 		"SET 'weir.event_time' = 'declared';" +
 			withTime(pairScript(unluckyOrder+" AND y.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
