@@ -28,8 +28,8 @@ func adviseEventTime(before, now *blueprint.Blueprint, list []Transition) {
 
 		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), before.Operator(t.From)) // Compare reports the error
 		if stored, ok := state.(dag.TimeNeutral); ok && stored.HasEventTime() {
-			t.Remedy = cmp.Or(t.Remedy, "keep the event time of the tables: keep their WATERMARK, and the query "+
-				"or the setting that has used it (in a pipeline file, keep time)")
+			t.Remedy = cmp.Or(t.Remedy, "keep the event time of the tables: keep their WATERMARK, and "+
+				"SET 'weir.event_time' = 'declared' (in a pipeline file, keep time)")
 		}
 	}
 }

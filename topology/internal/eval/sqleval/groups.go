@@ -29,7 +29,8 @@ func sortedValues(e *expr.Expr) body {
 		mayBeCut := len(items) >= function.MaxListed || len(v[0].Text()) > longList
 		if count := v[1].Int(); mayBeCut && count > int64(len(items)) {
 			return null, fmt.Errorf("a group has %d values for a list such as LISTAGG, and only %d fit; "+
-				"group by more columns, or keep the first rows with ROW_NUMBER", count, len(items))
+				"group by more columns, or keep the first rows with ROW_NUMBER (a list holds at most 2 MiB)",
+				count, len(items))
 		}
 
 		slices.SortStableFunc(items, func(a, b []row.Value) int { return compareTerms(a[first:], b[first:], directions) })
