@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// reordering returns spec.Reordering. It is nil if the order of the joins affects a source or a sink.
+// reordering returns spec.Reordering. It is nil if the order of the joins affects a source, or how
+// a sink writes.
 func (d *document) reordering(spec topology.Spec) *topology.Reordering {
 	if d.script == nil || d.script.pipeline.Reordered == nil {
 		return nil
@@ -18,14 +19,21 @@ func (d *document) reordering(spec topology.Spec) *topology.Reordering {
 	other.pipeline.NameTopics(spec.Job)
 
 	was, is := d.specOf(d.script.pipeline), d.specOf(other.pipeline)
-	if !sameElements(was.Sources, is.Sources) || !sameElements(was.Sinks, is.Sinks) {
+	if !sameElements(was.Sources, is.Sources) || !slices.EqualFunc(was.Sinks, is.Sinks, writeAlike) {
 		return nil
 	}
 	spec.Operators = slices.Concat(spec.Operators, is.Operators)
 	return &topology.Reordering{
 		Written: was.Operators, Operators: is.Operators, Places: other.places(), Names: other.names(spec),
-		SameResults: !other.pipeline.OrderShows,
+		WrittenSinks: was.Sinks, Sinks: is.Sinks, SameResults: !other.pipeline.OrderShows,
 	}
+}
+
+// writeAlike reports whether two forms of a sink differ at most in where they find their rows and
+// their key columns.
+func writeAlike(a, b topology.SinkSpec) bool {
+	a.From, a.Key = b.From, b.Key
+	return reflect.DeepEqual(a, b)
 }
 
 // specOf returns the sources, operators and sinks of a script alone. It reports no errors.

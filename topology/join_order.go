@@ -12,7 +12,7 @@ type Reordering = written.Reordering
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
 // is g, unless g is a script whose comma joins can run in a better order. The order that keeps more
-// of the stored state is then chosen. Both graphs have the same sources and sinks.
+// of the stored state is then chosen. Both graphs read and write the same topics in the same way.
 func GraphFor(g *Graph, stored []byte) *Graph {
 	other := reordered(g)
 	if other == g {

@@ -80,7 +80,7 @@ func (p product) mayHaveTimeBounds() bool {
 func (p product) owner(e *syntax.Expr) (only *factor) {
 	for _, f := range p.factors {
 		switch {
-		case !e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && f.Names.Knows(e) }):
+		case !e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && p.names(e, f) }):
 		case only != nil, f.Names.Try(e).Has(expr.HasError | expr.HasAggregate):
 			return nil
 		default:
@@ -88,6 +88,15 @@ func (p product) owner(e *syntax.Expr) (only *factor) {
 		}
 	}
 	return only
+}
+
+// names reports whether a column belongs to f. In customer.id, a table goes before a column of that name.
+func (p product) names(column *syntax.Expr, f *factor) bool {
+	hasTable := func(f *factor) bool { return syntax.MatchNames(column.Table, f.Names.Tables) != nil }
+	if column.Table.Text != "" && slices.ContainsFunc(p.factors, hasTable) {
+		return hasTable(f)
+	}
+	return f.Names.Knows(column)
 }
 
 func (p product) addCondition(e *syntax.Expr) {

@@ -44,6 +44,28 @@ func TestJoinOrderKeepsTheRows(t *testing.T) {
 	}
 }
 
+// The sink has another input in each order, and the tables have the names of their foreign keys.
+func TestJoinOrderOfAStarBeforeItsSink(t *testing.T) {
+	tables, _, _ := strings.Cut(pairScript(""), "INSERT")
+	script := tables + "INSERT INTO counted SELECT o.id, k.n, m.n FROM u k, u m, u o WHERE o.k = k.id AND o.m = m.id"
+	rows := func(first, later string) []string {
+		job := startRuleJob(t, first+script, offline.Options{Subtasks: 2})
+		job.pairRounds(1, 0, 4)
+		must(t, job.edit(load(t, "job.sql", later+script).Graph))
+		job.wantReordered(first != rulesOff)
+		job.pairRounds(1, 4, 9)
+		final := job.finish()
+		if len(final) == 0 {
+			t.Error("the join has no rows")
+		}
+		return final
+	}
+	wantRuleRows(t, rows("", rulesOff), rows(rulesOff, ""))
+
+	script = strings.Replace(script, "PRIMARY KEY (p, q)", "PRIMARY KEY (p)", 1)
+	wantRuleRows(t, rows("", rulesOff), rows(rulesOff, ""))
+}
+
 func TestJoinOrderContinuesAfterEdits(t *testing.T) {
 	script := pairScript(unluckyOrder)
 	whole := startRuleJob(t, script, offline.Options{})
@@ -92,7 +114,6 @@ func TestJoinOrderKeepsTheChangesOfAProgram(t *testing.T) {
 	}
 }
 
-// With the added statement, the script has only the written order.
 func TestJoinOrderContinuesOnceTheTableIsMoved(t *testing.T) {
 	added := "CREATE TABLE o (p INT, q INT, n INT, PRIMARY KEY (p, q, n) NOT ENFORCED) " + upserts + "'o');" +
 		"INSERT INTO o SELECT x.id, y.id, w.id FROM u x, u y, u w WHERE x.id = w.n AND y.id = w.m"

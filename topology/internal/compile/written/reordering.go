@@ -11,6 +11,8 @@ import (
 type Reordering struct {
 	// Written has the operators of the script as it is written, and Operators replaces them.
 	Written, Operators []OperatorSpec
+	// Sinks replaces WrittenSinks, element by element.
+	WrittenSinks, Sinks []SinkSpec
 	// Places and Names replace those of the Spec.
 	Places map[string]string
 	Names  *scriptnames.Names
@@ -19,7 +21,7 @@ type Reordering struct {
 }
 
 // Reordered applies spec.Reordering. ok is false if there is none, or if a program has changed an
-// operator of the script.
+// operator of the script, or the input or the key of a sink.
 func Reordered(spec Spec) (_ Spec, ok bool) {
 	r := spec.Reordering
 	if r == nil {
@@ -32,5 +34,20 @@ func Reordered(spec Spec) (_ Spec, ok bool) {
 	ok = len(others)+len(r.Written) == len(spec.Operators)
 	spec.Operators = slices.Concat(others, r.Operators)
 	spec.Places, spec.Names, spec.Reordering = r.Places, r.Names, nil
-	return spec, ok
+	spec.Sinks = slices.Clone(spec.Sinks)
+	return spec, ok && r.rewire(spec.Sinks)
+}
+
+// rewire connects sinks to the reordered operators, and reports whether all were as written.
+func (r *Reordering) rewire(sinks []SinkSpec) bool {
+	for i, was := range r.WrittenSinks {
+		at := slices.IndexFunc(sinks, func(s SinkSpec) bool {
+			return s.Name == was.Name && s.Key == was.Key && slices.Equal(s.From, was.From)
+		})
+		if at < 0 {
+			return false
+		}
+		sinks[at].From, sinks[at].Key = r.Sinks[i].From, r.Sinks[i].Key
+	}
+	return true
 }
