@@ -100,7 +100,7 @@ func (c *Comparison) tryEntries(ctx context.Context, s *settings.Settings, entri
 		return err
 	}
 
-	for _, obstacle := range slices.Concat(entries.Try(ctx, s, list), tryForwarding(ctx, s, entries, list)) {
+	for _, obstacle := range entries.Try(ctx, s, list) {
 		change := topology.Change{Operator: obstacle.Operator, Fate: topology.Incompatible, Reason: obstacle.Err.Error()}
 		if obstacle.Refused {
 			c.refuse(obstacle.Err)
@@ -111,25 +111,6 @@ func (c *Comparison) tryEntries(ctx context.Context, s *settings.Settings, entri
 		c.Changes = append(c.Changes, change)
 	}
 	return context.Cause(ctx)
-}
-
-// tryForwarding is Entries.Try for the waiting records that become in-flight records.
-func tryForwarding(
-	ctx context.Context, s *settings.Settings, entries stored.Entries, list []topology.Transition,
-) []stored.Obstacle {
-	first := slices.IndexFunc(list, func(t topology.Transition) bool { return topology.Forwards(&t) })
-	if first < 0 {
-		return nil
-	}
-
-	plan, err := inputs.StoredPlan(stored.Continuing(s, entries.State), entries.Offsets(), 1)
-	if err == nil {
-		_, err = entries.Forward(ctx, s, plan, list)
-	}
-	if err == nil {
-		return nil
-	}
-	return []stored.Obstacle{entries.Obstacle(list[first].Name(), err)}
 }
 
 // compareStarts adds a warning for each source that continues from the positions with a changed start.

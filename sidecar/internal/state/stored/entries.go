@@ -99,28 +99,34 @@ type Obstacle struct {
 	Refused, NeedsStop bool
 }
 
-// Try runs the conversions in list that may refuse an entry, and discards their results. It reads
-// nothing if there is no such conversion. It may run beside the job.
+// Try runs the conversions in list that may refuse an entry, and Forward. It discards their results,
+// and reads nothing if there is no such work. It may run beside the job.
 func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.Transition) (found []Obstacle) {
-	list = slices.DeleteFunc(slices.Clone(list), func(t topology.Transition) bool {
+	forwarding := slices.IndexFunc(list, func(t topology.Transition) bool { return topology.Forwards(&t) })
+	conversions := slices.DeleteFunc(slices.Clone(list), func(t topology.Transition) bool {
 		return !t.MayRefuse() || !topology.Restores(&t, e.Holds)
 	})
 	c, isCheckpoint := e.State.(Checkpoint)
-	if len(list) > 0 && isCheckpoint {
+	if (len(conversions) > 0 || forwarding >= 0) && isCheckpoint {
 		release := tryPin(ctx, e.catalog, c, cmp.Or(s.Logger, slog.Default()))
 		defer release()
 	}
 
-	for _, t := range list {
+	for _, t := range conversions {
 		if err := e.try(ctx, s, &t); err != nil {
-			found = append(found, e.Obstacle(t.To, err))
+			found = append(found, e.obstacle(t.To, err))
+		}
+	}
+	if forwarding >= 0 {
+		if err := e.tryForward(ctx, s, list); err != nil {
+			found = append(found, e.obstacle(list[forwarding].Name(), err))
 		}
 	}
 	return found
 }
 
-// Obstacle classifies the error of a trial with the entries of an operator.
-func (e Entries) Obstacle(operator string, err error) Obstacle {
+// obstacle classifies the error of a trial with the entries of an operator.
+func (e Entries) obstacle(operator string, err error) Obstacle {
 	_, isCheckpoint := e.State.(Checkpoint)
 	needsStop := isCheckpoint && errors.As(err, new(interface{ NeedsGracefulStop() }))
 	return Obstacle{

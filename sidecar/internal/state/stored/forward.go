@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -49,6 +50,15 @@ func (e Entries) Forward(
 		}
 	}
 	return f, nil
+}
+
+// tryForward is Forward with a plan of its own.
+func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []topology.Transition) error {
+	plan, err := inputs.StoredPlan(Continuing(s, e.State), e.Offsets(), 1)
+	if err == nil {
+		_, err = e.Forward(ctx, s, plan, list)
+	}
+	return err
 }
 
 // scan is walkStep in a scratch directory of its own.

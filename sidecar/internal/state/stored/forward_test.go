@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -60,5 +61,37 @@ func TestWaitingRecordsAreForwardedUnlessTheirStateIsDropped(t *testing.T) {
 				t.Errorf("the plan lacks %s", c.Into[0])
 			}
 		}
+	}
+}
+
+// A graceful stop leaves sorted records in their queue, so the check before an upgrade must refuse.
+func TestTheTrialRefusesSortedRecordsThatCannotBeForwarded(t *testing.T) {
+	const script = flagTables + "INSERT INTO shops SELECT shop, amount FROM orders;"
+	entries := sortingEntries(t, script)
+	store, err := checkpoint.NewDir(t.TempDir())
+	if err == nil {
+		entries.catalog, err = checkpoint.NewCatalog(store, "job")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	once := entries.Walk
+	entries.Walk = func(ctx context.Context, step, dir string, visit func(statestore.Entry) error) (err error) {
+		for i := 0; i < 1<<20 && err == nil; i++ {
+			err = once(ctx, step, dir, visit)
+		}
+		return err
+	}
+	s := &settings.Settings{Graph: graphOfScript(t, script), Logger: slog.New(slog.DiscardHandler)}
+	s.State.Dir = t.TempDir()
+	list, err := Transitions(s, entries.State)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	found := entries.Try(t.Context(), s, list)
+	if len(found) != 1 || !found[0].Refused || !strings.Contains(found[0].Err.Error(), "pause the producers") {
+		t.Errorf("got %+v", found)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -165,6 +167,9 @@ type unwrapper interface {
 func (p *backfillPlanner) forwardHeld(o *dag.OperatorNode, t *Transition) *forwarding {
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
 	f := &forwarding{step: cmp.Or(was.SameAs, was.Name), into: o.Name}
+	f.sorted = !was.Step.Arrival && waitingIn(blueprint.VerbsOf(p.now), p.before, was.Name) != ordering.Never
+	f.scattered, f.byOffset = p.startsKeepingOrder(was, is), keepsOffsetOrder(p.before, was)
+
 	join, ok := o.Compiled.State.(unwrapper)
 	if !ok || len(o.Sides[verb.Left].From) > 1 || was.Copied || is.Copied || p.lacksPruned(was, is, verb.Left) {
 		f.obstacle = misread
@@ -181,4 +186,19 @@ func (p *backfillPlanner) forwardHeld(o *dag.OperatorNode, t *Transition) *forwa
 		}
 	}
 	return f
+}
+
+// startsKeepingOrder reports whether a lookup has routed its stream by the lookup key, and may no longer.
+func (p *backfillPlanner) startsKeepingOrder(was, is *blueprint.OperatorBlueprint) bool {
+	scatters := func(rows skip.Rows) bool { return rows.Copies != nil && !rows.InLanes }
+	mayScatter := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips != nil && scatters(*s.Skips) }
+	return slices.ContainsFunc(was.Skips, scatters) && !slices.ContainsFunc(offered(p.now), mayScatter)
+}
+
+// keepsOffsetOrder reports whether the stream of a lookup has passed no step with state.
+func keepsOffsetOrder(b *blueprint.Blueprint, lookup *blueprint.OperatorBlueprint) bool {
+	stream, _ := joinSides(lookup)
+	return !slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
+		return o.HasState() && blueprint.Reaches(b, stepname.Owner(o.Name), stream)
+	})
 }

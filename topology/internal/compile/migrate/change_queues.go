@@ -154,7 +154,10 @@ func (r *backlogRules) toSinks(order *blueprint.OperatorBlueprint) *forwarding {
 	if !ok || o.In.Table || slices.ContainsFunc(columns.Added, o.NeededColumns(verb.Left).Has) {
 		return nil
 	}
-	return &forwarding{step: cmp.Or(order.SameAs, order.Name), into: o.Name, columns: columns, droppable: sorter.Name}
+	return &forwarding{
+		step: cmp.Or(order.SameAs, order.Name), into: o.Name, columns: columns,
+		droppable: sorter.Name, sorted: !order.Step.Arrival,
+	}
 }
 
 // writesAlike reports whether two stateless operators give the same results to the same topics. is may be nil.

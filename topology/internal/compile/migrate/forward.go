@@ -1,6 +1,8 @@
 package migrate
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -31,6 +33,11 @@ type forwarding struct {
 	obstacle string
 	// droppable is the value of --drop-state that gives the records up, or "".
 	droppable string
+	// sorted is true if the records wait for the watermark, so that a graceful stop leaves them there.
+	sorted bool
+	// scattered is true if the order between the records of different stored keys matters. byOffset
+	// is true if their offsets tell that order.
+	scattered, byOffset bool
 }
 
 // Forwards reports whether the restore must call Forward for t.
@@ -88,8 +95,34 @@ func (f *forwarding) read(walk Walk, sources []string) (waiting []keyed.Queued, 
 		waiting = append(waiting, found...)
 		return nil
 	})
+	if err != nil {
+		return nil, err
+	}
+	return waiting, f.sort(waiting)
+}
+
+// sort puts the oldest record first. Each subtask has numbered its held records on its own, so only
+// their offsets order those of different keys.
+func (f *forwarding) sort(waiting []keyed.Queued) error {
 	slices.SortStableFunc(waiting, keyed.Queued.Compare)
-	return waiting, err
+	if !f.scattered || f.sorted {
+		return nil
+	}
+
+	if f.byOffset {
+		slices.SortStableFunc(waiting, compareOffsets)
+	}
+	for i := 1; i < len(waiting); i++ {
+		a, b := waiting[i-1], waiting[i]
+		if !bytes.Equal(a.Key, b.Key) && (!f.byOffset || compareOffsets(a, b) == 0) {
+			return f.refusal("the new pipeline needs their order, which is not stored")
+		}
+	}
+	return nil
+}
+
+func compareOffsets(a, b keyed.Queued) int {
+	return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 }
 
 func (f *forwarding) inputs(waiting []keyed.Queued) (records []record.Record, err error) {
@@ -120,5 +153,20 @@ func (f *forwarding) refusal(obstacle string) error {
 	if f.droppable != "" {
 		e.loss = "drops those records"
 	}
+	if f.sorted {
+		return unreleasedError(e)
+	}
 	return e
 }
+
+// unreleasedError is a prematureError for records that only a later watermark releases.
+type unreleasedError prematureError
+
+// Error implements error.
+func (e unreleasedError) Error() string {
+	return prematureError(e).advise("pause the producers, run the old pipeline with the table option " +
+		"'weir.time.follow' = 'clock' (in a pipeline file, time.follow: clock) until no record waits")
+}
+
+// OperatorDecides marks an error that a restart would repeat.
+func (unreleasedError) OperatorDecides() bool { return true }
