@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
@@ -161,6 +162,33 @@ func (m *Migration) migrateSeen(e verb.Entry) (keep bool, err error) {
 	m.buf = append(m.buf[:0], make([]byte, m.after.header.useSize)...)
 	m.buf = append(m.buf, bits...)
 	return keep, err
+}
+
+// RestartTTL returns the migration after which each key counts as used at the given time or later.
+// Expired entries stay expired. The migration is zero unless l has a TTL by event time.
+func (l *Layout) RestartTTL(at time.Time) verb.Migration {
+	if !l.HasTTL() || !l.Life.counts(EventTime) {
+		return verb.Migration{}
+	}
+
+	m := NewMigration(l, l)
+	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
+		if e.Table != valuesTable && !isSeenTable(e.Table) {
+			m.noteMark(e.Table, e.Group, e.Value)
+			return e.Value, true, nil
+		}
+		size := m.before.header.useSize
+		if len(e.Value) < size {
+			return nil, false, tooShort(e.Key, e.Value)
+		}
+
+		m.buf = append(m.buf[:0], e.Value...)
+		for i := 0; i < size; i += timeSize {
+			binary.BigEndian.PutUint64(m.buf[i:], uint64(max(readInt(m.buf[i:]), at.UnixMilli())))
+		}
+		_, exists := m.useOf(e.Group, e.Value)
+		return m.buf, exists, nil
+	}}
 }
 
 // OfKeyGroup reports whether the entries of a table belong to whole key groups and not to record

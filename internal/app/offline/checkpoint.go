@@ -110,7 +110,8 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 	plan.KeepLacking(transitions, func(step string) bool { return len(c.states[step]) > 0 })
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	for _, t := range transitions {
-		if losses := t.Losses(); len(losses) > 0 && !o.DropState {
+		drained := topology.LosesQueue(&t) && len(c.states[topology.StoredAs(&t)]) == 0
+		if losses := t.Losses(); len(losses) > 0 && !o.DropState && !drained {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
 		}
 		if nulls := t.Nulls(); len(nulls) > 0 && !o.AcceptNulls {

@@ -19,6 +19,7 @@ import (
 
 // matchEventTime accepts that the input has gained or lost event time, if the entries stay valid.
 func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
+	restarted := s.restartTTL()
 	stored, wasNeutral := s.stored.(dag.TimeNeutral)
 	state, isNeutral := s.state.(dag.TimeNeutral)
 	if !wasNeutral || !isNeutral || stored.HasEventTime() == state.HasEventTime() {
@@ -27,7 +28,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 
 	expires := hasTTL(now, s.was)
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
-	sameClock := losesTimes && s.staysOnKafkaTime()
+	sameClock := losesTimes && (restarted || s.staysOnKafkaTime())
 	if losesTimes && s.needsEventTimes(expires, sameClock) {
 		return
 	}
@@ -143,9 +144,9 @@ func continuesClocks(before, now *blueprint.Blueprint, operator string) bool {
 }
 
 // retimedDestination returns the name under which in-flight records reach a step that has gained or
-// lost event time. It returns stored if the step would sort them by another clock, or needs a column
-// that they lack.
-func retimedDestination(p *physical.Plan, now *blueprint.Blueprint, stored string) string {
+// lost event time. It returns stored if the step would sort or expire them by another clock, or needs a
+// column that they lack.
+func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stored string) string {
 	d, ok := p.Destination(physical.RetimedPrefix + stored)
 	if !ok {
 		return stored
@@ -154,6 +155,10 @@ func retimedDestination(p *physical.Plan, now *blueprint.Blueprint, stored strin
 	g, owner := blueprint.GraphOf(now), p.Steps[d.Target.Index].Owner
 	if o := g.Operator(owner.Name); physical.AddedColumns(&d) != nil &&
 		(o == nil || slices.ContainsFunc(physical.AddedColumns(&d), o.NeededColumns(verb.Left).Has)) {
+		return stored
+	}
+
+	if !physical.GainsEventTime(&d) && misdatesTTL(before, now, owner.Name) {
 		return stored
 	}
 

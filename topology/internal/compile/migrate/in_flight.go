@@ -33,7 +33,7 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 			name = repeats.destination(name)
 		}
 		if _, ok := p.Destination(name); !ok {
-			name = retimedDestination(p, now, name)
+			name = retimedDestination(p, before, now, name)
 		}
 		d, ok := p.Destination(name)
 		return name + rows, ok && misreadsInFlight(p, c.stored, now, d)

@@ -2,7 +2,9 @@ package expiry
 
 import (
 	"fmt"
+	"time"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -50,6 +52,21 @@ func (t TTL) State() KeysState {
 
 // HasTTL reports whether the operator has ttl.
 func (s KeysState) HasTTL() bool { return s.Expires && !s.HasDeadline() }
+
+// RestartTTL returns the migration after which each key counts as used at the given time or later.
+func (s KeysState) RestartTTL(at time.Time) verb.Migration {
+	if !s.HasTTL() {
+		return verb.Migration{}
+	}
+
+	restarted := record.AppendTime(nil, at.UnixMilli())
+	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
+		if e.Table == usedTable && len(e.Value) == timeSize && record.ReadTime(e.Value) < at.UnixMilli() {
+			return restarted, true, nil
+		}
+		return e.Value, true, nil
+	}}
+}
 
 // ExpiryTables returns the tables that Open needs.
 func (s KeysState) ExpiryTables() []verb.TableSpec {

@@ -2,6 +2,7 @@ package over
 
 import (
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -10,8 +11,10 @@ import (
 func (s *State) HasEventTime() bool { return s.Timed }
 
 // MeasuresTime reports whether a TTL or a frame compares stored times with new ones.
-func (s *State) MeasuresTime() bool {
-	return s.TTL > 0 || slices.ContainsFunc(s.Calls, func(c Call) bool { return c.Range && c.Size > 0 })
+func (s *State) MeasuresTime() bool { return s.TTL > 0 || s.hasTimeFrame() }
+
+func (s *State) hasTimeFrame() bool {
+	return slices.ContainsFunc(s.Calls, func(c Call) bool { return c.Range && c.Size > 0 })
 }
 
 // WithEventTime describes the same entries for an input with or without event time.
@@ -19,4 +22,20 @@ func (s *State) WithEventTime(timed bool) verb.State {
 	other := *s
 	other.Timed = timed
 	return &other
+}
+
+// RestartTTL returns the migration after which each key counts as used at the given time or later.
+func (s *State) RestartTTL(at time.Time) verb.Migration {
+	if s.TTL == 0 || s.hasTimeFrame() {
+		return verb.Migration{}
+	}
+
+	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
+		if e.Table != headTable {
+			return e.Value, true, nil
+		}
+		h, err := s.head(e.Value)
+		h.time = max(h.time, at.UnixMilli())
+		return h.append(nil), true, err
+	}}
 }

@@ -1,0 +1,83 @@
+package sql
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	clockWatermark = ", WATERMARK FOR ts AS ts"
+	clockTables    = `SET 'pipeline.name' = 'j'; SET 'table.exec.state.ttl' = '1 h';
+CREATE TABLE s (k INT, v INT, ms BIGINT, ts AS TO_TIMESTAMP_LTZ(ms, 3), pt AS PROCTIME()` + clockWatermark + `)
+  WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 's');
+CREATE TABLE appended (k BIGINT, v BIGINT) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'appended');
+CREATE TABLE counted (k BIGINT PRIMARY KEY NOT ENFORCED, v BIGINT)
+  WITH ('connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json', 'topic' = 'counted');
+INSERT INTO `
+)
+
+// rowsAfterLostWatermark removes the WATERMARK from a running script. lead is how far its event times
+// are ahead of the Kafka timestamps. Keys expire before the edit, live through it, and expire later.
+func rowsAfterLostWatermark(t *testing.T, script string, lead time.Duration) []string {
+	job := startRuleJob(t, script, offline.Options{Subtasks: 2})
+	start := rankingStart
+	put := func(minute int, keys ...int) {
+		at := start.Add(time.Duration(minute) * time.Minute)
+		job.SetClock(at)
+		for _, k := range keys {
+			value := fmt.Appendf(nil, `{"k":%d,"v":%d,"ms":%d}`, k, (minute+100)%20, at.Add(lead).UnixMilli())
+			_, err := job.Append("s", record.Record{Value: value, Timestamp: at.UnixMilli()})
+			must(t, err)
+		}
+		job.commit(nil)
+	}
+	put(-91, 5)
+	put(-2, 1, 2, 3)
+	put(-1, 1, 2, 4)
+
+	must(t, job.edit(load(t, "job.sql", strings.Replace(script, clockWatermark, "", 1)).Graph))
+	put(1, 1, 5, 6)
+	put(21, 1, 2, 6)
+	put(400, 7)
+	put(403, 3)
+	return job.finish()
+}
+
+func TestATTLStartsAgainWithoutItsWatermark(t *testing.T) {
+	ranked := func(order string) string {
+		return "counted SELECT 0, SUM(v) FROM (SELECT k, v, ROW_NUMBER() OVER (PARTITION BY k ORDER BY " + order +
+			") n FROM s) WHERE n = 1"
+	}
+	for name, query := range map[string]string{
+		"sum":      "counted SELECT k, SUM(v) FROM s GROUP BY k",
+		"distinct": "counted SELECT k, COUNT(DISTINCT v) FROM s GROUP BY k",
+		"groups":   "counted SELECT v, COUNT(*) FROM (SELECT k, FIRST_VALUE(v) v FROM s GROUP BY k) GROUP BY v",
+		"last row": ranked("pt DESC"),
+		"top":      ranked("v DESC"),
+		"over":     "appended SELECT k, SUM(v) OVER (PARTITION BY k ORDER BY pt) FROM s",
+	} {
+		script := clockTables + query
+		want := rowsAfterLostWatermark(t, strings.Replace(script, clockWatermark, "", 1), 0)
+		for _, lead := range []time.Duration{-48 * time.Hour, 0, 30 * time.Minute} {
+			t.Run(fmt.Sprint(name, lead), func(t *testing.T) {
+				wantRuleRows(t, rowsAfterLostWatermark(t, script, lead), want)
+			})
+		}
+	}
+}
+
+func TestInFlightRecordsBringNoFormerTimeToATTL(t *testing.T) {
+	script := clockTables + "appended SELECT k, SUM(v) OVER (PARTITION BY k ORDER BY pt) FROM s"
+	was := startRuleJob(t, script, offline.Options{}).Plan()
+	is := startRuleJob(t, strings.Replace(script, clockWatermark, "", 1), offline.Options{}).Plan()
+
+	name, misreads := is.MatchInFlight(was.Blueprint())(was.Destinations(was.Edges[0].Out)[0])
+	if _, fits := is.Destination(name); fits && !misreads {
+		t.Errorf("the records would reach %s", name)
+	}
+}
