@@ -47,8 +47,8 @@ func reordered(g *Graph) *Graph {
 // isChanged reports whether a program has set a field of a node. The other order would lack that change.
 func isChanged(g *Graph) bool {
 	compiled := graphOf(g.compiled)
-	sameSources := reflect.DeepEqual(g.Sources, compiled.Sources) //nolint:govet // unchanged nodes share their errors
-	return !sameSources || !reflect.DeepEqual(g.Sinks, compiled.Sinks) ||
+	//nolint:govet // unchanged nodes share their errors
+	return !reflect.DeepEqual(g.Sources, compiled.Sources) || !reflect.DeepEqual(g.Sinks, compiled.Sinks) ||
 		!slices.EqualFunc(g.Operators, compiled.Operators, sameOperatorNode)
 }
 
