@@ -51,9 +51,9 @@ type scramClient struct {
 	conversation *scram.ClientConversation
 }
 
-// Begin implements sarama.SCRAMClient.
+// Begin implements sarama.SCRAMClient. Unlike RFC 5802, Kafka does not normalize names and passwords.
 func (c *scramClient) Begin(user, password, authzID string) error {
-	client, err := c.hash.NewClient(user, password, authzID)
+	client, err := c.hash.NewClientUnprepped(user, password, authzID)
 	if err != nil {
 		return fmt.Errorf("SCRAM credentials of %s: %w", user, err)
 	}
