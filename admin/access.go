@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+
+	"github.com/weirstream/weir/internal/base/loopback"
 )
 
 // authorize decides whether r may use a protected route: one that reads keyed state, takes a
@@ -61,14 +63,5 @@ func ipOf(address string) netip.Addr {
 // These headers can only deny access.
 func isCrossSite(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site")
-	return !isLoopbackHost(r.Host) || site == "cross-site" || site == "same-site"
-}
-
-// isLoopbackHost reports whether a host, with or without a port, is localhost or a loopback address.
-func isLoopbackHost(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		host = strings.Trim(address, "[]")
-	}
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
+	return !loopback.Is(r.Host) || site == "cross-site" || site == "same-site"
 }

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/base/loopback"
 )
 
 // Endpoint is the HTTP server of an instance as a client addresses it.
@@ -32,13 +34,13 @@ func (e Endpoint) URL() string {
 // ExposesToken reports whether the token would cross the network without TLS.
 func (e Endpoint) ExposesToken() bool {
 	u, err := url.Parse(e.URL())
-	return err == nil && e.Token != "" && u.Scheme != "https" && !isLoopbackHost(u.Host)
+	return err == nil && e.Token != "" && u.Scheme != "https" && !loopback.Is(u.Host)
 }
 
 // Loopback reports whether the endpoint is on the client's host.
 func (e Endpoint) Loopback() bool {
 	u, err := url.Parse(e.URL())
-	return err == nil && isLoopbackHost(u.Host)
+	return err == nil && loopback.Is(u.Host)
 }
 
 // Client returns a client for the endpoint. timeout bounds each request. The client keeps no idle

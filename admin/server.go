@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
+	"github.com/weirstream/weir/internal/base/loopback"
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
@@ -105,7 +106,7 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 	l = netutil.LimitListener(l, maxConnections)
 	if o.TLS != nil {
 		l = tls.NewListener(l, o.TLS)
-	} else if o.Token != "" && !isLoopbackHost(l.Addr().String()) {
+	} else if o.Token != "" && !loopback.Is(l.Addr().String()) {
 		o.Logger.Warn("http.token crosses the network in clear text; "+
 			"set http.tls unless a proxy or service mesh encrypts the traffic",
 			"listen", l.Addr().String())
