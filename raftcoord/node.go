@@ -127,7 +127,7 @@ func (n *Node) start() error {
 		Stream: n.stream, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: askTimeout, Logger: logger, MsgpackUseNewTimeFormat: true,
 	})
 	n.raft, err = raft.NewRaft(n.config(server, logger), n.machine, n.store, n.store, snapshots,
-		leaderTransport{n.transport, n.contact, n.moves, newPulse(n.opts.Lease), n.stream.closed})
+		leaderTransport{n.transport, n.contact, n.moves, newPulse(n.opts.Lease), n.stream})
 	if err != nil {
 		return errors.Join(fmt.Errorf("starting Raft: %w", err), n.transport.Close())
 	}

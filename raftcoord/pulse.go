@@ -46,17 +46,11 @@ func (p *pulse) admit(id raft.ServerID, now time.Time) (wait time.Duration) {
 	return 0
 }
 
-// await waits until a follower is due a heartbeat, or until done is closed.
-func (p *pulse) await(id raft.ServerID, done <-chan struct{}) {
+// await waits until a follower is due a heartbeat, or until the stream is closed.
+func (p *pulse) await(id raft.ServerID, s *stream) {
 	for {
 		wait := p.admit(id, time.Now())
-		if wait == 0 {
-			return
-		}
-
-		select {
-		case <-time.After(wait):
-		case <-done:
+		if wait == 0 || !s.pause(wait) {
 			return
 		}
 	}

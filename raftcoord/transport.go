@@ -14,7 +14,7 @@ type leaderTransport struct {
 	contact *contact
 	moves   *moveGate
 	pulse   *pulse
-	closed  <-chan struct{}
+	stream  *stream
 }
 
 // AppendEntries implements raft.Transport.
@@ -29,7 +29,7 @@ func (t leaderTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress,
 		return err
 	}
 	if req.PrevLogEntry == 0 && len(req.Entries) == 0 { // a heartbeat, which has a goroutine of its own
-		t.pulse.await(id, t.closed)
+		t.pulse.await(id, t.stream)
 		return send()
 	}
 	return t.moves.replicate(id, to, send)
