@@ -77,6 +77,9 @@ var statementSpellings = []string{
 	"«ADD JAR 'kafka.jar'; USE CATALOG default_catalog; CREATE DATABASE IF NOT EXISTS d; USE d;¦»" +
 		"CREATE VIEW v AS SELECT shop, id FROM «default_catalog.default_database.¦»orders;" +
 		"«USE default_database;¦» INSERT INTO events SELECT * FROM «d.¦»v",
+	"«CREATE CATALOG c WITH ('type' = 'generic_in_memory', 'default-database' = 'c'); USE CATALOG c;¦»" +
+		"CREATE VIEW «c.¦»v AS SELECT shop, id FROM «default_catalog.default_database.¦»orders;" +
+		"«USE CATALOG other;¦» INSERT INTO «default_catalog.default_database.¦»events SELECT * FROM «c.c.¦»v",
 	"SET «execution.checkpointing.interval = 5 s -- often\n¦'execution.checkpointing.interval' = '5s'»; COPY",
 	"SET «weir.checkpoint.store=file:///a--b¦'weir.checkpoint.store' = 'file:///a--b'»; COPY",
 	"«SET parallelism.default=1;¦» SET 'parallelism.default' = '2'; COPY; «SET 'pipeline.name' = 'second'¦»",
@@ -98,7 +101,9 @@ func TestAdviceOnStatementsCanBeFollowed(t *testing.T) {
 		"drop the view too": view + "CREATE VIEW w AS SELECT * FROM v; DROP VIEW v;" + view +
 			"«¦DROP VIEW w; CREATE VIEW w AS SELECT * FROM v;» INSERT INTO counts SELECT * FROM w",
 		"another name":           "USE d; CREATE TABLE IF NOT EXISTS «orders¦t» (a INT); USE default_database; COPY",
-		"remove it, and declare": "«USE CATALOG hive;¦» COPY",
-		"keep one value":         "SET table.exec.state.ttl=1h; COPY; «SET table.exec.state.ttl=2h;¦» COPY",
+		"remove it, and declare": "«CREATE CATALOG h WITH ('type' = 'hive');¦» COPY",
+		"write c.d.v": "USE c.d; CREATE VIEW v AS SELECT 'a', 1; USE CATALOG default_catalog;" +
+			"INSERT INTO events SELECT * FROM «¦c.d.»v",
+		"keep one value": "SET table.exec.state.ttl=1h; COPY; «SET table.exec.state.ttl=2h;¦» COPY",
 	})
 }

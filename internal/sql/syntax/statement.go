@@ -42,6 +42,9 @@ func (p *parser) statement() []Statement {
 		p.database()
 		p.comment()
 		return nil
+	case p.accept("CREATE CATALOG IF NOT EXISTS", "CREATE CATALOG"):
+		p.createCatalog()
+		return nil
 	case p.accept("USE CATALOG"):
 		p.useCatalog()
 		return nil

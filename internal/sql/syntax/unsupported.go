@@ -29,7 +29,6 @@ var (
 		{"ALTER VIEW|ALTER FUNCTION|ALTER DATABASE", "", "edit the CREATE statement, or use DROP and CREATE"},
 		{"RESET", "RESET in a script", "remove it, because each SET applies to the whole script"},
 		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
-		{"CREATE CATALOG", "", "remove it, and declare each topic with CREATE TABLE"},
 		{"LOAD MODULE|USE MODULES|CALL", "", "remove it, and declare your own code with CREATE FUNCTION"},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},
 	}
