@@ -8,31 +8,66 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// validateFiles checks each file of a TLS section separately, so that all errors are reported
-// together.
-func (t TLS) validateFiles(section string, check checker) {
-	validatePEM(check, section+".ca", t.CA, "certificate", hasCertificate)
-	cert := validatePEM(check, section+".cert", t.Cert, "certificate", hasCertificate)
-	key := validatePEM(check, section+".key", t.Key, "private key", hasPrivateKey)
-	if cert != nil && key != nil {
-		_, err := secret.ParsePair([]string{t.Cert, t.Key}, [][]byte{cert, key})
-		check(err == nil, section+".cert", "does not match %s.key: %v", section, errors.Unwrap(err))
+// StorePasswords opens the files of a TLS section that are JKS or PKCS12 stores.
+type StorePasswords struct {
+	TruststorePassword string `key:"truststore_password" secret:"true" doc:"Password of the store in ca. A JKS truststore also opens without it."`
+	KeystorePassword   string `key:"keystore_password" secret:"true" doc:"Password of the store in cert and key."`
+	KeyPassword        string `key:"key_password" secret:"true" doc:"Password of the key in a JKS keystore, if it differs from keystore_password."`
+
+	// These follow the keys that end in _file, and are nil without them.
+	TruststorePasswordFile, KeystorePasswordFile, KeyPasswordFile *secret.Text
+}
+
+// Stores returns the passwords in the form that connections use.
+func (p StorePasswords) Stores() *secret.Stores {
+	return &secret.Stores{
+		Truststore: secret.Password{Literal: p.TruststorePassword, File: p.TruststorePasswordFile},
+		Keystore:   secret.Password{Literal: p.KeystorePassword, File: p.KeystorePasswordFile},
+		Key:        secret.Password{Literal: p.KeyPassword, File: p.KeyPasswordFile},
 	}
 }
 
-// validatePEM returns the content of the file at path, or nil if path is empty or the file is
-// invalid.
-func validatePEM(check checker, key, path, what string, has func([]byte) bool) []byte {
+// validateFiles checks each file of a TLS section separately, so that all errors are reported
+// together. stores is nil if the section takes only PEM.
+func (t TLS) validateFiles(section string, stores *secret.Stores, check checker) {
+	pemFile{"certificate", stores.OpenTruststore, hasCertificate}.validate(check, section+".ca", t.CA)
+	cert := pemFile{"certificate", stores.OpenKeystore, hasCertificate}.validate(check, section+".cert", t.Cert)
+	key := pemFile{"private key", stores.OpenKeystore, hasPrivateKey}.validate(check, section+".key", t.Key)
+	if cert == nil || key == nil {
+		return
+	}
+
+	if isEncrypted(privateKey(key)) {
+		check(false, section+".key", "is an encrypted PEM key; decrypt it with openssl pkey")
+		return
+	}
+	_, err := secret.ParsePair([]string{t.Cert, t.Key}, [][]byte{cert, key})
+	check(err == nil, section+".cert", "does not match %s.key: %v", section, errors.Unwrap(err))
+}
+
+// pemFile is a kind of file in a TLS section.
+type pemFile struct {
+	// what names the content that has looks for, in the PEM text that open returns.
+	what string
+	open func(path string, content []byte) ([]byte, error)
+	has  func(pem []byte) bool
+}
+
+// validate returns the file at path as PEM, or nil if path is empty or the file is invalid.
+func (f pemFile) validate(check checker, key, path string) []byte {
 	if path == "" {
 		return nil
 	}
 	content, err := secret.Read(path)
+	if err == nil {
+		content, err = f.open(path, content)
+	}
 	if err != nil {
 		check(false, key, "cannot be read: %v", err)
 		return nil
 	}
-	if !has(content) {
-		check(false, key, "%s has no %s, expected PEM", secret.Name(path), what)
+	if !f.has(content) {
+		check(false, key, "%s has no %s, expected PEM", secret.Name(path), f.what)
 		return nil
 	}
 	return content
@@ -43,12 +78,18 @@ func hasCertificate(content []byte) bool {
 	return err == nil
 }
 
-// hasPrivateKey says whether content has a block of a kind in which tls.X509KeyPair looks for the key.
-func hasPrivateKey(content []byte) bool {
+func hasPrivateKey(content []byte) bool { return privateKey(content) != nil }
+
+// privateKey returns the block in which tls.X509KeyPair looks for the key, or nil.
+func privateKey(content []byte) *pem.Block {
 	for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "PRIVATE KEY" || strings.HasSuffix(block.Type, " PRIVATE KEY") {
-			return true
+			return block
 		}
 	}
-	return false
+	return nil
+}
+
+func isEncrypted(key *pem.Block) bool {
+	return key.Type == "ENCRYPTED PRIVATE KEY" || key.Headers["DEK-Info"] != ""
 }

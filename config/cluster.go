@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/loopback"
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
@@ -239,22 +240,22 @@ func (c *Cluster) validateSecurity(l *layers, check checker) {
 		check(f.file != "", "cluster.tls."+f.key, "is missing, expected a file in PEM")
 	}
 	check(c.TLS.Role != "", "cluster.tls.role", "is empty, expected the DNS name that certificates must carry")
-	TLS{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key}.validateFiles("cluster.tls", check)
+	TLS{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key}.validateFiles("cluster.tls", nil, check)
 	c.TLS.validateCertificate(check)
 }
 
 // isLocal reports whether Listen and all Peers are loopback addresses.
 func (c *Cluster) isLocal() bool {
 	return !slices.ContainsFunc(append([]string{c.Listen}, c.Peers...), func(address string) bool {
-		host, _, err := net.SplitHostPort(address)
-		return err == nil && host != "localhost" && !net.ParseIP(host).IsLoopback()
+		_, _, err := net.SplitHostPort(address)
+		return err == nil && !loopback.Is(address)
 	})
 }
 
 // validateCertificate checks that the other instances will accept the certificate. Unreadable files
 // are already reported.
 func (t PeerTLS) validateCertificate(check checker) {
-	files, err := secret.NewClientTLS("cluster.tls", t.CA, t.Cert, t.Key).Config(t.Role)
+	files, err := secret.NewClientTLS("cluster.tls", t.CA, t.Cert, t.Key, nil).Config(t.Role)
 	if err != nil || files.RootCAs == nil || len(files.Certificates) == 0 {
 		return
 	}

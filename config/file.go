@@ -30,6 +30,8 @@ type document struct {
 	nodes  map[string]*yaml.Node
 	lines  map[string]int
 	faults []Fault
+	// ignored has a warning for each client property that has no effect.
+	ignored []Fault
 	// unresolved holds the errors that another machine may not have: unset variables, unreadable
 	// files, and settings that do not fit together but that the environment could complete.
 	unresolved []Fault

@@ -54,7 +54,7 @@ func (c *Config) validateHTTP(check checker) {
 	check(h.TLS.Cert != "" || h.TLS == HTTPTLS{}, "http.tls.cert",
 		"is missing, expected the server's certificate when other keys of http.tls are set")
 	check(h.TLS.Key != "" || h.TLS.Cert == "", "http.tls.key", "is missing, expected the private key of http.tls.cert")
-	TLS{CA: h.TLS.CA, Cert: h.TLS.Cert, Key: h.TLS.Key}.validateFiles("http.tls", check)
+	TLS{CA: h.TLS.CA, Cert: h.TLS.Cert, Key: h.TLS.Key}.validateFiles("http.tls", nil, check)
 }
 
 // CheckToken returns an error if token is not valid as http.token. The error never quotes the token.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/sql/connector"
 )
 
 // Kafka configures the connection to the brokers, and the sizes of fetches and batches.
@@ -34,13 +35,27 @@ type Kafka struct {
 	SASL               SASL          `key:"sasl"`
 }
 
+// resolveBrokers checks the addresses. It removes a listener such as PLAINTEXT://, which Java's client ignores.
+func (k *Kafka) resolveBrokers(check checker) {
+	for i, broker := range k.Brokers {
+		listener, address := connector.CutListener(broker)
+		k.Brokers[i] = address
+
+		usesTLS, _ := encrypted(listener)
+		check(IsAddress(address), "kafka.brokers", "%q is not a valid address, expected host:port", broker)
+		check(usesTLS != "true" || k.TLS.Secure(), "kafka.brokers",
+			"%q does not enable TLS, expected kafka.tls.enable or the property security.protocol", broker)
+	}
+}
+
 // TLS secures the connections to the brokers.
 type TLS struct {
-	Enable     bool   `key:"enable" default:"false" doc:"Connect with TLS. Any other key of this section also enables TLS, unless this key is false."`
-	CA         string `key:"ca" doc:"PEM file with the certificate authorities that sign the brokers' certificates; the system's if empty."`
-	Cert       string `key:"cert" doc:"PEM file with the client's certificate, for mutual TLS."`
-	Key        string `key:"key" doc:"PEM file with the client's private key."`
+	Enable     bool   `key:"enable" default:"false" doc:"Connect with TLS. A file or a server name in this section also enables TLS, unless this key is false."`
+	CA         string `key:"ca" doc:"PEM, JKS or PKCS12 file with the certificate authorities that sign the brokers' certificates; the system's if empty."`
+	Cert       string `key:"cert" doc:"PEM, JKS or PKCS12 file with the client's certificate, for mutual TLS."`
+	Key        string `key:"key" doc:"PEM, JKS or PKCS12 file with the client's private key."`
 	ServerName string `key:"server_name" doc:"Name that the brokers' certificates must contain, if it differs from the host name."`
+	StorePasswords
 }
 
 // Secure reports whether connections to the brokers use TLS.
@@ -95,7 +110,7 @@ func (c *Config) validateSecurity(check checker) {
 		"is missing, expected the certificate of kafka.tls.key")
 	check(c.Kafka.TLS.Key != "" || c.Kafka.TLS.Cert == "", "kafka.tls.key",
 		"is missing, expected the key of kafka.tls.cert")
-	c.Kafka.TLS.validateFiles("kafka.tls", check)
+	c.Kafka.TLS.validateFiles("kafka.tls", c.Kafka.TLS.Stores(), check)
 	sasl.validateExtensions(check)
 	if sasl.Mechanism == "AWS_MSK_IAM" {
 		check(sasl.Username == "" && sasl.Password == "" && sasl.TokenURL == "", "kafka.sasl.mechanism",

@@ -115,9 +115,7 @@ func (c *Config) validateKafkaClusters(check checker) {
 			in.Kafka.TLS = TLS{}
 		}
 		check(len(in.Kafka.Brokers) > 0, at+"brokers", "is missing, expected the bootstrap brokers of the cluster")
-		for _, b := range in.Kafka.Brokers {
-			check(IsAddress(b), at+"brokers", "%q is not a valid address, expected host:port", b)
-		}
+		in.Kafka.resolveBrokers(renamed)
 		in.validateSecurity(renamed)
 		in.SchemaRegistry.validate(renamed)
 	}
@@ -167,8 +165,8 @@ func (c *Config) addClusterRegistries(catalog *serde.Catalog) error {
 func (c *Config) addClusterCertificates(all *secret.Inventory) {
 	for _, name := range slices.Sorted(maps.Keys(c.clusters)) {
 		k, r := c.clusters[name].Kafka.TLS, c.clusters[name].SchemaRegistry.TLS
-		all.AddTLS(clusterPath(name)+"tls", k.CA, k.Cert, k.Key)
-		all.AddTLS(clusterPath(name)+registrySection+".tls", r.CA, r.Cert, r.Key)
+		all.AddTLS(clusterPath(name)+"tls", k.CA, k.Cert, k.Key, k.Stores())
+		all.AddTLS(clusterPath(name)+registrySection+".tls", r.CA, r.Cert, r.Key, r.Stores())
 	}
 }
 

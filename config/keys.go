@@ -67,11 +67,14 @@ func keysOf(t reflect.Type, prefix string, index []int) []Key {
 	var keys []Key
 	for i := range t.NumField() {
 		f := t.Field(i)
+		at := append(append([]int(nil), index...), i)
 		name, ok := f.Tag.Lookup("key")
+		if f.Anonymous && !ok {
+			keys = append(keys, keysOf(f.Type, prefix, at)...)
+		}
 		if !ok {
 			continue
 		}
-		at := append(append([]int(nil), index...), i)
 		if f.Type.Kind() == reflect.Struct {
 			keys = append(keys, keysOf(f.Type, prefix+name+".", at)...)
 			continue

@@ -42,6 +42,9 @@ func kafkaProperties() []kafkaProperty {
 		{name: "security.protocol", keys: []string{"kafka.tls.enable"}, convert: encrypted},
 		{name: "ssl.truststore.location", keys: []string{"kafka.tls.ca"}},
 		{name: "ssl.keystore.location", keys: []string{"kafka.tls.cert", "kafka.tls.key"}},
+		{name: "ssl.truststore.password", keys: []string{"kafka.tls.truststore_password"}},
+		{name: "ssl.keystore.password", keys: []string{"kafka.tls.keystore_password"}},
+		{name: "ssl.key.password", keys: []string{"kafka.tls.key_password"}},
 		{name: "ssl.truststore.certificates", keys: []string{"kafka.tls.ca"}, convert: secret.Inline},
 		{name: "ssl.keystore.certificate.chain", keys: []string{"kafka.tls.cert"}, convert: secret.Inline},
 		{name: "ssl.keystore.key", keys: []string{"kafka.tls.key"}, convert: secret.Inline},
@@ -60,8 +63,8 @@ func kafkaProperties() []kafkaProperty {
 		{name: "isolation.level", reason: "aborted records are never read"},
 		{name: "max.in.flight.requests.per.connection", reason: "the order of batches depends on it"},
 		{name: "transactional.id", reason: "the IDs are derived from the job's name"},
-		{name: "ssl.truststore.type", reason: "certificates are read as PEM"},
-		{name: "ssl.keystore.type", reason: "certificates are read as PEM"},
+		{name: "ssl.truststore.type", reason: "the content of the file decides between PEM, JKS and PKCS12"},
+		{name: "ssl.keystore.type", reason: "the content of the file decides between PEM, JKS and PKCS12"},
 		{name: "sasl.jaas.config", reason: "kafka.sasl.username, password, extensions and aws replace it"},
 	}
 }
@@ -78,7 +81,7 @@ func milliseconds(text string) (string, error) {
 
 // encrypted says of a security protocol whether it is one over TLS.
 func encrypted(text string) (string, error) {
-	switch text {
+	switch strings.ToUpper(text) {
 	case "SSL", "SASL_SSL":
 		return "true", nil
 	case "PLAINTEXT", "SASL_PLAINTEXT":
@@ -113,7 +116,11 @@ func (l *layers) property(p kafkaProperty, e entry) {
 		l.doc.fault(e.key, at, "is not to be set: %s", p.reason)
 		return
 	}
-	text, ok := l.doc.text(e.value, at)
+	read := l.doc.text
+	if l.key(p.keys[0]).Secret {
+		read = l.doc.secretText
+	}
+	text, ok := read(e.value, at)
 	if !ok {
 		return
 	}
@@ -123,6 +130,10 @@ func (l *layers) property(p kafkaProperty, e entry) {
 			l.doc.fault(e.value, at, "%v", err)
 			return
 		}
+	}
+	if reason := l.whyIgnored(p, text); reason != "" {
+		l.doc.ignored = append(l.doc.ignored, l.doc.locate(located(at, "is ignored: "+reason)))
+		return
 	}
 	for _, key := range p.keys {
 		if l.doc.nodes[key] != nil {
@@ -146,7 +157,8 @@ func (l *layers) asList(key, text string) any {
 func propertiesReference() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n## `%s`\n\nKafka's own names are taken for these keys; give a setting by one name only. "+
-		"They come from the file alone.\n\n| property | key |\n|---|---|\n", propertiesPath)
+		"They come from the file alone.\nA number outside the range of its key is ignored with a warning."+
+		"\n\n| property | key |\n|---|---|\n", propertiesPath)
 	for _, p := range kafkaProperties() {
 		if p.reason == "" {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", p.name, words(p.keys))

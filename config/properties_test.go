@@ -73,7 +73,7 @@ func TestWrongPropertiesAreRefusedWithTheirLines(t *testing.T) {
     isolation.level: read_uncommitted
     compression.type: zstd
     fetch.max.wait.ms: soon
-    batch.size: 1
+    batch.size: 1B
     security.protocol: TLS
   compression: gzip
 `), nil)

@@ -39,10 +39,11 @@ type SchemaRegistryOAuth struct {
 
 // SchemaRegistryTLS configures the connections to an https URL of the registry.
 type SchemaRegistryTLS struct {
-	CA         string `key:"ca" doc:"PEM file with the certificate authorities that sign the registry's certificate; the system's if empty."`
-	Cert       string `key:"cert" doc:"PEM file with the client's certificate, for mutual TLS."`
-	Key        string `key:"key" doc:"PEM file with the client's private key."`
+	CA         string `key:"ca" doc:"PEM, JKS or PKCS12 file with the certificate authorities that sign the registry's certificate; the system's if empty."`
+	Cert       string `key:"cert" doc:"PEM, JKS or PKCS12 file with the client's certificate, for mutual TLS."`
+	Key        string `key:"key" doc:"PEM, JKS or PKCS12 file with the client's private key."`
 	ServerName string `key:"server_name" doc:"Name that the registry's certificate must contain, if it differs from the host name."`
+	StorePasswords
 }
 
 // Client returns a client of the registry, or nil if there is no URL. It does not connect.
@@ -50,7 +51,7 @@ func (s *SchemaRegistry) Client() (*registry.Client, error) {
 	if len(s.URL) == 0 {
 		return nil, nil
 	}
-	files := secret.NewClientTLS("schema_registry.tls", s.TLS.CA, s.TLS.Cert, s.TLS.Key)
+	files := secret.NewClientTLS("schema_registry.tls", s.TLS.CA, s.TLS.Cert, s.TLS.Key, s.TLS.Stores())
 	secure, err := files.Config(s.TLS.ServerName)
 	if err != nil {
 		return nil, err
@@ -69,7 +70,7 @@ func (s *SchemaRegistry) Client() (*registry.Client, error) {
 
 func (s *SchemaRegistry) validate(check checker) {
 	const at = "schema_registry."
-	hasTLS := s.TLS != SchemaRegistryTLS{}
+	hasTLS := s.TLS.CA+s.TLS.Cert+s.TLS.Key+s.TLS.ServerName != ""
 	check(len(s.URL) > 0 || s.Username == "" && s.Token == "" && !hasTLS, at+"url",
 		"is missing, expected the URL of the registry")
 	check(!hasTLS || !slices.ContainsFunc(s.URL, func(u string) bool { return strings.HasPrefix(u, "http://") }), at+"url",
@@ -83,7 +84,7 @@ func (s *SchemaRegistry) validate(check checker) {
 	check(badToken == nil, at+"token", "%v", badToken)
 	check(s.TLS.Cert != "" || s.TLS.Key == "", at+"tls.cert", "is missing, expected the certificate of "+at+"tls.key")
 	check(s.TLS.Key != "" || s.TLS.Cert == "", at+"tls.key", "is missing, expected the key of "+at+"tls.cert")
-	TLS{CA: s.TLS.CA, Cert: s.TLS.Cert, Key: s.TLS.Key}.validateFiles(at+"tls", check)
+	TLS{CA: s.TLS.CA, Cert: s.TLS.Cert, Key: s.TLS.Key}.validateFiles(at+"tls", s.TLS.Stores(), check)
 }
 
 func (s *SchemaRegistry) validateOAuth(check checker) {

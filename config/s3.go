@@ -91,7 +91,7 @@ func (s *S3) validate(check checker) {
 			"expected one of them")
 	check(s.KMSKey == "" || s.Encryption == "aws:kms", "checkpoint.s3.kms_key",
 		"is given, but checkpoint.s3.encryption is %s, expected aws:kms", s.Encryption)
-	validatePEM(check, "checkpoint.s3.ca", s.CA, "certificate", hasCertificate)
+	TLS{CA: s.CA}.validateFiles("checkpoint.s3", nil, check)
 }
 
 // isServer says whether a text is the URL of a server, without a path.

@@ -36,7 +36,7 @@ func TestPEMTextIsUsedAndNeverShown(t *testing.T) {
 			continue
 		}
 
-		client, err := secret.NewClientTLS("kafka.tls", c.Kafka.TLS.CA, c.Kafka.TLS.Cert, c.Kafka.TLS.Key).Config("")
+		client, err := secret.NewClientTLS("kafka.tls", c.Kafka.TLS.CA, c.Kafka.TLS.Cert, c.Kafka.TLS.Key, nil).Config("")
 		if err != nil || client.RootCAs == nil || len(client.Certificates) != 1 {
 			t.Errorf("the client lacks its certificates: %v", err)
 		}

@@ -34,9 +34,7 @@ func (c *Config) validate(l *layers) {
 	check(c.Job != "", "job", "is missing, expected the name of the job")
 	check(c.Job == "" || isResourceName(c.Job), "job", "%q is not a valid job name, expected letters, digits, dot, "+
 		"dash and underscore", c.Job)
-	for _, b := range c.Kafka.Brokers {
-		check(IsAddress(b), "kafka.brokers", "%q is not a valid address, expected host:port", b)
-	}
+	c.Kafka.resolveBrokers(check)
 	if c.Checkpoint.Guarantee == "exactly_once" {
 		least := c.Checkpoint.leastTimeout()
 		check(c.Kafka.TransactionTimeout >= least, "kafka.transaction_timeout",

@@ -19,7 +19,7 @@ func (d *document) warnings(c *Config) []Fault {
 // lint returns the warnings about the expressions of c, in the order of the file. members is
 // topology.LintOptions.Members.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {
-	warnings := d.scriptWarnings()
+	warnings := slices.Concat(d.ignored, d.scriptWarnings())
 	generated := func(operator string) bool { return d.lines[join("operators", operator)] == 0 }
 	options := topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members, Generated: generated}
 	for _, w := range append(topology.Lint(c.Spec, c.Graph, options), computedTopics(c.Spec.Sinks)...) {

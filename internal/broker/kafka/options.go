@@ -40,6 +40,8 @@ type TLS struct {
 	Enable bool
 	// CA, Cert and Key are files in PEM. Without CA the system's authorities count; Cert and Key are for mTLS.
 	CA, Cert, Key string
+	// Stores lets these files be Java's stores too. It may be nil.
+	Stores *secret.Stores
 	// ServerName overrides the name that the broker's certificate must carry.
 	ServerName string
 
@@ -66,7 +68,7 @@ func (t TLS) Watched() TLS { return t.WatchedAs("kafka.tls") }
 // WatchedAs is Watched for files that messages attribute to the given section.
 func (t TLS) WatchedAs(section string) TLS {
 	if t.files == nil && (t.CA != "" || t.Cert != "") {
-		t.files = new(secret.NewClientTLS(section, t.CA, t.Cert, t.Key))
+		t.files = new(secret.NewClientTLS(section, t.CA, t.Cert, t.Key, t.Stores))
 	}
 	return t
 }

@@ -26,6 +26,8 @@ type Source struct {
 	// Setting is the key or variable that names the files, for errors and logs.
 	Setting string
 	Paths   []string
+	// Stores opens the files that are Java's stores. It may be nil.
+	Stores *Stores
 	// Logger is told of each change. It may be nil.
 	Logger *slog.Logger
 }
@@ -90,6 +92,7 @@ func (f *File[T]) refresh() (value T, loaded bool, err error) {
 	f.mu.Unlock()
 
 	contents, err := readAll(f.source.Paths)
+	contents = append(contents, f.source.Stores.current()...) // a new password may open the same files
 
 	f.mu.Lock()
 	changed := turn > f.mu.applied && f.apply(contents, err) // a slow read must not undo a later one
@@ -116,7 +119,7 @@ func (f *File[T]) apply(contents [][]byte, err error) (changed bool) {
 	} else {
 		if changed = !slices.EqualFunc(contents, f.mu.contents, bytes.Equal); changed {
 			var value T
-			if value, f.mu.invalid = f.parse(contents); f.mu.invalid == nil {
+			if value, f.mu.invalid = f.parse(contents[:len(f.source.Paths)]); f.mu.invalid == nil {
 				f.mu.value, f.mu.loaded = value, true
 			}
 			f.mu.contents = contents

@@ -37,23 +37,25 @@ func (i *Inventory) AddText(setting, path string) {
 //
 // A chain expires with its first certificate to expire. A file of authorities expires with its last
 // one, because bundles keep authorities that have expired or are being replaced.
-func (i *Inventory) AddTLS(section, ca, cert, key string) {
+func (i *Inventory) AddTLS(section, ca, cert, key string, stores *Stores) {
 	if ca != "" {
-		source := Source{Setting: section + ".ca", Paths: []string{ca}}
-		i.Certificates = append(i.Certificates, New(source, func(contents [][]byte) (*x509.Certificate, error) {
+		source := Source{Setting: section + ".ca", Paths: []string{ca}, Stores: stores}
+		file := newPEM(source, stores.OpenTruststore, func(contents [][]byte) (*x509.Certificate, error) {
 			_, last, err := byExpiry(ca, contents[0])
 			return last, err
-		}))
+		})
+		i.Certificates = append(i.Certificates, file)
 	}
 	if cert != "" {
-		source := Source{Setting: section + ".cert", Paths: []string{cert, key}}
-		i.Certificates = append(i.Certificates, New(source, func(contents [][]byte) (*x509.Certificate, error) {
+		source := Source{Setting: section + ".cert", Paths: []string{cert, key}, Stores: stores}
+		file := newPEM(source, stores.OpenKeystore, func(contents [][]byte) (*x509.Certificate, error) {
 			if _, err := ParsePair(source.Paths, contents); err != nil { // the previous certificate is still in use
 				return nil, err
 			}
 			first, _, err := byExpiry(cert, contents[0])
 			return first, err
-		}))
+		})
+		i.Certificates = append(i.Certificates, file)
 	}
 }
 

@@ -77,7 +77,7 @@ func TestTransportFollowsAuthorityAndCertificate(t *testing.T) {
 		server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, r.TLS.PeerCertificates[0].VerifyHostname(name))
 		}))
-		server.TLS, err = secret.NewClientTLS("tls", ca.Cert, pairs[0].Cert, pairs[0].Key).Config("")
+		server.TLS, err = secret.NewClientTLS("tls", ca.Cert, pairs[0].Cert, pairs[0].Key, nil).Config("")
 		must(t, err)
 		server.TLS.ClientCAs, server.TLS.ClientAuth = server.TLS.RootCAs, tls.RequireAndVerifyClientCert
 		server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
@@ -86,7 +86,7 @@ func TestTransportFollowsAuthorityAndCertificate(t *testing.T) {
 		sites = append(sites, site{ca.Cert, pairs[0].Cert, pairs[0].Key, server.URL})
 	}
 	own, next := sites[0], sites[1]
-	transport := secret.NewClientTLS("tls", own.ca, own.cert, own.key).Transport(&http.Transport{
+	transport := secret.NewClientTLS("tls", own.ca, own.cert, own.key, nil).Transport(&http.Transport{
 		TLSClientConfig: &tls.Config{ServerName: "weir"}, DisableKeepAlives: true,
 	})
 	reaches := func(url string) bool {

@@ -7,15 +7,19 @@ import (
 	"sync"
 )
 
-// KeyPair returns the certificate and the private key in the two PEM files of s. A certificate is
+// KeyPair returns the certificate and the private key in the two files of s. A certificate is
 // used only once its key is there too.
 func KeyPair(s Source) *File[*tls.Certificate] {
-	return New(s, func(pem [][]byte) (*tls.Certificate, error) { return ParsePair(s.Paths, pem) })
+	return newPEM(s, s.Stores.OpenKeystore, func(pem [][]byte) (*tls.Certificate, error) {
+		return ParsePair(s.Paths, pem)
+	})
 }
 
-// Authorities returns the certificate authorities in the PEM file of s.
+// Authorities returns the certificate authorities in the file of s.
 func Authorities(s Source) *File[*x509.CertPool] {
-	return New(s, func(pem [][]byte) (*x509.CertPool, error) { return ParseAuthorities(s.Paths[0], pem[0]) })
+	return newPEM(s, s.Stores.OpenTruststore, func(pem [][]byte) (*x509.CertPool, error) {
+		return ParseAuthorities(s.Paths[0], pem[0])
+	})
 }
 
 // ClientTLS holds the files of a TLS client. The zero value trusts the system's authorities and
@@ -27,14 +31,15 @@ type ClientTLS struct {
 }
 
 // NewClientTLS returns the files that the keys ca, cert and key of a section name. Empty paths are
-// left out.
-func NewClientTLS(section, ca, cert, key string) ClientTLS {
+// left out, and stores may be nil.
+func NewClientTLS(section, ca, cert, key string, stores *Stores) ClientTLS {
 	var c ClientTLS
 	if ca != "" {
-		c.Roots = Authorities(Source{Setting: section + ".ca", Paths: []string{ca}})
+		c.Roots = Authorities(Source{Setting: section + ".ca", Paths: []string{ca}, Stores: stores})
 	}
 	if cert != "" {
-		c.Pair = KeyPair(Source{Setting: section + ".cert and " + section + ".key", Paths: []string{cert, key}})
+		setting := section + ".cert and " + section + ".key"
+		c.Pair = KeyPair(Source{Setting: setting, Paths: []string{cert, key}, Stores: stores})
 	}
 	return c
 }

@@ -59,7 +59,7 @@ type TLS struct {
 }
 
 func (t TLS) files() secret.ClientTLS {
-	return secret.NewClientTLS("tls", t.CAFile, t.CertFile, t.KeyFile)
+	return secret.NewClientTLS("tls", t.CAFile, t.CertFile, t.KeyFile, nil)
 }
 
 // String returns the address without user info, path, query and headers, which may be secret.

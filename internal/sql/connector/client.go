@@ -3,6 +3,9 @@ package connector
 import (
 	"slices"
 	"strings"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // clientTuning lists the properties of Kafka's clients that have no meaning here, or whose strictest
@@ -18,7 +21,16 @@ var clientTuning = withPrefix("properties.", `
 	partition.discovery.interval.ms receive.buffer.bytes reconnect.backoff. register.consumer.metrics
 	register.producer.metrics retries retry.backoff. sasl.login.connect.timeout.ms sasl.login.read.timeout.ms
 	sasl.login.refresh. sasl.login.retry. send.buffer.bytes session.timeout.ms socket.connection.setup.timeout.max.ms
-	ssl.truststore.password transactional.id value.deserializer zookeeper.connect`)
+	sasl.kerberos. transactional.id value.deserializer zookeeper.connect`)
+
+// topicSettings configure topics and brokers. Scripts have them among the properties, where Kafka's clients
+// ignore them too.
+var topicSettings = withPrefix("properties.", `
+	cleanup.policy default.replication.factor delete.retention.ms file.delete.delay.ms flush. index.interval.bytes
+	local.retention. log. max.compaction.lag.ms max.message.bytes message.format.version message.max.bytes
+	message.timestamp. min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas num.partitions partitions
+	preallocate remote.storage.enable replica. replication.factor retention. segment. transaction.max.timeout.ms
+	unclean.leader.election.enable`)
 
 func withPrefix(prefix, names string) (keys []string) {
 	for name := range strings.FieldsSeq(names) {
@@ -46,6 +58,9 @@ func (t *Table) clientProperties(o *options) {
 	t.plainLogin(o)
 	checkTLS(o, "properties.")
 	o.ignore(clientTuning)
+	for _, option := range o.takeFunc(func(key string) bool { return isListed(topicSettings, key) }) {
+		o.report.WarnOnce(option.Pos, "'"+option.Key+"' is ignored, as in Flink; set it on the topic or the broker")
+	}
 
 	for _, entry := range builtInClasses {
 		if class, ok := o.take("properties." + entry[0]); ok && simpleName(class.Value) != entry[1] {
@@ -54,6 +69,9 @@ func (t *Table) clientProperties(o *options) {
 		}
 	}
 	for _, p := range o.takePrefix("properties.") {
+		if p.Key == "security.protocol" && !envref.Pattern.MatchString(p.Value) {
+			p.Value = strings.ToUpper(p.Value) // so that tables agree
+		}
 		t.Job = append(t.Job, Setting{p.Pos, []string{"kafka", "properties", p.Key}, p.Value})
 	}
 }
@@ -61,19 +79,12 @@ func (t *Table) clientProperties(o *options) {
 // checkTLS takes the TLS properties that have no setting. It refuses those that ask for more than
 // Weir does.
 func checkTLS(o *options, prefix string) {
-	for _, store := range []string{"ssl.truststore", "ssl.keystore"} {
-		store = prefix + store
-		if kind, ok := o.take(store + ".type"); ok && !strings.EqualFold(kind.Value, "PEM") {
-			o.report.Errorf(kind.Pos, "certificates are read as PEM; convert the store, and set '%s' = 'PEM'", kind.Key)
-		}
+	storeType := func(key string) string { return o.choose(prefix+key, "PEM", "JKS", "PKCS12") }
+	storeType("ssl.keystore.type") // the content of the file decides
+	if declared := storeType("ssl.truststore.type"); declared == "" || declared == "PEM" {
+		ignoreUnresolved(o, prefix+"ssl.truststore.password") // a PEM file needs none
 	}
 
-	for _, key := range withPrefix(prefix, "ssl.keystore.password ssl.key.password") {
-		if password, ok := o.take(key); ok {
-			o.report.Errorf(password.Pos,
-				"the key must be in a PEM file without a password; convert it, and remove '%s'", key)
-		}
-	}
 	if check, ok := o.take(prefix + "ssl.endpoint.identification.algorithm"); ok && check.Value == "" {
 		o.report.WarnOnce(check.Pos, "'"+check.Key+"' is ignored; the name in a certificate is always checked")
 	}
@@ -83,5 +94,17 @@ func checkTLS(o *options, prefix string) {
 	if ok && !slices.Contains(strings.Split(strings.ReplaceAll(versions.Value, " ", ""), ","), "TLSv1.2") {
 		o.report.Errorf(versions.Pos, "Weir offers TLS 1.2 and 1.3; limit the versions on the server, and remove '%s'",
 			versions.Key)
+	}
+}
+
+// ignoreUnresolved ignores an option whose variables cannot be expanded.
+func ignoreUnresolved(o *options, key string) {
+	unresolved := func(option syntax.Option) bool {
+		_, err := envref.Expand(option.Value)
+		return option.Key == key && err != nil
+	}
+	if slices.ContainsFunc(o.rest, unresolved) {
+		option, _ := o.take(key)
+		o.report.WarnOnce(option.Pos, "'"+key+"' is ignored, because it refers to a variable that is not set or invalid")
 	}
 }

@@ -53,6 +53,11 @@ func (t *Table) keyFormat(o *options) {
 	t.KeyPrefix = prefix.Value
 	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
 	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+	o.choose("key.csv.field-delimiter", ",")
+	o.choose("key.json.fail-on-missing-field", "true", "false") // a key that is read needs all its members
+	if t.KeyFormat == "" {
+		return
+	}
 
 	own := "key." + t.KeyFormat + "."
 	if t.KeyFormat == plainAvro {
@@ -62,8 +67,6 @@ func (t *Table) keyFormat(o *options) {
 	if t.KeyFormat == Avro {
 		t.registry(o, own, "key_schema")
 	}
-	o.choose("key.csv.field-delimiter", ",")
-	o.choose("key.json.fail-on-missing-field", "true", "false") // a key that is read needs all its members
 	checkEncoding(o, own)
 	if o.choose(own+"ignore-parse-errors", "true", "false") == "true" && !o.has("weir.on_error") {
 		o.report.Warnf(o.at, "'%signore-parse-errors' is ignored, because a null key would merge different rows; "+
@@ -79,7 +82,9 @@ func (t *Table) valueFormat(o *options) {
 	}
 	t.Format = o.format(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro, goldenGate)
 	if o.has("format") && t.Format != "" {
-		o.choose("format", t.Format)
+		if other, _ := o.take("format"); !strings.EqualFold(other.Value, t.Format) {
+			o.report.Errorf(other.Pos, "'format' and 'value.format' name different formats; keep one of them")
+		}
 		if o.hasPrefix(t.Format + ".") { // the options may belong to either name
 			prefix = ""
 		}

@@ -117,8 +117,11 @@ func (t *Table) plainLogin(o *options) {
 
 func asksForSASL(option syntax.Option) bool {
 	protocol, unset := envref.Expand(option.Value) // loading the job reports an unset variable
-	return option.Key == "properties.security.protocol" && (unset != nil || strings.HasPrefix(protocol, "SASL_"))
+	return option.Key == "properties.security.protocol" && (unset != nil || HasSASL(protocol))
 }
+
+// HasSASL reports whether a value of security.protocol asks for a login.
+func HasSASL(protocol string) bool { return strings.HasPrefix(strings.ToUpper(protocol), "SASL_") }
 
 // takeCredentials takes an option that holds several settings. Variables stay in their parts, so their
 // values need no escapes. Only a variable that stands for the whole option is expanded here.

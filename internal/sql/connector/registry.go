@@ -21,6 +21,9 @@ var registryKeys = [][2]string{
 	{"properties.bearer.auth.identity.pool.id", "identity_pool"},
 	{"ssl.truststore.location", "tls.ca"},
 	{"ssl.keystore.location", "tls.cert tls.key"},
+	{"ssl.truststore.password", "tls.truststore_password"},
+	{"ssl.keystore.password", "tls.keystore_password"},
+	{"ssl.key.password", "tls.key_password"},
 }
 
 // userInfo splits USER:PASSWORD at the first colon outside a reference to a variable.
@@ -37,6 +40,7 @@ func (t *Table) registry(o *options, prefix, section string) {
 		t.setOnBoth(setting(inline, section+".text"))
 	}
 
+	checkTLS(o, prefix)
 	for _, names := range registryKeys {
 		if option, ok := o.takeSecret(prefix + names[0]); ok {
 			for key := range strings.FieldsSeq(names[1]) {
@@ -54,8 +58,6 @@ func (t *Table) registry(o *options, prefix, section string) {
 	o.choose(prefix+"properties.basic.auth.credentials.source", "USER_INFO")
 	o.choose(prefix+"bearer-auth.credentials-source", "STATIC_TOKEN", "OAUTHBEARER")
 	o.choose(prefix+"properties.bearer.auth.credentials.source", "STATIC_TOKEN", "OAUTHBEARER")
-	o.ignore([]string{prefix + "ssl.truststore.password"})
-	checkTLS(o, prefix)
 }
 
 func (t *Table) registryLogin(option syntax.Option, report *syntax.Report) {

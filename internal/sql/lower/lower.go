@@ -10,11 +10,13 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/check/catalog"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/tabledef"
@@ -122,10 +124,11 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.guards = analysis.NewGuards(l.demand.readers)
 	l.root.set("version", "1")
 	if o.Local == nil {
-		l.root.apply(o.Script.Session.Job)
+		settings := slices.Clone(o.Script.Session.Job)
 		for _, t := range o.Script.Tables {
-			l.root.apply(t.Job)
+			settings = append(settings, t.Job...)
 		}
+		l.root.apply(connector.Agree(settings, p.report))
 	}
 	if o.Job != "" {
 		l.root.setDefault("job", o.Job)

@@ -41,9 +41,10 @@ func TestAdviceOnOptionsCanBeFollowed(t *testing.T) {
 			"'properties.security.protocol' = '«PLAINTEXT¦SASL_SSL»'" + withJAAS + "'PlainLoginModule required'"),
 		"use PlainLoginModule": reading(withSASL + withJAAS + "'«Krb5¦Plain»LoginModule required'"),
 		"keep only username":   reading(withSASL + withJAAS + "'ScramLoginModule required username=a «tokenauth=true¦»'"),
-		"= 'PEM'":              reading("AS_JSON, 'properties.ssl.keystore.type' = '«JKS¦PEM»'"),
+		"'PKCS12'":             reading("AS_JSON, 'properties.ssl.keystore.type' = '«PKCS11¦PKCS12»'"),
 		"give t 'scan.bounded.mode'": reading("AS_JSON«¦, 'scan.bounded.mode' = 'latest-offset'»") +
 			"SET 'execution.runtime-mode' = 'batch'",
+		"keep one of them":   reading("AS_JSON«, 'value.format' = 'csv'¦»"),
 		"unknown option":     reading("AS_JSON") + "«SET 'execution.savepoint.path' = '/x'¦»",
 		"limit the versions": reading("AS_JSON«, 'properties.ssl.enabled.protocols' = 'TLSv1.3'¦»"),
 		"remove the option":  reading("AS_JSON«, 'properties.interceptor.classes' = 'x.Encrypt'¦»"),

@@ -163,6 +163,15 @@ sinks:
 	}
 }
 
+// truststore converts a PEM certificate to a store of Java.
+func truststore(t *testing.T, certificate, password string) string {
+	path := filepath.Join(t.TempDir(), "truststore.jks")
+	keytool := exec.CommandContext(t.Context(), "keytool", "-importcert", "-noprompt", "-file", certificate,
+		"-keystore", path, "-storepass", password)
+	must(t, keytool.Run())
+	return path
+}
+
 func aCopyBetweenClustersIsExactUnderKills(t *testing.T, weir string) {
 	eu, e := kafkatest.Secure(t), kafkatest.Start(t).Endpoint
 	topic := e.CreateTopic("orders", 2)
@@ -170,11 +179,15 @@ func aCopyBetweenClustersIsExactUnderKills(t *testing.T, weir string) {
 	eu.Allow(kafkatest.Guest, kmsg.ACLResourceTypeTopic, topic, kmsg.ACLOperationRead) // and nothing else
 	j := newJob(t, weir, e, `
 kafka_clusters:
-  eu: {brokers: %q, tls: {ca: %q}, sasl: {mechanism: PLAIN, username: %s, password: %q}}
+  eu:
+    brokers: %q
+    tls: {ca: %q, truststore_password: changeit}
+    sasl: {mechanism: PLAIN, username: %s, password: %q}
 sources:
   orders: {topic: "eu:%s"}
 sinks:
-  copy: {from: orders, topic: %[5]s}`, eu.LoginTLS[0], eu.CA, kafkatest.Guest, kafkatest.Password, topic)
+  copy: {from: orders, topic: %[5]s}`,
+		eu.LoginTLS[0], truststore(t, eu.CA, "changeit"), kafkatest.Guest, kafkatest.Password, topic)
 	producer, n := eu.Transactional(topic), 0
 	write := func() {
 		producer.Begin().Write(topic, orders(0, 9)...).Abort()

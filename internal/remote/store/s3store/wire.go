@@ -29,7 +29,7 @@ var errSilent = errors.New("nothing was heard of the server for checkpoint.s3.re
 const connections = 64
 
 func newWire(o S3Options) (*wire, error) {
-	files := secret.NewClientTLS("checkpoint.s3", o.CA, "", "")
+	files := secret.NewClientTLS("checkpoint.s3", o.CA, "", "", nil)
 	if _, err := files.Config(""); err != nil {
 		return nil, err
 	}

@@ -1,0 +1,42 @@
+package config
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/sql/connector"
+)
+
+// Client properties are often copied from a Java program. This file accepts the values that are harmless
+// there, although Weir's own keys would refuse them.
+
+// whyIgnored returns the reason why a property has no effect, or "". text is its converted value.
+func (l *layers) whyIgnored(p kafkaProperty, text string) string {
+	switch key := l.key(p.keys[0]); {
+	case key.Min != "" && isCount(strings.TrimSuffix(text, "ms")):
+		if outOfRange := key.assign(new(Config), []string{text}); outOfRange != nil {
+			return outOfRange.Error()
+		}
+	case key.Path == "kafka.sasl.mechanism" && l.hasNoLogin():
+		return "security.protocol has no SASL"
+	}
+	return ""
+}
+
+func isCount(text string) bool {
+	_, err := strconv.ParseUint(text, 10, 64)
+	return err == nil
+}
+
+func (l *layers) key(path string) *Key {
+	return &l.keys[slices.IndexFunc(l.keys, func(k Key) bool { return k.Path == path })]
+}
+
+// hasNoLogin reports whether the properties name a protocol without SASL, and no layer has an identity.
+func (l *layers) hasNoLogin() bool {
+	protocol, _ := envref.Expand(l.doc.written(propertiesPath + ".security.protocol"))
+	hasIdentity := l.viper.IsSet(viperKey("kafka.sasl.username")) || l.viper.IsSet(viperKey("kafka.sasl.aws.region"))
+	return protocol != "" && !connector.HasSASL(protocol) && !hasIdentity
+}

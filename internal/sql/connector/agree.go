@@ -1,0 +1,92 @@
+package connector
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Flink has a client for each table, and a job of Weir has one. These settings may differ between
+// tables, because no choice changes results or weakens security.
+var (
+	longestApplies = withPrefix("kafka.properties.",
+		"request.timeout.ms socket.connection.setup.timeout.ms transaction.timeout.ms")
+	firstApplies = append(withPrefix("kafka.properties.", `batch.size client.id client.rack compression.type
+		fetch.max.wait.ms max.partition.fetch.bytes metadata.max.age.ms ssl.truststore.password`),
+		"schema_registry.tls.truststore_password")
+)
+
+// Agree returns the settings of a job, with one value for each setting whose differences are harmless.
+// All other differences stay in the result.
+func Agree(settings []Setting, report *syntax.Report) (agreed []Setting) {
+	places := map[string]int{}
+	for _, s := range settings {
+		path := strings.Join(s.Path, ".")
+		switch i, seen := places[path]; {
+		case !seen:
+			places[path] = len(agreed)
+			agreed = append(agreed, s)
+		case agreed[i].Value == s.Value:
+		case path == "kafka.brokers" && shareBroker(agreed[i].Value, s.Value):
+			agreed[i].Value = strings.Join(unite(brokers(agreed[i].Value), brokers(s.Value)), ",")
+		case slices.Contains(firstApplies, path):
+			report.WarnOnce(s.Pos, "the tables differ in "+path+"; the job has one client, which takes the first value")
+		case slices.Contains(longestApplies, path):
+			report.WarnOnce(s.Pos, "the tables differ in "+path+"; the job has one client, which takes the longest time")
+			if timeout(s.Value) > timeout(agreed[i].Value) {
+				agreed[i] = s
+			}
+		default:
+			agreed = append(agreed, s)
+		}
+	}
+	return agreed
+}
+
+// timeout returns 0 for a value that is not a number of milliseconds, or that stands for no limit.
+func timeout(value string) int64 {
+	text, _ := envref.Expand(value)
+	n, _ := strconv.ParseInt(text, 10, 64)
+	if n > (24 * time.Hour).Milliseconds() {
+		return 0
+	}
+	return n
+}
+
+// listEntry matches the text between two commas. A reference to a variable may have commas in its default.
+var listEntry = regexp.MustCompile(`(?:\$\{[^}]*\}|[^,\s])+`)
+
+func brokers(list string) []string { return listEntry.FindAllString(list, -1) }
+
+// shareBroker reports whether two values of bootstrap.servers must lead to the same cluster.
+func shareBroker(a, b string) bool {
+	addresses := map[string]bool{}
+	for _, broker := range brokers(a) {
+		_, address := CutListener(broker)
+		addresses[address] = true
+	}
+
+	return slices.ContainsFunc(brokers(b), func(broker string) bool {
+		_, address := CutListener(broker)
+		return addresses[address]
+	})
+}
+
+func unite(a, b []string) []string {
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// CutListener splits an entry of bootstrap.servers such as SASL_SSL://kafka:9093. The listener may be absent.
+func CutListener(broker string) (listener, address string) {
+	if listener, address, found := strings.Cut(broker, "://"); found {
+		return listener, address
+	}
+	return "", broker
+}
