@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology"
@@ -62,33 +63,51 @@ func Reference() string { return ReferenceWith(nil) }
 
 // ReferenceWith is Reference for a binary with the given verbs.
 func ReferenceWith(verbs *topology.Registry) string {
-	var b strings.Builder
+	var b, generated strings.Builder
 	b.WriteString(referenceHead)
+	generated.WriteString(generatedHead)
+
+	writeSettings(&b, "##", slices.DeleteFunc(Keys(), func(k Key) bool { return isGenerated(k.Path) }))
+	writeSettings(&generated, "###", slices.DeleteFunc(Keys(), func(k Key) bool { return !isGenerated(k.Path) }))
+	b.WriteString(propertiesReference())
+	b.WriteString(clustersReference())
+
+	b.WriteString(pipelineHead)
+	fmt.Fprintf(&generated, propertiesHead, "Sources, operators and sinks")
+	tableOf := func(path string) *strings.Builder {
+		if isGenerated(path) {
+			return &generated
+		}
+		return &b
+	}
+	for _, s := range []struct{ section, title string }{
+		{"sources", "Sources"}, {"operators", "Operators"}, {"sinks", "Sinks"},
+	} {
+		fmt.Fprintf(&b, propertiesHead, s.title)
+		for _, p := range sections(verbs)[s.section] {
+			writeProperty(tableOf, s.section+".NAME", p, s.section == "operators" && isVerb(verbs, p.Name))
+		}
+	}
+	return b.String() + generated.String()
+}
+
+const propertiesHead = "\n### %s\n\n| key | value | meaning |\n|---|---|---|\n"
+
+// writeSettings writes a table for each section. level begins its heading.
+func writeSettings(b *strings.Builder, level string, keys []Key) {
 	section := "-"
-	for _, k := range Keys() {
+	for _, k := range keys {
 		name := ""
 		if i := strings.LastIndex(k.Path, "."); i >= 0 {
 			name = k.Path[:i]
 		}
 		if name != section {
 			section = name
-			fmt.Fprintf(&b, "\n## %s\n\n| key | value | default | meaning |\n|---|---|---|---|\n", title(name))
+			fmt.Fprintf(b, "\n%s %s\n\n| key | value | default | meaning |\n|---|---|---|---|\n", level, title(name))
 		}
-		fmt.Fprintf(&b, "| `%s`<br>`%s` | %s | %s | %s |\n",
+		fmt.Fprintf(b, "| `%s`<br>`%s` | %s | %s | %s |\n",
 			k.Path, k.Environment(), k.values(), code(k.Default), k.describe())
 	}
-	b.WriteString(propertiesReference())
-	b.WriteString(clustersReference())
-	b.WriteString(pipelineHead)
-	for _, s := range []struct{ section, title string }{
-		{"sources", "Sources"}, {"operators", "Operators"}, {"sinks", "Sinks"},
-	} {
-		fmt.Fprintf(&b, "\n### %s\n\n| key | value | meaning |\n|---|---|---|\n", s.title)
-		for _, p := range sections(verbs)[s.section] {
-			writeProperty(&b, s.section+".NAME", p, s.section == "operators" && isVerb(verbs, p.Name))
-		}
-	}
-	return b.String()
 }
 
 func title(section string) string {
@@ -149,7 +168,7 @@ func (k *Key) describe() string {
 }
 
 // writeProperty writes the table rows of a key of the section at path, and of the keys below it.
-func writeProperty(b *strings.Builder, path string, p property, isVerb bool) {
+func writeProperty(tableOf func(path string) *strings.Builder, path string, p property, isVerb bool) {
 	need, values := "", formNames[p.Form]
 	switch {
 	case p.Required:
@@ -160,9 +179,11 @@ func writeProperty(b *strings.Builder, path string, p property, isVerb bool) {
 	if len(p.Enum) > 0 {
 		values = words(p.Enum)
 	}
-	fmt.Fprintf(b, "| `%s.%s`%s | %s | %s |\n", path, p.Name, need, values, escape(p.Doc))
+
+	own := join(path, p.Name)
+	fmt.Fprintf(tableOf(own), "| `%s`%s | %s | %s |\n", own, need, values, escape(p.Doc))
 	for _, key := range p.Keys {
-		writeProperty(b, path+"."+p.Name, key, false)
+		writeProperty(tableOf, own, key, false)
 	}
 }
 

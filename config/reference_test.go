@@ -36,6 +36,15 @@ func TestReference(t *testing.T) {
 	}
 }
 
+func TestTheKeysOfTheCompilerAreListedApart(t *testing.T) {
+	chosen, generated, _ := strings.Cut(Reference(), generatedHead)
+	for _, key := range generatedKeys {
+		if row := "\n| `" + key; strings.Contains(chosen, row) || !strings.Contains(generated, row) {
+			t.Errorf("%s is not a key, or is in the wrong part", key)
+		}
+	}
+}
+
 func TestEveryKeyIsDescribed(t *testing.T) {
 	for _, k := range Keys() {
 		if !strings.HasSuffix(k.Meaning, ".") {
