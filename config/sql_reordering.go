@@ -23,9 +23,11 @@ func (d *document) reordering(spec topology.Spec) *topology.Reordering {
 		return nil
 	}
 	spec.Operators = slices.Concat(spec.Operators, is.Operators)
+	order := other.pipeline.JoinOrder
 	return &topology.Reordering{
 		Written: was.Operators, Operators: is.Operators, Places: other.places(), Names: other.names(spec),
-		WrittenSinks: was.Sinks, Sinks: is.Sinks, SameResults: !other.pipeline.OrderShows,
+		WrittenSinks: was.Sinks, Sinks: is.Sinks,
+		Preferred: order.Helps && !order.Shows, RulesOutEdits: order.RulesOutEdits,
 	}
 }
 

@@ -18,8 +18,18 @@ type product struct {
 	c       *checker
 	q       clause.Context
 	factors []*factor
-	// hasTwoOrders is true if the order of the equalities differs from the written one.
+	// hasTwoOrders is true if a job can also run in another order than the written one.
 	hasTwoOrders bool
+}
+
+// JoinOrder describes the comma joins that Catalog.ReordersJoins changes.
+type JoinOrder struct {
+	// HasOther is true if there is one. Helps is true if it avoids a join without an equality.
+	HasOther, Helps bool
+	// Shows is true if such a join can have other results in another place.
+	Shows bool
+	// RulesOutEdits is true if only the written order can follow some edit of an equality.
+	RulesOutEdits bool
 }
 
 // factor is an input of a product.
@@ -30,6 +40,8 @@ type factor struct {
 	filters []*syntax.Expr
 	// partners are the inputs with which it has an equality.
 	partners []*factor
+	// misplaced is true if a job has a better place for it.
+	misplaced bool
 }
 
 // crossJoins returns the joins without a condition with which def ends, from left to right.
@@ -56,19 +68,71 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 		p.addCondition(e)
 	}
 	order := p.connectedOrder()
-	p.hasTwoOrders = !slices.Equal(order, p.factors)
-	if c.tables.ReordersJoins && p.hasTwoOrders {
-		return p.withWrittenColumns(p.join(order), order)
-	}
 	if !c.RunsOnce || p.mayHaveTimeBounds() {
-		c.script.HasBetterOrder = c.script.HasBetterOrder || p.hasTwoOrders
-		p.warnOfOrder(order)
-		return p.join(p.factors)
+		return p.joinForJob(order)
 	}
 	for _, f := range p.factors {
 		p.filter(f)
 	}
 	return p.withWrittenColumns(p.join(order), order)
+}
+
+// joinForJob joins in the written order, or in the other one if the catalog asks for that.
+func (p product) joinForJob(connected []*factor) *clause.Input {
+	other, facts := connected, &p.c.script.JoinOrder
+	helps := !slices.Equal(connected, p.factors)
+	if star := p.starOrder(); star != nil {
+		other = star
+	} else if helps && p.joinsTablesBesideStream() {
+		facts.RulesOutEdits = true
+	}
+
+	p.hasTwoOrders = !slices.Equal(other, p.factors)
+	facts.HasOther = facts.HasOther || p.hasTwoOrders
+	facts.Helps = facts.Helps || helps
+	if !p.c.tables.ReordersJoins || !p.hasTwoOrders {
+		p.warnOfOrder(connected)
+		return p.join(p.factors)
+	}
+
+	p.q.Where = syntax.AllOf(slices.DeleteFunc(syntax.SplitAnd(p.q.Where), p.isNoWrittenKey))
+	return p.withWrittenColumns(p.join(other), other)
+}
+
+func (f *factor) isStream() bool { return !f.Updating }
+
+// starOrder returns nil unless the last input is the only stream, and has an equality with each table.
+// The stream then comes second whichever equalities the tables have, so an edit of those does not move it.
+func (p product) starOrder() []*factor {
+	last := len(p.factors) - 1
+	stream, tables := p.factors[last], p.factors[:last]
+	isOutside := func(f *factor) bool { return f.isStream() || !slices.Contains(stream.partners, f) }
+	if !stream.isStream() || slices.ContainsFunc(tables, isOutside) {
+		return nil
+	}
+	return slices.Insert(slices.Clone(tables), 1, stream)
+}
+
+// joinsTablesBesideStream reports whether the written order joins two tables, and also has a stream.
+// A backfill can change the key of that join. In another order, the stream may be stored under that key.
+func (p product) joinsTablesBesideStream() bool {
+	tables := len(slices.DeleteFunc(slices.Clone(p.factors), (*factor).isStream))
+	return tables > 1 && tables < len(p.factors)
+}
+
+// isNoWrittenKey reports whether e is an equality of several inputs that no join in the written order
+// has in its key, such as a.n + c.n = b.n. It stays a filter, so that it can be edited.
+func (p product) isNoWrittenKey(e *syntax.Expr) bool {
+	if !syntax.IsCallOf(e, "=") {
+		return false
+	}
+	inputs := slices.DeleteFunc(slices.Clone(p.factors), func(f *factor) bool { return !p.reads(e, f) })
+	isLastAlone := func(operand *syntax.Expr) bool { return p.owner(operand) == inputs[len(inputs)-1] }
+	return len(inputs) > 2 && !slices.ContainsFunc(e.Args, isLastAlone)
+}
+
+func (p product) reads(e *syntax.Expr, f *factor) bool {
+	return e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && p.names(e, f) })
 }
 
 // mayHaveTimeBounds reports whether another order could change the event time of the result.
@@ -80,7 +144,7 @@ func (p product) mayHaveTimeBounds() bool {
 func (p product) owner(e *syntax.Expr) (only *factor) {
 	for _, f := range p.factors {
 		switch {
-		case !e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && p.names(e, f) }):
+		case !p.reads(e, f):
 		case only != nil, f.Names.Try(e).Has(expr.HasError | expr.HasAggregate):
 			return nil
 		default:
@@ -125,16 +189,25 @@ func (p product) connectedOrder() (order []*factor) {
 	return order
 }
 
+// warnOfOrder warns of each input that follows a partner only in the better order, and marks it.
 func (p product) warnOfOrder(better []*factor) {
-	for i, f := range p.factors {
-		if f != better[i] && f.partners != nil {
-			p.c.Warnf(f.at, "no equality connects %s to an earlier table, and a job with a TTL or with stored pairs "+
-				"keeps the written order; put %s before it", f.Alias, better[i].Alias)
-		}
-		if f != better[i] {
-			return
+	for _, f := range p.factors {
+		if partner := f.partnerBefore(better); partner != nil && f.partnerBefore(p.factors) == nil {
+			f.misplaced = true
+			p.c.Warnf(f.at, "no equality connects %s to an earlier table, so the job pairs all their rows "+
+				"unless it can reorder its joins; put %s before it", f.Alias, partner.Alias)
 		}
 	}
+}
+
+// partnerBefore returns the first partner that precedes f in an order, or nil.
+func (f *factor) partnerBefore(order []*factor) *factor {
+	for _, earlier := range order[:slices.Index(order, f)] {
+		if slices.Contains(f.partners, earlier) {
+			return earlier
+		}
+	}
+	return nil
 }
 
 // filter applies the filters of f before the joins. WHERE still checks them.
@@ -163,9 +236,11 @@ func (p product) join(order []*factor) *clause.Input {
 			return nil
 		}
 		q.Joined = p.q.Joined || f != order[len(order)-1]
+		q.Misplaced = f.misplaced
 		in = joins.Check(p.c.Builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.Input)
-		if p.hasTwoOrders && in != nil && showsOrder(in.Join) {
-			p.c.script.OrderShows = true
+		if p.hasTwoOrders && in != nil {
+			in.Join.Movable = true
+			p.c.script.JoinOrder.Shows = p.c.script.JoinOrder.Shows || showsOrder(in.Join)
 		}
 	}
 	return in

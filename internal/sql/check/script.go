@@ -27,9 +27,8 @@ type Script struct {
 	Last    []*relation.Output
 	LastPos syntax.Pos
 	Explain bool
-	// HasBetterOrder is true if Catalog.ReordersJoins would change a join. OrderShows is true if
-	// such a join, in the order that was checked, can have other results in another place.
-	HasBetterOrder, OrderShows bool
+	// JoinOrder describes the comma joins in the order that was checked.
+	JoinOrder JoinOrder
 
 	// named has the tables and views.
 	named []binding

@@ -58,9 +58,8 @@ type Pipeline struct {
 	Probes []Probe
 	// Reordered is the same job with comma joins that follow their equalities, or nil if they do already.
 	Reordered *Pipeline
-	// OrderShows is set in Reordered if either order has check.Script.OrderShows, or if a sink may
-	// ask for the key of a join.
-	OrderShows bool
+	// JoinOrder is set in Reordered. Its Shows covers both orders, and the keys that sinks write.
+	JoinOrder check.JoinOrder
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
@@ -173,7 +172,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	}
 
 	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
-	if p != nil && script.HasBetterOrder {
+	if p != nil && script.JoinOrder.HasOther {
 		p.Reordered = reordered(text, ofJob, script)
 	}
 	return p

@@ -1,8 +1,11 @@
 package lower
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/check/catalog"
+	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
@@ -18,9 +21,23 @@ func reordered(text syntax.Source, known catalog.Catalog, written *check.Script)
 
 	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, &report)
 	if p != nil {
-		p.OrderShows = p.OrderShows || written.OrderShows || script.OrderShows
+		p.JoinOrder = written.JoinOrder
+		p.JoinOrder.Shows = p.JoinOrder.Shows || script.JoinOrder.Shows || slices.ContainsFunc(script.Inserts, showsKey)
 	}
 	return p
+}
+
+// showsKey reports whether the order of the joins affects the keys and partitions of an output.
+func showsKey(out *relation.Output) bool {
+	return out.Key == nil && !out.Target.Upsert && hasMovableKey(out.Relation)
+}
+
+// hasMovableKey reports whether the records of r may have their keys from a relation.Join that is Movable.
+func hasMovableKey(r *relation.Relation) bool {
+	if r.Query != nil && r.Query.Group != nil {
+		return false
+	}
+	return r.Join != nil && r.Join.Movable || slices.ContainsFunc(r.Inputs(), hasMovableKey)
 }
 
 // rememberColumns makes known ask once for the columns of each table, so that both orders get the same.

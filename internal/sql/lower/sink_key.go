@@ -7,12 +7,10 @@ import (
 )
 
 // omitInternalKey keeps the key of a join or a partition out of a topic without key columns.
-// It reports whether the script has decided that itself.
-func omitInternalKey(sink section, out *relation.Output) (decided bool) {
-	if out.Target.Destination != nil || out.Relation.Updating || !hasInternalKey(out.Relation) {
-		return false
+func omitInternalKey(sink section, out *relation.Output) {
+	if out.Target.Destination == nil && !out.Relation.Updating && hasInternalKey(out.Relation) {
+		sink.setDefault("omit_key", "true")
 	}
-	return !sink.setDefault("omit_key", "true")
 }
 
 // hasInternalKey reports whether some records of r have neither the key of their input record nor

@@ -178,9 +178,7 @@ func (l *lowering) output(out *relation.Output) {
 	}
 	switch {
 	case out.Key == nil:
-		if omitInternalKey(sink, out) {
-			l.OrderShows = true
-		}
+		omitInternalKey(sink, out)
 	case !r.Updating:
 		projection.setExpr("key", out.Key)
 	default:

@@ -47,6 +47,8 @@ type Join struct {
 	Broadcast bool
 	// OnArrival is true for a regular join that does not wait for the watermark.
 	OnArrival bool
+	// Movable is true for a comma join that has another key in another order.
+	Movable bool
 	// CountsChangingRows is true for a scalar subquery whose second row, which is an error, may exist
 	// only between two changes.
 	CountsChangingRows bool

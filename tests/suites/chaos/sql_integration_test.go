@@ -84,7 +84,8 @@ func TestAClusterAgreesOnTheOrderOfCommaJoins(t *testing.T) {
 	t.Parallel()
 	tables, _, _ := strings.Cut(paidScript, "CREATE TABLE revenue")
 	script := tables + `SET 'table.exec.state.ttl' = '0';
-CREATE TABLE audit (id INT) WITH ('connector' = 'kafka', 'topic' = 'JOB-audit', 'format' = 'json');
+CREATE TABLE audit (id INT) WITH ('connector' = 'kafka', 'topic' = 'JOB-audit', 'format' = 'json',
+  'key.format' = 'json', 'key.fields' = 'id');
 INSERT INTO audit SELECT a.id FROM orders a, orders b, payments p WHERE a.id = p.id AND b.id = p.cents;`
 	s := startTill(t, script)
 	s.feed(0)

@@ -3,6 +3,7 @@ package sql
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,9 +33,9 @@ func TestJoinOrderKeepsTheRows(t *testing.T) {
 			query := spellOut(rand.New(rand.NewPCG(seed, 0)), queries[int(seed)%len(queries)])
 			t.Log(query)
 			rows := func(first, later string) []string {
-				job := startRuleJob(t, first+pairScript(query), offline.Options{Subtasks: 2})
+				job := startRuleJob(t, first+prunesJoins+pairScript(query), offline.Options{Subtasks: 2})
 				job.pairRounds(seed, 0, 4)
-				must(t, job.edit(load(t, "job.sql", later+pairScript(query)).Graph))
+				must(t, job.edit(load(t, "job.sql", later+prunesJoins+pairScript(query)).Graph))
 				job.wantReordered(first != rulesOff)
 				job.pairRounds(seed, 4, 7)
 				return job.finish()
@@ -93,6 +94,8 @@ func TestJoinOrderStaysIfAResultCouldShowIt(t *testing.T) {
 		withTime(pairScript(unluckyOrder + " AND w.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
 		pairScript("SELECT id p, n q FROM s") + "CREATE TABLE o (p INT, q INT) WITH ('connector' = 'kafka', " +
 			"'topic' = 'o', 'format' = 'json', 'weir.omit_key' = 'false'); INSERT INTO o " + unluckyOrder,
+		pairStatements("CREATE TABLE o (p INT, q INT) WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json');" +
+			"INSERT INTO o " + unluckyOrder),
 		// Only the written order has the time bounds, the TTL or the key that can fail.
 		"SET 'weir.event_time' = 'declared';" +
 			withTime(pairScript(unluckyOrder+" AND y.ts BETWEEN x.ts AND x.ts + INTERVAL '1' HOUR")),
@@ -125,4 +128,41 @@ func TestJoinOrderContinuesOnceTheTableIsMoved(t *testing.T) {
 	must(t, job.edit(load(t, "job.sql", strings.Replace(script, "z y, s w", "s w, z y", 1)+added).Graph))
 	job.pairRounds(1, 5, 9)
 	wantRuleRows(t, job.finish(), whole.finish())
+}
+
+// Each edit of an equality that the written order accepts gives the same rows with the rule.
+func TestJoinOrderRefusesNoEditOfAnEquality(t *testing.T) {
+	const connected = "x.n = w.n AND y.m = w.m"
+	edits := []string{connected + " AND x.k = y.k", connected + " AND x.k + w.k = y.k", "x.k = w.n AND y.m = w.m"}
+	accepted := 0
+	for from, reorders := range map[string]bool{
+		"s x, z y, s w": true, "u x, z y, s w": true, "s x, u y, s w": true, "s x, z y, u w": true,
+		"u x, u y, s w": true, "u x, u y, u w": true, "s x, u y, u w": false, "u x, z y, u w": false,
+	} {
+		script := pairScript("SELECT x.id + x.n + x.k p, y.id + y.k + w.k q FROM " + from + " WHERE " + connected)
+		for _, edit := range edits {
+			rows := func(setting string) ([]string, error) {
+				job := startRuleJob(t, setting+script, offline.Options{})
+				job.wantReordered(reorders && setting != rulesOff)
+				job.pairRounds(1, 0, 4)
+				if err := job.edit(load(t, "job.sql", setting+strings.Replace(script, connected, edit, 1)).Graph); err != nil {
+					return nil, err
+				}
+				job.pairRounds(1, 4, 7)
+				return job.finish(), nil
+			}
+
+			want, refusal := rows(rulesOff)
+			if refusal != nil {
+				continue
+			}
+			accepted++
+			if got, err := rows(""); err != nil || !slices.Equal(got, want) {
+				t.Errorf("%s WHERE %s: got %s and %v, want %s", from, edit, got, err, want)
+			}
+		}
+	}
+	if accepted < 12 {
+		t.Errorf("the written order accepts only %d edits", accepted)
+	}
 }

@@ -85,6 +85,8 @@ func TestLargeCostsGetAWarning(t *testing.T) {
 		"SELECT id p, (SELECT SUM(n) FROM z) q FROM s":                                   true,
 		"SELECT id p, n q FROM s WHERE n > (SELECT AVG(n) FROM z)":                       false,
 		"SELECT id p, n q FROM s x WHERE NOT EXISTS (SELECT 1 FROM z y WHERE y.n > x.n)": false,
+
+		unluckyOrder: false,
 	} {
 		got := false
 		ask(t, pairScript(text)+"EXPLAIN", nil, query.Options{Warn: func(warning string) {

@@ -43,6 +43,8 @@ type Context struct {
 	Grouped, Joined bool
 	// LookedUp is true for the table after FOR SYSTEM_TIME AS OF.
 	LookedUp bool
+	// Misplaced is true for a comma join that has an equality in another order.
+	Misplaced bool
 }
 
 // TimedColumns returns the columns from which an expression over in gets its timing.

@@ -49,7 +49,9 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 		j.OnArrival = !b.Session.InTimeOrder
 		written[0].TTL, written[1].TTL = sideTTL(b, q, written[0], left), sideTTL(b, q, written[1], right)
 		findBounds(b, j, on, where)
-		warnOfAllPairs(b, j, def.Pos, on, where)
+		if !q.Misplaced { // the warning about its place names the fix
+			warnOfAllPairs(b, j, def.Pos, on, where)
+		}
 	}
 	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: def.Pos, Join: j, Facts: factsOf(j)}
 	if r.Branches > relation.MaxBranches {

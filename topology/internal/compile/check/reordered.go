@@ -20,7 +20,12 @@ func (c *compilation) offerReordered() {
 	}
 
 	g.Reordered.IsReordered = true
-	g.StartsReordered = c.spec.Reordering.SameResults && !spec.NoRules
+	rulesOut := ""
+	if c.spec.Reordering.RulesOutEdits {
+		rulesOut = "changing those equalities"
+	}
+	permitted := rulesOut == "" || spec.PruneState || spec.PruneTables
+	g.StartsReordered = c.spec.Reordering.Preferred && !spec.NoRules && permitted
 	if !g.StartsReordered {
 		return
 	}
@@ -30,7 +35,7 @@ func (c *compilation) offerReordered() {
 	}
 	if i := slices.IndexFunc(g.Operators, isMoved); i >= 0 {
 		g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{
-			Rule: "reorder_joins", Node: g.Operators[i].Name,
+			Rule: "reorder_joins", Node: g.Operators[i].Name, RulesOut: rulesOut,
 			Did: "and the joins after it follow their equalities, if they start empty",
 		})
 	}

@@ -16,8 +16,10 @@ type Reordering struct {
 	// Places and Names replace those of the Spec.
 	Places map[string]string
 	Names  *scriptnames.Names
-	// SameResults is false if a TTL, a time bound or an error can tell the two orders apart.
-	SameResults bool
+	// Preferred is true if this order saves work, and no row, key or error can tell it from the written one.
+	Preferred bool
+	// RulesOutEdits is true if only the written order can follow some edit of an equality.
+	RulesOutEdits bool
 }
 
 // Reordered applies spec.Reordering. ok is false if there is none, or if a program has changed an
