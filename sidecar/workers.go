@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/internal/state/preload"
-	"github.com/weirstream/weir/topology"
 )
 
 // assignSubtasks selects the workers of the attempt, distributes the subtasks among them, and
@@ -17,7 +16,6 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 	if a.team, err = a.membership.SelectWorkers(ctx); err != nil {
 		return err
 	}
-	a.Plan.ChooseFeatures(a.Transitions, func(topology.StateFeature) bool { return true })
 	a.team.Attempt, a.team.Brokers = a.Number, a.writtenTo()
 	in := assign.Input{
 		Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.team.Brokers, Holdings: a.team.Holdings,

@@ -48,6 +48,10 @@ func (s *Subtask) hurry(overdue record.CheckpointID) error {
 		if i < 0 {
 			break
 		}
+		if slices.ContainsFunc(s.chains, (*chain).hasSpilled) {
+			s.commands.expire(overdue) // a later turn tries again
+			break
+		}
 		if err := s.overtake(s.open[i]); err != nil {
 			return err
 		}
@@ -170,7 +174,11 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	if len(c.ahead) == 0 {
 		c.ahead = nil
 	}
-	return true, s.deliverTo(c.index, r.Target, &record.Batch{Records: r.Records})
+	records, err := r.take()
+	if err != nil {
+		return false, err
+	}
+	return true, s.deliverTo(c.index, r.Target, &record.Batch{Records: records})
 }
 
 // pause stops reading from the sources until all subtasks have processed their restored in-flight

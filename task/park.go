@@ -32,7 +32,7 @@ func limitStop(s *Subtask, cp *checkpoint) {
 // mustPark reports whether the final barrier has waited long enough for the asynchronous step of c.
 func mustPark(s *Subtask, c *chain) bool {
 	switch cp := c.final; {
-	case cp.parkAt.IsZero(), c.parked, c.ended:
+	case cp.parkAt.IsZero(), c.parked, c.ended, c.hasSpilled():
 		return false
 	case !c.asyncFull() && !c.awaitsReplies():
 		return false

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -21,6 +22,9 @@ type Replay struct {
 	rereads map[int][]Reread
 	skips   map[rereadRoute]map[topology.Target]bool
 	route   rereadRoute
+	// forwardedBytes is the size of the forwarded records so far, and disk has those that are spilled.
+	forwardedBytes int
+	disk           spill.File
 }
 
 // rereadRoute is what the records of a Reread have in common.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/remote/tracing"
@@ -241,6 +242,8 @@ type Restored struct {
 	// From is the subtask that had sent them.
 	From    int
 	Records []record.Record
+	// spilled, if set, has the records instead.
+	spilled *spill.Block
 }
 
 // never reports whether unaligned barriers are off.

@@ -120,15 +120,16 @@ func LosesQueue(t *Transition) bool { return migrate.LosesQueue(t) }
 func Forwards(t *Transition) bool { return migrate.Forwards(t) }
 
 // Forward calls emit with those records and their target, oldest first. They are valid during that
-// call. walk visits the entries of a stored step. Call [Plan.ChooseFeatures] before.
+// call. walk visits the entries of a stored step. dir is for a temporary file, and may be "".
+// rejected counts the records that went to on_error. Call [Plan.ChooseFeatures] before.
 func (p *Plan) Forward(
-	t *Transition, now time.Time, walk migrate.Walk, emit func(Target, []record.Record) error,
-) error {
-	return migrate.Forward(p.inner(), t, now, walk, emit)
+	t *Transition, now time.Time, dir string, walk migrate.Walk, emit func(Target, []record.Record) error,
+) (rejected int, _ error) {
+	return migrate.Forward(p.inner(), t, now, dir, walk, emit)
 }
 
 // ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask has
-// received them, so they follow the stored in-flight records, which are older. Their file must come last.
+// received them, so they follow the stored in-flight records, which are older. Their files must come last.
 func (p *Plan) ForwardedChannel(to Target) record.Channel {
 	return record.Channel{To: -1, Into: p.Destinations([]Target{to})}
 }

@@ -66,8 +66,7 @@ func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Ove
 func (c *checkpoint) replay(to *task.Replay) error {
 	for _, f := range c.inFlight {
 		err := exchange.ReadRecords(f.File, func(_ uint32, b *record.Batch) error {
-			to.Add(&f.Handle, f.Handle.Channels[0], b.Records)
-			return nil
+			return to.AddOrSpill(&f.Handle, f.Handle.Channels[0], b.Records, "")
 		})
 		if err != nil {
 			return err
@@ -139,7 +138,7 @@ func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.T
 		if !topology.Forwards(&t) {
 			continue
 		}
-		if err := plan.Forward(&t, now, stored.walk, add); err != nil {
+		if _, err := plan.Forward(&t, now, "", stored.walk, add); err != nil {
 			return err
 		}
 	}

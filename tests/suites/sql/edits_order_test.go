@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -183,15 +184,39 @@ func TestTheRecordsBeforeAnUpsertTablePrecedeNewerOnes(t *testing.T) {
 
 func TestTheRecordsBeforeAnUpsertTableAreNotDropped(t *testing.T) {
 	const query = "SELECT k, k, note FROM events"
-	for refusal, c := range map[string]struct{ query, topic string }{
-		"would lose state":   {query, "others"},
-		"they exceed 32 MiB": {"SELECT k, k, RPAD(note, 900000, '.') FROM events, UNNEST(ARRAY[1, 2, 3]) u(c)", "last_rows"},
-	} {
-		job := startWithoutWatermark(t, byKafkaTime+rankingSink("last_rows", c.query), 0)
-		must(t, job.Commit(t.Context()))
-		err := job.Restart(withoutWatermark(t, rankingSink(c.topic, c.query), 0))
-		if !strings.Contains(fmt.Sprint(err), refusal) {
-			t.Errorf("got %v, want %q", err, refusal)
+	job := startWithoutWatermark(t, byKafkaTime+rankingSink("last_rows", query), 0)
+	must(t, job.Commit(t.Context()))
+
+	err := job.Restart(withoutWatermark(t, rankingSink("others", query), 0))
+	if !strings.Contains(fmt.Sprint(err), "would lose state") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The records have 40 MB. A crash follows the first checkpoint, which must not overtake those on disk.
+func TestWaitingRecordsOfAnySizeAreForwardedInOrder(t *testing.T) {
+	const count = 400
+	script := pairStatements("CREATE TABLE o (p INT PRIMARY KEY, n BIGINT, e STRING) " + upserts + "'o');" +
+		"INSERT INTO o SELECT k, n, e FROM s")
+	options := offline.Options{Subtasks: 2, Unaligned: true, Random: rand.New(rand.NewPCG(1, 0))}
+	job := startRuleJob(t, byKafkaTime+script, options)
+	for i := range count {
+		job.put("s", 1, fmt.Sprintf(`"k":%d,"n":%d,"e":"%0100000d"`, i%100, i, 0))
+	}
+	job.commit(nil)
+	if written := len(job.Output("o")); written > 0 {
+		t.Fatalf("%d records do not wait", written)
+	}
+
+	must(t, job.edit(load(t, "job.sql", script).Graph))
+	must(t, job.Checkpoint(t.Context()))
+	must(t, job.Restart(job.Options()))
+	job.finish()
+
+	rows := compactedTopic(job.Job, "o")
+	for k := range 100 {
+		if row := rows[fmt.Sprintf(`{"p":%d}`, k)]; !strings.Contains(row, fmt.Sprintf(`"n":%d,`, count-100+k)) {
+			t.Fatalf("key %d has the row %.30s", k, row)
 		}
 	}
 }
@@ -224,5 +249,24 @@ func TestAJoinWithOneWatermarkStopsSorting(t *testing.T) {
 		if !strings.Contains(rows[`{"a":0,"b":0}`], `"20/11"`) || !strings.Contains(rows[`{"a":1,"b":1}`], `/10"`) {
 			t.Errorf("with event times that lead by %s, the rows are %v", lead, rows)
 		}
+	}
+}
+
+func TestAForwardedRecordThatFailsGoesToOnError(t *testing.T) {
+	script := pairStatements("INSERT INTO counted SELECT k, 0, n FROM s")
+	script = strings.Replace(script, "n BIGINT, PRIMARY", "n DECIMAL(2,0), PRIMARY", 1)
+	script = strings.Replace(script, "'topic' = 's'",
+		"'topic' = 's', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'letters'", 1)
+	job := startRuleJob(t, byKafkaTime+script, offline.Options{})
+	job.put("s", 1, `"k":1,"n":2`)
+	job.put("s", 2, `"k":2,"n":1000`)
+	job.commit(nil)
+	if len(job.Output("letters")) > 0 {
+		t.Fatal("the record has failed before its queue")
+	}
+
+	must(t, job.edit(load(t, "job.sql", script).Graph))
+	if rows := job.finish(); len(rows) != 2 || len(job.Output("letters")) != 1 {
+		t.Errorf("got %s, want a row and a dead letter", rows)
 	}
 }

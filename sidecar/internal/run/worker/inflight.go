@@ -2,7 +2,9 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/weirstream/weir/exchange"
@@ -77,7 +79,9 @@ func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error
 		if err != nil {
 			return nil, err
 		}
-		if err := dep.readInFlight(replay, &h, file); err != nil {
+		if err := dep.readInFlight(replay, &h, file); errors.As(err, new(*os.PathError)) {
+			return nil, fmt.Errorf("keeping forwarded records in state.dir: %w", err)
+		} else if err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", statestore.ErrCorrupt, h.Blob.Name, err)
 		}
 	}
@@ -107,7 +111,6 @@ func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, fil
 			}
 			there = append(there, rec)
 		}
-		replay.Add(h, h.Channels[number], there)
-		return nil
+		return replay.AddOrSpill(h, h.Channels[number], there, dep.env.Settings.State.Dir)
 	})
 }

@@ -67,11 +67,13 @@ func Compare(
 	if saved != nil {
 		return CompareRollback(ctx, &s, saved, last)
 	}
-	c, err := CompareUpgrade(ctx, &s, catalog, last)
+	from := stored.Checkpoint{Manifest: last}
+	s = *stored.Continuing(&s, from)
+	c, list, err := compareUpgrade(ctx, &s, catalog, from)
 	if err != nil {
 		return nil, err
 	}
-	return c, c.checkInFlight(ctx, &s, stored.Checkpoint{Manifest: last}.InFlightRecords(catalog, nil), last.Outputs)
+	return c, c.checkInFlight(ctx, &s, from.InFlightRecords(catalog, list), last.Outputs)
 }
 
 // CompareUpgrade is CompareCheckpoint, and also checks the entries and warns of changed starts.
@@ -79,25 +81,31 @@ func CompareUpgrade(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*Comparison, error) {
 	from := stored.Checkpoint{Manifest: m}
-	from, _, err := from.Compare(ctx, s, stored.WalkCheckpoint(from, s, catalog))
+	c, _, err := compareUpgrade(ctx, stored.Continuing(s, from), catalog, from)
+	return c, err
+}
+
+func compareUpgrade(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, from stored.Checkpoint,
+) (*Comparison, []topology.Transition, error) {
+	from, list, err := from.Compare(ctx, s, stored.WalkCheckpoint(from, s, catalog))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	c, err := CompareCheckpoint(s, from.Manifest)
-	if err != nil {
-		return nil, err
+
+	c := compare(s, from, list, from.Cursors)
+	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(from, s, catalog), list); err != nil {
+		return nil, nil, err
 	}
-	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(from, s, catalog)); err != nil {
-		return nil, err
-	}
-	return c, c.compareStarts(ctx, s, catalog, m.Positions)
+	return c, list, c.compareStarts(ctx, s, catalog, from.Positions)
 }
 
 // tryEntries adds the refusals that only the stored entries show. Other obstacles are warnings.
-func (c *Comparison) tryEntries(ctx context.Context, s *settings.Settings, entries stored.Entries) error {
-	list, err := stored.Transitions(s, entries.State)
-	if err != nil || len(c.Refusals) > 0 {
-		return err
+func (c *Comparison) tryEntries(
+	ctx context.Context, s *settings.Settings, entries stored.Entries, list []topology.Transition,
+) error {
+	if len(c.Refusals) > 0 {
+		return nil
 	}
 
 	for _, obstacle := range entries.Try(ctx, s, list) {
@@ -127,7 +135,13 @@ func (c *Comparison) compareStarts(
 
 // CompareCheckpoint compares the pipeline with a checkpoint.
 func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Comparison, error) {
-	return compare(s, stored.Checkpoint{Manifest: m}, m.Cursors)
+	from := stored.Checkpoint{Manifest: m}
+	s = stored.Continuing(s, from)
+	list, err := stored.Transitions(s, from)
+	if err != nil {
+		return nil, err
+	}
+	return compare(s, from, list, m.Cursors), nil
 }
 
 // CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
@@ -142,14 +156,17 @@ func CompareRollback(
 func compareSavepoint(
 	ctx context.Context, s *settings.Settings, from stored.Savepoint, cursors []record.Position,
 ) (*Comparison, error) {
-	c, err := compare(s, from, cursors)
-	if err == nil {
-		err = c.tryEntries(ctx, s, stored.SavepointEntries(from))
-	}
+	s = stored.Continuing(s, from)
+	list, err := stored.Transitions(s, from)
 	if err != nil {
+		return nil, err
+	}
+
+	c := compare(s, from, list, cursors)
+	if err := c.tryEntries(ctx, s, stored.SavepointEntries(from), list); err != nil {
 		return c, err
 	}
-	if err := c.checkInFlight(ctx, s, from.InFlightRecords(nil), from.Outputs); err != nil {
+	if err := c.checkInFlight(ctx, s, from.InFlightRecords(list), from.Outputs); err != nil {
 		return nil, failure.WrapSavepoint(from.Name, err)
 	}
 	return c, nil
@@ -162,7 +179,6 @@ func (c *Comparison) checkInFlight(
 	if len(records.Files) == 0 {
 		return nil
 	}
-	s = stored.Continuing(s, records.From)
 	plan, err := inputs.StoredPlan(s, records.From.Offsets(), max(s.Subtasks, 1), outputs...)
 	if err != nil {
 		return err
@@ -170,9 +186,6 @@ func (c *Comparison) checkInFlight(
 
 	own := records
 	own.Files = slices.Clone(records.Files)
-	if own.Transitions, err = stored.Transitions(s, records.From); err != nil {
-		return err
-	}
 	_, err = own.Check(ctx, s, plan)
 	if errors.As(err, new(*failure.InFlightError)) {
 		c.refuse(err)
@@ -181,26 +194,20 @@ func (c *Comparison) checkInFlight(
 	return err
 }
 
-func compare(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, error) {
-	c, list, err := compareState(s, from, cursors)
-	if err != nil {
-		return nil, err
-	}
+func compare(
+	s *settings.Settings, from stored.State, list []topology.Transition, cursors []record.Position,
+) *Comparison {
+	c := compareState(s, from, list, cursors)
 	c.Changes = append(c.Changes, stored.LateHistory(s, from, list)...)
 	c.refuse(inputs.CheckStoredNames(s, from.Offsets()))
-	return c, nil
+	return c
 }
 
 // compareState compares the operators and deliveries, but not the sources.
 func compareState(
-	s *settings.Settings, from stored.State, cursors []record.Position,
-) (*Comparison, []topology.Transition, error) {
-	s = stored.Continuing(s, from)
-	list, err := stored.Transitions(s, from)
-	if err != nil {
-		return nil, nil, err
-	}
-	list = append(list, stored.CursorTransitions(s, cursors)...)
+	s *settings.Settings, from stored.State, list []topology.Transition, cursors []record.Position,
+) *Comparison {
+	list = slices.Concat(list, stored.CursorTransitions(s, cursors))
 	c := &Comparison{Against: from.String(), Conversion: conversionOf(from), Names: topology.ComparedNames(s.Graph, list)}
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
@@ -209,7 +216,7 @@ func compareState(
 	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.refuse(stored.CheckLoss(s, from, list))
 	c.refuse(stored.CheckNulls(s, from, list))
-	return c, list, nil
+	return c
 }
 
 // conversionOf returns Comparison.Conversion.

@@ -28,10 +28,11 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 		cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic})
 	}
 	s := &settings.Settings{Graph: now, Logger: slog.New(slog.DiscardHandler)}
-	c, list, err := compareState(s, from, cursors)
+	list, err := stored.Transitions(s, from)
 	if err != nil {
 		return nil, err
 	}
+	c := compareState(s, from, list, cursors)
 	for _, late := range stored.LateHistory(s, from, list) {
 		late.Reason = "its added input starts at the job's watermark, so any earlier records will be late; " +
 			"--against checkpoint shows the time"

@@ -69,7 +69,7 @@ func (c *Checker) checkEntries(ctx context.Context, a *attempt) error {
 	}
 
 	next := &trial{blueprint: a.entries.Blueprint()}
-	for _, obstacle := range a.entries.Try(ctx, a.Settings, a.point.Transitions) {
+	for _, obstacle := range a.entries.Try(ctx, a.continuing, a.point.Transitions) {
 		if obstacle.Refused {
 			next.refusal = obstacle.Err
 			break

@@ -17,10 +17,10 @@ import (
 // checkLoss is stored.CheckLoss for the operators in list and the cursors of the base. It also
 // warns of added sources whose history is late, and of readers that miss or repeat records.
 func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error {
-	for _, late := range stored.LateHistory(a.Settings, from, list) {
+	for _, late := range stored.LateHistory(a.continuing, from, list) {
 		a.Settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
 	}
-	for _, c := range stored.Rewired(a.Settings, from, list) {
+	for _, c := range stored.Rewired(a.continuing, from, list) {
 		a.Settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
 	}
 	if work := topology.BackfillOf(list); work != nil {
@@ -35,10 +35,10 @@ func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error
 		}
 	}
 	// The nulls come first. A suggestion of --drop-state alone would also drop the rows that lack a field.
-	if err := stored.CheckNulls(a.Settings, from, list); err != nil {
+	if err := stored.CheckNulls(a.continuing, from, list); err != nil {
 		return err
 	}
-	return stored.CheckLoss(a.Settings, from,
+	return stored.CheckLoss(a.continuing, from,
 		slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))
 }
 

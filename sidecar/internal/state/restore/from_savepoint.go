@@ -167,7 +167,7 @@ func (a *attempt) planForSavepoint(s stored.Savepoint, widths topology.Partition
 	if len(s.InFlight) > 0 { // the records are stored with their key groups
 		groups = s.Groups
 	}
-	if err := a.replan(s.Blueprint(), widths, groups); err != nil {
+	if err := a.replan(s, widths, groups); err != nil {
 		return err
 	}
 	return a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs})
@@ -182,7 +182,7 @@ func (a *attempt) restoreSavepoint(
 		return err
 	}
 	a.point.Base.Cursors = stored.MergeCursors(a.point.Base.Cursors, s.Cursors)
-	list, err := stored.Transitions(a.Settings, s)
+	list, err := stored.Transitions(a.continuing, s)
 	if err == nil {
 		err = a.checkLoss(s, list)
 	}

@@ -42,17 +42,24 @@ func (a *attempt) addOriginals(ctx context.Context, o stored.Originals) (err err
 	return nil
 }
 
-// forwardWaiting stores the waiting records that have no place in the new state as the last in-flight file.
+// forwardWaiting stores the waiting records that have no place in the new state as the last in-flight files.
 func (a *attempt) forwardWaiting(ctx context.Context) error {
-	f, err := a.entries.Forward(ctx, a.Settings, a.plan, a.point.Transitions)
-	if err != nil || f.Records == 0 {
-		return err
+	base, records := &a.point.Base, 0
+	keep := func(h record.InFlight, file []byte) (err error) {
+		name := fmt.Sprintf("%s/in-flight-forwarded-%d", a.point.Run, len(base.InFlight))
+		if h.Blob, err = a.Catalog.Put(ctx, name, file); err != nil {
+			return fmt.Errorf("storing the waiting records of changed steps: %w", err)
+		}
+		base.InFlight = append(base.InFlight, h)
+		for _, c := range h.Channels {
+			records += c.Records
+		}
+		return nil
 	}
 
-	if f.Handle.Blob, err = a.Catalog.Put(ctx, a.point.Run+"/in-flight-forwarded", f.File); err != nil {
-		return fmt.Errorf("storing the waiting records of changed steps: %w", err)
+	err := a.entries.Forward(ctx, a.Settings, a.plan, a.point.Transitions, keep)
+	if err == nil && records > 0 {
+		a.Settings.Logger.Info("forwarding the waiting records of changed steps", "records", records)
 	}
-	a.point.Base.InFlight = append(a.point.Base.InFlight, f.Handle)
-	a.Settings.Logger.Info("forwarding the waiting records of changed steps", "records", f.Records)
-	return nil
+	return err
 }

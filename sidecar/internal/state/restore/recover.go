@@ -182,15 +182,15 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if len(m.States)+len(m.InFlight) > 0 {
 		groups = m.Groups
 	}
-	if err := a.replan([]byte(m.Plan), outputs.Widths(a.Settings.Graph, m, a.outputs), groups); err != nil {
+	from := stored.Checkpoint{Manifest: m}
+	if err := a.replan(from, outputs.Widths(a.Settings.Graph, m, a.outputs), groups); err != nil {
 		return err
 	}
 	if err := a.sameOutputs(m); err != nil {
 		return err
 	}
-	from := stored.Checkpoint{Manifest: m}
 	walk := stored.WalkCheckpoint(from, a.Settings, a.Catalog)
-	_, list, err := from.Compare(ctx, a.Settings, walk)
+	_, list, err := from.Compare(ctx, a.continuing, walk)
 	if err != nil {
 		return &failure.LostCheckpointError{
 			Job: a.Settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err,

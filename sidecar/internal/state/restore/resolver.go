@@ -78,7 +78,7 @@ type Base struct {
 
 // Point is where an attempt starts.
 type Point struct {
-	// Layout has the key groups and key forms of the restored state in its plan.
+	// Layout has the key groups, key forms and features of the restored state in its plan.
 	Layout
 	Number record.Attempt
 	// Run names the files of the attempt in the checkpoint store.
@@ -118,6 +118,8 @@ type attempt struct {
 	failedBefore bool
 	// dryRun is true in Check. The attempt then ends before its first write.
 	dryRun bool
+	// continuing is the result of stored.Continuing, or nil in a new job.
+	continuing *settings.Settings
 	// entries are those of the checkpoint or savepoint that the attempt restores.
 	entries stored.Entries
 	// point is the result so far, without its Layout.
@@ -171,6 +173,7 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	err := a.recover(ctx)
 	if err == nil {
+		a.plan.ChooseFeatures(a.point.Transitions, func(topology.StateFeature) bool { return true })
 		err = a.forwardWaiting(ctx)
 	}
 	if err == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
 )
@@ -54,12 +55,9 @@ func (a *attempt) graph() *topology.Graph {
 
 // replan gives the plan the widths of the outputs, and the order of joins and the number of key groups
 // of stored data. groups is 0 if no data depends on it.
-func (a *attempt) replan(storedPlan []byte, widths topology.Partitions, groups int) error {
-	graph := topology.GraphFor(a.Settings.Graph, storedPlan)
-	if graph == a.graph() && maps.Equal(widths, a.widths) && (groups == 0 || groups == a.plan.Groups) {
-		return nil
-	}
-	plan, err := topology.NewPlanWithWidths(graph, a.partitions, widths, a.plan.Subtasks, groups)
+func (a *attempt) replan(from stored.State, widths topology.Partitions, groups int) error {
+	a.continuing = stored.Continuing(a.Settings, from)
+	plan, err := topology.NewPlanWithWidths(a.continuing.Graph, a.partitions, widths, a.plan.Subtasks, groups)
 	if err != nil {
 		return &failure.PlanError{Cause: err}
 	}

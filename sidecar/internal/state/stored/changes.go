@@ -11,6 +11,7 @@ import (
 )
 
 // Continuing returns s with the graph that continues from the stored state; see topology.GraphFor.
+// Transitions needs these settings, and so does each function that takes its result.
 func Continuing(s *settings.Settings, from State) *settings.Settings {
 	graph := topology.GraphFor(s.Graph, from.Blueprint())
 	if graph == s.Graph {
@@ -25,7 +26,6 @@ func Continuing(s *settings.Settings, from State) *settings.Settings {
 // stored state. An operator without entries loses nothing. A new table that would lack earlier
 // rows has no stored state, and still counts as a loss.
 func Transitions(s *settings.Settings, from State) ([]topology.Transition, error) {
-	s = Continuing(s, from)
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", from, err)
@@ -75,7 +75,6 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 // The name of an operator or source covers its stages, such as totals.order. CheckLoss logs the
 // state that is dropped on request.
 func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
-	s = Continuing(s, from)
 	flags := flagsFor(s, list)
 	loss := failure.NewStateLoss(from.String(), topology.ComparedNames(s.Graph, list))
 	for _, t := range list {
@@ -100,7 +99,6 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 // CheckNulls returns a *failure.NullsError if the pipeline reads a field that stored rows lack, and
 // --accept-nulls does not name their operator. It logs the fields that are accepted.
 func CheckNulls(s *settings.Settings, from State, list []topology.Transition) error {
-	s = Continuing(s, from)
 	flags := flagsFor(s, list)
 	refusal := failure.NewNulls(from.String(), s.Graph)
 	for _, t := range list {
@@ -124,7 +122,7 @@ func LateHistory(s *settings.Settings, from State, list []topology.Transition) [
 	if err != nil {
 		return nil // Transitions reports the error
 	}
-	return Continuing(s, from).Graph.LateHistory(before, list, from.Offsets())
+	return s.Graph.LateHistory(before, list, from.Offsets())
 }
 
 // Rewired returns a warning for each reader that will miss or repeat records that wait in an operator.
@@ -133,12 +131,12 @@ func Rewired(s *settings.Settings, from State, list []topology.Transition) []top
 	if err != nil {
 		return nil // Transitions reports the error
 	}
-	return Continuing(s, from).Graph.Rewired(before, list, from.Holds)
+	return s.Graph.Rewired(before, list, from.Holds)
 }
 
 // Fits reports whether the pipeline of s can keep all of the stored state.
 func Fits(s *settings.Settings, from State) bool {
-	strict := *s
+	strict := *Continuing(s, from)
 	strict.Restore.DropState, strict.Restore.AcceptNulls = nil, nil
 	list, err := Transitions(&strict, from)
 	return err == nil && CheckLoss(&strict, from, list) == nil && CheckNulls(&strict, from, list) == nil

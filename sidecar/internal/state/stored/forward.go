@@ -1,8 +1,10 @@
 package stored
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -16,26 +18,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Forwarded is an in-flight file with the waiting records whose steps an edit has removed or rekeyed.
-type Forwarded struct {
-	// Handle has no blob yet.
-	Handle  record.InFlight
-	File    []byte
-	Records int
+// forwardedFileBytes is the size at which a file of forwarded records ends.
+const forwardedFileBytes = 4 << 20
 
-	plan *topology.Plan
-	// targets has the target of each channel.
-	targets []topology.Target
-}
-
-// Forward reads those records. If there can be any, it chooses the features of plan, which decide their keys.
+// Forward makes in-flight files of the waiting records whose steps an edit has removed or rekeyed. It
+// passes them to keep in their order, each with a handle that has no blob yet. plan must have its features.
 func (e Entries) Forward(
 	ctx context.Context, s *settings.Settings, plan *topology.Plan, list []topology.Transition,
-) (*Forwarded, error) {
-	f := &Forwarded{plan: plan, Handle: record.InFlight{Format: exchange.InternalFileFormat}}
-	for i := range plan.Sources {
-		f.Handle.Sources = append(f.Handle.Sources, plan.Sources[i].Name)
-	}
+	keep func(record.InFlight, []byte) error,
+) error {
+	files := &forwardedFiles{plan: plan, keep: keep}
 	walk := func(step string, visit func(verb.Entry) error) error {
 		return e.scan(ctx, s, step, func(entry statestore.Entry) error { return visit(verb.Entry(entry)) })
 	}
@@ -44,21 +36,30 @@ func (e Entries) Forward(
 		if !topology.Forwards(&list[i]) {
 			continue
 		}
-		plan.ChooseFeatures(list, func(topology.StateFeature) bool { return true })
-		if err := plan.Forward(&list[i], time.Now(), walk, f.add); err != nil {
-			return nil, err
+		scratch, err := statedir.NewScratch(s)
+		if err != nil {
+			return err
+		}
+		rejected, err := plan.Forward(&list[i], time.Now(), scratch.Path(""), walk, files.add)
+		if err := errors.Join(err, scratch.Close()); err != nil {
+			return err
+		}
+		if rejected > 0 {
+			cmp.Or(s.Logger, slog.Default()).Warn("waiting records fail in the changed pipeline, and go to on_error",
+				"operator", list[i].Name(), "records", rejected)
 		}
 	}
-	return f, nil
+	return files.flush()
 }
 
-// tryForward is Forward with a plan of its own.
+// tryForward is Forward with a plan of its own, and discards the files.
 func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []topology.Transition) error {
-	plan, err := inputs.StoredPlan(Continuing(s, e.State), e.Offsets(), 1)
-	if err == nil {
-		_, err = e.Forward(ctx, s, plan, list)
+	plan, err := inputs.StoredPlan(s, e.Offsets(), 1)
+	if err != nil {
+		return err
 	}
-	return err
+	plan.ChooseFeatures(list, func(topology.StateFeature) bool { return true })
+	return e.Forward(ctx, s, plan, list, func(record.InFlight, []byte) error { return ctx.Err() })
 }
 
 // scan is walkStep in a scratch directory of its own.
@@ -72,15 +73,42 @@ func (e Entries) scan(
 	return errors.Join(e.walkStep(ctx, step, scratch.Path("in"), visit), scratch.Close())
 }
 
-func (f *Forwarded) add(to topology.Target, records []record.Record) (err error) {
+// forwardedFiles divides forwarded records into files.
+type forwardedFiles struct {
+	plan *topology.Plan
+	keep func(record.InFlight, []byte) error
+	// file is the open one, and targets has the target of each of its channels.
+	file     []byte
+	channels []record.Channel
+	targets  []topology.Target
+}
+
+func (f *forwardedFiles) add(to topology.Target, records []record.Record) (err error) {
 	n := slices.Index(f.targets, to)
 	if n < 0 {
 		n = len(f.targets)
 		f.targets = append(f.targets, to)
-		f.Handle.Channels = append(f.Handle.Channels, f.plan.ForwardedChannel(to))
+		f.channels = append(f.channels, f.plan.ForwardedChannel(to))
 	}
-	f.Handle.Channels[n].Records += len(records)
-	f.Records += len(records)
-	f.File, err = exchange.AppendRecords(f.File, uint32(n), records)
+
+	f.channels[n].Records += len(records)
+	f.file, err = exchange.AppendRecords(f.file, uint32(n), records)
+	if err != nil || len(f.file) < forwardedFileBytes {
+		return err
+	}
+	return f.flush()
+}
+
+func (f *forwardedFiles) flush() error {
+	if len(f.file) == 0 {
+		return nil
+	}
+
+	handle := record.InFlight{Format: exchange.InternalFileFormat, Channels: f.channels}
+	for i := range f.plan.Sources {
+		handle.Sources = append(handle.Sources, f.plan.Sources[i].Name)
+	}
+	err := f.keep(handle, f.file)
+	f.file, f.channels, f.targets = nil, nil, nil
 	return err
 }

@@ -52,11 +52,15 @@ func TestWaitingRecordsAreForwardedUnlessTheirStateIsDropped(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		f, err := entries.Forward(t.Context(), s, plan, list)
-		if err != nil || f.Records != want {
-			t.Fatalf("--drop-state=%s: got %+v and %v, want %d records", dropped, f, err, want)
+		var channels []record.Channel
+		err = entries.Forward(t.Context(), s, plan, list, func(h record.InFlight, _ []byte) error {
+			channels = append(channels, h.Channels...)
+			return nil
+		})
+		if err != nil || len(channels) != want || want > 0 && channels[0].Records != want {
+			t.Fatalf("--drop-state=%s: got %+v and %v, want %d records", dropped, channels, err, want)
 		}
-		for _, c := range f.Handle.Channels {
+		for _, c := range channels {
 			if _, ok := plan.Destination(c.Into[0]); !ok {
 				t.Errorf("the plan lacks %s", c.Into[0])
 			}
@@ -66,7 +70,9 @@ func TestWaitingRecordsAreForwardedUnlessTheirStateIsDropped(t *testing.T) {
 
 // A graceful stop leaves sorted records in their queue, so the check before an upgrade must refuse.
 func TestTheTrialRefusesSortedRecordsThatCannotBeForwarded(t *testing.T) {
-	const script = flagTables + "INSERT INTO shops SELECT shop, amount FROM orders;"
+	const script = flagTables + `CREATE TABLE small (shop INT PRIMARY KEY, n DECIMAL(2,0)) WITH ('topic' = 'small',
+  'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json');
+INSERT INTO small SELECT shop, amount * 1000 FROM orders;`
 	entries := sortingEntries(t, script)
 	store, err := checkpoint.NewDir(t.TempDir())
 	if err == nil {
@@ -76,13 +82,6 @@ func TestTheTrialRefusesSortedRecordsThatCannotBeForwarded(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	once := entries.Walk
-	entries.Walk = func(ctx context.Context, step, dir string, visit func(statestore.Entry) error) (err error) {
-		for i := 0; i < 1<<20 && err == nil; i++ {
-			err = once(ctx, step, dir, visit)
-		}
-		return err
-	}
 	s := &settings.Settings{Graph: graphOfScript(t, script), Logger: slog.New(slog.DiscardHandler)}
 	s.State.Dir = t.TempDir()
 	list, err := Transitions(s, entries.State)

@@ -2,15 +2,17 @@ package migrate
 
 import (
 	"bytes"
-	"cmp"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,8 +21,8 @@ import (
 // key. The restore forwards such a record: it enters an operator of the new pipeline, gets its key there,
 // and becomes an in-flight record.
 
-// The records of one step are sorted in memory, and may have maxForwardedBytes.
-const maxForwardedBytes, forwardedAtOnce = 32 << 20, 256
+// A batch of such records ends at either of these limits.
+const forwardedRecords, forwardedBytes = 1000, 1 << 20
 
 // forwarding describes the records of one stored step.
 type forwarding struct {
@@ -44,108 +46,123 @@ type forwarding struct {
 func Forwards(t *Transition) bool { return t.forwarded != nil }
 
 // Forward calls emit with the in-flight records that the waiting records of t become, oldest first.
-// They are valid during that call. p must have its features.
+// They are valid during that call. p must have its features. dir is for a temporary file.
+// rejected counts the records that went to on_error.
 func Forward(
-	p *physical.Plan, t *Transition, now time.Time, walk Walk, emit func(physical.Target, []record.Record) error,
-) error {
-	f := t.forwarded
-	waiting, err := f.read(walk, physical.SourceNames(p))
-	if err != nil || len(waiting) == 0 {
-		return err
-	}
-
+	p *physical.Plan, t *Transition, now time.Time, dir string, walk Walk,
+	emit func(physical.Target, []record.Record) error,
+) (rejected int, _ error) {
+	f, sources := *t.forwarded, physical.SourceNames(p)
 	first := slices.IndexFunc(p.Steps, func(s physical.Step) bool {
 		return s.Owner == dag.Owner{Kind: dag.OperatorOwner, Name: f.into}
 	})
 	if first < 0 || slices.ContainsFunc(p.Shortcuts(), func(s *dag.Shortcut) bool { return s.SameAs == f.into }) {
-		return f.refusal(f.into + " now shares its results with an equal operator")
+		f.obstacle = f.into + " now shares its results with an equal operator"
+	}
+
+	waiting := spill.NewSorter(dir)
+	if err := walk(f.step, func(e verb.Entry) error { return f.collect(waiting, e, sources) }); err != nil {
+		return 0, err
 	}
 
 	entrance := physical.Target{Kind: physical.ToStep, Index: first}
 	passage := physical.NewPassage(p, now, f.reject, emit)
-	for part := range slices.Chunk(waiting, forwardedAtOnce) {
-		records, err := f.inputs(part)
-		if err != nil {
-			return err
-		}
-		if err := passage.Pass(entrance, records); err != nil {
-			return err
-		}
-	}
-	return nil
+	err := f.drain(waiting, sources, func(batch []record.Record) error { return passage.Pass(entrance, batch) })
+	return passage.Rejected, err
 }
 
-// read returns the records in their order. A backfill replaces those of a right input.
-func (f *forwarding) read(walk Walk, sources []string) (waiting []keyed.Queued, _ error) {
-	size := 0
-	err := walk(f.step, func(e verb.Entry) error {
-		found, err := keyed.QueuedIn(e, sources)
-		found = slices.DeleteFunc(found, func(q keyed.Queued) bool { return q.Side == verb.Right })
-		if len(found) == 0 {
-			return err
+// collect adds the records of a stored entry to waiting. A backfill replaces those of a right input.
+func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []string) error {
+	found, err := keyed.QueuedIn(e, sources)
+	for _, q := range found {
+		if q.Side == verb.Right {
+			continue
 		}
 		if f.obstacle != "" {
 			return f.refusal(f.obstacle)
 		}
 
-		size += len(e.Value) + record.Overhead(len(found), 0)
-		if size > maxForwardedBytes {
-			return f.refusal("they exceed 32 MiB")
+		value := keyed.AppendRecord(btree.AppendField(nil, q.Key), &q.Record, sources)
+		if err := waiting.Add(spill.Item{Key: append(f.offsetOf(&q.Record), q.Place...), Value: value}); err != nil {
+			return err
 		}
-		waiting = append(waiting, found...)
-		return nil
-	})
-	if err != nil {
-		return nil, err
 	}
-	return waiting, f.sort(waiting)
+	return err
 }
 
-// sort puts the oldest record first. Each subtask has numbered its held records on its own, so only
-// their offsets order those of different keys.
-func (f *forwarding) sort(waiting []keyed.Queued) error {
-	slices.SortStableFunc(waiting, keyed.Queued.Compare)
-	if !f.scattered || f.sorted {
+// needsOffsets reports whether only offsets can order the records. Each subtask has numbered its held
+// records on its own.
+func (f *forwarding) needsOffsets() bool { return f.scattered && !f.sorted }
+
+// offsetOf returns bytes that sort records by their offsets, or nil if those do not count.
+func (f *forwarding) offsetOf(r *record.Record) (key []byte) {
+	if !f.needsOffsets() || !f.byOffset {
 		return nil
 	}
-
-	if f.byOffset {
-		slices.SortStableFunc(waiting, compareOffsets)
+	for _, part := range [...]int64{int64(r.Source), int64(r.Partition), r.Offset} {
+		key = binary.BigEndian.AppendUint64(key, uint64(part))
 	}
-	for i := 1; i < len(waiting); i++ {
-		a, b := waiting[i-1], waiting[i]
-		if !bytes.Equal(a.Key, b.Key) && (!f.byOffset || compareOffsets(a, b) == 0) {
+	return key
+}
+
+// drain passes on the collected records in batches.
+func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]record.Record) error) error {
+	var batch []record.Record
+	var last record.Record
+	size := 0
+	err := waiting.Drain(func(item spill.Item) error {
+		key, stored, _ := btree.Cut(item.Value)
+		r, err := keyed.ReadRecord(stored, sources)
+		if err != nil {
+			return err
+		}
+		r.Key = key
+		if last.Key != nil && f.lacksOrder(&last, &r) {
 			return f.refusal("the new pipeline needs their order, which is not stored")
+		}
+		last = r
+		if err := f.makeInput(&r); err != nil {
+			return err
+		}
+
+		batch, size = append(batch, r), size+len(item.Value)
+		if len(batch) < forwardedRecords && size < forwardedBytes {
+			return nil
+		}
+		full := batch
+		batch, size = nil, 0
+		return pass(full)
+	})
+	if err != nil || batch == nil {
+		return err
+	}
+	return pass(batch)
+}
+
+// lacksOrder reports whether the order of two stored records matters, and is unknown.
+func (f *forwarding) lacksOrder(a, b *record.Record) bool {
+	return f.needsOffsets() && !bytes.Equal(a.Key, b.Key) && bytes.Equal(f.offsetOf(a), f.offsetOf(b))
+}
+
+// makeInput turns a stored record into an input of the operator.
+func (f *forwarding) makeInput(r *record.Record) (err error) {
+	if f.unwrap != nil {
+		if err := f.unwrap(r); err != nil {
+			return err
+		}
+	}
+	if f.columns != nil && f.columns.Changes() && r.Value != nil {
+		if r.Value, err = f.columns.Row(r.Value); err != nil {
+			return f.reject(r, err)
 		}
 	}
 	return nil
 }
 
-func compareOffsets(a, b keyed.Queued) int {
-	return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
-}
-
-func (f *forwarding) inputs(waiting []keyed.Queued) (records []record.Record, err error) {
-	for i := range waiting {
-		r := waiting[i].Record
-		if f.unwrap != nil {
-			if err := f.unwrap(&r); err != nil {
-				return nil, err
-			}
-		}
-		if f.columns != nil && f.columns.Changes() && r.Value != nil {
-			if r.Value, err = f.columns.Row(r.Value); err != nil {
-				return nil, f.reject(&r, err)
-			}
-		}
-		records = append(records, r)
-	}
-	return records, nil
-}
-
-// reject fails, because on_error needs a transaction.
+// reject returns the refusal for a record that would stop the job.
 func (f *forwarding) reject(_ *record.Record, cause error) error {
-	return fmt.Errorf("%w: %w", redact.Wrap(cause), f.refusal("one of them fails in this way"))
+	return fmt.Errorf("%w; the error of that record is: %w",
+		f.refusal("the new pipeline cannot process one of them"), redact.Wrap(cause))
 }
 
 func (f *forwarding) refusal(obstacle string) error {

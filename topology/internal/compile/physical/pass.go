@@ -12,6 +12,9 @@ import (
 // Passage takes records through stateless steps before the job runs. It ends at the next edges, because
 // only a record that is restored behind an edge is sure to precede the newer ones of all subtasks.
 type Passage struct {
+	// Rejected counts the records that went to on_error.
+	Rejected int
+
 	plan      *Plan
 	ctx       dag.OperatorContext
 	operators map[int]dag.Operator
@@ -19,7 +22,7 @@ type Passage struct {
 }
 
 // NewPassage returns a Passage that calls arrive with the in-flight records for a target. They are valid
-// during that call. reject returns the error for a record that a step cannot process.
+// during that call. reject returns the error for a failed record, unless its source has another on_error.
 func NewPassage(
 	p *Plan, now time.Time, reject func(*record.Record, error) error, arrive func(Target, []record.Record) error,
 ) *Passage {
@@ -70,7 +73,29 @@ func (p *Passage) operator(step int) (_ dag.Operator, err error) {
 	case s.Keyed, s.Async, s.Retries, s.Combiner:
 		return nil, p.ctx.Reject(nil, fmt.Errorf("%s needs a running job", s.Name))
 	case p.operators[step] == nil:
-		p.operators[step], err = s.New(p.ctx)
+		ctx := p.ctx
+		ctx.Reject = func(r *record.Record, cause error) error { return p.reject(s, r, cause) }
+		p.operators[step], err = s.New(ctx)
 	}
 	return p.operators[step], err
+}
+
+// reject applies on_error. A dead letter becomes an in-flight record too.
+func (p *Passage) reject(s *Step, r *record.Record, cause error) error {
+	rejection := s.Rejection(r.Source)
+	if rejection.Policy == dag.Fail || rejection.LeftToCopy || s.FunctionError != nil {
+		return p.ctx.Reject(r, cause)
+	}
+	p.Rejected++
+	if rejection.Policy == dag.Drop {
+		return nil
+	}
+
+	letter := []record.Record{p.plan.DeadLetter(s.Name, r, cause)}
+	for _, to := range rejection.To {
+		if err := p.Pass(to, letter); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -1,9 +1,6 @@
 package keyed
 
 import (
-	"bytes"
-	"cmp"
-
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 	"github.com/weirstream/weir/topology/verb"
@@ -36,24 +33,18 @@ func Pending(e verb.Entry, visit func(due int64, r *record.Record)) error {
 	return nil
 }
 
-// Queued is a record in a stored QueueTable. It owns its memory.
+// Queued is a record in a stored QueueTable.
 type Queued struct {
 	record.Record
-	time  int64
-	order []byte
+	// Place sorts the records of one key as they would leave the queue.
+	Place []byte
 }
 
-// Compare sorts the records of one key as they would leave the queue.
-func (q Queued) Compare(other Queued) int {
-	return cmp.Or(cmp.Compare(q.time, other.time), bytes.Compare(q.order, other.order))
-}
-
-// QueuedIn returns the records in a stored entry. Their sources are indexes in sources.
+// QueuedIn returns views of the records in a stored entry. Their sources are indexes in sources.
 func QueuedIn(e verb.Entry, sources []string) (list []Queued, _ error) {
 	if e.Table != queueTable {
 		return nil, nil
 	}
-	e.Value = bytes.Clone(e.Value)
 	items, err := queue.Items(e)
 	if err != nil {
 		return nil, err
@@ -68,7 +59,7 @@ func QueuedIn(e verb.Entry, sources []string) (list []Queued, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Queued{r, it.Time, order})
+		list = append(list, Queued{r, append(record.AppendTime(nil, it.Time), order...)})
 	}
 	return list, nil
 }

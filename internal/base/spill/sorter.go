@@ -1,0 +1,132 @@
+package spill
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+)
+
+// A Sorter writes a sorted run for each runBytes of items. Its merge holds one block of each run.
+const runBytes, blockBytes = 8 << 20, 32 << 10
+
+// Item is an element of a Sorter.
+type Item struct{ Key, Value []byte }
+
+func (i Item) size() int { return len(i.Key) + len(i.Value) + 48 }
+
+// Sorter sorts items by their keys. Equal keys have no order.
+type Sorter struct {
+	file File
+	runs []*run
+	// unsorted has the items since the last run, and size is their memory.
+	unsorted []Item
+	size     int
+}
+
+// run is a sorted list of items, of which those in head come first.
+type run struct {
+	head []Item
+	rest []*Block
+}
+
+// NewSorter returns a Sorter with the given File.Dir.
+func NewSorter(dir string) *Sorter { return &Sorter{file: File{Dir: dir}} }
+
+// Add takes an item and its memory.
+func (s *Sorter) Add(item Item) error {
+	s.unsorted = append(s.unsorted, item)
+	s.size += item.size()
+	if s.size < runBytes {
+		return nil
+	}
+
+	r := s.endRun()
+	for len(r.head) > 0 {
+		if err := r.writeBlock(&s.file); err != nil {
+			return err
+		}
+	}
+	r.head = nil
+	return nil
+}
+
+func (s *Sorter) endRun() *run {
+	slices.SortFunc(s.unsorted, func(a, b Item) int { return bytes.Compare(a.Key, b.Key) })
+	r := &run{head: s.unsorted}
+	s.runs = append(s.runs, r)
+	s.unsorted, s.size = nil, 0
+	return r
+}
+
+// writeBlock moves the first items of r.head to the end of r.rest.
+func (r *run) writeBlock(to *File) error {
+	n := 0
+	for size := 0; n < len(r.head) && size < blockBytes; n++ {
+		size += r.head[n].size()
+	}
+
+	var content []byte
+	for _, item := range r.head[:n] {
+		content = appendField(appendField(content, item.Key), item.Value)
+	}
+	block, err := to.Add(content)
+	r.head, r.rest = r.head[n:], append(r.rest, block)
+	return err
+}
+
+// refill reads the next block, if r.head is empty and there is one.
+func (r *run) refill() error {
+	if len(r.head) > 0 || len(r.rest) == 0 {
+		return nil
+	}
+
+	content, err := r.rest[0].Take()
+	r.head, r.rest = nil, r.rest[1:]
+	for err == nil && len(content) > 0 {
+		var item Item
+		item.Key, content = cutField(content)
+		item.Value, content = cutField(content)
+		r.head = append(r.head, item)
+	}
+	return err
+}
+
+func appendField(dst, field []byte) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
+}
+
+// cutField needs no checks, because no other process can write the file.
+func cutField(content []byte) (field, rest []byte) {
+	size, n := binary.Uvarint(content)
+	return content[n:][:size:size], content[n:][size:]
+}
+
+// Drain passes all items to visit in order. They stay valid. The Sorter is unusable afterwards.
+func (s *Sorter) Drain(visit func(Item) error) (err error) {
+	s.endRun()
+	var merging []*run
+	for _, r := range s.runs {
+		if merging, err = insertRun(merging, r); err != nil {
+			return err
+		}
+	}
+
+	for len(merging) > 0 && err == nil {
+		r := merging[0]
+		if err := visit(r.head[0]); err != nil {
+			return err
+		}
+		r.head = r.head[1:]
+		merging, err = insertRun(slices.Delete(merging, 0, 1), r)
+	}
+	return err
+}
+
+// insertRun adds r to runs that are sorted by their first keys, unless it has ended.
+func insertRun(runs []*run, r *run) ([]*run, error) {
+	if err := r.refill(); err != nil || len(r.head) == 0 {
+		return runs, err
+	}
+	at, _ := slices.BinarySearchFunc(runs, r, func(a, b *run) int { return bytes.Compare(a.head[0].Key, b.head[0].Key) })
+	return slices.Insert(runs, at, r), nil
+}

@@ -1,0 +1,70 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// The channels limit the in-flight records of a checkpoint, but nothing limits those that an edit has
+// forwarded. Beyond maxForwardedInMemory, they wait on disk for their turn in the replay queue. A barrier
+// does not overtake such records, so no checkpoint has to store them.
+const maxForwardedInMemory = 4 << 20
+
+// AddOrSpill is Add, but may keep the records of a topology.Plan.ForwardedChannel in a temporary file in dir.
+func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []record.Record, dir string) error {
+	if c.To >= 0 || topology.IsReread(c.Into) {
+		r.Add(h, c, records)
+		return nil
+	}
+
+	r.disk.Dir = dir
+	part := NewReplay(r.plan, r.runs)
+	part.Add(h, c, records)
+	for subtask, entries := range part.others {
+		for i := range entries {
+			if err := r.spill(&entries[i]); err != nil {
+				return err
+			}
+		}
+		r.others[subtask] = append(r.others[subtask], entries...)
+	}
+	return nil
+}
+
+// spill moves the records of an entry to disk, if the memory is used up.
+func (r *Replay) spill(entry *Restored) error {
+	content, err := exchange.AppendRecords(nil, 0, entry.Records)
+	r.forwardedBytes += len(content)
+	if err != nil || r.forwardedBytes <= maxForwardedInMemory {
+		return err
+	}
+
+	entry.Records = nil
+	entry.spilled, err = r.disk.Add(content)
+	return err
+}
+
+func (r Restored) isSpilled() bool { return r.spilled != nil }
+
+// take returns the records of r. It may be called once.
+func (r Restored) take() (records []record.Record, _ error) {
+	if !r.isSpilled() {
+		return r.Records, nil
+	}
+
+	content, err := r.spilled.Take()
+	if err != nil {
+		return nil, err
+	}
+	err = exchange.ReadRecords(content, func(_ uint32, b *record.Batch) error {
+		records = append(records, b.Records...)
+		return nil
+	})
+	return records, err
+}
+
+// hasSpilled reports whether records of the replay queue are on disk.
+func (c *chain) hasSpilled() bool { return slices.ContainsFunc(c.ahead, Restored.isSpilled) }
