@@ -54,12 +54,16 @@ func TestATTLStartsAgainWithoutItsWatermark(t *testing.T) {
 			") n FROM s) WHERE n = 1"
 	}
 	for name, query := range map[string]string{
-		"sum":      "counted SELECT k, SUM(v) FROM s GROUP BY k",
-		"distinct": "counted SELECT k, COUNT(DISTINCT v) FROM s GROUP BY k",
-		"groups":   "counted SELECT v, COUNT(*) FROM (SELECT k, FIRST_VALUE(v) v FROM s GROUP BY k) GROUP BY v",
-		"last row": ranked("pt DESC"),
-		"top":      ranked("v DESC"),
-		"over":     "appended SELECT k, SUM(v) OVER (PARTITION BY k ORDER BY pt) FROM s",
+		"sum":          "counted SELECT k, SUM(v) FROM s GROUP BY k",
+		"distinct":     "counted SELECT k, COUNT(DISTINCT v) FROM s GROUP BY k",
+		"groups":       "counted SELECT v, COUNT(*) FROM (SELECT k, FIRST_VALUE(v) v FROM s GROUP BY k) GROUP BY v",
+		"last row":     ranked("pt DESC"),
+		"first row":    ranked("pt"),
+		"join":         "appended SELECT x.k, 100 * x.v + y.v FROM s x JOIN s y ON x.k = y.k",
+		"sum of pairs": "counted SELECT x.k, SUM(y.v) FROM s x JOIN s y ON x.k = y.k GROUP BY x.k",
+		"left join":    "counted SELECT x.k, COUNT(*) FROM s x LEFT JOIN s y ON x.k = y.k AND x.v > y.v GROUP BY x.k",
+		"top":          ranked("v DESC"),
+		"over":         "appended SELECT k, SUM(v) OVER (PARTITION BY k ORDER BY pt) FROM s",
 	} {
 		script := clockTables + query
 		want := rowsAfterLostWatermark(t, strings.Replace(script, clockWatermark, "", 1), 0)
@@ -80,4 +84,69 @@ func TestInFlightRecordsBringNoFormerTimeToATTL(t *testing.T) {
 	if _, fits := is.Destination(name); fits && !misreads {
 		t.Errorf("the records would reach %s", name)
 	}
+}
+
+// The stored rows get the time of the checkpoint, which the Kafka timestamps reach only a day later.
+func TestAJoinThatLagsKeepsItsPairsWithoutItsWatermark(t *testing.T) {
+	script := clockTables + "appended SELECT x.v, y.v FROM s x JOIN s y ON x.k = y.k AND x.v < y.v"
+	job := startRuleJob(t, script, offline.Options{})
+	job.SetClock(rankingStart.Add(24 * time.Hour))
+	for v := range 2 {
+		value := fmt.Appendf(nil, `{"k":1,"v":%d,"ms":%d}`, v, rankingStart.UnixMilli())
+		_, err := job.Append("s", record.Record{Value: value, Timestamp: rankingStart.UnixMilli()})
+		must(t, err)
+		job.commit(nil)
+		must(t, job.edit(load(t, "job.sql", strings.Replace(script, clockWatermark, "", 1)).Graph))
+	}
+	wantRuleRows(t, job.finish(), []string{`appended {"k":0,"v":1}`})
+}
+
+// Only s has a WATERMARK, and keeps it or loses it together with the order. Some of its rows still wait.
+func TestATTLOfAJoinContinuesWithoutTheOrderOfTime(t *testing.T) {
+	const last = "SELECT k, 100 * SUM(v) + LAST_VALUE(x) v FROM s JOIN d ON id = k GROUP BY k"
+	table := "CREATE TABLE d (id INT PRIMARY KEY, x INT) " + upserts + "'d'); INSERT"
+	for i, query := range []string{last, "SELECT v, COUNT(*) FROM (" + last + ") GROUP BY v"} {
+		script := "SET 'table.exec.source.idle-timeout' = '0';" +
+			strings.Replace(clockTables, "INSERT", table, 1) + "counted " + query
+		want := rowsAfterLostOrder(t, script, script, 0)
+		undated := strings.Replace(script, clockWatermark, "", 1)
+		for lead, edited := range map[time.Duration]string{
+			-20 * time.Minute: script, 0: script, 30 * time.Second: script, -48 * time.Hour: undated, time.Second: undated,
+		} {
+			t.Run(fmt.Sprint(i, lead), func(t *testing.T) {
+				wantRuleRows(t, rowsAfterLostOrder(t, byKafkaTime+script, edited, lead), want)
+			})
+		}
+	}
+}
+
+func rowsAfterLostOrder(t *testing.T, before, after string, lead time.Duration) []string {
+	job := startRuleJob(t, before, offline.Options{Subtasks: 2})
+	put := func(topic string, minute int, keys ...int) {
+		at := rankingStart.Add(time.Duration(minute) * time.Minute)
+		job.SetClock(at)
+		for _, k := range keys {
+			r := record.Record{Key: fmt.Appendf(nil, `{"id":%d}`, k), Timestamp: at.UnixMilli()}
+			r.Value = fmt.Appendf(nil, `{"id":%d,"k":%[1]d,"v":%d,"x":%[2]d,"ms":%d}`, k, minute, at.Add(lead).UnixMilli())
+			_, err := job.Append(topic, r)
+			must(t, err)
+		}
+		job.commit(nil)
+	}
+	put("d", 0, 1, 2, 3)
+	put("s", 1, 1, 2, 4)
+	put("d", 2, 1)
+	put("s", 3, 1, 3, 5)
+	if before != after && len(waitingSteps(t, job.Job)) == 0 {
+		t.Error("no record waits")
+	}
+
+	must(t, job.edit(load(t, "job.sql", after).Graph))
+	put("s", 10, 1, 6)
+	put("d", 11, 6)
+	put("s", 20, 3)
+	put("d", 21, 1, 2, 3, 4, 5)
+	put("s", 400, 7)
+	put("d", 403, 2, 7)
+	return job.finish()
 }

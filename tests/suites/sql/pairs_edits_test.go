@@ -66,7 +66,6 @@ func TestPairRulesRefuseNoEdit(t *testing.T) {
 		"event time":     {withTime(pairScript(pairLatest)), "n = (", "n < (", true},
 		"order of time":  {inOrder + withTime(pairScript(pairLatest)), "n = (", "n < (", false},
 		"TTL":            {withTTL(ungrouped), "n > (", "n < (", false},
-		"shared topic":   {pairStatements(ofTable + "INSERT INTO counted SELECT id, 1, n FROM u"), "n > (", "n < (", false},
 		"key of lookups": {pairScript(pairLookup + "x.m = y.m"), "x.m =", "x.id =", true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -26,8 +26,6 @@ type rejoiner interface {
 type keptStream struct {
 	join rejoiner
 	side int
-	// changed is the verdict that has accepted an edit of the stream, or nil.
-	changed *Transition
 }
 
 // streamToKeep returns nil unless o is a join whose stream can continue and is completely stored.
@@ -50,9 +48,6 @@ func (p *backfillPlanner) streamToKeep(o *dag.OperatorNode) *keptStream {
 	}
 	if p.storesAlike(was, is, side) {
 		return &keptStream{join: join, side: side}
-	}
-	if verdict := transitionTo(p.list, o.Name).apartFromPairs; verdict != nil {
-		return &keptStream{join: join, side: side, changed: verdict}
 	}
 	return nil
 }
@@ -95,9 +90,6 @@ func (p *backfillPlanner) rejoin(o *dag.OperatorNode, stream *keptStream, reason
 	t.tables, t.keyForm = o.Tables, p.before.Operator(t.From).KeyForm
 	t.storedSources = sourcesOf(p.before, t.From)
 	t.stream, t.needsInFlight = stream, true
-	if stream.changed != nil {
-		t.convertLike(stream.changed)
-	}
 	t.migrateFirst(stream.join.KeepStream)
 	t.note(needsStop)
 

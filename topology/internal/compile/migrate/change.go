@@ -110,6 +110,8 @@ type Transition struct {
 	places *keptPlaces
 	// stream is set for a computed join that keeps the rows of its stream.
 	stream *keptStream
+	// reviser is set for a join that continues, and forms its pairs again.
+	reviser reviser
 	// keepsHeld is true for a computed lookup that keeps the records of its stream under their keys.
 	keepsHeld bool
 	// forwarded is set if the waiting records of the step become in-flight records.

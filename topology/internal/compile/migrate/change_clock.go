@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -21,16 +21,17 @@ type ttlRestarter interface {
 	RestartTTL(at time.Time) verb.Migration
 }
 
-func canRestartTTL(state verb.State) bool {
+func canRestartTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
 	r, ok := state.(ttlRestarter)
-	return ok && r.RestartTTL(time.Time{}).Value != nil
+	return ok && r.RestartTTL(time.Time{}).Value != nil && (hasTTL(now, o) || comparesTimes(now, o))
 }
 
 // restartTTL adds that migration if the step needs it. It reports whether the TTL is then safe from the
 // former clock, which it is not if sorted records still have those times.
 func (s *stateChange) restartTTL() bool {
 	stored, ok := s.stored.(ttlRestarter)
-	if !ok || !canRestartTTL(s.stored) || !canRestartTTL(s.state) || !s.losesClock() {
+	if !ok || !canRestartTTL(s.now, s.was) || !canRestartTTL(s.now, s.is) || !s.losesClock() {
 		return false
 	}
 
@@ -39,9 +40,22 @@ func (s *stateChange) restartTTL() bool {
 		Warnings: []string{"its TTL now counts Kafka timestamps, and starts again for all stored keys"},
 	})
 	return !slices.ContainsFunc(s.before.Operators, func(o blueprint.OperatorBlueprint) bool {
-		sorts := o.Copied || !o.Step.Arrival && waitingIn(blueprint.VerbsOf(s.now), s.before, o.Name) != ordering.Never
-		return sorts && blueprint.Reaches(s.before, stepname.Owner(o.Name), []string{s.was.Name})
+		precedes := blueprint.Reaches(s.before, stepname.Owner(o.Name), []string{s.was.Name})
+		return precedes && s.sorts(s.before, &o) && !s.survivesQueueOf(&o)
 	})
+}
+
+// survivesQueueOf reports whether the records that wait in a stored step cannot end the TTL of p early.
+// The changes of a table cannot, because a key over a table stays until its rows are final.
+func (p operatorPair) survivesQueueOf(o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o) // Compare reports the error
+	if _, redates := state.(interface{ RedatesWaitingRecords() }); redates && hasTTL(p.now, o) {
+		return !o.Copied
+	}
+
+	isOwnTable := o.Name == p.was.Name+stepname.Rows
+	ofTable := o.StateKind == stage.Rows || len(o.Mirrors) > 0
+	return !o.Copied && (isOwnTable || ofTable && len(p.was.Mirrors) > 0)
 }
 
 // losesClock reports whether Kafka timestamps replace the event times of a source of the step.
@@ -49,6 +63,17 @@ func (p operatorPair) losesClock() bool {
 	return slices.ContainsFunc(sourcesOf(p.before, p.was.Name), func(source string) bool {
 		had, _ := blueprint.HadEventTime(p.before, source)
 		return had && jumpsToKafkaTime(p.before, p.now, source)
+	})
+}
+
+// keepsClocks reports whether each source of the step has its times from a field in both pipelines, or from
+// Kafka in both. A join with one source of each kind can stop sorting without a jump of either clock.
+func (p operatorPair) keepsClocks() bool {
+	g, sources := blueprint.GraphOf(p.now), slices.Concat(sourcesOf(p.before, p.was.Name), sourcesOf(p.now, p.is.Name))
+	return g != nil && !slices.ContainsFunc(sources, func(name string) bool {
+		had, known := blueprint.HadEventTime(p.before, name)
+		wasDated, s := had && !blueprint.SortsByKafkaTime(p.before, name), g.Source(name)
+		return !known || s == nil || wasDated != (s.Extraction.Program != nil)
 	})
 }
 
@@ -67,8 +92,7 @@ func jumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
 	jumps := func(source string) bool { return jumpsToKafkaTime(before, now, source) }
 	restarts := func(o blueprint.OperatorBlueprint) bool {
-		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), &o) // Compare reports the error
-		return canRestartTTL(state) && blueprint.Reaches(now, operator, []string{o.Name})
+		return canRestartTTL(now, &o) && blueprint.Reaches(now, operator, []string{o.Name})
 	}
 	return slices.ContainsFunc(now.Operators, restarts) && slices.ContainsFunc(sourcesOf(now, operator), jumps)
 }

@@ -28,7 +28,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 
 	expires := hasTTL(now, s.was)
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
-	sameClock := losesTimes && (restarted || s.staysOnKafkaTime())
+	sameClock := losesTimes && (restarted || s.staysOnKafkaTime() || s.keepsClocks())
 	if losesTimes && s.needsEventTimes(expires, sameClock) {
 		return
 	}

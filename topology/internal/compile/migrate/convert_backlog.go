@@ -68,12 +68,7 @@ func (w *waitingRecords) convert(c *Converter, walk Walk, emit func(verb.Entry) 
 		return nil
 	}
 
-	// One Regrouper merges these records with the timers and the records that the step has of its own.
-	if table := keyed.QueueTable(); c.regroupers[table.Name] == nil {
-		c.regroupers[table.Name] = table.Regroup(c.to)
-	}
-	merge := func(e verb.Entry) error { return c.regroup(e, emit) }
-
+	merge := c.mergeIntoQueue(emit)
 	queue := keyed.Rewrite(w.rewrite).Extractor(c.to)
 	if err := walk(w.step, func(e verb.Entry) error { return queue.Add(e, merge) }); err != nil {
 		return err
@@ -88,4 +83,13 @@ func (w *waitingRecords) refuse(e verb.Entry) error {
 		return backlogError{w.step, w.obstacle}
 	}
 	return err
+}
+
+// mergeIntoQueue returns emit for the entries of a further queue. One Regrouper merges its items with
+// the timers and the records that the step has of its own.
+func (c *Converter) mergeIntoQueue(emit func(verb.Entry) error) func(verb.Entry) error {
+	if table := keyed.QueueTable(); c.regroupers[table.Name] == nil {
+		c.regroupers[table.Name] = table.Regroup(c.to)
+	}
+	return func(e verb.Entry) error { return c.regroup(e, emit) }
 }

@@ -64,6 +64,9 @@ func convertOwn(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 	if err := t.places.convert(t.source(), c, walk, emit); err != nil {
 		return err
 	}
+	if err := wakeToRevise(t, c, walk, emit); err != nil {
+		return err
+	}
 	if err := t.stream.convert(t.source(), c, walk, emit); err != nil {
 		return err
 	}

@@ -31,29 +31,6 @@ func skippedRows(p operatorPair, _ *Transition) string {
 
 const lacksSkipped = "it has not stored %s, and may now need them; undo that change to keep the state"
 
-// judgePairings gives up each join that would continue, but needs other pairs. It follows all objections,
-// so that a backfill can rely on Transition.apartFromPairs.
-func (c *comparison) judgePairings() {
-	for i, p := range c.pairs {
-		verdict := c.list[i]
-		if !verdict.continues {
-			continue
-		}
-
-		if needed := neededSkips(p.now, p.was, p.is); needed != nil {
-			c.list[i].giveUp(lacksSkipped, needed[0])
-			c.list[i].apartFromPairs = &verdict
-		}
-	}
-}
-
-// convertLike makes t convert the stored records as another verdict on its step would.
-func (t *Transition) convertLike(verdict *Transition) {
-	t.migrate, t.inputs = verdict.migrate, verdict.inputs
-	t.checks, t.mayRefuse = verdict.checks, verdict.mayRefuse
-	t.Changes = append(t.Changes, verdict.Changes[1:]...)
-}
-
 // neededSkips returns the rows that was has skipped and that is may need.
 func neededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
 	for _, rows := range was.Skips {
@@ -100,10 +77,10 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 	}
 }
 
-// pairsAnew reports whether s concerns only the pairs of a join, and a backfill forms those again.
+// pairsAnew reports whether s concerns only the pairs of a join, and those are formed again.
 func pairsAnew(list []Transition, s *dag.Shortcut) bool {
 	t := continuedStep(list, s.Operator)
-	return s.Pairing != nil && t != nil && t.stream != nil
+	return s.Pairing != nil && t != nil && (t.stream != nil || t.reviser != nil)
 }
 
 // holdingLookup returns the transition of a computed lookup whose held records depend on whether it

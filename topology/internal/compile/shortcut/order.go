@@ -43,3 +43,8 @@ func passesOrderOn(o *dag.OperatorNode) bool {
 	_, merges := o.Compiled.State.(*merge.State)
 	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil && o.Key == nil
 }
+
+func isRecomputable(o *dag.OperatorNode) bool {
+	state, ok := o.Compiled.State.(interface{ Recomputable() bool })
+	return ok && state.Recomputable()
+}

@@ -120,6 +120,24 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	return []offer{j.offering(f.Plan, skip.Rows{Copies: &texts}, false), lanes}
 }
 
+// hindersScan reports whether one of the streams, or one before them, has final rows or a sorted copy.
+func (g *graph) hindersScan(streams []string) bool {
+	for i := 0; i < len(streams); i++ {
+		name := streams[i]
+		if rows := g.RowsOf(name); rows != nil && rows.State.Forgets() || g.Stream(name).Pace.Copied {
+			return true
+		}
+
+		if o := g.Operator(name); o != nil {
+			if state, joins := o.Compiled.State.(*join.State); joins && state.Forgets() || o.Compiled.MakesFinal {
+				return true
+			}
+			streams = dag.Union(streams, inputs(o))
+		}
+	}
+	return false
+}
+
 // compareInJoin lets a left join with a table test a comparison that follows it, as in
 // WHERE n = (SELECT MAX ...). A row that thereby loses its match gets nulls, and fails the comparison
 // as its pair would have. A new join takes the first such comparison.
@@ -128,7 +146,8 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	if j == nil || !j.state.TakesFilter() {
 		return nil
 	}
-	if !j.state.PairsAgain() || g.hindersScan([]string{o.Name}) || !g.takesNewRows(o) {
+	onArrival := !j.state.HasEventTime() || o.Compiled.Arrival || o.Pace.Immediate
+	if !j.state.Revisable() || !onArrival || o.Pace.Copied {
 		j.rulesOut = "changing that comparison"
 	}
 

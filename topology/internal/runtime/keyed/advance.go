@@ -169,7 +169,7 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 	defer step.Recover(&err)
 	c := &o.call
 	c.cause = nil
-	if c.order[0] != recordClass {
+	if isTimer(c.order) {
 		c.setBy = stored
 		return o.handler.Timer(c, c.order[1:])
 	}

@@ -158,5 +158,5 @@ func (c *Call) LastOfStep() (bool, error) {
 		return false, err
 	}
 	key, order := next.Parts()
-	return order[0] != recordClass || !bytes.Equal(key, c.Key), nil
+	return isTimer(order) || !bytes.Equal(key, c.Key), nil
 }

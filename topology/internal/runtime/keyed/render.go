@@ -39,7 +39,7 @@ func renderItem(it *queue.Item, inputs []Input) ([]byte, error) {
 	if d.failed || len(order) == 0 {
 		return nil, errCorrupt
 	}
-	if order[0] == recordClass {
+	if !isTimer(order) {
 		return renderRecord(d.rest, inputs)
 	}
 	text := appendTime([]byte(`{"timer":`), it.Time)

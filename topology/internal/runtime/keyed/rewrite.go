@@ -1,6 +1,7 @@
 package keyed
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -34,7 +35,51 @@ func (r *Reshaping) Records(changes bool) Rewrite {
 // Migration returns a migration that rewrites the records in QueueTable. other returns the new value
 // of an entry in any other table. If other is nil, those entries stay unchanged.
 func (f Rewrite) Migration(other func(verb.Entry) ([]byte, error)) verb.Migration {
-	buffered := queue.NewRewriter(queueTable, f.item)
+	return rewriteItems(f.item, other)
+}
+
+// Redate is Migration, and also raises the timestamp of each record to at. Its due time stays.
+func (f Rewrite) Redate(at int64, other func(verb.Entry) ([]byte, error)) verb.Migration {
+	return rewriteItems(func(it queue.Item) ([]byte, error) {
+		value, err := f.item(it)
+		if _, order := it.Parts(); err != nil || !isRecord(order) {
+			return value, err
+		}
+
+		d := reader{rest: value}
+		d.progress()
+		d.source()
+		head := value[:len(value)-len(d.rest)]
+		var numbers [6]int64
+		rest := d.rest[readVarints(&numbers, d.rest):] // f.item has checked them
+		shift := max(numbers[0], at) - numbers[0]
+		numbers[0], numbers[1] = numbers[0]+shift, numbers[1]-shift
+
+		var encoded [len(numbers) * binary.MaxVarintLen64]byte
+		return slices.Concat(head, encoded[:putVarints(encoded[:], &numbers)], rest), nil
+	}, other)
+}
+
+// Rewind returns the migration that gives a cursor to each record whose call was resumed. A timer of
+// TimerWriter.SetFirst loses its cursor.
+func Rewind(cursor []byte) verb.Migration {
+	return rewriteItems(func(it queue.Item) ([]byte, error) {
+		_, order := it.Parts()
+		d := reader{rest: it.Value}
+		switch emitted, stored := d.progress(); {
+		case d.failed:
+			return nil, errCorrupt
+		case string(order) == firstOrder:
+			return nil, nil
+		case stored != nil && isRecord(order):
+			return append(appendProgress(nil, emitted, cursor), d.rest...), nil
+		}
+		return it.Value, nil
+	}, nil)
+}
+
+func rewriteItems(item func(queue.Item) ([]byte, error), other func(verb.Entry) ([]byte, error)) verb.Migration {
+	buffered := queue.NewRewriter(queueTable, item)
 	return verb.Migration{Finish: buffered.Finish, Value: func(e verb.Entry) ([]byte, bool, error) {
 		switch {
 		case e.Table == queueTable:
@@ -58,7 +103,7 @@ func (f Rewrite) item(it queue.Item) ([]byte, error) {
 	if d.failed || len(order) == 0 {
 		return nil, errCorrupt
 	}
-	if order[0] != recordClass {
+	if isTimer(order) {
 		return it.Value, nil
 	}
 	value, err := f.Stored(it.Value, len(it.Value)-len(d.rest))

@@ -22,6 +22,12 @@ const (
 
 const sequenceSize = 8
 
+// firstOrder is the order of a timer that precedes the records of its key and time. It has no tag.
+const firstOrder = string(rune(recordClass))
+
+// isTimer reports whether an order, which is not empty, is that of a timer or an alarm.
+func isTimer(order []byte) bool { return order[0] != recordClass || len(order) == len(firstOrder) }
+
 var errCorrupt = errors.New("a buffered record or timer in the state is corrupt")
 
 // appendProgress appends the beginning of an item's value: the number of results so far and the

@@ -1,6 +1,11 @@
 package deduplicate
 
-import "github.com/weirstream/weir/topology/verb"
+import (
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/verb"
+)
 
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Timed }
@@ -11,3 +16,6 @@ func (s *State) WithEventTime(timed bool) verb.State {
 	other.Timed = timed
 	return &other
 }
+
+// RestartTTL returns the migration after which each key has passed at the given time or later.
+func (*State) RestartTTL(at time.Time) verb.Migration { return expiry.RaiseTimes(passedTable, at) }

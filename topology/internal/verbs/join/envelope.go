@@ -39,6 +39,8 @@ const (
 	movedFlag
 	nullPartFlag
 	finalFlag
+	// redatedFlag marks a row or a waiting record that has its time from State.RestartTTL.
+	redatedFlag
 )
 
 func flag(set bool, bit byte) byte {

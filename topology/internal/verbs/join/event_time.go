@@ -1,6 +1,13 @@
 package join
 
-import "github.com/weirstream/weir/topology/verb"
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
 
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Ordered }
@@ -19,3 +26,51 @@ func (s *State) WithEventTime(timed bool) verb.State {
 
 // IgnoresClock reports whether only a TTL compares a stored time with that of a new record.
 func (s *State) IgnoresClock() bool { return s.Kind == regular }
+
+// RestartTTL returns the migration after which the TTL of each row begins at the given time or later.
+// It covers the records that wait in the join.
+func (s *State) RestartTTL(at time.Time) verb.Migration {
+	if !s.HasTTL() {
+		return verb.Migration{}
+	}
+
+	waiting := keyed.Rewrite(func(r *record.Record) ([]byte, error) {
+		if _, err := open(r); err != nil {
+			return nil, err
+		}
+		return markRedated(r.Value), nil
+	})
+	stored := func(e btree.Entry) ([]byte, error) {
+		var row storedRow
+		if err := row.read(e, nil); err != nil {
+			return nil, err
+		}
+		row.since, row.wrapped = max(row.since, at.UnixMilli()), markRedated(row.wrapped)
+		return row.append(nil), nil
+	}
+	return waiting.Redate(at.UnixMilli(), func(e verb.Entry) ([]byte, error) {
+		if e.Table != storedTable {
+			return e.Value, nil
+		}
+		return btree.RewriteEntries(e.Value, stored)
+	})
+}
+
+// RedatesWaitingRecords marks a state whose RestartTTL does so.
+func (*State) RedatesWaitingRecords() {}
+
+// markRedated returns a copy of an envelope with redatedFlag.
+func markRedated(wrapped []byte) []byte {
+	return append([]byte{wrapped[0] | redatedFlag}, wrapped[1:]...)
+}
+
+func (s *storedRow) isRedated() bool { return len(s.wrapped) > 0 && s.wrapped[0]&redatedFlag != 0 }
+
+// pairTime returns the time of the pair of a new row with a stored one. A redated row counts as the
+// earlier one, because a job that lags has yet to reach its time.
+func (s *storedRow) pairTime(stored *storedRow) int64 {
+	if stored.isRedated() {
+		return s.since
+	}
+	return max(s.since, stored.since)
+}

@@ -103,13 +103,13 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 // and are too far apart to meet.
 func (h *regularJoin) expiredBefore(other *storedRow) bool {
 	ttl := h.ttlOf(&h.row)
-	return h.ctx.Pace.Sorts && h.OfTable == [2]bool{} && ttl > 0 && h.row.since+ttl < other.since
+	return h.ctx.Pace.Sorts && h.OfTable == [2]bool{} && ttl > 0 && h.row.since+ttl < h.row.pairTime(other)
 }
 
 // Timer implements keyed.Handler. It removes an expired row, whose tree and identity are the tag.
 func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	if len(tag) == 0 {
-		return errCorrupt
+		return h.revise(c)
 	}
 	if tag[0] == unmatchedTag && len(tag) == 2 {
 		return h.emitUnmatched(c, treeName(tag[1]))

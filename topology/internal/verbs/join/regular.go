@@ -32,6 +32,8 @@ type regularJoin struct {
 	old, row, other storedRow
 	// change is the result of changeFrom.
 	change pairing.Change
+	// rewound is true during a scan whose cursor has rewoundFlag.
+	rewound bool
 }
 
 func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
@@ -129,7 +131,10 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	}
 	h.row = h.old
 	h.row.half, h.row.wrapped, h.row.since = e.own(), r.Value, max(c.Time, r.Timestamp)
-	if h.ctx.Pace.Sorts && c.Time > record.Initial { // a record from the future counts at c.Time
+	switch {
+	case h.row.isRedated() && !h.Ordered: // its due time is that of the former clock
+		c.SetDue(h.row.since)
+	case h.ctx.Pace.Sorts && c.Time > record.Initial: // a record from the future counts at c.Time
 		h.row.since = c.Time
 	}
 	if !h.Ordered {
@@ -205,14 +210,17 @@ func (h *regularJoin) meetFirst(c *keyed.Call) error {
 func (h *regularJoin) scan(
 	c *keyed.Call, change *pairing.Change, visit func(*keyed.Call) error,
 ) (done bool, err error) {
-	from, read := c.Cursor, 0
-	if from != nil {
-		var size int
-		h.row.matches, size = binary.Uvarint(from)
-		if size <= 0 {
-			return false, errCorrupt
-		}
-		from = from[size:]
+	count, size := binary.Uvarint(c.Cursor)
+	if c.Cursor != nil && size <= 0 {
+		return false, errCorrupt
+	}
+	from, read := c.Cursor[size:], 0
+	if len(from) > 0 {
+		h.row.matches = count &^ rewoundFlag
+	}
+	h.rewound = count&rewoundFlag != 0
+	if h.rewound {
+		change = nil
 	}
 	done, h.recounted = true, h.recounted[:0]
 	tree := h.store.tree(c, h.row.tree.other())
@@ -220,7 +228,7 @@ func (h *regularJoin) scan(
 	err = h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
 		if read >= scanBytes || read > 0 && c.Full() {
 			done = false
-			c.Resume(append(binary.AppendUvarint(nil, h.row.matches), e.Key...))
+			c.Resume(append(binary.AppendUvarint(nil, h.row.matches|count&rewoundFlag), e.Key...))
 			return false, nil
 		}
 		read += len(e.Key) + len(e.Value)
@@ -243,6 +251,9 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 	was := h.matched(&h.cause, h.old.with(h.other.half))
 	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))
 	switch {
+	case h.rewound && !was && !is:
+		h.deletePair(c, &h.row, &h.other)
+		return err
 	case err != nil || !was && !is:
 		return err
 	case was && is:

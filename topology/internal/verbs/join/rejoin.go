@@ -38,21 +38,18 @@ func (s *State) keepsWholeStream() bool {
 
 func (s *State) streamSide() int { return slices.Index(s.OfTable[:], false) }
 
-// streamNode reports whether a stored entry is a node in a tree of the stream, and whether it is the root.
-func (s *State) streamNode(e verb.Entry) (name treeName, found, root bool) {
+// treeNode reports whether a stored entry is a node in a tree of rows, and whether it is the root.
+func treeNode(e verb.Entry) (name treeName, found, root bool) {
 	_, node, _ := verb.SplitKey(e.Key)
 	if e.Table != storedTable || len(node) < 2 {
 		return 0, false, false
 	}
-
-	name = treeName(node[0])
-	found = !s.OfTable[name.side()]
-	return name, found, found && node[1] == 0
+	return treeName(node[0]), true, node[1] == 0
 }
 
 // KeepStream is the verb.Migration.Value that keeps only the rows of the stream, without their matches.
 func (s *State) KeepStream(e verb.Entry) (value []byte, keep bool, err error) {
-	if _, found, _ := s.streamNode(e); !found {
+	if name, found, _ := treeNode(e); !found || s.OfTable[name.side()] {
 		return nil, false, nil
 	}
 
@@ -70,8 +67,8 @@ func (s *State) KeepStream(e verb.Entry) (value []byte, keep bool, err error) {
 
 // WakeUnmatched sets the timer of a stored entry, if it is the root of a tree that needs one.
 func (s *State) WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error {
-	name, _, root := s.streamNode(e)
-	if !root || !s.standsAlone(name.side(), 0) {
+	name, _, root := treeNode(e)
+	if !root || s.OfTable[name.side()] || !s.standsAlone(name.side(), 0) {
 		return nil
 	}
 

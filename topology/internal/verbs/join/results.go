@@ -42,9 +42,9 @@ func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
 	}
 	pair, result := row.with(other.half), o.cause
 	if o.Ordered && !o.makesTable() {
-		result.Timestamp = max(row.since, other.since)
+		result.Timestamp = row.pairTime(other)
 	} else if o.ctx.Pace.Sorts && !o.makesTable() {
-		c.SetDue(max(row.since, other.since))
+		c.SetDue(row.pairTime(other))
 	}
 	value, err := o.rowOrReject(c, &result, pair)
 	switch {

@@ -30,6 +30,3 @@ func (s *State) TakesFilter() bool {
 
 // StreamsPairs reports whether the results are only the matches, and no table stores them.
 func (s *State) StreamsPairs() bool { return s.Type == innerJoin && !s.makesTable() }
-
-// PairsAgain reports whether a backfill can form the pairs of the join again.
-func (s *State) PairsAgain() bool { return s.Recomputable() || s.keepsWholeStream() }

@@ -117,14 +117,17 @@ func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 }
 
 // Timer implements keyed.Handler. It continues a fan-out of a join that is not ordered. The tag is
-// the timestamp of the change and the next primary key.
+// the timestamp of the change and the next primary key. An empty tag asks for a revision.
 func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
-	if len(tag) < timeSize {
-		return errCorrupt
-	}
-
 	h.inTimer = true
 	defer func() { h.inTimer = false }()
+
+	switch {
+	case len(tag) == 0:
+		return h.revise(c)
+	case len(tag) < timeSize:
+		return errCorrupt
+	}
 	return h.fanOut(c, &record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1},
 		nil, tag[timeSize:])
 }
@@ -159,11 +162,25 @@ func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
 // rest to a later call once the results of this one are large. That call has no change, and so visits
 // all rows. A call with a change therefore finishes a short list of candidates itself.
 func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, change *pairing.Change, from []byte) error {
+	next, err := h.sendPart(c, r, change, from)
+	switch {
+	case err != nil || next == nil:
+		return err
+	case h.Ordered && !h.inTimer:
+		c.Resume(next)
+		return nil
+	}
+	return c.SetTimer(record.Beginning, append(record.AppendTime(nil, r.Timestamp), next...))
+}
+
+// sendPart does the work of one call of fanOut. It returns the next primary key, or nil at the end.
+func (h *foreignKeyJoin) sendPart(
+	c *keyed.Call, r *record.Record, change *pairing.Change, from []byte,
+) (next []byte, _ error) {
 	right, err := load(c, h.right)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var next []byte
 	update, owed := stage.Update{Owner: h.ownerOf(c)}, 1
 	if change != nil {
 		owed = minIndexed
@@ -178,14 +195,7 @@ func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, change *pairing
 		owed--
 		return true, h.send(c, r, [2]half{{Key: present(e.Key), Value: present(e.Value)}, right}, update)
 	})
-	switch {
-	case err != nil || next == nil:
-		return err
-	case h.Ordered && !h.inTimer:
-		c.Resume(next)
-		return nil
-	}
-	return c.SetTimer(record.Beginning, append(record.AppendTime(nil, r.Timestamp), next...))
+	return next, err
 }
 
 // send emits the update with the result of a pair. r is the change that causes it.

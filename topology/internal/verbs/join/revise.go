@@ -1,0 +1,154 @@
+package join
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// With pairing.Plan.Filter, a left join stores all its rows, and its table lacks some of their pairs.
+// After an edit of that filter, the join revises its results. A timer for each key emits the result or
+// the tombstone of every pair, and the stage Rows passes on those that differ. The former filter is not
+// needed for that. The timer precedes the records of its key, which rely on exact counts of matches.
+
+// rewoundFlag is added to the count in the cursor of a record that has begun with the former filter.
+// That record starts again, and deletes each pair that does not match.
+const rewoundFlag = 1 << 63
+
+// Revisable reports whether the stored rows determine the results. They do not once a partner can expire.
+func (s *State) Revisable() bool { return !s.expires() && !s.FinalRows }
+
+// RewindRecords returns the migration that prepares the stored queue for a revision.
+func (s *State) RewindRecords() verb.Migration {
+	if s.Kind == foreignKey { // its cursor is the next left key
+		return keyed.Rewind(nil)
+	}
+	return keyed.Rewind(binary.AppendUvarint(nil, rewoundFlag))
+}
+
+// WakeToRevise sets the timer of a revision, if a stored entry shows that its key may have pairs.
+func (*State) WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error {
+	if e.Table == rightTable {
+		return timers.SetFirst(e.Key)
+	}
+	if name, _, root := treeNode(e); !root || name != verb.Left {
+		return nil
+	}
+	key, _, _ := verb.SplitKey(e.Key)
+	return timers.SetFirst(key)
+}
+
+// beginRevision returns the cause of the revised results. They have the times of the rows of a backfill.
+func (o *output) beginRevision(c *keyed.Call) record.Record {
+	c.SetDue(record.Initial)
+	if o.ctx.Timed {
+		c.SetDue(record.Beginning)
+	}
+	cause := c.Blank()
+	cause.Timestamp = o.ctx.Now().UnixMilli()
+	return cause
+}
+
+// revise handles the timer of a revision.
+func (h *foreignKeyJoin) revise(c *keyed.Call) error {
+	cause := h.beginRevision(c)
+	next, err := h.sendPart(c, &cause, nil, c.Cursor)
+	if next != nil {
+		c.Resume(next)
+	}
+	return err
+}
+
+// revise handles the timer of a revision. Its cursor has the identities of the next left and right row.
+func (h *regularJoin) revise(c *keyed.Call) error {
+	left, right, ok := btree.Cut(c.Cursor)
+	if c.Cursor != nil && !ok {
+		return errCorrupt
+	}
+
+	h.cause = h.beginRevision(c)
+	for {
+		found, err := h.loadLeftFrom(c, left)
+		if err != nil || !found {
+			return err
+		}
+		if right, err = h.reviseRow(c, right); err != nil {
+			return err
+		}
+
+		left = h.row.id
+		if right == nil {
+			left = append(left, 0)
+		}
+		if c.Full() {
+			c.Resume(append(btree.AppendField(nil, left), right...))
+			return nil
+		}
+	}
+}
+
+// loadLeftFrom sets h.row to a copy of the first left row whose identity is at least from.
+func (h *regularJoin) loadLeftFrom(c *keyed.Call, from []byte) (found bool, err error) {
+	err = h.store.tree(c, verb.Left).Scan(from, func(e btree.Entry) (bool, error) {
+		found = true
+		return false, h.row.read(btree.Entry{Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)}, c.Key)
+	})
+	return found, err
+}
+
+// reviseRow revises the pairs of h.row with the right rows from an identity on. It returns the next
+// identity if the call is full before the last one.
+func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err error) {
+	if len(from) == 0 {
+		h.row.matches = 0
+	}
+
+	begun := false
+	err = h.store.tree(c, verb.Right).Scan(from, func(e btree.Entry) (bool, error) {
+		if begun && c.Full() {
+			next = bytes.Clone(e.Key)
+			return false, nil
+		}
+		begun = true
+		if err := h.other.read(e, c.Key); err != nil {
+			return false, err
+		}
+
+		matches := h.matched(&h.cause, h.row.with(h.other.half))
+		if matches {
+			h.row.matches++
+		}
+		return true, h.emitRevised(c, &h.other, matches)
+	})
+	if err == nil && next == nil {
+		err = h.emitRevised(c, nil, h.row.matches == 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return next, h.store.save(c, &h.row, true)
+}
+
+// emitRevised emits the result of h.row with a right row or with nil, or its tombstone. An expired row
+// gets no result, because that may be final already.
+func (h *regularJoin) emitRevised(c *keyed.Call, right *storedRow, exists bool) (err error) {
+	pair, expired := h.row.with(half{}), h.row.expired
+	if right != nil {
+		pair[verb.Right], expired = right.half, expired || right.expired
+	}
+	if exists && expired {
+		return nil
+	}
+
+	result := h.cause
+	if exists {
+		result.Value, err = h.rowOrReject(c, &h.cause, pair)
+	}
+	result.Key, result.Group = h.key(c, &h.row, right), record.NoGroup
+	c.EmitRecord(result)
+	return err
+}
