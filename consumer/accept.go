@@ -152,7 +152,7 @@ type RenamedError struct{ Source, Old, New string }
 func (e *RenamedError) Error() string {
 	return fmt.Sprintf(
 		"source %s: the checkpoint has its positions in topic %s, but the pipeline names topic %s: name %s again, "+
-			"or give the source another name to read both", e.Source, e.Old, e.New, e.Old)
+			"or give the source another name to read both; %s", e.Source, e.Old, e.New, e.Old, copyHint(e.Source))
 }
 
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.

@@ -58,6 +58,8 @@ type partition struct {
 	lane   *Lane
 	start  record.Position
 	bound  bound
+	// skipped is the result of Options.Skipped.
+	skipped []int64
 	// progress and flow are shared between the holder and the subtask.
 	progress progress
 	flow     flow
@@ -243,6 +245,9 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 	}
 	p.bound = c.boundOf(at)
 	p.progress.sight.Wait = 2*c.opts.MaxWait + c.opts.Linger
+	if c.opts.Skipped != nil {
+		p.skipped = c.opts.Skipped(start)
+	}
 	p.stats.fetched.Store(start.Offset)
 	p.stats.polled.Store(start.Offset)
 	c.mu.Lock()

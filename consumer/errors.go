@@ -66,8 +66,14 @@ func (e *RecreatedError) Error() string {
 			e.Source, e.Topic, e.Partition)
 	}
 	return fmt.Sprintf("source %s: topic %s was deleted and created again (its id was %s and is %s): "+
-		"offsets of the old one mean nothing in the new",
-		e.Source, e.Topic, e.Old, e.New)
+		"offsets of the old one mean nothing in the new; %s",
+		e.Source, e.Topic, e.Old, e.New, copyHint(e.Source))
+}
+
+// copyHint ends the error for a source whose topic was replaced.
+func copyHint(source string) string {
+	return "if the new topic is a copy, --accept-loss can count its records twice, so use --seek=" + source +
+		"=group:NAME with translated offsets"
 }
 
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.

@@ -31,6 +31,8 @@ type Options struct {
 	// source has positions for only some partitions, the others were added since, and are read from
 	// their earliest offset.
 	Positions []record.Position
+	// Skipped, unless it is nil, returns the offsets of the records to leave out in the partition of start.
+	Skipped func(start record.Position) []int64
 	// Subtasks is the number of lanes, Owner the lane of each partition, or Elsewhere; Wake wakes the subtask of a lane.
 	Subtasks int
 	Owner    func(source, partition int32) int

@@ -93,7 +93,7 @@ type OtherClusterError struct{ Source, Cluster, Old, New string }
 // Error names both clusters and the setting to correct.
 func (e *OtherClusterError) Error() string {
 	return fmt.Sprintf("source %s: its offsets belong to the Kafka cluster with ID %s, but the brokers report ID %s; "+
-		"correct kafka_clusters.%s.brokers", e.Source, e.Old, e.New, e.Cluster)
+		"correct kafka_clusters.%s.brokers; %s", e.Source, e.Old, e.New, e.Cluster, copyHint(e.Source))
 }
 
 // OperatorDecides reports that a restart cannot fix the error.

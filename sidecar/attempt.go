@@ -87,7 +87,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Attempt: a.Number, Run: a.Run, Kafka: a.kafka.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks,
 		Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.settings.Graph),
 		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.StartPositions(),
-		States: a.Base.States, Members: a.team.Members,
+		States: a.Base.States, Members: a.team.Members, Seeks: a.Seeks,
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle:    a.settings.Checkpoint.IdleInterval > 0,
 		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,

@@ -44,6 +44,7 @@ type checkpoints struct {
 func newCheckpoints(a *attempt) *checkpoints {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &checkpoints{attempt: a, unread: a.UnreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
+	c.plans.Seeks = a.Seeks.Text()
 	c.journal = statestore.NewJournal(a.Base.Checkpoint+1, c.putJournalFile)
 	c.done.Go(func() { c.collect(ctx) })
 	return c

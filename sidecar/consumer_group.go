@@ -3,6 +3,7 @@ package sidecar
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
@@ -47,6 +48,13 @@ func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, er
 		all = append(all, inputs.Local(m.Positions))
 	}
 	return all, nil
+}
+
+// MovedTo reports whether --seek has just moved a source to an offset of the group.
+func (h groupHistory) MovedTo(offset record.Position) bool {
+	return slices.ContainsFunc(h.start.Translated, func(p record.Position) bool {
+		return p.Topic == offset.Topic && p.Partition == offset.Partition && p.Offset == offset.Offset
+	})
 }
 
 // NoteForeign implements txsink.GroupHistory.

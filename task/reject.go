@@ -81,6 +81,13 @@ func (s *Subtask) applyPolicy(
 		dead := record.Batch{Records: []record.Record{s.opts.Plan.DeadLetter(name, r, cause)}}
 		return s.deliver(chain, rejection.To, &dead)
 	}
+	if r.Source >= 0 && s.opts.Skipped != nil && s.opts.Skipped(r) {
+		s.stats.Dropped.Add(1)
+		s.opts.Logger.Warn("dropping a failed record because of --seek", "operator", name,
+			"topic", s.opts.Plan.Sources[r.Source].Topic, "partition", r.Partition, "offset", r.Offset)
+		return nil
+	}
+
 	err := recordError(s.opts.Plan, name, r, cause)
 	err.Overridden, err.Place = rejection.Overridden, s.opts.Plan.Place(name)
 	err.FailingSources = rejection.FailingSources

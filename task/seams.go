@@ -296,6 +296,9 @@ type Options struct {
 	StartingWatermarks map[string]int64
 	// Cutoffs is the result of topology.Graph.Cutoffs. It may be nil.
 	Cutoffs cutoff.ByOperator
+	// Skipped, unless it is nil, reports whether an administrator has given up the input record of r.
+	// Source omits such a record, but state may hold it already. It is dropped where it would end the job.
+	Skipped func(r *record.Record) bool
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
 	// Feed tells where the records of Source come from.

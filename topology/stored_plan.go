@@ -11,6 +11,9 @@ import (
 // PlanTexts gives the checkpoints of one attempt their stored plan, which is too costly to derive for
 // each. The zero value is ready for use by any goroutine. It is for Weir's own packages.
 type PlanTexts struct {
+	// Seeks is Blueprint.Seeks. It must be set before the first use.
+	Seeks string
+
 	mu sync.Mutex
 	// settled is the text without a backfill, or empty.
 	settled string
@@ -30,6 +33,7 @@ func (t *PlanTexts) Next(
 
 	b, states := p.CheckpointBlueprint(reported)
 	b.Cutoffs = cutoffs
+	b.Seeks = []byte(t.Seeks)
 	text := b.Text()
 	if !backfilling {
 		t.settled = text

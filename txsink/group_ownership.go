@@ -28,6 +28,18 @@ type GroupHistory interface {
 	WasForeign(ctx context.Context) (bool, error)
 }
 
+// movedHistory is the GroupHistory of a job that can be moved to the offsets in its own group.
+type movedHistory interface {
+	// MovedTo reports whether this attempt has taken its position in a partition from that offset.
+	MovedTo(offset record.Position) bool
+}
+
+// movedTo reports whether an administrator has handed all these offsets to the job.
+func (t *Transactions) movedTo(offsets []record.Position) bool {
+	h, ok := t.opts.GroupHistory.(movedHistory)
+	return ok && !slices.ContainsFunc(offsets, func(p record.Position) bool { return !h.MovedTo(p) })
+}
+
 // offsetMark returns the metadata that identifies a committed offset as Weir's. The mark contains
 // the offset, so that a client that carries old metadata into its own commits does not forge it.
 func offsetMark(offset int64) string { return "weir:" + strconv.FormatInt(offset, 10) }
@@ -152,6 +164,8 @@ func (t *Transactions) checkUnmarked(ctx context.Context, state groupState) erro
 		return nil
 	case known.checked:
 		return evidence
+	case t.movedTo(state.unmarked):
+		return nil
 	}
 	if foreign, err := t.wasForeign(ctx); foreign || err != nil {
 		return cmp.Or[error](err, evidence)

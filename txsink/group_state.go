@@ -65,3 +65,9 @@ func (g *groupState) readOffsets(b *sarama.Broker, group string) (sarama.KError,
 	}
 	return resp.Err, nil
 }
+
+// GroupIsWeirs reports whether the consumer group has no members, and only offsets that Weir wrote.
+func (t *Transactions) GroupIsWeirs(ctx context.Context) (bool, error) {
+	state, err := t.readGroup(ctx)
+	return err == nil && !state.members && state.marked > 0 && len(state.unmarked) == 0, err
+}

@@ -86,6 +86,8 @@ type Deploy struct {
 	// "". Restoring is true if no checkpoint has been committed since that restore.
 	Savepoint string `json:"savepoint,omitempty"`
 	Restoring bool   `json:"restoring,omitempty"`
+	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
+	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
 	// InFlight locates the in-flight records of the checkpoint.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// Cursors has an entry for each partition of each sink that delivers.

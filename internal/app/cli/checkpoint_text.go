@@ -153,7 +153,7 @@ func writeInspection(b *strings.Builder, i inspection) error {
 		if !m.Transaction.IsZero() {
 			fmt.Fprintf(b, "transaction  %s\n", m.Transaction)
 		}
-		for _, rows := range [][][]string{positionRows(m), handleRows(m), inFlightRows(m)} {
+		for _, rows := range [][][]string{positionRows(m), seekRows([]byte(m.Plan)), handleRows(m), inFlightRows(m)} {
 			if len(rows) > 1 {
 				b.WriteString("\n")
 			}
@@ -189,6 +189,18 @@ func positionRows(m *checkpoint.Manifest) [][]string {
 			row = append(row, clockCells(p)...)
 		}
 		rows = append(rows, row)
+	}
+	return rows
+}
+
+func seekRows(plan []byte) [][]string {
+	seeks, _ := checkpoint.SeeksIn(plan) // the rest of a checkpoint from another version is still shown
+	rows := [][]string{{"SEEK", "APPLIED", "OFFSETS SKIPPED", "OFFSETS REPEATED", "PARTITIONS REPLACED"}}
+	for _, s := range seeks {
+		rows = append(rows, []string{
+			s.Request, s.Applied.Local().Format(time.RFC3339), fmt.Sprint(s.Skipped), fmt.Sprint(s.Repeated),
+			fmt.Sprint(s.Replaced),
+		})
 	}
 	return rows
 }

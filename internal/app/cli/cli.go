@@ -73,14 +73,15 @@ func report(w io.Writer, err error, args []string) {
 	_, _ = fmt.Fprintln(w, text)
 }
 
-// continueHint says how to repeat a command line with one more option. It does not print a line with
-// a command after --, whose arguments may hold secrets.
+// continueHint says how to repeat a command line with the options in the lines of option. It does not
+// print a line with a command after --, whose arguments may hold secrets.
 func continueHint(args []string, option string) string {
+	options := strings.Split(option, "\n")
 	if dash := slices.Index(args, "--"); dash >= 0 && dash < len(args)-1 {
-		return "run the same command with " + commandLine([]string{option}) + " before the --"
+		return "run the same command with " + commandLine(options) + " before the --"
 	}
 	return commandLine(slices.Concat([]string{"weir"},
-		slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == "--" }), []string{option}))
+		slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == "--" }), options))
 }
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)

@@ -20,6 +20,8 @@ func override(command string, err error) string {
 		confirm    interface{ Confirmation() string }
 	)
 	switch {
+	case command != "run" && errors.As(err, new(*sidecar.SeekOfferError)): // no other command has --seek
+		return ""
 	case errors.As(err, &option) && option.Option() != "":
 		return option.Option()
 	case errors.As(err, &lost) && lost.Loss() != "": // an error of another instance may have none

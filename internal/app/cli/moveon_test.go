@@ -149,6 +149,23 @@ func TestAnotherClusterIsNotALostTopic(t *testing.T) {
 	r.goesOn(r.decides("this looks like another Kafka cluster")) // at once, for all that is lost
 }
 
+func TestThePrintedCommandContinuesInAMirror(t *testing.T) {
+	r, file := ranOnce(t)
+	for _, topic := range []string{"in", "copies", "counts"} {
+		r.recreate(topic)
+	}
+	r.kafka.DeleteTopic(r.job + "-weir-ledger")
+	r.produce(20)
+	for p := range int32(2) {
+		r.kafka.CommitGroupOffsets(r.job, kafkatest.GroupOffset{Topic: r.job + "-in", Partition: p, Offset: 8})
+	}
+
+	r.start("run", file)
+	if n := r.goesOn(r.decides("--seek=in=group:" + r.job)); n != 4+10 {
+		t.Errorf("%d copies, want those of the 4 records after the offsets, and of 10 new ones", n)
+	}
+}
+
 // TestFault34AnOutputRecreatedUnderTheJob must be noticed before the next commit: what the old
 // topic has acknowledged is gone.
 func TestFault34AnOutputRecreatedUnderTheJob(t *testing.T) { outputRecreated(newRig(t)) }

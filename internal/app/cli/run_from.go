@@ -27,7 +27,13 @@ func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 	same := f.StringSlice("same-keys", nil, "operators whose new key expression yields the same keys as the one before")
 	nulls := f.StringSlice("accept-nulls", nil,
 		"operators whose stored rows may have null in a new field that the pipeline reads")
+	seeks := f.StringArray("seek", nil,
+		"keep the state, and skip a record or move a source: SOURCE=skip:PARTITION:OFFSET, SOURCE=time:RFC3339 or "+
+			"SOURCE=group:NAME. Each value applies once, so the flag may stay")
 	return func(s *sidecar.Settings) error {
+		if err := sidecar.CheckSeeks(*seeks); err != nil {
+			return usageError{err}
+		}
 		if *from == "" && (*claim || *replay != 0) {
 			return usageError{errors.New("--claim and --replay say how to restore a savepoint: name it with --from-savepoint")}
 		}
@@ -37,7 +43,7 @@ func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 		s.Restore = sidecar.Restore{
 			Savepoint: strings.TrimSuffix(*from, "/"), Claim: *claim, Replay: record.CheckpointID(*replay),
 			DropState: *drop, SameKeys: *same,
-			AcceptNulls: *nulls, SpreadKeys: *spread,
+			AcceptNulls: *nulls, SpreadKeys: *spread, Seek: *seeks,
 		}
 		return nil
 	}

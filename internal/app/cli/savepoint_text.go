@@ -125,7 +125,7 @@ func writeSavepoint(w io.Writer, s *checkpoint.Saved, i savepointInspection) err
 		return err
 	}
 	for _, rows := range [][][]string{
-		positionRows(&checkpoint.Manifest{Positions: s.Positions}), operatorRows(plan), savedRows(s),
+		positionRows(&checkpoint.Manifest{Positions: s.Positions}), seekRows(s.Plan), operatorRows(plan), savedRows(s),
 		inFlightRows(&checkpoint.Manifest{InFlight: s.InFlight}),
 	} {
 		if len(rows) > 1 {

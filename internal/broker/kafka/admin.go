@@ -195,16 +195,14 @@ type Right uint8
 
 // The ACL operations that Weir needs.
 const (
-	Read  Right = 3
-	Write Right = 4
+	Read   Right = 3
+	Write  Right = 4
+	Delete Right = 6
 )
 
 // String is the right's name as Kafka's tools write it.
 func (r Right) String() string {
-	if r == Read {
-		return "Read"
-	}
-	return "Write"
+	return map[Right]string{Read: "Read", Write: "Write", Delete: "Delete"}[r]
 }
 
 // Rights is the set of operations that this user is authorized for on a topic. The zero value is
@@ -220,6 +218,10 @@ func (r Rights) Has(right Right) bool { return r.unknown || r.bits&(1<<right) !=
 // unknownRights is the value of TopicAuthorizedOperations in a MetadataResponse that does not
 // report them.
 const unknownRights = -1 << 31
+
+func rightsOf(bits int32) Rights {
+	return Rights{bits: bits, unknown: bits == unknownRights || bits == 0}
+}
 
 // Rights returns this user's authorized operations for each topic. A topic that the user may not
 // describe has no entry.
@@ -246,8 +248,7 @@ func (c *Cluster) rights(ctx context.Context, topics []string) (map[string]Right
 	all := map[string]Rights{}
 	for _, t := range resp.Topics {
 		if t.Err == sarama.ErrNoError || t.Err == sarama.ErrLeaderNotAvailable {
-			bits := t.TopicAuthorizedOperations
-			all[t.Name] = Rights{bits: bits, unknown: bits == unknownRights || bits == 0}
+			all[t.Name] = rightsOf(t.TopicAuthorizedOperations)
 		}
 	}
 	return all, nil

@@ -142,7 +142,16 @@ func (s *Store) lookUp(ctx context.Context, name string, mode Mode, f func(*inde
 }
 
 // List implements checkpoint.Store.
-func (s *Store) List(ctx context.Context, folder string) (names []string, _ error) {
+func (s *Store) List(ctx context.Context, folder string) ([]string, error) {
+	return s.list(ctx, folder, true)
+}
+
+// ListOutside returns the names in s that are not below folder.
+func ListOutside(ctx context.Context, s *Store, folder string) ([]string, error) {
+	return s.list(ctx, folder, false)
+}
+
+func (s *Store) list(ctx context.Context, folder string, below bool) (names []string, _ error) {
 	if err := s.begin(ctx, folder); err != nil {
 		return nil, err
 	}
@@ -151,7 +160,7 @@ func (s *Store) List(ctx context.Context, folder string) (names []string, _ erro
 	for _, v := range s.views {
 		err := s.read(ctx, v.partition, current, s.mode, func(x *index) {
 			for name := range x.byName {
-				if strings.HasPrefix(name, prefix) {
+				if strings.HasPrefix(name, prefix) == below {
 					names = append(names, name)
 				}
 			}

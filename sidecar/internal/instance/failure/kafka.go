@@ -43,7 +43,8 @@ func (e *LostLedgerError) Error() string {
 			"the newest in the store: the topics have the same names, "+
 			"but none has the same ID. Fix kafka.brokers; "+
 			"for a second cluster give the job another checkpoint.store. If all topics were "+
-			"deleted and created again, continuing writes only new results and removes the earlier checkpoints", e.Newest)
+			"deleted and created again, continuing writes only new results and removes the earlier checkpoints. "+
+			"A mirrored input needs --seek=SOURCE=group:NAME, because --accept-loss would count its records twice", e.Newest)
 	}
 	if e.Renamed {
 		return fmt.Sprintf("checkpoint %d, the newest in the store, was not committed in ledger %s, "+

@@ -217,4 +217,6 @@ type Restore struct {
 	Replay record.CheckpointID
 	// SpreadKeys makes the job write all partitions of its grown outputs once it has restored Savepoint.
 	SpreadKeys bool
+	// Seek has requests that move a source or skip a record, as --seek takes them. Each applies once.
+	Seek []string
 }

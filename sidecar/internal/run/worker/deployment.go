@@ -192,7 +192,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
 		Sources:   inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions),
 		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
-		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
+		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner, Skipped: dep.seeks().Skipped,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait,
 		Linger: linger(set), Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
@@ -249,7 +249,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions,
 		InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report:   dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
-		Tracer:    dep.env.Settings.Tracer,
+		Tracer: dep.env.Settings.Tracer, Skipped: dep.isSkipped,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0,
 		Rereads: dep.restored.Rereads(i), StopPatience: settings.StopPatience(dep.env.Settings),
 		Synchronous:        dep.env.Settings.State.Synchronous,
@@ -329,6 +329,7 @@ func (dep *Deployment) Committed(n record.CheckpointID) {
 
 // Run processes records until ctx ends or a part fails.
 func (dep *Deployment) Run(ctx context.Context) error {
+	dep.warnOfWaitingSeeks()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return dep.consumer.Run(ctx) })
 	g.Go(func() error { return dep.writer.Run(ctx) })
@@ -353,7 +354,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		return nil
 	})
 	for _, i := range dep.local {
-		g.Go(func() error { return dep.subtasks[i].Run(ctx) })
+		g.Go(func() error { return dep.offerSkip(dep.subtasks[i].Run(ctx)) })
 	}
 	for i, m := range dep.deploy.Members {
 		if conn := dep.conns[m.ID]; conn != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -149,7 +150,14 @@ func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Compariso
 func CompareRollback(
 	ctx context.Context, s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest,
 ) (*Comparison, error) {
-	return compareSavepoint(ctx, s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
+	c, err := compareSavepoint(ctx, s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
+	if err != nil {
+		return c, err
+	}
+	if refusal := seek.CheckRollback(saved.Savepoint, last); refusal != nil {
+		c.refuse(refusal)
+	}
+	return c, nil
 }
 
 // compareSavepoint also checks the in-flight records. Unlike those of a checkpoint, they never go away.

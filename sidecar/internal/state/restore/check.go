@@ -57,7 +57,10 @@ func (r *Resolver) dryAttempt(ctx context.Context) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a, a.chooseBase(ctx, m, manifest)
+	if err := a.chooseBase(ctx, m, manifest); err != nil || len(a.point.Base.Positions) == 0 {
+		return a, err
+	}
+	return a, a.applySeeks(ctx)
 }
 
 // checkEntries has no timeout, because its time depends on the size of the state.

@@ -22,7 +22,10 @@ func (a *attempt) noteDestinations(ctx context.Context) error {
 	notes := a.Catalog.Notes("destinations")
 	before, err := notes.Texts(ctx)
 	for _, topic := range now {
-		if err == nil && !slices.Contains(before, topic) {
+		if err != nil || slices.Contains(before, topic) {
+			continue
+		}
+		if err = a.warnOfEarlierResults(ctx, topic); err == nil {
 			err = notes.Create(ctx, topic, topic)
 		}
 	}

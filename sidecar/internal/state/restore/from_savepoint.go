@@ -20,6 +20,11 @@ import (
 // chooseBase chooses between a rollback request, the savepoint that the settings name, and the last
 // committed checkpoint m, which is nil for a new job.
 func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
+	if m != nil {
+		if err := a.adoptSeeks([]byte(m.Plan)); err != nil {
+			return err
+		}
+	}
 	if err := a.keepBound(m); err != nil {
 		return err
 	}
@@ -85,6 +90,9 @@ func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witnes
 	}
 	if saved.Manifest != last.Manifest.Digest && r.Replay != last.Checkpoint {
 		lost.Savepoint = r.Savepoint
+		return err
+	}
+	if err := a.refuseDoubtfulMoves(saved, last.Manifest); err != nil {
 		return err
 	}
 	a.Settings.Logger.Warn("the store does not have the last checkpoint; restoring the savepoint instead",
@@ -190,10 +198,15 @@ func (a *attempt) restoreSavepoint(
 		return failure.WrapSavepoint(name, err)
 	}
 	a.entries, a.point.Transitions = stored.SavepointEntries(s), list
+	if err := a.adoptSeeks(s.Plan); err != nil {
+		return err
+	}
 	if err := a.adoptPositions(ctx, s.Positions); err != nil {
 		return err
 	}
-	originals, err := s.InFlightRecords(list).Check(ctx, a.Settings, a.plan)
+	inFlight := s.InFlightRecords(list)
+	inFlight.Moved = len(a.moves) > 0
+	originals, err := inFlight.Check(ctx, a.Settings, a.plan)
 	if err != nil || a.dryRun {
 		return failure.WrapSavepoint(name, err)
 	}

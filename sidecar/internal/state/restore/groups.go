@@ -25,22 +25,30 @@ func (a *attempt) startAtGroups(ctx context.Context) error {
 	if len(sources) == 0 {
 		return nil
 	}
-	reader := groupstart.Reader{
+	reader := a.groupReader()
+	for i := range sources {
+		positions, err := a.startOf(ctx, reader, &sources[i])
+		if err != nil {
+			return err
+		}
+		a.point.GroupOffsets = append(a.point.GroupOffsets, positions...)
+	}
+	return a.checkLayout(ctx)
+}
+
+func (a *attempt) groupReader() *groupstart.Reader {
+	return &groupstart.Reader{
 		Kafka: a.Kafka, Timeout: a.Settings.Timeouts.Start, Shutdown: a.Shutdown, Logger: a.Settings.Logger,
 		Waiting: func(reason string) {
 			a.Settings.Logger.Warn(reason)
 			a.Status.SetState(a.Status.State(), reason)
 		},
 	}
-	for i := range sources {
-		positions, err := a.startOf(ctx, &reader, &sources[i])
-		if err != nil {
-			return err
-		}
-		a.point.GroupOffsets = append(a.point.GroupOffsets, positions...)
-	}
-	// The group may have read a partition that the plan lacks. The job would later read that
-	// partition from its beginning.
+}
+
+// checkLayout follows the wait for a group, which may have read a partition that the plan lacks. The
+// job would later read that partition from its beginning.
+func (a *attempt) checkLayout(ctx context.Context) error {
 	now, err := a.LayOut(ctx)
 	if err == nil && !maps.Equal(now.Partitions, a.partitions) {
 		return errStaleLayout
@@ -73,12 +81,16 @@ func (a *attempt) newGroupSources() (list []groupstart.Source) {
 		if s.Start.Group == "" && s.Start.Ago <= 0 && !cuts || resuming[s.Name] {
 			continue
 		}
-		topics := slices.DeleteFunc(slices.Clone(a.plan.Sources), func(t topology.Source) bool {
-			return subscription.SourceOf(t.Name) != s.Name
-		})
-		list = append(list, groupstart.Source{
-			Name: s.Name, Start: s.Start, Topics: topics, AcceptLoss: settings.AcceptsLoss(a.Settings, s.Name),
-		})
+		list = append(list, a.groupSource(&s))
 	}
 	return list
+}
+
+func (a *attempt) groupSource(s *topology.SourceNode) groupstart.Source {
+	topics := slices.DeleteFunc(slices.Clone(a.plan.Sources), func(t topology.Source) bool {
+		return subscription.SourceOf(t.Name) != s.Name
+	})
+	return groupstart.Source{
+		Name: s.Name, Start: s.Start, Topics: topics, AcceptLoss: settings.AcceptsLoss(a.Settings, s.Name),
+	}
 }

@@ -36,6 +36,12 @@ func (r *Resolver) inputTopics(ctx context.Context) ([]string, error) {
 // fails if a pattern matches a topic that has positions, no longer exists, and may have unread records.
 func (a *attempt) adoptPositions(ctx context.Context, positions []record.Position) error {
 	a.plan.KeepSourceNames(positions)
+	a.moves = a.pendingMoves(a.point.Seeks)
+	positions = staying(positions, a.moves)
+	if err := a.offerCopies(ctx, positions); err != nil {
+		return err
+	}
+
 	a.point.deleted = map[string]bool{}
 	for _, p := range positions {
 		if a.partitions[p.Topic] > 0 || a.point.deleted[p.Source] || !inputs.Continues(a.Settings.Graph, p) {

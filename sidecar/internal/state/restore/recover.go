@@ -90,7 +90,7 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 			return err
 		}
 		if lost.Strange {
-			return lost
+			return a.offerMove(ctx, lost, m)
 		}
 	}
 	a.kafkaVerified = true
@@ -204,6 +204,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 		return err
 	}
 	inFlight := from.InFlightRecords(a.Catalog, list)
+	inFlight.Moved = len(a.moves) > 0
 	originals, err := inFlight.Check(ctx, a.Settings, a.plan)
 	if err != nil {
 		return err

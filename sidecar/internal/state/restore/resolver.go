@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
@@ -87,6 +88,10 @@ type Point struct {
 	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets, or
 	// at a relative time. They include those of any later start that Cutoffs depends on.
 	GroupOffsets []record.Position
+	// Seeks are the requests that the job has applied. Base.Positions has the result of the new ones.
+	Seeks seek.History
+	// Translated are the positions that the new requests have taken from the job's own group.
+	Translated []record.Position
 	// Cutoffs tells which windows have an incomplete input.
 	Cutoffs cutoff.ByOperator
 	// Bound is nil in a job without --until. Ends has its offsets for the sources of the plan.
@@ -116,6 +121,10 @@ type attempt struct {
 	ledger record.TopicID
 	// failedBefore is true if other attempts have stored files since the last committed checkpoint.
 	failedBefore bool
+	// precedesCopy is true if the restored savepoint is older than a move to another topic.
+	precedesCopy bool
+	// moves are the requests by which this attempt moves sources.
+	moves []seek.Request
 	// dryRun is true in Check. The attempt then ends before its first write.
 	dryRun bool
 	// continuing is the result of stored.Continuing, or nil in a new job.
@@ -177,6 +186,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 		err = a.forwardWaiting(ctx)
 	}
 	if err == nil {
+		err = a.applySeeks(ctx)
+	}
+	if err == nil {
 		err = a.startAtGroups(ctx)
 	}
 	if err == nil {
@@ -193,6 +205,7 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		a.noteStarts(ctx)
+		a.warnOfDeletedHistory(ctx)
 		a.warnOfUnusedPartitions()
 	}
 	l.Plan, l.Widths = a.plan, a.widths

@@ -29,7 +29,7 @@ func (a *attempt) replaceStarts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range before.Ignored(a.Settings.Graph, a.point.Base.Positions) {
+	for _, c := range before.Ignored(a.Settings.Graph, staying(a.point.Base.Positions, a.moves)) {
 		a.Status.Warn(c.Reason)
 	}
 

@@ -15,6 +15,8 @@ import (
 
 // InFlight is the in-flight records of a checkpoint or savepoint.
 type InFlight struct {
+	// Moved is true if --seek moves a source, whose offsets may then name other records.
+	Moved bool
 	From  State
 	Files []record.InFlight
 	// Content reads one of the files.
@@ -79,7 +81,7 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 	}
 	if rules != nil {
 		skips := slices.ContainsFunc(s.AcceptLoss, func(loss string) bool { return loss != failure.InFlight })
-		rules.KeepFloors(f.destinations(), f.From.Offsets(), skips)
+		rules.KeepFloors(f.destinations(), f.From.Offsets(), skips || f.Moved)
 	}
 
 	e := &failure.InFlightError{Obstacle: obstacle}

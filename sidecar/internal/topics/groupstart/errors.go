@@ -43,20 +43,20 @@ func noOffsetsError(s *Source, others []string) error {
 		topics = append(topics, t.Topic)
 	}
 	return newError(s, "has no offsets in %s, only in %s: correct the group or the topic in sources.%s",
-		list(topics), list(others), s.Name)
+		List(topics), List(others), s.Name)
 }
 
 func incompleteError(s *Source, missing []kafka.TopicPartition) error {
 	return newError(s, "has no offset in %s: add otherwise: earliest or otherwise: latest to sources.%s.start, "+
 		"like the group's auto.offset.reset",
-		list(missing), s.Name)
+		List(missing), s.Name)
 }
 
 func unreadError(s *Source, topics []string) error {
 	return newError(s,
 		"has no offsets in %s, so otherwise: latest would skip all records there: narrow sources.%s.topic_pattern, "+
 			"use otherwise: earliest, or give the group offsets with kafka-consumer-groups.sh --reset-offsets",
-		list(topics), s.Name)
+		List(topics), s.Name)
 }
 
 func rangeError(s *Source, p kafka.TopicPartition, offset int64, log kafka.Extent) error {
@@ -73,7 +73,8 @@ func rangeError(s *Source, p kafka.TopicPartition, offset int64, log kafka.Exten
 // maxListed limits the names in an error.
 const maxListed = 10
 
-func list[T any](items []T) string {
+// List returns the first items for a message.
+func List[T any](items []T) string {
 	var names []string
 	for _, item := range items[:min(len(items), maxListed)] {
 		names = append(names, fmt.Sprint(item))

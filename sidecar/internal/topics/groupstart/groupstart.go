@@ -36,7 +36,7 @@ type Reader struct {
 	Logger  *slog.Logger
 }
 
-// Source is a source of the pipeline that has no positions in the checkpoint.
+// Source is a source of the pipeline that needs new positions.
 type Source struct {
 	Name  string
 	Start topology.Start
@@ -46,7 +46,8 @@ type Source struct {
 	AcceptLoss bool
 }
 
-func (s *Source) partitions() (all []kafka.TopicPartition) {
+// Partitions returns the partitions of all topics of s.
+func (s *Source) Partitions() (all []kafka.TopicPartition) {
 	for _, t := range s.Topics {
 		for p := range int32(len(t.Owner)) { //nolint:gosec // the number of partitions fits
 			all = append(all, kafka.TopicPartition{Topic: t.Topic, Partition: p})
@@ -59,16 +60,13 @@ func (s *Source) partitions() (all []kafka.TopicPartition) {
 // at its beginning gets no position.
 func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, error) {
 	group, err := r.awaitStopped(ctx, s)
-	if errors.Is(err, kafka.ErrGroupDenied) {
-		return nil, deniedError(s)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("source %s: %w", s.Name, err)
+		return nil, err
 	}
 	if len(group.Offsets) == 0 {
 		return r.withoutOffsets(ctx, s, group.Topics)
 	}
-	missing := slices.DeleteFunc(s.partitions(), func(p kafka.TopicPartition) bool {
+	missing := slices.DeleteFunc(s.Partitions(), func(p kafka.TopicPartition) bool {
 		_, committed := group.Offsets[p]
 		return committed
 	})
@@ -91,8 +89,20 @@ func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, e
 		maps.Copy(group.Offsets, ends)
 	}
 	r.Logger.Info("starting at the offsets of a consumer group", "source", s.Name, "group", s.Start.Group,
-		"partitions", len(s.partitions()), "without_offset", len(missing))
+		"partitions", len(s.Partitions()), "without_offset", len(missing))
 	return r.positionsAt(ctx, s, group.Offsets)
+}
+
+// Offsets waits until the group of s has stopped, and returns the offsets that it has committed.
+func (r *Reader) Offsets(ctx context.Context, s *Source) (map[kafka.TopicPartition]int64, error) {
+	group, err := r.awaitStopped(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, r.Timeout, failure.ErrStartTimeout)
+	defer cancel()
+	return group.Offsets, r.checkRange(ctx, s, group.Offsets)
 }
 
 // withoutOffsets is Positions for a group that has offsets only in the topics others.
@@ -115,11 +125,11 @@ func (r *Reader) PositionsSince(ctx context.Context, s *Source, since time.Time)
 	return r.PositionsFrom(ctx, s, max(since.UnixMilli(), 0))
 }
 
-// PositionsFrom returns the positions of s at kafka.Latest, or at a time in milliseconds.
+// PositionsFrom returns the positions of s at kafka.Earliest, at kafka.Latest, or at a time in milliseconds.
 func (r *Reader) PositionsFrom(ctx context.Context, s *Source, at int64) ([]record.Position, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, r.Timeout, failure.ErrStartTimeout)
 	defer cancel()
-	offsets, err := r.Kafka.StartOffsets(ctx, s.partitions(), at)
+	offsets, err := r.Kafka.StartOffsets(ctx, s.Partitions(), at)
 	if err != nil {
 		return nil, fmt.Errorf("source %s: %w", s.Name, err)
 	}
@@ -161,7 +171,14 @@ func (r *Reader) awaitStopped(ctx context.Context, s *Source) (kafka.Group, erro
 func (r *Reader) read(ctx context.Context, s *Source) (kafka.Group, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, r.Timeout, failure.ErrStartTimeout)
 	defer cancel()
-	return r.Kafka.Group(ctx, s.Start.Group, s.partitions())
+	group, err := r.Kafka.Group(ctx, s.Start.Group, s.Partitions())
+	if errors.Is(err, kafka.ErrGroupDenied) {
+		return group, deniedError(s)
+	}
+	if err != nil {
+		return group, fmt.Errorf("source %s: %w", s.Name, err)
+	}
+	return group, nil
 }
 
 // activity explains why the offsets of a group are not final, or returns "". before may be nil.
@@ -187,7 +204,7 @@ func (r *Reader) checkRange(ctx context.Context, s *Source, offsets map[kafka.To
 	if err != nil {
 		return fmt.Errorf("source %s: %w", s.Name, err)
 	}
-	for _, p := range s.partitions() {
+	for _, p := range s.Partitions() {
 		if offset, committed := offsets[p]; committed && (offset < logs[p].First || offset > logs[p].End) {
 			return rangeError(s, p, offset, logs[p])
 		}
@@ -202,7 +219,7 @@ func (r *Reader) checkUnread(ctx context.Context, s *Source, offsets, ends map[k
 	for p := range offsets {
 		read[p.Topic] = true
 	}
-	unread := slices.DeleteFunc(s.partitions(), func(p kafka.TopicPartition) bool { return read[p.Topic] })
+	unread := slices.DeleteFunc(s.Partitions(), func(p kafka.TopicPartition) bool { return read[p.Topic] })
 	if len(unread) == 0 {
 		return nil
 	}

@@ -39,6 +39,8 @@ type Blueprint struct {
 	Backlogs map[string]Backlog `json:"backlogs,omitempty"`
 	// SQLRules is that of the spec.
 	SQLRules int `json:"sql_rules,omitempty"`
+	// Seeks has the requests that the job has applied to its sources. checkpoint.SeeksIn reads them.
+	Seeks json.RawMessage `json:"seeks,omitempty"`
 	// Compiler is nil for the defaults.
 	Compiler *written.Settings `json:"compiler,omitempty"`
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose

@@ -42,6 +42,11 @@ type metadata struct {
 	topic              string
 }
 
+// StoresOffsets reports whether a field of metadata has the offset. s may be nil.
+func (s *Source) StoresOffsets() bool {
+	return s != nil && slices.Contains(s.metadata.attributes, "offset")
+}
+
 // DescribeMetadata returns a text for each field of metadata. Checkpoints store them. s may be nil.
 func (s *Source) DescribeMetadata() (texts []string) {
 	if s == nil {

@@ -1,0 +1,56 @@
+package checkpoint
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// Files are the names below the directory of a job.
+type Files struct {
+	// Saved belong to savepoints, and Own are all others that a Catalog has written.
+	Own, Saved []string
+	// Foreign do not fit the layout of a Catalog.
+	Foreign []string
+}
+
+var ownFile = regexp.MustCompile(`^(chk-[0-9]{10,}-[^/]+/[^/]+|notes/[^/]+/[0-9a-f]{64}|foreign-groups/[0-9a-f]{64}|` +
+	`(rollbacks|upgrades|bounded)/[^/]+\.json|(pins|revisions)/.+)$`)
+
+// Files lists the job's directory in the catalog's own store.
+func (c *Catalog) Files(ctx context.Context) (f Files, _ error) {
+	names, err := c.store.List(ctx, c.job)
+	for _, name := range names {
+		below, isShared := strings.CutPrefix(name, c.shared()+"/")
+		run, _, _ := strings.Cut(below, "/")
+		_, isRun := RunAttempt(run)
+		switch {
+		case strings.HasPrefix(name, c.savepointsFolder()+"/"):
+			f.Saved = append(f.Saved, name)
+		case isShared && isRun, ownFile.MatchString(strings.TrimPrefix(name, c.job+"/")):
+			f.Own = append(f.Own, name)
+		default:
+			f.Foreign = append(f.Foreign, name)
+		}
+	}
+	return f, err
+}
+
+// RemoveFiles deletes results of Files, and abandoned uploads. The job must not be running.
+func (c *Catalog) RemoveFiles(ctx context.Context, names []string) error {
+	if _, err := backendOf(c.store).removeAll(ctx, names); err != nil {
+		return err
+	}
+	return c.store.Sweep(ctx, c.job, time.Now().Add(-abandoned)) // newer uploads may be those of other jobs
+}
+
+// CheckRemoval creates and removes a file, to find out whether this user may change the store.
+func (c *Catalog) CheckRemoval(ctx context.Context) error {
+	const key = "probe"
+	notes := c.Notes("removal")
+	if err := notes.Create(ctx, key, key); err != nil {
+		return err
+	}
+	return notes.Remove(ctx, key)
+}

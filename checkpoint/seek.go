@@ -1,0 +1,44 @@
+package checkpoint
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Seek records that a job has applied a value of --seek. It is committed together with the new
+// positions, and all later checkpoints keep it. That is why a request applies only once.
+type Seek struct {
+	// Request is the value in its canonical form.
+	Request string    `json:"request"`
+	Applied time.Time `json:"applied"`
+	// Record is the position of a skipped record. It is zero if the request has moved the source.
+	Record record.Position `json:"record,omitzero"`
+	// Skipped and Repeated count the offsets by which partitions have moved forward and back.
+	Skipped  int64 `json:"skipped,omitempty"`
+	Repeated int64 `json:"repeated,omitempty"`
+	// Replaced counts the partitions that had no offset in their present topic.
+	Replaced int `json:"replaced,omitempty"`
+}
+
+// Moves reports whether the request has set the positions of its source.
+func (s Seek) Moves() bool { return s.Record == record.Position{} }
+
+// SeeksIn returns the seeks in Manifest.Plan or Savepoint.Plan. They are stored there, because an
+// earlier release must decode the last manifest for a rollback, but not its plan.
+func SeeksIn(plan []byte) ([]Seek, error) {
+	var stored struct {
+		Seeks []Seek `json:"seeks"`
+	}
+	err := json.Unmarshal(plan, &stored)
+	if errors.As(err, new(*json.SyntaxError)) {
+		return nil, nil // topology.ParseBlueprint reports such a plan
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the seeks in the stored plan: %w: %w", err, ErrVersion)
+	}
+	return stored.Seeks, nil
+}

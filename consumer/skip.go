@@ -1,0 +1,27 @@
+package consumer
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// dropSkipped removes the records of Options.Skipped.
+func (p *partition) dropSkipped(records []record.Record) []record.Record {
+	for _, offset := range p.skipped {
+		if len(records) == 0 || offset < records[0].Offset {
+			continue
+		}
+
+		i, found := slices.BinarySearchFunc(records, offset, func(r record.Record, offset int64) int {
+			return cmp.Compare(r.Offset, offset)
+		})
+		if found {
+			records = slices.Delete(records, i, i+1)
+			p.lane.consumer.opts.Logger.Warn("skipping a record because of --seek", "source", p.source, "topic", p.topic,
+				"partition", p.at.Partition, "offset", offset)
+		}
+	}
+	return records
+}

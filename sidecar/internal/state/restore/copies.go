@@ -1,0 +1,153 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+)
+
+// An input topic that replaces another may be its copy, whose records --accept-loss would count twice.
+// Kafka deletes a group's offsets with their topic. So if the job's group has offsets in the new
+// topic, somebody has translated them, and the error offers --seek.
+
+const copyAdvice = "the input seems to be mirrored; --seek keeps the state, so check that its target corresponds " +
+	"to the offsets that the job restores"
+
+// offerCopies fails if a topic of the positions was replaced by one with translated offsets. Later
+// checks report any other replaced topic.
+func (a *attempt) offerCopies(ctx context.Context, positions []record.Position) error {
+	offer := &seek.OfferError{Advice: copyAdvice}
+	checked := map[string]bool{}
+	resuming := inputs.Resuming(a.Settings.Graph, positions)
+	for _, p := range positions {
+		if checked[p.Source] || settings.AcceptsLoss(a.Settings, p.Source) && !a.precedesCopy {
+			continue
+		}
+		checked[p.Source] = true
+
+		source, cause := a.replacement(ctx, p, resuming)
+		if cause == nil {
+			continue
+		}
+		if a.precedesCopy {
+			return &seek.RewoundError{Source: source}
+		}
+		option := a.copyOption(ctx, source, a.point.Seeks, false)
+		if option != "" && !slices.Contains(offer.Options, option) {
+			offer.Cause, offer.Options = cause, append(offer.Options, option)
+		}
+	}
+
+	if offer.Cause == nil {
+		return nil
+	}
+	return offer
+}
+
+// replacement returns an error value if the source of p now reads another topic, and the name by
+// which --seek selects that topic.
+func (a *attempt) replacement(ctx context.Context, p record.Position, resuming map[string]bool) (string, error) {
+	node := inputs.Node(a.Settings.Graph, p.Source)
+	switch {
+	case node == nil || node.File != nil || a.Settings.Graph.Fills()[node.Topic] != nil:
+		return "", nil
+	case !resuming[node.Name]:
+		return node.Name, &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: node.Topic + node.TopicPattern}
+	case !node.Reads(p.Topic) || a.partitions[p.Topic] == 0:
+		return "", nil
+	}
+
+	// The consumer reports an error of the lookup.
+	if t, err := a.Kafka.Topic(ctx, p.Topic); err == nil && record.TopicID(t.ID).Replaces(p.TopicID) {
+		return p.Source, &consumer.RecreatedError{
+			Source: p.Source, Topic: p.Topic, Partition: -1, Old: p.TopicID, New: record.TopicID(t.ID),
+		}
+	}
+	return "", nil
+}
+
+// offerMove returns lost, the error for another Kafka cluster. If any input is mirrored, it offers --seek
+// in place of --accept-loss for all sources, because the other offsets may not be translated yet.
+func (a *attempt) offerMove(ctx context.Context, lost *failure.LostLedgerError, m *checkpoint.Manifest) error {
+	offer := &seek.OfferError{Cause: lost, Advice: copyAdvice}
+	applied := seeksIn([]byte(m.Plan))
+	moves := a.pendingMoves(applied)
+	mirrored := len(moves) > 0
+	local := staying(inputs.Local(m.Positions), moves)
+	for _, s := range a.plan.Sources {
+		if slices.ContainsFunc(local, func(p record.Position) bool { return p.Source == s.Name }) {
+			option := a.copyOption(ctx, s.Name, applied, true)
+			mirrored = mirrored || option != ""
+			own := seek.Request{Source: s.Name, Kind: seek.ToGroup, Group: a.Settings.Group}
+			offer.Options = append(offer.Options, cmp.Or(option, applied.Option(own)))
+		}
+	}
+	if !mirrored {
+		return lost
+	}
+
+	lost.Others = slices.DeleteFunc(lost.Others, func(name string) bool {
+		return !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == name })
+	})
+	offer.Options = append(offer.Options, "--accept-loss="+lost.Loss())
+	return offer
+}
+
+// copyOption returns the --seek for the translated offsets of a source, or "" if it finds none.
+func (a *attempt) copyOption(ctx context.Context, name string, applied seek.History, otherCluster bool) string {
+	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+
+	request := seek.Request{Source: name, Kind: seek.ToGroup}
+	var source groupstart.Source
+	for _, planned := range a.plan.Sources {
+		if request.Covers(planned.Name, planned.Topic) {
+			source.Topics = append(source.Topics, planned)
+		}
+	}
+	if len(source.Topics) == 0 {
+		return ""
+	}
+
+	for _, request.Group = range a.groupsFor(ctx, subscription.SourceOf(name), otherCluster) {
+		if group, err := a.Kafka.Group(ctx, request.Group, source.Partitions()); err == nil && len(group.Offsets) > 0 {
+			return applied.Option(request)
+		}
+	}
+	return ""
+}
+
+// groupsFor returns the groups that may have translated offsets. The group in the start of the source
+// counts only if that start is new, because the job has long passed the offsets of an earlier one.
+func (a *attempt) groupsFor(ctx context.Context, source string, otherCluster bool) (groups []string) {
+	graph := a.Settings.Graph
+	start := inputs.Node(graph, source).Start
+	before, err := inputs.ReadStarts(ctx, a.Catalog)
+	isNew := err == nil && !a.point.FromSavepoint && before[source] != inputs.StartsOf(graph)[source]
+	if isNew && start.Group != "" {
+		groups = append(groups, start.Group)
+	}
+	if otherCluster || a.groupWasEdited(ctx) {
+		groups = append(groups, a.Settings.Group)
+	}
+	return groups
+}
+
+// groupWasEdited reports whether the job's group may have offsets that are not left from an earlier run.
+func (a *attempt) groupWasEdited(ctx context.Context) bool {
+	if a.dryRun {
+		return false
+	}
+	weirs, err := a.txns.GroupIsWeirs(ctx)
+	return err == nil && !weirs
+}

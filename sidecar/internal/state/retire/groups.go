@@ -1,0 +1,82 @@
+package retire
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+)
+
+// addGroups adds the group that shows the job's offsets, and that of its ephemeral instances.
+func (p *Plan) addGroups(ctx context.Context) error {
+	if err := p.addOffsetGroup(ctx); errors.Is(err, kafka.ErrGroupDenied) {
+		p.addGroup(p.settings.Group, "this user lacks the Describe ACL on it")
+	} else if err != nil {
+		return err
+	}
+
+	c := p.settings.Cluster
+	if c == nil || !c.Ephemeral {
+		return nil
+	}
+	members, err := p.client.Cluster.Group(ctx, c.Group, nil)
+	if len(members.Topics) > 0 {
+		p.addGroup(c.Group, keptGroup)
+	} else if members.Joined {
+		p.addGroup(c.Group, "")
+	}
+	return err
+}
+
+const keptGroup = "another job or application may use it"
+
+func (p *Plan) addOffsetGroup(ctx context.Context) error {
+	own := map[kafka.TopicPartition]int64{}
+	if p.last != nil {
+		for _, at := range inputs.Local(p.last.Positions) {
+			own[kafka.TopicPartition{Topic: at.Topic, Partition: at.Partition}] = at.Offset
+		}
+	}
+
+	name := p.settings.Group
+	group, err := p.client.Cluster.Group(ctx, name, slices.Collect(maps.Keys(own)))
+	if err != nil || len(group.Topics) == 0 && !group.Joined {
+		return err
+	}
+	weirs, err := p.txns.GroupIsWeirs(ctx)
+	if err != nil {
+		return err
+	}
+
+	if own := p.stores[0]; weirs && name == p.Job && len(own.refs) == 0 {
+		return refuse("group %s has offsets of the job, but %s has no checkpoint, so the job may run elsewhere; "+
+			"correct checkpoint.store, or delete the group by hand if the checkpoints are lost", name, own.location)
+	}
+
+	// A successor may have taken over a group with a name of its own.
+	onlyInputs := !slices.ContainsFunc(group.Topics, func(topic string) bool { return !p.isInput(topic) })
+	unchanged := len(own) > 0 && onlyInputs && maps.Equal(own, group.Offsets)
+	if weirs && !group.Pending && (name == p.Job || unchanged) {
+		p.addGroup(name, "")
+	} else {
+		p.addGroup(name, keptGroup)
+	}
+	return nil
+}
+
+func (p *Plan) addGroup(name, kept string) {
+	p.Items = append(p.Items, Item{
+		Kind: "consumer group", Name: name, Kept: kept,
+		check: func(ctx context.Context) error {
+			rights, err := p.remover.GroupRights(ctx, name)
+			if err == nil && !rights.Has(kafka.Delete) {
+				return errNoDelete
+			}
+			return err
+		},
+		remove: func(ctx context.Context) error { return p.remover.DeleteGroup(ctx, name) },
+	})
+}

@@ -1,0 +1,94 @@
+package seek
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+)
+
+// maxHistory limits the requests of a job, because every manifest lists them.
+const maxHistory = 1000
+
+// History lists the requests that a job has applied.
+type History []checkpoint.Seek
+
+// Text returns the stored form of h, or "" if h is empty.
+func (h History) Text() string {
+	if len(h) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(h) // these types always marshal
+	return string(text)
+}
+
+// Has reports whether a request was applied. request is in the canonical form.
+func (h History) Has(request string) bool {
+	return slices.ContainsFunc(h, func(s checkpoint.Seek) bool { return s.Request == request })
+}
+
+// Without returns the entries of h that other lacks.
+func (h History) Without(other History) History {
+	return slices.DeleteFunc(slices.Clone(h), func(s checkpoint.Seek) bool { return other.Has(s.Request) })
+}
+
+// Pending returns the values of --seek that were not applied yet, each once.
+func (h History) Pending(values []string) (pending []Request, _ error) {
+	for _, text := range values {
+		r, err := Parse(text)
+		if err != nil {
+			return nil, &RefusedError{text: err.Error()}
+		}
+		if i := slices.IndexFunc(pending, func(p Request) bool { return p.String() == r.String() }); i >= 0 {
+			pending[i].Force = pending[i].Force || r.Force
+			continue
+		}
+		if h.Has(r.String()) {
+			continue
+		}
+		if len(h)+len(pending) >= maxHistory {
+			return nil, r.Refuse("a job keeps at most %d requests; use on_error for bad records", maxHistory)
+		}
+		pending = append(pending, r)
+	}
+	return pending, nil
+}
+
+// Option returns r as an option of weir run, in the first round that was not applied yet.
+func (h History) Option(r Request) string {
+	for h.Has(r.String()) {
+		r.Round = max(r.Round, 1) + 1
+	}
+	return "--seek=" + r.String()
+}
+
+// Skipped returns the offsets of the skipped records in the partition of p.
+func (h History) Skipped(p record.Position) (offsets []int64) {
+	for i := range h {
+		at := &h[i].Record
+		sameTopic := at.Topic == p.Topic && !p.TopicID.Replaces(at.TopicID)
+		if sameTopic && at.Partition == p.Partition && at.Source == subscription.SourceOf(p.Source) {
+			offsets = append(offsets, at.Offset)
+		}
+	}
+	return offsets
+}
+
+// CheckRollback fails if a move since the savepoint has led to another topic of the same name.
+func CheckRollback(saved *checkpoint.Savepoint, last *checkpoint.Manifest) error {
+	then, _ := checkpoint.SeeksIn(saved.Plan) // the restore reports an unreadable plan
+	now, _ := checkpoint.SeeksIn([]byte(last.Plan))
+	if !slices.ContainsFunc(History(now).Without(then), func(s checkpoint.Seek) bool { return s.Replaced > 0 }) {
+		return nil
+	}
+
+	for _, was := range saved.Positions {
+		replaces := func(is record.Position) bool { return is.Topic == was.Topic && is.TopicID.Replaces(was.TopicID) }
+		if slices.ContainsFunc(last.Positions, replaces) {
+			return &RewoundError{Source: was.Source}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+// Package seek carries out --seek, which changes what a source reads and keeps the state.
+//
+// A request either moves a source or skips one record. The coordinator applies it after it has chosen
+// the base of an attempt, and adds it to the History in that attempt's manifests. An attempt that commits
+// nothing has changed nothing, so the next one applies the request again.
+//
+// The History outlives the restore of an older savepoint. Such a restore undoes a move, and does not
+// repeat it: from the older positions, the same move would skip more records. A skipped record stays
+// skipped, so that a replay has the same input.
+package seek
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+)
+
+// Kind is the first word of a request's target.
+type Kind string
+
+// The kinds of requests.
+const (
+	Skip    Kind = "skip"
+	ToTime  Kind = "time"
+	ToGroup Kind = "group"
+)
+
+const forceSuffix = "+force"
+
+// maxRequest limits the text of a request, in bytes.
+const maxRequest = 1024
+
+// Request is one value of --seek.
+type Request struct {
+	// Source is SOURCE, or SOURCE/TOPIC for one topic of a pattern.
+	Source string
+	// Round tells a request from an earlier one with the same source and target. It is 0 for the first.
+	Round uint64
+	// Force accepts the risks of a move. It is not part of the canonical form.
+	Force bool
+	Kind  Kind
+	// Partition and Offset belong to Skip, Time to ToTime, and Group to ToGroup.
+	Partition int32
+	Offset    int64
+	Time      time.Time
+	Group     string
+}
+
+var errSyntax = errors.New("expected SOURCE=skip:PARTITION:OFFSET, SOURCE=time:2026-01-31T12:00:00Z or " +
+	"SOURCE=group:NAME; SOURCE@2 repeats an earlier request")
+
+// Parse reads a value of --seek.
+func Parse(text string) (Request, error) {
+	var r Request
+	source, target, _ := strings.Cut(text, "=")
+	if len(text) > maxRequest || !utf8.ValidString(text) || !r.readSource(source) || !r.readTarget(target) {
+		return Request{}, fmt.Errorf("--seek %.200q: %w", text, errSyntax)
+	}
+	return r, nil
+}
+
+func (r *Request) readSource(text string) (ok bool) {
+	text, r.Force = strings.CutSuffix(text, forceSuffix)
+	source, round, numbered := strings.Cut(text, "@")
+	r.Source = source
+	n, err := strconv.ParseUint(round, 10, 32)
+	r.Round = n
+	return source != "" && (!numbered || err == nil && n > 1)
+}
+
+func (r *Request) readTarget(text string) (ok bool) {
+	kind, value, _ := strings.Cut(text, ":")
+	r.Kind = Kind(kind)
+	switch r.Kind {
+	case Skip:
+		first, second, _ := strings.Cut(value, ":")
+		partition, badPartition := strconv.ParseUint(first, 10, 31)
+		offset, badOffset := strconv.ParseUint(second, 10, 63)
+		r.Partition, r.Offset = int32(partition), int64(offset)
+		return badPartition == nil && badOffset == nil
+	case ToTime:
+		at, err := time.Parse(time.RFC3339, value)
+		r.Time = at.UTC()
+		return err == nil && at.UnixMilli() >= 0 && r.Time.Year() <= 9999
+	case ToGroup:
+		r.Group = value
+		return value != ""
+	}
+	return false
+}
+
+// String returns the canonical form, which checkpoints store. It must never change.
+func (r Request) String() string {
+	source := r.Source
+	if r.Round > 0 {
+		source = fmt.Sprintf("%s@%d", source, r.Round)
+	}
+
+	value := r.Group
+	switch r.Kind {
+	case Skip:
+		value = fmt.Sprintf("%d:%d", r.Partition, r.Offset)
+	case ToTime:
+		value = r.Time.Format(time.RFC3339Nano)
+	}
+	return fmt.Sprintf("%s=%s:%s", source, r.Kind, value)
+}
+
+// forced returns r with Force as an option of weir run.
+func (r Request) forced() string {
+	return "--seek=" + strings.Replace(r.String(), "=", forceSuffix+"=", 1)
+}
+
+// Covers reports whether r concerns a topic of a source. name is that of the plan or of a position.
+func (r Request) Covers(name, topic string) bool {
+	source := subscription.SourceOf(name)
+	return r.Source == source || r.Source == subscription.Name(source, topic)
+}

@@ -1,0 +1,89 @@
+package seek
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
+	"github.com/weirstream/weir/topology"
+)
+
+// checkRisks refuses a move that may do more than skip records. It names all risks at once, because
+// Request.Force accepts them all.
+func (s *Seeker) checkRisks(ctx context.Context, r Request, source *groupstart.Source, before, after stored) error {
+	risks := slices.Concat(repeats(before, after), reorderings(before, after, topology.OffsetUsers(s.Settings.Graph)))
+	if r.Kind == ToTime {
+		logs, err := s.logsOf(ctx, source)
+		if err != nil {
+			return err
+		}
+		risks = append(risks, gaps(before, after, logs)...)
+	}
+
+	if len(risks) == 0 {
+		return nil
+	}
+	return &OfferError{
+		Cause: r.Refuse("%s", strings.Join(risks, "; ")), Advice: "SOURCE+force accepts that", Options: []string{r.forced()},
+	}
+}
+
+func repeats(before, after stored) []string {
+	var ranges []string
+	for _, p := range after {
+		if was, sameLog := before.inLogOf(p); sameLog && p.Offset < was.Offset {
+			ranges = append(ranges, fmt.Sprintf("%d to %d of %v", p.Offset, was.Offset-1, partitionOf(p)))
+		}
+	}
+	if len(ranges) == 0 {
+		return nil
+	}
+	return []string{"the job has processed offsets " + groupstart.List(ranges) + ", which would count twice"}
+}
+
+// gaps describes the partitions in which the target time may precede the oldest record.
+func gaps(before, after stored, logs map[kafka.TopicPartition]kafka.Extent) []string {
+	move := describeMove(before, after)
+	forward := move.Skipped > 0 && move.Repeated == 0 // which needs none of the records that the job has read
+
+	var trimmed []kafka.TopicPartition
+	for _, p := range after {
+		was, sameLog := before.inLogOf(p)
+		hasRead := sameLog && was.Offset == p.Offset
+		if p.Offset > 0 && p.Offset <= logs[partitionOf(p)].First && !(forward && hasRead) {
+			trimmed = append(trimmed, partitionOf(p))
+		}
+	}
+	if len(trimmed) == 0 {
+		return nil
+	}
+	return []string{"the oldest records of " + groupstart.List(trimmed) + " were deleted, perhaps some after that time"}
+}
+
+// reorderings describes the effects of a copy whose offsets are below those that the job has seen.
+// users is the result of topology.OffsetUsers.
+func reorderings(before, after stored, users []string) (risks []string) {
+	lowered := slices.ContainsFunc(after, func(p record.Position) bool {
+		_, sameLog := before.inLogOf(p)
+		return !sameLog && slices.ContainsFunc(before, func(was record.Position) bool {
+			return was.Partition == p.Partition && was.Offset > p.Offset
+		})
+	})
+	if !lowered {
+		return nil
+	}
+
+	if slices.ContainsFunc(before, func(p record.Position) bool { return p.Clock.Timed && p.Clock.Measured }) {
+		risks = append(risks, "the new offsets are lower, so the table ignores a change within the watermark delay "+
+			"of a stored row, unless the producers have paused for twice that delay")
+	}
+	if len(users) > 0 {
+		risks = append(risks, "the new offsets are lower, and "+groupstart.List(users)+" may order or identify "+
+			"records by their offsets, so new records can be taken for older or repeated ones")
+	}
+	return risks
+}

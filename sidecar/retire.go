@@ -1,0 +1,19 @@
+package sidecar
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/sidecar/internal/state/retire"
+)
+
+type (
+	// Retirement lists what a stopped job has created, and can remove it.
+	Retirement = retire.Plan
+	// RetireOptions select what a Retirement removes.
+	RetireOptions = retire.Options
+)
+
+// PlanRetirement changes nothing. It fails for a running job. The caller closes the result.
+func PlanRetirement(ctx context.Context, s Settings, o RetireOptions) (*Retirement, error) {
+	return retire.Survey(ctx, &s, o)
+}
