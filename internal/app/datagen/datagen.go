@@ -137,7 +137,7 @@ func (t *Table) appendMap(dst []byte, f *connector.Generated) []byte {
 	dst = append(dst, '{')
 	taken := map[string]bool{}
 	for range f.Length {
-		key := t.appendValue(nil, &f.Parts[0])
+		key := t.memberName(&f.Parts[0])
 		if !taken[string(key)] {
 			taken[string(key)] = true
 			dst = append(separated(dst), key...)
@@ -145,6 +145,18 @@ func (t *Table) appendMap(dst []byte, f *connector.Generated) []byte {
 		}
 	}
 	return append(dst, '}')
+}
+
+// memberName returns a key of a MAP as a JSON string.
+func (t *Table) memberName(f *connector.Generated) []byte {
+	key := t.appendValue(nil, f)
+	if key[0] == '"' {
+		return key
+	}
+	if millis, err := strconv.ParseInt(string(key), 10, 64); err == nil && f.Type.IsTimestamp() {
+		key = time.UnixMilli(millis).UTC().AppendFormat(nil, time.RFC3339Nano)
+	}
+	return lazyjson.AppendQuoted(nil, key)
 }
 
 func (t *Table) appendRow(dst []byte, f *connector.Generated) []byte {

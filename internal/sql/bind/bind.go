@@ -155,6 +155,8 @@ func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 		return b.Fail(e.Pos, "a number cannot be cast to %s; use TO_TIMESTAMP_LTZ(milliseconds, 3)", e.Type)
 	case !types.Castable(arg.Type, e.Type):
 		return b.Fail(e.Pos, "%s cannot be cast to %s", arg.Type, e.Type)
+	case b.Zone != "" && formatsNestedInstant(arg.Type, e.Type):
+		return b.Refuse(e.Pos, "casting "+arg.Type.String()+" to STRING in a time zone", "cast its times one by one")
 	case e.Text == "TRY_CAST":
 		return b.tryCast(e.Pos, arg, e.Type)
 	case implied.Explicit(e.Text) != e.Text && readsAsTime(arg, e.Type):
@@ -177,7 +179,7 @@ func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	case f == nil:
 		return b.Fail(e.Pos, "unknown function %s%s", e.Text, function.Hint(e.Text))
 	case e.Listing != nil:
-		return listing{b, e}.check(names)
+		return listing{Binder: b, call: e}.check(names)
 	case f.Aggregate == GroupingCall:
 		return groupingBits(b, names, e)
 	case f.Aggregate == PercentileCall:
@@ -214,6 +216,9 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 	converted := slices.Clone(args)
 	for i, arg := range args {
 		to := wanted[i].Type
+		if arg.Type.IsNested() && comparesArgument(f.Name, i, len(args)) && b.distorts(arg.Type, to) {
+			return b.Refuse(at, "comparing "+arg.Type.String()+" as "+to.String(), "give the members one type with CAST")
+		}
 		if f.ReadsTimes != "" && readsAsTime(arg, to) {
 			converted[i] = b.impliedCast(f.ReadsTimes, arg, to)
 			continue

@@ -15,13 +15,34 @@ import (
 type listing struct {
 	*Binder
 	call *syntax.Expr
+	// window is nil without OVER.
+	window *overBinder
+}
+
+// operand refuses an aggregate in e, except with OVER, which follows GROUP BY.
+func (l listing) operand(e *expr.Expr) *expr.Expr {
+	if l.window != nil {
+		return e
+	}
+	return l.PerRow(e, "an aggregate")
+}
+
+// store returns the call of a function of the verb.
+func (l listing) store(name string, t types.Type, item *expr.Expr) *expr.Expr {
+	switch {
+	case l.window == nil:
+		return l.Place(l.call.Pos, expr.New(expr.AggregateCall, name, t, item))
+	case name == "count":
+		return l.window.count(t, item)
+	}
+	return l.window.over(name, t, item)
 }
 
 func (l listing) check(names Resolver) *expr.Expr {
 	e := l.call
 	var args []*expr.Expr
 	for _, arg := range e.Args {
-		args = append(args, l.PerRow(l.Storable(l.Bind(names, arg)), "an aggregate"))
+		args = append(args, l.operand(l.Storable(l.Bind(names, arg))))
 	}
 
 	terms := len(args) - len(e.Listing.By)
@@ -45,7 +66,11 @@ func (l listing) check(names Resolver) *expr.Expr {
 		return list
 	case "COLLECT":
 		nothing := l.Apply(e.Pos, "ARRAY", expr.CastTo(expr.Null(), value.Type))
-		return l.Apply(e.Pos, "VALUE_COUNTS", l.Apply(e.Pos, "COALESCE", list, nothing))
+		counts := l.Apply(e.Pos, "VALUE_COUNTS", l.Apply(e.Pos, "COALESCE", list, nothing))
+		if args[0].Type.IsScalar() {
+			counts.Type = types.CountsOf(args[0].Type)
+		}
+		return counts
 	}
 
 	separator := expr.StringLiteral(",")
@@ -91,7 +116,7 @@ func (l listing) filtered(names Resolver, item *expr.Expr) *expr.Expr {
 	if l.call.Filter == nil {
 		return item
 	}
-	condition := l.PerRow(l.Condition(names, l.call.Filter, "FILTER"), "an aggregate")
+	condition := l.operand(l.Condition(names, l.call.Filter, "FILTER"))
 	return l.Apply(l.call.Pos, "CASE", condition, item, expr.Null())
 }
 
@@ -102,12 +127,10 @@ func (l listing) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 		switch {
 		case term.Has(expr.HasError):
 			return term
-		case term.Type.IsNested():
-			return l.Fail(term.Pos, "a value of type %s has no order; sort by its parts", term.Type)
 		case l.call.Distinct && !expr.SameText(term, value):
 			return l.Fail(term.Pos, "with DISTINCT, ORDER BY takes only the argument of %s", l.call.Text)
-		case i > 0 || !expr.SameText(term, value):
-			pairs = append(pairs, expr.StringLiteral(fmt.Sprint("k", i+1)), term)
+		case i > 0 || term.Type.IsNested() || !expr.SameText(term, value):
+			pairs = append(pairs, expr.StringLiteral(fmt.Sprint("k", i+1)), l.Sortable(term.Pos, term))
 		}
 	}
 	return l.Apply(l.call.Pos, "NAMED_ROW", pairs...)
@@ -134,8 +157,8 @@ func (l listing) collect(item *expr.Expr) *expr.Expr {
 	for _, d := range by {
 		directions.WriteByte(sortLetters[d])
 	}
-	list := l.Place(at, expr.New(expr.AggregateCall, collect, types.ArrayOf(item.Type), item))
-	size := l.Place(at, expr.New(expr.AggregateCall, count, types.Of(types.BigInt), item))
+	list := l.store(collect, types.ArrayOf(item.Type), item)
+	size := l.store(count, types.Of(types.BigInt), item)
 	return l.Apply(at, "SORTED_VALUES", list, size, expr.StringLiteral(directions.String()))
 }
 

@@ -56,6 +56,8 @@ type overBinder struct {
 	time      *expr.Expr
 	unit      string
 	preceding int64
+	// following counts the rows of the frame after the current one.
+	following int64
 }
 
 // needsOver reports whether e calls a window function.
@@ -97,6 +99,8 @@ func (b *Binder) RefuseOverOrder(at syntax.Pos, name string) *expr.Expr {
 	instead := "ORDER BY one column with a WATERMARK, window_time or PROCTIME(), ascending"
 	if slices.Contains(overRanks, name) {
 		instead += "; for a top-N, " + UseLimit
+	} else if !slices.Contains(overNeighbours, name) {
+		instead += "; in any order, an aggregate other than FIRST_VALUE and LAST_VALUE takes a RANGE"
 	}
 	return b.Refuse(at, "OVER in another order than that of time", instead)
 }
@@ -107,8 +111,11 @@ func (o *overBinder) function() *expr.Expr {
 	switch e, known := o.e, slices.Concat(RunningAggregates, overNeighbours, overRanks); {
 	case slices.Contains(RunningAggregates, e.Text):
 		return o.aggregate()
+	case e.Listing != nil:
+		o.frame()
+		return listing{Binder: o.Binder, call: e, window: o}.check(o.names)
 	case !slices.Contains(known, e.Text):
-		return o.Refuse(e.Pos, e.Text+" with OVER", "use one of "+strings.Join(known, ", "))
+		return o.Refuse(e.Pos, e.Text+" with OVER", "use a list such as LISTAGG, or one of "+strings.Join(known, ", "))
 	case e.Distinct || e.Filter != nil:
 		return o.Fail(e.Pos, "%s is not an aggregate, and takes neither DISTINCT nor FILTER", e.Text)
 	case slices.Contains(overNeighbours, e.Text):
@@ -166,10 +173,11 @@ func (o *overBinder) neighbour() *expr.Expr {
 	return o.over(name, t, append([]*expr.Expr{o.Zone.Cast(value, t)}, rest...)...)
 }
 
-// frame sets the unit and the start.
+// frame sets the unit and the bounds.
 func (o *overBinder) frame() {
 	f := o.e.Frame
 	o.unit = cmp.Or(f.Unit, "RANGE")
+	o.frameEnd()
 	switch {
 	case f.Unit == "" || f.Unbounded:
 	case f.Preceding == nil:
@@ -209,15 +217,15 @@ func (o *overBinder) aggregate() *expr.Expr {
 	case e.Text == "AVG":
 		return o.average(call.Type, call.Args[0])
 	default:
-		return o.over(function.Find(e.Text).Aggregate, call.Type, call.Args...)
+		return o.inFrame(function.Find(e.Text).Aggregate, call.Type, call.Args[0])
 	}
 }
 
 func (o *overBinder) count(t types.Type, arg *expr.Expr) *expr.Expr {
-	if arg.Op == expr.Literal && arg.Type.Kind != types.Null {
+	if arg.Op == expr.Literal && arg.Type.Kind != types.Null && o.following == 0 {
 		return o.over("count", t)
 	}
-	return o.over("count", t, o.Apply(o.e.Pos, "NOT", o.Apply(o.e.Pos, "IS NULL", arg)))
+	return o.inFrame("count", t, o.Apply(o.e.Pos, "NOT", o.Apply(o.e.Pos, "IS NULL", arg)))
 }
 
 // average divides a sum by a count, as a group does.
@@ -225,7 +233,7 @@ func (o *overBinder) average(t types.Type, arg *expr.Expr) *expr.Expr {
 	if t.Kind == types.Decimal {
 		t = types.Of(types.BigInt)
 	}
-	return o.Apply(o.e.Pos, "/", o.over("sum", o.Apply(o.e.Pos, "SUM", arg).Type, arg), o.count(t, arg))
+	return o.Apply(o.e.Pos, "/", o.inFrame("sum", o.Apply(o.e.Pos, "SUM", arg).Type, arg), o.count(t, arg))
 }
 
 // RankOver checks a call such as ROW_NUMBER(), whose partition and time have been checked.

@@ -20,6 +20,8 @@ func (b *Binder) shorthand(names Resolver, e *syntax.Expr) *expr.Expr {
 	case syntax.BetweenSymmetric:
 		x, one, other := b.Bind(names, e.Args[0]), b.Bind(names, e.Args[1]), b.Bind(names, e.Args[2])
 		return b.Apply(e.Pos, "OR", b.Apply(e.Pos, "BETWEEN", x, one, other), b.Apply(e.Pos, "BETWEEN", x, other, one))
+	case "=", "IN":
+		return b.equalFields(names, e)
 	case syntax.CaseIn:
 		return b.caseIn(names, e)
 	case "OVERLAPS":

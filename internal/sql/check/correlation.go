@@ -133,6 +133,8 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 		if o.Offset > 0 {
 			place := func(n int) *syntax.Expr { return syntax.LiteralAt(o.Pos, types.BigInt, strconv.Itoa(o.Offset+n)) }
 			step.Qualify = syntax.CallAt(o.Pos, "BETWEEN", number, place(1), place(o.Limit))
+		} else if o.Limit == 0 { // a top-N has at least one row
+			step.Qualify, step.Where = nil, syntax.LiteralAt(o.Pos, types.Boolean, "FALSE")
 		}
 	}
 	result.in = s.derive(role, t, *step, in)

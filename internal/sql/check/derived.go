@@ -116,7 +116,7 @@ func hasGroups(s *syntax.Select) bool {
 // aliases and positions in other clauses. The items can then move to another query.
 func spelledOut(b *clause.Builder, s *syntax.Select, names *clause.Scope) *syntax.Select {
 	list := selectList{Builder: b, names: names}
-	for _, item := range s.Items {
+	for _, item := range names.SpreadRows(b.Binder, s.Items) {
 		list.add(item)
 	}
 	result := *s

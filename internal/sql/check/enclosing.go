@@ -57,7 +57,7 @@ func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Re
 	if o.failed() {
 		return nil
 	}
-	s.Items, s.Where = o.named(s.Items), o.filter(s.Where)
+	s.Items, s.Where = o.named(o.in.Names.SpreadRows(c.Binder, s.Items)), o.filter(s.Where)
 	o.filtered = true
 	s = syntax.Rewriter(o.replace).Select(s)
 	if o.failed() {

@@ -24,7 +24,7 @@ func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 		c.Errorf(f.Unnest.Pos, "a table function follows the table that has its arguments; "+
 			"write FROM t, LATERAL TABLE(...)")
 	case f.Unnest != nil:
-		c.Errorf(f.Unnest.Pos, "UNNEST follows the table that has its argument; write FROM t CROSS JOIN UNNEST(...)")
+		in = unnestAlone(c, q, f)
 	case f.AsOf != nil:
 		c.Errorf(f.AsOf.Pos, "FOR SYSTEM_TIME AS OF belongs to the right side of a JOIN; put the stream first")
 	case f.Join == nil:

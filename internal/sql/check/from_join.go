@@ -89,7 +89,7 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 		c.Unsupported(def.Pos, "this join with UNNEST or a table function",
 			"write CROSS JOIN, JOIN with ON, or LEFT JOIN with ON TRUE")
 	default:
-		columns := joins.ElementColumns(c.Builder, collection, f)
+		collection, columns := joins.Elements(c.Builder, collection, f)
 		c.Rename(columns, f.Columns)
 		joins.RequireNewAlias(c.Builder, def.Pos, left, f.Alias.Text)
 		u := &relation.Unnest{Alias: cmp.Or(f.Alias.Text, "elements"), Collection: collection, Outer: def.Type == syntax.Left}
@@ -103,6 +103,17 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 		return rows.Input
 	}
 	return nil
+}
+
+// unnestAlone checks an UNNEST that follows no table. It returns nil after an error.
+func unnestAlone(c *checker, q clause.Context, f *syntax.From) *clause.Input {
+	at := f.Unnest.Pos
+	single := inputOf(c, q, &syntax.Select{Pos: at})
+	in := c.unnest(q, &syntax.Join{Pos: at, Type: syntax.Inner, Right: f}, single)
+	if in != nil {
+		in.Alias, in.Where = cmp.Or(f.Alias.Text, "elements"), q.Where
+	}
+	return in
 }
 
 // naturalColumns returns the names that both sides have, in the order of the left side.

@@ -47,13 +47,21 @@ func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
 	switch {
 	case in == nil:
 		return nil
-	case in.SessionRows != nil:
+	case s.WindowCalls != nil:
+		return withWindowCalls(c, q, s, in)
+	}
+	return selectFrom(c, q, s, in)
+}
+
+// selectFrom is block once FROM is checked.
+func selectFrom(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
+	if in.SessionRows != nil {
 		return overSessions(c, q, s, in)
 	}
 	return c.selectOver(q, s, in)
 }
 
-// selectOver is block once FROM is checked.
+// selectOver is selectFrom for one form of the sessions of in, if it has any.
 func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
 	name, previously := q.Name, q.Previously
 	if !windows.InGroupBy(c.Builder, q, in, s) {
@@ -96,7 +104,7 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 
 // items returns the SELECT list with Name and Value, or nil after an error.
 func (c *checker) items(names *clause.Scope, s *syntax.Select) (columns []relation.Column) {
-	for _, item := range s.Items {
+	for _, item := range names.SpreadRows(c.Binder, s.Items) {
 		switch e := item.Expr; {
 		case e.Over != nil && !ranks.CountsByTime(c.Builder, names, s, e):
 			name := cmp.Or(item.Alias.Text, fmt.Sprint(bind.Unnamed, len(columns)))

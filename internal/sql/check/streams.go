@@ -14,6 +14,8 @@ type declaredView struct {
 	visible    []binding
 	// second is the view in the second form, or nil until a statement needs that.
 	second *relation.Relation
+	// lenient is true if the view needs a fallback.
+	lenient bool
 }
 
 // progress is what checking a statement changes in a checker.
@@ -38,8 +40,40 @@ func (p progress) restore(c *checker) {
 
 func (p progress) hasNewErrors(c *checker) bool { return len(c.Errors) > len(p.report.Errors) }
 
-// inEitherForm checks a statement, and reports whether the result has the second form.
+// inEitherForm checks a statement, and reports whether the result has the second form. Fallbacks come
+// last, so that they change no statement which is valid without them.
 func inEitherForm[T any](c *checker, check func() *T) (result *T, second bool) {
+	start := progressOf(c)
+	c.Forms.Fallbacks = 0
+	result, second = inFirstValidForm(c, check)
+	if !start.hasNewErrors(c) || c.Forms.Fallbacks == 0 || c.Relations > clause.MaxRelations {
+		return result, second
+	}
+
+	start.restore(c)
+	c.Forms.Lenient = true
+	result, second = withFewestFallbacks(c, check)
+	c.Forms.Lenient = false
+	return result, second
+}
+
+// withFewestFallbacks is inFirstValidForm, but prefers the second form if that saves a fallback.
+func withFewestFallbacks[T any](c *checker, check func() *T) (result *T, second bool) {
+	start := progressOf(c)
+	c.Forms.Fallbacks = 0
+	check()
+	inFirst := c.Forms.Fallbacks
+
+	result = inSecondForm(c, start, check)
+	if result != nil && !start.hasNewErrors(c) && c.Forms.Taken > 0 && c.Forms.Fallbacks < inFirst {
+		return result, true
+	}
+	start.restore(c)
+	return inFirstValidForm(c, check)
+}
+
+// inFirstValidForm is inEitherForm for one value of StreamForms.Lenient.
+func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second bool) {
 	start := progressOf(c)
 	first := check()
 	if !start.hasNewErrors(c) || c.Exhausted() || c.Relations > clause.MaxRelations {
@@ -47,14 +81,9 @@ func inEitherForm[T any](c *checker, check func() *T) (result *T, second bool) {
 	}
 
 	refused := progressOf(c)
-	c.Forms.Wanted, c.Forms.Taken = true, 0
-	for again := true; again; {
-		expanded := len(c.Forms.Expanded)
-		start.restore(c)
-		result = check()
-		again = len(c.Forms.Expanded) > expanded
-	}
-	c.Forms.Wanted = false
+	inFirst := c.Forms.Fallbacks
+	result = inSecondForm(c, start, check)
+	c.Forms.Fallbacks += inFirst
 
 	if c.Forms.Taken == 0 || result == nil && !start.hasNewErrors(c) {
 		refused.restore(c)
@@ -63,11 +92,29 @@ func inEitherForm[T any](c *checker, check func() *T) (result *T, second bool) {
 	return result, true
 }
 
+// inSecondForm checks a statement again from start, and counts its fallbacks from zero.
+func inSecondForm[T any](c *checker, start progress, check func() *T) (result *T) {
+	c.Forms.Wanted, c.Forms.Taken = true, 0
+	for again := true; again; {
+		expanded := len(c.Forms.Expanded)
+		start.restore(c)
+		c.Forms.Fallbacks = 0
+		result = check()
+		again = len(c.Forms.Expanded) > expanded
+	}
+	c.Forms.Wanted = false
+	return result
+}
+
 // declareView checks CREATE VIEW.
 func declareView(c *checker, v *syntax.View) {
-	r, second := inEitherForm(c, func() *relation.Relation { return c.view(v.Name.Text, v) })
+	var lenient bool
+	r, second := inEitherForm(c, func() *relation.Relation {
+		lenient = c.Forms.Lenient
+		return c.view(v.Name.Text, v)
+	})
 	if r != nil && (!second || r.Numbering.HasTwoForms()) {
-		c.views[r] = &declaredView{definition: v, visible: slices.Clone(c.visible)}
+		c.views[r] = &declaredView{definition: v, visible: slices.Clone(c.visible), lenient: lenient}
 	}
 	c.declare(v.Name, r)
 }
@@ -92,6 +139,8 @@ func inWantedForm(c *checker, r *relation.Relation) *relation.Relation {
 // name of its own, because a job may run both.
 func (v *declaredView) recheck(c *checker, first *relation.Relation) *relation.Relation {
 	start, taken := progressOf(c), c.Forms.Taken
+	end := c.Forms.Isolate(v.lenient)
+	defer end()
 	visible, around := c.visible, c.Around
 	c.visible, c.Around = slices.Clone(v.visible), nil
 	second := c.view(v.definition.Name.Text+"-final", v.definition)

@@ -119,7 +119,7 @@ func (g *Generator) field(o *options, prefix string, m types.Member, lengths *de
 		parts[0].Name = "element"
 	case t.Kind == types.Map:
 		f.Length = o.integer(prefix+"length", 3, 0, maxGeneratedBytes)
-		parts = []types.Member{{Name: "key", Type: types.Of(types.String)}, {Name: "value", Type: t.Element()}}
+		parts = []types.Member{{Name: "key", Type: t.Key()}, {Name: "value", Type: t.Element()}}
 	}
 
 	for _, part := range parts {

@@ -139,7 +139,7 @@ func Stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 
 // CastTo returns e as a value of another type.
 func CastTo(e *Expr, to types.Type) *Expr {
-	if e.Type == to {
+	if types.Same(e.Type, to) {
 		return e
 	}
 	converted := New(Cast, "CAST", to, e)

@@ -47,6 +47,9 @@ func (e *Expr) Repeatable() bool {
 func KeepsArguments(e *Expr) bool {
 	switch e.Name {
 	case "CAST":
+		if e.Op == Cast && e.Args[0].Type.IsNested() && !e.Type.IsNested() { // [a, b] may have one element or two
+			return false
+		}
 		return e.Op == Cast && unique.KeepsApart(withoutZone(e.Args[0]).Type, e.Type)
 	case "CONCAT":
 		return len(slices.DeleteFunc(slices.Clone(e.Args), (*Expr).Constant)) == 1

@@ -1,7 +1,6 @@
 package function
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/weirstream/weir/internal/sql/types"
@@ -68,9 +67,9 @@ func arrayFunctions() Group {
 }
 
 func mapFunctions() Group {
-	const doc = "A map is sorted by key. The last value of a key wins."
+	const doc = "A map is sorted by the text of its keys. The last value of a key wins."
 	return Group{"Functions of maps", doc, []Function{{
-		Name: "MAP_KEYS", Params: "map", result: split,
+		Name: "MAP_KEYS", Params: "map", result: mapKeys,
 		Doc: "The keys", Example: "MAP_KEYS(MAP['b', 1, 'a', 2])", Gives: `["a","b"]`,
 	}, {
 		Name: "MAP_VALUES", Params: "map", result: mapValues,
@@ -83,7 +82,7 @@ func mapFunctions() Group {
 		Doc: "The entries of all maps", Example: "MAP_UNION(MAP['a', 1], MAP['a', 2])", Gives: `{"a":2}`,
 	}, {
 		Name: "MAP_FROM_ARRAYS", Params: "array, array", result: mapFromArrays,
-		Doc:     "A map of strings and equally many values",
+		Doc:     "A map of keys and equally many values",
 		Example: "MAP_FROM_ARRAYS(ARRAY['a'], ARRAY[1])", Gives: `{"a":1}`,
 	}}}
 }
@@ -113,11 +112,13 @@ func elementPosition(args []Arg) (types.Type, error) {
 func ordered(r rule) rule {
 	return func(args []Arg) (types.Type, error) {
 		if t := args[0].Type.Element(); t.IsNested() {
-			return t, fmt.Errorf("a value of type %s has no order; use an array of one of its parts", t)
+			return t, fmt.Errorf("the elements of type %s cannot be compared by size; use an array of one of its parts", t)
 		}
 		return r(args)
 	}
 }
+
+func mapKeys(args []Arg) (types.Type, error) { return types.ArrayOf(args[0].Type.Key()), nil }
 
 func mapValues(args []Arg) (types.Type, error) {
 	value, err := element(args)
@@ -126,14 +127,19 @@ func mapValues(args []Arg) (types.Type, error) {
 
 func mapEntries(args []Arg) (types.Type, error) {
 	value, err := element(args)
-	key := types.Member{Name: "key", Type: types.Of(types.String)}
+	key := types.Member{Name: "key", Type: args[0].Type.Key()}
 	return types.ArrayOf(types.Nest(types.Struct, key, types.Member{Name: "value", Type: value})), err
 }
 
 func mapFromArrays(args []Arg) (types.Type, error) {
-	if args[0].Type.Element().Kind != types.String {
-		return types.Type{}, errors.New("the keys of a MAP are strings; write CAST(keys AS ARRAY<STRING>)")
+	key, err := element(args)
+	if err != nil {
+		return key, err
 	}
+	if key.IsNested() {
+		return key, errMapKey
+	}
+
 	value, err := element(args[1:])
-	return mapOf(value), err
+	return types.MapOf(key, value), err
 }

@@ -20,7 +20,8 @@ func documents() Group {
 		Example: `JSON_VALUE('{"a":[5,6]}', '$.a[1]')`, Gives: "6",
 	}, {
 		Name: "JSON_QUERY", Params: "string, 'literal'", result: gives(types.String),
-		Doc: "The object or array at a path, or null", Example: `JSON_QUERY('{"a":[5,6]}', '$.a')`, Gives: "[5,6]",
+		Doc:     "The object or array at a path, or null. `RETURNING ARRAY<STRING>` gives the elements of an array",
+		Example: `JSON_QUERY('{"a":[5,6]}', '$.a')`, Gives: "[5,6]",
 	}, {
 		Name: "JSON_EXISTS", Params: "string, 'literal'", result: gives(types.Boolean),
 		Doc: "Whether the path has a value other than null", Example: `JSON_EXISTS('{"a":1}', '$.b')`, Gives: "FALSE",
@@ -52,11 +53,11 @@ func documents() Group {
 func jsonPath(args []Arg) (types.Type, error) {
 	result := types.Of(types.String)
 	switch args[2].Text {
-	case "VALUE", "QUERY", "ARRAY", "WRAPPED":
+	case "VALUE", "QUERY", "ELEMENTS", "ARRAY", "WRAPPED":
 	case "EXISTS":
 		result = types.Of(types.Boolean)
 	default:
-		return result, errors.New("the third argument of JSON_PATH is VALUE, QUERY, ARRAY, WRAPPED or EXISTS")
+		return result, errors.New("the third argument of JSON_PATH is VALUE, QUERY, ELEMENTS, ARRAY, WRAPPED or EXISTS")
 	}
 
 	if !types.Castable(args[3].Type, result) || !types.Castable(args[4].Type, result) {

@@ -2,6 +2,7 @@ package function
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -66,6 +67,16 @@ func groupFunctions() []Function {
 		Name: "VALUE_COUNTS", Params: "array", result: valueCounts,
 		Doc: "How often each string occurs", Example: "VALUE_COUNTS(ARRAY['a', 'a'])", Gives: `{"a":2}`,
 	}, {
+		Name: "COUNTED_VALUES", Params: "map", result: countedValues,
+		Doc: "Each key as often as its value says", Example: "COUNTED_VALUES(MAP['a', 2])", Gives: `["a","a"]`,
+	}, {
+		Name: "SORT_KEY", Params: "value", result: sortKey,
+		Doc:     "A string that sorts as an array or a row does",
+		Example: "SORT_KEY(ARRAY[9]) < SORT_KEY(ARRAY[10])", Gives: "TRUE",
+	}, {
+		Name: "JSON_ELEMENTS", Params: "string", result: split,
+		Doc: "The elements of a JSON array as strings, or null", Example: "JSON_ELEMENTS('[1]')", Gives: `["1"]`,
+	}, {
 		Name: "JSON_MEMBERS", Params: "array", result: joinedValues,
 		Doc:     "Merges JSON objects with different keys",
 		Example: `JSON_MEMBERS(ARRAY['{"b":1}', '{"a":2}'])`, Gives: `{"a":2,"b":1}`,
@@ -103,7 +114,7 @@ func rowCopies([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.
 
 func counts(args []Arg) (types.Type, error) {
 	if args[0].Type.Kind == types.Bytes {
-		return types.Type{}, errors.New("the keys of a MAP are strings; write COLLECT(TO_BASE64(x))")
+		return types.Type{}, errors.New("COLLECT keeps its values as strings; write COLLECT(TO_BASE64(x))")
 	}
 
 	args[0].Type = types.Of(types.String)
@@ -113,4 +124,18 @@ func counts(args []Arg) (types.Type, error) {
 func valueCounts(args []Arg) (types.Type, error) {
 	_, err := joinedValues(args)
 	return mapOf(types.Of(types.Int)), err
+}
+
+func countedValues(args []Arg) (types.Type, error) {
+	if !args[0].Type.Element().IsInteger() {
+		return types.Type{}, errTypes
+	}
+	return mapKeys(args)
+}
+
+func sortKey(args []Arg) (types.Type, error) {
+	if t := args[0].Type; t.Holds(types.Map) {
+		return t, fmt.Errorf("a value of type %s has no order; sort by its parts", t)
+	}
+	return types.Of(types.String), nil
 }

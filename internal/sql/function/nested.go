@@ -2,6 +2,7 @@ package function
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/types"
@@ -13,7 +14,7 @@ func nested() Group {
 		Name: "ARRAY", Params: "value...", result: array,
 		Doc: "An array", Example: "ARRAY[1, 2.5, NULL]", Gives: "[1.0,2.5,null]",
 	}, {
-		Name: "MAP", Params: "string, value...", result: mapping,
+		Name: "MAP", Params: "value, value...", result: mapping,
 		Doc: "A map of keys and values. The last value of a key wins", Example: "MAP['b', 1, 'a', 2]", Gives: `{"a":2,"b":1}`,
 	}, {
 		Name: "NAMED_ROW", Params: "'literal', value...", result: namedRow,
@@ -26,7 +27,7 @@ func nested() Group {
 		Name: "CARDINALITY", Params: "collection", result: gives(types.Int),
 		Doc: "The size of an array or a map", Example: "CARDINALITY(ARRAY[5, NULL])", Gives: "2",
 	}, {
-		Name: "ARRAY_CONTAINS", Params: "collection, any", result: contains,
+		Name: "ARRAY_CONTAINS", Params: "collection, value", result: contains,
 		Doc: "Whether an array has a value, which may be null", Example: "ARRAY_CONTAINS(ARRAY[5, NULL], NULL)",
 		Gives: "TRUE",
 	}, {
@@ -58,16 +59,45 @@ func valuesOf(args []Arg) (values []Arg, err error) {
 	return values, nil
 }
 
+var errMapKey = errors.New("the key of a MAP cannot be an ARRAY, a MAP or a ROW; convert it with JSON_STRING")
+
 func mapping(args []Arg) (types.Type, error) {
-	values, err := valuesOf(args)
-	if err != nil {
-		return types.Type{}, err
+	if len(args)%2 != 0 {
+		return types.Type{}, errors.New("expected pairs of a key and a value")
 	}
-	t, err := array(values)
-	for i, v := range values {
-		args[2*i+1] = v
+
+	var keys, values []Arg
+	for pair := range slices.Chunk(args, 2) {
+		keys, values = append(keys, pair[0]), append(values, pair[1])
 	}
-	return types.Nest(types.Map, t.Members()...), err
+	key, err := unify(keys)
+	switch {
+	case err != nil:
+		return key, err
+	case key.IsNested():
+		return key, errMapKey
+	case key.Kind == types.Null:
+		key = types.Of(types.String)
+	}
+
+	list, err := array(values)
+	for pair := range slices.Chunk(args, 2) {
+		pair[0].Type, pair[1].Type = key, list.Element()
+	}
+	return types.MapOf(key, list.Element()), err
+}
+
+// valueOfKey is item for a MAP. It converts the keys and the second argument to their common type.
+func valueOfKey(args []Arg) (types.Type, error) {
+	of, by := args[0].Type, args[1].Type
+	key, ok := types.Common(of.Key(), by)
+	if !ok || key.Kind == types.Decimal && key.Scale < by.Scale {
+		return of, fmt.Errorf("the keys of the MAP are of type %s, and this one is of type %s; use CAST", of.Key(), by)
+	}
+	if !key.IsInteger() {
+		args[0].Type, args[1].Type = types.MapOf(key, of.Element()), key
+	}
+	return of.Element(), nil
 }
 
 func namedRow(args []Arg) (types.Type, error) {
@@ -88,7 +118,10 @@ func namedRow(args []Arg) (types.Type, error) {
 
 func item(args []Arg) (types.Type, error) {
 	of, by := args[0].Type, args[1].Type
-	if of.Kind == types.Array && by.IsInteger() || of.Kind == types.Map && by.Kind == types.String {
+	if of.Kind == types.Map {
+		return valueOfKey(args)
+	}
+	if of.Kind == types.Array && by.IsInteger() {
 		return of.Element(), nil
 	}
 	for _, m := range of.Members() {

@@ -12,11 +12,11 @@ func numbers() Group {
 		Doc: "-1, 0 or 1", Example: "SIGN(-8)", Gives: "-1",
 	}, {
 		Name: "ROUND", Params: "number, [int]", result: round,
-		Doc:     "Rounds to a literal number of places, and a tie away from zero",
+		Doc:     "Rounds to a number of places from -38 to 38, and a tie away from zero",
 		Example: "ROUND(-2.675, 2)", Gives: "-2.68",
 	}, {
 		Name: "TRUNCATE", Params: "number, [int]", result: round,
-		Doc: "Cuts off the digits after a literal number of places", Example: "TRUNCATE(-2.679, 2)", Gives: "-2.67",
+		Doc: "Cuts off the digits after a number of places", Example: "TRUNCATE(-2.679, 2)", Gives: "-2.67",
 	}, {
 		Name: "FLOOR", Params: "any, [unit]", result: floor,
 		Doc:     "Rounds a number or a time down. A week starts on Sunday",
@@ -97,4 +97,12 @@ func trigonometry() Group {
 		Name: "TANH", Params: "number", result: doubles,
 		Doc: "The hyperbolic tangent", Example: "TANH(100)", Gives: "1.0",
 	}}}
+}
+
+// withCarry returns the type of a number that is rounded to unknown places.
+func withCarry(t types.Type) types.Type {
+	if t.Kind == types.Decimal {
+		t.Precision = min(t.Precision+1, types.MaxPrecision)
+	}
+	return t
 }

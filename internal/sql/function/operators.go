@@ -13,7 +13,7 @@ func operators() Group {
 		"`code > 100` reads the string `code` as a number, and so do `<`, `<=`, `>=` and `BETWEEN`.\n" +
 		"Every digit counts, so `'100.5' > 100` is true. A string that is no number is a record error.\n" +
 		"`IN` compares numbers if a number is on its left, and text if a string is: `'7.0' IN (7)` is false.\n" +
-		"`=` and `<>` need a `CAST`."
+		"`=` and `<>` need a `CAST`. They also compare [arrays, maps and rows](sql.md#arrays-maps-and-rows)."
 	return Group{"Operators", doc, slices.Concat(arithmeticOperators(), comparisons(), predicates(), selectors())}
 }
 
@@ -38,10 +38,10 @@ func arithmeticOperators() []Function {
 
 func comparisons() []Function {
 	return []Function{{
-		Name: "=", Params: "any, any", result: compare, ReadsTimes: implied.Cast,
+		Name: "=", Params: "value, value", result: compare, ReadsTimes: implied.Cast,
 		Doc: "Equal. Beside a time, a string of the row that is no time counts as null", Example: "1 = 1.0", Gives: "TRUE",
 	}, {
-		Name: "<>", Params: "any, any", result: compare, ReadsTimes: implied.Cast,
+		Name: "<>", Params: "value, value", result: compare, ReadsTimes: implied.Cast,
 		Doc: "Not equal; also `!=`", Example: "1 <> NULL", Gives: "NULL",
 	}, {
 		Name: "<", Params: "any, any", result: compareOrder,
@@ -79,10 +79,10 @@ func predicates() []Function {
 		Name: "IS FALSE", Params: "boolean", result: gives(types.Boolean),
 		Doc: "Never null", Example: "NULL IS NOT FALSE", Gives: "TRUE",
 	}, {
-		Name: "IS DISTINCT FROM", Params: "any, any", result: compare,
+		Name: "IS DISTINCT FROM", Params: "value, value", result: compare,
 		Doc: "Not equal, where null equals null", Example: "1 IS DISTINCT FROM NULL", Gives: "TRUE",
 	}, {
-		Name: "IN", Params: "any, any...", result: compareList,
+		Name: "IN", Params: "value, value...", result: compareList,
 		Doc: "`=` with each element, joined by `OR`", Example: "1 IN (2, NULL)", Gives: "NULL",
 	}, {
 		Name: "BETWEEN", Params: "any, any, any", result: compareOrder,
@@ -128,7 +128,7 @@ func choices() Group {
 		Doc:     "The first argument that is not null. Later ones are not computed",
 		Example: "COALESCE(NULL, 1, 2.5)", Gives: "1.0",
 	}, {
-		Name: "NULLIF", Params: "any, any", result: nullIf,
+		Name: "NULLIF", Params: "value, value", result: nullIf,
 		Doc: "Null if both are equal, and otherwise the first", Example: "NULLIF(1, NULL)", Gives: "1",
 	}, {
 		Name: "IF", Params: "boolean, value, value", result: choice(0, conditions),

@@ -40,9 +40,6 @@ func compare(args []Arg) (types.Type, error) {
 		}
 	}
 	common, err := unify(converted)
-	if common.IsNested() {
-		return common, errTypes
-	}
 	if common.Kind != types.Decimal {
 		copy(args, converted)
 	}
@@ -151,11 +148,14 @@ func doubles(args []Arg) (types.Type, error) {
 
 func round(args []Arg) (types.Type, error) {
 	t, places := args[0].Type, 0
+	if len(args) > 1 && !args[1].Literal {
+		return withCarry(t), nil
+	}
 	if len(args) > 1 {
 		var err error
 		places, err = strconv.Atoi(args[1].Text)
 		if err != nil || places < -types.MaxPrecision || places > types.MaxPrecision {
-			return t, fmt.Errorf("the places must be a literal from -%d to %[1]d", types.MaxPrecision)
+			return t, fmt.Errorf("the places must be from -%d to %[1]d", types.MaxPrecision)
 		}
 	}
 	if t.Kind != types.Decimal || places >= t.Scale {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/bind"
@@ -32,6 +33,9 @@ func (l *lowering) over(r *relation.Relation) (s stream) {
 	}
 	for _, call := range v.Calls {
 		fields.at(call.Pos).set(call.Field, overCall(call))
+	}
+	if v.ThenBy != nil {
+		o.sub("over").setList("then_by", sortTexts(v.ThenBy)...)
 	}
 	if ttl != "" {
 		o.sub("over").set("ttl", ttl)
@@ -65,6 +69,9 @@ func overCall(c relation.OverCall) string {
 	var args []string
 	if c.Argument != nil {
 		args = append(args, expression(c.Argument.FullText()))
+	}
+	if c.Limit() > 0 {
+		args = append(args, strconv.Itoa(c.Limit()))
 	}
 	if c.Offset != "" {
 		args = append(args, c.Offset)

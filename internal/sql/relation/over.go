@@ -18,6 +18,8 @@ type Over struct {
 	Key *expr.Expr
 	// OnArrival is true for the order of PROCTIME().
 	OnArrival bool
+	// ThenBy orders the rows of one time.
+	ThenBy []Term
 	// Calls are in the order of the names of their columns.
 	Calls []OverCall
 	// TTL is as in Group.

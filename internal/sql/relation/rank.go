@@ -81,6 +81,8 @@ type Numbering struct {
 	Candidates *Relation
 	// Unlimited has all rows with their numbers, once a reader has needed them.
 	Unlimited *Relation
+	// ByJoin is set for RANK and DENSE_RANK. It returns all rows with their ranks, or nil after an error.
+	ByJoin func() *Relation
 	// PartitionColumns and SortColumns have indexes of its columns.
 	PartitionColumns, SortColumns []int
 	// Number is the index of ROW_NUMBER, or -1.

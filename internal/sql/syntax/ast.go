@@ -166,7 +166,7 @@ const (
 	Literal ExprKind = iota
 	// Column has Name, and may have Table.
 	Column
-	// Star may have Table.
+	// Star may have Table, or in a SELECT list a ROW as its argument.
 	Star
 	// Call has Args, and in Text a function or an operator in upper case.
 	Call

@@ -29,13 +29,19 @@ func AllOf(conditions []*Expr) (all *Expr) {
 	return all
 }
 
-// SplitAnd returns the operands of a chain of AND. e may be nil.
+// SplitAnd returns the operands of a chain of AND. (a, b) = (1, 2) is such a chain. e may be nil.
 func SplitAnd(e *Expr) []*Expr {
 	switch {
 	case e == nil:
 		return nil
 	case e.Kind == Call && e.Text == "AND":
 		return append(SplitAnd(e.Args[0]), SplitAnd(e.Args[1])...)
+	case IsCallOf(e, "=") && IsList(e.Args[0]) && IsList(e.Args[1]) && len(e.Args[0].Args) == len(e.Args[1].Args):
+		var all []*Expr
+		for i, field := range e.Args[0].Args {
+			all = append(all, SplitAnd(CallAt(e.Pos, "=", field, e.Args[1].Args[i]))...)
+		}
+		return all
 	}
 	return []*Expr{e}
 }

@@ -11,6 +11,7 @@ import (
 // EXTRACT(DAY FROM t) is EXTRACT('DAY', t).
 func (p *parser) function() (e *Expr) {
 	t := p.next()
+	t.key = p.functionName(t)
 	p.expect("(")
 	if f := p.functions[t.key]; f != nil {
 		return p.userCall(t.pos, f)
@@ -45,6 +46,25 @@ func (p *parser) function() (e *Expr) {
 	p.refuse(unsupportedInCall)
 	p.expect(")")
 	return p.afterCall(e)
+}
+
+// functionName returns the key of t as the name of a function. Quotes cannot make an operator one.
+func (p *parser) functionName(t token) string {
+	name := strings.ToUpper(t.text)
+	isWord := strings.TrimLeftFunc(name, continuesWord) == "" && mayNameFunction(name)
+	if t.kind == quotedToken && (isWord || p.functions[name] != nil) {
+		return name
+	}
+	return t.key
+}
+
+func mayNameFunction(word string) bool { return !reserved[word] || word == "LEFT" || word == "RIGHT" }
+
+// atFunction reports whether a call comes next.
+func (p *parser) atFunction() bool {
+	t := p.peek(0)
+	return p.peek(1).key == "(" &&
+		(t.kind == wordToken && mayNameFunction(t.key) || t.kind == quotedToken && p.functionName(t) != "")
 }
 
 // afterCall reads the clauses that follow the arguments of e.

@@ -176,7 +176,7 @@ func (p *parser) operand() *Expr {
 		return p.choice(t.pos)
 	case p.atClock():
 		return p.call(t.pos, p.next().key)
-	case t.kind == wordToken && p.peek(1).key == "(" && (p.atName() || t.key == "LEFT" || t.key == "RIGHT"):
+	case p.atFunction():
 		return p.function()
 	}
 	e := &Expr{Kind: Column, Pos: t.pos, Name: p.nameAs("an expression")}

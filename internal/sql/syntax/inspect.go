@@ -47,3 +47,6 @@ func MatchNames(name Name, names []string) []int {
 
 // CallsProcTime reports whether e is a call of PROCTIME.
 func CallsProcTime(e *Expr) bool { return e.Kind == Call && e.Text == "PROCTIME" }
+
+// IsList reports whether e is a row that is written as (a, b) or ROW(a, b).
+func IsList(e *Expr) bool { return IsCallOf(e, "ROW") && len(e.Args) > 0 }

@@ -21,7 +21,10 @@ func (p *parser) jsonTest(at Pos, text *Expr) *Expr {
 func (p *parser) pathCall(name token) *Expr {
 	at := name.pos
 	e := p.call(at, name.key, p.arguments(name.key)...)
-	result := e
+	result, wanted := e, strings.TrimPrefix(name.key, "JSON_")
+	if name.key == "JSON_QUERY" && p.returnsArray() {
+		result, wanted = p.call(at, "JSON_ELEMENTS", e), "ELEMENTS"
+	}
 	if name.key == "JSON_VALUE" && p.accept("RETURNING") {
 		result = p.cast(token{pos: at, key: "TRY_CAST"}, e)
 	}
@@ -29,7 +32,7 @@ func (p *parser) pathCall(name token) *Expr {
 		return result
 	}
 
-	wanted := p.wrapper(strings.TrimPrefix(name.key, "JSON_"))
+	wanted = p.wrapper(wanted)
 	fallbacks := map[string]*Expr{"EMPTY": constant(at, types.Null, "NULL"), "ERROR": constant(at, types.Null, "NULL")}
 	var failures []string
 	for !p.is(")") && !p.done() {
@@ -45,7 +48,7 @@ func (p *parser) pathCall(name token) *Expr {
 		}
 	}
 
-	// The cast of RETURNING already points to e.
+	// The conversion of RETURNING already points to e.
 	*e = *p.call(at, "JSON_PATH", e.Args[0], e.Args[1], constant(at, types.String, wanted),
 		fallbacks["EMPTY"], fallbacks["ERROR"], constant(at, types.String, strings.Join(failures, " ")))
 	if result.Kind == Cast && slices.Contains(failures, "ERROR") {
@@ -54,10 +57,24 @@ func (p *parser) pathCall(name token) *Expr {
 	return result
 }
 
+// returnsArray reads the optional RETURNING of JSON_QUERY, and reports whether it has an ARRAY.
+func (p *parser) returnsArray() bool {
+	if !p.accept("RETURNING") {
+		return false
+	}
+
+	at, text := p.pos(), types.Of(types.String)
+	t := p.dataType()
+	if t != text && t != types.ArrayOf(text) {
+		p.fail(at, "JSON_QUERY returns STRING or ARRAY<STRING>; convert its result with CAST")
+	}
+	return t != text
+}
+
 // wrapper reads the clause WRAPPER of JSON_QUERY, and returns the third argument of JSON_PATH.
 func (p *parser) wrapper(wanted string) string {
 	switch {
-	case wanted != "QUERY":
+	case wanted != "QUERY" && wanted != "ELEMENTS":
 		return wanted
 	case p.accept("WITH CONDITIONAL"):
 		wanted = "ARRAY"

@@ -20,11 +20,13 @@ func (p *parser) dataType() (t types.Type) {
 		p.expect(">")
 	case p.accept("MAP"):
 		p.expect("<")
-		if at := p.pos(); p.memberType().Kind != types.String {
-			p.fail(at, "the keys of a MAP are names in a JSON object; declare them as STRING")
+		at := p.pos()
+		key := p.memberType()
+		if key.IsNested() {
+			p.fail(at, "the key of a MAP cannot be an ARRAY, a MAP or a ROW; declare it as STRING")
 		}
 		p.expect(",")
-		t = types.Nest(types.Map, types.Member{Type: p.memberType()})
+		t = types.MapOf(key, p.memberType())
 		p.expect(">")
 	case p.accept("ROW ("):
 		t = p.rowType(")")
@@ -106,4 +108,24 @@ func (p *parser) document(t token) *Expr {
 func (p *parser) onNull(at Pos, byDefault bool) *Expr {
 	nulls := p.accept("NULL ON NULL") || !p.accept("ABSENT ON NULL") && byDefault
 	return constant(at, types.Boolean, strings.ToUpper(strconv.FormatBool(nulls)))
+}
+
+// fieldsOfRow reads a * after two or more names, such as t.address.*. It returns nil if that is not next.
+func (p *parser) fieldsOfRow() *Expr {
+	names := 0
+	for p.peek(2*names+1).key == "." {
+		names++
+	}
+	if names < 2 || p.peek(2*names).key != "*" {
+		return nil
+	}
+
+	of := &Expr{Kind: Column, Pos: p.pos(), Table: p.name()}
+	p.expect(".")
+	of.Name = p.name()
+	for range names - 2 {
+		of = p.part(p.next(), of)
+	}
+	p.expect(". *")
+	return &Expr{Kind: Star, Pos: of.Pos, Args: []*Expr{of}}
 }

@@ -4,19 +4,32 @@ import (
 	"strings"
 )
 
-// Frame is the window after OVER. It always ends at the current row.
+// Frame is the window after OVER. It always includes the current row.
 type Frame struct {
 	Order
 	// Base names an entry of the WINDOW clause. The parser fills that entry in and clears the name.
 	Base Name
+	Extent
+	// IgnoreNulls and RespectNulls tell what stands before OVER.
+	IgnoreNulls, RespectNulls bool
+}
+
+// Extent is the ROWS or RANGE of a Frame.
+type Extent struct {
 	// Unit is ROWS or RANGE, or empty for the default frame.
 	Unit string
 	// Preceding is the distance to the start. It is nil if the frame starts at the current row or,
 	// with Unbounded, at the first.
 	Preceding *Expr
 	Unbounded bool
-	// IgnoreNulls and RespectNulls tell what stands before OVER.
-	IgnoreNulls, RespectNulls bool
+	// Following and Endless are the same for the end.
+	Following *Expr
+	Endless   bool
+}
+
+// CoversPartition reports whether all rows of a partition have the whole partition as their frame.
+func (f *Frame) CoversPartition() bool {
+	return f.Unbounded && f.Endless || f.By == nil && f.Unit != "ROWS" && f.Preceding == nil && f.Following == nil
 }
 
 // maxWindows limits the entries of a WINDOW clause.
@@ -53,27 +66,35 @@ func (p *parser) frame(f *Frame) {
 	if p.is("ROWS") || p.is("RANGE") {
 		p.bounds(f)
 	}
-	p.refuse([]construct{{"GROUPS|EXCLUDE", "", "use ROWS or RANGE up to the CURRENT ROW"}})
+	p.refuse([]construct{{"GROUPS|EXCLUDE", "", "use ROWS or RANGE"}})
 	p.expect(")")
 }
 
 func (p *parser) bounds(f *Frame) {
 	f.Unit = p.next().key
-	between, started := p.accept("BETWEEN"), p.accept("CURRENT ROW")
-	if !started {
-		if f.Unbounded = p.accept("UNBOUNDED"); !f.Unbounded {
-			f.Preceding = p.above(predicateLevel)
-		}
-		if started = !p.is("FOLLOWING"); started {
-			p.expect("PRECEDING")
-		}
-	}
-	if started && between {
+	between := p.accept("BETWEEN")
+	f.Preceding, f.Unbounded = p.bound("PRECEDING", "FOLLOWING")
+	if between {
 		p.expect("AND")
+		f.Following, f.Endless = p.bound("FOLLOWING", "PRECEDING")
 	}
-	if !started || between && !p.accept("CURRENT ROW") {
-		p.unsupported("a frame that does not end at the CURRENT ROW", "use LAG or LEAD on a frame that does")
+}
+
+// bound reads one end of a frame, which lies in the given direction.
+func (p *parser) bound(direction, opposite string) (distance *Expr, unbounded bool) {
+	if p.accept("CURRENT ROW") {
+		return nil, false
 	}
+
+	unbounded = p.accept("UNBOUNDED")
+	if !unbounded {
+		distance = p.above(predicateLevel)
+	}
+	if p.is(opposite) {
+		p.unsupported("a frame without the CURRENT ROW", "use LAG or LEAD on a frame that includes it")
+	}
+	p.expect(direction)
+	return distance, unbounded
 }
 
 // atWindowClause tells the clause from an alias, because WINDOW is not reserved.
@@ -124,7 +145,7 @@ func (p *parser) inherit(f *Frame, named []namedFrame) {
 			f.By = base.By
 		}
 		if f.Unit == "" {
-			f.Unit, f.Preceding, f.Unbounded = base.Unit, base.Preceding, base.Unbounded
+			f.Extent = base.Extent
 		}
 	}
 }
@@ -140,6 +161,9 @@ func (p *parser) completeFrames(s *Select, named []namedFrame) {
 		}
 	}
 }
+
+// FindWindowCalls sets WindowCalls after a change of the items.
+func (s *Select) FindWindowCalls() { s.WindowCalls = windowCalls(s) }
 
 func windowCalls(s *Select) (calls []*Expr) {
 	seen := map[*Expr]bool{nil: true}

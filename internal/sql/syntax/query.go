@@ -96,6 +96,9 @@ func (p *parser) star() *Expr {
 }
 
 func (p *parser) item() Item {
+	if fields := p.fieldsOfRow(); fields != nil {
+		return Item{Expr: fields}
+	}
 	if star := p.star(); star != nil {
 		return Item{Expr: star}
 	}

@@ -63,11 +63,9 @@ func (p *parser) quantified(op token, left *Expr) *Expr {
 	return nil
 }
 
-// parenthesized reads the rest of an expression in parentheses, or of the list in
-// (a, b) IN (SELECT ...).
+// parenthesized reads the rest of an expression in parentheses, or of a row such as (a, b).
 func (p *parser) parenthesized(at Pos) *Expr {
 	e := p.expr()
-	comma := p.pos()
 	if !p.accept(",") {
 		p.expect(")")
 		return e
@@ -78,9 +76,6 @@ func (p *parser) parenthesized(at Pos) *Expr {
 		values = append(values, commaList(p, p.expr)...)
 		p.expect(")")
 		return p.call(at, "OVERLAPS", values...)
-	}
-	if compared := p.is("IN") && p.atSubquery(1) || p.is("NOT IN") && p.atSubquery(2); !compared && p.err == nil {
-		p.err = unsupported(comma, "a list in parentheses", "write ROW(...), or compare the values one by one")
 	}
 	return p.call(at, "ROW", values...)
 }

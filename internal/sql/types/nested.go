@@ -15,13 +15,15 @@ type Member struct {
 type link struct {
 	Member
 	next any
+	// key is the Type of the keys of a MAP, or nil for STRING. counted is the Type of Counted, or nil.
+	key, counted any
 }
 
 // Nest returns an Array, a Map or a Struct.
 func Nest(k Kind, members ...Member) Type {
 	t := Type{Kind: k}
 	for _, m := range slices.Backward(members) {
-		t.members = link{m, t.members}
+		t.members = link{Member: m, next: t.members}
 	}
 	return t
 }
@@ -60,6 +62,9 @@ func (t Type) Written() Type {
 	for i, m := range members {
 		members[i].Type = m.Type.Written()
 	}
+	if t.Kind == Map {
+		return t.withValues(members[0].Type)
+	}
 	t.members = Nest(t.Kind, members...).members
 	return t
 }
@@ -69,7 +74,7 @@ func (t Type) nestedText() string {
 	case Array:
 		return "ARRAY<" + t.Element().String() + ">"
 	case Map:
-		return "MAP<STRING, " + t.Element().String() + ">"
+		return "MAP<" + t.Key().String() + ", " + t.Element().String() + ">"
 	}
 	var fields []string
 	for _, m := range t.Members() {
@@ -78,14 +83,22 @@ func (t Type) nestedText() string {
 	return "ROW<" + strings.Join(fields, ", ") + ">"
 }
 
-// byMember reports whether a and b are of one kind, and each pair of their members fits.
+// byMember reports whether a and b are of one kind, and each pair of their members fits. It ends
+// with the keys of two maps.
 func byMember(a, b Type, fits func(a, b Type) bool) bool {
 	return a.Kind == b.Kind &&
-		slices.EqualFunc(a.Members(), b.Members(), func(x, y Member) bool { return fits(x.Type, y.Type) })
+		slices.EqualFunc(a.Members(), b.Members(), func(x, y Member) bool { return fits(x.Type, y.Type) }) &&
+		(a.Kind != Map || fits(a.Key(), b.Key()))
 }
 
 // commonNested is Common for nested types. The fields have the names of a.
 func commonNested(a, b Type) (Type, bool) {
+	if a.Kind == Map && b.Kind == Map {
+		key, keysFit := Common(a.Key(), b.Key())
+		value, valuesFit := Common(a.Element(), b.Element())
+		return MapOf(key, value), keysFit && valuesFit
+	}
+
 	members, i := a.Members(), 0
 	ok := byMember(a, b, func(x, y Type) (ok bool) {
 		members[i].Type, ok = Common(x, y)

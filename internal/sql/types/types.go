@@ -166,7 +166,7 @@ func Castable(from, to Type) bool {
 	case !from.IsStorable():
 		return false
 	case from.IsNested(), to.IsNested():
-		return byMember(from, to, Castable)
+		return to.Kind == String || byMember(from, to, Castable)
 	case from.Kind == String, to.Kind == String:
 		return true
 	case from.Kind == Bytes, to.Kind == Bytes:

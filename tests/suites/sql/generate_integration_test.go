@@ -23,23 +23,30 @@ var grammar = map[string][]string{
 		"COALESCE(#i, #i)", "CASE WHEN #b THEN #i WHEN #b THEN #i END", "CASE #i WHEN #i THEN #i ELSE #i END",
 		"«GREATEST¦MAX»(#i, #i)", "«CHAR_LENGTH¦LENGTH»(#s)", "CAST(#b AS INT)", "«CAST¦»(#d «AS INT¦/ 100»)",
 		"«POSITION('a' IN¦INSTR(» #s«¦, 'a'»)",
+		"«MAP[1, a, -3, b][¦CASE» #i «]¦WHEN 1 THEN a WHEN -3 THEN b END»",
 	},
 	"s": {
 		"#T", "#T", "#s || #s", "UPPER(#s)", "TRIM(#s)", "SUBSTR(#s, 1 + ABS(#N), 2)", "REPLACE(#s, 'a', #T)",
 		"IFNULL(#s, #s)",
 		"CAST(#i AS «STRING¦TEXT»)", "NULLIF(#s, #s)", "«IF¦IIF»(#b, #s, #s)", "«LEAST¦MIN»(#s, #s)",
+		"«CAST(¦REPLACE(REPLACE(»#A «AS STRING)¦, ',', ', '), 'null', 'NULL')»",
 	},
 	"d": {"#M", "(#d + #d)", "(#d - #d)", "(#d * (#N % 3))", "ABS(#d)", "COALESCE(#d, #d)"},
 	"b": {
 		"#N #o #N", "#i #o #i", "#s #o #s", "#d #o #d", "#b AND #b", "#b OR #b", "(#b OR #b)", "NOT #b", "#i IS #n NULL",
 		"(#b) IS #n TRUE", "(#b) IS #n FALSE", "#i #n IN (#i, #N, 1)", "#i #n BETWEEN #i AND #i", "#s #n LIKE '%a_'",
 		"#s #n LIKE #T || '%'", "#i «IS DISTINCT FROM¦IS NOT» #i",
+		"#A #q #A", "#A #n IN (#A, #A)", "(#i, #s) = (#i, #T)", "(#N, #T) #n IN («¦VALUES» (#N, #T), (1, 'a'))",
 	},
+	"q": {"=", "<>", "«IS NOT DISTINCT FROM¦IS»"},
+	// A is an array, which SQLite holds as JSON.
+	"A": {"«ARRAY[¦json_array(»#N«]¦)»", "«ARRAY[¦json_array(»a, #N«]¦)»", "NULLIF(#A, «ARRAY[1]¦'[1]'»)"},
 	"f": {"", "", "FILTER (WHERE #b)"},
 	"I": {
 		"COUNT(*)", "COUNT(*) #f", "COUNT(#s) #f", "COUNT(DISTINCT #i) #f", "COUNT(DISTINCT #d)",
 		"COUNT(DISTINCT #s)", "SUM(#i) #f",
 		"MIN(#i) #f", "MAX(#i)", "«¦CAST(»AVG(#i) #f«¦ AS INT)»", "#I - #I", "CAST(MIN(#b) AS INT)",
+		"COUNT(DISTINCT #A)",
 	},
 	"S": {"MIN(#s) #f", "MAX(#s) #f"},
 	"D": {"SUM(#d) #f", "MIN(#d)", "MAX(#d) #f"},
@@ -49,6 +56,8 @@ var grammar = map[string][]string{
 	"Q": {
 		"SELECT #L FROM #R #w",
 		"SELECT DISTINCT #L FROM #R #w",
+		"SELECT #I AS a, #I AS b, #S AS t, #D AS d FROM #R #w GROUP BY #A, «ROW¦json_array»(t, d)",
+		"SELECT a, #F AS b, t, d FROM #R #w",
 		"SELECT a, #I AS b, t, #D AS d FROM #R #w GROUP BY t, a HAVING #h",
 		"SELECT b + #i AS a, #I AS b, #S AS t, #D AS d FROM #R #w GROUP BY 1 HAVING #h",
 		"SELECT DISTINCT #I AS a, b % 2 AS b, #S AS t, d FROM #R #w GROUP BY b, d",
@@ -63,13 +72,28 @@ var grammar = map[string][]string{
 	},
 	"k": {"1", "2", "4"},
 	"K": {"rn <= #k", "rn = #k", "3 > rn AND (#b)", "rn BETWEEN 2 AND 3"},
-	"P": {"", "PARTITION BY t", "PARTITION BY b % 2, d"},
+	"P": {"", "PARTITION BY t", "PARTITION BY b % 2, d", "PARTITION BY #A"},
+	// F is a call with OVER that becomes a join, and G is its window.
+	"F": {
+		"SUM(#i) OVER (#G)", "COUNT(*) #f OVER (#G)", "MAX(b) OVER (#G) - MIN(a) OVER (#G)",
+		"RANK() OVER (#P ORDER BY t #v, a #v)", "DENSE_RANK() OVER (#P ORDER BY d #v)",
+	},
+	"G": {
+		"#P", "#P", "#P ORDER BY a #v", "#P ORDER BY t #v, d #v RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING",
+		"#P ORDER BY b #v RANGE BETWEEN #k PRECEDING AND #k FOLLOWING",
+	},
 	"v": {"", "DESC", "NULLS LAST", "DESC NULLS FIRST"},
-	"O": {"a #v, b #v, t #v, d #v", "d #v, t #v, a, b", "a + (#i) #v, t #v, a, b, d"},
+	"O": {
+		"a #v, b #v, t #v, d #v", "d #v, t #v, a, b", "a + (#i) #v, t #v, a, b, d",
+		"«ARRAY[a, b]¦a, b», «(t, d)¦t DESC, d» DESC",
+	},
 	"l": {"", "LEFT"},
 	"j": {"", "LEFT", "RIGHT", "FULL"},
 	"C": {"x.a, y.b, x.t, y.d", "y.a, x.b, y.t, x.d", "x.a, y.a AS b, x.t || y.t AS t, x.d + y.d AS d"},
-	"e": {"x.a = y.a", "y.t = x.t AND x.a = y.b", "x.d = y.d", "x.b = y.d«¦ / 100.0»", "x.a + 1 = y.b % 3"},
+	"e": {
+		"x.a = y.a", "y.t = x.t AND x.a = y.b", "x.d = y.d", "x.b = y.d«¦ / 100.0»", "x.a + 1 = y.b % 3",
+		"«ARRAY[x.a] = ARRAY[y.b]¦x.a IS y.b»", "(x.a, x.t) = (y.a, y.t)",
+	},
 	"u": {"«INTERVAL '1' SECOND¦1000»", "«INTERVAL '3' SECOND¦3000»"},
 	"z": {
 		"y.ts BETWEEN x.ts - #u AND x.ts + #u", "x.ts < y.ts AND y.ts - #u < x.ts",

@@ -34,6 +34,9 @@ func (g overGenerator) window(partition string, byRows bool, frame string) strin
 
 func (g overGenerator) framed() string {
 	n := g.IntN(7)
+	if g.leadPartition != "" && g.IntN(4) == 0 {
+		return g.window(g.leadPartition, true, fmt.Sprintf("ROWS BETWEEN %d PRECEDING AND %d FOLLOWING", n, g.IntN(4)))
+	}
 	if g.IntN(2) == 0 {
 		start := g.oneOf("UNBOUNDED PRECEDING", "CURRENT ROW", fmt.Sprint(n, " PRECEDING"), fmt.Sprint(2*n, " PRECEDING"))
 		return g.window(g.partition(), true, fmt.Sprintf(g.oneOf("ROWS %s", "ROWS BETWEEN %s AND CURRENT ROW"), start))
@@ -77,8 +80,10 @@ func (g overGenerator) query() string {
 	if shape > 0 {
 		g.leadPartition = g.partition()
 	}
+	list := "«LISTAGG¦group_concat»(t || '.')" +
+		g.window(g.partition(), true, g.oneOf("ROWS 4", "ROWS UNBOUNDED")+" PRECEDING")
 	items := fmt.Sprintf("a, %s AS b, %s AS t, %s AS d",
-		g.number(), g.oneOf("t", "MAX(t)"+g.framed()), g.oneOf("b", g.number()))
+		g.number(), g.oneOf("t", list, "MAX(t)"+g.framed()), g.oneOf("b", g.number()))
 	switch distinct := g.oneOf("", "", "DISTINCT"); shape {
 	case 0:
 		return fmt.Sprintf("SELECT a, SUM(b) AS b, MIN(t) AS t, SUM(d) AS d FROM (SELECT %s, %s AS at FROM %s) "+

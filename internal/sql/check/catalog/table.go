@@ -142,7 +142,7 @@ func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr
 	switch t := expr.MetadataType(kind, def.Type); {
 	case !known:
 		return d.Refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+expr.MetadataNames)
-	case !types.Castable(t, def.Type):
+	case !types.Castable(t, def.Type), t.IsNested() != def.Type.IsNested():
 		return d.Fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
 	case attribute == "topic" && d.RenamesTopics && r.Table.File == "":
 		name, _ := envref.Expand(r.Table.Topic) // reading the topic reports an unset variable

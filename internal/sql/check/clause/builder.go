@@ -64,6 +64,23 @@ type StreamForms struct {
 	Taken  int
 	// Expanded has the hopping windows whose query needs a copy of each row for each window.
 	Expanded map[*syntax.Window]bool
+	// Lenient is true while a statement that is valid in neither form is checked again. Steps may then
+	// use a fallback, such as a join for OVER. Fallbacks counts the steps that have asked for one.
+	Lenient   bool
+	Fallbacks int
+}
+
+// Isolate begins a check whose result several statements share. Its fallbacks count for none of them.
+func (s *StreamForms) Isolate(lenient bool) (end func()) {
+	before := *s
+	s.Lenient = lenient
+	return func() { s.Lenient, s.Fallbacks = before.Lenient, before.Fallbacks }
+}
+
+// FallBack reports whether a step that would be refused may use its fallback.
+func (s *StreamForms) FallBack() bool {
+	s.Fallbacks++
+	return s.Lenient
 }
 
 // Take reports whether a step that has both forms must take the second.

@@ -168,14 +168,10 @@ func (s *Scope) Column(b *bind.Binder, name syntax.Name) *expr.Expr {
 
 // IsTable reports whether the qualifier of a column is absent or names an input.
 func (s *Scope) IsTable(b *bind.Binder, qualifier syntax.Name) bool {
-	switch {
-	case qualifier.Text == "", syntax.MatchNames(qualifier, s.Tables) != nil:
+	if qualifier.Text == "" || syntax.MatchNames(qualifier, s.Tables) != nil {
 		return true
-	case syntax.MatchNames(qualifier, s.Names) != nil:
-		b.Unsupported(qualifier.Pos, "* of a column", "list its fields")
-	default:
-		b.Errorf(qualifier.Pos, "FROM has no table or alias %s%s", qualifier.Text, nearest.Hint(qualifier.Text, s.Tables))
 	}
+	b.Errorf(qualifier.Pos, "FROM has no table or alias %s%s", qualifier.Text, nearest.Hint(qualifier.Text, s.Tables))
 	return false
 }
 

@@ -19,6 +19,9 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 		arg = g.Apply(e.Pos, "CASE", g.filter, arg, expr.Null())
 	}
 	if g.overTable && e.Name == "collect" {
+		if g.Forms.FallBack() {
+			return g.store(field, "collect_sorted", arg, e.Type, e.Pos)
+		}
 		return g.Fail(e.Pos, "rows that change have no order; add one, as in ARRAY_AGG(x ORDER BY id)")
 	}
 	if g.overTable && e.Name == "collect_once" { // rows that change have no first occurrence

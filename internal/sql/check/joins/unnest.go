@@ -35,12 +35,30 @@ func Expand(
 	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: parent.Alias}
 }
 
+// Elements returns the collection that UNNEST reads for its argument, and the columns. With one name
+// for the column, the result of COLLECT gives each value as often as it was collected.
+func Elements(b *clause.Builder, argument *expr.Expr, f *syntax.From) (*expr.Expr, []relation.Column) {
+	columns := ElementColumns(b, argument, f)
+	t, isCounts := argument.Type.Counted()
+	if !isCounts || len(f.Columns) != len(columns)-1 {
+		return argument, columns
+	}
+
+	values := b.Apply(argument.Pos, "COUNTED_VALUES", argument)
+	columns = ElementColumns(b, values, f)
+	columns[0].Read = expr.New(expr.Field, expr.ElementField, t)
+	if b.Zone.Shifts(columns[0].Read) { // COLLECT keeps local times, which can stand for two instants
+		b.Unsupported(argument.Pos, "UNNEST of collected "+t.String()+" values in a time zone", "use ARRAY_AGG")
+	}
+	return values, columns
+}
+
 // ElementColumns returns a column for each field of a ROW, for the key and the value of a MAP, or
 // for any other element.
 func ElementColumns(b *clause.Builder, collection *expr.Expr, f *syntax.From) (columns []relation.Column) {
 	t := collection.Type.Element()
 	if collection.Type.Kind == types.Map {
-		t = types.Nest(types.Struct, types.Member{Name: "key", Type: types.Of(types.String)},
+		t = types.Nest(types.Struct, types.Member{Name: "key", Type: collection.Type.Key()},
 			types.Member{Name: "value", Type: t})
 	}
 	if t.Kind == types.Struct {

@@ -112,15 +112,7 @@ func (m *recognition) orderRows() bool {
 
 	for _, key := range m.def.By[1:] {
 		value := m.Storable(m.PerRow(m.Bind(m.names, key.Expr), "ORDER BY"))
-		if value.Type.IsNested() {
-			m.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
-		}
-		if key.NullsFirst {
-			m.result.ThenBy = append(m.result.ThenBy, relation.Term{
-				Value: m.Apply(value.Pos, "IS NULL", value), Descending: true,
-			})
-		}
-		m.result.ThenBy = append(m.result.ThenBy, relation.Term{Value: value, Descending: key.Descending})
+		m.result.ThenBy = append(m.result.ThenBy, m.Terms(value, key)...)
 	}
 
 	t := m.BoundedTime(m.time, m.names.Columns)

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // NumberingOf adds the values that s sorts by to the columns of r. It returns nil if s has no order.
@@ -33,9 +34,6 @@ func NumberingOf(b *clause.Builder, r *relation.Relation, names clause.Scope, s 
 	}
 	for _, key := range n.By {
 		value := b.Storable(sortValue(b, &names, key.Expr, n.Number < 0))
-		if value.Type.IsNested() {
-			b.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
-		}
 		n.SortColumns = append(n.SortColumns, columnFor(r, value))
 	}
 	if s.Distinct && len(r.Columns) > len(names.Selected) {
@@ -74,6 +72,9 @@ func Limited(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	if r.Numbering.Limit == syntax.NoLimit {
 		return inTimeOrder(b, r)
 	}
+	if r.Numbering.Limit+r.Numbering.Offset == 0 {
+		return withoutRows(b, r)
+	}
 	ranked := rank(b, r, r.Numbering.Limit+r.Numbering.Offset)
 	if ranked == nil {
 		return nil
@@ -84,6 +85,16 @@ func Limited(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	}
 	b.Project(result, ranked.Columns)
 	return result
+}
+
+// withoutRows applies LIMIT 0.
+func withoutRows(b *clause.Builder, ordered *relation.Relation) *relation.Relation {
+	n := ordered.Numbering
+	r := b.SelectAll(n.Candidates, "")
+	r.Columns = r.Columns[:len(ordered.Columns)]
+	r.Query.Where = b.Place(n.Pos, expr.New(expr.Literal, "FALSE", types.Of(types.Boolean)))
+	b.Project(r, n.Candidates.Columns)
+	return r
 }
 
 // Complete is Limited for a reader that has no WHERE.
@@ -99,6 +110,9 @@ func Complete(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	if r != nil && r.Numbering != nil {
 		if all := withoutLimit(b, r); all != nil {
 			return all
+		}
+		if r.Numbering.ByJoin != nil && b.Forms.FallBack() {
+			return r.Numbering.ByJoin()
 		}
 		b.Unsupported(r.Numbering.Pos, "ROW_NUMBER without a limit", bind.UseLimit)
 		return nil
@@ -163,7 +177,7 @@ func Sorted(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	n, all := r.Numbering, r.Numbering.Candidates
 	var values []*expr.Expr
 	for _, i := range n.SortColumns {
-		values = append(values, all.Columns[i].Value)
+		values = append(values, b.Sortable(n.Pos, all.Columns[i].Value))
 	}
 	all.Columns = append(all.Columns[:len(r.Columns)], relation.Column{
 		Name: "order$", Value: b.Apply(n.Pos, "ROW", values...),

@@ -19,14 +19,40 @@ func inTimeOrder(b *clause.Builder, ordered *relation.Relation) *relation.Relati
 	n.Candidates.Columns = append(slices.Clip(n.Candidates.Columns), relation.Column{Name: "order$", Field: "order$"})
 
 	numbered := *ordered
-	numbered.Numbering = &n
+	numbered.Numbering, numbered.Columns = &n, ordered.Numbering.Candidates.Columns
+	if len(n.By) > 1 && b.Forms.FallBack() {
+		n.By, n.SortColumns = n.By[:1], n.SortColumns[:1]
+	}
 	if r := withoutLimit(b, &numbered); r != nil && n.Offset == 0 {
+		breakTies(b, r, ordered.Numbering)
+		r.Columns = r.Columns[:len(ordered.Columns)]
 		return r
 	}
 
 	b.Unsupported(n.Pos, "ORDER BY without LIMIT",
-		"add LIMIT, order a stream by its ascending event time alone, or sort the last query of weir sql --final")
+		"add LIMIT, order a stream by its ascending event time first, or sort the last query of weir sql --final")
 	return nil
+}
+
+// breakTies sorts the rows of one time by the further entries of n. r reads the step that sorts by time.
+func breakTies(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
+	o := r.Query.Input.Over
+	if o == nil || len(n.By) == 1 { // there is no such step after an error
+		return
+	}
+	if o.OnArrival {
+		b.Warnf(n.By[1].Expr.Pos, "rows never tie by PROCTIME(), so this part of ORDER BY has no effect")
+		return
+	}
+
+	for i, key := range n.By {
+		switch value := r.Columns[n.SortColumns[i]].Value; {
+		case value.CallsFunction():
+			b.Unsupported(key.Expr.Pos, "sorting a stream by a call of your own function", "select the result in a view")
+		case i > 0 || value.Type.Precision > 3: // the event time has only milliseconds
+			o.ThenBy = append(o.ThenBy, b.Terms(value, key)...)
+		}
+	}
 }
 
 // WithoutOrder drops the ORDER BY of a view, unless it limits the rows or begins with the time of a

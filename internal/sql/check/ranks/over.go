@@ -153,14 +153,15 @@ func (p *overPlanner) add(e *expr.Expr, column relation.Column) *expr.Expr {
 	})
 	switch {
 	case p.whole.Updating:
-		return p.Refuse(e.Pos, "OVER on rows that change", "use it on a stream, or after GROUP BY with a window")
+		return p.Refuse(e.Pos, "this OVER on rows that change",
+			"use it on a stream or after GROUP BY with a window, or use an aggregate with a RANGE of a stored column")
 	case i >= 0 && isOtherTime(p.whole.Columns[i]):
 		return p.Refuse(e.Pos, "OVER by a timestamp that is not the event time", "ORDER BY a column with a WATERMARK, "+
 			"in a view before any LEAD, subquery or join without time bounds")
 	case i < 0 || !ordersStream(p.whole.Columns[i]):
 		return p.RefuseOverOrder(e.Pos, strings.ToUpper(f.Name))
 	case f.Name == "lead" && p.whole.Columns[i].IsProcTime:
-		return p.Refuse(e.Pos, "LEAD by PROCTIME()", "order by a column with a WATERMARK, or use LAG")
+		return p.Refuse(e.Pos, "LEAD or FOLLOWING by PROCTIME()", "order by a column with a WATERMARK, or use LAG")
 	}
 	name := column.Field
 	if strings.Contains(column.Name, "$") { // such a name depends on the position
@@ -226,7 +227,7 @@ func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, tt
 		case len(o.Calls) > maxOverCalls:
 			p.Errorf(at, "a partition may have %d different calls with OVER; move some into a subquery", maxOverCalls)
 		case in.Over != nil && stageOf(in.Over) == leadStage:
-			p.Unsupported(at, "LEAD over two different partitions", "write one query for each")
+			p.Unsupported(at, "LEAD or FOLLOWING over two different partitions", "write one query for each")
 		}
 		o.Input, o.TTL = in, ttl
 		if by := results[o.Time]; !o.OnArrival && !by.Timing.IsFixed() {

@@ -90,10 +90,8 @@ func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numberi
 	k, columns := r.Rank, n.Candidates.Columns
 	for i, key := range n.By {
 		column := columns[n.SortColumns[i]]
-		if key.NullsFirst && !column.Timing.IsExact() {
-			k.By = append(k.By, relation.Term{Value: b.Apply(n.Pos, "IS NULL", column.Read), Descending: true})
-		}
-		k.By = append(k.By, relation.Term{Value: column.Read, Descending: key.Descending})
+		key.NullsFirst = key.NullsFirst && !column.Timing.IsExact()
+		k.By = append(k.By, b.Terms(column.Read, key)...)
 	}
 	for _, i := range n.PartitionColumns {
 		if t := columns[i].Timing; t.Window != nil && !t.Nullable && (!t.Inferred || b.Forms.Take()) {

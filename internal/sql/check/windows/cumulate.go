@@ -37,7 +37,7 @@ func periodOf(b *bind.Binder, w *eventtime.Window, at syntax.Pos, time *expr.Exp
 	return b.Apply(at, "WINDOW_START", time, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset))
 }
 
-// eachStep returns what copies a record into each of its windows, and makes the bounds read the copy.
+// eachStep is eachWindow for CUMULATE.
 func eachStep(b *bind.Binder, w *eventtime.Window, at syntax.Pos) *relation.Unnest {
 	ends := b.Apply(at, "CUMULATE_ENDS", w.Of, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset),
 		expr.IntLiteral(w.Every))

@@ -15,6 +15,10 @@ import (
 func windowRows(
 	b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input, where *syntax.Expr,
 ) *clause.Input {
+	if !w.Timing.Known {
+		return untimedRows(b, q, *w, in, where)
+	}
+
 	at := w.Call.Pos
 	if !b.Admit(at, len(in.Names.Columns)) {
 		return nil

@@ -121,8 +121,9 @@ func tableWait(b *clause.Builder, w *eventtime.Window, table *relation.Relation)
 	return wait + max(w.Timing.Lag.Upper, 0)
 }
 
-// groupTable applies a window in GROUP BY to the changing rows of in, and reports whether that is
-// valid. WHERE precedes such a window, and the other keys are the partition of a session.
+// groupTable applies a window in GROUP BY to rows that change or have no event time, and reports
+// whether that is valid.
+// WHERE precedes such a window, and the other keys are the partition of a session.
 func groupTable(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.Select) bool {
 	w, table := in.Window, *in
 	if w.Gap > 0 && s.GroupingSets != nil { // each set would have other sessions

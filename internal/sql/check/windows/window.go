@@ -19,6 +19,9 @@ func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventti
 	by := b.Bind(in.Names, call.Time)
 	w := &eventtime.Window{Kind: call.Kind, Call: call, Of: by, By: by, Timing: eventtime.Exactly(0)}
 	switch {
+	case needsNoWatermark(b, w, in):
+		w.Timing = eventtime.Timing{}
+		return measure(b, w, in)
 	case in.Updating:
 		w.Timing = rowTime(b, by, in)
 	case !relation.IsProcTime(by, in.Names.Columns):
@@ -30,6 +33,12 @@ func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventti
 		return nil
 	}
 
+	return measure(b, w, in)
+}
+
+// measure completes w with the intervals and the partition of its call. It returns nil after an error.
+func measure(b *clause.Builder, w *eventtime.Window, in *clause.Input) *eventtime.Window {
+	call := w.Call
 	var millis []int64
 	for _, interval := range call.Intervals {
 		n, ok := expr.MillisOf(b.Bind(clause.NewScope("", nil), interval))
@@ -70,7 +79,7 @@ func InFrom(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause
 	}
 
 	warnOfNullTimes(b, q, w, in)
-	if in.Updating || w.Gap > 0 && q.Joined {
+	if in.Updating || !w.Timing.Known || w.Gap > 0 && q.Joined {
 		return windowRows(b, q, w, in, nil)
 	}
 	return windowedStream(b, q, w, in)
@@ -83,14 +92,9 @@ func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in
 	switch {
 	case w.OnlyGroups() && q.Joined:
 		b.RefuseUngrouped(call.Pos, w)
-	case perRow && w.Cumulates() && w.NeedsGroup():
-		return joins.Expand(b, q, in, eachStep(b.Binder, w, call.Pos), relation.WindowColumns(w, false))
 	case perRow && (w.NeedsGroup() || w.Timing.Nullable): // a null has no window
-		starts := b.Apply(call.Pos, "HOP_STARTS", w.Of, expr.IntLiteral(w.Every), expr.IntLiteral(w.Offset),
-			expr.IntLiteral(w.Size))
-		w.StartAt(expr.New(expr.Field, expr.ElementField, w.Start.Type))
-		return joins.Expand(b, q, in, &relation.Unnest{Alias: "windows", Collection: starts},
-			relation.WindowColumns(w, false))
+		copies := eachWindow(b.Binder, w)
+		return joins.Expand(b, q, in, copies, relation.WindowColumns(w, false))
 	default:
 		if w.Timing.Nullable && !w.NeedsGroup() { // the query may group by less than the window
 			in.Condition = b.IsNotNull(w.By)
@@ -103,6 +107,18 @@ func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in
 		return in
 	}
 	return nil
+}
+
+// eachWindow returns what copies a record into each of its windows, and makes the bounds read the copy.
+func eachWindow(b *bind.Binder, w *eventtime.Window) *relation.Unnest {
+	at := w.Call.Pos
+	if w.Cumulates() && w.NeedsGroup() {
+		return eachStep(b, w, at)
+	}
+
+	starts := b.Apply(at, "HOP_STARTS", w.Of, expr.IntLiteral(w.Every), expr.IntLiteral(w.Offset), expr.IntLiteral(w.Size))
+	w.StartAt(expr.New(expr.Field, expr.ElementField, w.Start.Type))
+	return &relation.Unnest{Alias: "windows", Collection: starts}
 }
 
 // InGroupBy checks a window in GROUP BY, if there is one, and reports whether it is valid.
@@ -123,7 +139,7 @@ func InGroupBy(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.
 		warnOfNullTimes(b, clause.Context{Where: in.Where}, in.Window, in)
 		in.Names.Bound = func(call *syntax.Window, bound string) *expr.Expr { return boundOf(b, in, call, bound) }
 	}
-	return in.Window == nil || !in.Updating || groupTable(b, q, in, s)
+	return in.Window == nil || !in.Updating && in.Window.Timing.Known || groupTable(b, q, in, s)
 }
 
 // boundOf checks a call such as TUMBLE_START.

@@ -185,6 +185,8 @@ func cast(e *expr.Expr) body {
 // castValue casts to a scalar type.
 func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 	switch {
+	case from.IsNested():
+		return formatNested(v, from)
 	case to.Kind == types.String:
 		return format(v, from)
 	case from.Kind == types.String && to.Kind == types.Bytes:

@@ -19,6 +19,7 @@ import (
 var jsonTexts = map[string]builder{
 	"IS JSON": withNulls(test(isJSON)), "JSON": plain(asJSON), "JSON_STRING": typed(jsonString),
 	"JSON_QUOTE": plain(quoteJSON), "JSON_UNQUOTE": plain(unquoteJSON), "JSON_PATH": pathWithClauses,
+	"JSON_ELEMENTS": typed(jsonElements),
 }
 
 // givesJSON reports whether the string e goes into a document without quotes.
@@ -155,7 +156,7 @@ func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 // selectPart returns a part of a document in the form wanted, or null if it is of another kind.
 func selectPart(part []byte, wanted string) (row.Value, error) {
 	switch v, err := row.FromJSON(part); {
-	case err != nil, v.IsNull():
+	case err != nil, v.IsNull(), wanted == "ELEMENTS" && part[0] != '[':
 		return null, err
 	case wanted == "EXISTS":
 		return row.OfBool(true), nil
@@ -165,5 +166,15 @@ func selectPart(part []byte, wanted string) (row.Value, error) {
 		return null, nil
 	default:
 		return convert(v, types.Of(types.String))
+	}
+}
+
+func jsonElements(e *expr.Expr) body {
+	list := layoutOf(e.Type)
+	return func(v []row.Value) (row.Value, error) {
+		if document := follow(v[0]); bytes.HasPrefix(document, []byte("[")) {
+			return list.parse(document)
+		}
+		return null, nil
 	}
 }

@@ -83,6 +83,9 @@ func (l *layout) skip(text []byte, at int) int {
 	case types.Array:
 		return l.members[0].skipArray(text, skipText(text, at, "["))
 	case types.Map:
+		if l.HasTypedKeys() { // only the rewriter checks those
+			return -1
+		}
 		return l.members[0].skipMap(text, skipText(text, at, "{"))
 	case types.Struct:
 		for i, m := range l.members {

@@ -32,10 +32,11 @@ var logic = map[string]builder{
 	"IS DISTINCT FROM": withNulls(test(func(v []row.Value) bool { return v[0] != v[1] && !equal(v[0], v[1]) })),
 }
 
-// order compares two values of comparable types that are not null.
+// order compares two values of comparable types that are not null. For nested values of one type,
+// the result only tells whether they are equal.
 func order(a, b row.Value) int {
 	switch a.Kind() {
-	case row.IsString:
+	case row.IsString, row.IsJSON:
 		return bytes.Compare(a.Text(), b.Text())
 	case row.IsBool:
 		return cmp.Compare(a.Int(), b.Int())

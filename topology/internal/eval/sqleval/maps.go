@@ -20,14 +20,19 @@ var mapFunctions = map[string]builder{
 	"MAP_UNION":       typed(uniteMaps),
 	"MAP_FROM_ARRAYS": typed(mapFromArrays),
 	"VALUE_COUNTS":    ofArray(valueCounts),
+	"COUNTED_VALUES":  typed(countedValues),
 	"JSON_MEMBERS":    ofArray(jsonMembers),
 }
 
 // appendPairs appends each key and value of a MAP of type t.
 func appendPairs(pairs []row.Value, v row.Value, t types.Type) ([]row.Value, error) {
-	err := entries(v, func(key, text []byte) error {
+	err := entries(v, func(name, text []byte) error {
+		key, err := keyOfName(bytes.Clone(name), t.Key())
+		if err != nil {
+			return err
+		}
 		value, err := readMember(text, t.Element())
-		pairs = append(pairs, row.OfString(string(key)), value)
+		pairs = append(pairs, key, value)
 		return err
 	})
 	return pairs, err
@@ -64,7 +69,7 @@ func uniteMaps(e *expr.Expr) body {
 				return null, err
 			}
 		}
-		return mapping(pairs)
+		return mapOf(pairs, e.Type.Key())
 	}
 }
 
@@ -82,7 +87,7 @@ func mapFromArrays(e *expr.Expr) body {
 		for i, key := range keys {
 			pairs = append(pairs, key, values[i])
 		}
-		return mapping(pairs)
+		return mapOf(pairs, e.Type.Key())
 	}).of(e)
 }
 
@@ -97,6 +102,20 @@ func valueCounts(list, _ []row.Value) (row.Value, error) {
 		pairs = append(pairs, element, row.OfInt(count))
 	}
 	return mapping(pairs)
+}
+
+// countedValues repeats each key of a MAP as often as its value says.
+func countedValues(e *expr.Expr) body {
+	return func(v []row.Value) (row.Value, error) {
+		pairs, err := appendPairs(nil, v[0], e.Args[0].Type)
+		list := composer{err: err}
+		for pair := range slices.Chunk(pairs, 2) {
+			for n := pair[1].Int(); n > 0 && list.err == nil; n-- {
+				list.add("", pair[0])
+			}
+		}
+		return list.value()
+	}
 }
 
 // jsonMembers merges the texts of JSON objects.

@@ -14,10 +14,10 @@ import (
 )
 
 // A nested value is JSON in which equal values have equal texts. A ROW has all its fields in the
-// order of its type, a MAP is sorted by key, and each scalar has the form of its type.
+// order of its type, a MAP is sorted by name, and each scalar has the form of its type.
 
 var nested = map[string]builder{
-	"ARRAY": withNulls(array), "MAP": withNulls(mapping), "NAMED_ROW": withNulls(namedRow), "ITEM": typed(item),
+	"ARRAY": withNulls(array), "MAP": newMap, "NAMED_ROW": withNulls(namedRow), "ITEM": typed(item),
 	"CARDINALITY": plain(cardinality), "ARRAY_CONTAINS": contains, "SPLIT": plain(split),
 	"JSON_OBJECT": document, "JSON_ARRAY": document,
 }
@@ -145,6 +145,9 @@ func mapping(pairs []row.Value) (row.Value, error) {
 
 func item(e *expr.Expr) body {
 	result := layoutOf(e.Type)
+	if of := e.Args[0].Type; of.HasTypedKeys() {
+		return valueOfKey(of.Key(), result)
+	}
 	return func(v []row.Value) (row.Value, error) {
 		s := step{index: int(min(max(v[1].Int(), 0), maxNested)) - 1}
 		if v[1].Kind() == row.IsString {

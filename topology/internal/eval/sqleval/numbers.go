@@ -1,6 +1,7 @@
 package sqleval
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 
@@ -125,6 +126,9 @@ func rounding(mode decimal.Rounding, toWhole func(float64) float64) builder {
 			var places int64
 			if len(v) > 1 {
 				places = v[1].Int()
+			}
+			if places < -types.MaxPrecision || places > types.MaxPrecision {
+				return null, fmt.Errorf("%s cannot keep %d places, expected -%d to %[3]d", e.Name, places, types.MaxPrecision)
 			}
 			if x := v[0]; x.Kind() == row.IsFloat {
 				// A decimal cannot hold the extremes, and they have no digit at any valid place.

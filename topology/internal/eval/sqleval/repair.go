@@ -49,6 +49,7 @@ func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 	switch kind := r.layout.Kind; {
 	case kind == types.String, r.layout.isNormal(text):
 		return text, nil
+	case r.layout.HasTypedKeys() && !keysFit(text, r.layout.Key()): // the whole MAP becomes null
 	case kind == types.Array && text[0] == '[', (kind == types.Map || kind == types.Struct) && text[0] == '{':
 		return r.repairEntries(text)
 	}

@@ -50,7 +50,7 @@ func (w *rewriter) nested(v row.Value, from, to *layout) error {
 	case from.Kind == types.Array:
 		return w.array(v.Text(), from.members[0], to.members[0])
 	case from.Kind == types.Map:
-		return w.mapping(v.Text(), from.members[0], to.members[0])
+		return w.mapping(v.Text(), from, to)
 	}
 	return w.row(v.Text(), from, to)
 }
@@ -112,9 +112,13 @@ func (w *rewriter) closeWith(bracket byte) {
 // mapping appends the last value of each key, in the order of the keys.
 func (w *rewriter) mapping(text []byte, from, to *layout) error {
 	base := len(w.entries)
-	err := lazyjson.Members(text, func(key, value []byte) error {
+	renames := from.HasTypedKeys() || to.HasTypedKeys()
+	err := lazyjson.Members(text, func(key, value []byte) (err error) {
+		if renames {
+			key, err = convertName(key, from.Key(), to.Key())
+		}
 		w.entries = append(w.entries, entry{key, value})
-		return nil
+		return err
 	})
 	all := w.entries[base:]
 	slices.SortStableFunc(all, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
@@ -123,7 +127,7 @@ func (w *rewriter) mapping(text []byte, from, to *layout) error {
 	for i := 0; i < len(all) && err == nil; i++ {
 		if i+1 == len(all) || !bytes.Equal(all[i].key, all[i+1].key) {
 			w.text = append(lazyjson.AppendQuoted(w.text, all[i].key), ':')
-			err = w.member(all[i].text, from, to)
+			err = w.member(all[i].text, from.members[0], to.members[0])
 			w.text = append(w.text, ',')
 		}
 	}

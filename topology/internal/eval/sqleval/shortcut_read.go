@@ -127,7 +127,7 @@ func (m Emitter) validate(x *fast.Register, t types.Type) {
 				m.validate(m.field(x, member.Name), member.Type)
 			}
 		}
-	case t.Kind == types.Map && t.Element().Kind == types.String:
+	case t.Kind == types.Map && t.Element().Kind == types.String && !t.HasTypedKeys():
 		m.requireObject(x)
 	default:
 		m.convert(x, t)

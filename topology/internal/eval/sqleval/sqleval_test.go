@@ -66,7 +66,7 @@ var edgeCases = map[string]string{
 	"ARRAY[x][0]":                              "NULL",
 	"ARRAY[x][-9223372036854775808]":           "NULL",
 	"ARRAY[NULL]":                              "invalid: a NULL in an ARRAY",
-	"ARRAY[1] = ARRAY[1]":                      "invalid: = cannot take",
+	"ARRAY[1] < ARRAY[1]":                      "invalid: < cannot take",
 	"x::ARRAY<INT>":                            "error: field x: the ",
 	"MAP['a', 1, 'a', x]['a']":                 "2",
 	"MAP[NULLIF('a', 'a'), 1]":                 "error: a key is null",
@@ -152,7 +152,7 @@ func TestEdgeCases(t *testing.T) {
 func TestAllFunctionsKeepTheirTypes(t *testing.T) {
 	values := []string{
 		"NULL", "x", "-1.50", "2e0", "'DAY'", "TRUE", "x::DATE", "x::TIMESTAMP", "INTERVAL '1' HOUR",
-		"ARRAY['a', NULL]", "MAP['a', 1.5]", "X'00FF'", "TIME '23:59:59.5'",
+		"ARRAY['a', NULL]", "MAP['a', 1.5]", "X'00FF'", "TIME '23:59:59.5'", "MAP[x, TRUE]",
 	}
 	for _, name := range function.Names() {
 		for _, a := range values {

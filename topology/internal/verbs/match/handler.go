@@ -44,22 +44,8 @@ func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
 	}
 	h.matcher = matcher{plan: p, eval: eval, parking: h.parking, empty: h.parking.empty, seen: map[string]bool{}}
 	options := keyed.Options{Ordered: !p.arrival, Arrival: p.arrival, NewValues: true}
-	if p.thenBy != nil {
-		options.SortKey = h.appendSortKey
-	}
+	options.SortKey = p.thenBy.OfRecords(ctx)
 	return keyed.New(ctx, options, h)
-}
-
-func (h *handler) appendSortKey(dst []byte, r *record.Record) ([]byte, error) {
-	if r.Value == nil {
-		return dst, nil
-	}
-	h.ctx.Frame.Load(r)
-	key, err := h.thenBy.Append(dst, h.ctx)
-	if size := len(key) - len(dst); size > maxSortKey {
-		return nil, fmt.Errorf("the values that order the record have %d bytes, expected at most %d", size, maxSortKey)
-	}
-	return key, err
 }
 
 // Ahead implements step.Ahead.

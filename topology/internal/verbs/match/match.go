@@ -25,8 +25,6 @@ import (
 const (
 	// maxKeyBytes limits the cells in the runs of one key.
 	maxKeyBytes = 4 << 20
-	// maxSortKey limits the values of then_by for one record, in bytes.
-	maxSortKey = 4 << 10
 	// forever is longer than the distance of any two times.
 	forever = 1 << 60
 )

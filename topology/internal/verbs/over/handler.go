@@ -59,6 +59,7 @@ func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
 		return nil, err
 	}
 	options := keyed.Options{Ordered: p.ordered, Arrival: !p.ordered, NewValues: true, Estimates: h.timers.Estimated()}
+	options.SortKey = p.thenBy.OfRecords(ctx)
 	return keyed.New(ctx, options, h)
 }
 

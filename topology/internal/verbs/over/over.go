@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -29,6 +30,10 @@ func Verb() verb.Verb {
 			}, {
 				Name: "ttl", Changeable: true,
 				Doc: "How long a key is kept after its last record, such as 7d; forever by default. It never cuts a range short.",
+			}, {
+				Name: "then_by", Form: verb.Strings,
+				Doc: "Expressions that order the records of one millisecond, as in match.then_by. " +
+					"Those records still tie in a range and in a rank.",
 			}},
 		},
 		Options:  []verb.Property{ordering.Property()},
@@ -46,6 +51,8 @@ type plan struct {
 	reads []read
 	// ordered is true if the records are processed in event time.
 	ordered bool
+	// thenBy orders the records of one time, and may be nil.
+	thenBy top.SortKey
 	// ttl is in milliseconds, and 0 means forever.
 	ttl int64
 	// ahead is the greatest offset of lead.
@@ -68,6 +75,10 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 	if ttl := section.Get("ttl"); ttl.Given() && ttl.Text != "forever" {
 		p.ttl = c.Duration(ttl, time.Millisecond).Milliseconds()
+	}
+	p.thenBy = top.CompileSortKey(c, section.Get("then_by"))
+	if p.thenBy != nil && !p.ordered {
+		c.Errorf(section.Get("then_by"), "needs the order of event time; set time on the sources, and remove order: arrival")
 	}
 	p.measure()
 	state := &State{Form: form, Timed: c.In.Timed, Arrival: arrival, TTL: p.ttl, Input: keyed.ValuesOf(&c.In)}

@@ -3,6 +3,7 @@ package top
 import (
 	"fmt"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -29,4 +30,26 @@ func (k SortKey) Append(dst []byte, ctx *verb.Context) ([]byte, error) {
 		}
 	}
 	return dst, nil
+}
+
+// maxRecordKey limits the sort key of a buffered record, in bytes.
+const maxRecordKey = 4 << 10
+
+// OfRecords returns k as keyed.Options.SortKey. It returns nil if k is nil.
+func (k SortKey) OfRecords(ctx *verb.Context) func(dst []byte, r *record.Record) ([]byte, error) {
+	if k == nil {
+		return nil
+	}
+	return func(dst []byte, r *record.Record) ([]byte, error) {
+		if r.Value == nil {
+			return dst, nil
+		}
+
+		ctx.Frame.Load(r)
+		key, err := k.Append(dst, ctx)
+		if size := len(key) - len(dst); size > maxRecordKey {
+			return nil, fmt.Errorf("the values that order the record have %d bytes, expected at most %d", size, maxRecordKey)
+		}
+		return key, err
+	}
 }

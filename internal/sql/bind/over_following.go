@@ -1,0 +1,74 @@
+package bind
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// The frames of the verb end at the current row. Each later row of a frame comes from a call of lead.
+
+// maxFollowing limits those calls for one aggregate.
+const maxFollowing = 50
+
+// extensible are the aggregates whose result and further values give the result for all values.
+var extensible = []string{"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE"}
+
+// frameEnd sets following.
+func (o *overBinder) frameEnd() {
+	e, f := o.e, o.e.Frame
+	if f.Following == nil && !f.Endless {
+		return
+	}
+
+	if f.Unit == "ROWS" && !f.Endless && !e.Distinct && slices.Contains(extensible, e.Text) {
+		if n := o.rows(f.Following); n <= maxFollowing {
+			o.following = n
+			return
+		}
+	}
+	o.Unsupported(e.Pos, "this call with FOLLOWING", fmt.Sprintf(
+		"use ROWS with up to %d FOLLOWING, and one of %s without DISTINCT", maxFollowing, strings.Join(extensible, ", ")))
+}
+
+// inFrame is over for an aggregate, including the rows that follow.
+func (o *overBinder) inFrame(name string, t types.Type, arg *expr.Expr) *expr.Expr {
+	at, parts := o.e.Pos, []*expr.Expr{o.over(name, t, arg)}
+	if o.following <= 0 {
+		return parts[0]
+	}
+
+	unframed := *o
+	unframed.preceding = Unbounded
+	for i := range o.following {
+		next := unframed.over("lead", arg.Type, arg, expr.IntLiteral(i+1))
+		if name == "count" { // its argument is a condition
+			next = expr.CastTo(next, t)
+		}
+		parts = append(parts, next)
+	}
+
+	switch name {
+	case "count", "sum":
+		return o.total(t, parts)
+	case "min", "max":
+		return o.Apply(at, "ARRAY_"+strings.ToUpper(name), o.Apply(at, "ARRAY", parts...))
+	case "last":
+		slices.Reverse(parts)
+	}
+	return o.Apply(at, "COALESCE", parts...)
+}
+
+// total returns the sum of the values that are not null, or null.
+func (o *overBinder) total(t types.Type, values []*expr.Expr) *expr.Expr {
+	at := o.e.Pos
+	var terms []*expr.Expr
+	for _, value := range values {
+		terms = append(terms, o.Apply(at, "COALESCE", value, expr.CastTo(expr.IntLiteral(0), t)))
+	}
+	isEmpty := o.Apply(at, "IS NULL", o.Apply(at, "COALESCE", values...))
+	return o.Apply(at, "CASE", isEmpty, expr.Null(), o.combine(at, "+", terms))
+}

@@ -1,0 +1,15 @@
+package clause
+
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Terms returns the terms that sort by value, which is the checked expression of key.
+func (b *Builder) Terms(value *expr.Expr, key syntax.SortKey) (terms []relation.Term) {
+	if key.NullsFirst {
+		terms = append(terms, relation.Term{Value: b.Apply(key.Expr.Pos, "IS NULL", value), Descending: true})
+	}
+	return append(terms, relation.Term{Value: b.Sortable(key.Expr.Pos, value), Descending: key.Descending})
+}

@@ -1,0 +1,168 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// joinsFrame reports whether a join can compute the call e with OVER. It cannot tell equal rows apart,
+// so the result must depend only on the values of PARTITION BY and ORDER BY.
+func joinsFrame(e *syntax.Expr) bool {
+	f := e.Frame
+	if f == nil || f.Base.Text != "" || f.RespectNulls || f.IgnoreNulls && e.Listing != nil || nestsOver(e) {
+		return false
+	}
+	if e.Over != nil {
+		return e.Text != "ROW_NUMBER"
+	}
+
+	known := function.Find(e.Text)
+	if known == nil || slices.Contains([]string{"", "first", "last", bind.GroupingCall}, known.Aggregate) {
+		return false
+	}
+	return f.Unit != "ROWS" || f.CoversPartition()
+}
+
+func nestsOver(e *syntax.Expr) bool {
+	return e.Contains(func(part *syntax.Expr) bool { return part != e && syntax.IsWindowFunction(part) })
+}
+
+// frameJoins collects the calls of a query by their frames.
+type frameJoins struct {
+	// rows has all values that the calls read.
+	rows    *derivedTable
+	byAlias map[string]*frameJoin
+}
+
+// frameJoin is the join for the calls that share a frame. All its expressions read frameJoins.rows.
+type frameJoin struct {
+	syntax.Frame
+	// alias names the state. It depends on no other frame.
+	alias string
+	// calls have no OVER. The join fills in their results.
+	calls, results []*syntax.Expr
+}
+
+// add returns the expression that will read the result of e. operand moves values into rows.
+func (js *frameJoins) add(e *syntax.Expr, operand syntax.Rewriter) *syntax.Expr {
+	f := js.frameOf(e)
+	plain := inOrderOfFrame(*e)
+	plain.Frame, plain.Over = nil, nil
+	plain.Args, plain.Filter = operand.List(plain.Args), operand.Expr(plain.Filter)
+
+	result := syntax.LiteralAt(e.Pos, types.Null, "NULL")
+	f.calls, f.results = append(f.calls, &plain), append(f.results, result)
+	return result
+}
+
+// inOrderOfFrame gives a list without an order of its own that of OVER.
+func inOrderOfFrame(e syntax.Expr) syntax.Expr {
+	if e.Listing == nil || e.Listing.By != nil || e.Distinct {
+		return e
+	}
+
+	e.Listing, e.Args = new(*e.Listing), slices.Clone(e.Args)
+	for _, key := range e.Frame.By {
+		e.Args, e.Listing.By = append(e.Args, key.Expr), append(e.Listing.By, key.Direction)
+	}
+	return e
+}
+
+func (js *frameJoins) frameOf(e *syntax.Expr) *frameJoin {
+	f := &frameJoin{Frame: *e.Frame}
+	if e.Over != nil || f.Unit == "" { // a rank ignores the frame
+		f.Extent = syntax.Extent{Unbounded: true}
+	}
+
+	var parts []string
+	f.Partition, f.By = nil, nil
+	for _, value := range e.Frame.Partition {
+		column := js.rows.add(value)
+		f.Partition, parts = append(f.Partition, column), append(parts, column.Name.Text)
+	}
+	slices.Sort(parts)
+	for _, key := range e.Frame.By {
+		key.Expr = js.rows.add(key.Expr)
+		f.By = append(f.By, key)
+	}
+	if !f.CoversPartition() {
+		parts = append(parts, f.describeRange())
+	}
+
+	f.alias = "over-" + expr.ShortHash(fmt.Sprintf("%q", parts))
+	if js.byAlias[f.alias] == nil {
+		js.byAlias[f.alias] = f
+	}
+	return js.byAlias[f.alias]
+}
+
+// describeRange returns a text that is equal for equal orders and bounds. It is a part of a stored name.
+func (f *frameJoin) describeRange() string {
+	text := fmt.Sprint(f.Unbounded, f.Endless)
+	for _, distance := range []*syntax.Expr{f.Preceding, f.Following} {
+		text += ";"
+		if distance != nil {
+			text += "by " + clause.ScopeOf(nil).Try(distance).Text
+		}
+	}
+	for _, key := range f.By {
+		text += fmt.Sprintf(";%q %t %t", key.Expr.Name.Text, key.Descending, key.NullsFirst)
+	}
+	return text
+}
+
+// join joins the input of o with the results of the calls. Each row is in its own frame, so none is lost.
+func (f *frameJoin) join(o *enclosing) {
+	if o.failed() || !f.checkRange(o) {
+		return
+	}
+
+	peers := newDerivedTable(o.c, o.base.Names)
+	pair := framePair{frameJoin: f, peers: peers, names: o.base.Names}
+	step := &syntax.Select{Pos: f.Pos, Grouped: true}
+	for _, call := range f.calls {
+		step.Items = append(step.Items, syntax.Item{Expr: pair.aggregate(call)})
+	}
+
+	s := &subquery{outer: o, alias: f.alias, expr: &syntax.Expr{Pos: f.Pos, Query: &syntax.Select{}}}
+	rows := correlation{at: f.Pos, table: peers, in: peers.input(o.base.Relation, o.base.Alias)}
+	rows = s.perOuterRow("", rows.where(pair.conditions()...), step)
+	o.join(syntax.Inner, rows)
+	for i, value := range rows.values {
+		*f.results[i] = *value
+	}
+}
+
+// checkRange reports whether the join can compute the frame, and warns of the cost.
+func (f *frameJoin) checkRange(o *enclosing) bool {
+	for _, distance := range []*syntax.Expr{f.Preceding, f.Following} {
+		if distance == nil {
+			continue
+		}
+		isAmount := distance.Kind == syntax.Literal && (distance.Type.IsNumber() || distance.Type.IsInterval())
+		if !isAmount || strings.HasPrefix(distance.Text, "-") || len(f.By) != 1 {
+			o.c.Errorf(distance.Pos, "RANGE expects a literal number or INTERVAL that is not negative, and ORDER BY one value")
+			return false
+		}
+	}
+
+	// The steps would expire one by one, and a value of ORDER BY that returns would count its peers twice.
+	if !f.CoversPartition() && (connector.Expires(o.c.Session.TTL) || clause.TTLEntries(o.q.Hints) != nil) {
+		o.c.Unsupported(f.Pos, "a TTL for this OVER", "remove the TTL, ORDER BY a column with a WATERMARK, or use a top-N")
+		return false
+	}
+	if !o.c.RunsOnce || !f.CoversPartition() {
+		o.c.Warnf(f.Pos, "this OVER is a join, in which ten times the rows of a partition can cost a hundred times "+
+			"the work; for large partitions, ORDER BY a column with a WATERMARK, or use GROUP BY or a top-N")
+	}
+	return true
+}

@@ -1,0 +1,128 @@
+package check
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/ranks"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// The verb over needs a stream in the order of time. In another order, a call with OVER is computed
+// as a subquery would be: each row is joined with the aggregates of the rows in its frame.
+
+// overJoins rewrites a query with such calls.
+type overJoins struct {
+	c *checker
+	q clause.Context
+	// def has the checked input as its FROM, and in is a copy of that input.
+	def syntax.Select
+	in  *clause.Input
+	// ranksAll is false while the only rank of the query may still become a top-N.
+	ranksAll bool
+}
+
+// withWindowCalls is selectFrom for a query that may have calls with OVER.
+func withWindowCalls(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
+	j := overJoins{c: c, q: q, def: *s, in: c.checked.open(c.checked.from(in), in.Where)}
+	j.def.With, j.def.From, j.def.Where = nil, c.checked.from(j.in), in.Where
+	j.ranksAll = !j.mayBeTopN()
+	if s.Contains(j.needsJoin) && c.Forms.FallBack() {
+		return j.check()
+	}
+
+	r := selectFrom(c, q, s, in)
+	j.ranksAll = true
+	if r != nil && r.Numbering != nil && r.Numbering.Number >= 0 && s.Contains(j.needsJoin) {
+		r.Numbering.ByJoin = sharedRows(c, r, func() *relation.Relation {
+			end := c.Forms.Isolate(true)
+			defer end()
+			return ranks.Complete(c.Builder, j.check())
+		})
+	}
+	return r
+}
+
+// mayBeTopN reports whether the query has one rank by another order than time, as a column of its own.
+func (j *overJoins) mayBeTopN() bool {
+	found := slices.DeleteFunc(slices.Clone(j.def.WindowCalls), func(e *syntax.Expr) bool {
+		return e.Over == nil || j.followsTime(e)
+	})
+	return len(found) == 1 && !j.def.Distinct &&
+		slices.ContainsFunc(j.def.Items, func(item syntax.Item) bool { return item.Expr == found[0] })
+}
+
+// followsTime reports whether e is a call for the verb over.
+func (j *overJoins) followsTime(e *syntax.Expr) bool {
+	f := e.Frame
+	if f == nil || len(f.By) != 1 || f.By[0].Descending || f.CoversPartition() && e.Over == nil && joinsFrame(e) {
+		return false
+	}
+
+	time, columns := j.in.Names.Try(f.By[0].Expr), j.in.TimedColumns()
+	if relation.IsProcTime(time, columns) {
+		return true
+	}
+	_, bound := syntax.WindowCall(f.By[0].Expr)
+	looksAhead := f.Unit == "RANGE" && (f.Endless || f.Following != nil)
+	return !looksAhead && (bound == "ROWTIME" || bound == "PROCTIME" || relation.TimingOf(time, columns).Known)
+}
+
+func (j *overJoins) needsJoin(e *syntax.Expr) bool {
+	return joinsFrame(e) && (e.Over == nil || j.ranksAll) && !j.followsTime(e)
+}
+
+// check returns nil after an error.
+func (j *overJoins) check() *relation.Relation {
+	c, o := j.c, newEnclosing(j.c, j.q)
+	s, t := spelledOut(c.Builder, &j.def, j.in.Names), newDerivedTable(c, j.in.Names)
+	s = nullAtZero(j.needsJoin).Select(s) // a total can be zero until further rows arrive
+	frames := frameJoins{rows: t, byAlias: map[string]*frameJoin{}}
+	rest := j.selecting(&frames, hasGroups(s)).Select(&syntax.Select{
+		Pos: s.Pos, Hints: s.Hints, Distinct: s.Distinct, Items: s.Items, Order: s.Order,
+	})
+	if len(frames.byAlias) == 0 {
+		c.MisplacedOver(s.Pos)
+		return nil
+	}
+
+	s.Items, s.Distinct, s.Order = t.list(s.Pos), false, nil
+	s.FindWindowCalls()
+	o.in = t.input(c.query(j.q.Name, s), j.in.Alias)
+	o.base = o.in
+	c.Forms.Fallbacks += len(frames.byAlias)
+	for _, alias := range slices.Sorted(maps.Keys(frames.byAlias)) {
+		frames.byAlias[alias].join(o)
+	}
+	if o.failed() {
+		return nil
+	}
+
+	rest.From = c.checked.from(o.in)
+	return c.block(j.q.Name, rest)
+}
+
+// selecting returns the rewriter that divides the query. The values of its rows or groups, and the
+// calls by time, move into frames.rows. The calls that need a join move into frames.
+func (j *overJoins) selecting(frames *frameJoins, grouped bool) syntax.Rewriter {
+	operand := func(e *syntax.Expr) *syntax.Expr {
+		switch {
+		case syntax.IsColumnName(e), e.Site != "" && !e.Contains(syntax.IsWindowFunction):
+			return frames.rows.add(e)
+		case grouped:
+			return frames.rows.addGroupValue(e)
+		}
+		return nil
+	}
+	return func(e *syntax.Expr) *syntax.Expr {
+		switch {
+		case j.followsTime(e):
+			return frames.rows.add(e)
+		case j.needsJoin(e):
+			return frames.add(e, operand)
+		}
+		return operand(e)
+	}
+}

@@ -1,0 +1,42 @@
+package windows
+
+import (
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/check/joins"
+	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// In the batch mode, a window may go by any timestamp. Its bounds are then plain columns, and a group
+// by them is a table that is complete when the input ends.
+
+// needsNoWatermark reports whether w is such a window.
+func needsNoWatermark(b *clause.Builder, w *eventtime.Window, in *clause.Input) bool {
+	if !b.Session.Batch || w.Kind == "SESSION" || !w.By.Type.IsTimestamp() || relation.IsProcTime(w.By, in.Names.Columns) {
+		return false
+	}
+
+	columns := in.TimedColumns()
+	if in.Updating {
+		columns = rowTimes{}.of(in.Relation)
+	}
+	return !relation.TimingOf(w.By, columns).Known && b.Forms.FallBack()
+}
+
+// untimedRows is windowRows for such a window.
+func untimedRows(
+	b *clause.Builder, q clause.Context, w eventtime.Window, in *clause.Input, where *syntax.Expr,
+) *clause.Input {
+	if w.OnlyGroups() {
+		b.Unsupported(w.Call.Pos, w.Kind+" over the days of "+w.Zone+" without a WATERMARK", "declare one")
+		return nil
+	}
+
+	copies := eachWindow(b.Binder, &w)
+	rows := joins.Expand(b, q, in, copies, relation.WithoutTiming(relation.WindowColumns(&w, false)))
+	if rows != nil {
+		rows.Closed, rows.Where = &w, where
+	}
+	return rows
+}

@@ -1,0 +1,56 @@
+package sqleval
+
+import (
+	"bytes"
+	"encoding/hex"
+
+	"github.com/weirstream/weir/topology/internal/eval/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// The first byte of each part of a sort key. Rankings store these keys.
+const (
+	endMark = iota
+	nullMark
+	valueMark
+)
+
+// sortKey returns hexadecimal digits that sort as values of one type do. Arrays and rows sort member
+// by member, with null first. An array precedes the longer ones that start with it.
+func sortKey(v []row.Value) (row.Value, error) {
+	text, err := v[0].AppendJSON(nil)
+	if err != nil {
+		return null, err
+	}
+	key, err := appendSortKey(nil, text)
+	if err != nil {
+		return null, err
+	}
+	return limited(hex.AppendEncode(nil, key))
+}
+
+// appendSortKey takes the JSON of a value in its normal form. No result begins with another.
+func appendSortKey(dst, text []byte) ([]byte, error) {
+	v, err := row.FromJSON(text)
+	if err != nil || v.IsNull() {
+		return append(dst, nullMark), err
+	}
+
+	dst = append(dst, valueMark)
+	switch v.Kind() {
+	case row.IsBool:
+		return append(dst, byte(v.Int())), nil
+	case row.IsString:
+		dst = append(dst, bytes.ReplaceAll(v.Text(), []byte{endMark}, []byte{endMark, valueMark})...)
+		return append(dst, endMark, endMark), nil
+	case row.IsJSON:
+		err = entries(v, func(_, member []byte) (err error) {
+			dst, err = appendSortKey(dst, member)
+			return err
+		})
+		return append(dst, endMark), err
+	}
+
+	dst, _ = decimal.AppendOrdered(dst, text) // FromJSON has read the number
+	return dst, nil
+}
