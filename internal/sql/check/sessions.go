@@ -48,15 +48,20 @@ func overSessions(c *checker, q clause.Context, s *syntax.Select, in *clause.Inp
 	return r
 }
 
-// sharedRows returns Relation.SessionRows for view. All its readers get one result of check.
+// sharedRows returns Relation.SessionRows or Numbering.ByJoin for view.
+// All its readers get one result of check.
 func sharedRows(c *checker, view *relation.Relation, check func() *relation.Relation) func() *relation.Relation {
 	var shared *relation.Relation
+	var warnings []syntax.Error
 	return func() *relation.Relation {
 		if shared != nil {
+			for _, w := range warnings { // a further check of the statement has removed them
+				c.Warnf(w.Pos, "%s", w.Message)
+			}
 			return shared
 		}
 
-		earlier := len(c.Errors)
+		earlier, warned := len(c.Errors), len(c.Warnings)
 		r := check()
 		if r == nil || len(c.Errors) > earlier {
 			return nil
@@ -65,7 +70,7 @@ func sharedRows(c *checker, view *relation.Relation, check func() *relation.Rela
 		for i, named := range view.Columns {
 			r.Columns[i].Name = named.Name
 		}
-		shared = r
+		shared, warnings = r, slices.Clone(c.Warnings[warned:])
 		return r
 	}
 }

@@ -49,19 +49,28 @@ func (s *subquery) scalar() *syntax.Expr {
 	if s.isUnique(s.rows) {
 		return s.joinValues("-value", s.rows, false, value)[0]
 	}
-	if t := s.bothScopes(s.rows).Try(value).Type; t.IsNested() {
-		s.outer.c.Unsupported(s.expr.Pos, "a subquery of type "+t.String()+" that may have several rows",
-			"add ORDER BY and LIMIT 1")
-	}
+	picked := s.anyOf(value)
 	if s.selectsOneRow() { // the group keeps the subquery's key out of that of the result
-		return s.aggregated("-value", s.rows, s.call("MAX", value))[0]
+		return s.aggregated("-value", s.rows, picked)[0]
 	}
 	count := s.call("COUNT", syntax.LiteralAt(s.expr.Pos, types.Int, "1"))
-	results := s.aggregated("-value", s.rows, s.call("MAX", value), count)
+	results := s.aggregated("-value", s.rows, picked, count)
 	if !s.outer.failed() {
 		s.outer.in.Join.CountsChangingRows = !onlyGainsRows(s.rows.in.Relation)
 	}
 	return s.call("ONLY_ROW", results...)
+}
+
+// anyOf returns an aggregate that gives one of the values of the rows.
+func (s *subquery) anyOf(value *syntax.Expr) *syntax.Expr {
+	if !s.bothScopes(s.rows).Try(value).Type.IsNested() {
+		return s.call("MAX", value)
+	}
+
+	one := syntax.LiteralAt(s.expr.Pos, types.Int, "1")
+	list := s.call("ARRAY_AGG", value, one)
+	list.Listing = &syntax.Listing{By: []syntax.Direction{{}}} // a sorted list can follow updates
+	return s.call("ITEM", list, one)
 }
 
 // selectsOneRow reports whether LIMIT 1 or constants for the rest of the key rule out a second row.

@@ -120,6 +120,8 @@ var grammar = map[string][]string{
 		"(SELECT #C FROM #W x #j JOIN #W y ON #e AND x.window_end = y.window_end)",
 		"(SELECT a, x.b, y.t, y.d FROM #W x #j JOIN #W y USING (window_start, a))",
 		"(SELECT #C FROM #U x #l JOIN #U y ON x.b = y.a)",
+		"(SELECT #C FROM #U x #l JOIN (SELECT «ARRAY[a]¦a» AS k, #I AS a, #I AS b, #S AS t, #D AS d FROM #B GROUP BY 1) y " +
+			"ON «ARRAY[CAST(x.a % 3 AS INT)] =¦x.a % 3 IS» y.k)",
 		"(SELECT #C FROM #U x RIGHT JOIN latest y USING (a) #l JOIN latest z ON z.id = x.b)",
 		"(SELECT #C FROM latest x, #U y, latest z WHERE x.id = y.b AND z.id = x.a AND z.b #o y.a)",
 		"(SELECT #C FROM events x #l JOIN «loaded FOR SYSTEM_TIME AS OF PROCTIME()¦latest» y ON x.b = y.id)",

@@ -79,9 +79,30 @@ func TestOverByANumberUpdatesATable(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 
-	const storedName = "totals-join-over-HASH:"
+	const storedName = "totals-join-over-18a44d0cc04a:"
 	plan := ask(t, numberedTables+"EXPLAIN "+statement, nil, query.Options{Warn: quiet})
 	if !strings.Contains(plan, storedName) {
 		t.Errorf("the join is not called %s\n%s", storedName, plan)
+	}
+}
+
+func TestEveryKindOfJoinMatchesNestedNulls(t *testing.T) {
+	const tables = `CREATE TABLE s (id INT, a ARRAY<INT>, ts TIMESTAMP(3), WATERMARK FOR ts AS ts);
+CREATE TABLE versions (a ARRAY<INT> PRIMARY KEY, id INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts);
+CREATE TABLE loaded (a ARRAY<INT> PRIMARY KEY, id INT);
+CREATE VIEW g AS SELECT a, MAX(id) AS id FROM s GROUP BY a;
+CREATE VIEW newest AS SELECT * FROM s QUALIFY ROW_NUMBER() OVER (PARTITION BY a ORDER BY ts DESC) = 1;
+SELECT LISTAGG(CAST(10 * x.id + y.id AS STRING) ORDER BY x.id) AS pairs FROM `
+	const keyed = `{"id":1,"a":[1,null],"ts":1}` + "\n" + `{"id":2,"a":[1],"ts":2}` + "\n"
+	files := map[string]string{"s": keyed + `{"id":3,"ts":3}`, "versions": keyed, "loaded": keyed}
+	for _, join := range []string{
+		"s x JOIN s y ON", "s x JOIN s y ON x.ts = y.ts AND", "g x JOIN g y ON", "g x LEFT JOIN loaded y ON",
+		"s x JOIN versions FOR SYSTEM_TIME AS OF x.ts y ON", "s x JOIN newest FOR SYSTEM_TIME AS OF x.ts y ON",
+		"s x JOIN loaded FOR SYSTEM_TIME AS OF PROCTIME() y ON",
+	} {
+		got := ask(t, tables+join+" x.a = y.a", files, query.Options{Final: true, Warn: quiet})
+		if got != "pairs\n11,22\n" {
+			t.Errorf("%s:\n%s", join, got)
+		}
 	}
 }

@@ -37,9 +37,19 @@ type matching struct {
 	left, right []*expr.Expr
 	// ensured are the conditions that hold for every pair.
 	ensured []*expr.Expr
+	// respelled is true if a part is a result of asText, and so differs from the key of a table.
+	respelled bool
+}
+
+// asText returns a nested value as a string. In a key, a null at any depth would match nothing.
+func asText(e *expr.Expr) *expr.Expr {
+	return expr.New(expr.Call, "JSON_STRING", types.Of(types.String), e)
 }
 
 func (m *matching) addKey(c relation.Comparison) {
+	if c.Left.Type.IsNested() {
+		c.Left, c.Right, m.respelled = asText(c.Left), asText(c.Right), true
+	}
 	m.left, m.right, m.ensured = append(m.left, c.Left), append(m.right, c.Right), append(m.ensured, c.Of)
 }
 
@@ -81,7 +91,7 @@ func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, 
 func joinKeys(b *clause.Builder, j *relation.Join, at syntax.Pos, m *matching) {
 	j.Left.Key = b.Apply(at, "ROW", m.left...)
 	switch form := j.Right.Input.KeyForm; {
-	case j.Kind == relation.Interval, form == relation.ForeignKey:
+	case j.Kind == relation.Interval, form == relation.ForeignKey, m.respelled:
 		j.Right.Key = b.Apply(at, "ROW", m.right...)
 	case form == relation.TextKey:
 		j.Left.Key = expr.CastTo(m.left[0], types.Of(types.String))

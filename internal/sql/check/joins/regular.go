@@ -66,7 +66,7 @@ func neverNull(b *bind.Binder, e *expr.Expr, common types.Type) *expr.Expr {
 		return b.Apply(e.Pos, "COALESCE", e, zero)
 	}
 	if common.IsNested() { // a cast would merge ARRAY['a, b'] and ARRAY['a', 'b']
-		return b.Apply(e.Pos, "COALESCE", b.Apply(e.Pos, "JSON_STRING", e), expr.StringLiteral(""))
+		return b.Apply(e.Pos, "COALESCE", asText(e), expr.StringLiteral(""))
 	}
 	if common.Kind == types.Bytes { // a cast would merge the values that are not UTF-8
 		return b.Apply(e.Pos, "COALESCE", b.Apply(e.Pos, "HEX", e), expr.StringLiteral(""))
