@@ -166,3 +166,18 @@ func TestJoinOrderRefusesNoEditOfAnEquality(t *testing.T) {
 		t.Errorf("the written order accepts only %d edits", accepted)
 	}
 }
+
+// Only the reordered joins are by primary keys, so the sink gets its keys from another kind of operator.
+func TestJoinOrderChangesBeforeASinkWithAnotherKey(t *testing.T) {
+	script := pairStatements("INSERT INTO counted SELECT w.id + 1, w.k, y.n FROM u x, u y, u w " +
+		"WHERE x.id = w.n AND y.id = w.m")
+	edited := script + " AND x.k = y.k"
+	job, fresh := startRuleJob(t, script, offline.Options{Subtasks: 2}), startRuleJob(t, edited, offline.Options{})
+	job.wantReordered(true)
+	job.pairRounds(1, 0, 12)
+	must(t, job.edit(load(t, "job.sql", edited).Graph))
+
+	job.pairRounds(1, 12, 13)
+	fresh.pairRounds(1, 0, 13)
+	wantRuleRows(t, job.finish(), fresh.finish())
+}

@@ -39,14 +39,7 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 	}
 
 	i := slices.IndexFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool { return k.Topic == in.Topic })
-	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
-	keys, ok := translateKeys(p.before.Sinks[i].TableKey, in.TableKey, layout, p.onlyKey(in.table))
-	if maker := p.now.Operator(stepname.Owner(in.table)); !ok && in.TableKey == "" && maker != nil {
-		keys, ok = translateToTopicKeys(p.before.Sinks[i].TableKey, maker.Key)
-	}
-	if p.before.Sinks[i].TableKey == in.TableKey && p.sinksKeepAnyKey(in.table) {
-		keys, ok = keyTranslation{}, true
-	}
+	keys, ok := p.translateFormer(table, p.before.Sinks[i].TableKey, in)
 	if !ok {
 		return false
 	}
@@ -65,6 +58,23 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, streams[0])
 	}
 	return true
+}
+
+// translateFormer returns the translation of the keys of a stored table, which a sink has written with the
+// key expression was.
+func (p *backfillPlanner) translateFormer(table, was string, in sinkInput) (keyTranslation, bool) {
+	layout, only := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream), p.onlyKey(in.table)
+	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
+	keys, ok := translateKeys(was, in.TableKey, layout, only)
+	switch {
+	case was == in.TableKey && p.sinksKeepAnyKey(in.table):
+		return keyTranslation{}, true
+	case !ok && in.TableKey == "" && maker != nil:
+		return translateToTopicKeys(was, maker.Key)
+	case !ok && was == "" && formerMaker != nil:
+		return translateFromTopicKeys(formerMaker.Key, in.TableKey, layout, only)
+	}
+	return keys, ok
 }
 
 // sinksKeepAnyKey reports whether each sink of a table has a key such as "shop-" + key. The tombstone

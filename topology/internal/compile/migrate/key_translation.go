@@ -93,6 +93,21 @@ func translateToTopicKeys(was, is string) (keyTranslation, bool) {
 	return translateBy(was)
 }
 
+// translateFromTopicKeys is translateKeys for a sink that has written the keys of its table as they were.
+// was has computed those keys.
+func translateFromTopicKeys(was, is string, layout unique.Key, only string) (keyTranslation, bool) {
+	written := keycover.Outline(was)
+	if written == nil || !keycover.EscapeAlike(was, is) {
+		return keyTranslation{}, false
+	}
+
+	before := keycover.AsSQL(asExpression(topicKey(keyColumns(written))))
+	if before == nil || before.Op != written.Op || before.Name != written.Name {
+		return keyTranslation{}, false
+	}
+	return solveKeys(before, keycover.AsSQL(is), "key", layout, only)
+}
+
 // onlyKey returns the key expression of a table with at most one row, or "" for other tables.
 func (p *backfillPlanner) onlyKey(table string) string {
 	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
