@@ -2,12 +2,11 @@ package row
 
 import (
 	"bytes"
-	"encoding/binary"
-	"math"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
+	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
 )
 
 // The functions of this file handle the common values between JSON text and rows without a general
@@ -42,20 +41,20 @@ func (s *Schema) AppendObject(dst, row []byte, names [][]byte) (_ []byte, ok boo
 	if len(row) < s.FixedSize() {
 		return dst, false
 	}
-	slots, tail := row[s.slot(0):], row[s.FixedSize():]
+	slots, tail := rowlayout.Cut(row, len(s.Columns))
 	for i := range s.Columns {
 		dst = append(dst, names[i]...)
-		bits := binary.BigEndian.Uint64(slots[8*i:])
+		bits := rowlayout.Bits(slots, i)
 		t := s.Columns[i].Type
 		switch {
-		case row[uint(i)/8]&(1<<(uint(i)%8)) == 0:
+		case rowlayout.IsNull(row, i):
 			dst = append(dst, "null"...)
 			continue
 		case t == Int:
 			dst = digits.Append(dst, int64(bits))
 			continue
 		case t == String || t == Decimal || t == Any:
-			start, end := bits>>32, bits>>32+bits&math.MaxUint32
+			start, end := rowlayout.Text(bits)
 			if end > uint64(len(tail)) {
 				return dst, false
 			}

@@ -1,9 +1,10 @@
 package row
 
 import (
-	"encoding/binary"
 	"errors"
 	"math"
+
+	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
 )
 
 // Column is one named value of a row.
@@ -38,9 +39,7 @@ func (s *Schema) Index(name string) int {
 }
 
 // FixedSize is the length in bytes of a row without its tail.
-func (s *Schema) FixedSize() int { return s.slot(len(s.Columns)) }
-
-func (s *Schema) slot(i int) int { return (len(s.Columns)+7)/8 + 8*i }
+func (s *Schema) FixedSize() int { return rowlayout.FixedSize(len(s.Columns)) }
 
 var errCorrupt = errors.New("a row between two operators is corrupt: its length does not match its fields")
 
@@ -49,20 +48,22 @@ func (s *Schema) Slot(row []byte, i int) ([]byte, error) {
 	if len(row) < s.FixedSize() {
 		return nil, errCorrupt
 	}
-	if row[i/8]&(1<<(i%8)) == 0 {
+	if rowlayout.IsNull(row, i) {
 		return nil, nil
 	}
-	at := s.slot(i)
-	return row[at : at+8 : at+8], nil
+	return rowlayout.Slot(row[rowlayout.FlagsSize(len(s.Columns)):], i), nil
 }
 
 // Get returns column i. Its text is a view into row.
 func (s *Schema) Get(row []byte, i int) (Value, error) {
-	slot, err := s.Slot(row, i)
-	if err != nil || slot == nil {
-		return Value{}, err
+	if len(row) < s.FixedSize() {
+		return Value{}, errCorrupt
 	}
-	bits := binary.BigEndian.Uint64(slot)
+	if rowlayout.IsNull(row, i) {
+		return Value{}, nil
+	}
+	slots, tail := rowlayout.Cut(row, len(s.Columns))
+	bits := rowlayout.Bits(slots, i)
 	switch s.Columns[i].Type {
 	case Bool:
 		return OfBool(bits != 0), nil
@@ -71,11 +72,11 @@ func (s *Schema) Get(row []byte, i int) (Value, error) {
 	case Float:
 		return OfFloat(math.Float64frombits(bits)), nil
 	}
-	start, size := uint64(s.FixedSize())+bits>>32, bits&math.MaxUint32
-	if start+size > uint64(len(row)) {
+	start, end := rowlayout.Text(bits)
+	if end > uint64(len(tail)) {
 		return Value{}, errCorrupt
 	}
-	text := row[start : start+size : start+size]
+	text := tail[start:end:end]
 	switch s.Columns[i].Type {
 	case String:
 		return OfText(text), nil
@@ -87,7 +88,7 @@ func (s *Schema) Get(row []byte, i int) (Value, error) {
 
 // Append appends the row of values, one for each column and of its type or null, to dst.
 func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
-	start, slots := len(dst), len(dst)+s.slot(0)
+	start, slots := len(dst), len(dst)+rowlayout.FlagsSize(len(s.Columns))
 	dst = append(dst, make([]byte, s.FixedSize())...)
 	tail := len(dst)
 	for i := range values {
@@ -102,7 +103,7 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 		if v.kind == Null {
 			continue
 		}
-		dst[start+int(uint(i)/8)] |= 1 << (uint(i) % 8)
+		rowlayout.SetPresent(dst[start:], i)
 		bits := v.bits
 		if t == String || t == Decimal || t == Any {
 			var err error
@@ -111,9 +112,9 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 			} else if dst, err = v.AppendJSON(dst); err != nil {
 				return nil, &ColumnError{Column: s.Columns[i].Name, Cause: err}
 			}
-			bits = uint64(at-tail)<<32 | uint64(len(dst)-at)
+			bits = rowlayout.OfText(at-tail, len(dst)-at)
 		}
-		binary.BigEndian.PutUint64(dst[slots+8*i:], bits)
+		rowlayout.SetBits(dst[slots:], i, bits)
 	}
 	return dst, nil
 }

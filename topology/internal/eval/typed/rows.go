@@ -1,28 +1,25 @@
 package typed
 
 import (
-	bytewise "encoding/binary"
-
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file moves the usual values between registers and rows. row.Schema describes the layout, and
-// handles the other kinds.
+// This file moves the usual values between registers and rows. row.Schema handles the other kinds.
 
 // Columns loads the columns of a row. It reports false for a tombstone and for a corrupt row.
 func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
 	if len(value) < schema.FixedSize() {
 		return false
 	}
-	slots, tail := value[(len(schema.Columns)+7)/8:], value[schema.FixedSize():]
+	slots, tail := rowlayout.Cut(value, len(schema.Columns))
 	for n := range ls {
 		l := &ls[n]
-		i := uint(l.Index)
-		bits := bytewise.BigEndian.Uint64(slots[8*i:])
-		start, end := bits>>32, bits>>32+uint64(uint32(bits))
+		bits := rowlayout.Bits(slots, l.Index)
+		start, end := rowlayout.Text(bits)
 		switch {
-		case value[i/8]>>(i%8)&1 == 0:
+		case rowlayout.IsNull(value, l.Index):
 			l.out.Value = row.Value{}
 		case l.Type == row.Int:
 			l.out.Value = row.OfInt(int64(bits))
@@ -40,8 +37,7 @@ func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
 // Row returns the row of the registers in the memory of b. It returns nil if a value needs
 // row.Schema.Append.
 func Row(b *record.Batch, schema *row.Schema, values []*Register) []byte {
-	columns, fixed := schema.Columns[:len(values)], schema.FixedSize()
-	size := fixed
+	columns, size := schema.Columns[:len(values)], schema.FixedSize()
 	for i, x := range values {
 		if storedAsIs[columns[i].Type]>>(x.Value.Kind()&15)&1 == 0 || x.Value.HasLiteral() {
 			return nil
@@ -51,21 +47,19 @@ func Row(b *record.Batch, schema *row.Schema, values []*Register) []byte {
 	if size == 0 {
 		return nil
 	}
-	out := b.Alloc(size)
-	slots, tail, at := out[(len(values)+7)/8:], out[fixed:], 0
-	var present byte
+	out, at := b.Alloc(size), 0
+	slots, tail := rowlayout.Cut(out, len(values))
+	clear(out[:rowlayout.FlagsSize(len(values))])
 	for i, x := range values {
 		bits := uint64(x.Value.Int())
 		if x.Value.Kind().HasText() {
 			n := copy(tail[at:], x.Value.Text())
-			bits, at = uint64(at)<<32|uint64(n), at+n
+			bits, at = rowlayout.OfText(at, n), at+n
 		}
-		if i%8 == 0 {
-			present = 0
+		if !x.Value.IsNull() {
+			rowlayout.SetPresent(out, i)
 		}
-		present |= byte(oneIf(!x.Value.IsNull())) << (uint(i) % 8)
-		out[uint(i)/8] = present
-		bytewise.BigEndian.PutUint64(slots[8*i:], bits)
+		rowlayout.SetBits(slots, i, bits)
 	}
 	return out
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
+	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -122,15 +123,16 @@ func (c *Codec) Restores(value []byte) bool {
 	}
 
 	const negativeZero = 1 << 63
-	slots, tail := value[(len(c.columns)+7)/8:], value[c.FixedSize():]
+	slots, tail := rowlayout.Cut(value, len(c.columns))
 	ok, end := utf8.Valid(tail), uint64(0)
-	for i := uint(0); ok && i < uint(len(c.columns)); i++ {
-		switch t, bits := c.schema.Columns[i].Type, binary.BigEndian.Uint64(slots[8*i:]); {
-		case value[i/8]>>(i%8)&1 == 0:
+	for i := 0; ok && i < len(c.columns); i++ {
+		switch t, bits := c.schema.Columns[i].Type, rowlayout.Bits(slots, i); {
+		case rowlayout.IsNull(value, i):
 			ok = bits == 0
 		case t == row.String, t == row.Decimal:
-			ok = bits>>32 == end && (end >= uint64(len(tail)) || utf8.RuneStart(tail[end]))
-			end += uint64(uint32(bits))
+			start, next := rowlayout.Text(bits)
+			ok = start == end && (end >= uint64(len(tail)) || utf8.RuneStart(tail[end]))
+			end = next
 		default:
 			ok = t == row.Int || t == row.Bool && bits <= 1 || t == row.Float && bits != negativeZero
 		}
