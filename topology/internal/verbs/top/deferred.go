@@ -7,15 +7,18 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/keyindex"
+	"github.com/weirstream/weir/topology/step"
 )
 
-// Changes below a busy list wait in memory. Those of one row cancel out there, and the others reach
-// the tree in the order of their keys. They are stored before the list needs them, and at each barrier.
+// Changes below a busy list wait in memory. Those of one row cancel out there. Only the others
+// become JSON, and reach the tree in the order of their keys. They are stored before the list needs
+// them, and at each barrier.
 const (
 	// These are the bounds of retracting.deferredLimit.
 	leastDeferredBytes, maxDeferredBytes = 256 << 10, 4 << 20
-	// A row counts deferredRowBytes and its texts.
+	// A row counts deferredRowBytes, its rank and its value.
 	deferredRowBytes = 64
 	// busyChanges is the number of changes below a cached list that go to its tree at once.
 	busyChanges = 16
@@ -52,69 +55,112 @@ func (w *counter) apply(c recount, stored, text []byte) (_ []byte, err error) {
 type deferred struct {
 	rows  []deferredRow
 	index *keyindex.Index
-	// memory has the keys and texts of rows. best is the index of the least key.
+	// memory has the ranks and the values of rows.
 	memory []byte
-	best   int
+	// best is at most the least key in the tree that one of them has.
+	best []byte
 }
 
-// deferredRow has offsets in deferred.memory. A short text is the end of its key.
+// deferredRow has offsets in deferred.memory, where its value follows its rank.
 type deferredRow struct {
 	recount
-	keyStart, keyEnd, textStart, textEnd int32
+	start, rankEnd, end int32
 }
 
 func newDeferred() *deferred {
 	d := new(deferred)
-	d.index = keyindex.New(func(i int) []byte { return d.key(d.rows[i]) })
+	d.index = keyindex.New(func(i int) []byte { return d.value(d.rows[i]) })
 	return d
 }
 
-func (d *deferred) key(r deferredRow) []byte { return d.memory[r.keyStart:r.keyEnd] }
+func (d *deferred) rank(r deferredRow) []byte  { return d.memory[r.start:r.rankEnd] }
+func (d *deferred) value(r deferredRow) []byte { return d.memory[r.rankEnd:r.end] }
 
-// add notes a change, and returns the bytes that this takes.
-func (d *deferred) add(key, text []byte, c recount) (size int) {
-	i, place := d.index.Find(key)
+// add notes a change, and returns the bytes that this takes. key has at least the rank.
+func (d *deferred) add(key []byte, rankSize int, value []byte, c recount) (size int) {
+	i, place := d.index.Find(value)
 	if i >= 0 {
 		d.rows[i].recount = d.rows[i].then(c)
 		return 0
 	}
+	if d.best == nil || bytes.Compare(key, d.best) < 0 {
+		d.best = append(d.best[:0], key...)
+	}
 
 	start := len(d.memory)
-	d.memory = append(d.memory, key...)
-	if len(text) > identityBytes {
-		d.memory = append(d.memory, text...)
-	}
-	end := len(d.memory)
-
-	i = len(d.rows)
-	d.rows = append(d.rows, deferredRow{c, int32(start), int32(start + len(key)), int32(end - len(text)), int32(end)})
-	d.index.Set(place, i)
-	if bytes.Compare(key, d.bestKey()) < 0 {
-		d.best = i
-	}
-	return deferredRowBytes + end - start
+	d.memory = append(append(d.memory, key[:rankSize]...), value...)
+	d.rows = append(d.rows, deferredRow{c, int32(start), int32(start + rankSize), int32(len(d.memory))})
+	d.index.Set(place, len(d.rows)-1)
+	return deferredRowBytes + rankSize + len(value)
 }
 
-func (d *deferred) bestKey() []byte { return d.key(d.rows[d.best]) }
-
 // store applies the changes to the selected tree. d cannot be used afterwards.
-func (d *deferred) store(tree *btree.Tree, w *counter) error {
+func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, w *counter) error {
 	rows := slices.DeleteFunc(d.rows, func(r deferredRow) bool { return r.recount == recount{} })
-	slices.SortFunc(rows, func(a, b deferredRow) int { return bytes.Compare(d.key(a), d.key(b)) })
+	slices.SortFunc(rows, func(a, b deferredRow) int { return bytes.Compare(d.rank(a), d.rank(b)) })
 
-	keys := make([][]byte, len(rows))
+	var part treeChanges
 	for i, r := range rows {
-		keys[i] = d.key(r)
+		if err := part.add(d.rank(r), d.value(r), r.recount, values); err != nil {
+			return step.Fatal(err)
+		}
+		if len(part.memory) < leastDeferredBytes && i < len(rows)-1 {
+			continue
+		}
+		if err := part.store(tree, w); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// treeChanges has some deferred changes in the form of the tree.
+type treeChanges struct {
+	rows []treeChange
+	// memory has the keys and the texts. Views stay valid when it grows.
+	memory []byte
+}
+
+type treeChange struct {
+	recount
+	key, text []byte
+}
+
+func (t *treeChanges) add(rank, value []byte, c recount, values *keyed.Writer) (err error) {
+	start := len(t.memory)
+	if t.memory, err = values.AppendJSON(t.memory, value); err != nil {
+		return err
+	}
+
+	text := t.memory[start:]
+	t.memory = appendIdentity(append(t.memory, rank...), text)
+	t.rows = append(t.rows, treeChange{c, t.memory[start+len(text):], text})
+	return nil
+}
+
+// store applies the changes to the selected tree, and forgets them.
+func (t *treeChanges) store(tree *btree.Tree, w *counter) error {
+	slices.SortFunc(t.rows, func(a, b treeChange) int { return bytes.Compare(a.key, b.key) })
+
+	rows, keys := t.rows[:0], make([][]byte, 0, len(t.rows))
+	for _, r := range t.rows {
+		if last := len(rows) - 1; last >= 0 && bytes.Equal(keys[last], r.key) { // two values can have one text
+			rows[last].recount = recount{rows[last].removed + r.removed, rows[last].added + r.added}
+		} else {
+			rows, keys = append(rows, r), append(keys, r.key)
+		}
+	}
+
+	t.rows, t.memory = t.rows[:0], t.memory[:0]
 	return tree.Update(keys, func(i int, stored []byte) ([]byte, error) {
-		return w.apply(rows[i].recount, stored, d.memory[rows[i].textStart:rows[i].textEnd])
+		return w.apply(rows[i].recount, stored, rows[i].text)
 	})
 }
 
 // countBelow is count for a row below the list.
 func (h *retracting) countBelow(c recount) error {
 	l := h.limit
-	if l.changesBelow < busyChanges {
+	if !l.isBusy() {
 		l.changesBelow++
 		_, err := h.add(h.tree, c)
 		return err
@@ -123,7 +169,7 @@ func (h *retracting) countBelow(c recount) error {
 	if l.deferred == nil {
 		l.deferred = newDeferred()
 	}
-	h.deferredBytes += l.deferred.add(h.key, h.text, c)
+	h.deferredBytes += l.deferred.add(h.key, h.rankSize, h.current.Value, c)
 	return nil
 }
 
@@ -134,7 +180,7 @@ func (h *retracting) storeDeferred(l *limit) error {
 		return nil
 	}
 	l.deferred, l.changesBelow = nil, 0
-	return d.store(h.tree.SelectKey(l.group, l.list, nil), &h.counter)
+	return d.store(h.tree.SelectKey(l.group, l.list, nil), h.values, &h.counter)
 }
 
 func (h *retracting) storeAllDeferred() (err error) {

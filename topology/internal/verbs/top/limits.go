@@ -48,6 +48,9 @@ func (l *limit) claim(group record.KeyGroup, list []byte) {
 	l.forget()
 }
 
+// isBusy reports whether the changes below the list are deferred.
+func (l *limit) isBusy() bool { return l.changesBelow >= busyChanges }
+
 func (l *limit) forget() { l.last = l.last[:0] }
 
 func (l *limit) set(last []byte) {

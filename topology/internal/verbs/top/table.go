@@ -21,7 +21,7 @@ type retracting struct {
 	*ranking
 	// current is the record of a change with one of its rows.
 	current record.Record
-	// key and text are those of the current row.
+	// key and text are those of the current row. Before identify, key is only its rank, and text is empty.
 	key, text []byte
 	// rankSize is the length of the rank with which key begins.
 	rankSize int
@@ -121,7 +121,7 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 
 	h.first = h.first[:0]
 	h.assigner.updated[0] = h.assigner.updated[0][:0]
-	if before != nil && h.read(r, before) == nil {
+	if before != nil && h.readChanged(r, before) == nil {
 		h.assigner.updated[0] = append(h.assigner.updated[0], h.key...)
 		err = h.retract(c, before)
 	}
@@ -160,7 +160,7 @@ func (h *retracting) selectList(c *keyed.Call) error {
 
 // insert adds a new row, or applies on_error to it.
 func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error {
-	cause := h.read(r, value)
+	cause := h.readChanged(r, value)
 	if cause == nil {
 		if cause = h.values.CheckFinite(value); cause == nil {
 			return h.count(recount{added: 1})
@@ -185,8 +185,8 @@ func (h *retracting) retract(c *keyed.Call, value []byte) error {
 	if err != nil {
 		return step.Fatal(err)
 	}
-	h.key = h.key[:h.rankSize]
-	if err := h.identify(stored); err != nil {
+	h.current.Value = stored
+	if err := h.identify(); err != nil {
 		return step.Fatal(err)
 	}
 	return h.count(recount{removed: 1})
@@ -200,23 +200,43 @@ func (h *retracting) countRejected(c *keyed.Call, delta recount) (found bool, er
 	return h.add(h.tree, delta)
 }
 
-func (h *retracting) read(r *record.Record, value []byte) (err error) {
+// read makes a row of r the current one.
+func (h *retracting) read(r *record.Record, value []byte) error {
+	if err := h.readRank(r, value); err != nil {
+		return err
+	}
+	return h.identify()
+}
+
+// readChanged is read for a row that is about to be counted. A typed row needs no JSON yet if its rank
+// shows that the change will be deferred.
+func (h *retracting) readChanged(r *record.Record, value []byte) error {
+	if err := h.readRank(r, value); err != nil {
+		return err
+	}
+
+	deferred := len(h.first) == 0 && h.limit.isBusy() && h.limit.excludes(h.key)
+	if deferred && h.values.Schema().Columns != nil && h.values.CheckFinite(value) == nil {
+		return nil
+	}
+	return h.identify()
+}
+
+func (h *retracting) readRank(r *record.Record, value []byte) (err error) {
 	h.current = *r
 	h.current.Value = value
 	if _, err := h.keys.TimeOf(&h.current); err != nil {
 		return err
 	}
-	if h.key, err = h.appendRank(h.key[:0], &h.current); err != nil {
-		return err
-	}
-	h.rankSize = len(h.key)
-	return h.identify(value)
+	h.key, err = h.appendRank(h.key[:0], &h.current)
+	h.rankSize, h.text = len(h.key), h.text[:0]
+	return err
 }
 
 // identify sets the text of the current row, and completes its key.
-func (h *retracting) identify(value []byte) (err error) {
-	h.text, err = h.values.AppendJSON(h.text[:0], value)
-	h.key = appendIdentity(h.key, h.text)
+func (h *retracting) identify() (err error) {
+	h.text, err = h.values.AppendJSON(h.text[:0], h.current.Value)
+	h.key = appendIdentity(h.key[:h.rankSize], h.text)
 	return err
 }
 
@@ -262,7 +282,7 @@ func (h *retracting) add(tree *btree.Tree, c recount) (found bool, err error) {
 func (h *retracting) readList() (below bool, err error) {
 	h.beginList()
 	below, err = h.scanList()
-	if d := h.limit.deferred; err != nil || d == nil || h.limit.excludes(d.bestKey()) {
+	if d := h.limit.deferred; err != nil || d == nil || h.limit.excludes(d.best) {
 		return below, err
 	}
 
