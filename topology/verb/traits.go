@@ -56,6 +56,8 @@ type Ranked struct {
 	CanLend bool
 	// Latest declares that each record replaces the row of its key.
 	Latest bool
+	// OnlyRekeys declares that each row of a table passes unchanged, unless another has the same key.
+	OnlyRekeys bool
 }
 
 // Results tells how the results of an operator relate to its input records.

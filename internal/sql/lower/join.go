@@ -107,7 +107,7 @@ func (l *lowering) rekey(s *stream, r *relation.Relation, role string) {
 	if l.expiry.final[side.Input] != "" { // a key that returns replaces its final row
 		o.sub("top").set("latest", "true")
 	}
-	l.operator(s, r, role+"-row", r.Pos, describe(side.Input.Facts)).set("map", onlyRow)
+	o.sub("top").set("output", "rows")
 }
 
 func (l *lowering) unnest(r *relation.Relation) stream {

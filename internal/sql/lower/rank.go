@@ -9,9 +9,6 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// onlyRow reads the result of a top with n: 1.
-const onlyRow = "top[0]"
-
 // rank writes a top-N or a deduplication.
 func (l *lowering) rank(r *relation.Relation) stream {
 	k := r.Rank
@@ -29,9 +26,6 @@ func (l *lowering) rank(r *relation.Relation) stream {
 	switch k.Kind {
 	case relation.Top:
 		l.topOptions(r, o)
-		if k.Window != nil || k.LatestWins {
-			l.unpackLists(&s, r)
-		}
 	case relation.First:
 		within := k.TTL
 		if !connector.Expires(within) {
@@ -128,46 +122,25 @@ func (l *lowering) topOptions(r *relation.Relation, o section) {
 		o.sub("top").set("ties", k.Ties)
 		o.sub("top").set("place_as", expr.PlaceField)
 	}
+	if k.LatestWins || k.OnArrival {
+		o.sub("top").set("latest", latestOption(k))
+	}
+	o.sub("top").set("output", "rows")
+
 	switch {
 	case k.LatestWins:
-		o.sub("top").set("latest", latestOption(k))
 	case k.Until != nil:
 		o.sub("top").set("until", expression(k.Until.FullText()))
 	case k.Window != nil:
 		window(o.sub("window"), k.Window)
-	default:
-		l.rowOptions(r, o)
+	case k.Several() && l.showsPositions(r):
+		o.sub("top").set("row_key", "position")
 	}
 	if k.Window != nil {
 		l.inEventTime(r)
 		return
 	}
 	l.expiry.writeAggregate(o, r)
-}
-
-// rowOptions makes the top o emit its rows.
-func (l *lowering) rowOptions(r *relation.Relation, o section) {
-	if r.Rank.OnArrival {
-		o.sub("top").set("latest", "true")
-	}
-	o.sub("top").set("output", "rows")
-	if r.Rank.Several() && l.showsPositions(r) {
-		o.sub("top").set("row_key", "position")
-	}
-}
-
-// unpackLists makes a record of each row in the lists of a top.
-func (l *lowering) unpackLists(s *stream, r *relation.Relation) {
-	k := r.Rank
-	if !k.Several() {
-		l.operator(s, r, "ranks", r.Pos, describe(r.Facts)).set("map", onlyRow)
-		return
-	}
-
-	l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
-	ranks := l.operator(s, r, "ranks", r.Pos, describe(r.Facts))
-	ranks.setExpr("key", k.RowKey)
-	ranks.set("map", expr.ElementField)
 }
 
 // rankBound describes what limits the state. If nothing does, a job gets a warning.

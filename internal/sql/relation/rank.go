@@ -29,11 +29,11 @@ type Rank struct {
 	// Input has a Query. Fields are its columns that the state needs, sorted by field.
 	Input  *Relation
 	Fields []Column
-	// Key is a ROW of the partition. RowKey adds the rank to it, and is nil for a single row.
-	Key, RowKey *expr.Expr
-	By          []Term
-	Limit       int
-	Aggregates  []Aggregate
+	// Key is a ROW of the partition.
+	Key        *expr.Expr
+	By         []Term
+	Limit      int
+	Aggregates []Aggregate
 	// Window is set if the partition has a bound of a window.
 	Window *eventtime.Window
 	// Until is set with a Window if a record may precede the last slide of its window. It computes
@@ -59,13 +59,9 @@ type Rank struct {
 // Several reports whether a partition may have more than one row.
 func (k *Rank) Several() bool { return k.Limit > 1 || k.Ties != "" }
 
-// Unpacked returns the expression that gives the rows in a result of the verb: a list of elements
-// with their positions for Top, and one row for Regroup.
+// Unpacked returns the expression that gives the row in a result of Regroup.
 func (k *Rank) Unpacked() string {
-	if k.Kind == Regroup {
-		return "VERSION_ROW(" + syntax.QuoteName(k.Aggregates[0].Field) + "::STRING)"
-	}
-	return "RANKED_ROWS(top::STRING)"
+	return "VERSION_ROW(" + syntax.QuoteName(k.Aggregates[0].Field) + "::STRING)"
 }
 
 // Term is an entry of top.by, which puts nulls last.

@@ -13,9 +13,7 @@ import (
 
 // jsonWriters has the start of the description of each operator that may write JSON. Checkpoints hold
 // their results, so rows in their place need a migration. The list must not grow.
-var jsonWriters = []string{
-	unnestWriter, `flat_map sql("RANKED_ROWS(`, "map element", "map top[0]", `map sql("VERSION_ROW(`,
-}
+var jsonWriters = []string{unnestWriter, `map sql("VERSION_ROW(`}
 
 const unnestWriter = `flat_map sql("UNNEST_ROWS(`
 

@@ -72,7 +72,6 @@ func rankKeys(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
 	bigint := types.Of(types.BigInt)
 	number := expr.New(expr.Cast, "CAST", bigint, expr.IntLiteral(1))
 	if k.Several() {
-		k.RowKey = b.Apply(n.Pos, "ROW", append(parts, expr.New(expr.Field, expr.PositionField, bigint))...)
 		number = expr.New(expr.Part, "KEY", bigint, expr.IntLiteral(len(parts)+1))
 		r.Key = append(r.Key, relation.Column{Name: "ROW_NUMBER()", FromKey: number})
 	}

@@ -48,7 +48,8 @@ func (o *OperatorNode) markMoves() {
 
 // movesBetweenLists reports whether o is a top in which an update can give a row another list.
 func (o *OperatorNode) movesBetweenLists() bool {
-	return o.Compiled.Traits.Ranked.Rows && o.In.Table && o.Key != nil && !o.Key.Program.Constant()
+	ranked := o.Compiled.Traits.Ranked
+	return ranked.Rows && !ranked.OnlyRekeys && o.In.Table && o.Key != nil && !o.Key.Program.Constant()
 }
 
 // HasOtherWriters reports whether several streams may write a topic of k.

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -24,6 +25,8 @@ type Destination struct {
 	columns *keyed.Reshaping
 	// convert is nil if the stored values fit the step. The pointer keeps a Destination comparable.
 	convert *func(stored []byte) ([]byte, error)
+	// former is set if the former steps of a ranking have made the rows. Their conversion comes first.
+	former *packed.FormerRows
 }
 
 // StepPrefix begins the name of a destination that is a step.

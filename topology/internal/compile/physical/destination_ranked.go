@@ -4,7 +4,10 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // formerRowsMark separates a destination from the description of its stored values.
@@ -25,19 +28,18 @@ func CutFormerRows(name string) (plain, added string) {
 // rankedDestination is Destination for the two parts of a result of WithFormerRows.
 func (p *Plan) rankedDestination(plain, added string) (d Destination, ok bool) {
 	d, ok = p.Destination(plain)
-	d.Name = plain + added
+	d.Name, d.former = plain+added, new(packed.FormerRows)
+	return d, ok && json.Unmarshal([]byte(added[len(formerRowsMark):]), d.former) == nil
+}
 
-	var rows packed.FormerRows
-	if json.Unmarshal([]byte(added[len(formerRowsMark):]), &rows) != nil {
-		return d, false
+// RewriteFormerRows returns the conversion of the records that carry such rows. It belongs to one goroutine.
+func RewriteFormerRows(rows packed.FormerRows) keyed.Rewrite {
+	switch inputs := rows.Inputs(); rows.Carrier {
+	case packed.InRightSide:
+		return join.ReshapeEnvelopes(inputs)
+	case packed.InUpdate:
+		return stage.ReshapeUpdates(inputs[0])
+	default:
+		return inputs[0].Records(rows.Carrier == packed.InChange)
 	}
-	next := d.convert
-	d.convert = new(func(stored []byte) ([]byte, error) {
-		value, err := rows.Converter()(stored) // subtasks may share d
-		if err != nil || next == nil {
-			return value, err
-		}
-		return (*next)(value)
-	})
-	return d, ok
 }

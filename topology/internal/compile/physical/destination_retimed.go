@@ -87,17 +87,24 @@ func AddedColumns(d *Destination) []string {
 // Convert returns stored records with the columns that the destination takes. It leaves records as
 // they are, because other destinations may share them.
 func (d *Destination) Convert(records []record.Record) []record.Record {
-	if d.convert == nil {
-		return records
+	if d.former != nil {
+		records = rewritten(records, RewriteFormerRows(*d.former))
 	}
+	if d.convert != nil {
+		records = rewritten(records, func(r *record.Record) ([]byte, error) { return (*d.convert)(r.Value) })
+	}
+	return records
+}
 
+// rewritten returns a copy of records with other values. It skips tombstones and partial results.
+func rewritten(records []record.Record, rewrite keyed.Rewrite) []record.Record {
 	converted := slices.Clone(records)
 	for i := range converted {
-		if converted[i].Value == nil {
+		if converted[i].Value == nil || converted[i].Side == record.PartialSide {
 			continue
 		}
 
-		value, err := (*d.convert)(converted[i].Value)
+		value, err := rewrite(&converted[i])
 		if err != nil {
 			value = []byte{} // no row is empty, so the step reports a record error
 		}

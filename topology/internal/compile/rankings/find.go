@@ -3,7 +3,6 @@ package rankings
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +23,10 @@ import (
 type ranking struct {
 	// name is the operator with the state. unwrapper is empty if each reader has unwrapped its columns.
 	name, unwrapper string
+	// splitter is the flat_map between a top with windows and its unwrapper, or "".
+	splitter string
+	// several is true if the key of a row ends with its position.
+	several bool
 	// results describes the rows in the table of the ranking, and read the rows that its readers got.
 	results, read packed.FormerRows
 	// state is that of the new top.
@@ -71,18 +74,17 @@ func readersOf(b *blueprint.Blueprint, stream string) (readers []*blueprint.Oper
 	return readers
 }
 
-// unwrapperOf returns the only reader of an operator if that is a map to the given expression, or "".
-func unwrapperOf(b *blueprint.Blueprint, operator, value string) string {
+// onlyReader returns the only reader of an operator if that has the given description, or "".
+func onlyReader(b *blueprint.Blueprint, operator, does string) string {
 	writes := func(s blueprint.SinkBlueprint) bool { return slices.Contains(s.From, operator) }
 	readers := readersOf(b, operator)
-	if len(readers) != 1 || len(readers[0].From) != 1 || readers[0].Does != "map "+value ||
-		slices.ContainsFunc(b.Sinks, writes) {
+	if len(readers) != 1 || len(readers[0].From) != 1 || readers[0].Does != does || slices.ContainsFunc(b.Sinks, writes) {
 		return ""
 	}
 	return readers[0].Name
 }
 
-// asTop returns nil unless o is a top without a window whose reader makes a record of each row.
+// asTop returns nil unless o is a top whose reader makes a record of each row.
 func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	r := &ranking{name: o.Name}
 	if o.StateKind != topVerb || json.Unmarshal(o.StateSpec, &r.state) != nil {
@@ -91,21 +93,23 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	r.n, _ = strconv.Atoi(o.StateArgs["top.n"])
 	ties, place := cmp.Or(o.StateArgs["top.ties"], "row_number") != "row_number", o.StateArgs["top.place_as"]
 	s := &r.state
-	if s.Rows || s.Window != nil || s.Input.Columns == nil || s.Changes != (r.n > 1 || ties) || keepsLatest(o) {
+	r.several = r.n > 1 || ties
+	if emitsRows(*o) || s.Input.Columns == nil || s.Changes != (r.several && s.Window == nil) {
 		return nil
 	}
 
-	s.EmitRows(r.n, ties, place != "")
+	if s.Window == nil {
+		s.EmitRows(r.n, ties, place != "")
+		s.ByOffset = readsOffset(o)
+	}
 	r.read = packed.FormerRows{Form: packed.InObject, From: objects, To: s.Input}
 	if place != "" {
 		r.read.To.Columns = append(slices.Clip(s.Input.Columns), [2]string{place, row.Int.String()})
 	}
 	r.results = r.read
 
-	r.unwrapper = unwrapperOf(b, o.Name, "top[0]")
-	if s.Several {
-		r.unwrapper = unwrapperOf(b, o.Name, top.ElementColumn)
-	} else if b.Operator(o.Name+stepname.Rows) != nil {
+	r.findUnwrapper(b)
+	if !r.several && b.Operator(o.Name+stepname.Rows) != nil {
 		r.results.Form, r.results.From = packed.InList, rowOf([2]string{top.ListColumn, row.Any.String()})
 	}
 	if r.unwrapper == "" || !terms.MatchString(o.StateArgs["top.by"]) || !r.hasRowKeys(b, o) {
@@ -114,10 +118,21 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	return r
 }
 
-var latestName = regexp.MustCompile(`-upsert(_[0-9a-f]{8})?-top(-\d+)?$`)
+func readsOffset(o *blueprint.OperatorBlueprint) bool {
+	return strings.Contains(o.StateArgs["top.by"], "METADATA('offset')")
+}
 
-// keepsLatest reports whether SQL has written top.latest for o. Its description does not tell.
-func keepsLatest(o *blueprint.OperatorBlueprint) bool { return latestName.MatchString(o.Name) }
+func (r *ranking) findUnwrapper(b *blueprint.Blueprint) {
+	switch {
+	case !r.several:
+		r.unwrapper = onlyReader(b, r.name, "map top[0]")
+	case r.state.Window == nil:
+		r.unwrapper = onlyReader(b, r.name, "map "+top.ElementColumn)
+	default:
+		r.splitter = onlyReader(b, r.name, "flat_map "+written("RANKED_ROWS(top::STRING)"))
+		r.unwrapper = onlyReader(b, r.splitter, "map "+top.ElementColumn)
+	}
+}
 
 // hasRowKeys reports whether the table of the unwrapper, if there is one, has the keys that the new top makes.
 func (r *ranking) hasRowKeys(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
@@ -125,19 +140,23 @@ func (r *ranking) hasRowKeys(b *blueprint.Blueprint, o *blueprint.OperatorBluepr
 	if table == nil {
 		return true
 	}
-	if !r.state.Several {
+	if !r.several {
 		return table.Key == o.Key && table.KeyMeans == o.KeyMeans
 	}
+	return table.Key == formerRowKey(o)
+}
 
+// formerRowKey returns the key that SQL has given to one of several rows of a top, or "".
+func formerRowKey(o *blueprint.OperatorBlueprint) string {
 	list := steps.SQL(o.Key)
 	if list == nil || !list.Calls("ROW") {
-		return false
+		return ""
 	}
 	var parts []string
 	for i, value := range list.Args {
 		parts = append(parts, expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(i+1)).Text)
 	}
-	return table.Key == written("ROW("+strings.Join(append(parts, "position::BIGINT"), ", ")+")")
+	return written("ROW(" + strings.Join(append(parts, "position::BIGINT"), ", ") + ")")
 }
 
 func rowOf(columns ...[2]string) keyed.Values {

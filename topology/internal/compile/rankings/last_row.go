@@ -52,7 +52,8 @@ func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking 
 		case f.Function == "last" && argument.Calls("ARRAY") && len(argument.Args) == 1 && argument.Args[0].Name == f.Name:
 			r.results.Arrays++
 		case f.Function == "max" && argument.Calls("ROW_VERSION") && len(o.State.Fields) == 1:
-			r.results.Form, r.unwrapper = packed.InVersion, unwrapperOf(b, o.Name, written("VERSION_ROW("+f.Name+"::STRING)"))
+			r.results.Form = packed.InVersion
+			r.unwrapper = onlyReader(b, o.Name, "map "+written("VERSION_ROW("+f.Name+"::STRING)"))
 		default:
 			return nil
 		}
@@ -117,6 +118,7 @@ func (c *Conversion) convertLastRow(r *ranking) {
 	o.Does = "top n: 1, by: {" + by + "}" + options + ", output: rows" + timing(o)
 	o.State, o.StateKind = nil, topVerb
 	o.StateArgs = map[string]string{topVerb: "present", "top.n": "1", "top.by": by, dag.InputArg: r.state.Input.String()}
+	r.state.ByOffset = readsOffset(o)
 }
 
 // byTime returns top.by for the aggregate o. That has ignored NULLS FIRST, so only now can tell of it.

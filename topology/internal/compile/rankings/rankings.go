@@ -1,6 +1,6 @@
-// Package rankings converts the steps into which the releases up to d4beb77 have lowered a top-N or
-// the last row of each key. It rewrites the stored plan as if the job had always run top.output: rows,
-// and makes the entries and the in-flight records fit that plan.
+// Package rankings converts the steps into which the releases up to d4beb77 have lowered a top-N, the
+// last row of each key, or a new key of a table. It rewrites the stored plan as if the job had always run
+// top.output: rows, and makes the entries and the in-flight records fit that plan.
 //
 // A converted row keeps its key, because its slot starts as its position. The state downstream and the
 // keys in topics therefore stay valid. The package spells out the words of those releases.
@@ -29,6 +29,13 @@ type source struct {
 	steps []string
 	// convert gets the entries of each, and the number of key groups. It is nil if only the name changes.
 	convert func(stored []keyed.Entries, groups int) keyed.Entries
+}
+
+func (s source) entries(stored []keyed.Entries, groups int) keyed.Entries {
+	if s.convert == nil {
+		return stored[0]
+	}
+	return s.convert(stored, groups)
 }
 
 // Conversion is a stored plan with converted rankings. The methods of a nil value change nothing.
@@ -102,10 +109,10 @@ func (c *Conversion) sourceOf(step string) source {
 
 // rewrite makes the entries of a step pass through convert.
 func (c *Conversion) rewrite(step string, convert func(stored keyed.Entries) keyed.Entries) {
-	c.sources[step] = source{
-		steps:   c.sources[step].steps,
-		convert: func(stored []keyed.Entries, _ int) keyed.Entries { return convert(stored[0]) },
-	}
+	earlier := c.sources[step]
+	c.sources[step] = source{earlier.steps, func(stored []keyed.Entries, groups int) keyed.Entries {
+		return convert(earlier.entries(stored, groups))
+	}}
 }
 
 // Holders returns the stored steps from whose entries those of a step are made, the main one first.
@@ -121,14 +128,15 @@ func (c *Conversion) Entries(step string, stored Stored, groups int) keyed.Entri
 	for _, name := range s.steps {
 		all = append(all, stored(name))
 	}
-	if s.convert == nil {
-		return all[0]
-	}
-	return s.convert(all, groups)
+	return s.entries(all, groups)
 }
 
 // Destination returns the name that a stored destination of in-flight records has in the converted plan.
 func (c *Conversion) Destination(stored string) string {
+	if at := strings.Index(stored, physical.StepPrefix); at > 0 && strings.HasPrefix(stored, physical.PartialsPrefix) {
+		return stored[:at] + c.Destination(stored[at:])
+	}
+
 	step := physical.StepOf(stored)
 	original := strings.TrimSuffix(step, stepname.Sorted)
 	if c == nil || c.plan.Operator(c.receivers[original]) == nil {
@@ -147,8 +155,14 @@ func (c *Conversion) Destination(stored string) string {
 		return name
 	}
 	name = strings.ReplaceAll(name, physical.UnreadMark, "") // such a column is null in both forms
-	return physical.WithFormerRows(strings.Replace(name, taken(rows.From), taken(rows.To), 1), rows)
+	name = strings.Replace(name, taken(rows.From, rows.Carrier), taken(rows.To, rows.Carrier), 1)
+	return physical.WithFormerRows(name, rows)
 }
 
 // taken describes values as a destination does.
-func taken(v keyed.Values) string { return " (" + strings.TrimPrefix(v.String(), "the fields ") + ")" }
+func taken(v keyed.Values, in packed.Carrier) string {
+	if in == packed.InRightSide {
+		return ", right: " + v.String()
+	}
+	return " (" + strings.TrimPrefix(v.String(), "the fields ") + ")"
+}

@@ -1,7 +1,6 @@
 package rankings
 
 import (
-	"bytes"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -10,17 +9,24 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // convertReaders converts the rows of a stream in the operators that store them or pass them on.
 func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 	for _, o := range readersOf(c.plan, stream) {
+		if sides := blueprint.Sides(o); sides[verb.Right] != nil {
+			if !slices.Contains(sides[verb.Left], stream) {
+				c.convertJoin(o, rows)
+			}
+			continue
+		}
+		c.convertStage(o.Name+stepname.Order, rows)
 		c.convertInput(o, rows)
 
 		var successor *dag.OperatorNode
@@ -36,29 +42,6 @@ func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 	}
 }
 
-// convertInput converts the records that wait for an operator, or in its queue.
-func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
-	c.inputs[o.Name] = rows
-	_, described := o.StateArgs[dag.InputArg]
-	if described {
-		o.StateArgs[dag.InputArg] = rows.To.String()
-	}
-	backlog, sorts := c.plan.Backlogs[o.Name]
-	if sorts {
-		backlog.Values = rows.To
-		c.plan.Backlogs[o.Name] = backlog
-	}
-	if !described && !sorts {
-		return
-	}
-
-	c.rewrite(o.Name, func(stored keyed.Entries) keyed.Entries {
-		convert := rows.Converter()
-		buffered := keyed.Rewrite(func(r *record.Record) ([]byte, error) { return convert(r.Value) })
-		return stored.Migrated(buffered.Migration(nil))
-	})
-}
-
 // withResults adds the columns that the call of a function adds to its rows.
 func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRows {
 	for _, column := range keyed.ValuesOf(&call.Out).Columns {
@@ -66,7 +49,7 @@ func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRo
 			continue
 		}
 		rows.To.Columns = append(slices.Clip(rows.To.Columns), column)
-		if rows.Form == packed.InArrays {
+		if rows.Form != packed.InObject {
 			rows.From.Columns = append(slices.Clip(rows.From.Columns), column)
 		}
 	}
@@ -77,12 +60,8 @@ func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRo
 func (c *Conversion) convertCall(o *blueprint.OperatorBlueprint, results packed.FormerRows) {
 	c.convertReaders(o.Name, results)
 
-	if table := c.plan.Operator(o.Name + stepname.Rows); table != nil {
-		results.Changes = false
-		table.StateSpec = bytes.Replace(table.StateSpec, jsonOf(results.From), jsonOf(results.To), 1)
-		c.inputs[table.Name] = results
-		c.rewriteRows(table.Name, results)
-	}
+	results.Carrier = ""
+	c.convertStage(o.Name+stepname.Rows, results)
 }
 
 // downstream returns the steps that the results of some operators reach.

@@ -24,7 +24,6 @@ func (c *Conversion) convert(r *ranking) {
 		c.convertLastRow(r)
 	}
 	o := c.plan.Operator(r.name)
-	r.state.ByOffset = strings.Contains(o.StateArgs["top.by"], "METADATA('offset')")
 	o.StateSpec, o.StateArgs[topOutput] = jsonOf(r.state), "rows"
 
 	if r.unwrapper == "" {
@@ -39,8 +38,8 @@ func (c *Conversion) convert(r *ranking) {
 	table := c.plan.Operator(r.name + stepname.Rows)
 	if table != nil {
 		c.convertTable(r, table)
+		r.read.Carrier = packed.InChange
 	}
-	r.read.Changes = table != nil
 	c.convertReaders(r.name, r.read)
 }
 
@@ -51,7 +50,8 @@ func (c *Conversion) convertTop(r *ranking) {
 	if r.state.Several {
 		options = strings.Replace(options, "output: changes", "output: rows", 1)
 	} else {
-		options = ", output: rows" + options
+		ties := tieOptions.FindString(options)
+		options = ties + ", output: rows" + options[len(ties):]
 	}
 	o.Does = head + "by: {" + by + "}" + options
 	if !r.state.Packed {
@@ -72,6 +72,8 @@ func (c *Conversion) convertTop(r *ranking) {
 
 const sqlPattern = `sql\("(?:[^"\\]|\\.)*"\)`
 
+var tieOptions = regexp.MustCompile(`^, ties: \w+, place_as: [^,;]+`)
+
 var (
 	term  = regexp.MustCompile(sqlPattern + `(?: asc| desc)?`)
 	terms = regexp.MustCompile(`^` + term.String() + `(?:, ` + term.String() + `)*$`)
@@ -88,7 +90,8 @@ func directions(by string) (descending []bool) {
 // removeUnwrapper gives the readers and the table of the unwrapper to the top.
 func (c *Conversion) removeUnwrapper(r *ranking) {
 	unwrapped, table := "rows, then "+c.plan.Operator(r.unwrapper).Does, r.name+stepname.Rows
-	positions := c.stored.Operator(r.unwrapper + stepname.Rows)
+	rowKey := formerRowKey(c.plan.Operator(r.name))
+	c.remove(r.splitter)
 	c.remove(r.unwrapper)
 	c.rename(map[string]string{r.unwrapper: r.name})
 
@@ -96,8 +99,8 @@ func (c *Conversion) removeUnwrapper(r *ranking) {
 		if did, reads := o.StateArgs[dag.TableArg]; reads && slices.Contains(o.Mirrors, table) {
 			o.StateArgs[dag.TableArg] = strings.ReplaceAll(did, unwrapped, "rows")
 		}
-		if r.state.Several && positions != nil {
-			o.Key = withRecordKey(o.Key, positions.Key)
+		if r.several && rowKey != "" {
+			o.Key = withRecordKey(o.Key, rowKey)
 		}
 	}
 }
@@ -159,15 +162,10 @@ func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint
 	}
 
 	sent := r.results
-	sent.Changes = state.Borrowed
-	c.inputs[table.Name] = sent
-	if !state.Borrowed {
-		c.rewriteRows(table.Name, r.results)
+	if state.Borrowed {
+		sent.Carrier = packed.InChange
+	} else {
+		c.reshape(table.Name, &state, sent)
 	}
-}
-
-func (c *Conversion) rewriteRows(table string, rows packed.FormerRows) {
-	c.rewrite(table, func(stored keyed.Entries) keyed.Entries {
-		return stored.Migrated(stage.RewriteRows(rows.Converter()))
-	})
+	c.inputs[table.Name] = sent
 }

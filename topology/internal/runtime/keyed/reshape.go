@@ -25,11 +25,18 @@ type Reshaping struct {
 	sources []int
 	// A column that stays of type any is a string in from and to, so that its bytes are copied.
 	from, to row.Schema
+	// convert replaces the matching of columns, and is nil except after NewConversion.
+	convert func(stored []byte) ([]byte, error)
 }
 
 // NewReshaping returns the conversion from stored values to those of now. It reports false if the
 // formats differ, or if the values of a column cannot have its new type.
 func NewReshaping(stored, now Values) (*Reshaping, bool) { return NewRenaming(stored, now, nil) }
+
+// NewConversion returns the Reshaping that applies a function to each stored row.
+func NewConversion(to Values, convert func(stored []byte) ([]byte, error)) *Reshaping {
+	return &Reshaping{To: to, to: to.Writer().schema, convert: convert}
+}
 
 // NewRenaming is NewReshaping with the stored names of some columns, by their new names. AppendObject
 // does not apply them.
@@ -98,6 +105,9 @@ func (r *Reshaping) Changes() bool { return !r.same }
 func (r *Reshaping) Row(stored []byte) (_ []byte, err error) {
 	if r.same || stored == nil {
 		return stored, nil
+	}
+	if r.convert != nil {
+		return r.convert(stored)
 	}
 	values := make([]row.Value, len(r.sources))
 	for i, source := range r.sources {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/eval/typed"
-	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
@@ -24,6 +23,21 @@ const (
 	InVersion RowForm = "version"
 	// InArrays is a row whose first columns each have their value in an array.
 	InArrays RowForm = "arrays"
+	// InAnyColumns is a result of a join that has taken columns from an object. Those have the type any.
+	InAnyColumns RowForm = "any"
+)
+
+// Carrier is what a record has around its row. It is empty if the value is the row.
+type Carrier string
+
+// The carriers.
+const (
+	// InChange is a change of a table.
+	InChange Carrier = "change"
+	// InRightSide is the envelope of a join. The rows of its left side need no conversion.
+	InRightSide Carrier = "right side"
+	// InUpdate is a stage.Update.
+	InUpdate Carrier = "update"
 )
 
 // VersionSize is the length of the text before the object in a result of ROW_VERSION.
@@ -35,18 +49,29 @@ type FormerRows struct {
 	From keyed.Values `json:"from"`
 	To   keyed.Values `json:"to"`
 	// Arrays is the number of wrapped columns, for InArrays.
-	Arrays int `json:"arrays,omitempty"`
-	// Changes is true if each value is a change of a table.
-	Changes bool `json:"changes,omitempty"`
+	Arrays  int     `json:"arrays,omitempty"`
+	Carrier Carrier `json:"carrier,omitempty"`
+	// Left describes the left side, for InRightSide.
+	Left keyed.Values `json:"left,omitzero"`
 }
 
-// Converter returns the function that converts one value. It belongs to one goroutine.
+// Converter returns the function that converts one row. It belongs to one goroutine.
 func (f FormerRows) Converter() func(stored []byte) ([]byte, error) {
-	u := unwrapper{FormerRows: f, from: f.From.Writer().Schema(), objects: NewObjects(f.To.Writer().Schema())}
-	if f.Changes {
-		return change.EachRow(u.convert)
+	if retyping, ok := keyed.NewReshaping(f.From, f.To); ok && f.Form == InAnyColumns {
+		return retyping.Row
 	}
+	u := unwrapper{FormerRows: f, from: f.From.Writer().Schema(), objects: NewObjects(f.To.Writer().Schema())}
 	return u.convert
+}
+
+// Inputs returns the conversion of each input of the step that gets the rows. Those belong to one goroutine.
+func (f FormerRows) Inputs() []*keyed.Reshaping {
+	own := keyed.NewConversion(f.To, f.Converter())
+	if f.Carrier != InRightSide {
+		return []*keyed.Reshaping{own}
+	}
+	unchanged, _ := keyed.NewReshaping(f.Left, f.Left)
+	return []*keyed.Reshaping{unchanged, own}
 }
 
 type unwrapper struct {

@@ -89,6 +89,17 @@ type owners struct {
 	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
 	// their updates are ignored until they end.
 	replaced []Update
+	// field is scratch memory.
+	field []byte
+}
+
+func (o *owners) append(dst []byte) []byte {
+	dst = binary.AppendVarint(dst, o.openMoves)
+	for _, owner := range append(o.live, o.replaced...) {
+		o.field = owner.Append(o.field[:0])
+		dst = btree.AppendField(dst, o.field)
+	}
+	return dst
 }
 
 func (o *owners) read(stored []byte) error {
@@ -182,10 +193,10 @@ func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered,
 
 // merge is the handler of the stage Merge.
 type merge struct {
-	table      verb.Table
-	group      func(*record.Record) record.KeyGroup
-	owners     owners
-	buf, field []byte
+	table  verb.Table
+	group  func(*record.Record) record.KeyGroup
+	owners owners
+	buf    []byte
 }
 
 // NewMerge returns the operator of the stage Merge.
@@ -229,11 +240,7 @@ func (h *merge) Record(c *keyed.Call, r *record.Record) error {
 	default:
 		c.Pass(format.Copy(c.Batch, o.live[0].Row))
 	}
-	h.buf = binary.AppendVarint(h.buf[:0], o.openMoves)
-	for _, owner := range append(o.live, o.replaced...) {
-		h.field = owner.Append(h.field[:0])
-		h.buf = btree.AppendField(h.buf, h.field)
-	}
+	h.buf = o.append(h.buf[:0])
 	return h.table.Put(c.Group, c.Key, h.buf)
 }
 

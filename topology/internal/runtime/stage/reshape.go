@@ -20,6 +20,9 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 // Reshape implements keyed.Reshaper.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	in := inputs[0]
+	if s.Kind == Merge {
+		return ReshapeUpdates(in).Migration(func(e verb.Entry) ([]byte, error) { return reshapeOwners(in, e.Value) })
+	}
 	buffered := func(r *record.Record) ([]byte, error) { return in.Records(s.Changes || r.Side == ChangeSide)(r) }
 	return keyed.Rewrite(buffered).Migration(eachRow(in.Row))
 }
@@ -28,6 +31,26 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 func RewriteRows(convert func(row []byte) ([]byte, error)) verb.Migration {
 	buffered := keyed.Rewrite(func(r *record.Record) ([]byte, error) { return convert(r.Value) })
 	return buffered.Migration(eachRow(convert))
+}
+
+// ReshapeUpdates returns the conversion of the records for the stage Merge.
+func ReshapeUpdates(in *keyed.Reshaping) keyed.Rewrite {
+	return func(r *record.Record) ([]byte, error) {
+		u, err := readUpdate(r.Value)
+		if err == nil {
+			u.Row, err = in.Row(u.Row)
+		}
+		return u.Append(nil), err
+	}
+}
+
+func reshapeOwners(in *keyed.Reshaping, stored []byte) ([]byte, error) {
+	var o owners
+	err := o.read(stored)
+	for i := 0; i < len(o.live) && err == nil; i++ {
+		o.live[i].Row, err = in.Row(o.live[i].Row)
+	}
+	return o.append(nil), err
 }
 
 // eachRow returns the function that converts the rows in an entry of any table but the queue.

@@ -53,6 +53,12 @@ type Contents interface {
 	Drop(p *Pane, cell []byte) error
 }
 
+// RowEmitter is a Contents whose windows have several results. Its Result only prepares them.
+type RowEmitter interface {
+	// EmitRows emits those results with the event time at.
+	EmitRows(c *keyed.Call, at int64) error
+}
+
 // Options describe a windowed operator.
 type Options struct {
 	Spec
@@ -179,9 +185,13 @@ func (s *store) emit(c *keyed.Call, start, end, at int64) error {
 	if err != nil {
 		return fmt.Errorf("key %q, window %s: %w", c.Key, describe(start, end), err)
 	}
-	if s.admit(c, start, end) {
-		c.Emit(value, at)
+	if !s.admit(c, start, end) {
+		return nil
 	}
+	if rows, ok := s.contents.(RowEmitter); ok {
+		return rows.EmitRows(c, at)
+	}
+	c.Emit(value, at)
 	return nil
 }
 

@@ -19,16 +19,21 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// Reshape implements keyed.Reshaper.
-func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
-	envelopes := keyed.Rewrite(func(r *record.Record) ([]byte, error) {
+// ReshapeEnvelopes returns the conversion of the records that the sides of a join send to its verb.
+func ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite {
+	return func(r *record.Record) ([]byte, error) {
 		e, err := open(r)
 		if err != nil {
 			return nil, err
 		}
 		row, err := inputs[r.Side].Row(e.row)
 		return slices.Concat(r.Value[:len(r.Value)-len(e.row)], row), err
-	})
+	}
+}
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	envelopes := ReshapeEnvelopes(inputs)
 	referrer := func(e btree.Entry) ([]byte, error) { return inputs[verb.Left].Row(e.Value) }
 	waiter := func(e btree.Entry) ([]byte, error) {
 		if len(e.Value) == 0 {

@@ -9,13 +9,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // SQL jobs of release 23b9540 give the results of a join the key of their sink with a top-1. With
 // top.latest, such an operator does the work of last_row. Its stored rows and its description stay the
-// same, so those jobs continue, and can go back.
+// same, so those jobs continue.
 
 const latestKey = "latest"
 
@@ -30,24 +31,27 @@ func latestProperty() verb.Property {
 // compileWithLatest is compile for an operator that may have top.latest.
 func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	own := c.Args.Get(name)
-	if !own.Get(latestKey).Given() || own.Get("output").Text == rowsOutput {
+	if !own.Get(latestKey).Given() || own.Get("output").Text == rowsOutput && !c.In.Table {
 		return compile(c)
 	}
 
 	s := compileSettings(c)
 	unique := own.Get(latestKey).Text == latest.Unique
 	own.Items = slices.DeleteFunc(slices.Clone(own.Items), func(a verb.Arg) bool { return a.Name == latestKey })
-	if !c.In.Table || s.n != 1 || len(own.Items) != 2 || len(c.Args.Items) != 1 {
-		c.Errorf(c.Args.Get(name).Get(latestKey), "needs a table, n: 1, and no other option than by; use last_row instead")
+	isOther := func(a verb.Arg) bool { return a.Name != "n" && a.Name != "by" && (a.Name != "output" || !s.asRows) }
+	if !c.In.Table || s.n != 1 || slices.ContainsFunc(own.Items, isOther) || len(c.Args.Items) != 1 {
+		c.Errorf(c.Args.Get(name).Get(latestKey),
+			"needs a table, n: 1, and no other option than by and output: rows; use last_row instead")
 	}
 
-	state := &State{Form: 1, Table: true, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)}
+	state := &State{Form: 1, Table: true, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In), Rows: s.asRows}
 	return verb.Compiled{
 		Does:   args.Describe(name, verb.Arg{Items: []verb.Arg{own}}),
-		Output: &verb.Output{Format: format.Row, Columns: []verb.Column{{Name: name, Type: row.Any}}},
+		Output: s.output(c),
 		State:  state, Time: latest.TimeUse(c), Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
 		Traits: verb.Traits{
 			Label: "top-N", Results: verb.Rankings, LatestWins: true, UniqueKey: unique, Pace: pace.Needs{Flexible: true},
+			Ranked: verb.Ranked{Rows: s.asRows, OnlyRekeys: s.asRows},
 		},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			r, err := newRanking(ctx, s, state)
@@ -60,11 +64,15 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 }
 
 // CarryFinal converts a final row that top.latest has stored, and returns the result that it gives.
-func (*State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error) {
+func (s *State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error) {
 	if in.Changes() {
 		if stored, err = in.AppendObject(nil, stored); err != nil {
 			return nil, nil, err
 		}
+	}
+	if s.Rows {
+		result, err = packed.NewObjects(s.Input.Writer().Schema()).AppendRow(nil, stored)
+		return stored, result, err
 	}
 
 	list, err := row.FromJSON(slices.Concat([]byte("["), stored, []byte("]")))
@@ -89,7 +97,12 @@ func (l listOfOne) Store(r *record.Record, value []byte) (id, stored []byte, err
 }
 
 // Result implements latest.Form.
-func (l listOfOne) Result(c *keyed.Call, stored []byte) ([]byte, error) {
+func (l listOfOne) Result(c *keyed.Call, stored []byte) (_ []byte, err error) {
+	if w := &l.top.writer; l.top.asRows {
+		w.after, err = w.objects.AppendRow(w.after[:0], stored)
+		return format.Copy(c.Batch, w.after), err
+	}
+
 	list := &l.top.list
 	list.text = append(append(list.text[:0], '['), stored...)
 	return l.top.result(c)

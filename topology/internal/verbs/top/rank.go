@@ -48,7 +48,7 @@ func newRanking(ctx *verb.Context, s settings, state *State) (*ranking, error) {
 
 	table, err := ctx.Table(rowsTable)
 	r.tree = btree.New(table)
-	if err == nil && s.several {
+	if err == nil && state.Several {
 		r.slots, err = ctx.Table(slotsTable)
 	}
 	return r, err

@@ -22,7 +22,8 @@ type settings struct {
 	placeField []byte
 	// changes is true for top.output: changes.
 	changes bool
-	// asRows, several, keepsSlots and latest are Rows, Several, Slots and Latest of State.
+	// asRows, several, keepsSlots and latest are Rows, Several, Slots and Latest of State. The state
+	// of lists that close has none of them, because it does not depend on the form of the results.
 	asRows, several, keepsSlots, latest bool
 	// until is nil without top.until.
 	until *verb.Expression
@@ -40,6 +41,11 @@ type term struct {
 func (t term) readsOffset() bool {
 	p, compiled := t.expression.(*expression.Program)
 	return compiled && slices.Contains(p.Names(), "offset")
+}
+
+func (t term) varies() bool {
+	p, compiled := t.expression.(*expression.Program)
+	return !compiled || !p.Constant()
 }
 
 func compileTerm(c *verb.Compiler, a verb.Arg) term {
@@ -84,28 +90,41 @@ func compileSettings(c *verb.Compiler) (s settings) {
 // diffs reports whether the results depend on the previous list.
 func (s *settings) diffs() bool { return s.changes || s.several }
 
+// onlyRekeys reports whether the operator emits one row for each key, and its terms prefer none.
+func (s *settings) onlyRekeys() bool {
+	return s.asRows && !s.several && s.placeField == nil && !s.ttl.Expires() && !slices.ContainsFunc(s.terms, term.varies)
+}
+
 // compileRows reads top.output: rows, and the keys that need it.
 func (s *settings) compileRows(c *verb.Compiler) {
 	arg := c.Args.Get(name)
-	output, rowKey, place := arg.Get("output"), arg.Get(rowKeyOption), arg.Get("place_as")
-	s.asRows = output.Text == rowsOutput
+	rowKey := arg.Get(rowKeyOption)
+	s.asRows = arg.Get("output").Text == rowsOutput
 	s.several = s.asRows && (s.n > 1 || s.shared)
-	s.keepsSlots = s.several && rowKey.Text != positionKeys
-	s.byBytes = s.asRows && s.shared
-	s.latest = s.asRows && arg.Get(latestKey).Given()
+	closes := s.until != nil || c.Args.Get(window.Option).Given()
+	s.keepsSlots = s.several && !closes && rowKey.Text != positionKeys
+	s.byBytes = s.asRows && !closes && s.shared
+	s.latest = s.asRows && !c.In.Table && arg.Get(latestKey).Given()
 
 	switch {
+	case rowKey.Given() && closes:
+		c.Errorf(rowKey, "the rows of a list that closes have their positions; remove row_key")
 	case rowKey.Given() && !s.several:
 		c.Errorf(rowKey, "needs output: rows, and a list that can have several rows")
-	case !s.asRows:
+	case s.asRows:
+		s.checkRows(c, closes)
+	}
+}
+
+func (s *settings) checkRows(c *verb.Compiler, closes bool) {
+	arg := c.Args.Get(name)
+	switch output, place := arg.Get("output"), arg.Get("place_as"); {
 	case c.In.Format != format.Row:
 		c.Errorf(output, "rows needs an input with named fields; put a map before this operator")
-	case s.until != nil || c.Args.Get(window.Option).Given():
-		c.Errorf(output, "a list that closes is emitted once; remove output, and split the list with flat_map")
 	case s.several && scalar.Storage(c.In.Types.Key) != row.Any:
 		c.Errorf(output, "%v", errKeyIsNoList)
-	case s.latest && (s.several || place.Given() || c.In.Table):
-		c.Errorf(arg.Get(latestKey), "with output: rows, it needs a stream, n: 1, and neither ties nor place_as")
+	case s.latest && (s.several || place.Given() || closes):
+		c.Errorf(arg.Get(latestKey), "with output: rows, it needs n: 1, and none of ties, place_as, until and window")
 	case place.Given() && c.In.Fields.Index(place.Text) >= 0:
 		c.Errorf(place, "the input already has the field %s; choose another name", place.Text)
 	}

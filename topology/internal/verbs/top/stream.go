@@ -239,18 +239,23 @@ func (l *lists) keep(b []byte) []byte {
 	return slices.Clip(l.merging[len(l.merging)-len(b):])
 }
 
-// Result implements window.Contents.
-func (l *lists) Result(c *keyed.Call, start, end int64) ([]byte, error) {
+// listMerged makes the rows of the merged panes the next result.
+func (l *lists) listMerged() error {
 	if len(l.best) == 0 {
-		return nil, errCorrupt
+		return errCorrupt
 	}
 	l.beginList()
 	for _, e := range l.best {
 		l.addToList(e.Key, e.Value)
 	}
 	l.reset()
-	if l.overflows() {
-		return nil, errTooManyTies
+	return l.overflow()
+}
+
+// Result implements window.Contents.
+func (l *lists) Result(c *keyed.Call, start, end int64) ([]byte, error) {
+	if err := l.listMerged(); err != nil {
+		return nil, err
 	}
 	if l.until != nil {
 		return l.result(c)

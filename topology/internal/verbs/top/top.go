@@ -100,8 +100,8 @@ type State struct {
 	Changes bool `json:"changes,omitempty"`
 	// FinalRows is true if rows of the input can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
-	// Rows is true for top.output: rows, which the other fields need. Several is true if a list can have
-	// more than one row, and Slots if those keep their keys; see slots.go.
+	// Rows is true for top.output: rows without Window. The other fields need it. Several is true if a list
+	// can have more than one row, and Slots if those keep their keys; see slots.go.
 	Rows    bool `json:"rows,omitempty"`
 	Several bool `json:"several,omitempty"`
 	Slots   bool `json:"slots,omitempty"`
@@ -227,19 +227,15 @@ func compile(c *verb.Compiler) verb.Compiled {
 		Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In),
 		KeysState: s.ttl.State(), Changes: s.changes, FinalRows: c.In.Final,
 	}
-	columns := []verb.Column{{Name: name, Type: row.Any}}
 	switch {
 	case c.Args.Get(window.Option).Given():
-		state.Window, columns = &window.Options{Spec: window.Compile(c)}, append(window.Columns(), columns...)
+		state.Window = &window.Options{Spec: window.Compile(c)}
 	case s.until != nil:
 		state.Window = &window.Options{Spec: window.Deadlines(c, c.Args.Get(name).Get("until"))}
 	case s.asRows:
 		state.EmitRows(s.n, s.shared, s.placeField != nil)
 		state.Slots, state.Latest = s.keepsSlots, s.latest
 		state.ByOffset = slices.ContainsFunc(s.terms, term.readsOffset)
-		columns = rowColumns(c)
-	case s.changes:
-		columns = []verb.Column{{Name: PositionColumn, Type: row.Int}, {Name: ElementColumn, Type: row.Any}}
 	}
 	if state.Window != nil {
 		state.Form = state.Window.Form()
@@ -250,7 +246,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	onDemand := s.asRows && ordering.OnDemand(c.Args.Items)
 	arrival := !onDemand && ordering.OnArrival(c)
 	compiled := verb.Compiled{
-		Output: &verb.Output{Format: format.Row, Columns: columns}, State: state, Time: s.ttl.TimeUse(),
+		Output: s.output(c), State: state, Time: s.ttl.TimeUse(),
 		ReportsLate: state.Closes(), Tables: verb.Changes, MakesTable: state.Table && !s.changes,
 		Arrival: arrival, Supersedes: true, MakesFinal: s.final,
 		Traits: verb.Traits{Label: "top-N", Results: verb.Rankings, Pace: s.ttl.Pace(state.order())},
@@ -264,7 +260,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 	compiled.Traits.Ranked = verb.Ranked{
 		Rows: s.asRows, Numbered: s.several, CanLend: state.Packed && !state.Expires, Latest: s.latest,
-		ByPosition: s.several && !s.keepsSlots,
+		ByPosition: s.several && !s.keepsSlots, OnlyRekeys: state.Table && s.onlyRekeys(),
 	}
 	if s.several {
 		compiled.Does, compiled.KeyMeans = describeRows(c.Args), RowKeyMeans(cmp.Or(c.In.Made["key"], "key"))
@@ -272,12 +268,26 @@ func compile(c *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
+// output describes the results.
+func (s *settings) output(c *verb.Compiler) *verb.Output {
+	columns := []verb.Column{{Name: ListColumn, Type: row.Any}}
+	switch {
+	case s.asRows:
+		columns = rowColumns(c)
+	case s.changes:
+		columns = []verb.Column{{Name: PositionColumn, Type: row.Int}, {Name: ElementColumn, Type: row.Any}}
+	case c.Args.Get(window.Option).Given():
+		columns = append(window.Columns(), columns...)
+	}
+	return &verb.Output{Format: format.Row, Columns: columns}
+}
+
 func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Operator, error) {
 	switch {
 	case r.until != nil:
-		return window.NewUntil(ctx, *r.until, &lists{ranking: r, slack: r.n})
+		return window.NewUntil(ctx, *r.until, closingLists(r))
 	case s.Window != nil:
-		return window.New(ctx, *s.Window, &lists{ranking: r, slack: r.n})
+		return window.New(ctx, *s.Window, closingLists(r))
 	case s.Table:
 		return newRetracting(s, r)
 	}

@@ -1,0 +1,102 @@
+package rankings
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/eval/prune"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// convertInput converts the records that wait for an operator with one input, and those that it stores.
+func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
+	c.describeInput(o, verb.Left, rows)
+	_, sorts := c.plan.Backlogs[o.Name]
+	_, described := o.StateArgs[dag.InputArg]
+	if described {
+		o.StateArgs[dag.InputArg] = rows.To.String()
+	}
+
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.now), o) // the comparison reports the error
+	switch r, reshapes := state.(keyed.Reshaper); {
+	case described && reshapes && r.Reshaped(rows.Inputs()) != nil:
+		blueprint.SetState(o, r.Reshaped(rows.Inputs()))
+		c.reshape(o.Name, r, rows)
+	case described || sorts:
+		c.rewrite(o.Name, func(stored keyed.Entries) keyed.Entries {
+			return stored.Migrated(physical.RewriteFormerRows(rows).Migration(nil))
+		})
+	}
+}
+
+// convertStage is convertInput for a stage, which the plan may lack.
+func (c *Conversion) convertStage(step string, rows packed.FormerRows) {
+	o, state := c.plan.Operator(step), new(stage.State)
+	if o == nil || json.Unmarshal(o.StateSpec, state) != nil || state.Values.String() != rows.From.String() {
+		return // the comparison judges it
+	}
+
+	state.Values = rows.To
+	blueprint.SetState(o, state)
+	c.describeInput(o, verb.Left, rows)
+	c.reshape(step, state, rows)
+}
+
+// reshape makes a state convert the rows in the entries of its step.
+func (c *Conversion) reshape(step string, state keyed.Reshaper, rows packed.FormerRows) {
+	c.rewrite(step, func(stored keyed.Entries) keyed.Entries { return stored.Migrated(state.Reshape(rows.Inputs())) })
+}
+
+// describeInput changes what the plan says about one input of a step, apart from its state.
+func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, rows packed.FormerRows) {
+	c.inputs[o.Name] = rows
+	if backlog := c.plan.Backlogs[o.Name]; backlog.Values.Format != "" {
+		backlog.Values = rows.To
+		c.plan.Backlogs[o.Name] = backlog
+	}
+	o.Kept = c.keptColumns(o.Name, o.Kept, side, rows.To)
+	o.Pruned = c.keptColumns(o.Name, o.Pruned, side, rows.To)
+}
+
+// keptColumns converts the fields that pruning has left of one input. A row keeps each of its numbers,
+// so those that the stored records have lost count as added columns.
+func (c *Conversion) keptColumns(step string, kept [][]string, side int, to keyed.Values) [][]string {
+	if side >= len(kept) || kept[side] == nil {
+		return kept
+	}
+
+	names := []string{}
+	for _, column := range to.Writer().Schema().Columns {
+		had := slices.Contains(kept[side], column.Name)
+		if !had && prune.Shrinks(column.Type) {
+			continue
+		}
+		names = append(names, column.Name)
+		if !had {
+			c.noteLacking(step, column.Name)
+		}
+	}
+
+	kept[side] = names
+	if len(names) == len(to.Columns) {
+		kept[side] = nil
+	}
+	if !slices.ContainsFunc(kept, func(names []string) bool { return names != nil }) {
+		return nil
+	}
+	return kept
+}
+
+func (c *Conversion) noteLacking(step, column string) {
+	lacking := blueprint.Lacking{}
+	maps.Copy(lacking, blueprint.LackingOf(c.plan))
+	lacking[step] = append(slices.Clip(lacking[step]), column)
+	blueprint.SetLacking(c.plan, lacking)
+}

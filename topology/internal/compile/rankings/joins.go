@@ -1,0 +1,64 @@
+package rankings
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// convertJoin converts a join whose right table has got its key from a top. The results of the join
+// change too, because the columns of that side get their types.
+func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.FormerRows) {
+	state := new(join.State)
+	if o.StateKind != "join" || json.Unmarshal(o.StateSpec, state) != nil {
+		return
+	}
+	right.Carrier, right.Left = packed.InRightSide, state.Values[verb.Left]
+	results, selection := joinResults(right.Left, right.To)
+	if !strings.Contains(o.Does, selection) { // SQL has not written the join, so the change is an edit
+		return
+	}
+
+	o.StateArgs[dag.SecondInputArg] = right.To.String()
+	blueprint.SetState(o, state.Reshaped(right.Inputs()))
+	c.describeInput(o, verb.Right, right)
+	c.reshape(o.Name, state, right)
+
+	c.convertStage(o.Name+stepname.Rows, results)
+	updates := results
+	updates.Carrier = packed.InUpdate
+	c.convertStage(o.Name+stepname.Merge, updates)
+
+	if c.plan.Operator(o.Name+stepname.Rows) != nil {
+		results.Carrier = packed.InChange
+	}
+	c.convertReaders(o.Name, results)
+}
+
+// joinResults describes the results of a join that selects all columns of both sides. It also returns that
+// part of its description.
+func joinResults(left, right keyed.Values) (results packed.FormerRows, selection string) {
+	results = packed.FormerRows{
+		Form: packed.InAnyColumns,
+		From: rowOf(slices.Clone(left.Columns)...), To: rowOf(slices.Concat(left.Columns, right.Columns)...),
+	}
+
+	var fields []string
+	for _, column := range left.Columns {
+		fields = append(fields, column[0]+": left."+column[0])
+	}
+	for _, column := range right.Columns {
+		fields = append(fields, column[0]+": right."+column[0])
+		results.From.Columns = append(results.From.Columns, [2]string{column[0], row.Any.String()})
+	}
+	return results, "select: {" + strings.Join(fields, ", ") + "}"
+}
