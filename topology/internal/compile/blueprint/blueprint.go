@@ -141,6 +141,8 @@ type OperatorBlueprint struct {
 	Skips  []skip.Rows `json:"skips,omitempty"`
 	// Pruned replaces Kept if a shortcut has dropped further fields.
 	Pruned [][]string `json:"pruned,omitempty"`
+	// Bypassed is true if the operator and its table have stored nothing; see dag.Shortcut.RowsOf.
+	Bypassed bool `json:"bypassed,omitempty"`
 	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys. Only
 	// release d4beb77 sets them.
 	KeptBy  string `json:"kept_by,omitempty"`

@@ -16,6 +16,9 @@ type Shortcut struct {
 	Operator string
 	// SameAs names an equal operator, whose state and results serve for both.
 	SameAs string
+	// RowsOf names the table of a source in which no two rows have the same key in the operator. Only the
+	// key change of the operator then runs, and it stores nothing.
+	RowsOf string
 	// Skips identifies rows that a join need not store. The state continues only in a graph that
 	// offers to skip the same rows.
 	Skips *skip.Rows
@@ -41,6 +44,9 @@ func (s *Shortcut) ID() string {
 	if s.Fields != nil {
 		return s.Operator + " pruned"
 	}
+	if s.RowsOf != "" {
+		return s.Operator + " bypassed"
+	}
 	if s.Skips != nil {
 		return s.Operator + ": " + s.Skips.ID()
 	}
@@ -58,6 +64,11 @@ func (list Shortcuts) RunsAs(operator string) string {
 		}
 	}
 	return operator
+}
+
+// Bypass reports whether the list has a shortcut with RowsOf for an operator.
+func (list Shortcuts) Bypass(operator string) bool {
+	return slices.ContainsFunc(list, func(s *Shortcut) bool { return s.Operator == operator && s.RowsOf != "" })
 }
 
 // Allow reports whether s can apply together with the list. A join that serves two queries omits nothing,

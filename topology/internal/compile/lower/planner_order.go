@@ -12,7 +12,11 @@ import (
 func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	add := func(node *dag.OperatorNode) {
 		p.sortedInputs = node.SortedInputs()
-		p.operator(node)
+		if p.plan.Shortcuts().Bypass(node.Name) {
+			p.bypass(node)
+		} else {
+			p.operator(node)
+		}
 		p.sortedInputs = nil
 	}
 

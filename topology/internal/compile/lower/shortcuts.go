@@ -23,6 +23,14 @@ func (p *planner) operators() {
 	}
 }
 
+// bypass adds only the key change of o. Its reader then routes the rows.
+func (p *planner) bypass(o *dag.OperatorNode) {
+	p.owner = o.Owner()
+	out := p.rekey(o.Name, o.Key, p.inputs(o)[0], o.KeyValidation)
+	out.shape = o.Out
+	p.streams[o.Name] = out
+}
+
 // serving returns o, or a copy that makes stamps if an operator that shares its results needs them.
 func (p *planner) serving(o *dag.OperatorNode) *dag.OperatorNode {
 	for _, s := range p.plan.Shortcuts() {

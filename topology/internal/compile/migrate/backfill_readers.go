@@ -57,6 +57,9 @@ func (p *backfillPlanner) kindOf(b *blueprint.Blueprint, name string) readerKind
 
 // compute makes o a reader of the backfill. stored are those of its inputs that have stored rows.
 func (p *backfillPlanner) compute(o *dag.OperatorNode, stored []string) error {
+	if err := p.computeBypassed(stored); err != nil {
+		return err
+	}
 	p.work.Readers = append(p.work.Readers, o.Name)
 	if stream := p.streamToKeep(o); stream != nil {
 		p.rejoin(o, stream, p.scanAll(stored))

@@ -45,6 +45,7 @@ func pipelineText(b *blueprint.Blueprint) string {
 		plain.Operators[i].State = withoutForm(plain.Operators[i].State)
 		plain.Operators[i].PrimaryKey, plain.Operators[i].Pruned = nil, nil
 		plain.Operators[i].SameAs, plain.Operators[i].Skips = "", nil
+		plain.Operators[i].Bypassed = false
 	}
 	return plain.Text()
 }

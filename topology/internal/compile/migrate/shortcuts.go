@@ -53,8 +53,7 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 		}
 
 		shares := s.SameAs != "" && kept.Allow(s) && staysShared(before, list, s)
-		was := before.Operator(t.From)
-		if shares || s.Fields != nil && was.Pruned != nil || slices.ContainsFunc(was.Skips, s.Skips.Equal) {
+		if shares || hasOmitted(before.Operator(t.From), s) {
 			kept = append(kept, s)
 			t.shortcuts = append(t.shortcuts, s.ID())
 		}
@@ -75,6 +74,12 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 			t.storedAs = was.SameAs
 		}
 	}
+}
+
+// hasOmitted reports whether a stored step lacks the rows or the fields that s omits.
+func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
+	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
+		slices.ContainsFunc(was.Skips, s.Skips.Equal)
 }
 
 // pairsAnew reports whether s concerns only the pairs of a join, and those are formed again.
@@ -153,7 +158,7 @@ func chooseShortcuts(p *physical.Plan, list []Transition, mayStart bool) {
 	var taken dag.Shortcuts
 	for _, s := range p.KeyRules().Graph.Shortcuts {
 		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs] || pairsAnew(list, s)
-		starts := mayStart && !s.Off && empty && holdingLookup(list, s) == nil && taken.Allow(s)
+		starts := mayStart && !s.Off && empty && holdingLookup(list, s) == nil && !hindersBypass(list, s) && taken.Allow(s)
 		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)
 		}

@@ -18,7 +18,7 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 		return nil
 	}
 	for _, name := range work.Tables {
-		if p.rowsStep(name) == nil {
+		if p.rowsStep(name) == nil && !p.shortcuts.Bypass(stepname.Owner(name)) {
 			return fmt.Errorf("the recomputation scans %s, which the pipeline does not have", name)
 		}
 		if err := errors.Join(p.setScan(name), p.setScan(name+stepname.Sorted)); err != nil {

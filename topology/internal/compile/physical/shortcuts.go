@@ -35,7 +35,7 @@ func (p *Plan) TakeShortcuts(list dag.Shortcuts) {
 		sources[i].Out = p.Sources[i].Out
 	}
 	p.Sources = sources
-	_ = p.SetBackfill(p.Backfill) // it has succeeded before, and no shortcut removes a step of a table
+	_ = p.SetBackfill(p.Backfill) // it has succeeded before
 }
 
 // noteShortcuts records the shortcuts of p in its blueprint.
@@ -45,6 +45,8 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 			switch o := &b.Operators[i]; {
 			case s.SameAs != "" && stepname.Owner(o.Name) == s.Operator:
 				o.SameAs = s.SameAs + strings.TrimPrefix(o.Name, s.Operator)
+			case s.RowsOf != "" && o.Name == s.Operator:
+				o.Bypassed = true
 			case s.Fields != nil && o.Name == s.Operator:
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:

@@ -28,6 +28,7 @@ var rules = []rule{
 	{name: "best_before_join", find: bestBeforeJoin},
 	{name: "key_lookup", find: keyLookup},
 	{name: "compare_in_join", find: compareInJoin},
+	{name: "own_key", find: ownKey},
 	{name: "prune_table", ofSource: pruneTable},
 	{name: "prune_before_join", find: pruneBeforeJoin},
 }
@@ -103,6 +104,8 @@ func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.RowsOf != "":
+		return "does not store the rows of " + stepname.Owner(s.RowsOf) + " again, if it starts empty"
 	case s.Skips != nil && s.Skips.InLanes:
 		return "finds its rows by " + strings.Join(*s.Skips.Copies, " and ") + " and keeps the order, if it starts empty"
 	case s.Skips != nil && s.Skips.Copies != nil:

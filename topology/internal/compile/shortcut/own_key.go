@@ -1,0 +1,37 @@
+package shortcut
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// ownKey bypasses a top that only spells the primary key of a source for a join, as [7] in place of 7.
+// The changes of one new key then come from one row of the source, so they keep their order.
+func ownKey(g *graph, o *dag.OperatorNode) []offer {
+	traits, reader := &o.Compiled.Traits, g.onlyReader(o)
+	if !traits.Ranked.OnlyRekeys || traits.LatestWins || !o.Out.Table || reader == nil || reader.Op != dag.Join {
+		return nil
+	}
+
+	p := g.longestPathTo(o.From[0])
+	source := g.Source(p.start)
+	if source == nil || source.Decoding.PrimaryKey() == nil {
+		return nil
+	}
+
+	parts, _ := keyParts(o.Key)
+	for _, column := range source.Decoding.PrimaryKey() {
+		copies := func(part *expr.Expr) bool { return fieldOf(p.atStart(part)) == column && isExact(part.Type) }
+		if !slices.ContainsFunc(parts, copies) {
+			return nil
+		}
+	}
+	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows}}}
+}
+
+// isExact reports whether a field is read as t without rounding.
+func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.String }
