@@ -25,6 +25,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -174,6 +175,8 @@ type OperatorNode struct {
 	Pairing *pairing.Plan
 	// NetColumns is verb.Context.NetColumns.
 	NetColumns []string
+	// PrunedOutput, unless it is nil, is verb.Context.Output if no checkpoint can hold a result.
+	PrunedOutput *row.Schema
 	// MarksMoves is true for a top before a sink with AwaitsMoves.
 	MarksMoves bool
 }

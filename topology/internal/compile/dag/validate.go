@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -86,6 +87,8 @@ type StepSetup struct {
 	Immediate  bool
 	Stamps     bool
 	NetColumns []string
+	// PrunedOutput is that of the OperatorNode.
+	PrunedOutput *row.Schema
 	// MarksMoves is verb.Context.MarksMoves.
 	MarksMoves bool
 	Lookup     func(key []byte) []byte

@@ -22,6 +22,9 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	c, validates := ctx.verbContext(o.Verb, o.Tables, NewFrame(o.Scope, ctx)), false
 	validator := c.Validator
 	c.Output, c.Timed = o.Out.Fields, o.In.Timed
+	if pruned := ctx.setup.PrunedOutput; pruned != nil && ctx.Aligned {
+		c.Output = *pruned
+	}
 	c.Cutoff = ctx.Cutoffs[o.Name]
 	c.OldRows, c.MarksMoves = o.Lends(), ctx.setup.MarksMoves
 	c.Validator = func() *step.Validator {

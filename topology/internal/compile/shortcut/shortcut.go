@@ -55,6 +55,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 
 	if !options.NoRules {
 		indexJoins(indexed)
+		pruneRanked(indexed)
 	}
 
 	for _, r := range rules {

@@ -47,14 +47,20 @@ func (u *usage) byOperator(o *dag.OperatorNode, side int, results needed.Columns
 }
 
 // byVerb is byOperator without the steps before the verb.
-func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
+func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	results = u.behindVerb(o, results)
 	switch {
 	case o.Op == dag.Extension, o.WritesRejected(), u.changes && seesRewrites(o, side):
 		return needed.All()
 	case o.TakesWholeValues() && !mayStorePruned(o, side):
 		return storedColumns(u.graph.Marks[o.Name], side)
-	case o.Compiled.PassesValues:
+	}
+	return usedByExpressions(o, side, results)
+}
+
+// usedByExpressions returns the columns of one side that a verb reads or passes on if its readers use results.
+func usedByExpressions(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
+	if o.Compiled.PassesValues {
 		columns = results
 	}
 

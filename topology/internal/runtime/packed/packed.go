@@ -38,6 +38,8 @@ var errCorrupt = errors.New("a packed row in the state is corrupt")
 // Codec packs the rows of one schema, which has at least one column. It belongs to one goroutine.
 type Codec struct {
 	schema row.Schema
+	// prunes is true if a column of schema is unread.
+	prunes bool
 	// members are in the order in which they are written.
 	members []member
 	// normalizer is nil if values are written as a sink writes them.
@@ -66,6 +68,7 @@ func NewCodec(schema row.Schema, normalized bool) *Codec {
 	c.values = make([]row.Value, len(schema.Columns))
 	for i := range schema.Columns {
 		c.members = append(c.members, member{index: i})
+		c.prunes = c.prunes || schema.Columns[i].Unread
 	}
 
 	name := func(m member) string { return schema.Columns[m.index].Name }
@@ -118,7 +121,7 @@ func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
 // Restores reports whether Pack and Unpack are certain to give the bytes of a row back. The numbers of
 // the row must be finite.
 func (c *Codec) Restores(value []byte) bool {
-	if len(value) < c.FixedSize() {
+	if c.prunes || len(value) < c.FixedSize() {
 		return false
 	}
 
@@ -156,13 +159,16 @@ func (c *Codec) compact(v row.Value) (_ []byte, err error) {
 	return c.text, err
 }
 
-// Unpack appends a packed row in the layout of its schema.
+// Unpack appends a packed row in the layout of its schema, with null for each unread column.
 func (c *Codec) Unpack(dst, packed []byte) (_ []byte, err error) {
 	if !c.locate(packed) {
 		return nil, errCorrupt
 	}
 
 	for i, at := range c.columns {
+		if c.schema.Columns[i].Unread {
+			continue
+		}
 		switch data := packed[at.start:at.end]; at.kind {
 		case nullKind:
 			c.values[i] = row.Value{}

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -25,8 +26,8 @@ type keeper struct {
 	before, after []byte
 }
 
-func newKeeper(s *State, r *ranking, table verb.Table) *keeper {
-	h := &keeper{ranking: r, table: table, open: newOpenLists(codecOf(s.Input))}
+func newKeeper(r *ranking, table verb.Table) *keeper {
+	h := &keeper{ranking: r, table: table, open: newOpenLists(packed.NewCodec(r.ctx.Output, false))}
 	if r.ctx.NetColumns != nil {
 		for _, c := range r.values.Schema().Columns {
 			h.written = append(h.written, slices.Contains(r.ctx.NetColumns, c.Name))

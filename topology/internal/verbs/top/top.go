@@ -298,7 +298,7 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 	options := keyed.Options{Ordered: s.Timed && !arrival, Arrival: arrival}
 	var h streamHandler = &running{lists: lists{ranking: r}, cells: cells}
 	if s.Packed {
-		h = newKeeper(s, r, cells)
+		h = newKeeper(r, cells)
 	}
 	if !s.Expires {
 		return keyed.New(ctx, options, h)

@@ -1,0 +1,51 @@
+package shortcut
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/rewrite"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// pruneRanked lets each top that lends its rows emit null for the columns that no later step reads or
+// stores. The top still stores whole rows, so this is no shortcut, and an edit can read any column.
+func pruneRanked(g *graph) {
+	needs := g.Needs(g.readInPassing)
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !o.Lends() || o.Unpacks {
+			continue
+		}
+
+		var read []string
+		columns := slices.Clone(o.Out.Fields.Columns)
+		for i, c := range columns {
+			if needs[o.Name].Has(c.Name) {
+				read = append(read, c.Name)
+			} else {
+				columns[i].Unread = true
+			}
+		}
+		// A top copies a whole row faster than it builds one that lacks only a few columns.
+		if len(read) == 0 || 2*len(read) > len(columns) {
+			continue
+		}
+
+		o.PrunedOutput = &row.Schema{Columns: columns}
+		did := "emits only " + strings.Join(read, ", ") + ", if checkpoints are aligned"
+		g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{Rule: "prune_ranked", Node: o.Name, Did: did})
+	}
+}
+
+// readInPassing returns the columns of a table that o needs if its readers need results. Those are all
+// if o may store a row, or if it sees a change of only other columns.
+func (g *graph) readInPassing(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
+	sums := o.Op == dag.Aggregate && o.In.Table && !o.In.Timed && g.BacklogStep(o) == "" && !seesRewrites(o, side)
+	if !sums && !isMap(o) && !isFilter(o) || o.WritesRejected() {
+		return needed.All()
+	}
+	return rewrite.ReadByKey(g.Graph, o, side).Union(usedByExpressions(o, side, results))
+}
