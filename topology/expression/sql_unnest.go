@@ -5,8 +5,11 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
@@ -43,17 +46,35 @@ func unnestArguments(e *expr.Expr) map[string]*expr.Expr {
 	return args
 }
 
+// UnnestColumns is the function of that name for the expression of p. It is for Weir's compiler.
+func (p *Program) UnnestColumns() []row.Column { return UnnestColumns(p.checked) }
+
+// UnnestColumns returns the fields in the results of a call of UNNEST_ROWS as columns. It returns nil for
+// any other expression, and for nil. It is for Weir's compiler.
+func UnnestColumns(e *expr.Expr) (columns []row.Column) {
+	if unnestArguments(e) == nil {
+		return nil
+	}
+	for pair := range slices.Chunk(e.Args[2:], 2) {
+		columns = append(columns, row.Column{Name: pair[0].Name, Type: sqleval.Storage(pair[1].Type)})
+	}
+
+	element := row.Column{Name: expr.ElementField}
+	if t := e.Args[0].Type; t.Kind == types.Array && sqleval.KeepsValues(t.Element()) {
+		element.Type = sqleval.Storage(t.Element())
+	}
+	return append(columns, row.Column{Name: expr.PositionField, Type: row.Int}, element)
+}
+
 // unnestCode returns typed.Code.Unnest.
 func unnestCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Unnest {
 	if unnestArguments(e) == nil || e.Args[1].Op != expr.Literal {
 		return nil
 	}
 
-	u := &typed.Unnest{Collection: sqlCode(e.Args[0], columns), Outer: e.Args[1].Name == "TRUE"}
+	u := &typed.Unnest{Collection: sqlCode(e.Args[0], columns), Outer: e.Args[1].Name == "TRUE", Columns: UnnestColumns(e)}
 	for pair := range slices.Chunk(e.Args[2:], 2) {
-		u.Names = append(u.Names, pair[0].Name)
 		u.Carried = append(u.Carried, sqlCode(pair[1], columns))
 	}
-	u.Names = append(u.Names, expr.PositionField, expr.ElementField)
 	return u
 }

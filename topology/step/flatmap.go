@@ -22,6 +22,8 @@ type FlatMap struct {
 	list   *expression.Program
 	format format.Format
 	reject Reject
+	// appendRow is set for format.Row.
+	appendRow func(dst, object []byte) ([]byte, error)
 	// shortcut may be nil.
 	shortcut expander
 	out      []record.Record
@@ -31,6 +33,11 @@ type FlatMap struct {
 // NewFlatMap returns the operator. f is the format of the elements.
 func NewFlatMap(frame *expression.Frame, list *expression.Program, f format.Format, reject Reject) *FlatMap {
 	return &FlatMap{frame: frame, list: list, format: f, reject: reject}
+}
+
+// EmitRows makes m emit the row that appendRow makes of each element. It is for Weir's compiler.
+func (m *FlatMap) EmitRows(appendRow func(dst, object []byte) ([]byte, error)) {
+	m.format, m.appendRow = format.Row, appendRow
 }
 
 // expander appends the results of r to out. If it reports false, the operator evaluates its list instead.
@@ -46,7 +53,7 @@ func (m *FlatMap) Unwrap() (*expression.Frame, *expression.Program, format.Forma
 // It is for Weir's compiler.
 func (m *FlatMap) With(shortcut expander) *FlatMap {
 	other := NewFlatMap(m.frame, m.list, m.format, m.reject)
-	other.Validator, other.shortcut = m.Validator, shortcut
+	other.Validator, other.appendRow, other.shortcut = m.Validator, m.appendRow, shortcut
 	return other
 }
 
@@ -119,21 +126,30 @@ func (m *FlatMap) evaluate(b *record.Batch, r *record.Record) error {
 	if v.Kind() != row.IsJSON || v.Text()[0] != '[' {
 		return fmt.Errorf("the expression yields a value of type %s, want a list", v.Kind())
 	}
-	return lazyjson.Elements(v.Text(), func(raw []byte) error {
-		element, err := row.FromJSON(raw)
-		if err == nil && !m.list.Canonical() {
-			element, err = element.Rounded()
-		}
-		if err != nil {
-			return err
-		}
+	return lazyjson.Elements(v.Text(), func(raw []byte) (err error) {
 		next := *r
-		if next.Value, m.buf, err = encodeOne(b, element, m.format, m.buf); err != nil {
-			return err
+		if next.Value, err = m.encode(b, raw); err == nil {
+			m.out = append(m.out, next)
 		}
-		m.out = append(m.out, next)
-		return nil
+		return err
 	})
+}
+
+// encode returns the value for the JSON of an element, in the memory of b.
+func (m *FlatMap) encode(b *record.Batch, raw []byte) (value []byte, err error) {
+	if m.appendRow != nil {
+		m.buf, err = m.appendRow(m.buf[:0], raw)
+		return format.Copy(b, m.buf), err
+	}
+
+	element, err := row.FromJSON(raw)
+	if err == nil && !m.list.Canonical() {
+		element, err = element.Rounded()
+	}
+	if err == nil {
+		value, m.buf, err = encodeOne(b, element, m.format, m.buf)
+	}
+	return value, err
 }
 
 // Barrier implements topology.Operator: nothing is held back.

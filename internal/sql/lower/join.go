@@ -117,6 +117,8 @@ func (l *lowering) unnest(r *relation.Relation) stream {
 
 	s := l.relation(r.Unnest.Parent.Input)
 	l.dropTombstones(&s, r)
-	l.operator(&s, r, "unnest-"+itemName(r.Unnest.Alias), r.Pos, describe(r.Facts)).setExpr("flat_map", r.Unnest.Rows())
+	o := l.operator(&s, r, "unnest-"+itemName(r.Unnest.Alias), r.Pos, describe(r.Facts))
+	o.setExpr("flat_map", r.Unnest.Rows())
+	o.set("unnest_output", "rows")
 	return s
 }

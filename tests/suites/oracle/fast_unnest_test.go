@@ -25,7 +25,7 @@ func (g oddShapes) oddUnnest() string {
 		`'e', e::DECIMAL(9,0), 'f', f::DOUBLE, 'd', d::DECIMAL(9,2), 'yes', yes::BOOLEAN, 'o', o::ROW<a INT, b STRING>)")`,
 		collection, g.pick("TRUE", "FALSE"), g.pick("s", "KEY()"))
 
-	verbs := []string{fmt.Sprintf("flat_map: %q", list)}
+	verbs := []string{fmt.Sprintf("flat_map: %q, unnest_output: rows", list)}
 	for range g.IntN(3) {
 		verbs = append(verbs, g.pick(
 			fmt.Sprintf("filter: %q", oddinput.SQL(g.Rand, "(@C AND "+element+" > 1) IS TRUE", 1)),
@@ -82,6 +82,7 @@ operators:
   rows:
     from: in
     flat_map: sql("UNNEST_ROWS(lines::ARRAY<STRING>, FALSE, 'lines', lines::ARRAY<STRING>)")
+    unnest_output: rows
   sizes:
     from: rows
     map:

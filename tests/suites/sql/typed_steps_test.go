@@ -11,11 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/format"
 )
 
-// jsonWriters has the start of the description of each operator that may write JSON. Checkpoints hold
-// their results, so rows in their place need a migration. The list must not grow.
-var jsonWriters = []string{unnestWriter, `map sql("VERSION_ROW(`}
-
-const unnestWriter = `flat_map sql("UNNEST_ROWS(`
+// regroupedRow begins the description of the only step that may write JSON. It follows the aggregate that
+// gives ranked rows the key of their sink, whose state has each row as JSON.
+const regroupedRow = `map sql("VERSION_ROW(`
 
 func TestRandomPlansPassTypedRows(t *testing.T) {
 	fused := 0
@@ -27,11 +25,10 @@ func TestRandomPlansPassTypedRows(t *testing.T) {
 		}
 
 		for _, o := range c.Graph.Operators {
-			does := func(start string) bool { return strings.HasPrefix(o.Does, start) }
-			if o.Out.Format != format.Row && o.Verb != "filter" && !slices.ContainsFunc(jsonWriters, does) {
+			if o.Out.Format != format.Row && o.Verb != "filter" && !strings.HasPrefix(o.Does, regroupedRow) {
 				t.Errorf("%s writes %s with %s in\n%s", o.Name, o.Out.Format, o.Does, script)
 			}
-			if does(unnestWriter) && !o.In.Table {
+			if o.Verb == "flat_map" && !o.In.Table {
 				fused += expectFusedReaders(t, c.Graph, o.Name, topology.Fuse(operatorOf(t, o.New)))
 			}
 		}
@@ -56,12 +53,15 @@ func expectFusedReaders(t *testing.T, g *topology.Graph, name string, started an
 	}
 
 	for _, o := range g.Operators {
-		if slices.Contains(o.From, name) && o.In.Format == format.JSON && (o.Verb == "filter" || o.Verb == "map") {
+		if slices.Contains(o.From, name) && (o.Verb == "filter" || o.Verb == "map") {
 			if !run.Add(operatorOf(t, o.New)) {
-				t.Fatalf("%s parses the JSON of %s for %s", o.Name, name, o.Does)
+				t.Fatalf("%s reads the encoded rows of %s for %s", o.Name, name, o.Does)
 			}
 			name = o.Name
 			fused++
+			if o.Verb == "map" {
+				break
+			}
 		}
 	}
 	return fused

@@ -17,9 +17,13 @@ import (
 
 // convertInput converts the records that wait for an operator with one input, and those that it stores.
 func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
+	input, described := o.StateArgs[dag.InputArg]
+	if described && input != rows.From.String() { // an edit has changed a call before it
+		return
+	}
+
 	c.describeInput(o, verb.Left, rows)
 	_, sorts := c.plan.Backlogs[o.Name]
-	_, described := o.StateArgs[dag.InputArg]
 	if described {
 		o.StateArgs[dag.InputArg] = rows.To.String()
 	}

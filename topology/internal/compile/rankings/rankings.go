@@ -1,6 +1,7 @@
 // Package rankings converts the steps into which the releases up to d4beb77 have lowered a top-N, the
 // last row of each key, or a new key of a table. It rewrites the stored plan as if the job had always run
-// top.output: rows, and makes the entries and the in-flight records fit that plan.
+// top.output: rows, and makes the entries and the in-flight records fit that plan. It does the same for
+// the objects of an UNNEST, which have become rows too.
 //
 // A converted row keeps its key, because its slot starts as its position. The state downstream and the
 // keys in topics therefore stay valid. The package spells out the words of those releases.
@@ -53,8 +54,8 @@ type Conversion struct {
 
 // Convert returns stored without the rankings that now has replaced, and without kept tables.
 func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversion) {
-	found := replaced(stored, now)
-	if found == nil && !slices.ContainsFunc(stored.Operators, isKept) {
+	found, unnests := replaced(stored, now), retypedUnnests(stored, now)
+	if found == nil && unnests == nil && !slices.ContainsFunc(stored.Operators, isKept) {
 		return stored, nil
 	}
 
@@ -62,8 +63,11 @@ func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversio
 	for _, r := range found {
 		c.convert(r)
 	}
+	for _, name := range unnests {
+		c.convertUnnest(c.plan.Operator(name))
+	}
 	c.unpackKeptTables()
-	c.adoptKeys(c.renameLastRows(found))
+	c.adoptKeys(append(c.renameLastRows(found), unnests...))
 	return c.plan, c
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/described"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -62,6 +63,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	rest := steps.Value{Text: fields.Rest}
 	switch {
 	case s.Kind == steps.Filter, s.Kind == steps.FlatMap, s.Kind == steps.Map && s.Columns == nil:
+		own = strings.TrimSuffix(own, flatmap.RowsSuffix)
 		add(name, verb.RoleResults, steps.Parse(strings.TrimSuffix(own, "; order: event_time")))
 		return s
 	case s.Kind == steps.Join:

@@ -93,7 +93,7 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 		return r.columns[i].read(b)
 	case attribute == "tombstone": // a tombstone takes the general path
 		return b.Constant(row.OfBool(false))
-	case c.Kind == scalar.NamedKey && !r.isJSON, attribute == "key":
+	case c.Kind == scalar.NamedKey, attribute == "key":
 		read = func(out *typed.Register) bool {
 			if r.record.Key == nil {
 				return out.Set(row.Value{}, nil)
@@ -114,8 +114,6 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 type writer struct {
 	schema  row.Schema
 	columns []column
-	// isJSON is true if the next step takes the row as an object.
-	isJSON bool
 	// registers has the value of each column.
 	registers []*typed.Register
 	// names has the JSON text before each column.

@@ -77,7 +77,7 @@ func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 // Encode makes op the last step, and reports whether it could. op takes only the records for which
 // isLocal is true.
 func (r *Run) Encode(op verb.Operator, isLocal func(*record.Record) bool) bool {
-	if e, ok := funcOf(op).(*format.Encoder); ok && r.columns != nil && !r.isJSON && r.has(e.ObjectColumns()) {
+	if e, ok := funcOf(op).(*format.Encoder); ok && r.columns != nil && r.has(e.ObjectColumns()) {
 		r.encoder, r.isLocal = op, isLocal
 	}
 	return r.encoder != nil
@@ -92,9 +92,6 @@ func (r *Run) has(columns []row.Column) bool {
 
 // writes reports whether the run's rows have the given shape.
 func (r *Run) writes(s *format.Shape) bool {
-	if r.isJSON {
-		return s.Format == format.JSON && len(s.Fields.Columns)+len(s.Objects) == 0
-	}
 	return s.Format == format.Row && r.has(s.Fields.Columns)
 }
 

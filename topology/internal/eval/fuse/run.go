@@ -153,7 +153,7 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 	}
 	var value []byte
 	var err error
-	if r.isJSON || r.encode && r.isLocal(in) {
+	if r.encode && r.isLocal(in) {
 		value, err = r.object()
 	} else {
 		r.mixed = true

@@ -2,6 +2,7 @@ package fuse
 
 import (
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/record"
@@ -40,7 +41,7 @@ func StartUnnest(op verb.Operator) *UnnestRun {
 
 	frame, list, output := flatMap.Unwrap()
 	r := &UnnestRun{Run: new(Run), position: &typed.Register{Type: row.Int}, element: new(typed.Register)}
-	if r.input(frame) == nil || output != format.JSON {
+	if r.input(frame) == nil || output != format.Row {
 		return nil
 	}
 	if code := r.frame.Code(list); code == nil || code.Unnest == nil || !r.compileParent(code.Unnest) {
@@ -54,8 +55,12 @@ func StartUnnest(op verb.Operator) *UnnestRun {
 
 func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	var columns []column
-	for _, code := range u.Carried {
-		c := store(&r.builder, r.builder.Compile(code, r.frame), row.Any)
+	for i, code := range u.Carried {
+		x, t := r.builder.Compile(code, r.frame), u.Columns[i].Type
+		if t == row.String {
+			storeAny(&r.builder, x) // it leaves invalid UTF-8 to the general path, which repairs it
+		}
+		c := store(&r.builder, x, t)
 		if c.value == nil {
 			return false
 		}
@@ -63,12 +68,9 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 		columns = append(columns, c)
 	}
 
-	var schema row.Schema
-	for _, name := range u.Names {
-		schema.Columns = append(schema.Columns, row.Column{Name: name})
-	}
-	r.writer = newWriter(schema, append(columns, column{value: r.position}, column{value: r.element}))
-	r.isJSON, r.outer = true, u.Outer
+	columns = append(columns, column{value: r.position}, column{value: r.element})
+	r.writer = newWriter(row.Schema{Columns: u.Columns}, columns)
+	r.element.Type, r.outer = u.Columns[len(columns)-1].Type, u.Outer
 
 	r.collection = r.builder.Compile(u.Collection, r.frame)
 	r.parent = r.builder.Take()
@@ -81,6 +83,26 @@ func (r *UnnestRun) Part(bytes int) (rest []record.Record, err error) {
 	rest, err = r.flatMap.ProcessPart(r.batch, bytes)
 	r.markUnusual(len(r.batch.Records))
 	return rest, err
+}
+
+// Unnest returns the flat_map of an UNNEST as a run without further steps, or else as it is.
+func Unnest(flatMap *step.FlatMap) verb.Operator {
+	if run := StartUnnest(flatMap); run != nil {
+		return soleUnnest{flatMap, run}
+	}
+	return flatMap
+}
+
+type soleUnnest struct {
+	verb.Operator
+	run *UnnestRun
+}
+
+// Process implements verb.Operator.
+func (u soleUnnest) Process(b *record.Batch) error {
+	u.run.Begin(b, false)
+	_, err := u.run.Part(math.MaxInt)
+	return err
 }
 
 // Step is Run.Step.
@@ -128,7 +150,10 @@ func (r *UnnestRun) expand(in *record.Record, out []record.Record) (_ []record.R
 func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]record.Record, int, error) {
 	written := 0
 	add := func(position, element row.Value) error {
-		r.position.Value, r.element.Value = position, element
+		r.position.Value = position
+		if !r.element.Set(element.As(r.element.Type)) {
+			return errUnusual
+		}
 		out = append(out, *in)
 		result := &out[len(out)-1]
 

@@ -8,11 +8,13 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
 
-func overJSON(t *testing.T, source string) (*expression.Frame, *expression.Program) {
-	scope := expression.NewScope(format.Shape{Format: format.JSON})
+func compileOver(t *testing.T, shape format.Shape, source string) (*expression.Frame, *expression.Program) {
+	scope := expression.NewScope(shape)
 	program, err := scope.Compile(source)
 	if err != nil {
 		t.Fatal(err)
@@ -22,12 +24,16 @@ func overJSON(t *testing.T, source string) (*expression.Frame, *expression.Progr
 
 // unnestWithLongKeys gives each element a key of 1,000 bytes, and then applies a filter.
 func unnestWithLongKeys(t *testing.T, condition string) *UnnestRun {
-	frame, list := overJSON(t, `sql("UNNEST_ROWS(lines::ARRAY<STRING>, FALSE, 'id', 1)")`)
-	run := StartUnnest(step.NewFlatMap(frame, list, format.JSON, nil))
+	const source = `sql("UNNEST_ROWS(lines::ARRAY<STRING>, FALSE, 'id', 1)")`
+	frame, list := compileOver(t, format.Shape{Format: format.JSON}, source)
+	rows := format.Shape{Format: format.Row, Fields: row.Schema{Columns: list.UnnestColumns()}}
+	flatMap := step.NewFlatMap(frame, list, format.JSON, nil)
+	flatMap.EmitRows(packed.NewObjects(rows.Fields).AppendRow)
+	run := StartUnnest(flatMap)
 
 	rekey, filter := new(step.Rekey), new(step.Filter)
-	rekey.Frame, rekey.Key = overJSON(t, `sql("REPEAT(element::STRING, 1000)")`)
-	filter.Frame, filter.Condition = overJSON(t, condition)
+	rekey.Frame, rekey.Key = compileOver(t, rows, `sql("REPEAT(element::STRING, 1000)")`)
+	filter.Frame, filter.Condition = compileOver(t, rows, condition)
 	if run == nil || !run.Add(step.NewEach(rekey, nil)) || !run.Add(step.NewEach(filter, nil)) {
 		t.Fatal("the steps are not fused")
 	}

@@ -35,13 +35,13 @@ type Code struct {
 	Unnest *Unnest
 }
 
-// Unnest gives an object for each element of Collection. Names lists its members: one for each of
+// Unnest gives a row for each element of Collection. Columns has one for each of
 // Carried, then the position and the element.
 type Unnest struct {
 	Collection *Code
 	Carried    []*Code
-	Names      []string
-	// Outer gives an empty collection one object, whose position and element are null.
+	Columns    []row.Column
+	// Outer gives an empty collection one row, whose position and element are null.
 	Outer bool
 }
 

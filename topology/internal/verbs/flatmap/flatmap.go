@@ -6,11 +6,18 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/fuse"
 	"github.com/weirstream/weir/topology/internal/eval/recipe"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
+
+const rowsOption = "unnest_output"
+
+// RowsSuffix ends the description of an operator with unnest_output: rows.
+const RowsSuffix = "; " + rowsOption + ": rows"
 
 // Verb returns the definition.
 func Verb() verb.Verb {
@@ -19,6 +26,11 @@ func Verb() verb.Verb {
 			Name: "flat_map", Doc: "Expression that yields a list; each element becomes the value of a record. " +
 				"Over a table, each element is a row with the key [key, position].",
 		},
+		Options: []verb.Property{{
+			Name: rowsOption, Enum: []string{"rows"},
+			Doc: "With rows, the results of a flat_map of UNNEST_ROWS have typed fields, as those of a map do. " +
+				"Otherwise they are JSON objects. SQL sets this option.",
+		}},
 		Compile: compile,
 	}
 }
@@ -32,21 +44,60 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if list.Type() != row.Any {
 		c.Errorf(arg, "the expression is of type %s, expected a list", list.Type())
 	}
-	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
-	program, _ := list.(*expression.Program)
-	origin.Recipe = recipe.Call("each element", program)
+	asRows, ofTable := c.Args.Get(rowsOption).Given(), c.In.Table
+	output := elements
+	if asRows {
+		output = unnestedRows
+	}
 	compiled := verb.Compiled{
-		Output: &verb.Output{Format: format.JSON, Origin: origin}, OnlyExpressions: true,
+		Output: output(c, list), OnlyExpressions: true,
 		Traits: verb.Traits{Results: verb.Elements, Idempotent: true, RejectsCleanly: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			m := step.NewFlatMap(ctx.Frame, ctx.Program(list), format.JSON, ctx.Reject)
 			m.Validator = ctx.Validator()
+			if asRows {
+				m.EmitRows(packed.NewObjects(ctx.Output).AppendRow)
+			}
+			if ofTable { // over a stream, the subtask starts the run
+				return fuse.Unnest(m), nil
+			}
 			return m, nil
 		},
 	}
-	if c.In.Table { // the planner compares the lists of the old and the new row; see change.Expand
+	if ofTable { // the planner compares the lists of the old and the new row; see change.Expand
 		compiled.Tables, compiled.Traits.Results = verb.RowByRow, verb.AnyResults
 		compiled.KeyMeans = cmp.Or(c.In.Made["key"], "key") + " and a position"
 	}
 	return compiled
 }
+
+// elements describes results that are JSON.
+func elements(c *verb.Compiler, list verb.Expression) *verb.Output {
+	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
+	program, _ := list.(*expression.Program)
+	origin.Recipe = recipe.Call("each element", program)
+	return &verb.Output{Format: format.JSON, Origin: origin}
+}
+
+// unnestedRows describes the results of unnest_output: rows.
+func unnestedRows(c *verb.Compiler, list verb.Expression) *verb.Output {
+	program, _ := list.(*expression.Program)
+	sources := expression.NewScope(c.In).UnnestSources(program)
+	if sources == nil {
+		c.Errorf(c.Args.Get(rowsOption), "needs a call of UNNEST_ROWS with distinct, literal names; remove the option")
+		return nil
+	}
+
+	out := &verb.Output{Format: format.Row}
+	for _, column := range program.UnnestColumns() {
+		source := sources[column.Name]
+		out.Columns = append(out.Columns, verb.Column{Name: column.Name, Type: column.Type, Origin: &verb.Origin{
+			From: []verb.Expression{list}, Means: FieldMeans(column.Name, c.Meaning(source)),
+			Recipe: recipe.Call(column.Name+" of UNNEST", source),
+		}})
+	}
+	return out
+}
+
+// FieldMeans returns the meaning of a field of an UNNEST, given that of its argument. Checkpoints store it.
+func FieldMeans(field, argument string) string { return field + " of UNNEST from " + argument }

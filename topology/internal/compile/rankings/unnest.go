@@ -1,0 +1,76 @@
+package rankings
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
+	"github.com/weirstream/weir/topology/row"
+)
+
+func unnestsRows(o blueprint.OperatorBlueprint) bool {
+	return strings.HasSuffix(o.Does, flatmap.RowsSuffix)
+}
+
+// retypedUnnests names the operators of stored that have written the objects of an UNNEST, unless now
+// still does that.
+func retypedUnnests(stored, now *blueprint.Blueprint) (names []string) {
+	if !slices.ContainsFunc(now.Operators, unnestsRows) {
+		return nil
+	}
+
+	for i := range stored.Operators {
+		was := &stored.Operators[i]
+		if is := now.Operator(was.Name); unnestedColumns(was) != nil && (is == nil || unnestsRows(*is)) {
+			names = append(names, was.Name)
+		}
+	}
+	return names
+}
+
+// unnestedColumns returns nil unless o writes the objects of an UNNEST.
+func unnestedColumns(o *blueprint.OperatorBlueprint) []row.Column {
+	list, isFlatMap := strings.CutPrefix(o.Does, "flat_map ")
+	if !isFlatMap || unnestsRows(*o) {
+		return nil
+	}
+	return expression.UnnestColumns(steps.SQL(list))
+}
+
+// convertUnnest gives o the option unnest_output: rows.
+func (c *Conversion) convertUnnest(o *blueprint.OperatorBlueprint) {
+	shape := format.Shape{Format: format.Row, Fields: row.Schema{Columns: unnestedColumns(o)}}
+	rows := packed.FormerRows{Form: packed.InObject, From: objects, To: keyed.ValuesOf(&shape)}
+	if c.readsTable(o) {
+		rows.Carrier = packed.InChange
+	}
+
+	does := o.Does + flatmap.RowsSuffix
+	described := strings.NewReplacer(does, does, o.Does, does) // an equal step may be converted already
+	o.Does = does
+	for _, reader := range c.downstream(o.Name) {
+		if did, reads := reader.StateArgs[dag.TableArg]; reads {
+			reader.StateArgs[dag.TableArg] = described.Replace(did)
+		}
+	}
+	c.convertReaders(o.Name, rows)
+}
+
+// readsTable reports whether a stateless operator gets the changes of a table.
+func (c *Conversion) readsTable(o *blueprint.OperatorBlueprint) bool {
+	if g := blueprint.GraphOf(c.now); g != nil && g.Operator(o.Name) != nil { // a plan does not show table: false
+		return g.Operator(o.Name).In.Table
+	}
+
+	stores := func(name string) bool { return c.plan.Operator(name+stepname.Rows) != nil }
+	passes := func(o *blueprint.OperatorBlueprint) bool { return !o.HasState() && !stores(o.Name) }
+	return slices.ContainsFunc(blueprint.Skipping(c.plan, o.From, passes), stores)
+}
