@@ -118,7 +118,12 @@ func appendRanked(t *testing.T, job *offline.Job, from, to int) {
 			`"k":%d,"n":%d,"price":12345678901234567%d.50,"note":"<\"%d","tags":{"z<":%d.0,"a":1e21},"ts":%d}`,
 			k, n, i, i, i, at.UnixMilli()-int64(random.IntN(2))*2000)
 
-		event := record.Record{Value: fmt.Appendf(nil, `{"id":%d,%s`, i, rest), Partition: int32(k % 2)}
+		// Each event is also a change of the table captured.
+		captured := fmt.Sprintf(`"op":"u","before":null,"after":{"id":%d,%s`, k+4*(item%2), rest)
+		if i%7 == 0 {
+			captured = fmt.Sprintf(`"op":"d","after":null,"before":{"id":%d,%s`, k+4*(item%2), rest)
+		}
+		event := record.Record{Value: fmt.Appendf(nil, `{"id":%d,%s,%s`, i, captured, rest), Partition: int32(k % 2)}
 		update := record.Record{Key: fmt.Appendf(nil, `{"id":%d}`, item), Partition: int32(item % 2)}
 		if random.IntN(6) > 0 {
 			update.Value = fmt.Appendf(nil, `{"id":%d,%s`, item, rest)
