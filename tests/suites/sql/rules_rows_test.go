@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
 )
 
 func capturedScript(settings, query string) string {
@@ -59,7 +60,8 @@ func TestATableIsNotStoredAgainUnderItsKey(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				script := capturedScript(settings, objectQuery(clause, []string{"own", "sums"}[seed/2]))
 				job := runEdited(t, script, script, uint64(seed), true)
-				if plain := wantRowsWithoutRules(t, job, script); storesCopy(job) || !storesCopy(plain) {
+				copies := clause == "versions" && name != "pruned"
+				if plain := wantRowsWithoutRules(t, job, script); storesCopy(job) != copies || !storesCopy(plain) {
 					t.Errorf("a copy is stored with the rules: %t, and without: %t", storesCopy(job), storesCopy(plain))
 				}
 			})
@@ -181,5 +183,36 @@ func TestARankingOmitsOnlyChangesThatNoStepCouldSee(t *testing.T) {
 		if got := (ruleJob{job, t}).recordsInto("out_-group"); got < keys || (got == keys) != c.omits {
 			t.Errorf("%s: the aggregate gets %d changes of %d keys", name, got, keys)
 		}
+	}
+}
+
+func TestAJoinedTableReturnsToItsKafkaKeys(t *testing.T) {
+	const script = cdcSettings + `CREATE TABLE items (id INT PRIMARY KEY, n INT, pt AS PROCTIME(), ts TIMESTAMP(3),
+		WATERMARK FOR ts AS ts) WITH ('topic' = 'items', %s);
+		CREATE TABLE asked (id INT, ts TIMESTAMP(3), pt AS PROCTIME(), WATERMARK FOR ts AS ts)
+		WITH ('connector' = 'kafka', 'topic' = 'asked', 'format' = 'json');
+		CREATE TABLE answers (id INT PRIMARY KEY, n INT) WITH ('topic' = 'answers', ` + cdcResults + `);
+		INSERT INTO answers SELECT a.id, b.n FROM %s b ON a.id = b.id;`
+	const lookup = "asked a JOIN items FOR SYSTEM_TIME AS OF "
+
+	for _, join := range []string{"items a JOIN items", lookup + "a.pt", lookup + "a.ts"} {
+		job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(script, cdcOptions, join)))
+		must(t, err)
+		must(t, sendChanges(t, job, `0@1 {"id":1} c null {"id":1,"n":5,"ts":1}`))
+		must(t, job.Restart(load(t, "job.sql", fmt.Sprintf(script, cdcOptions+byKafkaKey, join))))
+
+		if strings.HasPrefix(join, lookup) {
+			_, err = job.Append("asked", record.Record{Value: []byte(`{"id":1,"ts":9}`), Timestamp: 9})
+			must(t, err)
+		}
+		must(t, job.Finish(t.Context()))
+		wantCompacted(t, job, "answers", map[string]string{`{"id":1}`: `{"n":5}`})
+	}
+}
+
+func TestTheStoredJobsHaveEachFormerObject(t *testing.T) {
+	stored := readRankings(t, "testdata/d4beb77/rankings-objects-plain.json.gz")
+	if got, want := len(stored.Written), len(formerObjects)*len(objectReaders); got != want {
+		t.Errorf("the job has %d queries, want %d", got, want)
 	}
 }

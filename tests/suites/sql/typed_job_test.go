@@ -26,6 +26,8 @@ func inWindows(function, order, n string) string {
 var formerObjects = map[string]struct{ from, key string }{
 	"tables":   {"items i LEFT JOIN captured x ON i.n = x.id", "i.id, 0"},
 	"versions": {"events e JOIN captured FOR SYSTEM_TIME AS OF e.ts x ON e.n = x.id AND x.n < 4", "e.id, 0"},
+	"changing": {"captured i JOIN captured FOR SYSTEM_TIME AS OF i.ts x ON i.k = x.id", "i.id, 0"},
+	"twice":    {"events x LEFT JOIN UNNEST(ARRAY[k]) u(e) ON TRUE CROSS JOIN UNNEST(ARRAY[e, 9]) w(f)", "id, f"},
 	"pairs":    {"items i JOIN items x ON i.n = x.k", "i.id, x.id"},
 	"winner":   {inWindows("ROW_NUMBER", "n DESC, id", "1"), "id, rn"},
 	"winners":  {inWindows("ROW_NUMBER", "n DESC, id", "3"), "id, rn"},

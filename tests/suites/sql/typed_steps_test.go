@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/format"
 )
 
-// regroupedRow begins the description of the only step that may write JSON. It follows the aggregate that
-// gives ranked rows the key of their sink, whose state has each row as JSON.
+// regroupedRow begins the description of the only step of these scripts that may write JSON. It follows the
+// aggregate that gives ranked rows the key of their sink, whose state has each row as JSON.
 const regroupedRow = `map sql("VERSION_ROW(`
 
 func TestRandomPlansPassTypedRows(t *testing.T) {

@@ -30,7 +30,38 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 			return nil
 		}
 	}
-	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows}}}
+
+	found := offer{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows}}
+	if !g.readersFollow(o) {
+		found.rulesOut = "removing the primary_key of " + source.Name
+	}
+	return []offer{found}
+}
+
+// readersFollow reports whether a backfill can compute all state that is made from the table of o.
+func (g *graph) readersFollow(o *dag.OperatorNode) bool {
+	tables := map[string]bool{o.Name: true}
+	replaced := func(name string) bool { return tables[name] }
+	for i := range g.Operators {
+		next := &g.Operators[i]
+		if !slices.ContainsFunc(inputs(next), replaced) {
+			continue
+		}
+
+		tables[next.Name] = next.Out.Table
+		if !g.takesScan(next) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
+		return slices.ContainsFunc(k.From, replaced) && g.HasOtherWriters(&k)
+	})
+}
+
+// takesScan reports whether the stored rows of its tables determine the state and the results of o.
+func (g *graph) takesScan(o *dag.OperatorNode) bool {
+	follows := o.PassesTable() || isRecomputable(o) && !o.Compiled.ReportsLate
+	return follows && !o.Unpacks && !g.hindersScan(inputs(o))
 }
 
 // isExact reports whether a field is read as t without rounding.

@@ -22,11 +22,11 @@ func pruneRanked(g *graph) {
 
 		var read []string
 		columns := slices.Clone(o.Out.Fields.Columns)
-		for i, c := range columns {
+		for n, c := range columns {
 			if needs[o.Name].Has(c.Name) {
 				read = append(read, c.Name)
 			} else {
-				columns[i].Unread = true
+				columns[n].Unread = true
 			}
 		}
 		// A top copies a whole row faster than it builds one that lacks only a few columns.

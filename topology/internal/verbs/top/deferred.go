@@ -34,6 +34,11 @@ func (c recount) then(later recount) recount {
 	return recount{c.removed + later.removed - undone, c.added + later.added - undone}
 }
 
+// plus returns the net effect of two recounts whose order is unknown.
+func (c recount) plus(other recount) recount {
+	return recount{added: c.added + other.added}.then(recount{removed: c.removed + other.removed})
+}
+
 // counter applies recounts to the entries of a tree.
 type counter struct{ value []byte }
 
@@ -104,7 +109,7 @@ func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, w *counter) err
 		if err := part.add(d.rank(r), d.value(r), r.recount, values); err != nil {
 			return step.Fatal(err)
 		}
-		if len(part.memory) < leastDeferredBytes && i < len(rows)-1 {
+		if i+1 < len(rows) && (len(part.memory) < leastDeferredBytes || bytes.Equal(d.rank(r), d.rank(rows[i+1]))) {
 			continue
 		}
 		if err := part.store(tree, w); err != nil {
@@ -145,7 +150,7 @@ func (t *treeChanges) store(tree *btree.Tree, w *counter) error {
 	rows, keys := t.rows[:0], make([][]byte, 0, len(t.rows))
 	for _, r := range t.rows {
 		if last := len(rows) - 1; last >= 0 && bytes.Equal(keys[last], r.key) { // two values can have one text
-			rows[last].recount = recount{rows[last].removed + r.removed, rows[last].added + r.added}
+			rows[last].recount = rows[last].plus(r.recount)
 		} else {
 			rows, keys = append(rows, r), append(keys, r.key)
 		}
