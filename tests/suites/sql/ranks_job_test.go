@@ -119,7 +119,7 @@ func appendRanked(t *testing.T, job *offline.Job, from, to int) {
 			k, n, i, i, i, at.UnixMilli()-int64(random.IntN(2))*2000)
 
 		// Each event is also a change of the table captured.
-		captured := fmt.Sprintf(`"op":"u","before":null,"after":{"id":%d,%s`, k+4*(item%2), rest)
+		captured := fmt.Sprintf(`"op":"c","before":null,"after":{"id":%d,%s`, k+4*(item%2), rest)
 		if i%7 == 0 {
 			captured = fmt.Sprintf(`"op":"d","after":null,"before":{"id":%d,%s`, k+4*(item%2), rest)
 		}

@@ -10,7 +10,8 @@ import (
 )
 
 func capturedScript(settings, query string) string {
-	return settings + rankingTables + capturedTables + rankingSink("out_", query)
+	return settings + rankingTables + capturedTables + rankingSink("out_", query) +
+		rankingSink("notes", "SELECT id, 0, note FROM items")
 }
 
 // runEdited runs a script with crashes, and continues with another one. The result has read all input.

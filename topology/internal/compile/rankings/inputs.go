@@ -5,9 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/eval/prune"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
@@ -65,13 +67,13 @@ func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, row
 		backlog.Values = rows.To
 		c.plan.Backlogs[o.Name] = backlog
 	}
-	o.Kept = c.keptColumns(o.Name, o.Kept, side, rows.To)
-	o.Pruned = c.keptColumns(o.Name, o.Pruned, side, rows.To)
+	o.Kept = c.keptColumns(o, o.Kept, side, rows.To)
+	o.Pruned = c.keptColumns(o, o.Pruned, side, rows.To)
 }
 
 // keptColumns converts the fields that pruning has left of one input. A row keeps each of its numbers,
-// so those that the stored records have lost count as added columns.
-func (c *Conversion) keptColumns(step string, kept [][]string, side int, to keyed.Values) [][]string {
+// so those that the stored records have lost count as added columns, unless they have served for the key.
+func (c *Conversion) keptColumns(o *blueprint.OperatorBlueprint, kept [][]string, side int, to keyed.Values) [][]string {
 	if side >= len(kept) || kept[side] == nil {
 		return kept
 	}
@@ -83,8 +85,8 @@ func (c *Conversion) keptColumns(step string, kept [][]string, side int, to keye
 			continue
 		}
 		names = append(names, column.Name)
-		if !had {
-			c.noteLacking(step, column.Name)
+		if !had && !keyReads(o, column.Name) {
+			c.noteLacking(o.Name, column.Name)
 		}
 	}
 
@@ -96,6 +98,10 @@ func (c *Conversion) keptColumns(step string, kept [][]string, side int, to keye
 		return nil
 	}
 	return kept
+}
+
+func keyReads(o *blueprint.OperatorBlueprint, column string) bool {
+	return steps.SQL(o.Key).Contains(func(e *expr.Expr) bool { return e.Op == expr.Field && e.Name == column })
 }
 
 func (c *Conversion) noteLacking(step, column string) {

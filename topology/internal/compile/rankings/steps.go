@@ -96,6 +96,7 @@ func (c *Conversion) removeUnwrapper(r *ranking) {
 	c.rename(map[string]string{r.unwrapper: r.name})
 
 	for _, o := range c.downstream(r.name) {
+		o.Does = strings.Replace(o.Does, "join with: "+r.unwrapper+",", "join with: "+r.name+",", 1)
 		if did, reads := o.StateArgs[dag.TableArg]; reads && slices.Contains(o.Mirrors, table) {
 			o.StateArgs[dag.TableArg] = strings.ReplaceAll(did, unwrapped, "rows")
 		}
