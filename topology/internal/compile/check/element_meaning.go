@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/recipe"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
-	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -22,7 +22,7 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 	switch p, before := node.Expressions[0].Program, v.graph.Operator(node.From[0]); {
 	case node.Op == dag.Unnest:
 		for field, source := range node.Scope.UnnestSources(p) {
-			made[field] = flatmap.FieldMeans(field, node.MeaningOf(source))
+			made[field] = recipe.UnnestMeans(field, node.MeaningOf(source))
 		}
 	case node.Op == dag.Project && before != nil && before.Op == dag.TopN && isFirstElement(p.Scalar().Root):
 		for _, c := range before.In.Fields.Columns {

@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
-	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // formerRowsMark separates a destination from the description of its stored values.
@@ -29,17 +28,28 @@ func CutFormerRows(name string) (plain, added string) {
 func (p *Plan) rankedDestination(plain, added string) (d Destination, ok bool) {
 	d, ok = p.Destination(plain)
 	d.Name, d.former = plain+added, new(packed.FormerRows)
-	return d, ok && json.Unmarshal([]byte(added[len(formerRowsMark):]), d.former) == nil
+	ok = ok && json.Unmarshal([]byte(added[len(formerRowsMark):]), d.former) == nil
+	return d, ok && d.rewriteFormerRows() != nil
 }
 
-// RewriteFormerRows returns the conversion of the records that carry such rows. It belongs to one goroutine.
-func RewriteFormerRows(rows packed.FormerRows) keyed.Rewrite {
-	switch inputs := rows.Inputs(); rows.Carrier {
+// enveloper is the verb.State of an operator whose sides wrap their rows.
+type enveloper interface {
+	ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite
+}
+
+// rewriteFormerRows returns the conversion of the stored records, which belongs to one goroutine. It
+// returns nil if the step takes no such records.
+func (d *Destination) rewriteFormerRows() keyed.Rewrite {
+	switch rows := d.former; rows.Carrier {
 	case packed.InRightSide:
-		return join.ReshapeEnvelopes(inputs)
+		o := d.plan.keyRules.Graph.Operator(d.plan.Steps[d.Target.Index].Owner.Name)
+		if state, ok := o.Compiled.State.(enveloper); ok {
+			return state.ReshapeEnvelopes(rows.Inputs())
+		}
+		return nil
 	case packed.InUpdate:
-		return stage.ReshapeUpdates(inputs[0])
+		return stage.ReshapeUpdates(rows.Inputs()[0])
 	default:
-		return inputs[0].Records(rows.Carrier == packed.InChange)
+		return rows.Records()
 	}
 }

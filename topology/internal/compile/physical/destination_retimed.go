@@ -88,7 +88,7 @@ func AddedColumns(d *Destination) []string {
 // they are, because other destinations may share them.
 func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.former != nil {
-		records = rewritten(records, RewriteFormerRows(*d.former))
+		records = rewritten(records, d.rewriteFormerRows())
 	}
 	if d.convert != nil {
 		records = rewritten(records, func(r *record.Record) ([]byte, error) { return (*d.convert)(r.Value) })

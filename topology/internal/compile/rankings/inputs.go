@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/eval/prune"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -37,7 +36,7 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 		c.reshape(o.Name, r, rows)
 	case described || sorts:
 		c.rewrite(o.Name, func(stored keyed.Entries) keyed.Entries {
-			return stored.Migrated(physical.RewriteFormerRows(rows).Migration(nil))
+			return stored.Migrated(rows.Records().Migration(nil))
 		})
 	}
 }
@@ -73,7 +72,9 @@ func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, row
 
 // keptColumns converts the fields that pruning has left of one input. A row keeps each of its numbers,
 // so those that the stored records have lost count as added columns, unless they have served for the key.
-func (c *Conversion) keptColumns(o *blueprint.OperatorBlueprint, kept [][]string, side int, to keyed.Values) [][]string {
+func (c *Conversion) keptColumns(
+	o *blueprint.OperatorBlueprint, kept [][]string, side int, to keyed.Values,
+) [][]string {
 	if side >= len(kept) || kept[side] == nil {
 		return kept
 	}

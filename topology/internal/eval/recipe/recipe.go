@@ -27,3 +27,6 @@ func Call(function string, argument *expression.Program) *Recipe {
 	}
 	return &Recipe{Function: function, Operands: map[string]*Recipe{"argument": {Expression: argument}}}
 }
+
+// UnnestMeans returns the meaning of a field of an UNNEST, given that of its argument. Checkpoints store it.
+func UnnestMeans(field, argument string) string { return field + " of UNNEST from " + argument }

@@ -74,6 +74,9 @@ func (f FormerRows) Inputs() []*keyed.Reshaping {
 	return []*keyed.Reshaping{unchanged, own}
 }
 
+// Records returns the conversion of records without a Carrier, or with InChange.
+func (f FormerRows) Records() keyed.Rewrite { return f.Inputs()[0].Records(f.Carrier == InChange) }
+
 type unwrapper struct {
 	FormerRows
 	from       row.Schema

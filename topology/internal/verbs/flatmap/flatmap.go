@@ -92,12 +92,9 @@ func unnestedRows(c *verb.Compiler, list verb.Expression) *verb.Output {
 	for _, column := range program.UnnestColumns() {
 		source := sources[column.Name]
 		out.Columns = append(out.Columns, verb.Column{Name: column.Name, Type: column.Type, Origin: &verb.Origin{
-			From: []verb.Expression{list}, Means: FieldMeans(column.Name, c.Meaning(source)),
+			From: []verb.Expression{list}, Means: recipe.UnnestMeans(column.Name, c.Meaning(source)),
 			Recipe: recipe.Call(column.Name+" of UNNEST", source),
 		}})
 	}
 	return out
 }
-
-// FieldMeans returns the meaning of a field of an UNNEST, given that of its argument. Checkpoints store it.
-func FieldMeans(field, argument string) string { return field + " of UNNEST from " + argument }

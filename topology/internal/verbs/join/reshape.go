@@ -20,7 +20,7 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 }
 
 // ReshapeEnvelopes returns the conversion of the records that the sides of a join send to its verb.
-func ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite {
+func (*State) ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite {
 	return func(r *record.Record) ([]byte, error) {
 		e, err := open(r)
 		if err != nil {
@@ -32,8 +32,8 @@ func ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite {
 }
 
 // Reshape implements keyed.Reshaper.
-func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
-	envelopes := ReshapeEnvelopes(inputs)
+func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	envelopes := s.ReshapeEnvelopes(inputs)
 	referrer := func(e btree.Entry) ([]byte, error) { return inputs[verb.Left].Row(e.Value) }
 	waiter := func(e btree.Entry) ([]byte, error) {
 		if len(e.Value) == 0 {
