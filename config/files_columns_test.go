@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/topology"
 )
 
 func describeColumn(t *schema.Type) string {
@@ -41,6 +42,25 @@ INSERT INTO lake (b) SELECT b FROM t;`), nil)
 		`j:any b:bool f:float z:timestamp]`
 	if got != want {
 		t.Errorf("the columns are %s", got)
+	}
+}
+
+func TestParquetHasTheDigitsOfSQLTimestamps(t *testing.T) {
+	const columns = "(a TIMESTAMP(0), b TIMESTAMP, c TIMESTAMP_LTZ(4), d ARRAY<TIMESTAMP(7)>)"
+	c, err := Parse("job.sql", []byte(`SET 'pipeline.name' = 'j';
+CREATE TABLE t `+columns+` WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');
+CREATE TABLE lake `+columns+` WITH ('connector' = 'filesystem', 'path' = '/lake', 'format' = 'parquet');
+INSERT INTO lake SELECT * FROM t;`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const ofRelease = `{"sources":[],"operators":[],"sinks":[]}`
+	for stored, want := range map[string][4]int{"": {3, 6, 6, 9}, ofRelease: {3, 3, 3, 3}} {
+		f := topology.GraphFor(c.Graph, []byte(stored)).Sinks[0].Files.Fields
+		if got := [4]int{f[0].Type.Scale, f[1].Type.Scale, f[2].Type.Scale, f[3].Type.Element.Scale}; got != want {
+			t.Errorf("after the plan %q, the columns have %v digits, want %v", stored, got, want)
+		}
 	}
 }
 

@@ -129,6 +129,8 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules
 	c.Spec.Names = d.script.names(c.Spec)
 	c.Spec.Reordering = d.reordering(c.Spec)
+	c.Spec.InMillis = d.inMillis(c.Spec)
+	d.cutDigitsOfScript(&c.Spec)
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)
 	first := len(d.faults)

@@ -12,8 +12,10 @@ type Reordering = written.Reordering
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
 // is g, unless g is a script whose comma joins can run in a better order. The order that keeps more
-// of the stored state is then chosen. Both graphs read and write the same topics in the same way.
+// of the stored state is then chosen. Both orders read and write the same topics in the same way.
+// A job that began on one of the first four releases also keeps its timestamps; see [HasMillisForm].
 func GraphFor(g *Graph, stored []byte) *Graph {
+	g = withDigitsOf(g, stored)
 	other := reordered(g)
 	if other == g {
 		return g
@@ -28,6 +30,9 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 
 // GraphWith returns the result of GraphFor whose plan has the given features.
 func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
+	if features[FeatureMillis] != nil {
+		g = inMillis(g)
+	}
 	if features[FeatureJoinOrder] == nil {
 		return g
 	}

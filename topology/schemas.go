@@ -58,15 +58,22 @@ func schemaProblems(g *dag.Graph) []string {
 	return slices.Concat(problems, leftOutFields(g), check.WrongTimeComparisons(g))
 }
 
-// LeftOutFields returns a message for each sink that has left out a field that its schema lacks. Any
-// goroutine may call it.
+// LeftOutFields returns a message for each sink that has left out a field that its schema lacks, or
+// digits of a timestamp. Any goroutine may call it.
 func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
 
 func leftOutFields(g *dag.Graph) (messages []string) {
 	if g.Reordered != nil { // only the graph that runs has written records
 		messages = leftOutFields(g.Reordered)
 	}
+	if g.InMillis != nil {
+		messages = append(messages, leftOutFields(g.InMillis)...)
+	}
 	for _, s := range g.SinksBySubject() {
+		if s.Encoding.HasCut() {
+			messages = append(messages, "sinks."+s.Name+": timestamps lose digits, because the schema has a coarser unit; "+
+				"to keep them, write to a new subject, or name a schema with a finer unit")
+		}
 		if name := s.Encoding.LeftOut(); name != "" {
 			messages = append(messages,
 				fmt.Sprintf("sinks.%s: the field %q is not written, because the sink's schema lacks it; "+

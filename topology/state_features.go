@@ -18,6 +18,8 @@ const (
 	// FeatureJoinOrder marks a plan whose comma joins have left the written order. A plan gets it from
 	// its graph; see [GraphFor] and [GraphWith].
 	FeatureJoinOrder StateFeature = "join_order"
+	// FeatureMillis marks a plan whose timestamps keep only milliseconds. It too comes from the graph.
+	FeatureMillis StateFeature = "millis"
 	// FeatureExactSums is in no plan, because all sums of floats are exact.
 	FeatureExactSums StateFeature = "exact_sums"
 )
@@ -49,6 +51,9 @@ func (p *Plan) Features() map[StateFeature][]string {
 	}
 	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsReordered {
 		features[FeatureJoinOrder] = []string{"by_equalities"}
+	}
+	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsInMillis {
+		features[FeatureMillis] = []string{"timestamps"}
 	}
 	return features
 }

@@ -34,6 +34,9 @@ func unseenFields(inner *dag.Graph) []string {
 	if inner.Reordered != nil { // only the graph that runs has seen records
 		messages = unseenFields(inner.Reordered)
 	}
+	if inner.InMillis != nil {
+		messages = append(messages, unseenFields(inner.InMillis)...)
+	}
 	for i := range inner.Sources {
 		messages = appendUnseen(messages, "sources."+inner.Sources[i].Name+".time.from", inner.Sources[i].Extraction.Scope)
 	}

@@ -52,7 +52,7 @@ sinks:
   int64: {from: large, topic: to-int64, format: int64}
   csv: {from: rows, topic: to-csv, format: csv, csv: {separator: ";"}}
   avro: {from: totals, topic: to-avro, format: avro, schema: {file: row.avsc}, key_format: avro, key_schema: {file: row.avsc}}
-  protobuf: {from: rows, topic: to-protobuf, format: protobuf, schema: {file: row.proto}}
+  protobuf: {from: rows, topic: to-protobuf, format: protobuf, schema: {file: row.proto}, excess_digits: cut}
   json_schema: {from: rows, topic: to-json_schema, format: json_schema, schema: {file: row.json}}
   json: {from: wide, topic: to-json, format: json, key: n, omit: m, omit_key: true, timestamp: n, partitioner: crc32}
   headers: {from: rows, topic: to-headers, headers: {a: n}, headers_from: "{b: n}"}

@@ -69,6 +69,9 @@ func (t *Table) appendNullable(dst []byte, f *connector.Generated) []byte {
 	return t.appendValue(dst, f)
 }
 
+// longestInterval is in milliseconds or in months.
+const longestInterval = 10_000
+
 func (t *Table) appendValue(dst []byte, f *connector.Generated) []byte {
 	switch kind := f.Type.Kind; {
 	case f.Sequence && kind == types.String:
@@ -79,6 +82,8 @@ func (t *Table) appendValue(dst []byte, f *connector.Generated) []byte {
 		return append(dst, t.number(f)...)
 	case f.Type.IsTimestamp():
 		return strconv.AppendInt(dst, t.Due().UnixMilli()-t.random.Int64N(f.MaxPast.Milliseconds()+1), 10)
+	case f.Type.IsInterval():
+		return strconv.AppendInt(dst, t.random.Int64N(longestInterval), 10)
 	case kind == types.Date:
 		return strconv.AppendQuote(dst, t.Due().Format(time.DateOnly))
 	case kind == types.Time:

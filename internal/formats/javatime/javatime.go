@@ -28,6 +28,8 @@ const firstGregorianYear = 1583
 // fields are the numbers in a text, which may be out of range.
 type fields struct {
 	year, month, day, hour, minute, second, millis int
+	// nanos is the rest of the millisecond.
+	nanos int
 	// offset is in seconds.
 	offset    int
 	hasOffset bool
@@ -35,7 +37,7 @@ type fields struct {
 
 // carried returns the time with the excess of each field carried over to the next.
 func (f *fields) carried() time.Time {
-	t := time.Date(f.year, time.Month(f.month), f.day, f.hour, f.minute, f.second-f.offset, 0, time.UTC)
+	t := time.Date(f.year, time.Month(f.month), f.day, f.hour, f.minute, f.second-f.offset, f.nanos, time.UTC)
 	return t.Add(time.Duration(f.millis) * time.Millisecond)
 }
 
@@ -70,6 +72,7 @@ func match(form *regexp.Regexp, text string) *fields {
 		case i == 0, digits == "":
 		case i > len(targets):
 			f.millis = millisOf(digits)
+			f.nanos, _ = strconv.Atoi((digits + "000000000")[3:9])
 		default:
 			*targets[i-1], _ = strconv.Atoi(digits) // at most nine digits
 		}

@@ -47,6 +47,8 @@ type Target struct {
 	// SuccessFile is empty, or the name of a file that a directory gets SuccessAfter its first one.
 	SuccessFile  string
 	SuccessAfter time.Duration
+	// CutsTimes permits dropping the digits of a second that a Parquet column cannot keep.
+	CutsTimes bool
 	// Reject is true if a refused record is set aside. Otherwise it blocks its partition.
 	Reject bool
 }

@@ -38,6 +38,8 @@ type Target struct {
 	Open   bool
 	// Declared is true if sources have declared Fields. Any other field then needs no column.
 	Declared bool
+	// CutsTimes permits dropping the micro- and nanoseconds that a timestamp column cannot keep.
+	CutsTimes bool
 	// Create permits creating Table and adding columns to it.
 	Create bool
 	// SeveralClusters permits writing a table that has records of a topic of the same name in another

@@ -46,6 +46,8 @@ type Binder struct {
 	Around []OuterNames
 	// SuppliesValues is true once an expression has needed a value from supplied.
 	SuppliesValues bool
+	// Digits is nil outside a script, where a cast has the very type that it states.
+	Digits *syntax.Digits
 }
 
 // Fail reports an error, and returns an invalid expression.
@@ -141,13 +143,18 @@ func (b *Binder) PerRow(e *expr.Expr, place string) *expr.Expr {
 
 // Storable refuses a value that no column can hold.
 func (b *Binder) Storable(e *expr.Expr) *expr.Expr {
-	if e.Type.IsInterval() || e.Type.Kind == types.Row {
+	if e.Type.Kind == types.Row {
 		return b.Refuse(e.Pos, "a column of type "+e.Type.String(), "use numbers or strings")
 	}
 	return e
 }
 
 func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
+	if b.Digits != nil {
+		e = new(*e)
+		e.Type = e.Type.Holding(arg.Type)
+	}
+
 	switch {
 	case arg.Has(expr.HasError):
 		return arg
@@ -213,6 +220,9 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 	if err != nil {
 		return b.Fail(at, "%v", err)
 	}
+	if finer := b.withDeclaredDigits(args, wanted); finer != nil {
+		return b.Apply(at, name, finer...)
+	}
 	converted := slices.Clone(args)
 	for i, arg := range args {
 		to := wanted[i].Type
@@ -225,15 +235,19 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 		}
 
 		arg = b.Zone.Towards(arg, to)
-		// All integers have one representation, and so have all timestamps.
 		converted[i] = arg
-		if !(arg.Type.IsInteger() && to.IsInteger() || arg.Type.IsTimestamp() && to.IsTimestamp()) {
+		if !heldAlike(arg.Type, to) {
 			converted[i] = expr.CastTo(arg, to)
 		}
 	}
 	e := expr.New(expr.Call, f.Name, result, converted...)
 	e.Pos = at
 	return e
+}
+
+// heldAlike reports whether two types of integers or of timestamps have one representation.
+func heldAlike(a, b types.Type) bool {
+	return a.IsInteger() && b.IsInteger() || a.IsTimestamp() && b.IsTimestamp() && a.Fine == b.Fine
 }
 
 // warnOfVariable warns if a literal seems to refer to the environment. Queries expand no variables,

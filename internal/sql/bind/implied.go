@@ -1,8 +1,11 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/formats/implied"
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
@@ -20,4 +23,22 @@ func (b *Binder) impliedCast(name string, arg *expr.Expr, to types.Type) *expr.E
 	}
 	e.Pos = arg.Pos
 	return e
+}
+
+// withDeclaredDigits returns other arguments if a string would be read as a TIMESTAMP(6) that is held
+// as milliseconds, and otherwise nil. See types.Type.Holding.
+func (b *Binder) withDeclaredDigits(args []*expr.Expr, wanted []function.Arg) []*expr.Expr {
+	text := slices.IndexFunc(args, func(e *expr.Expr) bool { return e.Type.Kind == types.String })
+	time := slices.IndexFunc(args, func(e *expr.Expr) bool { return e.Type.IsTimestamp() && e.Type.Precision > 3 })
+	if b.Digits == nil || text < 0 || time < 0 || !wanted[text].Type.IsTimestamp() || args[time].Type.Fine {
+		return nil
+	}
+
+	declared := b.Digits.Timestamp(args[time].Type.Kind, args[time].Type.Precision)
+	if !declared.Fine {
+		return nil
+	}
+	finer := slices.Clone(args)
+	finer[time] = expr.CastTo(args[time], declared)
+	return finer
 }

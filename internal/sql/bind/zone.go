@@ -37,14 +37,21 @@ func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 
 // roundInZone is FLOOR or CEIL of a TIMESTAMP_LTZ.
 func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
-	at, instant, local := call.Pos, call.Args[0], b.Zone.ToLocal(call.Args[0])
+	unit, _ := types.UnitOf(call.Args[1].Name)
+	if unit.Digits > 0 { // offsets are whole seconds
+		return call
+	}
+
+	at, instant := call.Pos, expr.InMillis(call.Args[0])
+	local := b.Zone.ToLocal(instant)
 	rounded := b.Apply(at, call.Name, local, call.Args[1])
-	if unit, _ := types.UnitOf(call.Args[1].Name); unit.Kind == types.Months || unit.Size >= types.Day {
+	if unit.Kind == types.Months || unit.Size >= types.Day {
 		return b.Zone.Cast(rounded, call.Type)
 	}
 	// An hour occurs twice when the clocks go back, so a local time would not tell which one is meant.
 	millis := expr.StringLiteral("MILLISECOND")
-	return b.Apply(at, "TIMESTAMPADD", millis, b.Apply(at, "TIMESTAMPDIFF", millis, local, rounded), instant)
+	moved := b.Apply(at, "TIMESTAMPADD", millis, b.Apply(at, "TIMESTAMPDIFF", millis, local, rounded), instant)
+	return expr.CastTo(moved, call.Type)
 }
 
 // tryCast is TRY_CAST in the session's zone.

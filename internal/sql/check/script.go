@@ -21,6 +21,8 @@ type Script struct {
 	Functions map[string]*syntax.Function
 	// SuppliesValues is true if the script has a call such as RAND(), which is lowered like those.
 	SuppliesValues bool
+	// DigitsMatter is true if a type depends on Catalog.InMillis.
+	DigitsMatter bool
 	// Inserts are the INSERT statements outside EXPLAIN.
 	Inserts []*relation.Output
 	// Last has the outputs of the last SELECT or EXPLAIN, and LastPos its position.
@@ -78,13 +80,14 @@ type binding struct {
 // Check parses and checks a script. It returns nil if it has reported an error. With final,
 // the caller applies Output.Order. known may be nil.
 func Check(text syntax.Source, known *catalog.Catalog, final bool, report *syntax.Report) *Script {
-	statements, err := syntax.Parse(text)
+	digits := &syntax.Digits{Keep: known == nil || !known.InMillis}
+	statements, err := syntax.ParseWith(text, digits)
 	if err != nil {
 		report.Errors = append(report.Errors, *err)
 		return nil
 	}
 	b := clause.NewBuilder(connector.ParseSession(connector.Settings(statements, report), report), report)
-	b.RunsOnce = final
+	b.RunsOnce, b.Digits = final, digits
 	c := checker{
 		Builder: b, script: Script{Session: b.Session}, tables: catalog.Tables{Builder: b}, final: final,
 		viewInputs: newViewInputs(), views: map[*relation.Relation]*declaredView{}, checked: checkedInputs{},
@@ -124,6 +127,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 		c.warnOfAgingRows(slices.Concat(c.script.Inserts, c.script.Last))
 	}
 	c.script.Tables = c.tables.All
+	c.script.DigitsMatter = digits.Matter
 	c.script.named = c.visible
 	c.script.SuppliesValues = c.SuppliesValues
 	return &c.script

@@ -168,6 +168,7 @@ var (
 	}
 	sinkKeys = []string{
 		"deliver", "postgres", "files", "destination", "headers", "headers_from", "omit_key", "timestamp",
+		"excess_digits",
 		"partitioner", "emit", "topic_from", "topics",
 	}
 )

@@ -9,8 +9,20 @@ import (
 // IsClock reports whether e is the call that reads the wall clock.
 func IsClock(e *Expr) bool { return e.Calls("NOW") }
 
-// Later returns the time t plus some milliseconds.
+// InMillis returns the time t as event time counts it.
+func InMillis(t *Expr) *Expr { return CastTo(t, t.Type.InMillis()) }
+
+// Unrefined returns e without a cast from a timestamp in milliseconds to a Fine one.
+func Unrefined(e *Expr) *Expr {
+	if e.Op == Cast && e.Type.Fine && e.Args[0].Type.IsTimestamp() && !e.Args[0].Type.Fine {
+		return e.Args[0]
+	}
+	return e
+}
+
+// Later returns InMillis(t) plus some milliseconds.
 func Later(t *Expr, millis int64) *Expr {
+	t = InMillis(t)
 	return New(Call, "+", t.Type, t, New(Literal, strconv.FormatInt(millis, 10), types.Of(types.Millis)))
 }
 

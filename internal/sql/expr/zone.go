@@ -17,12 +17,14 @@ func (z Zone) ToLocal(e *Expr) *Expr {
 	if !z.Shifts(e) {
 		return e
 	}
-	return New(Call, "TO_LOCAL", types.Type{Kind: types.Timestamp, Precision: e.Type.Precision}, e, z.Literal())
+	local := e.Type
+	local.Kind = types.Timestamp
+	return New(Call, "TO_LOCAL", local, e, z.Literal())
 }
 
 // FromLocal returns the instant at which the zone's clocks show the time e.
 func (z Zone) FromLocal(e *Expr) *Expr {
-	return New(Call, "FROM_LOCAL", types.Of(types.TimestampLTZ), e, z.Literal())
+	return New(Call, "FROM_LOCAL", e.Type.As(types.TimestampLTZ), e, z.Literal())
 }
 
 // Towards prepares e for a cast, which may turn an instant into a local time or the reverse.
@@ -30,6 +32,8 @@ func (z Zone) Towards(e *Expr, to types.Type) *Expr {
 	moved := e
 	switch {
 	case z == "", e.Type.Kind == to.Kind, e.Type.Kind == types.Null, e.Has(HasError):
+	case to.Kind == types.TimestampLTZ && to.Fine && e.Type.Kind == types.String:
+		moved = New(Call, "FROM_LOCAL", to, e, z.Literal(), IntLiteral(to.Precision))
 	case to.Kind == types.TimestampLTZ:
 		moved = z.FromLocal(e)
 	default:

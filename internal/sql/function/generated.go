@@ -36,11 +36,11 @@ func generated() Group {
 		Doc:     "The time that the clocks of a zone show at an instant",
 		Example: "TO_LOCAL(TO_TIMESTAMP_LTZ(0), 'Asia/Tokyo')", Gives: "1970-01-01 09:00:00.000",
 	}, {
-		Name: "FROM_LOCAL", Params: "any, 'literal'", result: fromLocal,
-		Doc:     "The reverse, for a time or a string",
+		Name: "FROM_LOCAL", Params: "any, 'literal', [int]", result: fromLocal,
+		Doc:     "The reverse, for a time or a string. The number is the precision",
 		Example: "FROM_LOCAL('1970-01-01 09:00:00', 'Asia/Tokyo')", Gives: "1970-01-01 00:00:00.000",
 	}, {
-		Name: implied.FromLocal, Params: "any, 'literal'", result: fromLocal,
+		Name: implied.FromLocal, Params: "any, 'literal', [int]", result: fromLocal,
 		Doc: "The same, with null for a string that is no time. " +
 			"`IMPLIED_CAST` and `IMPLIED_LENIENT_CAST` are such forms of `CAST`",
 		Example: "IMPLIED_FROM_LOCAL('', 'Asia/Tokyo')", Gives: "NULL",

@@ -5,7 +5,7 @@ import "github.com/weirstream/weir/internal/sql/types"
 func numbers() Group {
 	const doc = "A result that is infinite or not a number is a record error."
 	return Group{"Numbers", doc, []Function{{
-		Name: "ABS", Params: "number", result: likeFirst,
+		Name: "ABS", Params: "number or interval", result: likeFirst,
 		Doc: "The magnitude", Example: "ABS(-1.50)", Gives: "1.50",
 	}, {
 		Name: "SIGN", Params: "number", result: sign,

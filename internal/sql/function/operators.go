@@ -28,7 +28,7 @@ func arithmeticOperators() []Function {
 		Name: "*", Params: "operand, operand", result: arithmetic('*'),
 		Doc: "The product", Example: "0.908 * 50", Gives: "45.400",
 	}, {
-		Name: "/", Params: "number, number", result: arithmetic('/'),
+		Name: "/", Params: "number or interval, number", result: arithmetic('/'),
 		Doc: "The quotient. That of integers is truncated", Example: "-7 / 2", Gives: "-3",
 	}, {
 		Name: "%", Params: "number, number", result: arithmetic('%'),

@@ -127,11 +127,14 @@ func decimalResult(op byte, a, b types.Type) types.Type {
 }
 
 func withInterval(op byte, a, b types.Type) (types.Type, error) {
+	if op == '/' && b.IsNumber() {
+		return a, nil
+	}
 	if op != '-' && !b.IsInterval() {
 		a, b = b, a
 	}
 	switch {
-	case op == '*' && a.IsInteger():
+	case op == '*' && a.IsNumber():
 		return b, nil
 	case (op == '+' || op == '-') && (a.IsTemporal() || a == b):
 		return a, nil
@@ -206,7 +209,10 @@ func unit(a Arg) (types.Unit, error) {
 
 func timestampAdd(args []Arg) (types.Type, error) {
 	u, err := unit(args[0])
-	if t := &args[2].Type; t.Kind == types.Date && u.Kind == types.Millis && u.Size < types.Day {
+	switch t := &args[2].Type; {
+	case u.Digits > 0 && t.IsTime():
+		*t, _ = types.Common(*t, types.TimestampOf(types.Timestamp, u.Digits))
+	case t.Kind == types.Date && u.Kind == types.Millis && u.Size < types.Day:
 		*t = types.Of(types.Timestamp)
 	}
 	return args[2].Type, err
@@ -223,14 +229,22 @@ func dateFormat(args []Arg) (types.Type, error) {
 }
 
 func toLocal(args []Arg) (types.Type, error) {
-	return types.Type{Kind: types.Timestamp, Precision: args[0].Type.Precision}, nil
+	return types.Type{Kind: types.Timestamp, Precision: args[0].Type.Precision, Fine: args[0].Type.Fine}, nil
 }
 
 func fromLocal(args []Arg) (types.Type, error) {
 	if t := args[0].Type; !t.IsTemporal() && t.Kind != types.String {
 		return t, errTypes
 	}
-	return types.Of(types.TimestampLTZ), nil
+	if len(args) < 3 {
+		return args[0].Type.As(types.TimestampLTZ), nil
+	}
+
+	digits, err := strconv.Atoi(args[2].Text)
+	if err != nil || digits < 3 || digits > 9 {
+		return types.Type{}, errors.New("the digits of a second must be a literal from 3 to 9")
+	}
+	return types.TimestampOf(types.TimestampLTZ, digits), nil
 }
 
 func timestampDiff(args []Arg) (types.Type, error) {
@@ -238,7 +252,10 @@ func timestampDiff(args []Arg) (types.Type, error) {
 		return types.Type{}, errTypes
 	}
 
-	_, err := unit(args[0])
+	u, err := unit(args[0])
+	if u.Digits > 0 {
+		return types.Of(types.BigInt), err
+	}
 	return types.Of(types.Int), err
 }
 

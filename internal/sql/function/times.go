@@ -9,10 +9,14 @@ import (
 
 func times() Group {
 	const doc = "A `time` is a `DATE` or a timestamp in the years 1 to 9999. A `temporal` may also be a `TIME`.\n" +
+		"A `unit` is " + types.UnitNames + ".\nIt may have the prefix `SQL_TSI_`. " +
+		"From `MILLISECOND` up, `TIMESTAMPDIFF` and `CEIL` ignore the digits after the third, as in Flink.\n" +
+		"The `TO_` functions give three digits; a `CAST` can keep [more](sql.md#digits-of-a-second).\n\n" +
 		"A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
 		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones).\n" +
-		"`E` is `EEE`. Except in `UNIX_TIMESTAMP` and `FROM_UNIXTIME`, `uuuu` is `yyyy`, and `S` may stand\n" +
-		"1 to 9 times. A pattern that writes also has `D DDD` for the day of the year, `w ww` for the week, and\n" +
+		"`E` and `EE` are `EEE`. Except in `UNIX_TIMESTAMP` and `FROM_UNIXTIME`, `uuuu` is `yyyy`, and `S` may stand\n" +
+		"1 to 9 times. A pattern that writes also has `y k kk K KK Q QQ`,\n" +
+		"`D DDD` for the day of the year, `w ww` for the week, and\n" +
 		"`YYYY YY` for the year of that week. These weeks start on Sunday, and week 1 contains January 1.\n\n" +
 		"Casts and functions also read the inexact texts that Flink reads, such as `2026-3-7 8:5:9`.\n" +
 		"`TO_DATE` with a pattern, `UNIX_TIMESTAMP` and `CONVERT_TZ` ignore text after the time,\n" +
@@ -20,18 +24,18 @@ func times() Group {
 		"`CONVERT_TZ` and the `TO_` functions give null for a value that is no time.\n" +
 		"So does `DATE_FORMAT` for a string that is not a constant."
 	return Group{"Time", doc, []Function{{
-		Name: "EXTRACT", Params: "unit, temporal", result: extract,
+		Name: "EXTRACT", Params: "unit, temporal or interval", result: extract,
 		Doc: "One of the next ten parts, `DAY`, `DOY`, `DOW`, `ISODOW`, `ISOYEAR`, `DECADE`, `CENTURY`, " +
 			"`MILLENNIUM`, `MILLISECOND`, `MICROSECOND`, `NANOSECOND` or `EPOCH`",
 		Example: "EXTRACT(EPOCH FROM DATE '1970-01-02')", Gives: "86400",
 	}, {
-		Name: "YEAR", Params: "time", result: gives(types.BigInt),
+		Name: "YEAR", Params: "time or interval", result: gives(types.BigInt),
 		Doc: "The year", Example: "YEAR(DATE '2026-05-17')", Gives: "2026",
 	}, {
-		Name: "QUARTER", Params: "time", result: gives(types.BigInt),
+		Name: "QUARTER", Params: "time or interval", result: gives(types.BigInt),
 		Doc: "1 to 4", Example: "QUARTER(DATE '2026-05-17')", Gives: "2",
 	}, {
-		Name: "MONTH", Params: "time", result: gives(types.BigInt),
+		Name: "MONTH", Params: "time or interval", result: gives(types.BigInt),
 		Doc: "1 to 12", Example: "MONTH(DATE '2026-05-17')", Gives: "5",
 	}, {
 		Name: "WEEK", Params: "time", result: gives(types.BigInt),
@@ -40,19 +44,19 @@ func times() Group {
 		Name: "DAYOFYEAR", Params: "time", result: gives(types.BigInt),
 		Doc: "1 to 366", Example: "DAYOFYEAR(DATE '2026-02-01')", Gives: "32",
 	}, {
-		Name: "DAYOFMONTH", Params: "time", result: gives(types.BigInt),
+		Name: "DAYOFMONTH", Params: "time or interval", result: gives(types.BigInt),
 		Doc: "1 to 31", Example: "DAYOFMONTH(DATE '2026-05-17')", Gives: "17",
 	}, {
 		Name: "DAYOFWEEK", Params: "time", result: gives(types.BigInt),
 		Doc: "1 for Sunday to 7 for Saturday", Example: "DAYOFWEEK(DATE '2026-05-17')", Gives: "1",
 	}, {
-		Name: "HOUR", Params: "temporal", result: gives(types.BigInt),
+		Name: "HOUR", Params: "temporal or interval", result: gives(types.BigInt),
 		Doc: "0 to 23", Example: "HOUR(TIMESTAMP '2026-05-17 08:09:10')", Gives: "8",
 	}, {
-		Name: "MINUTE", Params: "temporal", result: gives(types.BigInt),
+		Name: "MINUTE", Params: "temporal or interval", result: gives(types.BigInt),
 		Doc: "0 to 59", Example: "MINUTE(TIMESTAMP '2026-05-17 08:09:10')", Gives: "9",
 	}, {
-		Name: "SECOND", Params: "temporal", result: gives(types.BigInt),
+		Name: "SECOND", Params: "temporal or interval", result: gives(types.BigInt),
 		Doc: "0 to 59", Example: "SECOND(TIMESTAMP '2026-05-17 08:09:10')", Gives: "10",
 	}, {
 		Name: "TIMESTAMPADD", Params: "unit, int, temporal", result: timestampAdd,

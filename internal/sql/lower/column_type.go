@@ -22,7 +22,9 @@ func fieldType(t types.Type, timestamp string) string {
 	case types.Decimal:
 		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale)
 	case types.Timestamp:
-		return timestamp
+		return withDigits(timestamp, t)
+	case types.TimestampLTZ:
+		return withDigits("timestamp", t)
 	case types.Array:
 		return "list(" + fieldType(t.Element(), timestamp) + ")"
 	case types.Map:
@@ -36,4 +38,12 @@ func fieldType(t types.Type, timestamp string) string {
 	default:
 		return cmp.Or(columnTypes[t.Kind], "any")
 	}
+}
+
+// withDigits completes the name of a timestamp's type in a pipeline file.
+func withDigits(name string, t types.Type) string {
+	if !t.Fine {
+		return name
+	}
+	return fmt.Sprintf("%s(%d)", name, t.UnitDigits())
 }

@@ -16,7 +16,7 @@ import (
 var columnTypes = map[types.Kind]string{
 	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",
 	types.Double: "float", types.String: "string", types.Date: "date", types.Timestamp: "local_timestamp",
-	types.TimestampLTZ: "timestamp", types.Time: "time", types.Bytes: "bytes",
+	types.TimestampLTZ: "timestamp", types.Time: "time", types.Bytes: "bytes", types.Millis: "int", types.Months: "int",
 }
 
 // sinkOptions sets the keys of a sink that follow from the options of its table.
@@ -26,6 +26,9 @@ func (l *lowering) sinkOptions(sink section, out *relation.Output) {
 		sink.apply(t.Sink)
 	} else {
 		l.destination(sink, out)
+	}
+	if l.mayExceedDigits(t) {
+		sink.setDefault("excess_digits", "cut")
 	}
 	l.netChanges(sink, out)
 }

@@ -120,7 +120,7 @@ func lookupType(t types.Type) string {
 	case t.Kind == types.Decimal:
 		return "decimal"
 	case t.IsTimestamp():
-		return "timestamp"
+		return withDigits("timestamp", t)
 	case t.IsNested():
 		return "any"
 	}

@@ -52,6 +52,8 @@ type Pipeline struct {
 	// Sources are in the order of their first use.
 	Sources []Source
 	Lookups []Lookup
+	// InMillis is the same job with catalog.Catalog.InMillis, or nil if that changes nothing.
+	InMillis *Pipeline
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
@@ -172,6 +174,9 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	}
 
 	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
+	if p != nil && script.DigitsMatter && !ofJob.InMillis {
+		p.InMillis = inMillis(text, ofJob, p)
+	}
 	if p != nil && script.JoinOrder.HasOther {
 		p.Reordered = reordered(text, ofJob, script)
 	}

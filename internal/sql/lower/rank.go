@@ -44,6 +44,7 @@ func (l *lowering) rank(r *relation.Relation) stream {
 	l.warnOfArrival(arrivalUseOf(r))
 	if l.timed[r] {
 		l.rankOrder(o, r)
+		firstByAllDigits(o, k)
 	}
 	return s
 }

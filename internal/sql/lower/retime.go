@@ -2,6 +2,7 @@ package lower
 
 import (
 	"github.com/weirstream/weir/internal/sql/eventtime"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
@@ -17,7 +18,7 @@ func (l *lowering) retime(s *stream, r *relation.Relation, role string, move *ev
 	}
 
 	verb := l.operator(s, r, role+"-time", r.Pos, about).sub("retime")
-	verb.setExpr("from", move.From)
+	verb.setExpr("from", expr.InMillis(move.From))
 	verb.set("earlier", duration(move.Earlier))
 	if move.Later > 0 {
 		verb.set("later", duration(move.Later))

@@ -1,6 +1,9 @@
 package lower
 
-import "github.com/weirstream/weir/internal/sql/relation"
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
 
 // windowRows writes the steps that emit each row with the bounds of a window that has closed.
 func (l *lowering) windowRows(r *relation.Relation) stream {
@@ -43,7 +46,7 @@ func windowRowsVerb(o section, k *relation.WindowRows) section {
 	}
 
 	verb := o.sub("window_rows")
-	verb.setExpr("time", k.Table.Time)
+	verb.setExpr("time", expr.InMillis(k.Table.Time))
 	verb.set("wait", duration(k.Table.Wait))
 	window(o.sub("window"), k.Window)
 	return verb

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
@@ -23,7 +24,7 @@ func (l *lowering) lookupTime(o section, r *relation.Relation) {
 			"may have any earlier time; %s", j.Alias, setATTL)
 	}
 
-	verb.setExpr("time", j.OfSides(j.RowTime))
+	verb.setExpr("time", j.OfSides(expr.InMillis(j.RowTime)))
 	verb.set("history", history)
 	o.key.HeadComment += ", and by the versions in join.history"
 }

@@ -107,7 +107,7 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 	t := r.Table
 	disorder := int64(windows.KafkaDisorder)
 	if t.Time != nil {
-		s.setExpr("from", t.Time)
+		s.setExpr("from", expr.InMillis(t.Time))
 		disorder = t.Disorder
 		l.warnOfReplacedTimestamps(r)
 	}

@@ -9,6 +9,7 @@ import (
 
 // TimingOf returns the timing of an expression over inputs.
 func TimingOf(e *expr.Expr, inputs []Column) eventtime.Timing {
+	e = expr.Unrefined(e)
 	for _, in := range inputs {
 		if in.Timing.Known && in.Read.Text == e.Text {
 			return in.Timing

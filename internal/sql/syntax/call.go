@@ -117,7 +117,7 @@ func (p *parser) unit() *Expr {
 		p.expected("a unit such as DAY")
 	}
 	t := p.next()
-	return constant(t.pos, types.String, strings.ToUpper(t.text))
+	return constant(t.pos, types.String, types.UnitName(t.text))
 }
 
 // trim reads the arguments of TRIM, and returns TRIM, LTRIM or RTRIM with the text first.

@@ -21,6 +21,9 @@ var typeNames = map[string]types.Kind{
 
 func (p *parser) scalarType() types.Type {
 	p.refuse(unsupportedTypes)
+	if p.accept("INTERVAL") {
+		return p.intervalType()
+	}
 	name := p.next()
 	t := types.Of(typeNames[name.key])
 	switch t.Kind {
@@ -44,7 +47,7 @@ func (p *parser) scalarType() types.Type {
 		t.Precision = min(p.precisionOr(0), 3)
 		p.accept("WITHOUT TIME ZONE")
 	case types.Timestamp, types.TimestampLTZ:
-		t.Precision = p.precisionOr(6)
+		t = p.timestampType(t.Kind)
 		if !p.accept("WITHOUT TIME ZONE") && p.accept("WITH LOCAL TIME ZONE") {
 			t.Kind = types.TimestampLTZ
 		}

@@ -169,7 +169,7 @@ func (p *parser) operand() *Expr {
 	case p.accept("EXISTS"):
 		return p.subqueryExpr(t.pos, Exists)
 	case p.accept("("):
-		return p.parenthesized(t.pos)
+		return p.distance(p.parenthesized(t.pos))
 	case p.is("ARRAY ["), p.is("MAP ["):
 		return p.constructor()
 	case p.accept("CASE"):
@@ -179,7 +179,11 @@ func (p *parser) operand() *Expr {
 	case p.atFunction():
 		return p.function()
 	}
-	e := &Expr{Kind: Column, Pos: t.pos, Name: p.nameAs("an expression")}
+	return p.columnReference()
+}
+
+func (p *parser) columnReference() *Expr {
+	e := &Expr{Kind: Column, Pos: p.pos(), Name: p.nameAs("an expression")}
 	if p.accept(".") {
 		e.Table = e.Name
 		e.Name = p.name()

@@ -1,10 +1,10 @@
 package syntax
 
 import (
+	"math"
 	"math/big"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -43,11 +43,15 @@ func (p *parser) interval(at Pos) *Expr {
 	var kind types.Kind
 	total := new(big.Rat)
 	for i, name := range units {
-		unit, known := types.UnitOf(strings.TrimSuffix(strings.ToUpper(name), "S"))
+		unit, known := types.UnitOf(types.UnitName(name))
 		if !known {
 			p.fail(at, "the INTERVAL has no valid unit, expected %s", types.UnitNames)
 		}
 		n, _ := new(big.Rat).SetString(sign + numbers[i]) // intervalText matches only numbers
+		if unit.Digits > 0 {
+			n.Mul(n, big.NewRat(1000, int64(math.Pow10(unit.Digits))))
+			unit = types.Unit{Kind: types.Millis, Size: 1}
+		}
 		kind, total = unit.Kind, total.Add(total, n.Mul(n, big.NewRat(unit.Size, 1)))
 	}
 	if negated {
@@ -57,6 +61,16 @@ func (p *parser) interval(at Pos) *Expr {
 		p.fail(at, "the INTERVAL must be a whole number of milliseconds or months that fits into 64 bits")
 	}
 	return constant(at, kind, total.Num().String())
+}
+
+// intervalType reads the units after INTERVAL in a type.
+func (p *parser) intervalType() types.Type {
+	at := p.pos()
+	unit, _ := types.UnitOf(types.UnitName(p.intervalUnits()[0]))
+	if unit.Size == 0 {
+		p.fail(at, "expected a type such as INTERVAL DAY TO SECOND or INTERVAL YEAR TO MONTH")
+	}
+	return types.Of(unit.Kind)
 }
 
 // intervalUnits reads a unit or a range of units.

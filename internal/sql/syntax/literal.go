@@ -25,6 +25,8 @@ func (p *parser) literal() *Expr {
 		return constant(t.pos, types.Null, t.key)
 	case p.accept("TRUE", "FALSE"):
 		return constant(t.pos, types.Boolean, t.key)
+	case p.atCountedInterval():
+		return p.countedInterval()
 	case p.atSignedInterval():
 		return p.interval(p.next().pos)
 	case p.peek(1).kind != stringToken && p.peek(1).kind != numberToken:
@@ -79,7 +81,7 @@ func (p *parser) time(keyword token) *Expr {
 	if keyword.key == "TIMESTAMP" {
 		_, fraction, _ := strings.Cut(text.Text, ".")
 		digits := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
-		to = types.Type{Kind: types.Timestamp, Precision: min(digits, 9)}
+		to = p.digits.Timestamp(types.Timestamp, min(digits, 9))
 	}
 	return &Expr{Kind: Cast, Pos: keyword.pos, Text: "CAST", Type: to, Args: []*Expr{text}}
 }

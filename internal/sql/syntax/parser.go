@@ -41,6 +41,7 @@ type parser struct {
 	sites     callSites
 	// lengths collects ColumnDef.Lengths.
 	lengths []int
+	digits  Digits
 }
 
 func newParser(text Source, limit int) *parser {
@@ -52,8 +53,12 @@ func newParser(text Source, limit int) *parser {
 }
 
 // Parse returns the statements of a script, or its first error. A statement set becomes its inserts.
-func Parse(text Source) ([]Statement, *Error) {
+func Parse(text Source) ([]Statement, *Error) { return ParseWith(text, &Digits{Keep: true}) }
+
+// ParseWith is Parse with a rule for timestamps, which it updates.
+func ParseWith(text Source, digits *Digits) ([]Statement, *Error) {
 	p := newParser(text, maxDepth)
+	p.digits = *digits
 	var list []Statement
 	for !p.done() {
 		if p.accept(";") {
@@ -67,6 +72,7 @@ func Parse(text Source) ([]Statement, *Error) {
 	if p.err != nil {
 		return nil, p.err
 	}
+	*digits = p.digits
 	return list, nil
 }
 

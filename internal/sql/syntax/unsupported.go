@@ -64,7 +64,7 @@ var (
 	}
 	unsupportedTypes = []construct{
 		{"MULTISET|VARIANT", "", useJSON},
-		{"RAW|INTERVAL", "", "use BYTES, STRING or BIGINT"},
+		{"RAW", "", "use BYTES, STRING or BIGINT"},
 		{"WITH TIME ZONE", "", "use TIMESTAMP_LTZ"},
 	}
 )

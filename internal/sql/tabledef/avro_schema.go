@@ -16,6 +16,7 @@ import (
 var avroScalars = map[types.Kind]string{
 	types.Boolean: `"boolean"`, types.TinyInt: `"int"`, types.SmallInt: `"int"`, types.Int: `"int"`,
 	types.BigInt: `"long"`, types.Double: `"double"`, types.String: `"string"`, types.Bytes: `"bytes"`,
+	types.Millis: `"long"`, types.Months: `"int"`,
 	types.Date:         `{"type":"int","logicalType":"date"}`,
 	types.Time:         `{"type":"int","logicalType":"time-millis"}`,
 	types.Timestamp:    `{"type":"long","logicalType":"local-timestamp-millis"}`,
@@ -109,5 +110,5 @@ func (t *Table) ForSchemaText(section string, value *expr.Expr) *expr.Expr {
 	if value.Type.Kind != types.Timestamp || t.SourceKey(section+".text") == "" {
 		return value
 	}
-	return expr.CastTo(value, types.Of(types.TimestampLTZ))
+	return expr.CastTo(value, value.Type.As(types.TimestampLTZ))
 }

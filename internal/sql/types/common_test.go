@@ -5,7 +5,7 @@ import "testing"
 func TestOnlyTypesOfOneFamilyHaveACommonType(t *testing.T) {
 	families := map[Kind]string{
 		Boolean: "boolean", String: "text", Date: "time", Timestamp: "time", TimestampLTZ: "time",
-		Bytes: "bytes", Time: "time of day",
+		Bytes: "bytes", Time: "time of day", Millis: "duration", Months: "period",
 		TinyInt: "number", SmallInt: "number", Int: "number", BigInt: "number", Decimal: "number", Double: "number",
 	}
 	for a := Boolean; a <= Row; a++ {

@@ -23,7 +23,7 @@ const (
 	// Bytes is held as a string of hexadecimal digits, and Time as milliseconds since midnight.
 	Bytes
 	Time
-	// Date is held as days since 1970, and the timestamps as milliseconds.
+	// Date is held as days since 1970, and the timestamps as milliseconds, unless they are Fine.
 	Date
 	Timestamp
 	TimestampLTZ
@@ -55,6 +55,9 @@ type Type struct {
 	Precision int
 	// Scale counts the digits after the point of a decimal.
 	Scale int
+	// Fine marks a timestamp that keeps more than three digits. It is held as RFC 3339 in UTC with nine
+	// digits, which sorts as text. Any other timestamp has only milliseconds, whatever its Precision.
+	Fine bool
 
 	// members is a link for a nested type, and otherwise nil.
 	members any
@@ -96,6 +99,8 @@ func (t Type) String() string {
 		return t.nestedText()
 	case t.Kind == Decimal:
 		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
+	case t.Fine:
+		return fmt.Sprintf("%s(%d EXACT)", names[t.Kind], t.Precision)
 	case t.HasClock():
 		return fmt.Sprintf("%s(%d)", names[t.Kind], t.Precision)
 	}
@@ -127,7 +132,7 @@ func (t Type) IsInterval() bool { return t.Kind == Millis || t.Kind == Months }
 func (t Type) IsStorable() bool { return t.IsScalar() || t.IsNested() }
 
 // IsScalar reports whether t is storable and not nested.
-func (t Type) IsScalar() bool { return t.Kind >= Boolean && t.Kind <= TimestampLTZ }
+func (t Type) IsScalar() bool { return t.Kind >= Boolean && t.Kind <= Months }
 
 // Bits returns the width of an integer type.
 func (t Type) Bits() int { return 8 << (t.Kind - TinyInt) }
@@ -153,7 +158,7 @@ func Common(a, b Type) (Type, bool) {
 	case a.IsNumber() && b.Kind == Decimal:
 		return FitDecimal(max(a.WholeDigits(), b.WholeDigits()), max(a.Scale, b.Scale)), true
 	case a.IsTime() && b.IsTime(), a.Kind == Time && b.Kind == Time:
-		return Type{Kind: b.Kind, Precision: max(a.Precision, b.Precision)}, true
+		return Type{Kind: b.Kind, Precision: max(a.Precision, b.Precision), Fine: a.Fine || b.Fine}, true
 	}
 	return b, a.IsNumber() && b.IsNumber()
 }
@@ -167,6 +172,8 @@ func Castable(from, to Type) bool {
 		return false
 	case from.IsNested(), to.IsNested():
 		return to.Kind == String || byMember(from, to, Castable)
+	case from.IsInterval(), to.IsInterval():
+		return from.Kind == to.Kind || to.Kind == String
 	case from.Kind == String, to.Kind == String:
 		return true
 	case from.Kind == Bytes, to.Kind == Bytes:
@@ -193,8 +200,7 @@ func Widens(from, to Type) bool {
 	if from.IsNumber() && to.IsNumber() {
 		return to.Kind == Double || Lossless(from, to)
 	}
-	return from.IsTemporal() && to.HasClock() && from.IsTime() == to.IsTime() &&
-		to.Precision >= min(from.Precision, 3)
+	return from.IsTemporal() && to.HasClock() && from.IsTime() == to.IsTime() && to.KeptDigits() >= from.KeptDigits()
 }
 
 // Lossless reports whether an assignment keeps different values apart.
@@ -205,7 +211,7 @@ func Lossless(from, to Type) bool {
 	case to.Kind == Double:
 		return from.Kind == Double
 	case to.HasClock():
-		return to.Precision >= min(from.Precision, 3)
+		return to.KeptDigits() >= from.KeptDigits()
 	}
 	return to.Scale >= from.Scale
 }

@@ -125,7 +125,7 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 	for _, topic := range rekeyedTopics {
 		r.kafka.CreateExactTopic(r.name+"."+topic, 3)
 	}
-	r.db.Script(tables + insertAccounts(0) + rekeyedTables)
+	r.db.Script(tables + insertAccounts(0) + rekeyedTables + loginTables)
 	keys := "message.key.columns=public.shelves:code;public.orders:customer\n"
 	capture(t, r.db, strings.Join(r.kafka.Brokers(), ","), r.name, keys)
 	if text, err := build(); err != nil {

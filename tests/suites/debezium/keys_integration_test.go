@@ -27,6 +27,7 @@ INSERT INTO guests VALUES (1, 'g1');
 
 var rekeyedTopics = []string{
 	"public.orders", "public.users", "public.guests", "copied", "totals", "cities", "emails", "visitors", "rejected",
+	"public.logins", "last_logins", "coarse",
 }
 
 const rekeyedJob = `SET 'pipeline.name' = '${JOB}-sql'; SET 'parallelism.default' = '2';
@@ -87,11 +88,13 @@ func changeKeys(random *rand.Rand) string {
 
 // followRekeyedTables compares a SQL job with the database, through changes of both keys and kills.
 func followRekeyedTables(r *run, weir string, seed uint64) {
-	script := rekeyedJob
+	script := rekeyedJob + loginJob
 	for _, q := range rekeyedQueries {
 		script += fmt.Sprintf("INSERT INTO %s %s;\n", q.output, q.query)
 	}
+	r.reports().Script("CREATE TABLE coarse (seen timestamptz(3) PRIMARY KEY)")
 	r.start(weir, filepath.Join(r.t.TempDir(), "job.sql"), script)
+	r.reports().Await("TABLE coarse", r.db.Query("SELECT DISTINCT date_trunc('milliseconds', seen) FROM logins")...)
 	r.awaitQueries()
 
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -107,7 +110,7 @@ func followRekeyedTables(r *run, weir string, seed uint64) {
 		})
 
 		check(r.t, r.job.Kill())
-		r.db.Script(changeKeys(random))
+		r.db.Script(changeKeys(random) + changeLogins)
 		check(r.t, r.job.Start())
 		r.awaitQueries()
 	}
@@ -132,4 +135,5 @@ func (r *run) awaitQueries() {
 		const asRecords = `SELECT format('{"k":%s}', to_json(k)), format('{"v":%s}', v) FROM (`
 		r.awaitRows(q.output, r.db.Script(asRecords+q.query+") q (k, v)"))
 	}
+	r.reports().Await("SELECT seen, city, wall FROM last_logins", r.db.Query(lastLogins)...)
 }

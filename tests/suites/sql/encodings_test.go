@@ -22,7 +22,8 @@ func TestRowsAreWrittenAndReadInTheirEncoding(t *testing.T) {
 		raw     = "'format' = 'raw'"
 		avroKey = raw + ", 'key.format' = 'avro', 'key.fields' = 'k_b;k_a', 'key.fields-prefix' = 'k_', " +
 			"'value.fields-include' = 'EXCEPT_KEY'"
-		inline = `'format' = 'avro-confluent', 'avro-confluent.url' = '${TEST_REGISTRY}', 'avro-confluent.schema' = '{
+		derived = "'format' = 'avro-confluent', 'avro-confluent.url' = '${TEST_REGISTRY}', 'weir.schema.subject' = 'fine'"
+		inline  = `'format' = 'avro-confluent', 'avro-confluent.url' = '${TEST_REGISTRY}', 'avro-confluent.schema' = '{
 			"type":"record","name":"r","fields":[{"name":"t","type":{"type":"long","logicalType":"timestamp-millis"}}]}'`
 	)
 	server := srfake.New()
@@ -38,6 +39,12 @@ func TestRowsAreWrittenAndReadInTheirEncoding(t *testing.T) {
 		{"r ROW<a ARRAY<BOOLEAN>, m MAP<STRING, ROW<t TIMESTAMP(3)>>>", avro,
 			`{"r":{"a":[true,null],"m":{"x":{"t":"1970-01-01 00:00:01"}}}}`, "", "02" + "020402010000" + "020202780202d00f00"},
 		{"t TIMESTAMP(9)", avro, `{"t":"1970-01-01 00:00:00.001"}`, "", "02" + "80897a"},
+		{"t TIMESTAMP(9), u TIMESTAMP_LTZ(5), a ARRAY<TIMESTAMP>", avro,
+			`{"t":"1969-12-31 23:59:59.999999999","u":"1970-01-01 00:00:00.00001Z","a":["1970-01-01 00:00:00.000002"]}`,
+			"", "0201" + "0214" + "0202020400"},
+		{"t TIMESTAMP(9)", "'format' = 'csv'", `{"t":"0000-01-01 00:00:00.000000001"}`,
+			"", fmt.Sprintf("%x", "0000-01-01 00:00:00.000000001")},
+		{"d INTERVAL DAY TO SECOND, m INTERVAL YEAR", avro, `{"d":-1,"m":2}`, "", "0201" + "0204"},
 		{"k SMALLINT, n INT", rawKey, `{"k":-32768,"n":1}`, "8000", "0202"},
 		{"k TINYINT, n INT", rawKey, `{"k":-2,"n":1}`, "fe", "0202"},
 		{"k FLOAT, n INT", rawKey, `{"k":0.1,"n":1}`, "3dcccccd", "0202"},
@@ -55,6 +62,8 @@ func TestRowsAreWrittenAndReadInTheirEncoding(t *testing.T) {
 			"02d00f" + "02cdcccc3d", "00"},
 		{"k_a BYTES, k_b DATE, v BOOLEAN", avroKey, `{"k_a":"/w==","k_b":null,"v":true}`, "00" + "0202ff", "01"},
 		{"t TIMESTAMP(3)", inline, `{"t":"1970-01-01 00:00:01"}`, "", "0000000001" + "d00f"},
+		{"t TIMESTAMP(6), u TIMESTAMP_LTZ(9)", derived,
+			`{"t":"1970-01-01 00:00:00.000001","u":"1970-01-01 00:00:00.000000002Z"}`, "", "0000000002" + "0202" + "0204"},
 	} {
 		tables := fmt.Sprintf(`SET pipeline.name=shop; SET table.local-time-zone=Asia/Tokyo;
 			CREATE TABLE plain (%s) WITH ('connector' = 'kafka', 'topic' = 'plain', 'format' = 'json');
@@ -86,12 +95,12 @@ func TestChangeEventsInAvro(t *testing.T) {
 		{"name":"after","type":["null","Value"]},{"name":"op","type":"string"}]}`})
 
 	job := startWithSchemas(t, `SET pipeline.name=shop;
-		CREATE TABLE a (id INT PRIMARY KEY, n DECIMAL(4,2), t TIMESTAMP(3)) WITH ('connector' = 'kafka', 'topic' = 'a',
+		CREATE TABLE a (id INT PRIMARY KEY, n DECIMAL(4,2), t TIMESTAMP(6)) WITH ('connector' = 'kafka', 'topic' = 'a',
 		  'format' = 'debezium-avro-confluent', 'debezium-avro-confluent.url' = '`+server.URL()+`');
 		CREATE TABLE b (PRIMARY KEY (t)) WITH ('connector' = 'upsert-kafka', 'topic' = 'b', 'key.format' = 'json',
 		  'value.format' = 'json') AS SELECT t, SUM(n) AS n FROM a GROUP BY t`)
 	for _, e := range []struct{ op, id, cents byte }{{'c', 1, 10}, {'c', 2, 20}, {'c', 3, 1}, {'u', 1, 50}, {'d', 2, 20}} {
-		before, after := []byte{0}, binary.AppendVarint([]byte{2, 2 * e.id, 2, e.cents}, 1e6)
+		before, after := []byte{0}, binary.AppendVarint([]byte{2, 2 * e.id, 2, e.cents}, 1_000_001)
 		if e.op == 'd' {
 			before, after = after, before
 		}
@@ -100,7 +109,7 @@ func TestChangeEventsInAvro(t *testing.T) {
 	}
 
 	written := job.Output("b")
-	if got := string(written[len(written)-1].Value); got != `{"t":"1970-01-01 00:00:01","n":0.51}` {
+	if got := string(written[len(written)-1].Value); got != `{"t":"1970-01-01 00:00:01.000001","n":0.51}` {
 		t.Errorf("the last row is %s", got)
 	}
 }

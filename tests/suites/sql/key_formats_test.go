@@ -25,7 +25,12 @@ CREATE TABLE coded WITH ('topic' = 'coded', 'value.fields-include' = 'EXCEPT_KEY
 
 func startWithSchemas(t *testing.T, script string) *offline.Job {
 	t.Helper()
-	c, err := config.Parse("job.sql", []byte(script), nil)
+	return startFileWithSchemas(t, "job.sql", script)
+}
+
+func startFileWithSchemas(t *testing.T, name, text string) *offline.Job {
+	t.Helper()
+	c, err := config.Parse(name, []byte(text), nil)
 	must(t, err)
 	must(t, c.LoadSchemas(t.Context(), nil))
 	t.Cleanup(c.CloseSchemas)

@@ -184,7 +184,7 @@ func (s *Shell) describe(ctx context.Context, part query.Part, given syntax.Name
 		} else if c.Time {
 			role = "event time"
 		}
-		rows = append(rows, []string{c.Name, c.Type.String(), role})
+		rows = append(rows, []string{c.Name, c.Type.Declared(), role})
 	}
 	return s.print([]string{"name", "type", "role"}, rows)
 }

@@ -43,6 +43,8 @@ type Options struct {
 	// Records are full names of records or messages. They name the subjects of the record strategies
 	// and select messages of a Protobuf file. A source accepts no other type. A sink has one at most.
 	Records []string
+	// KeepsUnits gives no timestamp of a derived Avro schema more digits than the subject has for it.
+	KeepsUnits bool
 	// SkipOthers makes a source return ErrSkipped, and no record error, for a record of another type.
 	SkipOthers bool
 	// Version is a version of the subject, or "latest". If it is empty, a source takes the latest,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -141,6 +142,9 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 	if err != nil && !errors.Is(err, registry.ErrNotFound) {
 		return err
 	}
+	if earlier := Counterpart(latest.schema, name); earlier != nil && w.options.KeepsUnits && f.name == Avro {
+		t = withUnitsOf(earlier.Type(), t)
+	}
 	if latest.Version > 1 {
 		if found, err := w.findDerived(ctx, f, name, t); found || err != nil {
 			return err
@@ -151,6 +155,24 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 		return err
 	}
 	return w.propose(ctx, &draft{root: s})
+}
+
+// withUnitsOf returns t with at most the digits of earlier in each timestamp. Registries do not compare
+// units, so a reader with the earlier schema would take microseconds for milliseconds.
+func withUnitsOf(earlier, t *schema.Type) *schema.Type {
+	if earlier == nil || t == nil || t.Kind != earlier.Kind {
+		return t
+	}
+
+	kept := *t
+	if t.Kind == schema.Timestamp || t.Kind == schema.LocalTimestamp {
+		kept.Scale = min(t.Scale, earlier.Scale)
+	}
+	kept.Element, kept.Fields = withUnitsOf(earlier.Element, t.Element), slices.Clone(t.Fields)
+	for i, f := range t.Fields {
+		kept.Fields[i].Type = withUnitsOf(earlier.Field(f.Name), f.Type)
+	}
+	return &kept
 }
 
 // findDerived searches the subject for a schema that was derived from t. A derived schema depends on

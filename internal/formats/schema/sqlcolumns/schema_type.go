@@ -9,7 +9,7 @@ var schemaKinds = map[types.Kind]schema.Kind{
 	types.Boolean: schema.Bool, types.TinyInt: schema.Int, types.SmallInt: schema.Int, types.Int: schema.Int,
 	types.BigInt: schema.Int, types.Decimal: schema.Decimal, types.Double: schema.Float, types.String: schema.String,
 	types.Date: schema.Date, types.Timestamp: schema.LocalTimestamp, types.TimestampLTZ: schema.Timestamp,
-	types.Time: schema.Time, types.Bytes: schema.Bytes,
+	types.Time: schema.Time, types.Bytes: schema.Bytes, types.Millis: schema.Int, types.Months: schema.Int,
 	types.Array: schema.List, types.Map: schema.Map, types.Struct: schema.Record,
 }
 
@@ -20,7 +20,7 @@ func SchemaType(t types.Type) *schema.Type {
 	case types.Decimal:
 		result.Precision, result.Scale = t.Precision, t.Scale
 	case types.Time, types.Timestamp, types.TimestampLTZ:
-		result.Scale = 3
+		result.Scale = t.UnitDigits()
 	case types.Array, types.Map:
 		result.Element = SchemaType(t.Element())
 	case types.Struct:

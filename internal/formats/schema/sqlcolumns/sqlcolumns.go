@@ -60,7 +60,7 @@ func OfFile(ctx context.Context, o serde.Options) ([]syntax.ColumnDef, error) {
 }
 
 // Of returns a column for each field of a record. The state of jobs depends on the types, so they
-// must stay the same from one release to the next.
+// must stay the same from one release to the next, except as syntax.Digits provides.
 func Of(t *schema.Type) (columns []syntax.ColumnDef) {
 	for _, f := range t.Fields {
 		columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: f.Name}, Type: typeOf(f.Type)})
@@ -78,6 +78,8 @@ func typeOf(t *schema.Type) types.Type {
 	switch {
 	case t.Kind == schema.Decimal && t.Precision > 0 && t.Precision <= types.MaxPrecision:
 		return types.DecimalOf(t.Precision, t.Scale)
+	case t.Kind == schema.Timestamp, t.Kind == schema.LocalTimestamp:
+		return types.TimestampOf(kinds[t.Kind], max(t.Scale, 3))
 	case t.Kind == schema.List:
 		return types.ArrayOf(typeOf(t.Element))
 	case t.Kind == schema.Map:

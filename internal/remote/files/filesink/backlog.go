@@ -41,6 +41,9 @@ func (s *Sink) newLayout(t *files.Target) *layout {
 
 	columns := parquetfile.NewSchema(t.Fields, leftOut)
 	columns.Rounded = s.noteRounded
+	if t.CutsTimes {
+		columns.CutTimes()
+	}
 	return &layout{target: t, schema: columns}
 }
 

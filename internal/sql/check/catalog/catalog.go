@@ -25,6 +25,8 @@ type Catalog struct {
 	Columns func(*tabledef.Table) ([]syntax.ColumnDef, error)
 	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
 	InMemory bool
+	// InMillis is true for a job whose state and keys have only the milliseconds of a TIMESTAMP(6).
+	InMillis bool
 	// SkipsSelects is true if the caller runs no SELECT statement, which may then have any ORDER BY.
 	SkipsSelects bool
 	// RenamesTopics is true if the records arrive without the name of their topic.
@@ -122,7 +124,7 @@ func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
 	t.Columns, t.Inferred = nil, true
 	for _, c := range found {
 		isTime := def.Watermark != nil && strings.EqualFold(c.Name.Text, def.TimeColumn.Text)
-		c.Name.Pos = t.Pos
+		c.Name.Pos, c.Type = t.Pos, d.Digits.Inferred(c.Type)
 		if isTime && c.Type.Kind == types.String {
 			c.Type = types.Of(types.Timestamp)
 		}

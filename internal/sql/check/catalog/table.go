@@ -102,9 +102,6 @@ func (d *Tables) readColumns(r *relation.Relation) {
 		default:
 			column.Read, t.Fields = expr.New(expr.Field, def.Name.Text, def.Type), append(t.Fields, def)
 		}
-		if def.Type.IsTimestamp() && def.Type.Precision > 3 {
-			d.Warnf(def.Name.Pos, "%s keeps only three digits of a second; declare it with the precision (3)", def.Name.Text)
-		}
 		if def.NotNull && !slices.Contains(t.KeyIndexes, i) {
 			d.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
 		}
@@ -150,9 +147,9 @@ func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr
 	case r.Updating && t.Holds(types.Bytes):
 		return r.Table.Store("headers_base64", t)
 	case r.Updating:
-		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type)
+		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type.Holding(t))
 	default:
-		return d.Zone.Cast(expr.New(expr.Part, "METADATA", t, expr.StringLiteral(attribute)), def.Type)
+		return d.Zone.Cast(expr.New(expr.Part, "METADATA", t, expr.StringLiteral(attribute)), def.Type.Holding(t))
 	}
 }
 
@@ -205,6 +202,11 @@ func (d *Tables) watermark(r *relation.Relation, def *syntax.CreateTable) {
 		d.Warnf(def.Watermark.Pos, "this watermark would be ahead of its rows, so Weir uses %s itself; "+
 			"to wait for rows that are out of order, subtract a positive INTERVAL", column.Name)
 		disorder = 0
+	}
+
+	if column.Read.Type.Fine {
+		d.Warnf(def.TimeColumn.Pos, "%s keeps its digits, but event time counts milliseconds, so the times of one "+
+			"millisecond tie in a RANGE, in RANK without a limit, and in FOR SYSTEM_TIME AS OF", column.Name)
 	}
 
 	switch {

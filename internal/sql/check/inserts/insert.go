@@ -40,7 +40,7 @@ func write(
 	var attributes []syntax.ColumnDef
 	for i, def := range t.Columns {
 		if assigned[i].Value != nil && !t.OnlyInKey(i) {
-			value := b.Zone.Cast(assigned[i].Value, def.Type)
+			value := toColumn(b, assigned[i].Value, def.Type, t.Format)
 			switch {
 			case def.Metadata != "":
 				value = b.Zone.Cast(value, expr.MetadataType(expr.MetadataKinds[def.Metadata], def.Type))
@@ -60,6 +60,15 @@ func write(
 		checkRepeatedHour(b.Binder, at, t, assigned)
 	}
 	return &relation.Output{Relation: r, Target: t, Key: key, Metadata: attributes}
+}
+
+// toColumn casts a value to the type of its column. Avro needs a Fine timestamp even for milliseconds,
+// because it would read a number in the unit of its schema.
+func toColumn(b *clause.Builder, value *expr.Expr, to types.Type, format string) *expr.Expr {
+	if format != connector.Avro {
+		to = to.Holding(value.Type)
+	}
+	return b.Zone.Cast(value, to)
 }
 
 // assign returns the column of r for each column of t. Those that are not written have no Value.
@@ -118,7 +127,7 @@ func Written(b *clause.Builder, e *expr.Expr, iso bool) *expr.Expr {
 }
 
 // derivedSchemaTakes reports whether a derived Avro schema takes values of type t as they are held.
-// It takes days and milliseconds, but needs bytes in base64.
+// It takes days, milliseconds and RFC 3339, but needs bytes in base64.
 func derivedSchemaTakes(t types.Type) bool { return !t.Holds(types.Bytes) }
 
 // CheckTrial checks an INSERT of r into blackhole or print, which take changing rows with any key.

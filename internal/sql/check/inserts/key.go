@@ -83,7 +83,7 @@ func sinkKey(
 			value = assigned[i].Value
 		}
 
-		value = b.Zone.Cast(value, t.Columns[i].Type)
+		value = toColumn(b, value, t.Columns[i].Type, t.KeyFormat)
 		if t.RoundsInKey(i) {
 			value = tabledef.RoundToFloat32(b.Binder, t.Pos, value)
 		}

@@ -63,7 +63,7 @@ func lastTime(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Exp
 	case t.Lag.Upper != 0:
 		return b.Place(limit.Pos, expr.Later(limit, t.Lag.Upper))
 	}
-	return limit
+	return expr.InMillis(limit)
 }
 
 // lastEpoch is lastTime for the integer from which a table computes its event time.

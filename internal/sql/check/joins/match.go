@@ -140,11 +140,18 @@ func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 	}
 	m, all := &matching{}, comparisons(j, conditions)
 	for _, part := range j.Right.Input.Key {
-		i := slices.IndexFunc(all, func(c relation.Comparison) bool { return c.Op == "=" && j.Right.Holds(c.Right, part) })
+		i := slices.IndexFunc(all, func(c relation.Comparison) bool {
+			return c.Op == "=" && j.Right.Holds(expr.Unrefined(c.Right), part)
+		})
 		if i < 0 {
 			return nil
 		}
-		m.addKey(all[i])
+
+		if key := expr.Unrefined(all[i].Right); key != all[i].Right { // the condition checks the further digits
+			m.left, m.right = append(m.left, expr.InMillis(all[i].Left)), append(m.right, key)
+		} else {
+			m.addKey(all[i])
+		}
 	}
 	return m
 }
@@ -190,12 +197,12 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 		}
 		if left.Known && right.Known && (j.Infers || !left.Inferred && !right.Inferred) {
 			equal := eventtime.Span{Lower: right.Lag.Lower - left.Lag.Upper, Upper: right.Lag.Upper - left.Lag.Lower}
-			j.Between.Narrow(c.Op, equal)
+			j.Between.Narrow(opInMillis(c), equal)
 			if ofWindows {
 				inWindow.Narrow(c.Op, equal)
 			}
 		}
-		if left.IsExact() && right.IsExact() {
+		if decidedByEventTime(c, left, right) {
 			m.ensured = append(m.ensured, c.Of)
 		}
 	}
@@ -206,6 +213,19 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 		j.WindowEnd = windowEnd(j, m)
 	}
 	return m
+}
+
+// opInMillis returns the comparison that follows from c for the milliseconds of its operands.
+func opInMillis(c relation.Comparison) string {
+	if c.Left.Type.Fine && (c.Op == "<" || c.Op == ">") {
+		return c.Op + "="
+	}
+	return c.Op
+}
+
+// decidedByEventTime reports whether c holds for all pairs within the bounds that follow from it.
+func decidedByEventTime(c relation.Comparison, left, right eventtime.Timing) bool {
+	return left.IsExact() && right.IsExact() && !c.Left.Type.Fine
 }
 
 // windowEnd returns relation.Join.WindowEnd. It prefers the end of a window to its start, which

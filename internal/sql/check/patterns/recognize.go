@@ -110,6 +110,9 @@ func (m *recognition) orderRows() bool {
 		return m.orderByArrival()
 	}
 
+	if m.time.Type.Fine {
+		m.result.ThenBy = append(m.result.ThenBy, relation.Term{Value: m.time})
+	}
 	for _, key := range m.def.By[1:] {
 		value := m.Storable(m.PerRow(m.Bind(m.names, key.Expr), "ORDER BY"))
 		m.result.ThenBy = append(m.result.ThenBy, m.Terms(value, key)...)

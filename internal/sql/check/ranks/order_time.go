@@ -49,7 +49,7 @@ func breakTies(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
 		switch value := r.Columns[n.SortColumns[i]].Value; {
 		case value.CallsFunction():
 			b.Unsupported(key.Expr.Pos, "sorting a stream by a call of your own function", "select the result in a view")
-		case i > 0 || value.Type.Precision > 3: // the event time has only milliseconds
+		case i > 0:
 			o.ThenBy = append(o.ThenBy, b.Terms(value, key)...)
 		}
 	}

@@ -234,6 +234,9 @@ func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, tt
 			o.Retime = relation.RetimeColumns(results, by.Read, by.Timing)
 			o.Retime.From = p.rewrite(by.Value)
 		}
+		if by := results[o.Time].Value; !o.OnArrival && by.Type.Fine { // event time has only milliseconds
+			o.ThenBy = []relation.Term{{Value: p.rewrite(by)}}
+		}
 		r := &relation.Relation{Name: in.Name, Previously: in.Previously, Pos: at, Facts: in.Facts, Over: o}
 		for _, column := range in.Columns {
 			r.Columns = append(r.Columns, relation.Column{

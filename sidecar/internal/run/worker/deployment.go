@@ -105,8 +105,7 @@ func (dep *Deployment) buildMesh() {
 // makePlan rebuilds the coordinator's plan locally and checks that it matches.
 func (dep *Deployment) makePlan() (err error) {
 	d := dep.deploy
-	graph := topology.GraphWith(dep.env.Settings.Graph, d.Features)
-	dep.plan, err = topology.NewPlanWithWidths(graph, d.Partitions, d.Widths, d.Subtasks, d.Groups)
+	dep.plan, err = topology.NewPlanWithWidths(dep.graph(), d.Partitions, d.Widths, d.Subtasks, d.Groups)
 	if err != nil {
 		return &failure.PlanError{Cause: err}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
-	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -135,6 +134,9 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	if dep.plan.Files, err = tablefiles.Load(ctx, h.env.Catalog, h.env.Settings.Graph.Files(), d.TableFiles); err != nil {
 		return dep, err
 	}
+	if err := dep.registerSchemas(ctx); err != nil {
+		return dep, err
+	}
 	dep.outputConfigs().load(ctx)
 	dep.buildWriter()
 	if err := dep.identify(ctx); err != nil {
@@ -144,8 +146,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 		return dep, err
 	}
 	dep.buildMesh()
-	delivered := deliver.Partitions(h.env.Settings.Graph, d.Partitions, d.Widths)
-	dep.deliveries = deliver.NewGroup(h.env.Settings, h.env.Catalog, d.Cursors, delivered, d.Subtasks, dep.local)
+	dep.buildDeliveries()
 	dep.states = &states{
 		settings: h.env.Settings, plan: dep.plan, local: len(dep.local), run: d.Run, writes: h.env.Writes, restore: d.States,
 		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger), tailBytes: d.TailBytes,

@@ -221,6 +221,7 @@ func compareState(
 		c.Changes = append(c.Changes, t.Changes...)
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
+	c.Changes = append(c.Changes, topology.MillisNotes(s.Graph)...)
 	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.refuse(stored.CheckLoss(s, from, list))
 	c.refuse(stored.CheckNulls(s, from, list))

@@ -46,6 +46,9 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	c.Changes = append(c.Changes, inputs.StartsOf(before).Ignored(now, from.positions)...)
 	c.refuse(inputs.CheckAssumedNames(s, from.positions))
 	c.Assumptions = assumptions(before, now, name)
+	if topology.HasMillisForm(before) {
+		c.Assumptions = append(c.Assumptions, "The job keeps all digits of its timestamps, unlike one of an earlier release.")
+	}
 	for _, step := range empty {
 		c.Assumptions = append(c.Assumptions, "The step "+step+" is empty, because no record waits in it.")
 	}

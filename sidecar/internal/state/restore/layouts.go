@@ -14,7 +14,7 @@ import (
 // noteLayouts notes where the results of a changed file sink begin. The earlier attempts are fenced,
 // and this one has not written yet.
 func (a *attempt) noteLayouts(ctx context.Context) error {
-	for _, sink := range a.Settings.Graph.ReadingBack() {
+	for _, sink := range a.graph().ReadingBack() {
 		if sink.Files == nil {
 			continue
 		}

@@ -207,6 +207,7 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 		a.noteStarts(ctx)
 		a.warnOfDeletedHistory(ctx)
 		a.warnOfUnusedPartitions()
+		a.warnOfCutTimestamps()
 	}
 	l.Plan, l.Widths = a.plan, a.widths
 	a.point.Layout = l

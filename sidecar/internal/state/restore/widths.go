@@ -57,6 +57,9 @@ func (a *attempt) graph() *topology.Graph {
 // of stored data. groups is 0 if no data depends on it.
 func (a *attempt) replan(from stored.State, widths topology.Partitions, groups int) error {
 	a.continuing = stored.Continuing(a.Settings, from)
+	if err := topology.CheckDigits(a.continuing.Graph, from.Blueprint()); err != nil {
+		return &failure.PlanError{Cause: err}
+	}
 	plan, err := topology.NewPlanWithWidths(a.continuing.Graph, a.partitions, widths, a.plan.Subtasks, groups)
 	if err != nil {
 		return &failure.PlanError{Cause: err}
@@ -88,6 +91,12 @@ func (a *attempt) warnOfUnusedPartitions() {
 			"stays in its partition; to use all, stop the job, create a savepoint, "+
 			"and start with --from-savepoint and --spread-keys",
 			topic, a.partitions[topic], a.widths[topic]))
+	}
+}
+
+func (a *attempt) warnOfCutTimestamps() {
+	for _, note := range topology.MillisNotes(a.graph()) {
+		a.Status.Warn("job " + note.Operator + ": " + note.Reason)
 	}
 }
 

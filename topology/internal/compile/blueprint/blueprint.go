@@ -33,6 +33,8 @@ type Blueprint struct {
 	Sinks     []SinkBlueprint     `json:"sinks"`
 	// Times has the type of each field that a source declares as a time, by SOURCE.FIELD.
 	Times map[string]string `json:"times,omitempty"`
+	// InMillis is true if the timestamps of a script keep only milliseconds, whatever their precision.
+	InMillis bool `json:"in_millis,omitempty"`
 	// Backfill is set in a checkpoint that was taken during a backfill.
 	Backfill *backfill.Work `json:"backfill,omitempty"`
 	// Backlogs has an entry for each step in which records can wait because of a TTL.
@@ -166,6 +168,7 @@ type SinkBlueprint struct {
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
+	b.InMillis = g.IsInMillis
 	if g.Settings != SettingsOf(b) {
 		b.Compiler = new(g.Settings)
 	}

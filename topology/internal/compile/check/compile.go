@@ -63,6 +63,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	rewrite.Apply(c.graph, options)
 	shortcut.Offer(c.graph, options)
 	c.offerReordered()
+	c.offerMillis()
 	return c.graph, nil
 }
 

@@ -53,7 +53,7 @@ func (f termFinder) comparison(e *expr.Expr) *sideComparison {
 		if arg.Constant() || !arg.Type.IsScalar() || isText && !c.equal {
 			return nil
 		}
-		c.operands[side] = compileIn(f.Sides[side], ofSide(arg, side))
+		c.operands[side] = compileIn(f.Sides[side], ofSide(expr.InMillis(arg), side)) // spans are numbers
 		if c.operands[side] == nil {
 			return nil
 		}

@@ -36,7 +36,7 @@ func Reordered(spec Spec) (_ Spec, ok bool) {
 	ok = len(others)+len(r.Written) == len(spec.Operators)
 	spec.Operators = slices.Concat(others, r.Operators)
 	spec.Places, spec.Names, spec.Reordering = r.Places, r.Names, nil
-	spec.Sinks = slices.Clone(spec.Sinks)
+	spec.Sinks, spec.InMillis = slices.Clone(spec.Sinks), nil
 	return spec, ok && r.rewire(spec.Sinks)
 }
 

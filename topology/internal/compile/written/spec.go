@@ -32,6 +32,8 @@ type Spec struct {
 	Names *scriptnames.Names
 	// Reordering is nil unless the comma joins of that script can run in a better order.
 	Reordering *Reordering
+	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
+	InMillis *MillisForm
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
 	// Compiler is nil for the defaults, which depend on SQLRules.

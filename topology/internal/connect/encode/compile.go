@@ -65,6 +65,11 @@ func Properties() []verb.Property {
 			Doc: "every_update (the default) writes each change. on_checkpoint writes only the last change of each key " +
 				"in a checkpoint, and nothing for a row of a table that ends as it began.",
 		},
+		{
+			Name: "excess_digits", Enum: []string{"refuse", "cut"},
+			Doc: "What happens to a timestamp whose micro- or nanoseconds a schema or a column cannot keep. " +
+				"With cut, a derived Avro schema also keeps the units of its subject. The default is refuse, and cut for SQL.",
+		},
 		csvtext.SinkProperty(),
 	}
 }
@@ -77,12 +82,15 @@ type Sink struct {
 	OmitsKey bool
 	// NetChanges is true with emit: on_checkpoint.
 	NetChanges bool
+	// CutsTimes is true with excess_digits: cut.
+	CutsTimes bool
 
 	// decodesHeaders is true with headers_from_base64.
 	decodesHeaders bool
 
 	value, key part
 	leftOut    atomic.Pointer[string]
+	hasCut     atomic.Bool
 }
 
 // part describes the keys or the values.
@@ -121,6 +129,8 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	s.key.Part = schemas.Part{Topic: topic, Format: s.KeyFormat, Key: true, Section: get("key_schema")}
 	s.value.options, _ = r.Options(&s.value.Part, schemas.SinkKeys())
 	s.key.options, _ = r.Options(&s.key.Part, schemas.SinkKeys())
+	s.CutsTimes = r.Enum(get("excess_digits"), Properties()) == "cut"
+	s.value.options.KeepsUnits, s.key.options.KeepsUnits = s.CutsTimes, s.CutsTimes
 	return s
 }
 
@@ -308,6 +318,9 @@ func (s *Sink) LeftOut() string {
 	}
 	return ""
 }
+
+// HasCut reports whether a schema has cost a timestamp some digits. Any goroutine may call it.
+func (s *Sink) HasCut() bool { return s.hasCut.Load() }
 
 // Register registers the schemas that the registry does not have yet.
 func (s *Sink) Register(ctx context.Context, r *schemas.Resolver) {

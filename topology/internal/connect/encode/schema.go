@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
@@ -22,9 +23,9 @@ type SchemaEncoder struct {
 	// they have that form already.
 	convert *format.Encoder
 	// keys and values are nil for a format without schemas.
-	keys, values  *serde.Encoder
-	groups        int
-	text, encoded []byte
+	keys, values       *serde.Encoder
+	groups             int
+	text, encoded, cut []byte
 }
 
 // NewSchemaEncoder returns the encoder of one subtask, for a job with the given number of key groups.
@@ -92,12 +93,13 @@ func (e *SchemaEncoder) key(b *record.Batch, key []byte, originals []record.Head
 	if e.text, err = appendKeyJSON(e.text[:0], key, e.sink.key.writer.Type()); err != nil {
 		return nil, err
 	}
-	return e.encode(b, e.keys, e.text, originals)
+	return e.encode(b, e.keys, e.fitted(e.text, &e.sink.key), originals)
 }
 
 // value encodes a value. A field that the pipeline does not know is left out, as a reader's schema
 // leaves it out in Avro. Otherwise a producer that adds a field would make every record an error.
 func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.Header) ([]byte, error) {
+	value = e.fitted(value, &e.sink.value)
 	out, err := e.encode(b, e.values, value, originals)
 	if err == nil {
 		return out, nil
@@ -108,6 +110,19 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.
 	}
 	e.text = e.sink.appendKnown(e.text[:0], lazyjson.Trim(value), known)
 	return e.encode(b, e.values, e.text, originals)
+}
+
+// fitted applies excess_digits to the JSON of a key or a value.
+func (e *SchemaEncoder) fitted(text []byte, p *part) []byte {
+	if !e.sink.CutsTimes {
+		return text
+	}
+
+	e.cut = append(e.cut[:0], lazyjson.Trim(text)...)
+	if logical.CutTimes(e.cut, p.writer.Type()) && !e.sink.HasCut() {
+		e.sink.hasCut.Store(true)
+	}
+	return e.cut
 }
 
 func (e *SchemaEncoder) encode(

@@ -36,7 +36,7 @@ var partitionName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]{0,63}$`)
 func compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {
 	t := &files.Target{
 		Path: given.Get("path").Text, Format: cmp.Or(given.Get("format").Text, files.Parquet),
-		Reject: given.Get("on_refused").Text == "reject",
+		Reject: given.Get("on_refused").Text == "reject", CutsTimes: sink.Encoding.CutsTimes,
 	}
 	t.RollEvery, t.RollSize = parseRoll(c.Values, given.Get("roll"))
 	t.SuccessFile, t.SuccessAfter = parseSuccess(c.Values, given.Get("success"))

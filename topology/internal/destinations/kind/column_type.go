@@ -16,6 +16,10 @@ func parseScalarColumn(text string) (*schema.Type, error) {
 		return &schema.Type{}, nil
 	case "local_timestamp":
 		return &schema.Type{Kind: schema.LocalTimestamp, Scale: 3}, nil
+	case "local_timestamp(6)":
+		return &schema.Type{Kind: schema.LocalTimestamp, Scale: 6}, nil
+	case "local_timestamp(9)":
+		return &schema.Type{Kind: schema.LocalTimestamp, Scale: 9}, nil
 	}
 	return schemas.ParseType(text)
 }

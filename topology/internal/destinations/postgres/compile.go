@@ -18,7 +18,7 @@ const (
 
 func compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {
 	t := parsePostgres(c.Values, given)
-	t.KeyFormat = sink.Encoding.KeyFormat
+	t.KeyFormat, t.CutsTimes = sink.Encoding.KeyFormat, sink.Encoding.CutsTimes
 	checkPostgresRecords(c.Values, given, sink)
 	if sink.Types == nil {
 		return Compiled{t}

@@ -42,6 +42,10 @@ var null row.Value
 
 // Storage returns the type of a column that holds values of type t.
 func Storage(t types.Type) row.Type {
+	if t.Fine {
+		return row.String
+	}
+
 	switch t.Kind {
 	case types.Null, types.Row, types.Array, types.Map, types.Struct:
 		return row.Any

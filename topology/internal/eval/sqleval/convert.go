@@ -103,13 +103,13 @@ func toTime(v row.Value, to types.Type) (row.Value, error) {
 		if to.Kind == types.Date && v.Int() != int64(int32(v.Int())) {
 			return null, errYears
 		}
-		return timeValue(millisOf(v, to), to)
+		return timeValue(millisOf(v, types.Type{Kind: to.Kind}), to)
 	}
 	t, _, ok := timetext.Parse(string(v.Text()))
 	if !ok {
 		return null, cannotRead(v, to)
 	}
-	return timeValue(t.UnixMilli(), to)
+	return valueAt(t, to)
 }
 
 func toTimeOfDay(v row.Value, to types.Type) (row.Value, error) {
@@ -198,7 +198,7 @@ func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 	case from.Kind == types.String && to.IsTime():
 		v, err = readTime(castParser(to), v, to)
 	case from.IsTemporal():
-		v, err = timeValue(millisOf(v, from), to)
+		v, err = valueAt(timeOf(v, from), to)
 	default:
 		v, err = convert(v, to)
 	}
@@ -242,6 +242,8 @@ func format(v row.Value, from types.Type) (row.Value, error) {
 		return row.OfString(timeOf(v, from).Format(withFraction(time.DateTime+allDigits, from))), nil
 	case from.Kind == types.Time:
 		return row.OfString(timeOf(v, from).Format(withFraction(time.TimeOnly+allDigits, from))), nil
+	case from.IsInterval():
+		return row.OfString(formatInterval(v.Int(), from)), nil
 	case from.Kind == types.Bytes:
 		return charsets["UTF8"].decode(Bytes(v))
 	}

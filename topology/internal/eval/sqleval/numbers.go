@@ -67,6 +67,8 @@ func (o operator) apply(a, b row.Value, t types.Type) (row.Value, error) {
 	switch {
 	case o.divides && b.Order(zero) == 0:
 		return null, decimal.ErrDivisionByZero
+	case t.IsInterval() && a.Kind() != b.Kind():
+		return o.scaleInterval(a, b)
 	case t.Kind == types.Double:
 		return finite(o.doubles(a.Float(), b.Float()))
 	case t.Kind == types.Decimal:

@@ -8,19 +8,20 @@ import (
 	"github.com/ncruces/go-strftime"
 
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // timeWriter returns one piece of a formatted time.
 type timeWriter func(time.Time) string
 
-// formatInPieces is formatTime for a pattern with letters that strftime lacks.
-func formatInPieces(e *expr.Expr, millis Eval) (Eval, error) {
+// formatInPieces is formatTime for a Fine timestamp, or for a pattern with letters that strftime lacks.
+func formatInPieces(e *expr.Expr, at Eval, of types.Type) (Eval, error) {
 	rules, zoneErr := zoneOf(e)
 	writers, patternErr := timeWriters(e)
 
-	return then(millis, func(v row.Value) (row.Value, error) {
-		t := time.UnixMilli(v.Int()).In(rules)
+	return then(at, func(v row.Value) (row.Value, error) {
+		t := timeOf(v, of).In(rules)
 		var text []byte
 		for _, write := range writers {
 			text = append(text, write(t)...)
@@ -49,7 +50,7 @@ func timeWriters(e *expr.Expr) (writers []timeWriter, err error) {
 	return writers, err
 }
 
-// specialWriter returns nil unless piece is a fraction, a week, its year, or a day of the year.
+// specialWriter returns nil unless piece is a fraction, or a number that strftime lacks.
 func specialWriter(e *expr.Expr, piece string) timeWriter {
 	if isFraction(piece) && !hasOldPatterns(e) {
 		return func(t time.Time) string { return fmt.Sprintf("%09d", t.Nanosecond())[:len(piece)] }
@@ -59,6 +60,14 @@ func specialWriter(e *expr.Expr, piece string) timeWriter {
 	switch piece {
 	case "D", "DD", "DDD":
 		number = time.Time.YearDay
+	case "y":
+		number = time.Time.Year
+	case "k", "kk":
+		number = func(t time.Time) int { return cmp.Or(t.Hour(), 24) }
+	case "K", "KK":
+		number = func(t time.Time) int { return t.Hour() % 12 }
+	case "Q", "QQ":
+		number = timeParts["QUARTER"]
 	case "w", "ww":
 		number = func(t time.Time) int { return (saturdayOf(t).YearDay() + 6) / 7 }
 	case "Y", "YYYY":

@@ -16,12 +16,13 @@ import (
 // directives translates Java's pattern letters into the directives of package function.
 var directives = map[string]string{
 	"yyyy": "%Y", "yy": "%y", "MMMM": "%B", "MMM": "%b", "MM": "%m", "M": "%-m", "dd": "%d", "d": "%-d",
-	"EEEE": "%A", "EEE": "%a", "E": "%a",
+	"EEEE": "%A", "EEE": "%a", "EE": "%a", "E": "%a",
 	"HH": "%H", "H": "%-H", "hh": "%I", "h": "%-I", "mm": "%M", "m": "%-M",
 	"ss": "%S", "s": "%-S", "SSS": "%L", "a": "%p", "XXX": "%:z", "Z": "%z", "%": "%%", "''": "'",
 }
 
-var patternPiece = regexp.MustCompile(`''|'([^']|'')+'|y+|M+|d+|E+|H+|h+|m+|s+|S+|X+|Z+|Y+|w+|D+|u+|[A-Za-z%']`)
+var patternPiece = regexp.MustCompile(
+	`''|'([^']|'')+'|y+|M+|d+|E+|H+|h+|m+|s+|S+|X+|Z+|Y+|w+|D+|u+|k+|K+|Q+|[A-Za-z%']`)
 
 const secondsPattern = "%F %T"
 
@@ -60,6 +61,10 @@ func isFraction(piece string) bool { return piece[0] == 'S' && len(piece) <= 9 }
 
 // formatTime builds DATE_FORMAT and FROM_UNIXTIME.
 func formatTime(e *expr.Expr, args []Eval) (Eval, error) {
+	if t := e.Args[0].Type; t.Fine {
+		return formatInPieces(e, args[0], t)
+	}
+
 	millis := operandsOf(e, args)[0]
 	if e.Args[0].Type.IsInteger() {
 		millis = operand{eval: then(args[0], func(v row.Value) (row.Value, error) {
@@ -70,7 +75,7 @@ func formatTime(e *expr.Expr, args []Eval) (Eval, error) {
 	if pattern, err := patternOf(e); err == nil {
 		return delegate("formatTime", withZone(e, millis, pattern)...)
 	}
-	return formatInPieces(e, millis.eval)
+	return formatInPieces(e, millis.eval, types.Of(types.Timestamp))
 }
 
 // withZone appends the third argument of a call, if it has one.

@@ -19,14 +19,20 @@ func fixed(v row.Value) operand {
 	return operand{eval: func(*Frame) (row.Value, error) { return v, nil }, constant: v}
 }
 
-// operandsOf passes a time as epoch milliseconds.
+// operandsOf passes a time as epoch milliseconds. It passes the text of one with further digits, except
+// to sprintf, whose pattern expects a number.
 func operandsOf(e *expr.Expr, args []Eval) (list []operand) {
 	for i, arg := range e.Args {
 		o := operand{eval: args[i]}
 		if arg.Op == expr.Literal {
 			o.constant, _ = literal(arg) // the parser has checked it
 		} else if arg.Type.IsTime() {
-			o.eval = then(args[i], func(v row.Value) (row.Value, error) { return row.OfInt(millisOf(v, arg.Type)), nil })
+			o.eval = then(args[i], func(v row.Value) (row.Value, error) {
+				if arg.Type.Fine && fineTime(v).Nanosecond()%1e6 != 0 && e.Name != "sprintf" {
+					return v, nil
+				}
+				return row.OfInt(millisOf(v, arg.Type)), nil
+			})
 		}
 		list = append(list, o)
 	}

@@ -61,6 +61,8 @@ func converterOf(out, x *fast.Register, t types.Type) fast.Instruction {
 			*buf = w.text
 			return ok
 		}
+	case t.Fine:
+		return fineReader(out, x, t, general)
 	case t.IsTime():
 		return timeReader(out, x, t, general)
 	case t.Kind == types.Double:

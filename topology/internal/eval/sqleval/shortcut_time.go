@@ -3,6 +3,7 @@ package sqleval
 import (
 	"bytes"
 	"math"
+	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
@@ -18,6 +19,9 @@ func (s site) jsonTime() fast.Instruction {
 	t := s.e.Args[0].Type
 	if t.Kind == types.Date {
 		return s.jsonDate()
+	}
+	if t.Fine {
+		return s.jsonFineTime()
 	}
 	if !t.IsTimestamp() {
 		return s.general
@@ -48,6 +52,31 @@ func (s site) jsonTime() fast.Instruction {
 		*buf = text
 		return s.out.Set(row.OfText(text), nil)
 	}
+}
+
+func (s site) jsonFineTime() fast.Instruction {
+	const dateEnd, point = len(time.DateOnly), len(time.DateTime)
+	x, separator, buf := s.args[0], s.args[1], s.out.Buffer()
+	return func() bool {
+		held := x.Value.Text()
+		if len(held) != len(fineZero) {
+			return s.general()
+		}
+
+		text := append(append((*buf)[:0], held[:dateEnd]...), separator.Value.Text()...)
+		text = append(append(text, held[dateEnd+1:point]...), bytes.TrimRight(held[point:], ".0Z")...)
+		if s.e.Args[0].Type.Kind == types.TimestampLTZ {
+			text = append(text, 'Z')
+		}
+
+		*buf = text
+		return s.out.Set(row.OfText(text), nil)
+	}
+}
+
+// cutToMillis casts a Fine timestamp.
+func (s site) cutToMillis() fast.Instruction {
+	return timeReader(s.out, s.args[0], s.e.Type, s.general)
 }
 
 func (s site) jsonDate() fast.Instruction {

@@ -52,7 +52,9 @@ func shortcutOf(e *expr.Expr) shortcut {
 	}
 
 	switch from, to := e.Args[0].Type, e.Type; {
-	case to.IsTimestamp() && to.Precision >= 3 && from.IsTimestamp():
+	case to.IsTimestamp() && to.KeptDigits() == 3 && from.Fine:
+		return site.cutToMillis
+	case to.IsTimestamp() && to.KeptDigits() == 3 && from.IsTimestamp():
 		return site.keepMillis
 	case to.Kind == types.Decimal && isExact(from):
 		return site.toDecimal
@@ -231,7 +233,7 @@ func (s site) keepMillis() fast.Instruction {
 
 func (s site) formatTime() fast.Instruction {
 	pattern, err := patternOf(s.e)
-	if err != nil || !s.e.Args[0].Type.IsTimestamp() {
+	if err != nil || !s.e.Args[0].Type.IsTimestamp() || s.e.Args[0].Type.Fine {
 		return s.general
 	}
 	return s.specialize("formatTime", withZone(s.e, operand{}, pattern))

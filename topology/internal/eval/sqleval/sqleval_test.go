@@ -61,7 +61,7 @@ var edgeCases = map[string]string{
 	"CURRENT_DATE <= LOCALTIMESTAMP":           "TRUE",
 	"NOW(1)":                                   "invalid: NOW cannot take",
 	"INTERVAL '1:30' HOUR":                     "invalid: an INTERVAL takes",
-	"INTERVAL '0:09' HOUR TO MINUTE":           "540000",
+	"INTERVAL '0:09' HOUR TO MINUTE":           "+0 00:09:00.000",
 	"TO_LOCAL(NOW(), 'Mars')":                  `invalid: "Mars" is not a time zone`,
 	"ARRAY[x][0]":                              "NULL",
 	"ARRAY[x][-9223372036854775808]":           "NULL",

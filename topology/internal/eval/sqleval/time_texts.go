@@ -38,7 +38,7 @@ func readTime(parse javatime.Parser, v row.Value, to types.Type) (row.Value, err
 	if !ok || t.Year() > lastYear {
 		return null, cannotRead(v, to)
 	}
-	return timeValue(t.UnixMilli(), to)
+	return valueAt(t, to)
 }
 
 // parseTime builds TO_TIMESTAMP, TO_DATE and UNIX_TIMESTAMP.

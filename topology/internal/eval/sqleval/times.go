@@ -33,13 +33,21 @@ const firstMillis, endMillis = -62135596800000, 253402300800000
 var errYears = errors.New("the time is outside the years 1 to 9999")
 
 func millisOf(v row.Value, t types.Type) int64 {
-	if t.Kind == types.Date {
+	switch {
+	case t.Fine:
+		return fineTime(v).UnixMilli()
+	case t.Kind == types.Date:
 		return v.Int() * types.Day
 	}
 	return v.Int()
 }
 
-func timeOf(v row.Value, t types.Type) time.Time { return time.UnixMilli(millisOf(v, t)).UTC() }
+func timeOf(v row.Value, t types.Type) time.Time {
+	if t.Fine {
+		return fineTime(v)
+	}
+	return time.UnixMilli(millisOf(v, t)).UTC()
+}
 
 // millisPerDigit has the value of the last digit for each precision.
 var millisPerDigit = [...]int64{1000, 100, 10, 1}
@@ -47,6 +55,8 @@ var millisPerDigit = [...]int64{1000, 100, 10, 1}
 // timeValue is the reverse of millisOf. A TIME drops the days, and the digits that its type lacks.
 func timeValue(millis int64, t types.Type) (row.Value, error) {
 	switch {
+	case t.Fine:
+		return valueAt(time.UnixMilli(millis), t)
 	case millis < firstMillis, millis >= endMillis:
 		return null, errYears
 	case t.Kind == types.Date:
@@ -76,15 +86,20 @@ func addMonths(t time.Time, n int64) time.Time {
 
 // addUnits moves a time by n units. A DATE moves by whole days only.
 func addUnits(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, error) {
-	most := int64(endMillis - firstMillis)
+	most := int64(endMillis - firstFineMillis)
 	if unit.Kind == types.Months {
 		most = 12 * 10_000
 	}
 	switch {
+	case unit.Digits > 0:
+		return addFractions(v, t, n, unit)
 	case n > most/unit.Size, n < -most/unit.Size:
 		return null, errYears
 	case unit.Kind == types.Months:
-		return timeValue(addMonths(timeOf(v, t), n*unit.Size).UnixMilli(), t)
+		return valueAt(addMonths(timeOf(v, t), n*unit.Size), t)
+	case t.Fine:
+		at := fineTime(v)
+		return valueAt(withMillis(at, at.UnixMilli()+n*unit.Size), t)
 	case t.Kind == types.Date:
 		return timeValue((v.Int()+n*unit.Size/types.Day)*types.Day, t)
 	}
@@ -118,8 +133,14 @@ func timestampDiff(e *expr.Expr) body {
 	unit := unitOf(e.Args[0])
 	return func(v []row.Value) (row.Value, error) {
 		from, to := timeOf(v[1], e.Args[1].Type), timeOf(v[2], e.Args[2].Type)
+		if unit.Digits > 0 {
+			n, err := wholeFractions(from, to, unit)
+			return row.OfInt(n), err
+		}
+
+		// Flink ignores the further digits for the other units.
 		if unit.Kind == types.Months {
-			return row.OfInt(wholeMonths(from, to) / unit.Size), nil
+			return row.OfInt(wholeMonths(from.Truncate(time.Millisecond), to.Truncate(time.Millisecond)) / unit.Size), nil
 		}
 		return row.OfInt((to.UnixMilli() - from.UnixMilli()) / unit.Size), nil
 	}
@@ -136,22 +157,36 @@ func wholeMonths(from, to time.Time) int64 {
 	return n
 }
 
-// roundTime is FLOOR or CEIL with a unit.
+// roundTime is FLOOR or CEIL with a unit. As in Flink, a unit of whole milliseconds ignores further digits.
 func roundTime(e *expr.Expr) body {
 	unit := unitOf(e.Args[1])
+	if unit.Digits > 0 {
+		return roundToFraction(e.Type, unit, e.Name == "CEIL")
+	}
+
 	return func(v []row.Value) (row.Value, error) {
 		t := timeOf(v[0], e.Type)
 		const sunday = firstMillis - types.Day
 		millis := sunday + floorTo(t.UnixMilli()-sunday, unit.Size)
 		if unit.Kind == types.Months {
-			millis = time.Date(t.Year(), t.Month()-(t.Month()-1)%time.Month(unit.Size), 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+			millis = startOfMonths(t, unit.Size).UnixMilli()
 		}
 		floor, err := timeValue(millis, e.Type)
-		if err == nil && e.Name == "CEIL" && floor != v[0] {
+		if err == nil && e.Name == "CEIL" && millis != t.UnixMilli() {
 			return addUnits(floor, e.Type, 1, unit)
 		}
 		return floor, err
 	}
+}
+
+// startOfMonths returns the start of the period of n months that contains t.
+func startOfMonths(t time.Time, n int64) time.Time {
+	firstYear := 0
+	if n >= 100*12 { // the 21st century starts in 2001
+		firstYear = 1
+	}
+	months := floorTo(int64(t.Year()-firstYear)*12+int64(t.Month()-1), n)
+	return time.Date(firstYear, time.Month(months+1), 1, 0, 0, 0, 0, time.UTC)
 }
 
 var timeParts = map[string]func(time.Time) int{
@@ -180,6 +215,10 @@ func extract(e *expr.Expr, args []Eval) (Eval, error) {
 	if last > 0 {
 		name = e.Args[0].Name
 	}
+	if e.Args[last].Type.IsInterval() {
+		return extractOfInterval(name, e.Args[last], args[last])
+	}
+
 	part := timeParts[name]
 	if part == nil {
 		return nil, fmt.Errorf("EXTRACT has no part %.40s, expected %s",
@@ -244,9 +283,9 @@ func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
 	}
 
 	at := timeOf(v, t)
-	text := at.AppendFormat(make([]byte, 0, 24), time.DateOnly)
+	text := at.AppendFormat(make([]byte, 0, len(fineZero)), time.DateOnly)
 	if t.Kind != types.Date {
-		text = at.AppendFormat(append(text, separator...), "15:04:05.999")
+		text = at.AppendFormat(append(text, separator...), "15:04:05.999999999")
 	}
 	if t.Kind == types.TimestampLTZ {
 		text = append(text, 'Z')

@@ -21,16 +21,19 @@ func offsetAt(rules *time.Location, millis int64) int64 {
 func toLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	return then(args[0], func(v row.Value) (row.Value, error) {
-		millis := millisOf(v, e.Args[0].Type)
-		return timeValue(millis+offsetAt(rules, millis), e.Type)
+		at := timeOf(v, e.Args[0].Type)
+		return valueAt(at.Add(time.Duration(offsetAt(rules, at.UnixMilli()))*time.Millisecond), e.Type)
 	}), err
 }
 
 func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
+	instant := func(local time.Time) (row.Value, error) {
+		return valueAt(withMillis(local, instantOf(rules, local.UnixMilli())), e.Type)
+	}
 	return then(args[0], func(v row.Value) (row.Value, error) {
 		if from := e.Args[0].Type; from.Kind != types.String {
-			return timeValue(instantOf(rules, millisOf(v, from)), e.Type)
+			return instant(timeOf(v, from))
 		}
 		switch t, hasOffset, ok := timestampText(string(v.Text())); {
 		case e.Name == implied.FromLocal && (!ok || t.Year() > lastYear):
@@ -38,9 +41,9 @@ func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 		case !ok:
 			return null, cannotRead(v, e.Type)
 		case hasOffset:
-			return timeValue(t.UnixMilli(), e.Type)
+			return valueAt(t, e.Type)
 		default:
-			return timeValue(instantOf(rules, t.UnixMilli()), e.Type)
+			return instant(t)
 		}
 	}), err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -28,6 +29,9 @@ func Verb() verb.Verb {
 				Name: "within", Required: true, Changeable: true,
 				Doc: "How long a record that has passed suppresses others with its key, such as 24h, or forever. " +
 					"Duplicates do not extend the period. A source without time is measured by its Kafka timestamps.",
+			}, {
+				Name: "then_by", Form: verb.Strings,
+				Doc: "Expressions that order the records of one millisecond, as in match.then_by.",
 			}},
 		},
 		Options:  []verb.Property{ordering.Property()},
@@ -88,6 +92,12 @@ func compile(c *verb.Compiler) verb.Compiled {
 		needs.TTL = 0
 	}
 
+	order := c.Args.Get("deduplicate").Get("then_by")
+	thenBy := top.CompileSortKey(c, order)
+	if thenBy != nil && (!timed || arrival) {
+		c.Errorf(order, "needs the order of event time; set time on the sources, and remove order: arrival")
+	}
+
 	// Only an operator that buffers records stores their values.
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: !timed, State: &State{Form: 1, Timed: timed}, Time: verb.OnArrivalWithExpiry,
@@ -107,6 +117,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 			}
 
 			options := keyed.Options{Ordered: timed && !arrival, Arrival: arrival, Estimates: estimates}
+			options.SortKey = thenBy.OfRecords(ctx)
 			operator, err := keyed.New(ctx, options, h)
 			if err != nil {
 				return nil, err

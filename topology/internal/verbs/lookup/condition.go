@@ -135,7 +135,7 @@ func (c *compiler) isColumn(e *expr.Expr) bool {
 // translate returns nil if the database cannot compute e.
 func (c *compiler) translate(e *expr.Expr) *pglookup.Expr {
 	switch {
-	case e.Type.IsNested(), e.ComparesTextWithNumber():
+	case e.Type.IsNested(), e.Type.IsInterval(), e.ComparesTextWithNumber():
 		return nil
 	case !e.Contains(c.isColumn):
 		return c.translateValue(e)

@@ -30,7 +30,7 @@ type Sink struct {
 	rejecting seldom.Log
 	origin    destination.Origin
 
-	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys sync.Once
+	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes sync.Once
 }
 
 // New returns a Sink. It does no I/O.
@@ -114,5 +114,15 @@ func (s *Sink) describe(ctx context.Context, c *conn, since time.Time) (*table, 
 		return nil, fmt.Errorf("table %s: %w", s.target.Table, err)
 	}
 	s.table.Store(t)
+	s.cuttingTimes.Do(func() { s.warnOfCutTimes(t) })
 	return t, nil
+}
+
+func (s *Sink) warnOfCutTimes(t *table) {
+	for _, c := range t.columns {
+		if c.known && c.cutsTimes && c.scale < maxTimeScale {
+			s.logger.Warn("a column keeps no microseconds, so the sink cuts them off; equal keys then overwrite each other",
+				"column", c.name, "type", c.declared)
+		}
+	}
 }

@@ -87,6 +87,7 @@ func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, e
 		of := scalarType(r[6], modifier)
 		of.declared, of.cast, of.array = r[3], r[4], r[5] == "t"
 		of.isText = r[10] == "t"
+		of.cutsTimes = target.CutsTimes && of.class == timestampClass
 		t.add(column{
 			name: r[0], notNull: r[1] == "t", hasDefault: r[2] == "t", columnType: of,
 			generated: r[8] == "t", fixedIdentity: r[9] == "t",

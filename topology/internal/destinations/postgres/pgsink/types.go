@@ -49,6 +49,8 @@ type columnType struct {
 	isText bool
 	// scale is the number of digits that the column keeps after the point.
 	scale int
+	// cutsTimes is postgres.Target.CutsTimes for timestampClass.
+	cutsTimes bool
 	// jsonText applies to jsonClass.
 	jsonText jsonText
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
+	"math"
 	"strconv"
 	"time"
 
@@ -147,8 +148,12 @@ func (t *columnType) appendInstant(dst, text []byte) ([]byte, error) {
 	if !ok {
 		return nil, errNotTime
 	}
+	digits := fractionDigits(text)
+	if t.cutsTimes {
+		at, digits = at.Truncate(time.Duration(math.Pow10(9-max(t.scale, 3)))), 0
+	}
 	out := at.UTC().AppendFormat(dst, time.RFC3339Nano)
-	if max(fractionDigits(text), fractionDigits(out[len(dst):])) > t.scale ||
+	if max(digits, fractionDigits(out[len(dst):])) > t.scale ||
 		t.class == dateClass && !at.Truncate(24*time.Hour).Equal(at) {
 		return nil, errRounded
 	}

@@ -1,0 +1,46 @@
+package lower
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check/catalog"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+)
+
+// inMillis returns p.InMillis. It is also nil if the script is not valid in that form.
+func inMillis(text syntax.Source, known catalog.Catalog, p *Pipeline) *Pipeline {
+	known.InMillis = true
+	other := Job(text, &known, new(syntax.Report))
+	if other == nil || reflect.DeepEqual(other.Root, p.Root) {
+		return nil
+	}
+	return other
+}
+
+// firstByAllDigits completes the operator of a first row whose time has more digits than event time.
+func firstByAllDigits(o section, k *relation.Rank) {
+	i := slices.IndexFunc(k.By, func(t relation.Term) bool { return t.Value.Type.Fine })
+	if k.Kind == relation.First && i >= 0 && o.index("order") < 0 {
+		o.sub("deduplicate").setList("then_by", expression(k.By[i].Value.FullText()))
+	}
+}
+
+// mayExceedDigits reports whether the schema or the destination of t may keep fewer digits of a second
+// than the job writes.
+func (l *lowering) mayExceedDigits(t *tabledef.Table) bool {
+	if t.Format == connector.Avro || t.KeyFormat == connector.Avro {
+		return slices.ContainsFunc(t.Columns, func(c syntax.ColumnDef) bool { return c.Type.HoldsFine() })
+	}
+
+	isFine := func(c relation.Column) bool {
+		return c.Value.Contains(func(e *expr.Expr) bool { return e.Type.HoldsFine() })
+	}
+	return t.Destination != nil && slices.ContainsFunc(l.Outputs, func(out *relation.Output) bool {
+		return out.Target == t && slices.ContainsFunc(out.Relation.Columns, isFine)
+	})
+}

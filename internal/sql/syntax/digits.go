@@ -1,0 +1,42 @@
+package syntax
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+// Digits decides whether a timestamp with more than three digits keeps them. One that is declared as
+// TIMESTAMP(6 EXACT) always does. The zero value has the rule of sql("...") and of the first four releases.
+type Digits struct {
+	// Keep is true if such a timestamp keeps its digits.
+	Keep bool
+	// Matter becomes true once a type has depended on Keep.
+	Matter bool
+}
+
+// Timestamp returns the type that a precision declares.
+func (d *Digits) Timestamp(k types.Kind, precision int) types.Type {
+	t := types.TimestampOf(k, precision)
+	d.Matter = d.Matter || t.Fine
+	t.Fine = t.Fine && d.Keep
+	return t
+}
+
+// Inferred returns the type of a column that comes from a schema.
+func (d *Digits) Inferred(t types.Type) types.Type {
+	d.Matter = d.Matter || t.HoldsFine()
+	if d.Keep {
+		return t
+	}
+	return t.InMillis()
+}
+
+// timestampType reads the precision after TIMESTAMP or TIMESTAMP_LTZ.
+func (p *parser) timestampType(k types.Kind) types.Type {
+	if !p.is("(") || p.peek(2).key != "EXACT" {
+		return p.digits.Timestamp(k, p.precisionOr(6))
+	}
+
+	p.expect("(")
+	precision := p.integer("precision", 0, 9)
+	p.expect("EXACT")
+	p.expect(")")
+	return types.TimestampOf(k, precision)
+}

@@ -1,0 +1,62 @@
+package types
+
+import "slices"
+
+// TimestampOf returns a type of kind k that keeps the given digits of a second.
+func TimestampOf(k Kind, digits int) Type { return Type{Kind: k, Precision: digits, Fine: digits > 3} }
+
+// KeptDigits returns the digits of a second that a cast to t keeps.
+func (t Type) KeptDigits() int {
+	if t.Fine {
+		return t.Precision
+	}
+	return min(t.Precision, 3)
+}
+
+// UnitDigits returns the digits of the unit in which a schema counts the times of t: 3, 6 or 9.
+func (t Type) UnitDigits() int { return max(3, (t.KeptDigits()+2)/3*3) }
+
+// As returns the timestamp of kind k that holds the values of t.
+func (t Type) As(k Kind) Type {
+	if t.Fine {
+		return TimestampOf(k, t.Precision)
+	}
+	return Of(k)
+}
+
+// Holding returns the form of t for values of type from. Milliseconds stay a number, which is faster.
+func (t Type) Holding(from Type) Type {
+	t.Fine = t.Fine && (from.Fine || from.Kind == String)
+	return t
+}
+
+// HoldsFine reports whether t or one of its members, at any depth, is Fine.
+func (t Type) HoldsFine() bool {
+	return t.Fine || t.Key().Fine ||
+		slices.ContainsFunc(t.Members(), func(m Member) bool { return m.Type.HoldsFine() })
+}
+
+// InMillis returns t with three digits in each Fine timestamp.
+func (t Type) InMillis() Type { return t.replaceFine(func(fine Type) Type { return Of(fine.Kind) }) }
+
+// Declared returns t as a script declares it.
+func (t Type) Declared() string {
+	return t.replaceFine(func(fine Type) Type { return Type{Kind: fine.Kind, Precision: fine.Precision} }).String()
+}
+
+func (t Type) replaceFine(with func(Type) Type) Type {
+	switch {
+	case t.Fine:
+		return with(t)
+	case !t.HoldsFine():
+		return t
+	case t.Kind == Map:
+		return MapOf(t.Key().replaceFine(with), t.Element().replaceFine(with))
+	}
+
+	members := t.Members()
+	for i, m := range members {
+		members[i].Type = m.Type.replaceFine(with)
+	}
+	return Nest(t.Kind, members...)
+}

@@ -1,0 +1,106 @@
+package sqleval
+
+import (
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/intmath"
+	fast "github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// A timestamp with types.Type.Fine is a string of one length, such as fineZero. Equal times have equal
+// texts, and the texts sort as the times do, so keys, rankings and aggregates need no code for it. The
+// digits after the precision of the type are zero.
+const fineZero = "1970-01-01T00:00:00.000000000Z"
+
+// firstFineMillis starts the year 0.
+const firstFineMillis = firstMillis - 366*types.Day
+
+var errFineYears = errors.New("the time is outside the years 0 to 9999")
+
+// nanosPerDigit has the value of the last digit for each precision.
+var nanosPerDigit = [...]int64{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1}
+
+func fineTime(v row.Value) time.Time {
+	t, _, _ := timetext.Parse(string(v.Text())) // valueAt has written it
+	return t
+}
+
+// valueAt is the reverse of timeOf. It cuts off the digits that t does not keep.
+func valueAt(at time.Time, t types.Type) (row.Value, error) {
+	if !t.Fine {
+		return timeValue(at.UnixMilli(), t)
+	}
+	if at.Unix() < firstFineMillis/1000 || at.Unix() >= endMillis/1000 {
+		return null, errFineYears
+	}
+
+	nanos := floorTo(int64(at.Nanosecond()), nanosPerDigit[t.Precision])
+	quoted := logical.AppendInstant(make([]byte, 0, len(fineZero)+2), at.Unix(), int32(nanos))
+	return row.OfText(quoted[1 : len(quoted)-1]), nil
+}
+
+// withMillis returns the time in another millisecond, with the further digits of at.
+func withMillis(at time.Time, millis int64) time.Time {
+	return time.UnixMilli(millis).Add(time.Duration(at.Nanosecond()) % time.Millisecond)
+}
+
+// addFractions is addUnits for a part of a millisecond.
+func addFractions(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, error) {
+	at, size := timeOf(v, t), nanosPerDigit[unit.Digits]
+	perSecond := 1e9 / size
+	return valueAt(time.Unix(at.Unix()+n/perSecond, int64(at.Nanosecond())+n%perSecond*size), t)
+}
+
+// wholeFractions is TIMESTAMPDIFF for a part of a millisecond.
+func wholeFractions(from, to time.Time, unit types.Unit) (int64, error) {
+	if to.Before(from) {
+		n, err := wholeFractions(to, from, unit)
+		return -n, err
+	}
+
+	size := nanosPerDigit[unit.Digits]
+	distance := time.Unix(to.Unix()-from.Unix(), int64(to.Nanosecond()-from.Nanosecond()))
+	n, err := intmath.Multiply(distance.Unix(), 1e9/size)
+	if err != nil {
+		return 0, err
+	}
+	return intmath.Add(n, int64(distance.Nanosecond())/size)
+}
+
+// roundToFraction is FLOOR or CEIL to a part of a millisecond.
+func roundToFraction(t types.Type, unit types.Unit, up bool) body {
+	size := time.Duration(nanosPerDigit[unit.Digits])
+	return func(v []row.Value) (row.Value, error) {
+		at := timeOf(v[0], t)
+		if up {
+			at = at.Add(size - 1)
+		}
+		return valueAt(at.Truncate(size), t)
+	}
+}
+
+// fineReader returns the instruction that reads x as a Fine timestamp, in the memory of its register.
+func fineReader(out, x *fast.Register, t types.Type, general fast.Instruction) fast.Instruction {
+	var texts timetext.Reader
+	buf, longest := out.Buffer(), len(time.DateTime)+len(".")+t.Precision
+	return func() bool {
+		text := x.Value.Text()
+		if _, ok := texts.Millis(text); !ok {
+			return general()
+		}
+
+		size := len(text)
+		if text[size-1] == 'Z' {
+			size--
+		}
+		size = min(size, longest)
+		*buf = append(append((*buf)[:0], text[:size]...), fineZero[size:]...)
+		(*buf)[len(time.DateOnly)] = 'T'
+		return out.Set(row.OfText(*buf), nil)
+	}
+}

@@ -1,0 +1,65 @@
+package topology
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/topology/internal/compile/planversion"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+)
+
+// The first four releases cut a TIMESTAMP(6) to milliseconds. Their state cannot be converted: a stored
+// row would no longer meet its partner in a join, and an update would miss its key in a topic. A script
+// with such a type therefore has a second graph, with which those jobs continue.
+
+// MillisForm is the type of Spec.InMillis. It is for Weir's commands.
+type MillisForm = written.MillisForm
+
+// HasMillisForm reports whether GraphFor may return a graph whose timestamps keep only milliseconds.
+func HasMillisForm(g *Graph) bool { return g != nil && g.compiled != nil && g.compiled.InMillis != nil }
+
+// MillisNotes returns a note if g, a result of GraphFor, keeps fewer digits than its script declares.
+func MillisNotes(g *Graph) []Change {
+	if g.compiled == nil || !g.compiled.IsInMillis {
+		return nil
+	}
+	return []Change{{Operator: g.Job, Fate: Kept, Reason: "its timestamps keep only three digits of a second, " +
+		"because an earlier release has stored and written them so; for all digits, run weir rebuild"}}
+}
+
+// CheckDigits refuses a result of GraphFor that cannot keep the milliseconds of a stored plan.
+func CheckDigits(g *Graph, stored []byte) error {
+	if g.compiled == nil || !g.compiled.DigitsMatter || !keepsMillis(stored) {
+		return nil
+	}
+	return errors.New("the job has stored and written its timestamps with three digits of a second, and the " +
+		"changes that the program makes to the script rule that form out; declare them as TIMESTAMP(3), or run weir rebuild")
+}
+
+// keepsMillis reports whether the job of a stored plan cuts its timestamps.
+func keepsMillis(stored []byte) bool {
+	before, err := ParseBlueprint(stored)
+	if err != nil {
+		return false // the job is new, or its restore reports the error
+	}
+
+	version, _ := planversion.Of(stored) // ParseBlueprint has read it
+	return version == 0 || before.InMillis
+}
+
+// withDigitsOf returns the form of g that has the timestamps of a stored plan.
+func withDigitsOf(g *Graph, stored []byte) *Graph {
+	if HasMillisForm(g) && keepsMillis(stored) {
+		return inMillis(g)
+	}
+	return g
+}
+
+// inMillis returns the graph whose timestamps keep only milliseconds, or g if there is none.
+func inMillis(g *Graph) *Graph {
+	if !HasMillisForm(g) || g.inner().Edited || isChanged(g) {
+		return g
+	}
+	other := graphOf(g.compiled.InMillis)
+	other.Job = g.Job
+	return other
+}
