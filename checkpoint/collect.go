@@ -22,6 +22,8 @@ type Retention struct {
 	Committed record.CheckpointID
 	// Run is the run of the caller, which may have uploaded files that no manifest refers to yet.
 	Run string
+	// Former is the location of an older manifest that stays too, or "".
+	Former string
 }
 
 // Collected counts what Collect removed.
@@ -208,7 +210,7 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 			k.done.Newer = ref.Run
 		}
 		old := !newer && ref.Checkpoint <= r.Committed && kept >= r.Keep && ref.Checkpoint != last &&
-			!k.pins.manifests[ref.Location]
+			!k.pins.manifests[ref.Location] && ref.Location != r.Former
 		if old {
 			k.remove = append(k.remove, ref)
 		}

@@ -91,3 +91,18 @@ func (c *Catalog) readDocument(ctx context.Context, name string, d document) err
 	}
 	return nil
 }
+
+// readOptional returns a document, or nil if its file does not exist.
+func readOptional[T any, D interface {
+	*T
+	document
+}](ctx context.Context, c *Catalog, name string) (*T, error) {
+	d := new(T)
+	switch err := c.readDocument(ctx, name, D(d)); {
+	case errors.Is(err, ErrNotFound):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return d, nil
+}

@@ -28,6 +28,9 @@ const CursorManifestVersion = 6
 // SourcesManifestVersion adds the bound of a bounded run, and positions in other Kafka clusters.
 const SourcesManifestVersion = 7
 
+// RepairManifestVersion adds the repair of a job.
+const RepairManifestVersion = 8
+
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
 const plainInFlight = 1
 
@@ -75,10 +78,17 @@ type Manifest struct {
 	Bound *Bound `json:"bound,omitempty"`
 	// TableFiles are the tables that the records of the checkpoint were joined with, since version 7.
 	TableFiles []TableFile `json:"table_files,omitempty"`
+	// Repair is nil unless one is under way, since version 8.
+	Repair *Repair `json:"repair,omitempty"`
+	// Written is nil without a transaction, and in the manifests of earlier releases.
+	Written *Written `json:"-"`
 }
 
 // version returns the oldest manifest version that can represent m.
 func (m *Manifest) version() int {
+	if m.Repair != nil {
+		return RepairManifestVersion
+	}
 	if m.Bound != nil || hasRemotes(m.Positions) {
 		return SourcesManifestVersion
 	}
@@ -143,7 +153,7 @@ func (m *Manifest) encode(limit int64) ([]byte, error) {
 	if err := m.Validate(); err != nil {
 		return nil, err
 	}
-	body, err := json.Marshal(m)
+	body, err := json.Marshal(m.packed())
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +170,7 @@ func Decode(content []byte) (*Manifest, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < plainVersion || version.Version > SourcesManifestVersion {
+	if version.Version < plainVersion || version.Version > RepairManifestVersion {
 		return nil, fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e envelope
@@ -172,6 +182,9 @@ func Decode(content []byte) (*Manifest, error) {
 	}
 	m := new(Manifest)
 	if err := strict(e.Manifest, m); err != nil {
+		return nil, err
+	}
+	if err := m.unpack(); err != nil {
 		return nil, err
 	}
 	if e.Version != m.version() {
@@ -216,6 +229,7 @@ func (m *Manifest) Validate() error {
 	checkPositions(&f, m.Cursors)
 	m.Bound.check(&f)
 	m.checkStates(&f)
+	m.Repair.check(&f)
 	checkInFlight(&f, m.InFlight)
 	checkTableFiles(&f, m.TableFiles)
 	return errors.Join(f...)

@@ -61,14 +61,7 @@ func (c *Catalog) RequestRollback(ctx context.Context, r *Rollback) error {
 
 // Rollback returns the job's request, which may be spent or expired, or nil if there is none.
 func (c *Catalog) Rollback(ctx context.Context) (*Rollback, error) {
-	r := new(Rollback)
-	switch err := c.readDocument(ctx, c.rollbackFile(), r); {
-	case errors.Is(err, ErrNotFound):
-		return nil, nil
-	case err != nil:
-		return nil, err
-	}
-	return r, nil
+	return readOptional[Rollback](ctx, c, c.rollbackFile())
 }
 
 // RemoveRollback removes the job's request, if there is one.

@@ -26,6 +26,9 @@ const InFlightSavepointVersion = 5
 // RemoteSavepointVersion adds positions in other Kafka clusters. It is written only if there is one.
 const RemoteSavepointVersion = 6
 
+// WrittenSavepointVersion adds the offsets of upsert topics. It is written only if there is one.
+const WrittenSavepointVersion = 7
+
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
 // end, parallelism or other file of the job. It is kept until somebody deletes it. On disk it is a
 // directory with savepoint.json, which has the same envelope as a manifest,
@@ -66,6 +69,8 @@ type Savepoint struct {
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// TableFiles are those of the checkpoint, since version 6. They are named like the other files.
 	TableFiles []TableFile `json:"table_files,omitempty"`
+	// Written is that of the checkpoint if the job has an upsert topic, since version 7.
+	Written *Written `json:"written,omitempty"`
 }
 
 // SavedState is the state of one operator.
@@ -86,6 +91,9 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
+	if s.Written != nil {
+		return WrittenSavepointVersion
+	}
 	if hasRemotes(s.Positions) {
 		return RemoteSavepointVersion
 	}
@@ -123,7 +131,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < SavepointVersion || version.Version > RemoteSavepointVersion {
+	if version.Version < SavepointVersion || version.Version > WrittenSavepointVersion {
 		return nil, fmt.Errorf("version %d of a savepoint: %w", version.Version, ErrVersion)
 	}
 	var e savepointEnvelope

@@ -214,7 +214,7 @@ func TestADamagedSavepointIsInNobodysWay(t *testing.T) {
 	if err := store.Remove(t.Context(), "job/savepoints/s/savepoint.json"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := store.Create(t.Context(), "job/savepoints/s/savepoint.json", []byte(`{"version":7}`)); err != nil {
+	if _, err := store.Create(t.Context(), "job/savepoints/s/savepoint.json", []byte(`{"version":8}`)); err != nil {
 		t.Fatal(err)
 	}
 	if n, err := c.SweepSavepoints(t.Context(), time.Now().Add(time.Hour)); err != nil || n > 0 {

@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
 	"github.com/weirstream/weir/sidecar/internal/monitor/phasetrace"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 	"github.com/weirstream/weir/topology"
@@ -48,6 +49,8 @@ type attempt struct {
 	took steps
 	// bound is nil in a job without --until.
 	bound *bounded.Tracker
+	// tracker is nil in a job without transactions.
+	tracker *repair.Tracker
 	// draining is true once drain was called.
 	draining atomic.Bool
 }
@@ -63,6 +66,7 @@ func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
 	a.bound = bounded.NewTracker(a.Bound, a.Ends, a.StartPositions())
+	a.tracker = repair.NewTracker(a.WrittenBefore, a.Repair)
 	a.checkpoints = newCheckpoints(a)
 	a.spans = phasetrace.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
 	a.coordinator, err = coordinator.New(coordinator.Options{
@@ -102,6 +106,10 @@ func (a *attempt) deploy(ctx context.Context) error {
 	if !a.FromSavepoint {
 		d.Idleness = a.membership.Idleness(d.Manifest)
 	}
+	if a.Repair != nil {
+		d.Repair, d.Producers = a.Repair, a.WrittenBefore.Producers
+		d.ReportIdle = false // a repair advances without input
+	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name
 	}
@@ -132,6 +140,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 	a.cursors.Update(r.Cursors)
 	a.idleness.add(r.Idleness)
 	a.bound.Report(&r)
+	a.tracker.Report(&r)
 	return a.coordinator.Report(ctx, r.Report)
 }
 
@@ -186,6 +195,7 @@ func (a *attempt) work(ctx context.Context) error {
 	g.Go(func() error { return a.watchStoredFiles(ctx) })
 	g.Go(func() error { return a.watchDrain(ctx) })
 	g.Go(func() error { return a.watchBound(ctx) })
+	g.Go(func() error { return a.watchRepair(ctx) })
 	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
 			return err

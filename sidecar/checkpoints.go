@@ -108,6 +108,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Cursors: a.cursors.List(),
 		Bound:   a.Bound, TableFiles: a.tables.Stored(),
 	}
+	a.tracker.Complete(m)
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		manifest, err = a.catalog.Write(ctx, m)
@@ -121,6 +122,7 @@ func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
 	c.attempt.membership.SetCheckpoint(manifest.Name, c.size.Load())
 	c.attempt.bound.Committed(n)
+	c.attempt.tracker.Committed(n)
 	select {
 	case <-c.latest: // superseded
 	default:
@@ -162,8 +164,9 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	}
 	c.attempt.deleteClaimed(ctx)
 	s, now := c.attempt.settings, time.Now()
-	found, err := c.attempt.catalog.Collect(ctx,
-		checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, now)
+	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{
+		Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run, Former: c.attempt.Repair.Former().Name,
+	}, now)
 	if ctx.Err() == nil {
 		c.attempt.noteCollected(now, err)
 	}

@@ -42,6 +42,7 @@ func New(o Options) (*Subtask, error) {
 	if err := buildSteps(s); err != nil {
 		return nil, err
 	}
+	s.correction = newCorrection(s)
 	holdRestored(s)
 	s.intake = newIntake(s)
 	s.pace = newPace(s)

@@ -91,7 +91,7 @@ func (s *Subtask) proceed(c *chain) error {
 			return nil
 		}
 	}
-	cp.settled = cp.settled && c.settled(s.steps)
+	cp.settled = cp.settled && c.settled(s.steps) && s.time.appliedAtCut(c)
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || s.time.behind()
 	b := cp.barrier
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
@@ -99,7 +99,9 @@ func (s *Subtask) proceed(c *chain) error {
 		ch.Send(exchange.Message{Barrier: b})
 	}
 	if c.sink != nil {
-		s.passSink(c, b)
+		if err := s.passSink(c, cp); err != nil {
+			return err
+		}
 	}
 	cp.left--
 	if cp.left == 0 {
@@ -144,7 +146,7 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 			return cp
 		}
 	}
-	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains), settled: s.opts.Finite}
+	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains), settled: s.opts.Finite || s.opts.Cut != nil}
 	for at, p := range s.positions {
 		p.Clock = (record.Clock{})
 		if s.stats.clock != nil {
@@ -197,11 +199,11 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 // passSink switches the sink to the next transaction once every chain with a sink has passed the
 // barrier. Chains that pass earlier must wait, because their next results belong to the next
 // transaction.
-func (s *Subtask) passSink(c *chain, b record.Barrier) {
+func (s *Subtask) passSink(c *chain, cp *checkpoint) error {
 	c.phase = awaitingSink
 	s.sunk++
 	if s.sunk < s.sinks {
-		return
+		return nil
 	}
 	s.sunk = 0
 	for _, other := range s.chains {
@@ -210,7 +212,8 @@ func (s *Subtask) passSink(c *chain, b record.Barrier) {
 		}
 	}
 	if s.opts.Finite {
-		s.checkpointOf(b).results = s.stats.RecordsOut.Load()
+		cp.results = s.stats.RecordsOut.Load()
 	}
-	s.opts.Sink.Barrier(b.Checkpoint, b.Next)
+	s.opts.Sink.Barrier(cp.id, cp.barrier.Next)
+	return s.correction.freeze(cp)
 }

@@ -73,6 +73,11 @@
 // barrier through. Every barrier, also an aligned or a final one, stores the held records as
 // in-flight data when it passes the step. That needs nothing of other subtasks.
 //
+// # Repairs
+//
+// During a repair, a Corrector gets all results before the sink does (repair.go). Its state belongs to no
+// chain, and is frozen when the sink changes its transaction.
+//
 // # Goroutines
 //
 //   - Subtask.Run: the loop, owner of the chains, steps and edges.

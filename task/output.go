@@ -9,10 +9,20 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// write hands the results of a chain to an output. A result that the output's topic refuses goes
-// to on_error, and the others keep their order.
-func (s *Subtask) write(chain, output int, records []record.Record) error {
+// write hands the results of a chain to an output, unless a repair holds them back.
+func (s *Subtask) write(chain, output int, records []record.Record) (err error) {
 	records = record.WithPublicHeaders(records)
+	if s.correction != nil {
+		if records, err = s.correction.Admit(output, records); err != nil {
+			return err
+		}
+	}
+	return s.send(chain, output, records)
+}
+
+// send passes records to the sink. One that the output's topic refuses goes to on_error, and the others
+// keep their order.
+func (s *Subtask) send(chain, output int, records []record.Record) error {
 	omitsKeys := hasSpareKeys(records)
 	for len(records) > 0 {
 		err := s.toSink(output, records, omitsKeys)

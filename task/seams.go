@@ -309,6 +309,11 @@ type Options struct {
 	// Finite is Bounded for a job whose results are committed. The subtask then sets Report.Settled
 	// and Report.Results.
 	Finite bool
+	// Cut is nil unless Source ends at these positions for a repair. Each watermark then ends at that of its
+	// position, and the subtask sets Report.Settled.
+	Cut []record.Position
+	// Corrector is nil outside a repair.
+	Corrector Corrector
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time
 	// Stopwatch measures how long a partition has been quiet and how long its records have been in

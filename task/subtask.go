@@ -58,6 +58,8 @@ type Subtask struct {
 	intake  *intake
 	pace    pace
 	rereads rereads
+	// correction is nil outside a repair.
+	correction *correction
 }
 
 // commands are what other goroutines have asked of a subtask since its last turn.
@@ -227,8 +229,12 @@ func (s *Subtask) feed() (worked bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	corrected, err := s.correction.advance()
+	if err != nil {
+		return false, err
+	}
 	advanced, err := s.time.advance(s, s.chains[0])
-	return did || advanced, err
+	return did || corrected || advanced, err
 }
 
 // obey applies the coordinator's pending commands, and reports whether there were any.

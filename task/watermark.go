@@ -53,6 +53,8 @@ type watermarks struct {
 	// now is the start of the turn, and tick is when the clock needs its next update.
 	now, tick time.Time
 	flushes   flushes
+	// hasCut is true with Options.Cut.
+	hasCut bool
 }
 
 type watermarkChain struct {
@@ -68,6 +70,8 @@ type watermarkNode struct {
 	// in points to the watermarks of the streams that lead here.
 	in  []*record.Watermark
 	out record.Watermark
+	// applied is the minimum of in at the last pass. It is set only with a cut.
+	applied record.Watermark
 	// step is -1 for an edge, which has channels.
 	step     int
 	channels []*exchange.Channel
@@ -88,7 +92,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 	}
 	w := &watermarks{
 		sources: make([]record.Watermark, len(p.Sources)), chains: make([]watermarkChain, len(p.Chains)),
-		told: record.NoWatermark(),
+		told: record.NoWatermark(), hasCut: s.opts.Cut != nil,
 	}
 	if sourceclock.Needed(p) {
 		input, ok := s.opts.Source.(ClockedSource)
@@ -107,6 +111,9 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		w.clock.Resume(s.opts.Idleness)
 		if s.opts.Bounded || s.opts.Finite {
 			w.clock.Bound()
+		}
+		if w.hasCut {
+			w.clock.StopAt(s.opts.Cut)
 		}
 	}
 	w.connect(s)
@@ -264,6 +271,9 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 
 func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err error) {
 	next := minimum(n.in)
+	if w.hasCut {
+		n.applied = next
+	}
 	if n.step >= 0 && s.steps[n.step].timed != nil {
 		p, err := fire(s, n.step, next)
 		if err != nil {
@@ -311,7 +321,8 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	}
 	s.stats.Steps[i].Buffered.Store(p.Buffered)
 	s.stats.Steps[i].WaitingForTTL.Store(p.WaitingForTTL)
-	st.settled = w.Time > record.MaxTime && !w.Loading && !p.More
+	isLast := w.Time > record.MaxTime && !w.Loading || s.time.hasCut && p.WaitingForTTL == 0
+	st.settled = isLast && !p.More
 	if s.commands.sealed.Load() != nil {
 		p.Alarm = time.Time{} // the operator's clock never reaches it
 	}

@@ -54,11 +54,15 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 		k := &inner.Sinks[i]
 		list.addIf(k.Encoding.NetChanges, "emit_on_checkpoint", "sinks."+k.Name+".emit", byCheckpoints)
 	}
-	for _, s := range spec.Sinks {
-		list.clock("sinks."+s.Name+".key", s.Key)
-		list.clock("sinks."+s.Name+".topic_from", verb.Arg{Items: s.Routing}.Get("topic_from").Text)
-	}
+	list.sinkClocks(spec)
 	return list
+}
+
+func (e *exceptions) sinkClocks(spec Spec) {
+	for _, s := range spec.Sinks {
+		e.clock("sinks."+s.Name+".key", s.Key)
+		e.clock("sinks."+s.Name+".topic_from", verb.Arg{Items: s.Routing}.Get("topic_from").Text)
+	}
 }
 
 const byCheckpoints = "The intermediate rows depend on when checkpoints are taken. The last row of each key does not."
@@ -94,12 +98,18 @@ func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 		e.addIf(!o.Keyed && o.Rows != nil, "table_without_time", path+".table",
 			untimedTable+"Give its sources a time section to order its changes.")
 	}
-	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",
-		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
 	e.addIf(o.Compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit", byCheckpoints)
 	e.addIf(o.Compiled.Arrival, "arrival_order", path+".order",
 		"Records are processed as they arrive, so the results can differ in a replay. Without order: "+
 			"arrival, they wait for the watermark.")
+	e.unrepeatable(o, spec)
+}
+
+// unrepeatable adds the exceptions of an operator that can change its final rows.
+func (e *exceptions) unrepeatable(o *dag.OperatorNode, spec *OperatorSpec) {
+	path := "operators." + o.Name
+	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",
+		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
 	if n := o.Compiled.Traits.Nondeterminism; n != nil {
 		e.addIf(true, n.Kind, cmp.Or(n.Cause.Path, path), n.Text)
 	}

@@ -103,6 +103,9 @@ type Deploy struct {
 	TailBytes int `json:"tail_bytes,omitempty"`
 	// Ends has the end offsets of a bounded run, by the names of the plan's sources.
 	Ends map[string][]int64 `json:"ends,omitempty"`
+	// Repair is nil unless one is under way. Ends then has its cut, and Producers the job's producer IDs.
+	Repair    *checkpoint.Repair `json:"repair,omitempty"`
+	Producers []int64            `json:"producers,omitempty"`
 	// Members are the instances that take part.
 	Members []Member `json:"members"`
 }
@@ -202,6 +205,8 @@ type Report struct {
 	Cursors []record.Position `json:",omitempty"`
 	// Flushed is the checkpoint of the last Flush that the instance has carried out, or 0.
 	Flushed record.CheckpointID `json:",omitempty"`
+	// Tallies has the progress of a repair in the subtask's partitions, by topic.
+	Tallies map[string]checkpoint.Tally `json:",omitempty"`
 }
 
 // Failed reports that a worker's part of an attempt has failed.

@@ -36,6 +36,10 @@ type Output struct {
 	Offsets *int64 `json:"offsets,omitempty"`
 	// Rewritten is false if the old pipeline does not write the topic.
 	Rewritten bool `json:"rewritten"`
+	// Corrected is true if the topic gets only the rows that differ. Uncorrected tells why wrong rows may
+	// stay. A topic of appended records has neither.
+	Corrected   bool   `json:"corrected,omitempty"`
+	Uncorrected string `json:"uncorrected_because,omitempty"`
 	// Delivered is true if the results that are written again are also posted to a service.
 	Delivered bool `json:"delivered,omitempty"`
 	// AppendedTo is the PostgreSQL table or the path of files that gets those results again, or "".

@@ -51,6 +51,8 @@ type Rollback struct {
 	InFlight int `json:"in_flight_records,omitempty"`
 	// Outputs describe the topics before the restore.
 	Outputs []Output `json:"outputs,omitempty"`
+	// Corrected is set by AwaitCorrections.
+	Corrected []Corrected `json:"corrected,omitempty"`
 	// Calls are the operators that call a service again for the input.
 	Calls []string `json:"calls,omitempty"`
 	// CanContinue is true if the old pipeline can also continue from the last checkpoint.
@@ -93,7 +95,7 @@ func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, 
 		return r, err
 	}
 	if r.Stage == Planned {
-		if err := j.noRollback(ctx, r.last); err != nil {
+		if err := j.noRequest(ctx, r.last); err != nil {
 			return nil, err
 		}
 	}
@@ -213,6 +215,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if r.Outputs, err = j.outputsSince(ctx, r.upgrade, r.last); err != nil {
 		return fmt.Errorf("reading the offsets of the output topics: %w", err)
 	}
+	r.previewCorrections(ctx)
 	rewind, err := ops.CompareRollback(ctx, &j.Settings, r.saved, r.last)
 	if err != nil {
 		return err
@@ -225,11 +228,12 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if err := (stored.Savepoint{Saved: r.saved}).CheckGroups(j.Settings.Graph, partitions); err != nil {
 		r.Refusals = append(r.Refusals, err)
 	}
-	for _, in := range r.Inputs {
-		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.Source) {
-			r.Refusals = append(r.Refusals, &goneError{in})
-			break
-		}
+	if err := j.firstGone(r.Inputs); err != nil {
+		r.Refusals = append(r.Refusals, err)
+	}
+	if r.last.Repair != nil && stored.IsOutdated(stored.Savepoint{Saved: r.saved}) {
+		r.Refusals = append(r.Refusals, errors.New("the earlier release cannot read the checkpoints of a repair; "+
+			"wait until the repair has ended"))
 	}
 	strict := j.Settings
 	strict.Restore.DropState, strict.Restore.AcceptNulls, strict.AcceptLoss = nil, nil, nil
@@ -258,6 +262,16 @@ func warningsOf(changes []topology.Change) []topology.Change {
 	return slices.DeleteFunc(changes, func(c topology.Change) bool { return !c.Warning })
 }
 
+// firstGone returns a *goneError for the first input whose loss is not accepted.
+func (j *Job) firstGone(inputs []Input) error {
+	for _, in := range inputs {
+		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.Source) {
+			return &goneError{in}
+		}
+	}
+	return nil
+}
+
 // goneError means that Kafka has deleted input that a rollback needs.
 type goneError struct{ Input }
 
@@ -282,7 +296,7 @@ func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.refresh(ctx); err != nil || r.Stage != Planned {
 		return err
 	}
-	if err := r.job.noRollback(ctx, r.last); err != nil {
+	if err := r.job.noRequest(ctx, r.last); err != nil {
 		return err
 	}
 	if err := r.job.Catalog.RemoveRollback(ctx); err != nil {

@@ -63,7 +63,7 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	if u.last, err = j.lastCommitted(ctx); err != nil {
 		return nil, err
 	}
-	if err := j.noRollback(ctx, u.last); err != nil {
+	if err := j.noRequest(ctx, u.last); err != nil {
 		return nil, err
 	}
 	u.Comparison, err = ops.CompareUpgrade(ctx, &j.Settings, j.Catalog, u.last)
@@ -83,6 +83,14 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	}
 	u.startFrom(all)
 	return u, nil
+}
+
+// noRequest fails while a rollback or a rebuild is pending.
+func (j *Job) noRequest(ctx context.Context, last *checkpoint.Manifest) error {
+	if err := j.noRebuild(ctx); err != nil {
+		return err
+	}
+	return j.noRollback(ctx, last)
 }
 
 // noRollback fails while a rollback request is pending.

@@ -62,6 +62,9 @@ func report(w io.Writer, err error, args []string) {
 	if len(args) > 0 {
 		command = args[0]
 	}
+	if command != "rollback" && command != "rebuild" && refusesEdit(err) {
+		text += "\nweir: to compute the state from the input again and correct the outputs: weir rebuild FILE"
+	}
 	if option := override(command, err); option != "" {
 		if strings.HasPrefix(option, "--job=") {
 			text += "\nweir: to restore a backup: " + continueHint(args, "--from-savepoint=NAME") +

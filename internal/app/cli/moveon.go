@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/sidecar"
@@ -34,6 +35,17 @@ func override(command string, err error) string {
 		return anew(checkpoint.Job)
 	}
 	return ""
+}
+
+// refusesEdit reports whether err means that the stored state does not fit an edited pipeline.
+func refusesEdit(err error) bool {
+	if start, ok := errors.AsType[*refusedStartError](err); ok {
+		return refusesEdit(start.cause)
+	}
+	if ahead, ok := errors.AsType[*refusalAheadError](err); ok {
+		return slices.ContainsFunc(ahead.refusals, refusesEdit)
+	}
+	return errors.As(err, new(*sidecar.StateLossError)) || errors.As(err, new(*sidecar.NullsError))
 }
 
 var numbered = regexp.MustCompile(`^(.*)-([0-9]{1,9})$`)

@@ -26,10 +26,11 @@ func newRollback() *cobra.Command {
 	var c rollbackCommand
 	cmd := &cobra.Command{
 		Use:   "rollback FILE [-- COMMAND...]",
-		Short: "Return to the savepoint of an upgrade; results since then are written twice",
+		Short: "Return to the savepoint of an upgrade; appended results since then are written twice",
 		Long: `Returns a job to the savepoint that weir upgrade took. FILE is the pipeline from before that upgrade. The command shows
 what will be written twice, asks for confirmation, and stores a request in the checkpoint store. It then runs COMMAND, or asks
-you to roll FILE out, and waits. The first coordinator with FILE restores the savepoint.
+you to roll FILE out, and waits. The first coordinator with FILE restores the savepoint. It then writes
+the rows of each upsert topic that differ from the result of FILE.
 
 A request takes effect once. It expires after an hour, or after --timeout if that is longer. After an interruption, run the
 same command again.`,
@@ -97,7 +98,24 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 	if err != nil {
 		return err
 	}
-	return render.RolledBack(c.text, r)
+	if err := render.RolledBack(c.text, r); err != nil {
+		return err
+	}
+	return c.awaitCorrections(ctx, r)
+}
+
+// awaitCorrections takes its timeout for no error, because the rollback itself is complete.
+func (c *rollbackCommand) awaitCorrections(ctx context.Context, r *upgrade.Rollback) error {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+
+	switch err := r.AwaitCorrections(ctx, c.showProgress); {
+	case errors.Is(err, context.DeadlineExceeded):
+		fmt.Fprint(c.text, "\nThe job goes on correcting its upsert topics. The same command shows the outcome.\n")
+	case err != nil:
+		return err
+	}
+	return render.Corrected(c.text, r.Corrected)
 }
 
 func (c *rollbackCommand) request(ctx context.Context, r *upgrade.Rollback) error {

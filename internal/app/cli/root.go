@@ -41,7 +41,7 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(),
 		newDev(), newPlayground(),
 		newTest(), newSQL(), newRun(), newStatus(), newRetire(),
-		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(),
+		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(), newRebuild(),
 		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newProduce(), newCluster(), newCerts(), newVersion())
 	return root
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// rollCommand is what weir upgrade and weir rollback share.
+// rollCommand is what weir upgrade, weir rollback and weir rebuild share.
 type rollCommand struct {
 	cmd  *cobra.Command
 	conf *config.Config
@@ -163,9 +163,11 @@ func (r *rollCommand) watch(
 	} else if err := r.startRoll(ctx); err != nil {
 		return err
 	}
-	return await(ctx, func(line string) {
-		fmt.Fprintf(r.cmd.ErrOrStderr(), "%s %s\n", time.Now().Format(time.TimeOnly), line)
-	})
+	return await(ctx, r.showProgress)
+}
+
+func (r *rollCommand) showProgress(line string) {
+	fmt.Fprintf(r.cmd.ErrOrStderr(), "%s %s\n", time.Now().Format(time.TimeOnly), line)
 }
 
 // startRoll runs the user's command. Messages omit its arguments, which may hold secrets.

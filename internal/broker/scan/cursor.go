@@ -37,6 +37,7 @@ type Cursor struct {
 	bare    string
 	// left has the unread span of each partition.
 	left []Span
+	gaps []Gaps
 	// progress is nil unless the cursor serves Client.Poll.
 	progress []Progress
 }
@@ -44,7 +45,10 @@ type Cursor struct {
 // Cursor returns a cursor at the start of spans, which are by partition.
 func (c *Client) Cursor(t *Topic, spans []Span) *Cursor {
 	in, bare := c.Cluster.Route(t.Name)
-	return &Cursor{client: c, topic: t, fetcher: c.fetchers[in.Name()], bare: bare, left: slices.Clone(spans)}
+	return &Cursor{
+		client: c, topic: t, fetcher: c.fetchers[in.Name()], bare: bare,
+		left: slices.Clone(spans), gaps: make([]Gaps, len(spans)),
+	}
 }
 
 // Done reports whether all spans have been read.
@@ -189,6 +193,7 @@ func (c *Cursor) take(ctx context.Context, part *kmsg.FetchResponseTopicPartitio
 	if got.Err != nil {
 		return nil, got.Err
 	}
+	c.gaps[part.Partition].note(part.RecordBatches, Span{left.From, min(next, left.To)})
 	left.From = next
 	if c.progress != nil {
 		c.progress[part.Partition] = Progress{Stable: part.LastStableOffset, AtEnd: next >= part.HighWatermark}
@@ -207,5 +212,6 @@ func (c *Cursor) skipDeleted(ctx context.Context, partition int32) error {
 		return fmt.Errorf("the log was truncated below offset %d: %w", c.left[partition].From, kerr.OffsetOutOfRange)
 	}
 	c.left[partition].From = starts[p]
+	c.gaps[partition].Trimmed = true
 	return nil
 }

@@ -388,9 +388,12 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 		p.counted += seen
 	}
 
+	if p.cut != nil {
+		p.cut.reached = true
+	}
 	if c.bounded || p.source.filled && p.source.timed() {
 		p.finished = true
-	} else if t != nil && t.Idle > 0 {
+	} else if t != nil && t.Idle > 0 && p.cut == nil {
 		p.idle = p.quiet.length >= max(t.Idle, p.quiet.lag)
 	}
 }
@@ -412,6 +415,9 @@ func (c *Clock) update(p *partition, now instant) {
 	p.believeLast(now.wall)
 	if p.idle {
 		p.follow(now.watch)
+	}
+	if p.atCut() {
+		p.raiseToCut(now.wall)
 	}
 	p.updateFront(now, c.opts.Feed)
 	w := record.Watermark{Time: p.watermark(), Loading: p.loading(), Greatest: record.NoTime, Front: p.front}

@@ -61,6 +61,10 @@ func (p *partition) endSilence(now time.Time) {
 // alone, a topic with many sparse partitions would always have one that holds the others far back.
 func (p *partition) lead(t *trail, now time.Time) record.Lead {
 	t.advance(now)
+	if p.cut != nil {
+		return p.leadToCut()
+	}
+
 	lead := noLead()
 	lead.Furthest = t.greatest
 	if !p.idle {

@@ -44,6 +44,9 @@ func (p *partition) reading(watch time.Time) reading {
 	if p.hasBacklog(watch) {
 		r.lowest = p.ownTime()
 	}
+	if p.cut != nil {
+		return p.readingToCut(r)
+	}
 	return r
 }
 
@@ -88,6 +91,9 @@ func (s *source) quietPeriod() time.Duration {
 	return defaultQuiet
 }
 
+// followsData reports whether a quiet partition follows the times of the others.
+func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 && !s.time.FollowClock }
+
 // updateFront recomputes the front of a partition.
 func (p *partition) updateFront(now instant, feed Feed) {
 	s, own := p.source, p.ownTime()
@@ -111,6 +117,8 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	case p.finished:
 	case p.preloading():
 		next = record.NoFront()
+	case p.atCut():
+		next = p.frontAtCut(next)
 	case p.awaitsRelay():
 		next.Read = own + s.disorder
 	case !p.reach.wall.IsZero():
@@ -128,8 +136,7 @@ func (p *partition) updateFront(now instant, feed Feed) {
 func (p *partition) settled() int64 {
 	s := p.source
 	period := max(s.quietPeriod(), s.time.Disorder, p.steadyLag)
-	followsData := s.estimated() || s.time.Idle > 0 && !s.time.FollowClock
-	if !followsData || !p.isQuietFor(period) {
+	if !s.followsData() || !p.isQuietFor(period) {
 		return record.NoTime
 	}
 

@@ -22,6 +22,8 @@ type partition struct {
 	pacing
 	// hold is nil unless the source has a relay.
 	hold *hold
+	// cut is nil unless the input ends at one.
+	cut *cutEnd
 	// counted is the part of Observer.Seen that quiet includes.
 	counted time.Duration
 	// first is the first event time in the last batch, or record.NoTime.

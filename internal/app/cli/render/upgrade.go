@@ -36,7 +36,7 @@ func savepointText(s *upgrade.Savepoint) string {
 // RollbackPlan says what a rollback would write twice.
 func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	fmt.Fprintf(w,
-		"Rollback of job %s to %s and %s.\n\nThis input is processed again, and its results are written twice:\n\n",
+		"Rollback of job %s to %s and %s.\n\nThis input is processed again, and its appended results are written twice:\n\n",
 		r.Job, r.To, savepointText(r.Savepoint))
 	if err := Table(w, repeatedInputRows(r, true)); err != nil {
 		return err
@@ -46,7 +46,12 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	if err := Table(w, repeatedOutputRows(r)); err != nil {
 		return err
 	}
-	fmt.Fprint(w, "\nOffsets include transaction markers and other producers' records. A rollback deletes no record.\n")
+	fmt.Fprint(w, "\nOffsets include transaction markers and other producers' records. Wrong appended records stay.\n")
+	for _, o := range r.Outputs {
+		if o.Uncorrected != "" {
+			fmt.Fprintf(w, "Wrong rows may stay in topic %s: %s.\n", o.Topic, o.Uncorrected)
+		}
+	}
 	for _, name := range r.Calls {
 		fmt.Fprintf(w, "Operator %s calls its service again for this input.\n", name)
 	}
@@ -95,6 +100,10 @@ func repeatedOutputRows(r *upgrade.Rollback) [][]string {
 			offsets = fmt.Sprint(*o.Offsets)
 		}
 		switch {
+		case o.Corrected && o.Delivered:
+			results = correctedResults + " and delivered"
+		case o.Corrected:
+			results = correctedResults
 		case o.AppendedTo != "":
 			results = "written again, and appended again to table " + o.AppendedTo
 		case o.Delivered:
@@ -116,7 +125,8 @@ func RolledBack(w io.Writer, r *upgrade.Rollback) error {
 		repeatedInFlight(w, r)
 		return nil
 	}
-	fmt.Fprintf(w, "Job %s runs %s from %s.\nThe results of this input, up to checkpoint %d, are written twice:\n\n",
+	fmt.Fprintf(w, "Job %s runs %s from %s.\n"+
+		"The appended results of this input, up to checkpoint %d, are written twice:\n\n",
 		r.Job, r.To, savepointText(r.Savepoint), r.Until)
 	if err := Table(w, repeatedInputRows(r, false)); err != nil {
 		return err

@@ -18,15 +18,20 @@ import (
 const minPause, maxPause = 200 * time.Millisecond, 5 * time.Second
 
 // Watcher holds the warning. The zero value is ready, and any goroutine may use it.
-type Watcher struct{ warning atomic.Pointer[string] }
+type Watcher struct{ warning, repair atomic.Pointer[string] }
 
-// Warnings returns the warning, if there is one.
-func (w *Watcher) Warnings() []string {
-	if text := w.warning.Load(); text != nil && *text != "" {
-		return []string{*text}
+// Warnings returns the warning and the progress of a repair, where they exist.
+func (w *Watcher) Warnings() (list []string) {
+	for _, text := range []*string{w.warning.Load(), w.repair.Load()} {
+		if text != nil && *text != "" {
+			list = append(list, *text)
+		}
 	}
-	return nil
+	return list
 }
+
+// SetRepair sets the progress of a repair, or "".
+func (w *Watcher) SetRepair(text string) { w.repair.Store(&text) }
 
 // Start reads the request until stop is called. lastCommit returns the last committed checkpoint.
 // A read that fails leaves the warning as it is.

@@ -27,6 +27,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/monitor/load"
+	"github.com/weirstream/weir/sidecar/internal/state/correct"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -53,10 +54,12 @@ type Deployment struct {
 	local    []int
 	wakers   []task.Waker
 	subtasks []*task.Subtask
-	consumer *consumer.Consumer
-	writer   *txsink.Writer
-	mesh     *exchange.Mesh
-	states   *states
+	// correctors is like subtasks, and has only nil outside a repair.
+	correctors []*correct.Corrector
+	consumer   *consumer.Consumer
+	writer     *txsink.Writer
+	mesh       *exchange.Mesh
+	states     *states
 	// conns are the connections to the other members, each of which carries a link of the mesh.
 	conns map[string]Conn
 	// restored are the records that were in flight at the checkpoint.
@@ -123,6 +126,7 @@ func (dep *Deployment) makePlan() (err error) {
 		return err
 	}
 	dep.wakers, dep.subtasks = make([]task.Waker, d.Subtasks), make([]*task.Subtask, d.Subtasks)
+	dep.correctors = make([]*correct.Corrector, d.Subtasks)
 	for _, m := range d.Members {
 		if m.ID != dep.env.Settings.Instance {
 			continue
@@ -239,10 +243,14 @@ func (dep *Deployment) addSubtasks(ctx context.Context) error {
 	return g.Wait()
 }
 
-func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
+func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
+	corrector, err := dep.addCorrector(ctx, i)
+	if err != nil {
+		return err
+	}
 	dep.subtasks[i], err = task.New(task.Options{
 		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i),
-		Sink:  dep.writer.Lane(i),
+		Sink: dep.writer.Lane(i), Corrector: corrector, Cut: dep.cut(),
 		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
 		Idleness:  dep.deploy.Idleness,
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions,
@@ -278,6 +286,9 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	if dep.env.Settings.ExactlyOnce() {
 		full.Identity = dep.identities.get(r.Checkpoint)
 		full.Written = dep.writer.LastOffsets(r.Subtask, full.Identity)
+	}
+	if c := dep.correctors[r.Subtask]; c != nil {
+		full.Tallies = c.TakeTallies(r.Checkpoint)
 	}
 	return dep.report(ctx, full)
 }
@@ -348,6 +359,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	g.Go(func() error { return dep.runMeter(ctx) })
 	g.Go(func() error { return dep.watchLogEnds(ctx) })
 	g.Go(func() error { return dep.runBounded(ctx) })
+	g.Go(func() error { return dep.readOutputs(ctx) })
 	g.Go(func() error {
 		dep.logNotices(ctx)
 		return nil

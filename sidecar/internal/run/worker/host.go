@@ -150,6 +150,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	dep.states = &states{
 		settings: h.env.Settings, plan: dep.plan, local: len(dep.local), run: d.Run, writes: h.env.Writes, restore: d.States,
 		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger), tailBytes: d.TailBytes,
+		corrected: len(d.Repair.Corrected()),
 	}
 	dep.states.preloaded = h.preloads.ForRestore(dep.states.files)
 	dep.states.makeShared()

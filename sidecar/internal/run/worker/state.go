@@ -29,6 +29,8 @@ type states struct {
 	files   storeio.Files
 	writes  *storeio.Writes
 	restore []record.StateHandle
+	// corrected is the number of topics that have a store for a repair.
+	corrected int
 	// tailBytes is control.Deploy.TailBytes.
 	tailBytes int
 	// preloaded is files behind the cache of preloads.
@@ -127,16 +129,22 @@ func (s *states) restoredSize(handles []record.StateHandle, subtask int) (size i
 
 // store opens the state of a step in a subtask, restored from the checkpoint.
 func (s *states) store(ctx context.Context, subtask, step int) (task.State, error) {
-	st := s.plan.Steps[step]
+	owns := func(g record.KeyGroup) bool { return int(s.plan.Owners[g]) == subtask }
+	return s.openStore(ctx, subtask, s.plan.Steps[step].Name, owns)
+}
+
+func (s *states) openStore(
+	ctx context.Context, subtask int, name string, owns func(record.KeyGroup) bool,
+) (task.State, error) {
 	var handles []record.StateHandle
 	for _, h := range s.restore {
-		if h.Operator == st.Name {
+		if h.Operator == name {
 			handles = append(handles, h)
 		}
 	}
 	o := statestore.Options{
-		Backend: s.settings.State.Backend, Dir: s.dir(st.Name, subtask),
-		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
+		Backend: s.settings.State.Backend, Dir: s.dir(name, subtask),
+		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
 		Pace: s.pace, TailBytes: s.tailBytes,
 	}
@@ -144,13 +152,11 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 	if s.pool != nil {
 		fetch = s.pool
 	}
-	store, err := statestore.Open(ctx, o, handles, fetch, func(g record.KeyGroup) bool {
-		return int(s.plan.Owners[g]) == subtask
-	})
+	store, err := statestore.Open(ctx, o, handles, fetch, owns)
 	if err != nil {
 		return nil, err
 	}
-	state := &operatorState{Store: store, operator: st.Name, subtask: subtask, files: s.files, writes: s.writes}
+	state := &operatorState{Store: store, operator: name, subtask: subtask, files: s.files, writes: s.writes}
 	state.stored.Store(s.restoredSize(handles, subtask))
 	s.mu.Lock()
 	s.open = append(s.open, state)
@@ -191,7 +197,7 @@ func (s *states) journalReserve() int64 {
 }
 
 // stores is the number of stores that share the cache.
-func (s *states) stores() int { return max(plans.KeyedSteps(s.plan)*s.local, 1) }
+func (s *states) stores() int { return max((plans.KeyedSteps(s.plan)+s.corrected)*s.local, 1) }
 
 // storesOnDisk counts the stores of the operators that have a database. The other subtasks of such
 // an operator are likely to need one soon.

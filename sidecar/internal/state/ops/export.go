@@ -19,6 +19,9 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
+var errRepairing = errors.New("the job is repairing its outputs, which do not yet match its state; " +
+	"take the savepoint when weir status no longer shows the repair")
+
 // Export converts committed checkpoints to savepoints.
 type Export struct {
 	Settings *settings.Settings
@@ -86,6 +89,9 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	if err := bounded.CheckSavepoint(m); err != nil {
 		return nil, err
 	}
+	if m.Repair.In(checkpoint.Replaying, checkpoint.Correcting) {
+		return nil, errRepairing
+	}
 	if e.NoInFlight && len(m.InFlight) > 0 {
 		return nil, fmt.Errorf("checkpoint %d: %w", m.Checkpoint, ErrInFlight)
 	}
@@ -106,6 +112,9 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 		Positions: slices.SortedFunc(slices.Values(m.Positions), func(a, b record.Position) int {
 			return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 		}),
+	}
+	if m.Written.HasEnds() {
+		s.Written = m.Written
 	}
 	if err := e.addFiles(ctx, stored.Checkpoint{Manifest: m}, &s); err != nil {
 		return nil, err

@@ -35,24 +35,37 @@ type trial struct {
 func (c *Checker) Check(
 	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
 ) error {
-	s.Logger, s.Timeouts.Missing = slog.New(slog.DiscardHandler), 0
-	r := &Resolver{Options: Options{Settings: &s, Kafka: brokers, Catalog: catalog, Status: status.NewTracker(s.Logger)}}
-	a, err := r.dryAttempt(ctx)
+	a, err := quietResolver(s, brokers, catalog).dryAttempt(ctx)
 	if err != nil || a.entries.State == nil {
 		return err
 	}
 	return c.checkEntries(ctx, a)
 }
 
+// quietResolver returns a resolver that neither logs nor waits for a missing topic.
+func quietResolver(s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) *Resolver {
+	s.Logger, s.Timeouts.Missing = slog.New(slog.DiscardHandler), 0
+	return &Resolver{Options: Options{
+		Settings: &s, Kafka: brokers, Catalog: catalog, Status: status.NewTracker(s.Logger),
+	}}
+}
+
+// layOutDry returns an attempt that writes nothing.
+func (r *Resolver) layOutDry(ctx context.Context) (*attempt, error) {
+	l, err := r.LayOut(ctx)
+	return &attempt{
+		Resolver: r, partitions: l.Partitions, widths: l.Widths, outputs: l.Outputs, plan: l.Plan, dryRun: true,
+	}, err
+}
+
 // dryAttempt chooses the base of an attempt, and reads no entries.
 func (r *Resolver) dryAttempt(ctx context.Context) (*attempt, error) {
 	ctx, cancel := progress.WithTimeout(ctx, r.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	l, err := r.LayOut(ctx)
+	a, err := r.layOutDry(ctx)
 	if err != nil {
 		return nil, err
 	}
-	a := &attempt{Resolver: r, partitions: l.Partitions, widths: l.Widths, outputs: l.Outputs, plan: l.Plan, dryRun: true}
 	m, manifest, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
 	if err != nil {
 		return nil, err

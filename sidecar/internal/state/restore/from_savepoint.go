@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// chooseBase chooses between a rollback request, the savepoint that the settings name, and the last
+// chooseBase chooses between a request, the savepoint that the settings name, and the last
 // committed checkpoint m, which is nil for a new job.
 func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
 	if m != nil {
@@ -28,15 +29,33 @@ func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manife
 	if err := a.keepBound(m); err != nil {
 		return err
 	}
-	switch requested, err := a.rollBack(ctx, m, manifest); {
-	case requested || err != nil:
+	if requested, err := a.obeyRequests(ctx, m, manifest); requested || err != nil {
 		return err
+	}
+
+	m = a.repair.last
+	switch {
 	case a.Settings.Restore.Savepoint != "":
 		return a.savepointOrCheckpoint(ctx, m, manifest)
 	case m == nil:
 		return nil
 	}
 	return a.useCheckpoint(ctx, m, manifest)
+}
+
+// obeyRequests sets a.repair.last, and reports whether a rollback or a rebuild has chosen the base.
+func (a *attempt) obeyRequests(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) (_ bool, err error) {
+	if m == nil {
+		return false, nil
+	}
+	if a.repair.last, err = a.readOrders(ctx, m); err != nil {
+		return false, err
+	}
+
+	if requested, err := a.rollBack(ctx, a.repair.last, manifest); requested || err != nil {
+		return requested, err
+	}
+	return a.rebuild(ctx, manifest, cmp.Or(m.Repair.Former(), manifest))
 }
 
 // savepointOrCheckpoint restores the savepoint that the settings name, unless that was done before.

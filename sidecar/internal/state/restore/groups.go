@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/topology"
@@ -78,6 +79,9 @@ func (a *attempt) newGroupSources() (list []groupstart.Source) {
 	windowed := a.newWindowSources()
 	for _, s := range a.Settings.Graph.Sources {
 		cuts := windowed[s.Name] && inputs.StartOf(s.Start) != consumer.StartEarliest
+		if a.repair.rebuilds && s.File == nil {
+			s.Start, cuts = repair.StartOf(s.Start), true
+		}
 		if s.Start.Group == "" && s.Start.Ago <= 0 && !cuts || resuming[s.Name] {
 			continue
 		}

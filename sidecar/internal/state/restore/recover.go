@@ -189,6 +189,9 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.sameOutputs(m); err != nil {
 		return err
 	}
+	if err := a.continueRepair(m); err != nil {
+		return err
+	}
 	walk := stored.WalkCheckpoint(from, a.Settings, a.Catalog)
 	_, list, err := from.Compare(ctx, a.continuing, walk)
 	if err != nil {

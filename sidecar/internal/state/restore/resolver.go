@@ -49,6 +49,8 @@ type Resolver struct {
 	firstBegan time.Time
 	// subtasks is 0 until the first plan.
 	subtasks int
+	// revision caches ownRevision.
+	revision string
 }
 
 // Layout is the job as planned for the current topics.
@@ -97,6 +99,10 @@ type Point struct {
 	// Bound is nil in a job without --until. Ends has its offsets for the sources of the plan.
 	Bound *checkpoint.Bound
 	Ends  map[string][]int64
+	// Repair is nil unless one is under way. Ends then has its cut.
+	Repair *checkpoint.Repair
+	// WrittenBefore describes the outputs before the attempt's first write. It is nil without transactions.
+	WrittenBefore *checkpoint.Written
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
 	// FromSavepoint is true if Base has the state of the savepoint that the settings name.
@@ -131,6 +137,7 @@ type attempt struct {
 	continuing *settings.Settings
 	// entries are those of the checkpoint or savepoint that the attempt restores.
 	entries stored.Entries
+	repair  repairing
 	// point is the result so far, without its Layout.
 	point Point
 }
@@ -199,6 +206,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		err = a.placeCutoffs(ctx)
+	}
+	if err == nil {
+		err = a.placeRepair(ctx)
 	}
 	if err == nil {
 		err = a.noteDestinations(ctx)

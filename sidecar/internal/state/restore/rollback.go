@@ -11,9 +11,9 @@ import (
 )
 
 // rollBack restores the savepoint of a rollback request, and reports whether a request applies. m is
-// the last committed checkpoint, or nil. A valid --replay has priority, and spends the request.
+// the last committed checkpoint. A valid --replay has priority, and spends the request.
 func (a *attempt) rollBack(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) (bool, error) {
-	if m == nil || a.Settings.Restore.Replay == m.Checkpoint {
+	if a.Settings.Restore.Replay == m.Checkpoint {
 		return false, nil
 	}
 	saved, err := stored.RollbackSavepoint(ctx, a.Settings, a.Catalog, m)
@@ -34,7 +34,10 @@ func (a *attempt) rollBack(ctx context.Context, m *checkpoint.Manifest, manifest
 	name := cmp.Or(a.Settings.Restore.Savepoint, saved.Name)
 	a.point.Base.Savepoint = &checkpoint.Origin{Name: name, Digest: saved.Digest, Replayed: m.Checkpoint}
 	widths := outputs.Widths(a.Settings.Graph, m, a.outputs)
-	return true, a.restoreSavepoint(ctx, stored.Savepoint{Saved: saved}, saved.Name, widths)
+	if err := a.restoreSavepoint(ctx, stored.Savepoint{Saved: saved}, saved.Name, widths); err != nil {
+		return true, err
+	}
+	return true, a.correctAfterRollback(ctx, m, saved)
 }
 
 // flagsPrecedeRollback reports whether the job was rewound after it had followed --from-savepoint.

@@ -65,6 +65,9 @@ func (a *attempt) applySeeks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := a.fitMoves(); err != nil {
+		return err
+	}
 	a.logSpentSeeks()
 
 	seeker := seek.Seeker{

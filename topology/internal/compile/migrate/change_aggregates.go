@@ -202,7 +202,7 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
 		otherRecords := is.HasOtherRecords(was)
 		if !p.aggregates() && (otherRecords || p.hasOtherArguments(was, is)) {
 			t.warn("", verb.Kept, "the steps before it have changed, and its results also include what the former "+
-				"steps gave it; to avoid that, reprocess the input in a new job")
+				"steps gave it; to avoid that, reprocess the input with weir rebuild")
 		}
 
 		for _, f := range blueprint.Accumulators(p.is) {
@@ -214,7 +214,7 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list []Transition) {
 
 			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, p.argument(p.is, f.Argument)) {
 				t.warn(f.Name, verb.Kept, fmt.Sprintf("the steps before it have changed, and %s also includes what "+
-					"the former steps gave it; to avoid that, reprocess the input in a new job", f.Name))
+					"the former steps gave it; to avoid that, reprocess the input with weir rebuild", f.Name))
 			}
 		}
 	}

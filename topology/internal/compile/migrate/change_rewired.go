@@ -211,7 +211,7 @@ func (r *rewiring) warning(reader streamReader) string {
 
 func (r *rewiring) remedy(holders []string) string {
 	if slices.ContainsFunc(holders, func(name string) bool { return r.waiting[name] == ordering.Always }) {
-		return "keep the old wiring, or reprocess the input in a new job"
+		return "keep the old wiring, or reprocess the input with weir rebuild"
 	}
 	return "first run the old wiring with order: arrival on " + r.list(holders) +
 		" until the waiting records are out and committed"

@@ -90,6 +90,14 @@ func (a *Attributes) TimestampType() row.Type {
 	return a.timestamp.Type()
 }
 
+// SetsHeaders reports whether the step computes headers. a may be nil.
+func (a *Attributes) SetsHeaders() bool {
+	return a != nil && (a.headers != nil || a.headersFrom != nil)
+}
+
+// SetsTimestamp reports whether the step computes the timestamp. a may be nil.
+func (a *Attributes) SetsTimestamp() bool { return a != nil && a.timestamp != nil }
+
 // Does describes the step. Instances compare the text.
 func (a *Attributes) Does() string {
 	var parts []string

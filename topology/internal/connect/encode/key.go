@@ -85,3 +85,17 @@ func appendCSVKey(dst, key []byte) ([]byte, error) {
 	}
 	return append(withRow[:len(dst)], withRow[len(withJSON):]...), nil
 }
+
+// DescribeKeyType describes the types that decide how a key is written as JSON. It is empty for other formats.
+func (s *Sink) DescribeKeyType() string {
+	t := s.key.known
+	if s.KeyFormat != "json" || t == nil {
+		return ""
+	}
+
+	text := fmt.Sprint(t.Kind, t.Scale)
+	for _, f := range t.Fields {
+		text += fmt.Sprint(" ", f.Name, " ", f.Type.Kind, f.Type.Scale)
+	}
+	return text
+}

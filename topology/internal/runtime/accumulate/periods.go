@@ -21,7 +21,7 @@ func (f Field) Mixed(was Field, where string) string {
 	return fmt.Sprintf("%s, %s also includes %s of the earlier records%s", where, f.label(), was, reprocess)
 }
 
-const reprocess = "; to avoid that, reprocess the input in a new job"
+const reprocess = "; to avoid that, reprocess the input with weir rebuild"
 
 // label names the call and the field that has it.
 func (f Field) label() string {

@@ -1,0 +1,58 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
+)
+
+// Rebuild is a request to compute the state again and to correct the outputs. A job has at most one, in
+// <job>/rollbacks/rebuild.json. The coordinator removes it before the first manifest without its Repair.
+type Rebuild struct {
+	ID string `json:"id"`
+	// Expires is when the request ends, unless its replay has begun.
+	Expires time.Time `json:"expires"`
+	// Revision is that of the pipeline which carries the request out.
+	Revision string `json:"revision"`
+	// Savepoint and Digest name the first state. They are empty for an empty state.
+	Savepoint string `json:"savepoint,omitempty"`
+	Digest    string `json:"savepoint_blake3,omitempty"`
+	// Pause asks the running pipeline for the phase Pausing.
+	Pause bool `json:"pause,omitempty"`
+	// Accepted names the risks to which the user has consented.
+	Accepted []string `json:"accepted,omitempty"`
+}
+
+// Pending reports whether the request can still begin. r may be nil.
+func (r *Rebuild) Pending(now time.Time) bool { return r != nil && now.Before(r.Expires) }
+
+// Caused reports whether a repair belongs to the request. Both may be nil.
+func (r *Rebuild) Caused(repair *Repair) bool { return r != nil && repair != nil && r.ID == repair.ID }
+
+func (r *Rebuild) validate() error {
+	var f faults
+	f.add(!contract.ValidElement(r.ID), "rebuild %q: bad ID", r.ID)
+	f.add(r.Revision == "", "no revision to rebuild with")
+	f.add(r.Savepoint != "" && !digest.Valid(r.Digest), "savepoint %q: bad digest", r.Savepoint)
+	return errors.Join(f...)
+}
+
+func (c *Catalog) rebuildFile() string { return c.job + "/rollbacks/rebuild.json" }
+
+// RequestRebuild stores r. It fails with ErrExists if the job has another request.
+func (c *Catalog) RequestRebuild(ctx context.Context, r *Rebuild) error {
+	return c.writeDocument(ctx, c.rebuildFile(), r)
+}
+
+// Rebuild returns the job's request, which may have expired, or nil if there is none.
+func (c *Catalog) Rebuild(ctx context.Context) (*Rebuild, error) {
+	return readOptional[Rebuild](ctx, c, c.rebuildFile())
+}
+
+// RemoveRebuild removes the job's request, if there is one.
+func (c *Catalog) RemoveRebuild(ctx context.Context) error {
+	return c.store.Remove(ctx, c.rebuildFile())
+}

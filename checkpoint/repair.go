@@ -1,0 +1,164 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/remote/store/contract"
+	"github.com/weirstream/weir/record"
+)
+
+// Phase is a part of a repair. An attempt runs one phase.
+type Phase string
+
+// The phases, in their order.
+const (
+	// Pausing lets the former pipeline write all that is due at the cut. Only a rebuild can have it.
+	Pausing Phase = "pausing"
+	// Replaying reads the input up to the cut, and keeps the last row of each key in state.
+	Replaying Phase = "replaying"
+	// Correcting writes the rows that differ from those in the topics, beside the live results.
+	Correcting Phase = "correcting"
+)
+
+// Repair is a rollback or a rebuild whose outputs are not yet correct.
+type Repair struct {
+	// ID is Rebuild.ID or a result of RollbackID.
+	ID    string `json:"id"`
+	Phase Phase  `json:"phase"`
+	// Done is true if the phase has no work left.
+	Done bool `json:"done,omitempty"`
+	// Rebuilding is nil in a rollback and while the job pauses.
+	Rebuilding *Rebuilding `json:"rebuilding,omitempty"`
+	// Starts has the positions at which the replay began.
+	Starts []record.Position `json:"starts,omitempty"`
+	// Cut has the offsets at which the sources stop, and the watermarks that they then have. The watermark
+	// record.EndOfTime marks an idle partition, which follows the others.
+	Cut []record.Position `json:"cut,omitempty"`
+	// Exact is true if appended records depend on the cut.
+	Exact bool `json:"exact,omitempty"`
+	// Remaining is the number of input offsets before the cut.
+	Remaining int64 `json:"remaining,omitempty"`
+	// Silent are the topics to which the replay writes nothing.
+	Silent []string `json:"silent,omitempty"`
+	// Outputs has an entry for each upsert topic.
+	Outputs []Correction `json:"outputs,omitempty"`
+}
+
+// Rebuilding is what a job needs to abandon a rebuild.
+type Rebuilding struct {
+	// Revision is that of the new pipeline. Unchanged is true if the former one had it too.
+	Revision  string `json:"revision"`
+	Unchanged bool   `json:"unchanged,omitempty"`
+	// Appends is true if the replay writes a new append topic.
+	Appends bool `json:"appends,omitempty"`
+	// Former is the last manifest before the rebuild. It is kept until the replay ends.
+	Former record.Blob `json:"former"`
+}
+
+// Correction is the repair of one upsert topic.
+type Correction struct {
+	Topic   string         `json:"topic"`
+	TopicID record.TopicID `json:"topic_id"`
+	// Skipped is the reason why the topic is not corrected, or empty.
+	Skipped string `json:"skipped,omitempty"`
+	// From and To have an offset for each partition. The replay replaces the records between them.
+	From []int64 `json:"from,omitempty"`
+	To   []int64 `json:"to,omitempty"`
+	// Partial is true if the replay lacks input, so that a key without a result must keep its row.
+	Partial bool `json:"partial,omitempty"`
+	// OwnsAll is true if the rows of other producers count as those of the job.
+	OwnsAll bool `json:"owns_all,omitempty"`
+	Tally
+}
+
+// Tally is the progress of a correction.
+type Tally struct {
+	// Changed and Deleted count the written rows and tombstones.
+	Changed int64 `json:"changed"`
+	Deleted int64 `json:"deleted"`
+	// Unknown counts the keys that stay because their right row is unknown. Foreign counts those that stay
+	// because another producer wrote them, or because they belong in another partition.
+	Unknown int64 `json:"unknown,omitempty"`
+	Foreign int64 `json:"foreign,omitempty"`
+	// Denied is true if the job cannot read the topic. It then writes all rows of the replay.
+	Denied bool `json:"denied,omitempty"`
+	// Thinned is true if Kafka has removed records that may have been the only trace of a wrong row.
+	Thinned bool `json:"thinned,omitempty"`
+	// Unread is the number of offsets that are not yet compared, and Pending that of undecided keys.
+	Unread  int64 `json:"unread,omitempty"`
+	Pending int64 `json:"pending,omitempty"`
+}
+
+// Add adds the progress in other partitions.
+func (t *Tally) Add(other Tally) {
+	t.Changed += other.Changed
+	t.Deleted += other.Deleted
+	t.Unknown += other.Unknown
+	t.Foreign += other.Foreign
+	t.Unread += other.Unread
+	t.Pending += other.Pending
+	t.Denied = t.Denied || other.Denied
+	t.Thinned = t.Thinned || other.Thinned
+}
+
+// Finished reports whether no work is left.
+func (t *Tally) Finished() bool { return t.Unread == 0 && t.Pending == 0 }
+
+// RollbackID returns the ID of the rollback that leaves the given checkpoint.
+func RollbackID(left record.CheckpointID) string { return fmt.Sprintf("rollback-%010d", left) }
+
+// In reports whether the repair is in one of the phases. r may be nil.
+func (r *Repair) In(phases ...Phase) bool { return r != nil && slices.Contains(phases, r.Phase) }
+
+// Former returns the manifest to which the job can still return, or the zero value. r may be nil.
+func (r *Repair) Former() record.Blob {
+	if !r.In(Replaying) || r.Rebuilding == nil {
+		return record.Blob{}
+	}
+	return r.Rebuilding.Former
+}
+
+// Corrected returns the outputs that are not skipped. r may be nil.
+func (r *Repair) Corrected() []Correction {
+	if r == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(r.Outputs), func(c Correction) bool { return c.Skipped != "" })
+}
+
+func (r *Repair) validate() error {
+	var f faults
+	r.check(&f)
+	return errors.Join(f...)
+}
+
+func (r *Repair) check(f *faults) {
+	if r == nil {
+		return
+	}
+
+	f.add(!contract.ValidElement(r.ID), "repair %q: bad ID", r.ID)
+	f.add(!r.In(Pausing, Replaying, Correcting), "repair %s: unknown phase %q", r.ID, r.Phase)
+	checkPositions(f, r.Cut)
+	for _, c := range r.Corrected() {
+		f.add(len(c.To) == 0 || len(c.From) != len(c.To), "repair of topic %q: offsets are missing", c.Topic)
+	}
+}
+
+func (c *Catalog) repairFile(id string) string { return c.job + "/rollbacks/repaired-" + id + ".json" }
+
+// RecordRepair stores the outcome of a repair, which is never collected. It may be repeated.
+func (c *Catalog) RecordRepair(ctx context.Context, r *Repair) error {
+	if err := c.writeDocument(ctx, c.repairFile(r.ID), r); !errors.Is(err, ErrExists) {
+		return err
+	}
+	return nil
+}
+
+// Repaired returns what RecordRepair has stored, or nil.
+func (c *Catalog) Repaired(ctx context.Context, id string) (*Repair, error) {
+	return readOptional[Repair](ctx, c, c.repairFile(id))
+}

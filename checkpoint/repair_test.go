@@ -1,0 +1,58 @@
+package checkpoint
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"testing"
+)
+
+func TestGoldenVersionsOfARepair(t *testing.T) {
+	manifest, _ := os.ReadFile("testdata/repair-manifest-8.json") // Decode refuses no content
+	m, err := Decode(manifest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, err := m.Encode(); !bytes.Equal(again, manifest) || !m.Written.HasEnds() || m.Repair.Former().Name == "" {
+		t.Errorf("the manifest is written as %s (%v)", again, err)
+	}
+
+	savepoint, _ := os.ReadFile("testdata/repair-savepoint-7.json")
+	s, err := DecodeSavepoint(savepoint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, err := s.Encode(); !bytes.Equal(again, savepoint) || !s.Written.HasEnds() {
+		t.Errorf("the savepoint is written as %s (%v)", again, err)
+	}
+
+	for name, d := range map[string]document{"rebuild-v1.json": new(Rebuild), "repaired-v1.json": new(Repair)} {
+		content, _ := os.ReadFile("testdata/" + name)
+		if err := decodeDocument(content, d); err != nil {
+			t.Fatal(name, err)
+		}
+		if again, err := encodeDocument(d); !bytes.Equal(again, content) {
+			t.Errorf("%s is written as %s (%v)", name, again, err)
+		}
+	}
+}
+
+// A release obeys a rollback request only if it can read the last manifest.
+func TestWrittenNeedsNoNewVersion(t *testing.T) {
+	released, _ := os.ReadFile("testdata/manifest-v3.json")
+	m, err := Decode(released)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.Written = &Written{Revision: "r"}
+	content, _ := m.Encode()
+
+	var before, after struct {
+		Version  int
+		Manifest map[string]any
+	}
+	_, _ = json.Unmarshal(released, &before), json.Unmarshal(content, &after)
+	if after.Version != plainVersion || len(after.Manifest) != len(before.Manifest) {
+		t.Errorf("the manifest is written as %s", content)
+	}
+}

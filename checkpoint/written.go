@@ -1,0 +1,98 @@
+package checkpoint
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Written relates a checkpoint to the records in the job's output topics. A repair needs it.
+type Written struct {
+	// Revision is that of the pipeline.
+	Revision string `json:"revision"`
+	// Producers are the latest producer IDs of the job's transactions, oldest first.
+	Producers []int64 `json:"producers,omitempty"`
+	// LostTopics names the sources that have read a topic which no longer exists.
+	LostTopics []string `json:"lost_topics,omitempty"`
+	// EventTimes has an entry for each source with event time.
+	EventTimes map[string]EventTime `json:"event_times,omitempty"`
+	Topics     []WrittenTopic       `json:"topics,omitempty"`
+}
+
+// EventTime tells how a source computes its watermark.
+type EventTime struct {
+	// From is a digest of the expression.
+	From        string `json:"from"`
+	DelayMillis int64  `json:"delay_ms"`
+}
+
+// WrittenTopic describes the topic of a sink.
+type WrittenTopic struct {
+	Topic string `json:"topic"`
+	// Ends has an offset for each written partition of an upsert topic. The results up to the checkpoint
+	// are below it, and all later ones are not.
+	Ends []int64 `json:"ends,omitempty"`
+	// Keys is a digest of the encoding and the partitioning of the keys. Rekeyed counts its changes.
+	Keys    string `json:"keys"`
+	Rekeyed int    `json:"rekeyed,omitempty"`
+	// Waits is true if results can wait in state. Timing is a digest of the windows and watermarks that
+	// decide when they are written, or empty.
+	Waits  bool   `json:"waits,omitempty"`
+	Timing string `json:"timing,omitempty"`
+}
+
+// Topic returns the description of a topic, or the zero value. w may be nil.
+func (w *Written) Topic(name string) WrittenTopic {
+	if w == nil {
+		return WrittenTopic{}
+	}
+	if i := slices.IndexFunc(w.Topics, func(t WrittenTopic) bool { return t.Topic == name }); i >= 0 {
+		return w.Topics[i]
+	}
+	return WrittenTopic{}
+}
+
+// HasEnds reports whether the job has an upsert topic. w may be nil.
+func (w *Written) HasEnds() bool {
+	return w != nil && slices.ContainsFunc(w.Topics, func(t WrittenTopic) bool { return len(t.Ends) > 0 })
+}
+
+// A manifest stores Written as a last state handle without key groups. A member would need a new
+// version, and a release must read the last manifest before it obeys a rollback request.
+const (
+	writtenOperator = "weir.written"
+	writtenBackend  = "memory"
+	writtenFormat   = 1
+)
+
+// packed returns m in the form that is stored.
+func (m *Manifest) packed() *Manifest {
+	if m.Written == nil {
+		return m
+	}
+
+	text, _ := json.Marshal(m.Written) // these types always marshal
+	stored := *m
+	stored.States = append(slices.Clip(m.States), record.StateHandle{
+		Operator: writtenOperator, Backend: writtenBackend, Format: writtenFormat, Inline: text,
+	})
+	return &stored
+}
+
+// unpack reverses packed.
+func (m *Manifest) unpack() error {
+	last := len(m.States) - 1
+	if last < 0 || m.States[last].Operator != writtenOperator {
+		return nil
+	}
+
+	h := m.States[last]
+	if h.Format != writtenFormat {
+		return fmt.Errorf("format %d of the output offsets: %w", h.Format, ErrVersion)
+	}
+	m.States = m.States[:last]
+	m.Written = new(Written)
+	return strict(h.Inline, m.Written)
+}

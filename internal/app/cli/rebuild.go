@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/sidecar/upgrade"
+	"github.com/weirstream/weir/topology"
+)
+
+// rebuildCommand is one run of weir rebuild.
+type rebuildCommand struct {
+	rollCommand
+	options     upgrade.RebuildOptions
+	yes, cancel bool
+}
+
+func newRebuild() *cobra.Command {
+	var c rebuildCommand
+	cmd := &cobra.Command{
+		Use:   "rebuild FILE [-- COMMAND...]",
+		Short: "Compute the state again from the input, and correct the rows that differ",
+		Long: `Gives a job the pipeline FILE, with the state that FILE computes from the history of the input topics. The job
+replays that history without writing results. It then writes the rows of each upsert topic that differ, and
+continues. Records that it has appended stay, and are not repeated.
+
+The command checks the job, asks for confirmation, and stores a request in the checkpoint store. It then runs
+COMMAND, or asks you to roll FILE out, and shows the progress. After an interruption, run the same command again.`,
+		Example: `  weir rebuild new.sql --dry-run
+  weir rebuild new.sql --address orders:8470 --yes -- kubectl apply -f orders.yaml
+  weir rebuild new.sql --from monday
+  weir rebuild new.sql --cancel`,
+	}
+	f := cmd.Flags()
+	f.StringVar(&c.options.From, "from", "", "savepoint at which the replay starts (default an empty state)")
+	f.StringSliceVar(&c.options.Accepted, "accept", nil, "risks to accept: "+strings.Join(upgrade.RiskKinds(), ", "))
+	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
+	f.BoolVar(&c.cancel, "cancel", false, "withdraw the rebuild, unless its corrections have begun")
+	return c.bind(cmd, c.run)
+}
+
+func (c *rebuildCommand) run(ctx context.Context) (any, error) {
+	if c.cancel {
+		return c.withdraw(ctx)
+	}
+	r, err := c.plan(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := errors.Join(render.RebuildPlan(c.text, r), r.CheckConsent()); err != nil {
+		return r, err
+	}
+	if c.dryRun {
+		fmt.Fprintln(c.text, "\nThis is a dry run: nothing is changed.")
+		return r, nil
+	}
+	if err := c.request(ctx, r); err != nil {
+		return r, err
+	}
+
+	if err := c.follow(ctx, r); err != nil {
+		return r, fmt.Errorf("%w; the job may write no results meanwhile: the same command resumes the rebuild, "+
+			"and --cancel withdraws it", err)
+	}
+	fmt.Fprintf(c.text, "Job %s is rebuilt, and runs revision %s.\n", r.Job, r.Revision)
+	return r, render.Corrected(c.text, r.Corrected)
+}
+
+func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
+	for _, kind := range c.options.Accepted {
+		if known := upgrade.RiskKinds(); !slices.Contains(known, kind) {
+			return nil, usageError{fmt.Errorf("--accept %q: expected %s", kind, strings.Join(known, ", "))}
+		}
+	}
+	if err := c.findInstances(); err != nil {
+		return nil, err
+	}
+
+	c.options.Exceptions = inWordsOfScript(c.conf, topology.ReplayExceptions(c.conf.Graph, c.conf.Spec))
+	return c.job.PlanRebuild(ctx, c.options)
+}
+
+func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error {
+	if r.Resumed {
+		return nil
+	}
+	if !c.yes {
+		const question = "Pause the results and rebuild? Type the name of the job"
+		if err := confirmByName(ctx, c.cmd.InOrStdin(), c.text, question, r.Job); err != nil {
+			return err
+		}
+	}
+	return r.Request(ctx, max(minRequestLifetime, 2*c.timeout)) // the pause and the roll each have the timeout
+}
+
+// follow waits for each phase. The replay has no timeout, because its time depends on the history.
+func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
+	pausing, cancel := context.WithTimeoutCause(ctx, c.timeout,
+		fmt.Errorf("the job has not paused after --timeout %v", c.timeout))
+	defer cancel()
+	if err := r.AwaitPause(pausing, c.showProgress); err != nil {
+		return err
+	}
+
+	prompt := rollPrompt("new")
+	if r.Unchanged {
+		prompt = "The job has this pipeline already, and needs no restart.\n"
+	}
+	if err := c.watch(ctx, prompt, r.AwaitRoll); err != nil {
+		return err
+	}
+	return r.AwaitCorrections(ctx, c.showProgress)
+}
+
+func (c *rebuildCommand) withdraw(ctx context.Context) (any, error) {
+	if c.dryRun || len(c.roll) > 0 {
+		return nil, usageError{errors.New("--cancel takes no --dry-run or command")}
+	}
+	found, err := c.job.CancelRebuild(ctx)
+	if err != nil {
+		return nil, err
+	}
+	render.RebuildCanceled(c.text, found)
+	return found, nil
+}

@@ -1,0 +1,82 @@
+package render
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/weirstream/weir/sidecar/upgrade"
+)
+
+const correctedResults = "corrected: only the rows that differ are written"
+
+// RebuildPlan says what a rebuild does to each output, and names its risks.
+func RebuildPlan(w io.Writer, r *upgrade.Rebuild) error {
+	if r.Resumed {
+		fmt.Fprintf(w, "Resuming the rebuild of job %s with revision %s.\n", r.Job, r.Revision)
+		return nil
+	}
+
+	from := "the beginning of its input"
+	if r.Savepoint != nil {
+		from = savepointText(r.Savepoint)
+	}
+	fmt.Fprintf(w, "Rebuild of job %s with revision %s, from %s.\nIts results pause until the replay has ended.\n\n",
+		r.Job, r.Revision, from)
+
+	rows := [][]string{{"OUTPUT TOPIC", "RESULTS"}}
+	add := func(topics []string, results string) {
+		for _, topic := range topics {
+			rows = append(rows, []string{topic, results})
+		}
+	}
+	add(r.Upserts, correctedResults)
+	add(r.Appends, "appended: earlier records stay, and none is repeated")
+	add(r.Added, "new: gets all results of the replay")
+	if err := Table(w, rows); err != nil {
+		return err
+	}
+
+	if len(r.Risks) > 0 {
+		fmt.Fprint(w, "\nRisks:\n")
+	}
+	for _, risk := range r.Risks {
+		fmt.Fprintf(w, "  %s: %s\n", risk.Kind, risk.Text)
+	}
+	return nil
+}
+
+// Corrected says what a repair has written, and which rows may still be wrong.
+func Corrected(w io.Writer, topics []upgrade.Corrected) error {
+	if len(topics) == 0 {
+		return nil
+	}
+
+	rows := [][]string{{"UPSERT TOPIC", "CHANGED", "DELETED"}}
+	for _, c := range topics {
+		rows = append(rows, []string{c.Topic, fmt.Sprint(c.Changed), fmt.Sprint(c.Deleted)})
+	}
+	fmt.Fprintln(w)
+	if err := Table(w, rows); err != nil {
+		return err
+	}
+
+	for _, c := range topics {
+		for _, reason := range c.Shortfalls {
+			fmt.Fprintf(w, "Topic %s may still have wrong rows: %s.\n", c.Topic, reason)
+		}
+	}
+	return nil
+}
+
+// RebuildCanceled says what weir rebuild --cancel has done.
+func RebuildCanceled(w io.Writer, c *upgrade.RebuildCancellation) {
+	if c.Withdrawn {
+		fmt.Fprintf(w, "The rebuild of job %s is canceled.\n", c.Job)
+	} else {
+		fmt.Fprintf(w, "Job %s has no rebuild request.\n", c.Job)
+	}
+	if c.NeedsFormer {
+		fmt.Fprint(w, "Roll the former pipeline out now. It continues where it stopped; "+
+			"until then, the job writes no results.\n")
+	}
+}

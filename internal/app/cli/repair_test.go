@@ -1,0 +1,321 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+const (
+	sumOfAll   = "INSERT INTO totals SELECT k, SUM(amount) FROM orders WHERE amount < 100 GROUP BY k;\n"
+	sumOfSmall = "INSERT INTO totals SELECT k, SUM(amount) FROM orders WHERE amount < 50 GROUP BY k;\n"
+	copySales  = "INSERT INTO sales SELECT k, id FROM orders;\n"
+	tumble     = "TABLE(TUMBLE(TABLE orders, DESCRIPTOR(ts), INTERVAL '2' SECOND))"
+	sumSales   = "INSERT INTO sales SELECT k, SUM(id) FROM " + tumble + " GROUP BY k, window_start, window_end;\n"
+)
+
+func oneOf(random *rand.Rand, texts ...string) string { return texts[random.IntN(len(texts))] }
+
+// randomTotals returns a statement for the upsert topic. Equal forms give similar statements.
+func randomTotals(random *rand.Rand, form int) string {
+	forms := []string{
+		"SELECT k, @sum FROM orders WHERE @if GROUP BY k",
+		"SELECT k || CAST(window_start AS STRING), @sum FROM " + tumble + " WHERE @if GROUP BY k, window_start, window_end",
+		"SELECT /*+ STATE_TTL('orders' = '5 s') */ k, @sum FROM orders WHERE @if GROUP BY k",
+		"SELECT CAST(n AS STRING), COUNT(*) FROM (SELECT k, @sum AS n FROM orders WHERE @if GROUP BY k) GROUP BY 1",
+		"SELECT CAST(id AS STRING), amount FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY amount, id) AS place " +
+			"FROM orders WHERE @if) WHERE place <= 2",
+		"SELECT k, @sum FROM orders JOIN (SELECT id AS other FROM orders) ON amount = other WHERE @if GROUP BY k",
+		"SELECT CAST(id AS STRING), amount FROM orders WHERE @if",
+		"SELECT k, @sum FROM orders WHERE @if GROUP BY k HAVING MOD(COUNT(*), 2) = 0",
+	}
+	return "INSERT INTO totals " + strings.NewReplacer(
+		"@sum", oneOf(random, "SUM(amount)", "SUM(amount)", "COUNT(*)", "MAX(amount)"),
+		"@if", fmt.Sprintf(oneOf(random, "amount > %d", "MOD(id, 40) <> %d", "k < 'k%d'"), 20+random.IntN(20)),
+	).Replace(forms[form%len(forms)]) + ";\n"
+}
+
+func salesOf(seed int) string {
+	forms := []string{
+		"INSERT INTO sales SELECT k, SUM(id) OVER (PARTITION BY k ORDER BY ts) FROM orders;\n",
+		"INSERT INTO sales SELECT a.k, a.id * 10000 + COALESCE(b.id, 0) FROM orders a LEFT JOIN orders b " +
+			"ON a.k = b.k AND b.ts BETWEEN a.ts + INTERVAL '1' SECOND AND a.ts + INTERVAL '3' SECOND;\n",
+		sumSales, copySales, sumSales,
+	}
+	return forms[seed%len(forms)]
+}
+
+// WEIR_SEEDS sets the number of seeds.
+func TestRandomRebuildsEqualAFreshRun(t *testing.T) {
+	t.Parallel()
+	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
+	for seed := range cmp.Or(seeds, 4) {
+		t.Run(strconv.Itoa(seed), func(t *testing.T) {
+			t.Parallel()
+			rebuildAtRandom(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, seed)
+		})
+	}
+}
+
+func rebuildAtRandom(t *testing.T, e *kafkatest.Endpoint, seed int) {
+	r := newRepairRig(t, e, uint64(seed))
+	r.idles = seed%3 == 1
+	sales := salesOf(seed)
+	former := randomTotals(r.random, seed+r.random.IntN(2)*r.random.IntN(8)) + sales
+	edited := former
+	for edited == former {
+		edited = randomTotals(r.random, seed) + sales
+	}
+	t.Logf("from:\n%sto:\n%s", former, edited)
+	before, after := r.script(former), r.script(edited)
+
+	r.orderAtRandom(300)
+	r.run(before)
+	r.await("results", func(got results) bool { return len(got.totals) > 0 && len(got.sales) > 0 })
+	hasTraffic := seed%2 == 0
+	if hasTraffic {
+		r.orderAtRandom(100)
+	} else {
+		r.awaitCommit(before, func(m *checkpoint.Manifest) bool { return m.Positions[0].Offset+m.Positions[1].Offset == 300 })
+	}
+	r.says("v1", []string{"rebuild", after, "--yes", "--accept=timing", "--timeout=1ms"}, exitFailed, "has not paused")
+	r.runUntil(before, "pausing")
+	r.run(before)
+
+	finish := r.roll("rebuild", after, "--yes", "--accept=timing")
+	paused := r.resultsOf(r.job)
+	if hasTraffic {
+		r.orderAtRandom(100)
+	}
+	r.runWithKills(after)
+	finish()
+	if !hasTraffic {
+		r.wantOnlyDifferences(paused)
+	}
+
+	r.orderAtRandom(20)
+	r.wantFreshResults(edited)
+}
+
+// deployWrongSums leaves a job whose upgrade has changed the row quiet, and has added the row wrong.
+func deployWrongSums(t *testing.T, e *kafkatest.Endpoint) (r *repairRig, good string) {
+	r = newRepairRig(t, e, 0)
+	good, bad := r.script(sumOfSmall), r.script(sumOfAll)
+	for _, key := range []string{"quiet", "busy", "right", "old"} {
+		r.order(key, 10)
+	}
+	r.run(good)
+	r.awaitTotals("quiet=10 busy=10 right=10 old=10")
+
+	finish := r.roll("upgrade", bad)
+	r.run(bad)
+	finish()
+	for _, key := range []string{"quiet", "busy", "wrong"} {
+		r.order(key, 70)
+	}
+	for _, key := range []string{"busy", "busy", "right"} {
+		r.order(key, 1)
+	}
+	r.awaitTotals("quiet=80 busy=82 right=11 old=10 wrong=70")
+	return r, good
+}
+
+func TestARollbackCorrectsItsUpsertTopics(t *testing.T) {
+	t.Parallel()
+	rollBackWrongSums(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint)
+}
+
+func rollBackWrongSums(t *testing.T, e *kafkatest.Endpoint) {
+	r, good := deployWrongSums(t, e)
+	r.writeForeignRow()
+	before := r.awaitTotals("quiet=80 busy=82 right=11 old=10 wrong=70 theirs=5")
+
+	r.says("v1", []string{"rollback", good, "--dry-run"}, exitFine, "only the rows that differ")
+	finish := r.roll("rollback", good, "--yes")
+	r.runWithKills(good)
+	finish()
+	r.awaitTotals("quiet=10 busy=12 right=11 old=10 theirs=5")
+	r.wantOnlyDifferences(before)
+	r.says("v1", []string{"rollback", good}, exitFine, "-totals 2 1", "another producer")
+}
+
+func (r *repairRig) writeForeignRow() {
+	r.kafka.Produce(r.job+"-totals",
+		kafkatest.Record{Partition: kafkatest.ByKey, Key: []byte("theirs"), Value: []byte(`{"k":"theirs","n":5}`)})
+}
+
+func TestARollbackReportsRowsThatCompactionHasRemoved(t *testing.T) {
+	t.Parallel()
+	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
+	r, good := deployWrongSums(t, fake.Endpoint)
+	fake.Compact()
+
+	finish := r.roll("rollback", good, "--yes")
+	r.run(good)
+	finish()
+	r.says("v1", []string{"rollback", good}, exitFine, "may have lost their rows")
+	if rows := r.resultsOf(r.job).totals; rows["quiet"] == "" {
+		t.Fatalf("a row whose earlier value is unknown was deleted: %v", rows)
+	}
+
+	r.says("v1", []string{"rebuild", good, "--yes"}, exitFine, "needs no restart")
+	r.awaitTotals("quiet=10 busy=12 right=11 old=10")
+}
+
+func TestARollbackNeedsNoReadOnItsOutputs(t *testing.T) {
+	t.Parallel()
+	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
+	r, good := deployWrongSums(t, fake.Endpoint)
+	allow := denyFetches(fake, r.job+"-totals")
+
+	r.says("v1", []string{"rebuild", good, "--dry-run"}, exitDecide, "ACL Read")
+	r.says("v1", []string{"rollback", good, "--dry-run"}, exitFine, "Wrong rows may stay", "ACL Read")
+	finish := r.roll("rollback", good, "--yes")
+	r.run(good)
+	finish()
+	r.says("v1", []string{"rollback", good}, exitFine, "may still have wrong rows", "ACL Read")
+	allow()
+	r.awaitTotals("quiet=80 busy=12 right=11 old=10 wrong=70")
+}
+
+func TestARollbackKeepsTheRowsOfLostInput(t *testing.T) {
+	t.Parallel()
+	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
+	r, good := deployWrongSums(t, fake.Endpoint)
+	if err := fake.DeleteRecords(r.job+"-in", 0, 5); err != nil {
+		t.Fatal(err)
+	}
+
+	finish := r.roll("rollback", good, "--yes", "--accept-loss=events")
+	r.crash()
+	r.background("processing", "run", good, "--take-over", "--accept-loss=events")
+	finish()
+	r.says("v1", []string{"rollback", good}, exitFine, "3 keys have no result")
+	r.awaitTotals("quiet=80 busy=11 right=11 old=10 wrong=70")
+}
+
+func denyFetches(fake *kafkatest.FakeCluster, topic string) (allow func()) {
+	var allowed atomic.Bool
+	id := fake.TopicInfo(topic).TopicID
+	fake.ControlKey(kmsg.Fetch.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		fake.KeepControl()
+		topics := request.(*kmsg.FetchRequest).Topics
+		if allowed.Load() || len(topics) == 0 || topics[0].TopicID != id && topics[0].Topic != topic {
+			return nil, nil, false
+		}
+
+		denied := kmsg.FetchResponseTopic{Topic: topic, TopicID: id}
+		for _, p := range topics[0].Partitions {
+			denied.Partitions = append(denied.Partitions,
+				kmsg.FetchResponseTopicPartition{Partition: p.Partition, ErrorCode: kerr.TopicAuthorizationFailed.Code})
+		}
+		return &kmsg.FetchResponse{Version: request.GetVersion(), Topics: []kmsg.FetchResponseTopic{denied}}, nil, true
+	})
+	return func() { allowed.Store(true) }
+}
+
+func TestARebuildFromASavepoint(t *testing.T) {
+	t.Parallel()
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	before, after := r.script(sumOfAll+copySales), r.script(sumOfSmall+copySales)
+	r.order("a", 60)
+	r.run(before)
+	r.awaitTotals("a=60")
+	r.says("v1", []string{"savepoint", "create", before, "monday"}, exitFine)
+	r.order("a", 70)
+	r.order("b", 70)
+	r.order("c", 1)
+	wrong := r.awaitTotals("a=130 b=70 c=1")
+
+	finish := r.roll("rebuild", after, "--from=monday", "--yes")
+	r.run(after)
+	finish()
+	r.order("d", 1)
+	r.awaitTotals("a=60 c=1 d=1")
+	r.wantOnlyDifferences(wrong)
+	r.await("each sale once", func(got results) bool { return len(got.sales) == 5 })
+}
+
+func TestACanceledRebuildLeavesNoTrace(t *testing.T) {
+	t.Parallel()
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	before, after := r.script(sumOfAll+sumSales), r.script(sumOfSmall+sumSales)
+	r.orderAtRandom(200)
+	r.run(before)
+	r.await("results", func(got results) bool { return len(got.sales) > 0 })
+	interrupt, _ := r.background("Start the roll", "rebuild", after, "--yes")
+	interrupt()
+	r.says("v1", []string{"upgrade", after}, exitDecide, "a rebuild is under way")
+	paused := r.resultsOf(r.job)
+
+	r.meanwhile = func() { r.says("v1", []string{"rebuild", after, "--cancel"}, exitFine, "is canceled") }
+	r.runUntil(after, "replaying")
+	replayed := r.awaitCommit(after, func(m *checkpoint.Manifest) bool { return m.Repair.In(checkpoint.Replaying) })
+	r.awaitCommit(after, func(m *checkpoint.Manifest) bool { // by then, older checkpoints are collected
+		return m.Repair.Done && m.Checkpoint > replayed.Checkpoint+20
+	})
+	r.says("v1", []string{"rebuild", after, "--cancel"}, exitFine, "Roll the former pipeline out")
+	r.says("v1", []string{"savepoint", "create", after}, exitFailed, "is repairing its outputs")
+	if got := r.resultsOf(r.job); got.written != paused.written {
+		t.Fatalf("the replay has written %d rows", got.written-paused.written)
+	}
+
+	r.orderAtRandom(50)
+	r.run(before)
+	r.wantFreshResults(sumOfAll + sumSales)
+}
+
+func TestARebuildRefusesBeforeItChangesAnything(t *testing.T) {
+	t.Parallel()
+	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
+	r := newRepairRig(t, fake.Endpoint, 0)
+	running := r.script(sumOfAll + sumSales)
+	for _, key := range []string{"gone", "a", "a"} {
+		r.order(key, 1)
+	}
+	r.run(running)
+	r.awaitTotals("gone=1 a=2")
+	refuses := func(statements string, texts ...string) {
+		t.Helper()
+		r.says("v1", []string{"rebuild", r.script(statements), "--yes", "--timeout=1ms"}, exitDecide, texts...)
+	}
+
+	regrouped := r.script("INSERT INTO totals SELECT UPPER(k), SUM(amount) FROM orders GROUP BY 1;" + sumSales)
+	r.says("v1", []string{"upgrade", regrouped}, exitDecide, "weir rebuild FILE")
+	r.says("v1", []string{"rebuild", running, "--accept=all"}, exitUsage, "lost-history")
+	refuses(sumOfAll+strings.Replace(sumSales, "'2'", "'3'", 1), "a window or a watermark has changed")
+	refuses("SET 'weir.checkpoint.guarantee' = 'at_least_once';"+sumOfAll, "at_least_once")
+	refuses(copySales+"INSERT INTO totals SELECT k, SUM(n) FROM sales GROUP BY k;", "reads its own output")
+	refuses(strings.Replace(sumOfAll, "SUM", "LAST_VALUE", 1), "--accept=timing")
+	refuses(strings.Replace(sumOfAll, "100", "RAND()", 1), "--accept=timing")
+	r.writeForeignRow()
+	refuses(sumOfAll, "--accept=other-writers")
+	if err := fake.DeleteRecords(r.job+"-in", 1, 1); err != nil {
+		t.Fatal(err)
+	}
+	r.crash()
+	refuses(sumOfSmall+sumSales, "--accept=lost-history,unfinished,other-writers")
+	r.says("v1", []string{"rebuild", running, "--cancel"}, exitFine, "no rebuild request")
+
+	r.run(running)
+	r.says("v1", []string{"rebuild", running, "--yes", "--accept=lost-history,other-writers"}, exitFine,
+		"2 keys have no result")
+	r.awaitTotals("gone=1 a=2 theirs=5")
+
+	r.crash()
+	r.kafka.DeleteTopic(r.job + "-in")
+	r.kafka.CreateExactTopic(r.job+"-in", 2)
+	refuses(sumOfAll, "was deleted or replaced")
+}

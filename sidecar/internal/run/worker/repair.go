@@ -1,0 +1,94 @@
+package worker
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/correct"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// cut returns task.Options.Cut.
+func (dep *Deployment) cut() []record.Position {
+	if r := dep.deploy.Repair; r != nil {
+		return r.Cut
+	}
+	return nil
+}
+
+// addCorrector restores the corrector of a subtask. It returns nil if the job needs none.
+func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Corrector, err error) {
+	r := dep.deploy.Repair
+	if !r.In(checkpoint.Replaying, checkpoint.Correcting) {
+		return nil, nil
+	}
+
+	o := correct.Options{
+		Replays: r.In(checkpoint.Replaying), Producers: dep.deploy.Producers, Wake: dep.wakers[subtask].Wake,
+	}
+	corrected := r.Corrected()
+	for index, planned := range dep.plan.Outputs {
+		if slices.Contains(r.Silent, planned.Topic) {
+			o.Silent = append(o.Silent, index)
+		}
+
+		i := slices.IndexFunc(corrected, func(c checkpoint.Correction) bool { return c.Topic == planned.Topic })
+		if i < 0 || !slices.Contains(planned.Owner, int32(subtask)) {
+			continue
+		}
+		output, err := dep.correctedOutput(ctx, subtask, index, corrected[i])
+		if err != nil {
+			return nil, err
+		}
+		o.Outputs = append(o.Outputs, output)
+	}
+
+	dep.correctors[subtask], err = correct.New(o)
+	return dep.correctors[subtask], err
+}
+
+func (dep *Deployment) correctedOutput(
+	ctx context.Context, subtask, index int, c checkpoint.Correction,
+) (o correct.Output, err error) {
+	s, owners := dep.env.Settings, dep.plan.Outputs[index].Owner
+	o = correct.Output{
+		Correction: c, Index: index, Use: topology.UseOf(s.Graph, c.Topic, s.Upserts),
+		PartitionOf: s.Graph.SinkOf(c.Topic).PartitionOf,
+	}
+	for partition, owner := range owners {
+		if int(owner) == subtask {
+			o.Partitions = append(o.Partitions, int32(partition))
+		}
+	}
+
+	o.State, err = dep.states.openStore(ctx, subtask, correct.StateName(c.Topic), func(g record.KeyGroup) bool {
+		return int(owners[int(g)%len(owners)]) == subtask
+	})
+	return o, err
+}
+
+// readOutputs gives the correctors the records of their topics.
+func (dep *Deployment) readOutputs(ctx context.Context) error {
+	if !dep.deploy.Repair.In(checkpoint.Correcting) {
+		return nil
+	}
+
+	client, err := scan.Open(ctx, dep.env.Settings.Kafka)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	fetch := correct.FetchWith(client, dep.env.Settings.Logger)
+	g, ctx := errgroup.WithContext(ctx)
+	for _, i := range dep.local {
+		g.Go(func() error { return dep.correctors[i].Read(ctx, fetch) })
+	}
+	return g.Wait()
+}

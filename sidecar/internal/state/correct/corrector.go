@@ -1,0 +1,223 @@
+package correct
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// StateName returns the name under which checkpoints have the entries of a topic.
+func StateName(topic string) string { return "sink." + digest.Of([]byte(topic))[:12] + ".repair" }
+
+// Options are what a Corrector is built from.
+type Options struct {
+	// Replays is true during the replay.
+	Replays bool
+	// Silent has the indexes of the outputs to which the replay writes nothing.
+	Silent  []int
+	Outputs []Output
+	// Producers are the producer IDs of the job.
+	Producers []int64
+	// Wake wakes the subtask.
+	Wake func()
+}
+
+// Output is the part of an upsert topic that one subtask writes.
+type Output struct {
+	checkpoint.Correction
+	// Index is that of the output in the plan.
+	Index      int
+	Partitions []int32
+	Use        topology.TopicUse
+	State      task.State
+	// PartitionOf is the method of the sink.
+	PartitionOf func(key []byte, partitions int) (partition int32, known bool)
+}
+
+// Corrector is the task.Corrector of one subtask.
+type Corrector struct {
+	opts Options
+	// topics is keyed by Output.Index.
+	topics     map[int]*topic
+	partitions []*partition
+	// unread is the work of Read, which sends its records to chunks.
+	unread []span
+	chunks chan *chunk
+	out    record.Batch
+	mu     struct {
+		sync.Mutex
+		tallies map[record.CheckpointID]map[string]checkpoint.Tally
+	}
+}
+
+// topic is an Output with its tables.
+type topic struct {
+	Output
+	entries, lists topology.Table
+	// partitions has nil for the partitions of other subtasks.
+	partitions []*partition
+	// The other fields are scratch memory.
+	row, encoded, hashed []byte
+	keys                 []record.Record
+}
+
+// New restores a corrector from its states.
+func New(o Options) (*Corrector, error) {
+	c := &Corrector{opts: o, topics: map[int]*topic{}, chunks: make(chan *chunk, queuedChunks)}
+	c.mu.tallies = map[record.CheckpointID]map[string]checkpoint.Tally{}
+	for _, output := range o.Outputs {
+		if err := c.open(output); err != nil {
+			return nil, inTopic(output.Topic, err)
+		}
+	}
+	return c, nil
+}
+
+func (c *Corrector) open(o Output) (err error) {
+	t := &topic{Output: o, partitions: make([]*partition, len(o.To))}
+	c.topics[o.Index] = t
+	if t.entries, err = o.State.Table("entries"); err != nil {
+		return err
+	}
+	if t.lists, err = o.State.Table("lists"); err != nil {
+		return err
+	}
+
+	for _, number := range o.Partitions {
+		p, err := openPartition(t, number)
+		if err != nil {
+			return err
+		}
+		t.partitions[number] = p
+		c.partitions = append(c.partitions, p)
+		c.unread = append(c.unread, span{p, p.Since}, span{p, p.Before})
+	}
+	return nil
+}
+
+func inTopic(name string, err error) error {
+	if err != nil {
+		err = fmt.Errorf("correcting topic %s: %w", name, err)
+	}
+	return err
+}
+
+// States implements task.Corrector.
+func (c *Corrector) States() map[string]task.State {
+	states := map[string]task.State{}
+	for _, t := range c.topics {
+		states[StateName(t.Topic)] = t.State
+	}
+	return states
+}
+
+// Admit implements task.Corrector. A record without a key is no row, and counts as appended.
+func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
+	t := c.topics[output]
+	switch {
+	case t == nil:
+		appended = records
+	case c.opts.Replays:
+		appended, err = withoutKeys(records), inTopic(t.Topic, t.each(records, (*partition).hold))
+	default:
+		return records, inTopic(t.Topic, t.each(records, (*partition).settle))
+	}
+
+	if c.opts.Replays && slices.Contains(c.opts.Silent, output) {
+		return nil, err
+	}
+	return appended, err
+}
+
+func withoutKeys(records []record.Record) (keyless []record.Record) {
+	for i := range records {
+		if records[i].Key == nil {
+			keyless = append(keyless, records[i])
+		}
+	}
+	return keyless
+}
+
+// Step implements task.Corrector.
+func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
+	if c.opts.Replays {
+		return false, nil
+	}
+
+	for _, p := range c.partitions {
+		if p.Unread == 0 && p.Pending > 0 {
+			c.out.Reset()
+			if err := p.sweep(&c.out); err != nil {
+				return false, inTopic(p.topic.Topic, err)
+			}
+			return true, write(p.topic.Index, c.out.Records)
+		}
+	}
+
+	select {
+	case next := <-c.chunks:
+		return true, inTopic(next.partition.topic.Topic, next.partition.compare(next))
+	default:
+		return false, nil
+	}
+}
+
+// Barrier implements task.Corrector.
+func (c *Corrector) Barrier(n record.CheckpointID) error {
+	tallies := map[string]checkpoint.Tally{}
+	for _, p := range c.partitions {
+		if err := p.save(); err != nil {
+			return inTopic(p.topic.Topic, err)
+		}
+		sum := tallies[p.topic.Topic]
+		sum.Add(p.Tally)
+		tallies[p.topic.Topic] = sum
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.mu.tallies[n] = tallies
+	return nil
+}
+
+// TakeTallies returns the progress of each topic at checkpoint n, once. Any goroutine may call it.
+func (c *Corrector) TakeTallies(n record.CheckpointID) map[string]checkpoint.Tally {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	tallies := c.mu.tallies[n]
+	delete(c.mu.tallies, n)
+	return tallies
+}
+
+func (t *topic) groupOf(r *record.Record) record.KeyGroup {
+	return r.Group % record.KeyGroup(len(t.partitions))
+}
+
+// each calls visit for the records that have a key, and prefetches their entries.
+func (t *topic) each(records []record.Record, visit func(*partition, *record.Record) error) error {
+	warmed := 0
+	for i := range records {
+		if i == warmed {
+			warmed += t.entries.Warm(records[i:], t.groupOf)
+		}
+
+		if r := &records[i]; r.Key != nil {
+			if err := visit(t.partitions[t.groupOf(r)], r); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// rowOf returns the result of appendRow, which is valid until the next call.
+func (t *topic) rowOf(r *record.Record) []byte {
+	t.row = appendRow(t.row[:0], r)
+	return t.row
+}

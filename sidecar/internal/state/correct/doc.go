@@ -1,0 +1,15 @@
+// Package correct makes upsert topics equal to the result of a replay, and writes only the rows that differ.
+//
+// The subtask that writes a partition keeps an entry for each key in question. That state has the partition
+// as its key group, so it follows the writer through a rescale. It is frozen when the sink changes its
+// transaction, so each correction is committed together with the state that has taken it off the list.
+//
+//  1. During the replay, a result is not written. It becomes the wanted row of its key.
+//  2. The records since the savepoint are read back. They add the keys that the replay has not touched.
+//  3. The records before the savepoint are read back. They supply the wanted rows of those keys.
+//  4. Each key whose wanted row differs from its last record is written.
+//
+// The job writes live results during steps 2 to 4. A live result settles its key.
+//
+// One goroutine for each subtask fetches the records (reader.go). The subtask does everything else.
+package correct

@@ -1,0 +1,145 @@
+package correct
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/record"
+)
+
+var errCorrupt = errors.New("the state of the repair is corrupt")
+
+// The flags of an entry.
+const (
+	// replayed means that the replay has a result for the key.
+	replayed = 1 << iota
+	// writtenSince and writtenBefore mean that the topic has a record from after or before the savepoint.
+	writtenSince
+	writtenBefore
+	// foreign means that the last record is from another producer.
+	foreign
+	// live means that the job has written the key since the replay.
+	live
+)
+
+// fingerprint identifies the content of a row. It is zero for a tombstone.
+type fingerprint [16]byte
+
+// entry is what is known about one key. It is stored as its fields in their order, with offset as a uvarint.
+type entry struct {
+	flags byte
+	// have is that of the key's last record in the topic.
+	have fingerprint
+	// offset is that of the last record before the savepoint, or else of the first one since.
+	offset int64
+	// want is a result of appendRow.
+	want []byte
+}
+
+func (e *entry) is(flags byte) bool { return e.flags&flags != 0 }
+
+func (e *entry) append(dst []byte) []byte {
+	dst = append(dst, e.flags)
+	dst = append(dst, e.have[:]...)
+	dst = binary.AppendUvarint(dst, uint64(e.offset))
+	return append(dst, e.want...)
+}
+
+// decodeEntry returns an entry that refers to stored.
+func decodeEntry(stored []byte) (e entry, err error) {
+	if len(stored) <= 1+len(e.have) {
+		return e, errCorrupt
+	}
+
+	e.flags = stored[0]
+	copy(e.have[:], stored[1:])
+	d := decoder{rest: stored[1+len(e.have):]}
+	e.offset = int64(d.number())
+	e.want = d.rest
+	return e, d.err
+}
+
+// appendRow appends the timestamp, the value and the headers of r. A tombstone has its headers too, because
+// one of them may name the schema of the key. An empty row also stands for a tombstone.
+func appendRow(dst []byte, r *record.Record) []byte {
+	dst = binary.AppendUvarint(dst, uint64(r.Timestamp))
+	dst = appendField(dst, r.Value)
+	for _, h := range r.Headers {
+		dst = appendField(dst, h.Key)
+		dst = appendField(dst, h.Value)
+	}
+	return dst
+}
+
+// decodeRow returns a record that refers to row.
+func decodeRow(row []byte) (r record.Record, err error) {
+	if len(row) == 0 {
+		return r, nil
+	}
+
+	d := decoder{rest: row}
+	r.Timestamp = int64(d.number())
+	r.Value = d.field()
+	for len(d.rest) > 0 {
+		r.Headers = append(r.Headers, record.Header{Key: d.field(), Value: d.field()})
+	}
+	return r, d.err
+}
+
+// fingerprintOf leaves out a timestamp and headers that only come from the input.
+func (t *topic) fingerprintOf(r *record.Record) fingerprint {
+	if r.Value == nil {
+		return fingerprint{}
+	}
+
+	content := record.Record{Value: r.Value}
+	if t.Use.Headers {
+		content.Headers = r.Headers
+	}
+	if t.Use.Timestamp {
+		content.Timestamp = r.Timestamp
+	}
+	t.hashed = appendRow(t.hashed[:0], &content)
+	sum := sha256.Sum256(t.hashed)
+	return fingerprint(sum[:])
+}
+
+// appendField appends 0 for nil, and otherwise the length plus one and the bytes.
+func appendField(dst, field []byte) []byte {
+	if field == nil {
+		return append(dst, 0)
+	}
+	return append(binary.AppendUvarint(dst, uint64(len(field))+1), field...)
+}
+
+// decoder reads numbers and fields. After an error, rest is empty.
+type decoder struct {
+	rest []byte
+	err  error
+}
+
+func (d *decoder) number() uint64 {
+	number, size := binary.Uvarint(d.rest)
+	if size <= 0 {
+		*d = decoder{err: errCorrupt}
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return number
+}
+
+func (d *decoder) field() []byte {
+	size := d.number()
+	if size == 0 {
+		return nil
+	}
+	if size-1 > uint64(len(d.rest)) {
+		*d = decoder{err: errCorrupt}
+		return nil
+	}
+
+	field := d.rest[:size-1]
+	d.rest = d.rest[size-1:]
+	return field
+}

@@ -1,0 +1,145 @@
+package correct
+
+import (
+	"encoding/binary"
+	"encoding/json"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
+)
+
+// pageBytes is the size from which a page of the list takes no further key.
+const pageBytes = 4 << 10
+
+const progressKey = "progress"
+
+func pageKey(index int64) []byte { return binary.AppendVarint([]byte{'#'}, index) }
+
+// partition is the correction of one partition. State has no order, so a stack of pages lists its keys.
+type partition struct {
+	topic *topic
+	group record.KeyGroup
+	progress
+	// page is the top of the stack. It is stored when it is full, and at a barrier.
+	page []byte
+	// resumed is where this attempt began to read Before.
+	resumed int64
+}
+
+// progress is stored as JSON.
+type progress struct {
+	checkpoint.Tally
+	// Since and Before are the unread offsets on each side of the savepoint.
+	Since  scan.Span `json:"since"`
+	Before scan.Span `json:"before"`
+	Pages  int64     `json:"pages"`
+	// Trimmed is true if retention has deleted records. Gap is the last scan.Gaps.Compacted of Before.
+	Trimmed bool  `json:"trimmed"`
+	Gap     int64 `json:"gap"`
+	// Intact is an offset that compaction has not passed; see compareBefore.
+	Intact int64 `json:"intact"`
+	// Stale is the offset below which a record was read before Kafka may have removed a later one of its key.
+	Stale int64 `json:"stale"`
+}
+
+func openPartition(t *topic, number int32) (*partition, error) {
+	p := &partition{topic: t, group: record.KeyGroup(number)}
+	stored, found, err := t.lists.Get(p.group, []byte(progressKey))
+	if err != nil {
+		return nil, err
+	}
+	if found {
+		err = json.Unmarshal(stored, &p.progress)
+		p.resumed = p.Before.From
+		return p, err
+	}
+
+	from := min(t.From[number], t.To[number])
+	p.Since, p.Before = scan.Span{From: from, To: t.To[number]}, scan.Span{To: from}
+	p.countUnread()
+	return p, nil
+}
+
+func (p *partition) countUnread() {
+	p.Unread = p.Since.To - p.Since.From + p.Before.To - p.Before.From
+}
+
+// save completes the state for a checkpoint.
+func (p *partition) save() error {
+	if err := p.storePage(); err != nil {
+		return err
+	}
+	text, _ := json.Marshal(&p.progress) // these types always marshal
+	return p.topic.lists.Put(p.group, []byte(progressKey), text)
+}
+
+// list adds a key to the stack.
+func (p *partition) list(key []byte) error {
+	p.Pending++
+	p.page = appendField(p.page, key)
+	if len(p.page) < pageBytes {
+		return nil
+	}
+	return p.storePage()
+}
+
+func (p *partition) storePage() error {
+	if len(p.page) == 0 {
+		return nil
+	}
+	err := p.topic.lists.Put(p.group, pageKey(p.Pages), p.page)
+	p.Pages++
+	p.page = p.page[:0]
+	return err
+}
+
+// loadPage makes sure that p.page has keys.
+func (p *partition) loadPage() error {
+	if len(p.page) > 0 {
+		return nil
+	}
+
+	p.Pages--
+	stored, _, err := p.topic.lists.Get(p.group, pageKey(p.Pages))
+	p.page = append(p.page, stored...)
+	if err == nil && len(stored) == 0 {
+		return errCorrupt
+	}
+	return err
+}
+
+// get returns the entry of a key, which has no flags if there is none. It is valid until the next get or put.
+func (p *partition) get(key []byte) (entry, error) {
+	stored, found, err := p.topic.entries.Get(p.group, key)
+	if err != nil || !found {
+		return entry{}, err
+	}
+	return decodeEntry(stored)
+}
+
+func (p *partition) put(key []byte, e *entry) error {
+	t := p.topic
+	t.encoded = e.append(t.encoded[:0])
+	return t.entries.Put(p.group, key, t.encoded)
+}
+
+// hold keeps a result of the replay.
+func (p *partition) hold(r *record.Record) error {
+	was, err := p.get(r.Key)
+	if err == nil && was.flags == 0 {
+		err = p.list(r.Key)
+	}
+	if err != nil {
+		return err
+	}
+	return p.put(r.Key, &entry{flags: replayed, want: p.topic.rowOf(r)})
+}
+
+// settle notes a live result.
+func (p *partition) settle(r *record.Record) error {
+	if p.Finished() {
+		return nil
+	}
+	return p.put(r.Key, &entry{flags: live})
+}

@@ -1,0 +1,142 @@
+package correct
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
+)
+
+// A subtask compares up to chunkRecords records in one step. It has up to queuedChunks chunks waiting.
+const chunkRecords, queuedChunks = 1024, 2
+
+// span is an unread part of a partition.
+type span struct {
+	partition *partition
+	scan.Span
+}
+
+// chunk is a run of records from one span.
+type chunk struct {
+	partition *partition
+	records   []record.Record
+	// foreign is true if the records are from other producers.
+	foreign bool
+	// next is the offset at which the span continues. The first chunk of a fetch has all its gaps.
+	next int64
+	gaps scan.Gaps
+	// denied is true if the partition cannot be read.
+	denied bool
+}
+
+// Fetched is the start of a span.
+type Fetched struct {
+	Records []*scan.Record
+	// Next is the offset at which the span continues.
+	Next int64
+	Gaps scan.Gaps
+	// Denied is true if the topic cannot be read.
+	Denied bool
+}
+
+// Fetch reads the first committed records of a span. Several goroutines may call it.
+type Fetch func(ctx context.Context, t *scan.Topic, partition int32, s scan.Span) (Fetched, error)
+
+// readPatience is how long a failing read is repeated. It exceeds Kafka's default limit for a transaction.
+const readPatience = 20 * time.Minute
+
+// FetchWith returns a Fetch that makes one request at a time. It fails only when its context ends, because
+// the job must go on without its corrections.
+func FetchWith(client *scan.Client, log *slog.Logger) Fetch {
+	var turn sync.Mutex
+	return func(ctx context.Context, t *scan.Topic, partition int32, s scan.Span) (Fetched, error) {
+		turn.Lock()
+		defer turn.Unlock()
+
+		cursor := client.Cursor(t, scan.Only(partition, s))
+		began, pause := time.Now(), backoff.Delay{Min: time.Second, Max: time.Minute}
+		for {
+			records, err := cursor.Next(ctx)
+			if err == nil || ctx.Err() != nil {
+				return Fetched{Records: records, Next: min(cursor.Position(partition), s.To), Gaps: cursor.Gaps(partition)}, err
+			}
+
+			log.Warn("cannot read an output topic to correct it", "partition", partition, "error", err)
+			if scan.IsDenied(err) || time.Since(began) > readPatience {
+				return Fetched{Next: s.To, Denied: true}, nil
+			}
+			if err := pause.Sleep(ctx); err != nil {
+				return Fetched{}, err
+			}
+		}
+	}
+}
+
+// Read fetches the records that the subtask has yet to compare. It runs in a goroutine of its own.
+func (c *Corrector) Read(ctx context.Context, fetch Fetch) error {
+	var denied *partition
+	for _, s := range c.unread {
+		p := s.partition
+		for s.From < s.To && p != denied {
+			got, err := fetch(ctx, &scan.Topic{Name: p.topic.Topic, ID: p.topic.TopicID}, int32(p.group), s.Span)
+			if err == nil {
+				err = c.divide(ctx, p, got)
+			}
+			if err != nil {
+				return inTopic(p.topic.Topic, err)
+			}
+
+			s.From = got.Next
+			if got.Denied {
+				denied = p
+			}
+		}
+	}
+	return nil
+}
+
+// divide passes a fetch to the subtask in chunks.
+func (c *Corrector) divide(ctx context.Context, p *partition, got Fetched) error {
+	open := &chunk{partition: p, gaps: got.Gaps, denied: got.Denied}
+	producer, isForeign := int64(0), false
+	for i, r := range got.Records {
+		if i == 0 || r.ProducerID != producer {
+			producer = r.ProducerID
+			isForeign = !p.topic.OwnsAll && !slices.Contains(c.opts.Producers, producer)
+		}
+		if i > 0 && (len(open.records) == chunkRecords || isForeign != open.foreign) {
+			if err := c.send(ctx, open, r.Offset); err != nil {
+				return err
+			}
+			open = &chunk{partition: p}
+		}
+
+		open.foreign = isForeign
+		open.records = append(open.records, convert(r, p.group))
+	}
+	return c.send(ctx, open, got.Next)
+}
+
+func (c *Corrector) send(ctx context.Context, full *chunk, next int64) error {
+	full.next = next
+	select {
+	case c.chunks <- full:
+		c.opts.Wake()
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func convert(r *scan.Record, group record.KeyGroup) record.Record {
+	out := record.Record{Key: r.Key, Value: r.Value, Timestamp: r.Timestamp.UnixMilli(), Offset: r.Offset, Group: group}
+	for _, h := range r.Headers {
+		out.Headers = append(out.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
+	}
+	return out
+}

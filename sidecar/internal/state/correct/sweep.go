@@ -1,0 +1,105 @@
+package correct
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// sweepBytes is the size of the corrections at which a step ends.
+const sweepBytes = 256 << 10
+
+// sweep takes up to a page of keys from the list, and adds their corrections to out.
+func (p *partition) sweep(out *record.Batch) error {
+	if err := p.loadPage(); err != nil {
+		return err
+	}
+
+	t := p.topic
+	t.keys = t.keys[:0]
+	page := decoder{rest: p.page}
+	for len(page.rest) > 0 {
+		t.keys = append(t.keys, record.Record{Key: page.field(), Group: p.group})
+	}
+	if page.err != nil {
+		return page.err
+	}
+
+	p.page = nil
+	now := time.Now().UnixMilli()
+	return t.each(t.keys, func(_ *partition, listed *record.Record) error {
+		if out.Bytes >= sweepBytes {
+			p.page = appendField(p.page, listed.Key)
+			return nil
+		}
+		p.Pending--
+		return p.correct(listed.Key, now, out)
+	})
+}
+
+// correct adds the correction of a key to out, if the key needs one.
+func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
+	e, err := p.get(key)
+	if err != nil || e.is(live) {
+		return err
+	}
+	r, err := decodeRow(e.want)
+	if err != nil {
+		return err
+	}
+	if !p.decide(key, &e, p.topic.fingerprintOf(&r)) {
+		return nil
+	}
+
+	if r.Value == nil {
+		p.Deleted++
+	} else {
+		p.Changed++
+	}
+	if r.Value == nil || !p.topic.Use.Timestamp {
+		r.Timestamp = now
+	}
+	r.Key, r.Group = key, p.group
+	r.Source, r.Partition, r.Offset = -1, -1, -1 // no input record has caused it
+	out.KeepAll([]record.Record{r})
+	return nil
+}
+
+// decide reports whether the wanted row of a key is written. It counts a key that may stay wrong.
+func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
+	if e.is(replayed) {
+		// A table may have a row that its topic has lost.
+		unseen := p.Denied || p.Trimmed && !e.is(writtenSince|writtenBefore)
+		return unseen || want != e.have
+	}
+
+	known := p.knowsRow(e)
+	switch {
+	case known && want == e.have:
+	case e.is(foreign) || !p.isHome(key):
+		p.Foreign++
+	case !known:
+		p.Unknown++
+	default:
+		return true
+	}
+	return false
+}
+
+// knowsRow reports whether e.want is right for a key that the replay has not touched.
+func (p *partition) knowsRow(e *entry) bool {
+	if p.Denied || p.topic.Partial {
+		return false
+	}
+	if e.is(writtenBefore) {
+		return e.offset >= p.Stale || !p.Trimmed && p.Intact <= p.Before.To
+	}
+	return p.Before.To == 0 || !p.Trimmed && e.offset >= p.Intact
+}
+
+// isHome reports whether the sink may write a key to p. A reader would apply a tombstone in another
+// partition to the key's current row.
+func (p *partition) isHome(key []byte) bool {
+	home, known := p.topic.PartitionOf(key, len(p.topic.To))
+	return !known || home == int32(p.group)
+}

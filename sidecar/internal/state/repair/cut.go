@@ -1,0 +1,138 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+func (j *Job) eventTimes() map[string]checkpoint.EventTime {
+	g, times := j.Settings.Graph, map[string]checkpoint.EventTime{}
+	for _, s := range g.Sources {
+		if s.Time.IsEventTime() {
+			times[s.Name] = checkpoint.EventTime{
+				From: short(topology.EventTimeOf(g, s.Name)), DelayMillis: s.Time.Disorder.Milliseconds(),
+			}
+		}
+	}
+	return times
+}
+
+// cut returns a position for each partition of the plan, in their order. It keeps those that r has.
+//
+// If the replay discards records, the cut is where the last checkpoint is. Otherwise it is at the ends of
+// the topics, so that no partition lags behind another.
+func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Position, err error) {
+	known, keepsOffsets := r.Cut, true
+	if known == nil {
+		known, keepsOffsets = j.Last.Positions, r.Exact || discards(r)
+	}
+	resuming, times := inputs.Resuming(j.Settings.Graph, known), j.eventTimes()
+
+	for _, s := range j.Sources {
+		ends, err := j.endsOf(ctx, &s)
+		if err != nil {
+			return nil, fmt.Errorf("source %s: find where the replay ends: %w", s.Name, err)
+		}
+
+		name, earlier := subscription.SourceOf(s.Name), positionsOf(&s, known)
+		for _, p := range ends {
+			was := earlier[p.Partition]
+			if p.TopicID.Replaces(was.TopicID) {
+				was = record.Position{}
+			}
+
+			hasRead := len(earlier) > 0 || resuming[name]
+			if clock := j.clockAfter(was, times[name]); clock.Timed || hasRead && was.Offset < p.Offset {
+				p.Clock = clock
+			}
+			if keepsOffsets && hasRead {
+				p.Offset = was.Offset // 0 in a partition that the job has not read yet
+			}
+			cut = append(cut, p)
+		}
+	}
+	return cut, nil
+}
+
+// discards reports whether a replay drops records that no correction restores, such as dead letters.
+func discards(r *checkpoint.Repair) bool {
+	return slices.ContainsFunc(r.Silent, func(topic string) bool {
+		return !slices.ContainsFunc(r.Outputs, func(c checkpoint.Correction) bool { return c.Topic == topic })
+	})
+}
+
+// endsOf returns the last stable offsets of a source, and marks the partitions that are idle.
+func (j *Job) endsOf(ctx context.Context, s *topology.Source) (ends []record.Position, err error) {
+	if s.Topic == "" {
+		return nil, nil
+	}
+	t, err := j.Kafka.Topic(ctx, s.Topic)
+	if err != nil {
+		return nil, err
+	}
+
+	partitions := partitionsOf(s.Topic, len(s.Owner))
+	offsets, err := j.Kafka.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadCommitted)
+	for _, p := range partitions {
+		ends = append(ends, record.Position{
+			Source: s.Name, Topic: s.Topic, TopicID: t.ID, Partition: p.Partition, Offset: offsets[p], LeaderEpoch: -1,
+		})
+	}
+	if err != nil || !s.Time.IsEventTime() || s.Time.Idle == 0 {
+		return ends, err
+	}
+
+	recent, err := j.Kafka.ListOffsets(ctx, partitions, time.Now().Add(-s.Time.Idle).UnixMilli(), kafka.ReadUncommitted)
+	for i, p := range partitions {
+		if recent[p] < 0 {
+			ends[i].Clock = record.Clock{Timed: true, Watermark: record.EndOfTime}
+		}
+	}
+	return ends, err
+}
+
+// positionsOf returns the positions of a source by partition. A renamed source gets those of its topic.
+func positionsOf(s *topology.Source, all []record.Position) map[int32]record.Position {
+	found := map[int32]record.Position{}
+	for _, p := range all {
+		if p.Topic == s.Topic && found[p.Partition].Source != s.Name {
+			found[p.Partition] = p
+		}
+	}
+	return found
+}
+
+// clockAfter returns the watermark of a position for a source whose event time is now the given one.
+func (j *Job) clockAfter(p record.Position, is checkpoint.EventTime) record.Clock {
+	if !p.Clock.Timed || j.Last.Written == nil {
+		return record.Clock{}
+	}
+	was := j.Last.Written.EventTimes[subscription.SourceOf(p.Source)]
+	if was.From != is.From {
+		return record.Clock{}
+	}
+
+	clock := record.Clock{Timed: true, Watermark: p.Clock.Watermark}
+	if clock.Watermark >= record.MinTime && clock.Watermark <= record.MaxTime {
+		clock.Watermark += was.DelayMillis - is.DelayMillis
+	}
+	return clock
+}
+
+// Ends returns the offsets of a cut as consumer.Options.Ends.
+func Ends(cut []record.Position) map[string][]int64 {
+	ends := map[string][]int64{}
+	for _, p := range cut {
+		ends[p.Source] = append(ends[p.Source], p.Offset)
+	}
+	return ends
+}

@@ -1,0 +1,190 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+// Job is a pipeline that is about to follow a checkpoint.
+type Job struct {
+	Settings *settings.Settings
+	Kafka    *kafka.Cluster
+	// Last is that checkpoint. It is the zero manifest for a new job.
+	Last *checkpoint.Manifest
+	// Outputs are the topics of the pipeline, with the number of partitions that it writes.
+	Outputs []checkpoint.Topic
+	Sources []topology.Source
+}
+
+func short(text string) string {
+	if text == "" {
+		return ""
+	}
+	return digest.Of([]byte(text))[:12]
+}
+
+// includes reports whether a list has a topic, and not one of the same name that was deleted.
+func includes(list []checkpoint.Topic, t checkpoint.Topic) bool {
+	return slices.ContainsFunc(list, func(was checkpoint.Topic) bool {
+		return was.Topic == t.Topic && !t.ID.Replaces(was.ID)
+	})
+}
+
+// sinkTopic is an output that a sink names.
+type sinkTopic struct {
+	checkpoint.Topic
+	use topology.TopicUse
+	// written lacks the offsets.
+	written checkpoint.WrittenTopic
+}
+
+func (j *Job) sinkTopics() (list []sinkTopic) {
+	g := j.Settings.Graph
+	for _, t := range j.Outputs {
+		if !slices.ContainsFunc(g.Sinks, func(s topology.SinkNode) bool { return s.Topic == t.Topic }) {
+			continue
+		}
+
+		use := topology.UseOf(g, t.Topic, j.Settings.Upserts)
+		is := checkpoint.WrittenTopic{
+			Topic: t.Topic, Keys: short(fmt.Sprint(t.Partitions, " ", use.Keys)), Waits: use.Waits, Timing: short(use.Timing),
+		}
+		if was := j.Last.Written.Topic(t.Topic); was.Keys != "" && includes(j.Last.Outputs, t) {
+			is.Rekeyed = was.Rekeyed
+			if was.Keys != is.Keys {
+				is.Rekeyed++
+			}
+		}
+		list = append(list, sinkTopic{t, use, is})
+	}
+	return list
+}
+
+// Written describes the outputs at the start of an attempt, whose predecessors must be fenced.
+func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written, error) {
+	lost, err := j.lostTopics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	w := &checkpoint.Written{Revision: revision, LostTopics: lost, EventTimes: j.eventTimes()}
+	if j.Last.Written != nil {
+		w.Producers = j.Last.Written.Producers
+	}
+
+	var partitions []kafka.TopicPartition
+	for _, t := range j.sinkTopics() {
+		if t.use.Upserts {
+			t.written.Ends = make([]int64, t.Partitions)
+			partitions = append(partitions, partitionsOf(t.written.Topic, t.Partitions)...)
+		}
+		w.Topics = append(w.Topics, t.written)
+	}
+	if len(partitions) == 0 {
+		return w, nil
+	}
+
+	ends, err := j.Kafka.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
+	if err != nil {
+		return nil, fmt.Errorf("find the ends of the upsert topics: %w", err)
+	}
+	for _, p := range partitions {
+		w.Topic(p.Topic).Ends[p.Partition] = ends[p]
+	}
+	return w, nil
+}
+
+func partitionsOf(topic string, count int) (list []kafka.TopicPartition) {
+	for p := range int32(count) {
+		list = append(list, kafka.TopicPartition{Topic: topic, Partition: p})
+	}
+	return list
+}
+
+// Unsupported returns why no output of a job can be corrected, or "".
+func Unsupported(s *settings.Settings) string {
+	switch {
+	case !s.ExactlyOnce():
+		return "the job has the guarantee at_least_once"
+	case s.Until != "" || s.Bounded:
+		return "the job is a bounded run"
+	case len(s.Graph.IntermediateTopics()) > 0:
+		return "the job reads its own output " + s.Graph.IntermediateTopics()[0]
+	}
+	return ""
+}
+
+// Corrections returns an entry for each upsert topic, without To. from is nil for an empty state. It does
+// not use Kafka.
+func (j *Job) Corrections(from *checkpoint.Savepoint) (list []checkpoint.Correction) {
+	for _, t := range j.sinkTopics() {
+		if !t.use.Upserts {
+			continue
+		}
+
+		c := checkpoint.Correction{Topic: t.written.Topic, TopicID: t.ID, Skipped: Unsupported(j.Settings)}
+		if c.Skipped == "" {
+			c.From, c.Skipped = t.offsetsAt(from)
+		}
+		list = append(list, c)
+	}
+	return list
+}
+
+// offsetsAt returns the ends of the topic at a savepoint, or why they are of no use.
+func (t *sinkTopic) offsetsAt(from *checkpoint.Savepoint) (offsets []int64, skipped string) {
+	was := checkpoint.WrittenTopic{Ends: make([]int64, t.Partitions), Keys: t.written.Keys}
+	named := func(o checkpoint.Topic) bool { return o.Topic == t.written.Topic }
+	if from != nil && slices.ContainsFunc(from.Outputs, named) {
+		if !includes(from.Outputs, t.Topic) {
+			return nil, "the topic was recreated since the savepoint"
+		}
+		was = from.Written.Topic(t.written.Topic)
+	}
+
+	rekeyed := was.Keys != t.written.Keys || was.Rekeyed != t.written.Rekeyed
+	switch {
+	case len(was.Ends) == 0:
+		return nil, "the savepoint lacks the offsets of the topic, as those of earlier releases do"
+	case len(was.Ends) != t.Partitions, rekeyed && t.use.DecodesKeys:
+		return nil, "the format or the partitions of its keys have changed, so a tombstone could delete another row"
+	}
+	return was.Ends, ""
+}
+
+// Fit completes r for an attempt whose outputs end at w. The pipeline and its topics may have changed
+// since the repair began.
+func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Written) error {
+	skips, err := j.maySkipInput(ctx, r.Starts)
+	if err != nil {
+		return err
+	}
+
+	for i := range r.Outputs {
+		c := &r.Outputs[i]
+		c.Partial = c.Partial || skips
+		if c.To == nil {
+			c.To = w.Topic(c.Topic).Ends
+		}
+
+		fits := func(t checkpoint.Topic) bool {
+			return t.Topic == c.Topic && !t.ID.Replaces(c.TopicID) && t.Partitions == len(c.To)
+		}
+		if c.Skipped == "" && (!slices.ContainsFunc(j.Outputs, fits) || j.Settings.Graph.SinkOf(c.Topic) == nil) {
+			c.Skipped = "the topic was recreated or removed from the pipeline during the repair"
+		}
+	}
+
+	if r.In(checkpoint.Correcting) {
+		r.Starts, r.Cut = nil, nil
+		return nil
+	}
+	r.Cut, err = j.cut(ctx, r)
+	return err
+}

@@ -1,0 +1,120 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+)
+
+// Orders is what a coordinator has been asked to do.
+type Orders struct {
+	// Request may be nil. Revision is that of the coordinator.
+	Request  *checkpoint.Rebuild
+	Revision string
+}
+
+// ReadOrders reads the job's request. A damaged one counts as canceled.
+func ReadOrders(ctx context.Context, catalog *checkpoint.Catalog, revision string) (Orders, error) {
+	request, err := catalog.Rebuild(ctx)
+	if errors.Is(err, checkpoint.ErrUnreadable) {
+		err = nil
+	}
+	return Orders{request, revision}, err
+}
+
+// Rebuilds reports whether this coordinator is to begin a rebuild.
+func (o Orders) Rebuilds() bool {
+	return o.Request.Pending(time.Now()) && o.Request.Revision == o.Revision
+}
+
+// Pauses reports whether a job without another repair is to read no input.
+func (o Orders) Pauses() bool { return o.Request.Pending(time.Now()) && o.Request.Pause }
+
+// Abandons reports whether the job returns to the checkpoint from before the replay r. The new pipeline
+// cannot do that after a cancellation, and waits for the former one.
+func (o Orders) Abandons(r *checkpoint.Repair) bool {
+	switch {
+	case r.Former().Name == "":
+		return false
+	case r.Rebuilding.Revision != o.Revision:
+		return true
+	}
+	return o.cancels(r) && (r.Rebuilding.Unchanged || o.Rebuilds())
+}
+
+func (o Orders) cancels(r *checkpoint.Repair) bool {
+	return r.Former().Name != "" && !o.Request.Caused(r)
+}
+
+// Next returns the repair of an attempt that continues from a checkpoint with r. Both may be nil.
+func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
+	switch {
+	case r.In(checkpoint.Correcting) && r.Done:
+		return nil
+	case r.In(checkpoint.Replaying, checkpoint.Correcting):
+		next := *r
+		next.Outputs = slices.Clone(r.Outputs)
+		if r.Done && !o.cancels(r) {
+			next.Phase, next.Done = checkpoint.Correcting, false
+		}
+		return &next
+	case o.Pauses():
+		return &checkpoint.Repair{ID: o.Request.ID, Phase: checkpoint.Pausing, Exact: true, Done: r != nil && r.Done}
+	}
+	return nil
+}
+
+// EndsAttempt reports whether an attempt whose last checkpoint has r must be drained. r may be nil.
+func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
+	switch {
+	case r == nil:
+		return o.Pauses() || o.Rebuilds()
+	case r.In(checkpoint.Pausing):
+		return !o.Pauses() || !o.Request.Caused(r) || r.Done && o.Rebuilds()
+	}
+	return o.Abandons(r) || r.Done && !o.cancels(r)
+}
+
+// Describe says how far a repair is.
+func (o Orders) Describe(r *checkpoint.Repair) string {
+	var sum checkpoint.Tally
+	for _, c := range r.Corrected() {
+		sum.Add(c.Tally)
+	}
+
+	switch {
+	case o.cancels(r):
+		return "the rebuild is canceled, and the job writes no results until it gets its former pipeline"
+	case r.In(checkpoint.Pausing) && r.Done:
+		return "the job is paused until it gets the pipeline of the rebuild; weir rebuild --cancel ends the pause"
+	case r.In(checkpoint.Pausing):
+		return "pausing for a rebuild: the job writes the results that are due"
+	case r.In(checkpoint.Replaying):
+		return fmt.Sprintf("replaying for a repair: %d input offsets are left, and %d rows are held back",
+			r.Remaining, sum.Pending)
+	}
+	return fmt.Sprintf("correcting the outputs: %d offsets and %d keys are left; %d rows are changed and %d deleted",
+		sum.Unread, sum.Pending, sum.Changed, sum.Deleted)
+}
+
+// Shortfalls says why rows of a topic may still be wrong.
+func Shortfalls(c *checkpoint.Correction) (reasons []string) {
+	add := func(applies bool, format string, args ...any) {
+		if applies {
+			reasons = append(reasons, fmt.Sprintf(format, args...))
+		}
+	}
+
+	add(c.Skipped != "", "%s", c.Skipped)
+	add(c.Denied, "the job cannot read the topic, which needs the ACL Read, and writes only the keys of the replay")
+	add(c.Unknown > 0 && c.Partial, "%d keys have no result in the remaining input, and keep their rows", c.Unknown)
+	add(c.Unknown > 0 && !c.Partial,
+		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint", c.Unknown)
+	add(c.Foreign > 0, "%d keys stay as they are, because they are from another producer or partitioner", c.Foreign)
+	add(c.Thinned, "Kafka has removed records that the job wrote, and a key that has none left is not found")
+	return reasons
+}

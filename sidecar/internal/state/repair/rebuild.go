@@ -1,0 +1,149 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// The kinds of risk. A rebuild needs consent to each that applies.
+const (
+	LostHistory    = "lost-history"
+	UnknownHistory = "unknown-history"
+	EarlierStart   = "earlier-start"
+	Timing         = "timing"
+	Calls          = "calls"
+	Deliveries     = "deliveries"
+	OtherWriters   = "other-writers"
+	Unfinished     = "unfinished"
+)
+
+// Risk is a way in which a rebuild may do harm.
+type Risk struct {
+	Kind string `json:"kind"`
+	Text string `json:"text"`
+}
+
+// RefusedError means that the pipeline cannot carry out or continue a repair.
+type RefusedError struct{ Reason string }
+
+// Error returns the reason.
+func (e *RefusedError) Error() string { return e.Reason }
+
+// OperatorDecides reports that a restart cannot fix the error.
+func (e *RefusedError) OperatorDecides() bool { return true }
+
+func refuse(format string, args ...any) error {
+	return &RefusedError{"the job cannot be rebuilt, because " + fmt.Sprintf(format, args...)}
+}
+
+// Rebuild is a planned rebuild.
+type Rebuild struct {
+	*checkpoint.Repair
+	// Risks has those that concern the input.
+	Risks []Risk
+	// Partial is true if the replay lacks input.
+	Partial bool
+	// Unfinished is true if the last checkpoint may hold appended records that are due and not yet written.
+	Unfinished bool
+}
+
+// PlanRebuild returns the repair for a request, or a *RefusedError. from is nil for an empty state.
+func (j *Job) PlanRebuild(
+	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
+) (plan *Rebuild, err error) {
+	if err := j.checkRebuild(from); err != nil {
+		return nil, err
+	}
+
+	plan = &Rebuild{Repair: &checkpoint.Repair{
+		ID: request.ID, Phase: checkpoint.Replaying, Outputs: j.Corrections(from),
+		Rebuilding: &checkpoint.Rebuilding{
+			Revision: request.Revision, Unchanged: j.Last.Written.Revision == request.Revision,
+		},
+	}}
+	if err := j.silence(plan); err != nil {
+		return nil, err
+	}
+	plan.Risks, err = j.historyRisks(ctx, from)
+	plan.Partial = slices.Contains(request.Accepted, LostHistory)
+
+	for i := range plan.Outputs {
+		c := &plan.Outputs[i]
+		if c.Skipped != "" {
+			return nil, refuse("topic %s cannot be corrected: %s; give its sink a new topic", c.Topic, c.Skipped)
+		}
+		c.Partial = plan.Partial
+		c.OwnsAll = slices.Contains(request.Accepted, OtherWriters)
+	}
+	return plan, err
+}
+
+func (j *Job) checkRebuild(from *checkpoint.Savepoint) error {
+	s := j.Settings
+	routed := slices.IndexFunc(s.Graph.Sinks, func(k topology.SinkNode) bool { return k.Route != nil })
+	switch {
+	case Unsupported(s) != "":
+		return refuse("%s", Unsupported(s))
+	case j.Last.Bound != nil:
+		return refuse("it is a bounded run")
+	case routed >= 0:
+		return refuse("sink %s chooses its topics with topic_from", s.Graph.Sinks[routed].Name)
+	case j.Last.Written == nil:
+		return refuse("its last checkpoint is from an earlier release or has no transaction; " +
+			"first run its current pipeline with this release and exactly_once")
+	case from != nil && from.Job != s.Job:
+		return refuse("savepoint %s belongs to job %s", from.Name, from.Job)
+	}
+	return nil
+}
+
+// silence finds the topics that have the results up to the cut already.
+func (j *Job) silence(plan *Rebuild) error {
+	for _, t := range j.Outputs {
+		if t.Topic != j.Settings.Ledger && includes(j.Last.Outputs, t) {
+			plan.Silent = append(plan.Silent, t.Topic)
+		}
+	}
+
+	waits := false
+	for _, t := range j.sinkTopics() {
+		name := t.written.Topic
+		if t.use.Upserts {
+			continue
+		}
+		if !slices.Contains(plan.Silent, name) {
+			plan.Rebuilding.Appends = true
+			continue
+		}
+
+		was := j.Last.Written.Topic(name)
+		if was.Timing != t.written.Timing {
+			return refuse("a window or a watermark has changed before topic %s, whose appended records would "+
+				"then be lost or repeated; give its sink a new topic or a primary key", name)
+		}
+		plan.Exact = true
+		waits = waits || was.Waits
+	}
+
+	return j.checkPause(plan, waits)
+}
+
+// checkPause sets plan.Unfinished. waits is true if appended records can wait in the former state.
+func (j *Job) checkPause(plan *Rebuild, waits bool) error {
+	loads := func(p record.Position) bool { return p.Offset < p.Clock.InitialEnd }
+	if waits && slices.ContainsFunc(j.Last.Positions, loads) {
+		return refuse("it is still loading a table; try again when it has")
+	}
+	loops := func(p record.Position) bool { return j.Last.Written.Topic(p.Topic).Topic != "" }
+	if plan.Exact && slices.ContainsFunc(j.Last.Positions, loops) {
+		return refuse("its former pipeline reads its own output")
+	}
+	paused := j.Last.Repair.In(checkpoint.Pausing) && j.Last.Repair.Done
+	plan.Unfinished = plan.Exact && !paused && (waits || len(j.Last.InFlight) > 0)
+	return nil
+}

@@ -1,0 +1,204 @@
+package repair
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+)
+
+const (
+	// maxProducers limits Written.Producers. A producer ID lasts for about 32,000 checkpoints.
+	maxProducers = 256
+	// settledCheckpoints in a row end a phase at its cut. The first may precede a watermark that one subtask
+	// derives from the progress of another.
+	settledCheckpoints = 2
+	// patience is how long a rollback waits at its cut, as for a key that is being retried. It cannot be
+	// canceled, and its later results replace any correction that came too early.
+	patience = time.Minute
+)
+
+// Tracker derives the Written and the Repair of each checkpoint from the reports of an attempt. Any goroutine
+// may use it. The nil Tracker belongs to a job without transactions.
+type Tracker struct {
+	ends map[string][]int64
+	mu   struct {
+		sync.Mutex
+		committed summary
+		open      map[record.CheckpointID]*reports
+	}
+}
+
+// reports are those of one checkpoint.
+type reports struct {
+	began     time.Time
+	bySubtask map[int]*control.Report
+}
+
+// summary describes the job at a checkpoint. Its values are never changed.
+type summary struct {
+	written *checkpoint.Written
+	repair  *checkpoint.Repair
+	// settled counts the last checkpoints that had no work left. reached is the time of the first one at the cut.
+	settled int
+	reached time.Time
+}
+
+// NewTracker returns nil if w is nil. r may be nil.
+func NewTracker(w *checkpoint.Written, r *checkpoint.Repair) *Tracker {
+	if w == nil {
+		return nil
+	}
+
+	t := new(Tracker)
+	if r != nil {
+		t.ends = Ends(r.Cut)
+	}
+	t.mu.committed = summary{written: w, repair: r}
+	t.mu.open = map[record.CheckpointID]*reports{}
+	return t
+}
+
+// Report takes the report of a subtask, before the coordinator does.
+func (t *Tracker) Report(r *control.Report) {
+	if t == nil || !r.Acknowledges() {
+		return
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.mu.open[r.Checkpoint] == nil {
+		t.mu.open[r.Checkpoint] = &reports{time.Now(), map[int]*control.Report{}}
+	}
+	t.mu.open[r.Checkpoint].bySubtask[r.Subtask] = r
+}
+
+// Complete adds the two parts to a manifest for which all subtasks have reported.
+func (t *Tracker) Complete(m *checkpoint.Manifest) {
+	if t == nil {
+		return
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.at(m.Checkpoint)
+	m.Written, m.Repair = s.written, s.repair
+}
+
+// Committed notes the commit of checkpoint n.
+func (t *Tracker) Committed(n record.CheckpointID) {
+	if t == nil {
+		return
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.committed = t.at(n)
+	maps.DeleteFunc(t.mu.open, func(id record.CheckpointID, _ *reports) bool { return id <= n })
+}
+
+// Progress returns the repair as of the last commit, or nil.
+func (t *Tracker) Progress() *checkpoint.Repair {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.mu.committed.repair
+}
+
+// at returns the summary of checkpoint n. The caller holds the lock.
+func (t *Tracker) at(n record.CheckpointID) summary {
+	s := t.mu.committed
+	for _, id := range slices.Sorted(maps.Keys(t.mu.open)) {
+		if id > n {
+			break
+		}
+		s.written = t.mu.open[id].extend(*s.written)
+		if s.repair != nil {
+			s.advance(t.mu.open[id], t.ends)
+		}
+	}
+	return s
+}
+
+// extend adds the writes of the checkpoint to w.
+func (all *reports) extend(w checkpoint.Written) *checkpoint.Written {
+	w.Topics = slices.Clone(w.Topics)
+	for i := range w.Topics {
+		w.Topics[i].Ends = slices.Clone(w.Topics[i].Ends)
+	}
+
+	for _, r := range all.bySubtask {
+		for _, last := range r.Written {
+			ends := w.Topic(last.Topic).Ends
+			if int(last.Partition) >= len(ends) {
+				continue
+			}
+			ends[last.Partition] = last.Offset + 1
+			if id := r.Identity.ProducerID; !slices.Contains(w.Producers, id) {
+				w.Producers = append(slices.Clip(w.Producers), id)
+			}
+		}
+	}
+	w.Producers = w.Producers[max(len(w.Producers)-maxProducers, 0):]
+	return &w
+}
+
+// advance moves the repair on by one checkpoint.
+func (s *summary) advance(all *reports, ends map[string][]int64) {
+	r := *s.repair
+	s.repair = &r
+
+	finished := true
+	r.Outputs = slices.Clone(r.Outputs)
+	for i := range r.Outputs {
+		r.Outputs[i].Tally = all.tally(r.Outputs[i].Topic)
+		finished = finished && r.Outputs[i].Finished()
+	}
+	if r.In(checkpoint.Correcting) {
+		r.Done = finished
+		return
+	}
+
+	r.Remaining = all.remaining(ends)
+	if r.Remaining > 0 {
+		return
+	}
+	if s.reached.IsZero() {
+		s.reached = all.began
+	}
+	s.settled++
+	for _, report := range all.bySubtask {
+		if !report.Settled {
+			s.settled = 0
+		}
+	}
+	isRollback := r.In(checkpoint.Replaying) && r.Rebuilding == nil
+	r.Done = r.Done || s.settled >= settledCheckpoints || isRollback && all.began.Sub(s.reached) > patience
+}
+
+func (all *reports) tally(topic string) (sum checkpoint.Tally) {
+	for _, r := range all.bySubtask {
+		sum.Add(r.Tallies[topic])
+	}
+	return sum
+}
+
+// remaining returns the number of input offsets before ends.
+func (all *reports) remaining(ends map[string][]int64) (offsets int64) {
+	for _, list := range ends {
+		for _, end := range list {
+			offsets += end
+		}
+	}
+	for _, r := range all.bySubtask {
+		for _, p := range r.Positions {
+			if list := ends[p.Source]; int(p.Partition) < len(list) {
+				offsets -= min(p.Offset, list[p.Partition])
+			}
+		}
+	}
+	return offsets
+}

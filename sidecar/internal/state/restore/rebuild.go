@@ -1,0 +1,161 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
+)
+
+func (r *Resolver) ownRevision() (_ string, err error) {
+	if r.revision == "" {
+		r.revision, err = revision.Of(r.Settings)
+	}
+	return r.revision, err
+}
+
+// readOrders reads the rebuild request, and returns the checkpoint that the attempt follows. That is the
+// last committed one, m, unless the job abandons a replay.
+func (a *attempt) readOrders(ctx context.Context, m *checkpoint.Manifest) (*checkpoint.Manifest, error) {
+	own, err := a.ownRevision()
+	if err != nil {
+		return nil, err
+	}
+	if a.repair.orders, err = repair.ReadOrders(ctx, a.Catalog, own); err != nil {
+		return nil, err
+	}
+	if !a.repair.orders.Abandons(m.Repair) {
+		return m, nil
+	}
+	if a.repair.orders.Request.Caused(m.Repair) && m.Repair.Rebuilding.Appends { // a second replay would repeat them
+		return nil, &repair.RefusedError{Reason: "revision " + m.Repair.Rebuilding.Revision + " is rebuilding the job, " +
+			"and appends records to a new topic; run that revision, or withdraw the rebuild with weir rebuild --cancel"}
+	}
+
+	a.Settings.Logger.Warn("abandoning the replay of a rebuild; returning to the checkpoint before it",
+		"repair", m.Repair.ID, "manifest", m.Repair.Former().Name)
+	return BeforeReplay(ctx, a.Catalog, m)
+}
+
+// BeforeReplay returns the checkpoint from before the replay of m, as if it had been taken in place of m.
+// It returns m unless that belongs to a rebuild which can be abandoned.
+func BeforeReplay(
+	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
+) (*checkpoint.Manifest, error) {
+	blob := m.Repair.Former()
+	if blob.Name == "" {
+		return m, nil
+	}
+	former, err := catalog.Read(ctx, blob.Name, blob.Digest)
+	if err != nil {
+		return nil, failure.WrapCheckpoint(err, m.Job, m.Checkpoint, blob.Name)
+	}
+
+	delivered := slices.DeleteFunc(slices.Clone(m.Cursors), func(c record.Position) bool {
+		return !slices.ContainsFunc(former.Cursors, func(was record.Position) bool { return was.Topic == c.Topic })
+	})
+	former.Cursors = stored.MergeCursors(delivered, former.Cursors)
+	former.Checkpoint = m.Checkpoint
+	return former, nil
+}
+
+// rebuild begins the requested rebuild, and reports whether it has. former is where a.repair.last is stored.
+func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bool, error) {
+	m, request := a.repair.last, a.repair.orders.Request
+	begun := request.Caused(m.Repair) && !m.Repair.In(checkpoint.Pausing)
+	if !a.repair.orders.Rebuilds() || begun || a.Settings.Restore.Replay == m.Checkpoint {
+		return false, nil
+	}
+
+	plan, saved, err := a.planRebuild(ctx, request)
+	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {
+		return false, nil // this pipeline pauses first
+	}
+	if err == nil {
+		err = checkConsent(plan, request)
+	}
+	if err != nil {
+		return true, fmt.Errorf("a rebuild is requested, which weir rebuild --cancel withdraws: %w", err)
+	}
+
+	plan.Rebuilding.Former = former
+	a.point.Repair = plan.Repair
+	a.repair.rebuilds, a.repair.partial = true, plan.Partial
+	return true, a.startOver(ctx, manifest, saved)
+}
+
+// planRebuild also returns the savepoint of the request, or nil.
+func (a *attempt) planRebuild(
+	ctx context.Context, request *checkpoint.Rebuild,
+) (plan *repair.Rebuild, saved *checkpoint.Saved, err error) {
+	var from *checkpoint.Savepoint
+	var state stored.State = stored.Checkpoint{Manifest: new(checkpoint.Manifest)} // that of a new job
+	if request.Savepoint != "" {
+		if saved, err = stored.ExactSavepoint(ctx, a.Catalog, request.Savepoint, request.Digest); err != nil {
+			return nil, nil, err
+		}
+		from, state = saved.Savepoint, stored.Savepoint{Saved: saved}
+	}
+	if err := a.replan(state, outputs.Widths(a.Settings.Graph, a.repair.last, a.outputs), 0); err != nil {
+		return nil, nil, err
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	plan, err = a.repairJob().PlanRebuild(ctx, request, from)
+	return plan, saved, err
+}
+
+// checkConsent fails if a risk has arisen since the request.
+func checkConsent(plan *repair.Rebuild, request *checkpoint.Rebuild) error {
+	if plan.Unfinished && !slices.Contains(request.Accepted, repair.Unfinished) {
+		return &repair.RefusedError{Reason: "the job has not paused, so appended records could be lost; " +
+			"run the former pipeline until weir rebuild asks for the new one"}
+	}
+	for _, risk := range plan.Risks {
+		if risk.Kind != repair.UnknownHistory && !slices.Contains(request.Accepted, risk.Kind) {
+			return &repair.RefusedError{Reason: risk.Text}
+		}
+	}
+	return nil
+}
+
+// startOver gives the attempt the state of a savepoint, or none if saved is nil. The origin stays, so that
+// neither --from-savepoint nor a spent rollback request applies again.
+func (a *attempt) startOver(ctx context.Context, manifest record.Blob, saved *checkpoint.Saved) error {
+	m := a.repair.last
+	a.point.Base = Base{
+		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Cursors: m.Cursors, Savepoint: m.Savepoint,
+	}
+	if saved != nil {
+		return a.restoreSavepoint(ctx, stored.Savepoint{Saved: saved}, saved.Name, a.widths)
+	}
+	return stored.CheckLoss(a.Settings, stored.Checkpoint{Manifest: m}, stored.CursorTransitions(a.Settings, m.Cursors))
+}
+
+// PlanRebuild returns what a coordinator would make of a request after the checkpoint last. It changes nothing.
+func PlanRebuild(
+	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
+	last *checkpoint.Manifest, request *checkpoint.Rebuild,
+) (*repair.Rebuild, error) {
+	a, err := quietResolver(s, brokers, catalog).layOutDry(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	a.repair.last = last
+	plan, saved, err := a.planRebuild(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	return plan, a.startOver(ctx, record.Blob{}, saved)
+}

@@ -1,0 +1,50 @@
+package sidecar
+
+import (
+	"context"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+)
+
+// The time between two looks at the request and the progress grows from minRepairPoll to maxRepairPoll, or to
+// maxRequestPoll in a job without a repair.
+const minRepairPoll, maxRepairPoll, maxRequestPoll = 100 * time.Millisecond, 500 * time.Millisecond, 5 * time.Second
+
+// watchRepair shows the progress of a repair, and drains the attempt when another phase is due.
+func (a *attempt) watchRepair(ctx context.Context) error {
+	if a.tracker == nil || a.Bound != nil {
+		return nil
+	}
+	defer a.rollback.SetRepair("")
+
+	pause := backoff.Delay{Min: minRepairPoll, Max: maxRequestPoll}
+	if a.Repair != nil {
+		pause.Max = maxRepairPoll
+	}
+	for pause.Sleep(ctx) == nil {
+		orders, err := repair.ReadOrders(ctx, a.catalog, a.WrittenBefore.Revision)
+		if err != nil { // checkpoints report a failing store
+			continue
+		}
+
+		r := a.tracker.Progress()
+		if orders.EndsAttempt(r) {
+			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
+			a.drain()
+			return nil
+		}
+		if r != nil {
+			a.rollback.SetRepair(orders.Describe(r))
+		}
+		if r.In(checkpoint.Pausing, checkpoint.Replaying) && r.Remaining == 0 && !r.Done {
+			if err := a.coordinator.Report(ctx, worker.CheckpointRequest(a.Number)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/topology"
+)
+
+// Corrected is the outcome of a repair for one upsert topic.
+type Corrected struct {
+	Topic   string `json:"topic"`
+	Changed int64  `json:"changed"`
+	Deleted int64  `json:"deleted"`
+	// Shortfalls say why rows may still be wrong.
+	Shortfalls []string `json:"shortfalls,omitempty"`
+}
+
+func correctedBy(outcome *checkpoint.Repair) (list []Corrected) {
+	if outcome == nil {
+		return nil
+	}
+	for _, c := range outcome.Outputs {
+		list = append(list, Corrected{c.Topic, c.Changed, c.Deleted, repair.Shortfalls(&c)})
+	}
+	return list
+}
+
+// readRepair reads the rebuild request and then the last checkpoint, which is the order in which they end.
+func (j *Job) readRepair(ctx context.Context) (repair.Orders, *checkpoint.Manifest, error) {
+	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
+	if err != nil {
+		return orders, nil, err
+	}
+	last, err := j.lastCommitted(ctx)
+	return orders, last, err
+}
+
+// maxProgressPause is the longest time between two reads of a repair's progress.
+const maxProgressPause = 2 * time.Second
+
+// awaitRepair returns the outcome of a repair. It returns nil if the job has no such repair.
+func (j *Job) awaitRepair(ctx context.Context, id string, progress Progress) (*checkpoint.Repair, error) {
+	pause := backoff.Delay{Min: pollInterval, Max: maxProgressPause}
+	for told := ""; ; {
+		line := j.describeRepair(ctx, id)
+		if line == "" {
+			return j.Catalog.Repaired(ctx, id)
+		}
+		if s, _ := j.status(ctx); s == nil {
+			line += "; the job does not answer"
+		}
+
+		if line != told && ctx.Err() == nil {
+			progress(line)
+			told = line
+		}
+		if pause.Sleep(ctx) != nil {
+			return nil, fmt.Errorf("%w: %s", context.Cause(ctx), told)
+		}
+	}
+}
+
+// describeRepair returns "" unless the repair is requested or under way.
+func (j *Job) describeRepair(ctx context.Context, id string) string {
+	orders, last, err := j.readRepair(ctx)
+	switch {
+	case err != nil:
+		return "cannot read the last checkpoint: " + err.Error()
+	case last.Repair != nil && last.Repair.ID == id:
+		return orders.Describe(last.Repair)
+	case orders.Request.Pending(time.Now()) && orders.Request.ID == id:
+		return "waiting for the replay to begin"
+	}
+	return ""
+}
+
+// AwaitCorrections returns when the job has corrected its upsert topics. It follows Await.
+func (r *Rollback) AwaitCorrections(ctx context.Context, progress Progress) error {
+	outcome, err := r.job.awaitRepair(ctx, checkpoint.RollbackID(r.last.Savepoint.Replayed), progress)
+	r.Corrected = correctedBy(outcome)
+	return err
+}
+
+// previewCorrections tells for each upsert topic whether the rollback corrects it.
+func (r *Rollback) previewCorrections(ctx context.Context) {
+	s := r.job.Settings
+	s.Graph = topology.GraphFor(s.Graph, r.saved.Plan)
+	job := repair.Job{Settings: &s, Last: r.last, Outputs: slices.Concat(r.last.Outputs, r.saved.Outputs)}
+	corrections := job.Corrections(r.saved.Savepoint)
+
+	for i := range r.Outputs {
+		o := &r.Outputs[i]
+		at := slices.IndexFunc(corrections, func(c checkpoint.Correction) bool { return c.Topic == o.Topic })
+		switch {
+		case at >= 0:
+			c := &corrections[at]
+			c.Denied = c.Skipped == "" && r.job.mayNotRead(ctx, c.Topic)
+			if reasons := repair.Shortfalls(c); len(reasons) > 0 {
+				o.Uncorrected = reasons[0]
+			}
+			o.Corrected = o.Uncorrected == ""
+		case s.Graph.SinkOf(o.Topic) != nil && s.Graph.SinkOf(o.Topic).Route != nil:
+			o.Uncorrected = "its sink has topic_from"
+		}
+	}
+}
+
+// mayNotRead reports whether the brokers refuse a fetch. Other errors must not keep a rollback from starting.
+func (j *Job) mayNotRead(ctx context.Context, topic string) bool {
+	ctx, cancel := context.WithTimeout(ctx, j.Settings.Timeouts.Start)
+	defer cancel()
+	client, err := scan.Open(ctx, j.Settings.Kafka)
+	if err != nil {
+		return false
+	}
+	defer client.Close()
+
+	t, err := client.Describe(ctx, topic)
+	if err == nil {
+		_, err = client.Cursor(t, t.Spans).Next(ctx)
+	}
+	return scan.IsDenied(err)
+}

@@ -1,0 +1,269 @@
+package upgrade
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
+)
+
+// RebuildOptions are the user's choices for a rebuild.
+type RebuildOptions struct {
+	// From names a savepoint, or is empty for an empty state.
+	From string
+	// Accepted are kinds of Risk.
+	Accepted []string
+	// Exceptions is the result of topology.ReplayExceptions.
+	Exceptions []topology.Exception
+}
+
+// Rebuild computes the state of a job again, and corrects its outputs.
+type Rebuild struct {
+	Job      string `json:"job"`
+	Revision string `json:"revision"`
+	// Savepoint is nil for an empty state.
+	Savepoint *Savepoint `json:"savepoint,omitempty"`
+	// Resumed is true if the replay had begun before this command. The lists of topics and risks are then empty.
+	Resumed bool `json:"resumed"`
+	// Unchanged is true if the job has the pipeline already.
+	Unchanged bool `json:"unchanged"`
+	// Upserts are corrected. Appends keep their records, and Added get all results of the replay.
+	Upserts []string `json:"upsert_topics,omitempty"`
+	Appends []string `json:"append_topics,omitempty"`
+	Added   []string `json:"added_topics,omitempty"`
+	Risks   []Risk   `json:"risks,omitempty"`
+	// Corrected is set when the rebuild is complete.
+	Corrected []Corrected `json:"corrected,omitempty"`
+
+	job     *Job
+	request *checkpoint.Rebuild
+	// instances is 0 if the job does not answer.
+	instances int
+	// mustPause is true if the roll must wait for the pause.
+	mustPause bool
+}
+
+// PlanRebuild checks that the job can be rebuilt with the pipeline in the settings, and finds the risks.
+// The job need not run.
+func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, err error) {
+	r = &Rebuild{Job: j.Settings.Job, job: j}
+	if r.Revision, err = revision.Of(&j.Settings); err != nil {
+		return nil, err
+	}
+	if s, _ := j.status(ctx); s != nil {
+		r.instances = len(members(s))
+	}
+	orders, last, err := j.readRepair(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if r.resumes(last.Repair, orders.Request, o.From) {
+		r.Resumed, r.request = true, &checkpoint.Rebuild{ID: last.Repair.ID}
+		return r, nil
+	}
+	if err := j.noRollback(ctx, last); err != nil {
+		return nil, err
+	}
+
+	r.request = &checkpoint.Rebuild{
+		ID: "rebuild-" + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
+	}
+	return r, r.preview(ctx, last, o)
+}
+
+// resumes reports whether the job is carrying out this rebuild.
+func (r *Rebuild) resumes(active *checkpoint.Repair, request *checkpoint.Rebuild, from string) bool {
+	if active == nil || active.Rebuilding == nil || active.Rebuilding.Revision != r.Revision {
+		return false
+	}
+	return active.In(checkpoint.Correcting) || request.Caused(active) && request.Savepoint == from
+}
+
+func (r *Rebuild) preview(ctx context.Context, last *checkpoint.Manifest, o RebuildOptions) error {
+	j := r.job
+	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
+	if err == nil && o.From != "" {
+		err = r.startFrom(ctx, o.From, former)
+	}
+	if err != nil {
+		return err
+	}
+
+	var plan *repair.Rebuild
+	err = j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) (err error) {
+		plan, err = restore.PlanRebuild(ctx, j.Settings, brokers, j.Catalog, former, r.request)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	r.Unchanged = last.Written.Revision == r.Revision
+	r.request.Pause = plan.Exact && !slices.Contains(o.Accepted, repair.Unfinished)
+	canPause := r.instances > 0 && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
+	r.mustPause = r.request.Pause && canPause && !r.Unchanged
+	r.listTopics(plan)
+	return r.findRisks(ctx, plan, o.Exceptions)
+}
+
+// startFrom verifies a savepoint and the input since, and puts it into the request.
+func (r *Rebuild) startFrom(ctx context.Context, name string, last *checkpoint.Manifest) error {
+	j := r.job
+	if strings.Contains(name, "/") {
+		return &RefusedError{"--from takes the name of a savepoint in the job's own store; see weir savepoint list"}
+	}
+	saved, err := stored.FindSavepoint(ctx, j.Catalog, name)
+	if err != nil {
+		return err
+	}
+	r.Savepoint = savepointOf(saved)
+	r.request.Savepoint, r.request.Digest = name, saved.Digest
+
+	inputs := inputsBetween(j.Settings.Graph, saved.Positions, last.Positions)
+	if err := j.checkRetention(ctx, inputs); err != nil {
+		return fmt.Errorf("reading the offsets of the input topics: %w", err)
+	}
+	if err := j.firstGone(inputs); err != nil {
+		return &RefusedError{err.Error() + "; choose a later savepoint"}
+	}
+	return verify(ctx, saved, "restore its files from a copy, or choose another savepoint")
+}
+
+func (r *Rebuild) listTopics(plan *repair.Rebuild) {
+	for _, c := range plan.Outputs {
+		r.Upserts = append(r.Upserts, c.Topic)
+	}
+	for _, topic := range r.job.Settings.Graph.Outputs(nil) {
+		switch {
+		case slices.Contains(r.Upserts, topic):
+		case slices.Contains(plan.Silent, topic):
+			r.Appends = append(r.Appends, topic)
+		default:
+			r.Added = append(r.Added, topic)
+		}
+	}
+}
+
+// Request stores a request that expires after lifetime, in place of any other.
+func (r *Rebuild) Request(ctx context.Context, lifetime time.Duration) error {
+	if err := r.CheckConsent(); err != nil {
+		return err
+	}
+	if err := r.job.Catalog.RemoveRebuild(ctx); err != nil {
+		return err
+	}
+	r.request.Expires = time.Now().UTC().Add(lifetime)
+	return r.job.Catalog.RequestRebuild(ctx, r.request)
+}
+
+// AwaitPause returns when the instances may get the new pipeline.
+func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
+	if !r.mustPause {
+		return nil
+	}
+
+	progress("waiting until the job has paused and written all appended records that are due")
+	for sleep.For(ctx, pollInterval) == nil {
+		orders, last, err := r.job.readRepair(ctx)
+		switch {
+		case err != nil:
+			progress("cannot read the last checkpoint: " + err.Error())
+		case r.request.Caused(last.Repair) && (last.Repair.Done || !last.Repair.In(checkpoint.Pausing)):
+			return nil
+		case orders.Request == nil || orders.Request.ID != r.request.ID:
+			return errWithdrawn
+		}
+	}
+	return fmt.Errorf("%w; --accept=%s rebuilds without a pause", context.Cause(ctx), repair.Unfinished)
+}
+
+var errWithdrawn = errors.New("the rebuild was canceled, or its request has expired")
+
+// AwaitRoll returns when every instance has the new pipeline.
+func (r *Rebuild) AwaitRoll(ctx context.Context, progress Progress) error {
+	g := goal{checkpoint.Release{Revision: r.Revision}, r.job.instancesAfter(r.instances)}
+	_, err := r.job.await(ctx, g, func(context.Context) (string, error) { return "", nil }, progress)
+	return err
+}
+
+// AwaitCorrections returns when the rebuild is complete.
+func (r *Rebuild) AwaitCorrections(ctx context.Context, progress Progress) error {
+	outcome, err := r.job.awaitRepair(ctx, r.request.ID, progress)
+	if err == nil && outcome == nil {
+		return errWithdrawn
+	}
+	r.Corrected = correctedBy(outcome)
+	return err
+}
+
+// RebuildCancellation says what CancelRebuild has found.
+type RebuildCancellation struct {
+	Job       string `json:"job"`
+	Withdrawn bool   `json:"withdrawn"`
+	// NeedsFormer is true if the job writes no results until it gets its former pipeline.
+	NeedsFormer bool `json:"needs_former_pipeline"`
+}
+
+// CancelRebuild removes the job's request. It fails with a *RefusedError once the corrections have begun.
+func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
+	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
+	if err == nil {
+		err = j.Catalog.RemoveRebuild(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	last, err := j.lastAfterCancel(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("the request is removed, but it is not known how far the rebuild was: %w", err)
+	}
+	if last.Repair.In(checkpoint.Correcting) {
+		return nil, &RefusedError{"it is too late to cancel, because the job is correcting its outputs; " +
+			"to return, run weir rebuild with the former pipeline afterwards"}
+	}
+	return &RebuildCancellation{
+		Job: j.Settings.Job, Withdrawn: orders.Request != nil,
+		NeedsFormer: last.Repair.Former().Name != "" && !last.Repair.Rebuilding.Unchanged,
+	}, nil
+}
+
+// lastAfterCancel returns the last checkpoint. If that ends a replay, an attempt may have begun the corrections
+// before the request was removed. Only the next checkpoint tells, so it waits a while for one.
+func (j *Job) lastAfterCancel(ctx context.Context) (*checkpoint.Manifest, error) {
+	first, err := j.lastCommitted(ctx)
+	if err != nil || first.Repair.Former().Name == "" || !first.Repair.Done {
+		return first, err
+	}
+
+	waiting, cancel := context.WithTimeout(ctx, j.Settings.Timeouts.Start+j.Settings.Checkpoint.Interval)
+	defer cancel()
+	for sleep.For(waiting, pollInterval) == nil {
+		if next, err := j.lastCommitted(ctx); err != nil || next.Checkpoint > first.Checkpoint {
+			return next, err
+		}
+	}
+	return first, context.Cause(ctx)
+}
+
+// noRebuild fails while a rebuild request is pending.
+func (j *Job) noRebuild(ctx context.Context) error {
+	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
+	if err == nil && orders.Request.Pending(time.Now()) {
+		return &RefusedError{"a rebuild is under way: complete it, or withdraw it with weir rebuild --cancel"}
+	}
+	return err
+}

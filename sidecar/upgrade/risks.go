@@ -1,0 +1,131 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/topology"
+)
+
+// Risk is a way in which a rebuild may do harm.
+type Risk = repair.Risk
+
+// RiskKinds returns the values of Risk.Kind.
+func RiskKinds() []string {
+	return []string{
+		repair.LostHistory, repair.UnknownHistory, repair.EarlierStart, repair.Timing, repair.Calls, repair.Deliveries,
+		repair.OtherWriters, repair.Unfinished,
+	}
+}
+
+// consentError means that the user has not accepted some kinds of risk.
+type consentError struct {
+	RefusedError
+	kinds []string
+}
+
+// Option is the flag that accepts them.
+func (e *consentError) Option() string { return "--accept=" + strings.Join(e.kinds, ",") }
+
+// CheckConsent fails unless all risks are accepted.
+func (r *Rebuild) CheckConsent() error {
+	var missing []string
+	for _, risk := range r.Risks {
+		if !slices.Contains(r.request.Accepted, risk.Kind) && !slices.Contains(missing, risk.Kind) {
+			missing = append(missing, risk.Kind)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return &consentError{RefusedError{"nothing is changed, because the rebuild has risks that need consent"}, missing}
+}
+
+func (r *Rebuild) addRisk(kind, format string, args ...any) {
+	r.Risks = append(r.Risks, Risk{Kind: kind, Text: fmt.Sprintf(format, args...)})
+}
+
+func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exceptions []topology.Exception) error {
+	r.Risks = plan.Risks
+	if plan.Unfinished && !r.mustPause && !plan.Rebuilding.Unchanged {
+		r.addRisk(repair.Unfinished, "appended records that were due at the last checkpoint may be lost, "+
+			"unless the former pipeline runs and answers at --address")
+	}
+	for _, e := range exceptions {
+		r.addRisk(repair.Timing, "%s: %s", e.Path, e.Text)
+	}
+
+	g := r.job.Settings.Graph
+	for _, topic := range r.Upserts {
+		if use := topology.UseOf(g, topic, r.job.Settings.Upserts); use.TakesStream && !use.Waits {
+			r.addRisk(repair.Timing, "topic %s keeps the last record of each key, which can differ in a replay "+
+				"if the key occurs in several input partitions", topic)
+		}
+	}
+	for _, name := range callsOf(g) {
+		r.addRisk(repair.Calls, "operator %s calls its service again for all replayed input", name)
+	}
+	for _, sink := range g.ReadingBack() {
+		isCode := sink.Deliver != nil || sink.Destination != nil
+		if isCode && !slices.Contains(r.Appends, sink.Topic) {
+			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
+		}
+	}
+	return r.findOtherWriters(ctx, plan.Outputs)
+}
+
+// findOtherWriters reads the upsert topics, which also proves that this user may do so.
+func (r *Rebuild) findOtherWriters(ctx context.Context, outputs []checkpoint.Correction) error {
+	client, err := scan.Open(ctx, r.job.Settings.Kafka)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	for _, c := range outputs {
+		switch err := r.job.checkWriters(ctx, client, &c); {
+		case errors.Is(err, errOtherWriter):
+			r.addRisk(repair.OtherWriters, "topic %s has records of another producer, or of an earlier release; "+
+				"the rebuild deletes each row that the pipeline does not compute", c.Topic)
+		case scan.IsDenied(err):
+			return &RefusedError{"the job cannot be rebuilt without the ACL Read on topic " + c.Topic}
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
+var errOtherWriter = errors.New("the record is from another producer")
+
+func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoint.Correction) error {
+	t, err := client.Describe(ctx, c.Topic)
+	if err != nil {
+		return err
+	}
+	for p, from := range c.From[:min(len(c.From), len(t.Spans))] {
+		t.Spans[p].From = max(t.Spans[p].From, from)
+	}
+
+	var producers []int64
+	return client.Each(ctx, t, t.Spans, func(r *scan.Record) error {
+		if slices.Contains(producers, r.ProducerID) {
+			return nil
+		}
+		last, err := j.lastCommitted(ctx)
+		if err != nil {
+			return err
+		}
+		if last.Written == nil || !slices.Contains(last.Written.Producers, r.ProducerID) {
+			return errOtherWriter
+		}
+		producers = last.Written.Producers
+		return nil
+	})
+}

@@ -1,0 +1,98 @@
+package sourceclock
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// During a repair, the input ends at a cut. Two runs that reach the same cut must have made the same
+// results, so no quiet period counts. A partition that is read to its end instead takes the watermark that
+// the cut has for it, and the front passes all records.
+
+// cutEnd is the part of a partition that serves a cut.
+type cutEnd struct {
+	// clock is that of the cut. It is not Timed if the cut has no watermark for the partition.
+	clock   record.Clock
+	reached bool
+}
+
+// follows reports whether the partition was idle when the cut was made, and has no watermark there.
+func (e *cutEnd) follows() bool { return e.clock.Watermark == record.EndOfTime }
+
+// StopAt declares that the input ends at a cut. It must be called before the first Update.
+func (c *Clock) StopAt(cut []record.Position) {
+	clocks := newStoredClocks(cut, nil).clocks
+	for _, p := range c.partitions {
+		if p.source.time != nil {
+			p.cut = &cutEnd{clock: clocks[partitionName{p.source.name, p.at.Partition}]}
+		}
+	}
+}
+
+// AtCut reports whether the last Update has given all partitions their last watermarks.
+func (c *Clock) AtCut() bool {
+	return !slices.ContainsFunc(c.partitions, func(p *partition) bool {
+		awaitsOthers := p.source.circle != nil && p.front.Released != record.EndOfTime
+		return p.cut != nil && (!p.cut.reached || awaitsOthers)
+	})
+}
+
+func (p *partition) atCut() bool { return p.cut != nil && p.cut.reached }
+
+// leadToCut replaces lead. A partition at the cut makes no other one pause.
+func (p *partition) leadToCut() record.Lead {
+	lead := record.Lead{Watermark: p.watermark(), Slowest: p.clock.Greatest, Furthest: p.clock.Greatest}
+	if p.cut.reached {
+		lead.Watermark = record.EndOfTime
+	}
+	if p.cut.reached && p.cut.follows() {
+		lead.Slowest = record.EndOfTime
+	}
+	return lead
+}
+
+// readingToCut completes a reading. The job's slowest is EndOfTime only if all partitions are at the cut.
+func (p *partition) readingToCut(r reading) reading {
+	r.slowest = p.greatest()
+	if p.cut.reached {
+		r.slowest, r.lowest = record.EndOfTime, record.EndOfTime
+	}
+	return r
+}
+
+// raiseToCut raises the watermarks of a partition that has reached the cut.
+func (p *partition) raiseToCut(wall time.Time) {
+	s, followed := p.source, record.NoTime
+	switch {
+	case s.timed() && p.cut.follows():
+		followed = min(s.group.job.Slowest, s.group.job.Furthest)
+	case s.timed() && p.cut.clock.Timed:
+		p.raise(p.cut.clock.Watermark)
+	case s.estimated() && s.circle != nil:
+		followed = s.circle.job.ofStreams
+	}
+	if followed > noRecords {
+		p.raise(min(followed, wall.UnixMilli()) - s.disorder)
+	}
+
+	for i := range p.shared.followers { // no checkpoint has these, so both runs take the table as quiet
+		p.shared.followers[i].watermark = record.MaxTime
+	}
+}
+
+// frontAtCut returns the front that a partition would have after a long quiet period.
+func (p *partition) frontAtCut(next record.Front) record.Front {
+	job := &p.source.circle.job
+	if p.source.followsData() {
+		next.Settled = max(next.Settled, min(job.slowest, job.ofStreams)+1, p.greatest()+1)
+	}
+
+	next.Released = next.Settled
+	if job.slowest == record.EndOfTime {
+		next.Released = record.EndOfTime
+	}
+	next.Read = max(next.Released, job.greatest+1)
+	return next
+}

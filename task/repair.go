@@ -1,0 +1,102 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Corrector stands between a subtask and its sink during a repair. The subtask's goroutine calls it, and
+// it does not block.
+type Corrector interface {
+	// States returns the state of the corrector, by the names that it has in checkpoints.
+	States() map[string]State
+	// Admit takes results, and returns those that are written now. It does not change records.
+	Admit(output int, records []record.Record) ([]record.Record, error)
+	// Step does a small part of the correction, and reports whether there was any. It calls write at most once.
+	Step(write func(output int, records []record.Record) error) (worked bool, err error)
+	// Barrier completes the states for checkpoint n.
+	Barrier(n record.CheckpointID) error
+}
+
+// correction runs the Corrector of a subtask.
+type correction struct {
+	Corrector
+	subtask *Subtask
+	// stores are steps without an operator.
+	stores []*step
+}
+
+// newCorrection returns nil unless the subtask has a Corrector.
+func newCorrection(s *Subtask) *correction {
+	if s.opts.Corrector == nil {
+		return nil
+	}
+
+	r := &correction{Corrector: s.opts.Corrector, subtask: s}
+	for name, state := range r.States() {
+		r.stores = append(r.stores, &step{name: name, state: state})
+		for _, c := range s.chains {
+			if c.sink != nil {
+				c.states = append(c.states, state)
+			}
+		}
+	}
+	s.keyed = append(s.keyed, r.stores...)
+	return r
+}
+
+// advance does one step if the sink and the state have capacity. r may be nil.
+func (r *correction) advance() (worked bool, err error) {
+	if r == nil {
+		return false, nil
+	}
+
+	s := r.subtask
+	blocks := func(c *chain) bool { return c.sink != nil && (c.phase != processing || !c.hasCapacity()) }
+	if s.final || s.keyed.full() || slices.ContainsFunc(s.chains, blocks) {
+		return false, nil
+	}
+	return r.Step(r.write)
+}
+
+// write passes corrections to the sink, with the error policy of a chain that writes their output.
+func (r *correction) write(output int, records []record.Record) error {
+	chain := 0
+	if refusals := r.subtask.opts.Plan.Outputs[output].Refusals; len(refusals) > 0 {
+		chain = refusals[0].Chain
+	}
+	return r.subtask.send(chain, output, records)
+}
+
+// freeze adds the states to cp, at the moment at which the sink changes its transaction. r may be nil.
+func (r *correction) freeze(cp *checkpoint) error {
+	if r == nil {
+		return nil
+	}
+
+	if err := r.Barrier(cp.id); err != nil {
+		return err
+	}
+	for _, st := range r.stores {
+		cp.snapshots = append(cp.snapshots, frozen{operator: st.name, snapshot: st.state.Freeze(cp.id)})
+	}
+	return nil
+}
+
+// appliedAtCut reports whether every step and edge of c has had the last watermark that reached c. It is
+// true in a job without a cut. w may be nil.
+func (w *watermarks) appliedAtCut(c *chain) bool {
+	if w == nil || !w.hasCut {
+		return true
+	}
+	if c.index == 0 && w.clock != nil && !w.clock.AtCut() {
+		return false
+	}
+
+	return !slices.ContainsFunc(w.chains[c.index].nodes, func(n *watermarkNode) bool {
+		last := minimum(n.in)
+		last.Front.Current = n.applied.Front.Current // it follows the wall clock
+		return last != n.applied
+	})
+}

@@ -1,0 +1,155 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
+)
+
+// TopicUse is what a repair must know about the topic of sinks. It is for Weir's own packages.
+type TopicUse struct {
+	// Upserts is true if the last record of each key is its row.
+	Upserts bool
+	// TakesStream is true if a sink has an input that is no table.
+	TakesStream bool
+	// Headers and Timestamp are true if a sink computes them, so that they belong to the row.
+	Headers, Timestamp bool
+	// Keys describes the encoding and the partitioning of the keys. DecodesKeys is true if a reader may
+	// take two encodings for one key.
+	Keys        string
+	DecodesKeys bool
+	// Waits is true if results can wait in state. Timing describes the windows and watermarks that decide
+	// when they are written.
+	Waits  bool
+	Timing string
+}
+
+// UseOf describes a topic that sinks of g name. upserts are the sinks that declare a primary key.
+func UseOf(g *Graph, topic string, upserts []string) (use TopicUse) {
+	inner := g.inner()
+	var streams, keys []string
+	appends := false
+	for i := range inner.Sinks {
+		k := &inner.Sinks[i]
+		if k.Topic != topic {
+			appends = appends || k.Writes(topic)
+			continue
+		}
+
+		appends = appends || !writesRows(k, slices.Contains(upserts, k.Name))
+		streams = append(streams, k.From...)
+		keys = append(keys, use.addSink(k))
+	}
+
+	use.Upserts = len(streams) > 0 && !appends
+	use.Keys = describeSet(keys)
+	use.addTiming(inner, inner.Feeding(streams))
+	return use
+}
+
+func writesRows(k *dag.SinkNode, declared bool) bool {
+	target := DestinationOf(new(k.View()))
+	if target.AppendsTo != "" || k.Encoding.OmitsKey || !k.Encoding.KeepsKeysTogether() {
+		return false
+	}
+	hasStream := slices.ContainsFunc(k.Inputs, func(in dag.SinkInput) bool { return !in.Shape.Table })
+	return declared || target.Keyed || k.Encoding.NetChanges || !hasStream
+}
+
+// addSink notes what k writes, and returns a description of its keys.
+func (u *TopicUse) addSink(k *dag.SinkNode) string {
+	for _, in := range k.Inputs {
+		u.TakesStream = u.TakesStream || !in.Shape.Table
+		u.Headers = u.Headers || in.Attributes.SetsHeaders()
+		u.Timestamp = u.Timestamp || in.Attributes.SetsTimestamp()
+	}
+
+	parts := []string{k.Encoding.KeyFormat, k.Encoding.Partitioner, k.Encoding.DescribeKeyType()}
+	if schema, _ := k.Encoding.Writers(); schema != nil {
+		u.DecodesKeys = true
+		parts = append(parts, schema.Text())
+	}
+	if k.Postgres != nil {
+		u.DecodesKeys = true
+		for _, column := range k.Postgres.Key {
+			parts = append(parts, column.Name)
+			if t := column.Type; t != nil {
+				parts = append(parts, fmt.Sprint(t.Kind, t.Scale))
+			}
+		}
+	}
+	return strings.Join(parts, " ")
+}
+
+func (u *TopicUse) addTiming(g *dag.Graph, upstream map[string]bool) {
+	var parts []string
+	followsTime := false
+	for i := range g.Operators {
+		if o := &g.Operators[i]; upstream[o.Name] {
+			u.Waits = u.Waits || o.Keyed || o.Rows != nil || o.Order != nil
+			followsTime = followsTime || o.FollowsTime()
+			parts = append(parts, windowOptions(steps.Of(g, o))...)
+		}
+	}
+
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		u.Waits = u.Waits || upstream[s.Name] && s.Rows != nil
+		if upstream[s.Name] && followsTime && s.Time.IsEventTime() {
+			parts = append(parts, fmt.Sprintf("%s: %s - %v", s.Topic, eventTimeOf(s), s.Time.Disorder))
+		}
+	}
+	u.Timing = describeSet(parts)
+}
+
+func windowOptions(s *steps.Step) (parts []string) {
+	for _, o := range s.Options {
+		if !slices.Contains(strings.Split(o.Path, "."), window.Option) && o.Path != "sessions.gap" {
+			continue
+		}
+		for _, v := range o.Values {
+			parts = append(parts, o.Path+": "+v.Text)
+		}
+	}
+	return parts
+}
+
+func describeSet(parts []string) string {
+	slices.Sort(parts)
+	return strings.Join(slices.Compact(parts), "\n")
+}
+
+// EventTimeOf describes where a source with event time finds that time. It is for Weir's own packages.
+func EventTimeOf(g *Graph, source string) string { return eventTimeOf(g.inner().Source(source)) }
+
+func eventTimeOf(s *dag.SourceNode) string {
+	if s.Extraction.Program == nil {
+		return "the Kafka timestamp"
+	}
+	return s.Extraction.Program.Source() + " " + s.Extraction.Unit
+}
+
+// ReplayExceptions lists the parts of g whose final rows can change if they get the same input again. It
+// is for Weir's own packages.
+func ReplayExceptions(g *Graph, spec Spec) []Exception {
+	var list exceptions
+	for i := range spec.Operators {
+		o := g.inner().Operator(spec.Operators[i].Name)
+		if o == nil {
+			continue
+		}
+
+		list.unrepeatable(o, &spec.Operators[i])
+		traits := &o.Compiled.Traits
+		picks := traits.Pace.Order == pace.ByArrival || traits.DropsRepeats
+		list.addIf(picks && !o.FollowsTime(), "arrival_order", "operators."+o.Name,
+			"The result depends on the order in which the records of a key arrive from different partitions.")
+	}
+	list.sinkClocks(spec)
+	return list
+}
