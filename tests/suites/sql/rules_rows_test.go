@@ -127,7 +127,7 @@ func TestTheStoredFormOfABypass(t *testing.T) {
 	o := rankingOptions(t, "job.sql", script, 0)
 	writer, err := offline.Start(o)
 	must(t, err)
-	appendRanked(t, writer, 0, rankingsStored/5)
+	appendRanked(t, writer, 0, rankingsStored+5)
 	must(t, writer.Commit(t.Context()))
 
 	edited := strings.Replace(script, "i.n =", "i.k =", 1)
