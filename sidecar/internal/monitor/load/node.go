@@ -30,6 +30,10 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 			in:        stepOf(plan, n.ID, topology.RoleOrder, topology.RoleVerb),
 			out:       stepOf(plan, n.ID, topology.RoleRows, topology.RoleMerge, topology.RoleVerb),
 		}
+		if n.Kind == jobstatus.OperatorNode && nodes[i].out < 0 { // a bypassed operator only changes the key
+			key := stepOf(plan, n.ID, topology.RoleKey)
+			nodes[i].in, nodes[i].out = key, key
+		}
 		byID[n.ID] = &nodes[i]
 		if n.Kind == jobstatus.SourceNode {
 			nodes[i].chains = []int{0}
@@ -45,7 +49,7 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 				n.calls = step.Chain
 			}
 			// The steps that only compute a key run in the chain of the input.
-			if step.Keyed || step.Role == topology.RoleVerb {
+			if step.Keyed || step.Role == topology.RoleVerb || i == n.out {
 				n.chains = append(n.chains, step.Chain)
 			}
 		}
