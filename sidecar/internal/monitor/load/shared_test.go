@@ -21,8 +21,9 @@ sinks:
   x: {from: pairs, topic: x}
 `
 
-func TestAnOperatorWithoutStepsCountsNothing(t *testing.T) {
-	c, err := config.Parse("pipeline.yaml", []byte(sharingPipeline), nil)
+// countedInputs returns the input of each node of a new job, if each step has got one record.
+func countedInputs(t *testing.T, pipeline string) map[string]int64 {
+	c, err := config.Parse("pipeline.yaml", []byte(pipeline), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +43,29 @@ func TestAnOperatorWithoutStepsCountsNothing(t *testing.T) {
 	for i, counted := range m.count() {
 		got[m.nodes[i].ID] = counted.in
 	}
-	if got["first"] != 1 || got["second"] != 0 {
+	return got
+}
+
+func TestAnOperatorWithoutStepsCountsNothing(t *testing.T) {
+	if got := countedInputs(t, sharingPipeline); got["first"] != 1 || got["second"] != 0 {
 		t.Errorf("the nodes have the inputs %v, want 1 for first and 0 for second", got)
+	}
+}
+
+const bypassingPipeline = `version: 1
+job: job
+sources:
+  a: {topic: a, format: json, envelope: debezium, primary_key: [id]}
+operators:
+  ids: {from: a, map: {id: 'sql("id::INT")'}}
+  keyed: {from: ids, key: 'sql("ROW(id::INT)")', top: {n: 1, by: ['sql("1")'], output: rows}}
+  pairs: {from: a, key: "[parent]", join: {with: keyed}}
+sinks:
+  x: {from: pairs, topic: x}
+`
+
+func TestABypassedOperatorCountsItsKeyChange(t *testing.T) {
+	if got := countedInputs(t, bypassingPipeline); got["keyed"] != 1 {
+		t.Errorf("the nodes have the inputs %v, want 1 for keyed", got)
 	}
 }
