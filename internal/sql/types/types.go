@@ -51,13 +51,13 @@ const MaxPrecision = 38
 // Type is a SQL type. Every type includes null.
 type Type struct {
 	Kind Kind
+	// Fine marks a timestamp that keeps more than three digits. It is held as RFC 3339 in UTC with nine
+	// digits, which sorts as text. Any other timestamp has only milliseconds, whatever its Precision.
+	Fine bool
 	// Precision counts all digits of a decimal, or the digits of a second's fraction.
 	Precision int
 	// Scale counts the digits after the point of a decimal.
 	Scale int
-	// Fine marks a timestamp that keeps more than three digits. It is held as RFC 3339 in UTC with nine
-	// digits, which sorts as text. Any other timestamp has only milliseconds, whatever its Precision.
-	Fine bool
 
 	// members is a link for a nested type, and otherwise nil.
 	members any

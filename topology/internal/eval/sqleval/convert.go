@@ -197,8 +197,10 @@ func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 		return truncate(v, to)
 	case from.Kind == types.String && to.IsTime():
 		v, err = readTime(castParser(to), v, to)
+	case from.Fine:
+		v, err = valueAt(fineTime(v), to)
 	case from.IsTemporal():
-		v, err = valueAt(timeOf(v, from), to)
+		v, err = timeValue(millisOf(v, from), to)
 	default:
 		v, err = convert(v, to)
 	}

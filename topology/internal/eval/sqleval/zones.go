@@ -21,8 +21,13 @@ func offsetAt(rules *time.Location, millis int64) int64 {
 func toLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	return then(args[0], func(v row.Value) (row.Value, error) {
-		at := timeOf(v, e.Args[0].Type)
-		return valueAt(at.Add(time.Duration(offsetAt(rules, at.UnixMilli()))*time.Millisecond), e.Type)
+		if e.Type.Fine {
+			at := fineTime(v)
+			return valueAt(withMillis(at, at.UnixMilli()+offsetAt(rules, at.UnixMilli())), e.Type)
+		}
+
+		millis := millisOf(v, e.Args[0].Type)
+		return timeValue(millis+offsetAt(rules, millis), e.Type)
 	}), err
 }
 
@@ -32,8 +37,11 @@ func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 		return valueAt(withMillis(local, instantOf(rules, local.UnixMilli())), e.Type)
 	}
 	return then(args[0], func(v row.Value) (row.Value, error) {
-		if from := e.Args[0].Type; from.Kind != types.String {
-			return instant(timeOf(v, from))
+		switch from := e.Args[0].Type; {
+		case from.Fine:
+			return instant(fineTime(v))
+		case from.Kind != types.String:
+			return timeValue(instantOf(rules, millisOf(v, from)), e.Type)
 		}
 		switch t, hasOffset, ok := timestampText(string(v.Text())); {
 		case e.Name == implied.FromLocal && (!ok || t.Year() > lastYear):
