@@ -35,6 +35,13 @@ func (w *warnings) add(text string) {
 	}
 }
 
+// Withdraw removes a text of Warn from the status.
+func (t *Tracker) Withdraw(text string) {
+	t.warnings.mu.Lock()
+	defer t.warnings.mu.Unlock()
+	t.warnings.texts = slices.DeleteFunc(t.warnings.texts, func(kept string) bool { return kept == text })
+}
+
 // list returns the warnings in the order in which they were added.
 func (w *warnings) list() []string {
 	w.mu.Lock()

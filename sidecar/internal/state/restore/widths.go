@@ -94,9 +94,16 @@ func (a *attempt) warnOfUnusedPartitions() {
 	}
 }
 
+// warnOfCutTimestamps also withdraws the warning once a rebuild has given the job all digits.
 func (a *attempt) warnOfCutTimestamps() {
-	for _, note := range topology.MillisNotes(a.graph()) {
-		a.Status.Warn("job " + note.Operator + ": " + note.Reason)
+	report := a.Status.Warn
+	if a.plan.Features()[topology.FeatureMillis] == nil {
+		report = a.Status.Withdraw
+	}
+
+	inMillis := topology.GraphWith(a.Settings.Graph, map[topology.StateFeature][]string{topology.FeatureMillis: {}})
+	for _, note := range topology.MillisNotes(inMillis) {
+		report("job " + note.Operator + ": " + note.Reason)
 	}
 }
 
