@@ -3,9 +3,10 @@
 package debezium
 
 // All logins are in one millisecond, and the order of their times is not that of their IDs.
+// wall is beyond the range of 64 bits of nanoseconds.
 const loginTables = `
 CREATE TABLE logins (id int PRIMARY KEY, email text, seen timestamptz, wall timestamp);
-INSERT INTO logins SELECT n, 'u' || n % 14, at, at - interval '1000 years' FROM generate_series(0, 41) n,
+INSERT INTO logins SELECT n, 'u' || n % 14, at, at + interval '1000 years' FROM generate_series(0, 41) n,
 	LATERAL (SELECT timestamptz '2026-04-07 09:00:00.25+02' + (n * 389 % 997) * interval '1 microsecond') t (at);
 `
 
