@@ -83,6 +83,8 @@ type Tally struct {
 	// because another producer wrote them, or because they belong in another partition.
 	Unknown int64 `json:"unknown,omitempty"`
 	Foreign int64 `json:"foreign,omitempty"`
+	// Refused counts the corrections that the topic did not take.
+	Refused int64 `json:"refused,omitempty"`
 	// Denied is true if the job cannot read the topic. It then writes all rows of the replay.
 	Denied bool `json:"denied,omitempty"`
 	// Thinned is true if Kafka has removed records that may have been the only trace of a wrong row.
@@ -98,6 +100,7 @@ func (t *Tally) Add(other Tally) {
 	t.Deleted += other.Deleted
 	t.Unknown += other.Unknown
 	t.Foreign += other.Foreign
+	t.Refused += other.Refused
 	t.Unread += other.Unread
 	t.Pending += other.Pending
 	t.Denied = t.Denied || other.Denied

@@ -14,6 +14,8 @@ type Written struct {
 	Revision string `json:"revision"`
 	// Producers are the latest producer IDs of the job's transactions, oldest first.
 	Producers []int64 `json:"producers,omitempty"`
+	// SharedTables are the tables for which a join has a watermark that no checkpoint stores.
+	SharedTables []string `json:"shared_tables,omitempty"`
 	// LostTopics names the sources that have read a topic which no longer exists.
 	LostTopics []string `json:"lost_topics,omitempty"`
 	// EventTimes has an entry for each source with event time.

@@ -17,12 +17,12 @@ func (s *Subtask) write(chain, output int, records []record.Record) (err error) 
 			return err
 		}
 	}
-	return s.send(chain, output, records)
+	return s.send(chain, output, records, func(int, *record.Record) {})
 }
 
-// send passes records to the sink. One that the output's topic refuses goes to on_error, and the others
-// keep their order.
-func (s *Subtask) send(chain, output int, records []record.Record) error {
+// send passes records to the sink. One that the output's topic refuses goes to note and to on_error,
+// and the others keep their order.
+func (s *Subtask) send(chain, output int, records []record.Record, note func(int, *record.Record)) error {
 	omitsKeys := hasSpareKeys(records)
 	for len(records) > 0 {
 		err := s.toSink(output, records, omitsKeys)
@@ -41,6 +41,7 @@ func (s *Subtask) send(chain, output int, records []record.Record) error {
 			records = records[refused.Index:]
 			continue
 		}
+		note(output, &records[refused.Index])
 		if err := s.refused(chain, output, &records[refused.Index], refused); err != nil {
 			return err
 		}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task/internal/sourceclock"
+	"github.com/weirstream/weir/topology"
 )
 
 // Corrector stands between a subtask and its sink during a repair. The subtask's goroutine calls it, and
@@ -15,9 +17,15 @@ type Corrector interface {
 	Admit(output int, records []record.Record) ([]record.Record, error)
 	// Step does a small part of the correction, and reports whether there was any. It calls write at most once.
 	Step(write func(output int, records []record.Record) error) (worked bool, err error)
+	// Refused is called during write, with each record that the topic does not take.
+	Refused(output int, r *record.Record)
 	// Barrier completes the states for checkpoint n.
 	Barrier(n record.CheckpointID) error
 }
+
+// SharedTables returns the tables for which a join has a watermark that no checkpoint stores, so that a cut
+// is not exact for that join. It is for Weir's own packages.
+func SharedTables(plan *topology.Plan) []string { return sourceclock.SharedTables(plan) }
 
 // correction runs the Corrector of a subtask.
 type correction struct {
@@ -66,7 +74,7 @@ func (r *correction) write(output int, records []record.Record) error {
 	if refusals := r.subtask.opts.Plan.Outputs[output].Refusals; len(refusals) > 0 {
 		chain = refusals[0].Chain
 	}
-	return r.subtask.send(chain, output, records)
+	return r.subtask.send(chain, output, records, r.Refused)
 }
 
 // freeze adds the states to cp, at the moment at which the sink changes its transaction. r may be nil.

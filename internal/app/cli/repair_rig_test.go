@@ -46,6 +46,8 @@ type repairRig struct {
 	scripts int
 	// meanwhile, unless it is nil, runs once while the next command is held at the text that it must print.
 	meanwhile func()
+	// printed, unless it is nil, gets a copy of what the next background command prints.
+	printed io.Writer
 }
 
 func newRepairRig(t *testing.T, e *kafkatest.Endpoint, seed uint64) *repairRig {
@@ -127,6 +129,10 @@ func (r *repairRig) background(text string, args ...string) (kill func(), wait f
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*kafkatest.Patience)
 	w := &tripwire{Writer: r.t.Output(), text: text, seen: make(chan struct{}), resume: make(chan struct{})}
+	if r.printed != nil {
+		w.Writer = io.MultiWriter(w.Writer, r.printed)
+		r.printed = nil
+	}
 	if text == "replaying" { // however slow the test is, the next phase is left to the next run
 		w.fatal, w.kill = "correcting", cancel
 	}

@@ -319,3 +319,50 @@ func TestARebuildRefusesBeforeItChangesAnything(t *testing.T) {
 	r.kafka.CreateExactTopic(r.job+"-in", 2)
 	refuses(sumOfAll, "was deleted or replaced")
 }
+
+func TestARebuildReportsRefusedCorrections(t *testing.T) {
+	t.Parallel()
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	r.kafka.CreateExactTopic(r.job+"-notes", 1, "cleanup.policy=compact", "max.message.bytes=2000")
+	const notes = `
+CREATE TABLE lenient (k STRING, amount INT)
+  WITH ('connector' = 'kafka', 'topic' = '%[1]s-in', 'format' = 'json', 'weir.on_error' = 'drop');
+CREATE TABLE notes (k STRING PRIMARY KEY NOT ENFORCED, note STRING)
+  WITH ('connector' = 'upsert-kafka', 'topic' = '%[1]s-notes', 'key.format' = 'raw', 'value.format' = 'json');
+INSERT INTO notes SELECT k, REPEAT('x', MAX(amount) * %[2]d) FROM lenient GROUP BY k;` + sumOfAll
+	before, after := r.script(fmt.Sprintf(notes, r.job, 1)), r.script(fmt.Sprintf(notes, r.job, 100))
+	r.order("short", 1)
+	r.order("long", 90)
+	r.run(before)
+	r.awaitTotals("short=1 long=90")
+
+	var printed strings.Builder
+	r.printed = &printed
+	finish := r.roll("rebuild", after, "--yes")
+	r.run(after)
+	finish()
+	for _, want := range []string{"-notes 1 0", "1 keys stay as they are, because the topic has refused"} {
+		if !strings.Contains(strings.Join(strings.Fields(printed.String()), " "), want) {
+			t.Errorf("the command has not printed %q", want)
+		}
+	}
+}
+
+func TestARebuildWithASharedTableNeedsConsent(t *testing.T) {
+	t.Parallel()
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	r.kafka.CreateExactTopic(r.job+"-rates", 1)
+	r.kafka.CreateExactTopic(r.job+"-refunds", 1)
+	tables := fmt.Sprintf(`
+CREATE TABLE rates (k STRING PRIMARY KEY NOT ENFORCED, n BIGINT, ts TIMESTAMP_LTZ(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'upsert-kafka', 'topic' = '%[1]s-rates', 'key.format' = 'raw', 'value.format' = 'json');
+CREATE TABLE refunds (k STRING, ts TIMESTAMP_LTZ(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = '%[1]s-refunds', 'format' = 'json');`, r.job)
+	const join = "INSERT INTO sales SELECT s.k, r.n FROM %s s JOIN rates FOR SYSTEM_TIME AS OF s.ts r ON s.k = r.k;\n"
+	file := r.script(tables + fmt.Sprintf(join+join, "orders", "refunds"))
+	r.run(file)
+	r.awaitCommit(file, func(*checkpoint.Manifest) bool { return true })
+
+	r.says("v1", []string{"rebuild", file, "--yes", "--timeout=1ms"}, exitDecide, "table rates", "--accept=shared-table")
+	r.says("v1", []string{"rebuild", file, "--yes", "--accept=shared-table"}, exitFine)
+}

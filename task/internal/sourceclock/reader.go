@@ -65,6 +65,20 @@ func progressIn(w *record.Watermark, index int) progress {
 // Readers returns the joins that have a watermark of their own for a table.
 func (c *Clock) Readers() []*Reader { return c.readers }
 
+// SharedTables returns the sorted names of the tables that have a Reader.
+func SharedTables(plan *topology.Plan) (names []string) {
+	if !slices.ContainsFunc(plan.Steps, func(s topology.Step) bool { return s.VersionsOf != "" }) {
+		return nil
+	}
+
+	const noSubtask = -1
+	for _, r := range New(Options{Plan: plan, Subtask: noSubtask, Now: time.Now}).readers {
+		names = append(names, plan.Steps[r.Step].VersionsOf)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Emptied notes that the step Rows of this subtask buffers nothing at the given watermark.
 func (r *Reader) Emptied(watermark int64) {
 	if watermark != record.NoTime {

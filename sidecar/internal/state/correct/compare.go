@@ -1,10 +1,6 @@
 package correct
 
-import (
-	"math"
-
-	"github.com/weirstream/weir/record"
-)
+import "github.com/weirstream/weir/record"
 
 // compare applies a chunk of the topic to the entries.
 func (p *partition) compare(c *chunk) error {
@@ -12,29 +8,26 @@ func (p *partition) compare(c *chunk) error {
 
 	if c.denied {
 		p.Denied = true
-		p.Since.From, p.Before.From = p.Since.To, p.Before.To
+		p.abandon()
 		return nil
 	}
 
-	p.Trimmed = p.Trimmed || c.gaps.Trimmed
-	if p.Since.From < p.Since.To {
-		hasSavepoint := p.Before.To > 0
-		p.Thinned = p.Thinned || c.gaps.Trimmed || hasSavepoint && c.gaps.Compacted > 0
-		p.Since.From = c.next
-		return p.topic.each(c.records, func(_ *partition, r *record.Record) error {
-			return p.compareSince(r, c.foreign)
-		})
+	read := p.current()
+	p.advance(c.next, c.gaps)
+	if read == &p.Again {
+		return p.topic.each(c.records, (*partition).confirm)
 	}
 
-	if c.gaps.Compacted > p.Gap {
-		p.Gap, p.Intact = c.gaps.Compacted, math.MaxInt64
-		p.Stale = max(p.Stale, p.resumed)
+	p.Trimmed = p.Trimmed || c.gaps.Trimmed
+	if read == &p.Before {
+		return p.topic.each(c.records, (*partition).compareBefore)
 	}
-	if c.gaps.Trimmed {
-		p.Stale = p.Before.From
-	}
-	p.Before.From = c.next
-	return p.topic.each(c.records, (*partition).compareBefore)
+
+	hasSavepoint := p.Before.To > 0
+	p.Thinned = p.Thinned || c.gaps.Trimmed || hasSavepoint && c.gaps.Compacted > 0
+	return p.topic.each(c.records, func(_ *partition, r *record.Record) error {
+		return p.compareSince(r, c.foreign)
+	})
 }
 
 // compareSince notes a record from after the savepoint.
@@ -50,9 +43,6 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 		e.want = p.topic.rowOf(&record.Record{Headers: r.Headers})
 	}
 
-	if !e.is(writtenSince) {
-		e.offset = r.Offset
-	}
 	e.flags = e.flags&^foreign | writtenSince
 	if isForeign {
 		e.flags |= foreign
@@ -62,19 +52,12 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 }
 
 // compareBefore notes a record from before the savepoint.
-//
-// A key without such a record either is new, or has lost that record to compaction. Compaction proceeds in
-// the order of offsets, so two records of one key prove that it has not passed the second. Only pairs after
-// the last gap count, because compaction may have run since the earlier ones were read.
 func (p *partition) compareBefore(r *record.Record) error {
 	e, err := p.get(r.Key)
 	if err != nil || e.flags == 0 || e.is(live) {
 		return err
 	}
 
-	if e.is(writtenSince|writtenBefore) && min(e.offset, r.Offset) >= p.Gap {
-		p.Intact = min(p.Intact, max(e.offset, r.Offset))
-	}
 	e.flags |= writtenBefore
 	e.offset = r.Offset
 	if !e.is(writtenSince) {
@@ -82,6 +65,23 @@ func (p *partition) compareBefore(r *record.Record) error {
 	}
 	if !e.is(replayed) {
 		e.want = p.topic.rowOf(r)
+	}
+	return p.put(r.Key, &e)
+}
+
+// confirm notes a record that is read for the second time.
+//
+// A gap may hide a later record of the key, which Kafka removed after the first reading of this one. Kafka
+// removes the records of a key in their order, so a record that outlasts the gaps has lost no successor.
+func (p *partition) confirm(r *record.Record) error {
+	e, err := p.get(r.Key)
+	if err != nil || !e.is(writtenBefore) || e.is(replayed) {
+		return err
+	}
+
+	e.flags &^= confirmed // another replica may still have a later record
+	if r.Offset == e.offset {
+		e.flags |= confirmed
 	}
 	return p.put(r.Key, &e)
 }

@@ -158,7 +158,6 @@ func (m *model) attempt(replays bool) {
 
 // Each row ends right, or stays as it was and is counted. Only compaction may cause the latter.
 func TestCorrectionsAgainstAModel(t *testing.T) {
-	provedNew := 0
 	for seed := range uint64(150) {
 		m := &model{t: t, random: rand.New(rand.NewPCG(seed, 0)), have: rows{}, tally: checkpoint.Tally{Unread: 1}}
 		m.write(m.random.IntN(4) * 30)
@@ -185,12 +184,11 @@ func TestCorrectionsAgainstAModel(t *testing.T) {
 		if int64(len(wrong)) > m.tally.Unknown || slices.ContainsFunc(wrong, isChanged) || !hasGap && m.tally.Unknown > 0 {
 			t.Fatalf("seed %d: the keys %.2s are wrong after %+v", seed, wrong, m.tally)
 		}
-		if hasGap && m.tally.Unknown == 0 {
-			provedNew++
+		for _, r := range m.log[:m.savepoint] {
+			if r != nil && slices.Contains(wrong, string(r.Key)) {
+				t.Fatalf("seed %d: key %.2s is wrong, although the topic has its row", seed, r.Key)
+			}
 		}
-	}
-	if provedNew < 10 {
-		t.Errorf("only %d compacted topics were corrected completely", provedNew)
 	}
 }
 

@@ -46,8 +46,8 @@ type Corrector struct {
 	// topics is keyed by Output.Index.
 	topics     map[int]*topic
 	partitions []*partition
-	// unread is the work of Read, which sends its records to chunks.
-	unread []span
+	// unread is the work of Read for each of partitions. Read sends its records to chunks.
+	unread []spans
 	chunks chan *chunk
 	out    record.Batch
 	mu     struct {
@@ -96,7 +96,7 @@ func (c *Corrector) open(o Output) (err error) {
 		}
 		t.partitions[number] = p
 		c.partitions = append(c.partitions, p)
-		c.unread = append(c.unread, span{p, p.Since}, span{p, p.Before})
+		c.unread = append(c.unread, p.spans)
 	}
 	return nil
 }
@@ -165,6 +165,17 @@ func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 		return true, inTopic(next.partition.topic.Topic, next.partition.compare(next))
 	default:
 		return false, nil
+	}
+}
+
+// Refused implements task.Corrector.
+func (c *Corrector) Refused(output int, r *record.Record) {
+	p := c.topics[output].partitions[r.Group]
+	p.Refused++
+	if r.Value == nil {
+		p.Deleted--
+	} else {
+		p.Changed--
 	}
 }
 

@@ -7,6 +7,7 @@
 //  1. During the replay, a result is not written. It becomes the wanted row of its key.
 //  2. The records since the savepoint are read back. They add the keys that the replay has not touched.
 //  3. The records before the savepoint are read back. They supply the wanted rows of those keys.
+//     Records that precede a gap in the offsets are read twice, because a log cleaner may be running.
 //  4. Each key whose wanted row differs from its last record is written.
 //
 // The job writes live results during steps 2 to 4. A live result settles its key.

@@ -21,6 +21,8 @@ const (
 	foreign
 	// live means that the job has written the key since the replay.
 	live
+	// confirmed means that the second reading has found the same last record before the savepoint.
+	confirmed
 )
 
 // fingerprint identifies the content of a row. It is zero for a tombstone.
@@ -31,7 +33,7 @@ type entry struct {
 	flags byte
 	// have is that of the key's last record in the topic.
 	have fingerprint
-	// offset is that of the last record before the savepoint, or else of the first one since.
+	// offset is that of the last record before the savepoint.
 	offset int64
 	// want is a result of appendRow.
 	want []byte

@@ -23,24 +23,15 @@ type partition struct {
 	progress
 	// page is the top of the stack. It is stored when it is full, and at a barrier.
 	page []byte
-	// resumed is where this attempt began to read Before.
-	resumed int64
 }
 
 // progress is stored as JSON.
 type progress struct {
 	checkpoint.Tally
-	// Since and Before are the unread offsets on each side of the savepoint.
-	Since  scan.Span `json:"since"`
-	Before scan.Span `json:"before"`
-	Pages  int64     `json:"pages"`
-	// Trimmed is true if retention has deleted records. Gap is the last scan.Gaps.Compacted of Before.
-	Trimmed bool  `json:"trimmed"`
-	Gap     int64 `json:"gap"`
-	// Intact is an offset that compaction has not passed; see compareBefore.
-	Intact int64 `json:"intact"`
-	// Stale is the offset below which a record was read before Kafka may have removed a later one of its key.
-	Stale int64 `json:"stale"`
+	spans
+	Pages int64 `json:"pages"`
+	// Trimmed is true if retention has deleted records.
+	Trimmed bool `json:"trimmed"`
 }
 
 func openPartition(t *topic, number int32) (*partition, error) {
@@ -51,7 +42,6 @@ func openPartition(t *topic, number int32) (*partition, error) {
 	}
 	if found {
 		err = json.Unmarshal(stored, &p.progress)
-		p.resumed = p.Before.From
 		return p, err
 	}
 
@@ -61,9 +51,7 @@ func openPartition(t *topic, number int32) (*partition, error) {
 	return p, nil
 }
 
-func (p *partition) countUnread() {
-	p.Unread = p.Since.To - p.Since.From + p.Before.To - p.Before.From
-}
+func (p *partition) countUnread() { p.Unread = p.length() }
 
 // save completes the state for a checkpoint.
 func (p *partition) save() error {

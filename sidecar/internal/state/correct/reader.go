@@ -15,12 +15,6 @@ import (
 // A subtask compares up to chunkRecords records in one step. It has up to queuedChunks chunks waiting.
 const chunkRecords, queuedChunks = 1024, 2
 
-// span is an unread part of a partition.
-type span struct {
-	partition *partition
-	scan.Span
-}
-
 // chunk is a run of records from one span.
 type chunk struct {
 	partition *partition
@@ -79,11 +73,10 @@ func FetchWith(client *scan.Client, log *slog.Logger) Fetch {
 
 // Read fetches the records that the subtask has yet to compare. It runs in a goroutine of its own.
 func (c *Corrector) Read(ctx context.Context, fetch Fetch) error {
-	var denied *partition
-	for _, s := range c.unread {
-		p := s.partition
-		for s.From < s.To && p != denied {
-			got, err := fetch(ctx, &scan.Topic{Name: p.topic.Topic, ID: p.topic.TopicID}, int32(p.group), s.Span)
+	for i, p := range c.partitions {
+		left := &c.unread[i]
+		for left.length() > 0 {
+			got, err := fetch(ctx, &scan.Topic{Name: p.topic.Topic, ID: p.topic.TopicID}, int32(p.group), *left.current())
 			if err == nil {
 				err = c.divide(ctx, p, got)
 			}
@@ -91,9 +84,9 @@ func (c *Corrector) Read(ctx context.Context, fetch Fetch) error {
 				return inTopic(p.topic.Topic, err)
 			}
 
-			s.From = got.Next
+			left.advance(got.Next, got.Gaps)
 			if got.Denied {
-				denied = p
+				left.abandon()
 			}
 		}
 	}

@@ -92,9 +92,10 @@ func (p *partition) knowsRow(e *entry) bool {
 		return false
 	}
 	if e.is(writtenBefore) {
-		return e.offset >= p.Stale || !p.Trimmed && p.Intact <= p.Before.To
+		return e.offset >= p.Again.To || e.is(confirmed)
 	}
-	return p.Before.To == 0 || !p.Trimmed && e.offset >= p.Intact
+	// Any gap may have held the key's row. The rest of the log proves nothing, because a cleaner may be halfway.
+	return p.Before.To == 0 || !p.Trimmed && p.Again.To == 0
 }
 
 // isHome reports whether the sink may write a key to p. A reader would apply a tombstone in another

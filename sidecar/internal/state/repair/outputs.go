@@ -21,6 +21,8 @@ type Job struct {
 	// Outputs are the topics of the pipeline, with the number of partitions that it writes.
 	Outputs []checkpoint.Topic
 	Sources []topology.Source
+	// SharedTables is the result of task.SharedTables.
+	SharedTables []string
 }
 
 func short(text string) string {
@@ -73,7 +75,9 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 	if err != nil {
 		return nil, err
 	}
-	w := &checkpoint.Written{Revision: revision, LostTopics: lost, EventTimes: j.eventTimes()}
+	w := &checkpoint.Written{
+		Revision: revision, LostTopics: lost, EventTimes: j.eventTimes(), SharedTables: j.SharedTables,
+	}
 	if j.Last.Written != nil {
 		w.Producers = j.Last.Written.Producers
 	}

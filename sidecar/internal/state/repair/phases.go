@@ -93,6 +93,9 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 		return "the job is paused until it gets the pipeline of the rebuild; weir rebuild --cancel ends the pause"
 	case r.In(checkpoint.Pausing):
 		return "pausing for a rebuild: the job writes the results that are due"
+	case r.In(checkpoint.Replaying) && r.Remaining == 0 && sum.Pending > 0:
+		return fmt.Sprintf("replaying for a repair: the input is read, and %d rows are held back until all "+
+			"windows, calls and retries that are due have ended", sum.Pending)
 	case r.In(checkpoint.Replaying):
 		return fmt.Sprintf("replaying for a repair: %d input offsets are left, and %d rows are held back",
 			r.Remaining, sum.Pending)
@@ -115,6 +118,7 @@ func Shortfalls(c *checkpoint.Correction) (reasons []string) {
 	add(c.Unknown > 0 && !c.Partial,
 		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint", c.Unknown)
 	add(c.Foreign > 0, "%d keys stay as they are, because they are from another producer or partitioner", c.Foreign)
+	add(c.Refused > 0, "%d keys stay as they are, because the topic has refused their corrections", c.Refused)
 	add(c.Thinned, "Kafka has removed records that the job wrote, and a key that has none left is not found")
 	return reasons
 }

@@ -20,6 +20,7 @@ const (
 	Deliveries     = "deliveries"
 	OtherWriters   = "other-writers"
 	Unfinished     = "unfinished"
+	SharedTable    = "shared-table"
 )
 
 // Risk is a way in which a rebuild may do harm.
@@ -70,6 +71,9 @@ func (j *Job) PlanRebuild(
 		return nil, err
 	}
 	plan.Risks, err = j.historyRisks(ctx, from)
+	if plan.Exact {
+		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)
+	}
 	plan.Partial = slices.Contains(request.Accepted, LostHistory)
 
 	for i := range plan.Outputs {
@@ -81,6 +85,18 @@ func (j *Job) PlanRebuild(
 		c.OwnsAll = slices.Contains(request.Accepted, OtherWriters)
 	}
 	return plan, err
+}
+
+// sharedTableRisks covers both pipelines, because the former one pauses and the new one replays.
+func (j *Job) sharedTableRisks() (risks []Risk) {
+	tables := slices.Concat(j.Last.Written.SharedTables, j.SharedTables)
+	slices.Sort(tables)
+	for _, name := range slices.Compact(tables) {
+		risks = append(risks, Risk{SharedTable, "a temporal join shares table " + name + " with another stream, " +
+			"and may append records with an outdated version, or twice; to avoid that, stop the changes to the " +
+			"table, and wait until all its streams have passed the last one"})
+	}
+	return risks
 }
 
 func (j *Job) checkRebuild(from *checkpoint.Savepoint) error {

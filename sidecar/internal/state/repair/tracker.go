@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
@@ -17,9 +16,6 @@ const (
 	// settledCheckpoints in a row end a phase at its cut. The first may precede a watermark that one subtask
 	// derives from the progress of another.
 	settledCheckpoints = 2
-	// patience is how long a rollback waits at its cut, as for a key that is being retried. It cannot be
-	// canceled, and its later results replace any correction that came too early.
-	patience = time.Minute
 )
 
 // Tracker derives the Written and the Repair of each checkpoint from the reports of an attempt. Any goroutine
@@ -35,7 +31,6 @@ type Tracker struct {
 
 // reports are those of one checkpoint.
 type reports struct {
-	began     time.Time
 	bySubtask map[int]*control.Report
 }
 
@@ -43,9 +38,8 @@ type reports struct {
 type summary struct {
 	written *checkpoint.Written
 	repair  *checkpoint.Repair
-	// settled counts the last checkpoints that had no work left. reached is the time of the first one at the cut.
+	// settled counts the last checkpoints that had no work left.
 	settled int
-	reached time.Time
 }
 
 // NewTracker returns nil if w is nil. r may be nil.
@@ -72,7 +66,7 @@ func (t *Tracker) Report(r *control.Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.mu.open[r.Checkpoint] == nil {
-		t.mu.open[r.Checkpoint] = &reports{time.Now(), map[int]*control.Report{}}
+		t.mu.open[r.Checkpoint] = &reports{map[int]*control.Report{}}
 	}
 	t.mu.open[r.Checkpoint].bySubtask[r.Subtask] = r
 }
@@ -166,17 +160,13 @@ func (s *summary) advance(all *reports, ends map[string][]int64) {
 	if r.Remaining > 0 {
 		return
 	}
-	if s.reached.IsZero() {
-		s.reached = all.began
-	}
 	s.settled++
 	for _, report := range all.bySubtask {
 		if !report.Settled {
 			s.settled = 0
 		}
 	}
-	isRollback := r.In(checkpoint.Replaying) && r.Rebuilding == nil
-	r.Done = r.Done || s.settled >= settledCheckpoints || isRollback && all.began.Sub(s.reached) > patience
+	r.Done = r.Done || s.settled >= settledCheckpoints
 }
 
 func (all *reports) tally(topic string) (sum checkpoint.Tally) {

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/state/correct"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/task"
 )
 
 // repairing is the part of an attempt that serves a repair.
@@ -27,7 +28,7 @@ func (a *attempt) repairJob() *repair.Job {
 	s.Graph = a.graph()
 	return &repair.Job{
 		Settings: &s, Kafka: a.Kafka, Last: cmp.Or(a.repair.last, new(checkpoint.Manifest)),
-		Outputs: layout.Written(), Sources: a.plan.Sources,
+		Outputs: layout.Written(), Sources: a.plan.Sources, SharedTables: task.SharedTables(a.plan),
 	}
 }
 

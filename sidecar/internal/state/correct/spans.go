@@ -1,0 +1,44 @@
+package correct
+
+import "github.com/weirstream/weir/internal/broker/scan"
+
+// spans are the unread offsets of a partition, in the order in which they are read.
+type spans struct {
+	// Since and Before are on each side of the savepoint.
+	Since  scan.Span `json:"since"`
+	Before scan.Span `json:"before"`
+	// Again is the part of Before that precedes its last gap; see partition.confirm.
+	Again scan.Span `json:"again"`
+}
+
+func (s *spans) length() int64 {
+	return s.Since.To - s.Since.From + s.Before.To - s.Before.From + s.Again.To - s.Again.From
+}
+
+// current returns the span that is read next.
+func (s *spans) current() *scan.Span {
+	switch {
+	case s.Since.From < s.Since.To:
+		return &s.Since
+	case s.Before.From < s.Before.To:
+		return &s.Before
+	}
+	return &s.Again
+}
+
+// advance notes that the current span was read up to next.
+func (s *spans) advance(next int64, gaps scan.Gaps) {
+	read := s.current()
+	if read == &s.Before {
+		s.Again.To = max(s.Again.To, gaps.Compacted)
+		if gaps.Trimmed {
+			s.Again.To = max(s.Again.To, read.From)
+		}
+	}
+	read.From = next
+}
+
+// abandon leaves nothing to read.
+func (s *spans) abandon() {
+	s.Since.From, s.Before.From, s.Again.From = s.Since.To, s.Before.To, s.Again.To
+}
