@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/check/clause"
-	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -156,7 +155,7 @@ func (f *frameJoin) checkRange(o *enclosing) bool {
 	}
 
 	// The steps would expire one by one, and a value of ORDER BY that returns would count its peers twice.
-	if !f.CoversPartition() && (connector.Expires(o.c.Session.TTL) || clause.TTLEntries(o.q.Hints) != nil) {
+	if !f.CoversPartition() && hasTTL(o.c, o.q) {
 		o.c.Unsupported(f.Pos, "a TTL for this OVER", "remove the TTL, ORDER BY a column with a WATERMARK, or use a top-N")
 		return false
 	}
