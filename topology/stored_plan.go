@@ -6,12 +6,13 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
 // PlanTexts gives the checkpoints of one attempt their stored plan, which is too costly to derive for
 // each. The zero value is ready for use by any goroutine. It is for Weir's own packages.
 type PlanTexts struct {
-	// Seeks is Blueprint.Seeks. It must be set before the first use.
+	// Seeks is the JSON that checkpoint.SeeksIn reads. It must be set before the first use.
 	Seeks string
 
 	mu sync.Mutex
@@ -33,7 +34,7 @@ func (t *PlanTexts) Next(
 
 	b, states := p.CheckpointBlueprint(reported)
 	b.Cutoffs = cutoffs
-	b.Seeks = []byte(t.Seeks)
+	blueprint.NoteSeeks(b, []byte(t.Seeks))
 	text := b.Text()
 	if !backfilling {
 		t.settled = text

@@ -41,8 +41,6 @@ type Blueprint struct {
 	Backlogs map[string]Backlog `json:"backlogs,omitempty"`
 	// SQLRules is that of the spec.
 	SQLRules int `json:"sql_rules,omitempty"`
-	// Seeks has the requests that the job has applied to its sources. checkpoint.SeeksIn reads them.
-	Seeks json.RawMessage `json:"seeks,omitempty"`
 	// Compiler is nil for the defaults.
 	Compiler *written.Settings `json:"compiler,omitempty"`
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
@@ -70,6 +68,8 @@ type Blueprint struct {
 	kafkaTimes []string
 	// views has the place of each operator in its script.
 	views map[string]scriptnames.Place
+	// seeks is the argument of NoteSeeks.
+	seeks json.RawMessage
 	// repeatable is the result of repeatableOf.
 	repeatable repeatable
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
@@ -304,6 +304,7 @@ type document struct {
 	Steps             map[string]*steps.Step `json:"steps,omitempty"`
 
 	Views map[string]scriptnames.Place `json:"views,omitempty"`
+	Seeks json.RawMessage              `json:"seeks,omitempty"`
 }
 
 // decode reads a stored plan of any version up to the current one.
@@ -321,7 +322,7 @@ func decode(text []byte) (*Blueprint, error) {
 	}
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
 	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
-	s.views = s.Views
+	s.views, s.seeks = s.Views, s.Seeks
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -332,7 +333,7 @@ func decode(text []byte) (*Blueprint, error) {
 func (b *Blueprint) Text() string {
 	stored := document{
 		planversion.Current, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
-		b.views,
+		b.views, b.seeks,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)
@@ -376,6 +377,9 @@ func (b *Blueprint) NoteOffsets(source string) {
 		b.removed = dag.AppendNew(b.removed, source)
 	}
 }
+
+// NoteSeeks stores the requests that the job has applied to its sources. checkpoint.SeeksIn reads them.
+func NoteSeeks(b *Blueprint, seeks json.RawMessage) { b.seeks = seeks }
 
 // NoteClocks tells a stored blueprint which sources had event time, and how far its checkpoint has
 // read the tables among them.
