@@ -27,16 +27,29 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 }
 
 // maxWatermark is the most bytes that a watermark takes in a frame, without its leads.
-const maxWatermark = 1 + 7*binary.MaxVarintLen64
+const maxWatermark = 1 + 11*binary.MaxVarintLen64
+
+// The flags of a watermark.
+const loadingFlag, pendingFlag, historyFlag = 1, 2, 4
 
 func appendWatermark(to []byte, w record.Watermark) []byte {
-	var loading byte
+	var flags byte
 	if w.Loading {
-		loading = 1
+		flags |= loadingFlag
 	}
-	to = binary.AppendVarint(binary.AppendVarint(append(to, loading), w.Time), w.Greatest)
+	lags := w.Front.Lags
+	if lags.History {
+		flags |= historyFlag
+	}
+	if lags.Pending {
+		flags |= pendingFlag
+	}
+	to = binary.AppendVarint(binary.AppendVarint(append(to, flags), w.Time), w.Greatest)
 	for _, t := range [...]int64{w.Front.Read, w.Front.Settled, w.Front.Released, w.Front.Greatest, w.Front.Current} {
 		to = binary.AppendVarint(to, t)
+	}
+	for _, n := range [...]int64{lags.Greatest, lags.Least, int64(lags.Sources), int64(lags.Measured)} {
+		to = binary.AppendVarint(to, n)
 	}
 	if w.Leads != nil { // they fill the rest of the frame
 		for _, lead := range *w.Leads {
@@ -50,10 +63,14 @@ func appendWatermark(to []byte, w record.Watermark) []byte {
 
 func decodeWatermark(body []byte) (record.Watermark, error) {
 	d := decoder{body: body}
-	loading := d.byte()
-	w := record.Watermark{Loading: loading == 1, Time: d.varint(), Greatest: d.varint()}
+	flags := d.byte()
+	w := record.Watermark{Loading: flags&loadingFlag != 0, Time: d.varint(), Greatest: d.varint()}
 	w.Front = record.Front{
 		Read: d.varint(), Settled: d.varint(), Released: d.varint(), Greatest: d.varint(), Current: d.varint(),
+	}
+	w.Front.Lags = record.Lags{
+		Greatest: d.varint(), Least: d.varint(), Sources: uint64(d.varint()), Measured: uint64(d.varint()),
+		Pending: flags&pendingFlag != 0, History: flags&historyFlag != 0,
 	}
 	for !d.failed && d.at < len(body) {
 		if w.Leads == nil {
@@ -61,7 +78,7 @@ func decodeWatermark(body []byte) (record.Watermark, error) {
 		}
 		*w.Leads = append(*w.Leads, record.Lead{Watermark: d.varint(), Slowest: d.varint(), Furthest: d.varint()})
 	}
-	if d.failed || loading > 1 {
+	if d.failed || flags > loadingFlag|pendingFlag|historyFlag {
 		return w, errBody
 	}
 	return w, nil

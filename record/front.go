@@ -17,6 +17,8 @@ type Front struct {
 	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while one
 	// has, and behind an operator that still holds a part of it.
 	Current int64
+	// Lags tells whether the other times come from one clock.
+	Lags Lags
 }
 
 // Initial is the due time of the first row of a key in the initial content of a table without event
@@ -29,19 +31,23 @@ const FarFuture = 26 * 60 * 60 * 1000
 
 // NoFront returns the front of an input of which nothing is known yet.
 func NoFront() Front {
-	return Front{Read: NoTime, Settled: NoTime, Released: NoTime, Greatest: NoTime, Current: NoTime}
+	lags := NoLags()
+	lags.Pending = true
+	return Front{Read: NoTime, Settled: NoTime, Released: NoTime, Greatest: NoTime, Current: NoTime, Lags: lags}
 }
 
 // LastFront returns the front of an input that holds no other input back.
 func LastFront() Front {
-	return Front{Read: EndOfTime, Settled: EndOfTime, Released: EndOfTime, Greatest: NoTime, Current: EndOfTime}
+	return Front{
+		Read: EndOfTime, Settled: EndOfTime, Released: EndOfTime, Greatest: NoTime, Current: EndOfTime, Lags: NoLags(),
+	}
 }
 
-// Raise returns f after the same input has reported next. Only Current can fall.
+// Raise returns f after the same input has reported next. Only Current and Lags can fall.
 func (f Front) Raise(next Front) Front {
 	return Front{
 		Read: max(f.Read, next.Read), Settled: max(f.Settled, next.Settled), Released: max(f.Released, next.Released),
-		Greatest: max(f.Greatest, next.Greatest), Current: next.Current,
+		Greatest: max(f.Greatest, next.Greatest), Current: next.Current, Lags: next.Lags,
 	}
 }
 

@@ -90,6 +90,7 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 
+	e.fold.horizon.Begin(c)
 	entry, err := e.renew(c, at)
 	if err != nil {
 		return step.Fatal(err)

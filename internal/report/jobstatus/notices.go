@@ -153,6 +153,14 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 	case notice.FutureTime:
 		return fmt.Sprintf("%s read %s with a time in the future, among records with the right time. Such a record "+
 			"raises no watermark. Correct the clock of its producer.", n.Node, records)
+	case notice.ClockSkew:
+		return fmt.Sprintf("%s took %s from sources whose clocks disagree. It sorts no backlog, and keeps rows "+
+			"beyond their TTL. Rows may have expired early before it found that out. Check the time zone of each "+
+			"WATERMARK column or time.from, and the delay of its producer.", n.Node, records)
+	case notice.HistoryMixed:
+		return fmt.Sprintf("%s took %s while its sources were more than a TTL apart, because one of them gets old "+
+			"records. Records that far apart do not meet. If they should, raise the TTL, or give all these "+
+			"tables a WATERMARK on the same clock.", n.Node, records)
 	case notice.VersionExpired:
 		return fmt.Sprintf("%s found no version of its table for %s with a time before join.history. "+
 			"Matches may be missing. Raise join.history, or in SQL the TTL.", n.Node, counted(n.Count, "row"))

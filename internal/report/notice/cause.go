@@ -72,6 +72,10 @@ const (
 	TimeReplaced
 	// FutureTime counts the records from a fast clock that have raised no watermark.
 	FutureTime
+	// ClockSkew counts the records that a step with a TTL took while the clocks of its sources disagreed.
+	ClockSkew
+	// HistoryMixed counts the records that such a step took while old records kept its sources a TTL apart.
+	HistoryMixed
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
 	NullKeyPart
 	// RankedAsText counts the expressions that compare numbers as text, once in each subtask.
@@ -114,7 +118,7 @@ var names = [causes]string{
 	LeftBeforeMatch:   "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
-	DelayedJoined: "delayed_joined",
+	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 }
 
 // String returns the published name.

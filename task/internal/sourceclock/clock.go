@@ -250,7 +250,8 @@ func (c *Clock) Read(b *record.Batch) error {
 	if p.source.time != nil {
 		c.survey(p, b.Records)
 	}
-	if p.onKafkaTime {
+	p.noteDelay(b.Records, watch)
+	if p.needsKafkaTimes() {
 		p.noteKafkaTimes(b.Records)
 	}
 
@@ -272,6 +273,7 @@ func (c *Clock) Stamp(r *record.Record, hasTime bool) {
 // Done must be called when the batch of the last Read is processed. bytes is its size.
 func (c *Clock) Done(bytes int) {
 	p := c.current
+	p.kafkaTimes = nil
 	if p.source.timed() && p.first != record.NoTime {
 		_, watch := c.now()
 		p.endSilence(watch)

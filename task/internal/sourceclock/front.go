@@ -100,6 +100,7 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	next := record.Front{Read: own, Settled: own, Released: own, Greatest: record.NoTime, Current: record.EndOfTime}
 	k := s.circle
 	if k == nil {
+		next.Lags = record.NoLags()
 		p.front = next
 		return
 	}
@@ -129,6 +130,7 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	if feed == Script {
 		next.Read, next.Released = record.EndOfTime, record.EndOfTime
 	}
+	next.Lags = p.lags(feed)
 	p.front = p.front.Raise(next)
 }
 

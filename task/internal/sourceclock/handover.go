@@ -41,6 +41,10 @@ func (p *partition) restoreHandover() {
 	}
 }
 
+func (p *partition) needsKafkaTimes() bool {
+	return p.onKafkaTime || p.source.meetsOtherClocks() && p.source.timed()
+}
+
 // noteKafkaTimes keeps the timestamps of a batch, which event times are about to replace.
 func (p *partition) noteKafkaTimes(records []record.Record) {
 	p.kafkaTimes = make([]kafkaTime, len(records))
@@ -49,8 +53,8 @@ func (p *partition) noteKafkaTimes(records []record.Record) {
 	}
 }
 
-// handOver gives r its Kafka timestamp back, or lets event time take over.
-func (p *partition) handOver(r *record.Record) {
+// compareClocks compares the event time of r with its Kafka timestamp.
+func (p *partition) compareClocks(r *record.Record) {
 	for len(p.kafkaTimes) > 1 && p.kafkaTimes[0].offset < r.Offset {
 		p.kafkaTimes = p.kafkaTimes[1:]
 	}
@@ -59,6 +63,14 @@ func (p *partition) handOver(r *record.Record) {
 		written = p.kafkaTimes[0].time
 	}
 
+	if p.onKafkaTime {
+		p.handOver(r, written)
+	}
+	p.measureLag(r.Timestamp, written)
+}
+
+// handOver gives r its Kafka timestamp back, or lets event time take over.
+func (p *partition) handOver(r *record.Record, written int64) {
 	lag := written - r.Timestamp
 	switch {
 	case written <= 0: // the record has no other time
@@ -69,5 +81,5 @@ func (p *partition) handOver(r *record.Record) {
 		p.observe(min(written, p.wall))
 		p.raise(p.clock.Greatest)
 	}
-	p.onKafkaTime, p.kafkaTimes = false, nil
+	p.onKafkaTime = false
 }

@@ -64,8 +64,8 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	}
 
 	s := p.source
-	if p.onKafkaTime {
-		p.handOver(r)
+	if p.needsKafkaTimes() {
+		p.compareClocks(r)
 	}
 	if p.future.stored != nil {
 		p.resolveDoubt(r.Timestamp)

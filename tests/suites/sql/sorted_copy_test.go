@@ -24,9 +24,11 @@ func startRatios(t *testing.T, table, policy string) *offline.Job {
 }
 
 func countNotices(job *offline.Job, cause notice.Cause) (count int64) {
-	for _, n := range job.Stats(0).Notices.Read() {
-		if n.Cause == cause {
-			count += n.Count
+	for subtask := range max(job.Options().Subtasks, 1) {
+		for _, n := range job.Stats(subtask).Notices.Read() {
+			if n.Cause == cause {
+				count += n.Count
+			}
 		}
 	}
 	return count

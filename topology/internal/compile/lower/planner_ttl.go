@@ -96,7 +96,17 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 		Sorts:     d.ttl > 0 && st.Role == p.graph.SortingRole(o),
 		Resumes:   st.Role == dag.RoleVerb && needs.TTL > 0 && p.graph.SortingRole(o) == dag.RoleOrder,
 		Finalizes: st.Role == dag.RoleVerb && finalizes,
+		Mixes:     d.ttl > 0 && p.mixesClocks(o),
 	}, d
+}
+
+// mixesClocks reports whether o has several sources, of which one has event time.
+func (p *planner) mixesClocks(o *dag.OperatorNode) bool {
+	hasEventTime := func(name string) bool {
+		source := p.graph.Source(name)
+		return source != nil && source.Time != nil
+	}
+	return len(o.Lineage.Clocks) > 1 && slices.ContainsFunc(o.Lineage.Clocks, hasEventTime)
 }
 
 func (p *planner) operatorOf(st *physical.Step) *dag.OperatorNode {

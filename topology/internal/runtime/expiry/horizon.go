@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -62,6 +63,8 @@ type Horizon struct {
 	marks []Mark
 	// reached applies to all key groups.
 	reached Mark
+	// elapsed bounds the time up to which a record shows that the TTL has run.
+	elapsed int64
 	buf     []byte
 }
 
@@ -72,7 +75,7 @@ func OpenHorizon(ctx *verb.Context, name string, ttl TTL, cleared []verb.Table) 
 		return nil, err
 	}
 
-	h := &Horizon{ttl: ttl, table: table, cleared: cleared, marks: make([]Mark, ctx.Groups)}
+	h := &Horizon{ttl: ttl, table: table, cleared: cleared, marks: make([]Mark, ctx.Groups), elapsed: record.EndOfTime}
 	for group := range record.KeyGroup(ctx.Groups) {
 		if !ctx.Owns(group) {
 			continue
@@ -103,8 +106,11 @@ func (h *Horizon) Removed(group record.KeyGroup, u Use) bool { return u.Kept < h
 
 // Expired reports whether a record at the given time finds an entry removed, or starts it again.
 func (h *Horizon) Expired(group record.KeyGroup, u Use, at int64) bool {
-	return h.Removed(group, u) || at != Undated && u.Dated() && h.ttl.Passed(u.Last, at)
+	return h.Removed(group, u) || at != Undated && u.Dated() && h.ttl.Passed(u.Last, min(at, h.elapsed))
 }
+
+// Begin prepares Expired for the record of a call.
+func (h *Horizon) Begin(c *keyed.Call) { h.elapsed = c.Elapsed(record.EndOfTime) }
 
 // Pass removes the entries whose TTL.Removal is before a watermark. The end of the input removes none.
 func (h *Horizon) Pass(watermark int64) {

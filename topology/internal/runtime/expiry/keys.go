@@ -118,7 +118,7 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	}
 
 	k.buf = record.AppendTime(k.buf[:0], now)
-	return found && k.timers.Passed(last, now), k.used.Put(c.Group, c.Key, k.buf)
+	return found && k.timers.Passed(last, c.Elapsed(now)), k.used.Put(c.Group, c.Key, k.buf)
 }
 
 // Start begins the TTL of a key at the time of the call, unless a record has done so.

@@ -74,6 +74,10 @@ func (b *backlog) restore(it queue.Item) error {
 
 // admit queues the record of the call, or reports that the handler may take it now.
 func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
+	if c.Skewed() {
+		return b.admitSkewed(c, r)
+	}
+
 	front, place := &b.op.watermark.Front, r.Due()
 	if place == unplaced || b.live.isFuture(place, front) {
 		place = b.live.present()
@@ -82,6 +86,8 @@ func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
 
 	undated := place <= record.Initial || !b.op.ctx.Timed && r.Timestamp < 0
 	switch {
+	case !undated && b.awaitsLag(r):
+		return false, b.pushUnjudged(r, place)
 	case place == unplaced:
 		return false, b.push(r, place)
 	case undated, place < front.Settled:

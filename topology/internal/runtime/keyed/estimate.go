@@ -33,8 +33,7 @@ func (c *Call) Renewed() int64 { return c.op.queue.Clock(c.Group).Renewed }
 // NoteRenewed stores that a record far behind the estimate has counted at the given time.
 func (c *Call) NoteRenewed(at int64) { c.op.queue.RaiseClock(c.Group, queue.Clock{Renewed: at}) }
 
-func (o *Operator) storeEstimate() {
-	clock := queue.Clock{Estimate: o.estimate()}
+func (o *Operator) storeClock(clock queue.Clock) {
 	for group := range record.KeyGroup(o.ctx.Groups) {
 		if o.ctx.Owns(group) {
 			o.queue.RaiseClock(group, clock)

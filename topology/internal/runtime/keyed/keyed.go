@@ -98,6 +98,7 @@ type Operator struct {
 	// backlog is nil unless the operator sorts a backlog.
 	backlog  *backlog
 	patience impatience
+	skew     skew
 	// passed is a time before which all items have left the queue.
 	passed int64
 	// lastDue is a time after which no buffered record is due.
@@ -144,6 +145,9 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	case o.opts.Arrival || o.queue.Sequenced(): // an earlier pipeline may have sorted
 		o.opts.Arrival = true
 		err = o.releaseBuffered()
+	}
+	if err == nil && o.mixesClocks() {
+		o.skew.millis = o.queue.Skew()
 	}
 	return o, err
 }
@@ -239,6 +243,7 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	case o.holds(r):
 		return o.hold(r)
 	}
+	o.reportSkew()
 	if err := o.handler.Record(c, r); err != nil || len(c.resume) == 0 {
 		return err
 	}
@@ -274,10 +279,11 @@ func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err e
 		o.queue.ResetSequence()
 	}
 	if o.opts.Estimates || o.ctx.Timed && o.passed > o.watermark.Time && o.settles() {
-		o.storeEstimate()
+		o.storeClock(queue.Clock{Estimate: o.estimate()})
 	} else if o.ctx.Timed && o.queue.Ready() { // the watermark has caught up with the clocks
 		o.queue.DropClocks(min(o.watermark.Time, o.queue.Next()))
 	}
+	o.storeSkew()
 	err = o.queue.Flush()
 	if err == nil && o.alarms != nil {
 		err = o.alarms.Flush()

@@ -40,6 +40,8 @@ type Step struct {
 	// has moved the sorting to the stage before it.
 	Resumes bool
 	Order   Order
+	// Mixes is true if the step has a TTL to serve, and sources whose clocks may disagree.
+	Mixes bool
 	// Finalizes is true if the timers of the step make rows final.
 	Finalizes bool
 	// Calm has, for each side of a join, the time after a change in which a row does not become final.

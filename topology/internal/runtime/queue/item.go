@@ -61,8 +61,8 @@ const (
 	summaryKey = 's'
 )
 
-// summary is stored as three uvarints, and two more if it has a clock. Releases without a clock
-// ignore those. A key group with neither items nor a clock has no summary.
+// summary is stored as three uvarints, two more if it has a clock, and a sixth for its skew. Releases
+// ignore those that they lack. A key group with neither items nor a clock has no summary.
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
 	inbox, bytes uint64
@@ -76,13 +76,17 @@ func (s summary) encode() []byte {
 	if s.clock == (Clock{}) {
 		return b
 	}
-	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(s.clock.Estimate)), uint64(s.clock.Renewed))
+	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(s.clock.Estimate)), uint64(s.clock.Renewed))
+	if s.clock.Skew == 0 {
+		return b
+	}
+	return binary.AppendUvarint(b, uint64(s.clock.Skew))
 }
 
 func decodeSummary(stored []byte) (s summary, err error) {
-	var estimate, renewed uint64
-	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed} {
-		if field == &estimate && len(stored) == 0 {
+	var estimate, renewed, skew uint64
+	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew} {
+		if (field == &estimate || field == &skew) && len(stored) == 0 {
 			break
 		}
 
@@ -94,7 +98,7 @@ func decodeSummary(stored []byte) (s summary, err error) {
 		stored = stored[n:]
 	}
 
-	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed)}
+	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed), Skew: int64(skew)}
 	return s, nil
 }
 

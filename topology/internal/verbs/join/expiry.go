@@ -77,12 +77,12 @@ func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {
 // timer, or between two calls of a timer. It must not revise a result that readers take as final.
 func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	if other := &h.other; !other.expired {
-		ttl, now := h.ttlOf(other), c.Time
+		ttl, now := h.ttlOf(other), c.Elapsed(c.Time)
 		if (!h.Ordered || h.arrival) && !h.ctx.Pace.Sorts {
 			now = min(now, c.Estimate())
 		}
 		if ttl == 0 || other.since+ttl >= now {
-			return h.expiredBefore(other), nil
+			return !c.Skewed() && h.expiredBefore(other), nil
 		}
 		if h.ctx.Pace.Sorts && !h.OfTable[h.row.tree.side()] { // a record with an earlier time may still meet it
 			return true, nil

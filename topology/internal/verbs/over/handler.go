@@ -159,7 +159,7 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	if err := h.timers.Renew(c, now); err != nil {
 		return err
 	}
-	if h.head.rows == 0 || h.timers.Passed(h.head.time, now) {
+	if h.head.rows == 0 || h.timers.Passed(h.head.time, c.Elapsed(now)) {
 		return h.forget(c)
 	}
 	// Timers have done this, unless the pipeline has changed since.
