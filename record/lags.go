@@ -9,7 +9,7 @@ type Lags struct {
 	Sources, Measured uint64
 	// Pending is true while the unread records of a partition will tell its lag.
 	Pending bool
-	// History is true if a partition seems to have a history that was loaded at once. Its lag says
+	// History is true if a partition seems to have a history that was loaded later. Its lag says
 	// nothing about its clock, and is left out. History is also true if new records have old Kafka timestamps.
 	History bool
 }

@@ -80,6 +80,8 @@ type Clock struct {
 	bounded   bool
 	published time.Time
 	status    atomic.Pointer[[]SourceStatus]
+	// kafkaTimes is the memory for partition.kafkaTimes of the current batch.
+	kafkaTimes []kafkaTime
 }
 
 // source is what the partitions of one source share.
@@ -252,7 +254,7 @@ func (c *Clock) Read(b *record.Batch) error {
 	}
 	p.noteDelay(b.Records, watch)
 	if p.needsKafkaTimes() {
-		p.noteKafkaTimes(b.Records)
+		c.noteKafkaTimes(p, b.Records)
 	}
 
 	if p.source.estimated() && p.estimate(b.Records, instant{wall, watch}) {

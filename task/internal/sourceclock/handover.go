@@ -46,11 +46,12 @@ func (p *partition) needsKafkaTimes() bool {
 }
 
 // noteKafkaTimes keeps the timestamps of a batch, which event times are about to replace.
-func (p *partition) noteKafkaTimes(records []record.Record) {
-	p.kafkaTimes = make([]kafkaTime, len(records))
+func (c *Clock) noteKafkaTimes(p *partition, records []record.Record) {
+	c.kafkaTimes = c.kafkaTimes[:0]
 	for i := range records {
-		p.kafkaTimes[i] = kafkaTime{records[i].Offset, records[i].Timestamp}
+		c.kafkaTimes = append(c.kafkaTimes, kafkaTime{records[i].Offset, records[i].Timestamp})
 	}
+	p.kafkaTimes = c.kafkaTimes
 }
 
 // compareClocks compares the event time of r with its Kafka timestamp.

@@ -24,9 +24,8 @@ type clockLag struct {
 	read, measured, steady, confirmed bool
 	// run is the lag of the last records, and began is the Kafka timestamp of the first of them.
 	run, began int64
-	// first and last are Kafka timestamps. varies is true once two lags have differed.
-	first, last int64
-	varies      bool
+	// varies is true once two lags have differed.
+	varies bool
 	// live is true if the first record was new when it was read.
 	live bool
 	// delayed is true if the last batch reached Kafka long after its Kafka timestamps.
@@ -40,10 +39,9 @@ func (l *clockLag) note(t, written, jitter int64) {
 		lag = 0
 	}
 
-	l.last = written
 	switch {
 	case !l.measured: // only a record that is behind can begin a history
-		l.millis, l.run, l.began, l.first = lag, lag, written, written
+		l.millis, l.run, l.began = lag, lag, written
 		l.measured, l.steady, l.confirmed = true, lag <= 0 || isZone(lag), lag == 0
 	case max(lag-l.run, l.run-lag) > jitter:
 		l.run, l.began, l.varies = lag, written, true
@@ -55,9 +53,9 @@ func (l *clockLag) note(t, written, jitter int64) {
 	}
 }
 
-// isHistory reports whether the lag may come from loading old records at once.
+// isHistory reports whether the lag may come from loading old records.
 func (l *clockLag) isHistory() bool {
-	return !l.steady && l.last-l.first < steadyAfter && (l.varies || !l.live)
+	return !l.steady && (l.varies || !l.live)
 }
 
 // isZone reports whether a lag looks like that of a local time.

@@ -177,3 +177,30 @@ func TestRowsStillExpireWhileClocksDisagree(t *testing.T) {
 		wantCompacted(t, job.Job, "res", skewRows(keys, 3))
 	}
 }
+
+// A first record that is late looks like a wrong clock, until the next one has another lag.
+func TestALongBackfillIsNoSkew(t *testing.T) {
+	job := startSkewed(t, skewJoin, "", -20*time.Hour, 0)
+	load := func() int64 {
+		for range 3 {
+			job.send(t, "a", 0, 2)
+			job.skews["a"] += 2 * time.Hour
+		}
+		return countNotices(job.Job, notice.ClockSkew)
+	}
+
+	if early, later := load(), load(); later != early {
+		t.Errorf("%d further records count as skewed", later-early)
+	}
+}
+
+func TestAFirstRowOfTheFastClockEndsAfterItsTTL(t *testing.T) {
+	query := "SELECT k, n" + skewUnion + "QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) = 1"
+	job := startSkewed(t, query, "", -5*time.Hour, 0)
+	job.send(t, "a", 1, 1)
+	job.send(t, "b", 0, 2)
+
+	job.Wait(time.Hour)
+	job.send(t, "b", 0, 1)
+	wantCompacted(t, job.Job, "res", skewRows(2, 1))
+}

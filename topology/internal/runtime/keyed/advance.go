@@ -108,7 +108,7 @@ func (o *Operator) limit(w record.Watermark) int64 {
 func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
 	if !o.ctx.Timed || w.Time >= record.MinTime {
 		p.More, err = o.fireAll(b, o.alarms, o.ctx.Now().UnixMilli()+1, &p.Fired, w)
-		if next := o.alarms.Next(); next != record.EndOfTime {
+		if next := o.alarms.Next(); next != record.EndOfTime && (p.Alarm.IsZero() || next < p.Alarm.UnixMilli()) {
 			p.Alarm = time.UnixMilli(next)
 		}
 	}

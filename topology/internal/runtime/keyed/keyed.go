@@ -147,7 +147,8 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 		err = o.releaseBuffered()
 	}
 	if err == nil && o.mixesClocks() {
-		o.skew.millis = o.queue.Skew()
+		o.skew.restored = o.queue.Skew()
+		o.skew.millis = o.skew.restored
 	}
 	return o, err
 }

@@ -23,6 +23,8 @@ const (
 type skew struct {
 	// millis is the span of those clocks and the wall clock. It is 0 while the clocks agree.
 	millis int64
+	// restored is the span that the checkpoint had, until all sources have shown that their clocks agree.
+	restored int64
 	// awaited has the sources whose first records wait for their lag, until the deadline at most. met
 	// has all that were awaited.
 	awaited, met uint64
@@ -31,6 +33,13 @@ type skew struct {
 
 // Skewed reports whether the times of the records come from clocks that disagree.
 func (c *Call) Skewed() bool { return c.op.skew.millis > 0 }
+
+// WithinOnOtherClock reports whether t is less than the given span from the time of the call, if one of
+// them is from the slowest clock and the other from the fastest.
+func (c *Call) WithinOnOtherClock(t, span int64) bool {
+	apart := max(c.Time-t, t-c.Time) - c.op.skew.millis
+	return c.Skewed() && max(apart, -apart) < span
+}
 
 // Elapsed returns the time up to which a record of the time t shows that TTLs have run.
 func (c *Call) Elapsed(t int64) int64 {
@@ -48,14 +57,18 @@ func (c *Call) Elapsed(t int64) int64 {
 
 func (o *Operator) mixesClocks() bool { return o.ctx.Pace.Mixes && !o.opts.Ordered }
 
-// judgeClocks updates the skew. A restored skew stays until each source has told its lag again.
+// judgeClocks updates the skew.
 func (o *Operator) judgeClocks(lags record.Lags) {
 	spread, known := lags.Spread()
 	complete := known && !lags.Pending && !lags.History && lags.Measured == lags.Sources
-	if complete {
-		o.skew.millis = 0
+	disagree := spread > max(minSkew, o.ctx.Pace.TTL/skewsPerTTL)
+	if complete && !disagree {
+		o.skew.restored = 0
 	}
-	if spread > max(minSkew, o.ctx.Pace.TTL/skewsPerTTL) {
+	if !lags.Pending {
+		o.skew.millis = o.skew.restored
+	}
+	if disagree {
 		o.skew.millis = max(o.skew.millis, max(lags.Greatest, 0)-min(lags.Least, 0))
 	}
 

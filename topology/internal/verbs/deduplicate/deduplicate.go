@@ -175,9 +175,11 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	switch {
 	case err != nil:
 		return err
-	case found && h.ctx.Timed && last-c.Time >= h.within && !c.Skewed():
+	case found && c.WithinOnOtherClock(last, h.within):
+		return nil
+	case found && h.ctx.Timed && last-c.Time >= h.within:
 		return h.earlierRecord(c, r)
-	case found && c.Elapsed(c.Time)-last < h.within:
+	case found && c.Time-last < h.within:
 		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last))
 		return nil
 	case found && h.ctx.Timed && !c.InOrder():
