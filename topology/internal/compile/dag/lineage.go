@@ -123,7 +123,7 @@ func (g *Graph) AddOperator(o OperatorNode) {
 }
 
 func (o *OperatorNode) clocks(left, both *Lineage) []string {
-	if o.looksUp() {
+	if o.Sides != nil && o.looksUp() {
 		return left.Clocks
 	}
 	return both.Clocks
