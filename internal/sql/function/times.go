@@ -11,6 +11,7 @@ func times() Group {
 	const doc = "A `time` is a `DATE` or a timestamp in the years 1 to 9999. A `temporal` may also be a `TIME`.\n" +
 		"A `unit` is " + types.UnitNames + ".\nIt may have the prefix `SQL_TSI_`. " +
 		"From `MILLISECOND` up, `TIMESTAMPDIFF` and `CEIL` ignore the digits after the third, as in Flink.\n" +
+		"The interval `(b - a) DAY TO SECOND` ignores them too.\n" +
 		"The `TO_` functions give three digits; a `CAST` can keep [more](sql.md#digits-of-a-second).\n\n" +
 		"A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
 		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones).\n" +
