@@ -27,7 +27,7 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 }
 
 // maxWatermark is the most bytes that a watermark takes in a frame, without its leads.
-const maxWatermark = 1 + 11*binary.MaxVarintLen64
+const maxWatermark = 1 + 12*binary.MaxVarintLen64
 
 // The flags of a watermark.
 const loadingFlag, pendingFlag, historyFlag = 1, 2, 4
@@ -48,8 +48,10 @@ func appendWatermark(to []byte, w record.Watermark) []byte {
 	for _, t := range [...]int64{w.Front.Read, w.Front.Settled, w.Front.Released, w.Front.Greatest, w.Front.Current} {
 		to = binary.AppendVarint(to, t)
 	}
-	for _, n := range [...]int64{lags.Greatest, lags.Least, int64(lags.Sources), int64(lags.Measured)} {
-		to = binary.AppendVarint(to, n)
+	to = binary.AppendVarint(to, lags.Greatest)
+	to = binary.AppendVarint(to, lags.Least)
+	for _, sources := range [...]uint64{lags.Sources, lags.Measured, lags.Heard} {
+		to = binary.AppendVarint(to, int64(sources))
 	}
 	if w.Leads != nil { // they fill the rest of the frame
 		for _, lead := range *w.Leads {
@@ -70,7 +72,7 @@ func decodeWatermark(body []byte) (record.Watermark, error) {
 	}
 	w.Front.Lags = record.Lags{
 		Greatest: d.varint(), Least: d.varint(), Sources: uint64(d.varint()), Measured: uint64(d.varint()),
-		Pending: flags&pendingFlag != 0, History: flags&historyFlag != 0,
+		Heard: uint64(d.varint()), Pending: flags&pendingFlag != 0, History: flags&historyFlag != 0,
 	}
 	for !d.failed && d.at < len(body) {
 		if w.Leads == nil {

@@ -7,6 +7,8 @@ type Lags struct {
 	Greatest, Least int64
 	// Sources has the SourceBit of each source that measures its lag. Measured has those that know one.
 	Sources, Measured uint64
+	// Heard has the sources that have had a record. A tombstone or a late record tells no lag.
+	Heard uint64
 	// Pending is true while the unread records of a partition will tell its lag.
 	Pending bool
 	// History is true if a partition seems to have a history that was loaded later. Its lag says
@@ -34,6 +36,7 @@ func (l *Lags) add(other *Lags) {
 	l.Least = min(l.Least, other.Least)
 	l.Sources |= other.Sources
 	l.Measured |= other.Measured
+	l.Heard |= other.Heard
 	l.Pending = l.Pending || other.Pending
 	l.History = l.History || other.History
 }

@@ -20,8 +20,8 @@ const (
 // confirmed, so neither a straggler nor a fast clock changes it.
 type clockLag struct {
 	millis int64
-	// read is true after the first batch.
-	read, measured, steady, confirmed bool
+	// read is true after the first batch, and heard after the first record.
+	read, heard, measured, steady, confirmed bool
 	// run is the lag of the last records, and began is the Kafka timestamp of the first of them.
 	run, began int64
 	// varies is true once two lags have differed.
@@ -73,6 +73,7 @@ func (p *partition) noteDelay(records []record.Record, watch time.Time) {
 		return
 	}
 
+	p.lag.heard = true
 	written := records[len(records)-1].Timestamp
 	isNew := p.offset > p.startEnd && !p.reach.isStale(watch)
 	p.lag.delayed = isNew && written > 0 && p.wall-written > lagJitter
@@ -113,6 +114,9 @@ func (p *partition) lags(feed Feed) record.Lags {
 		}
 	default:
 		lags.Sources, lags.Pending = bit, !p.lag.read && p.reach.wall.IsZero()
+	}
+	if p.lag.heard {
+		lags.Heard = bit
 	}
 	lags.History = lags.History || p.lag.delayed
 	return lags

@@ -72,7 +72,7 @@ func (o *Operator) judgeClocks(lags record.Lags) {
 		o.skew.millis = max(o.skew.millis, max(lags.Greatest, 0)-min(lags.Least, 0))
 	}
 
-	o.skew.awaited &^= lags.Measured
+	o.skew.awaited &^= lags.Measured | lags.Heard
 	if o.skew.awaited != 0 && !o.ctx.Now().Before(o.skew.deadline) {
 		o.skew.awaited = 0
 	}
@@ -113,7 +113,7 @@ func (b *backlog) awaitsLag(r *record.Record) bool {
 	}
 
 	lags := &o.watermark.Front.Lags
-	unknown := record.SourceBit(r.Source) & lags.Sources &^ lags.Measured &^ o.skew.met
+	unknown := record.SourceBit(r.Source) & lags.Sources &^ (lags.Measured | lags.Heard | o.skew.met)
 	if unknown != 0 && !lags.Pending && !b.isPunctualAsAll(r) {
 		o.skew.awaited |= unknown
 		o.skew.met |= unknown
