@@ -234,7 +234,7 @@ func withSeeds(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
 var sharedTables = formsOnArrival[:5]
 
 func TestQueriesOfOneJobAreIndependent(t *testing.T) {
-	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
+	withSeeds(t, 32, func(t *testing.T, random *rand.Rand) {
 		zones := []string{"UTC", "Asia/Kathmandu", "America/New_York"}
 		settings := fmt.Sprintf("SET 'table.local-time-zone' = '%s';", zones[random.IntN(len(zones))])
 		common, races := slices.Concat(sharedTables, formsWithVersions), random.IntN(2) == 0
