@@ -39,7 +39,7 @@ func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.R
 		Name: numbered.Name, Previously: numbered.Previously, Pos: n.Pos, Rank: k, Columns: slices.Clone(numbered.Columns),
 	}
 	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches, Loadable: in.Loadable && !k.Several()}
-	rankKeys(b, r, n)
+	rankKeys(r, n)
 	chooseRankKind(b, r, n)
 	if k.Kind != relation.First {
 		readFromList(r)
@@ -51,7 +51,7 @@ func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.R
 }
 
 // rankKeys sets the unique key of r, and the column of ROW_NUMBER.
-func rankKeys(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
+func rankKeys(r *relation.Relation, n *relation.Numbering) {
 	k, fromKey := r.Rank, map[string]*expr.Expr{}
 	var parts []*expr.Expr
 	for i, value := range k.Key.Args {
@@ -205,7 +205,7 @@ func Regroup(b *clause.Builder, in *relation.Relation, key []relation.Column) *r
 	storeVersion(b.Binder, k, in.Pos)
 	r := &relation.Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
 	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches}
-	rankKeys(b, r, &relation.Numbering{Order: &syntax.Order{Pos: in.Pos}, Number: -1})
+	rankKeys(r, &relation.Numbering{Order: &syntax.Order{Pos: in.Pos}, Number: -1})
 	readFromList(r)
 	return r
 }

@@ -140,7 +140,7 @@ func (p *Plan) addDestination(ctx context.Context, sink *topology.SinkNode, topi
 	cursors, err := to.Cursors(ctx, topic)
 	if err != nil && !p.options.Outputs { // the database may be retired already
 		p.Items = append(p.Items, Item{Kind: "offsets", Name: "sink " + sink.Name, Kept: err.Error()})
-		return nil //nolint:nilerr // the list shows the error
+		return nil
 	}
 	if err != nil || cursors.Count == 0 {
 		return err

@@ -44,7 +44,7 @@ func LateHistory(
 		changes = append(changes, Change{Operator: s.Name, Fate: verb.New, Warning: true, Reason: fmt.Sprintf(
 			"%s, so records before %s will be late %s; to process them in order, read them with a source and operators "+
 				"of their own, or reprocess the input with weir rebuild%s",
-				subject, eventtime.Format(watermark), lateFate(g, s), skip)})
+			subject, eventtime.Format(watermark), lateFate(g, s), skip)})
 	}
 	return changes
 }

@@ -45,8 +45,12 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 	if expires && state.HasEventTime() {
 		s.Notes = append(s.Notes, "its TTL now counts event time, from the timestamps that its keys have stored")
 	}
+	s.matchDescribedInput()
+}
 
-	// Some verbs describe their input only with event time, because only then can they buffer it.
+// matchDescribedInput allows for verbs that describe their input only with event time, because only
+// then can they buffer it.
+func (s *stateChange) matchDescribedInput() {
 	_, wasDescribed := s.args[dag.InputArg]
 	switch input, isDescribed := s.is.StateArgs[dag.InputArg]; {
 	case !isDescribed:
