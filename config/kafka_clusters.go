@@ -165,8 +165,8 @@ func (c *Config) addClusterRegistries(catalog *serde.Catalog) error {
 func (c *Config) addClusterCertificates(all *secret.Inventory) {
 	for _, name := range slices.Sorted(maps.Keys(c.clusters)) {
 		k, r := c.clusters[name].Kafka.TLS, c.clusters[name].SchemaRegistry.TLS
-		all.AddTLS(clusterPath(name)+"tls", k.CA, k.Cert, k.Key, k.Stores())
-		all.AddTLS(clusterPath(name)+registrySection+".tls", r.CA, r.Cert, r.Key, r.Stores())
+		all.AddStores(clusterPath(name)+"tls", k.CA, k.Cert, k.Key, k.Stores())
+		all.AddStores(clusterPath(name)+registrySection+".tls", r.CA, r.Cert, r.Key, r.Stores())
 	}
 }
 

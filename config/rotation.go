@@ -71,13 +71,13 @@ func (c *Config) Credentials() secret.Inventory {
 	for _, file := range c.secretFiles() {
 		all.Secrets = append(all.Secrets, file)
 	}
-	all.AddTLS("kafka.tls", c.Kafka.TLS.CA, c.Kafka.TLS.Cert, c.Kafka.TLS.Key, c.Kafka.TLS.Stores())
-	all.AddTLS("cluster.tls", c.Cluster.TLS.CA, c.Cluster.TLS.Cert, c.Cluster.TLS.Key, nil)
-	all.AddTLS("http.tls", c.HTTP.TLS.CA, c.HTTP.TLS.Cert, c.HTTP.TLS.Key, nil)
+	all.AddStores("kafka.tls", c.Kafka.TLS.CA, c.Kafka.TLS.Cert, c.Kafka.TLS.Key, c.Kafka.TLS.Stores())
+	all.AddTLS("cluster.tls", c.Cluster.TLS.CA, c.Cluster.TLS.Cert, c.Cluster.TLS.Key)
+	all.AddTLS("http.tls", c.HTTP.TLS.CA, c.HTTP.TLS.Cert, c.HTTP.TLS.Key)
 	registry := c.SchemaRegistry.TLS
-	all.AddTLS("schema_registry.tls", registry.CA, registry.Cert, registry.Key, registry.Stores())
+	all.AddStores("schema_registry.tls", registry.CA, registry.Cert, registry.Key, registry.Stores())
 	c.addClusterCertificates(&all)
-	all.AddTLS("checkpoint.s3", c.Checkpoint.S3.CA, "", "", nil)
+	all.AddTLS("checkpoint.s3", c.Checkpoint.S3.CA, "", "")
 	if file := c.Checkpoint.S3.CredentialsFile; file != "" {
 		all.AddText("checkpoint.s3.credentials_file", file)
 	}
@@ -92,7 +92,7 @@ func (c *Config) Credentials() secret.Inventory {
 		if headerFilePath.MatchString(path) {
 			all.AddText(path, value(path))
 		} else if serviceTLSPath.MatchString(path) {
-			all.AddTLS(path, value(path+".ca"), value(path+".cert"), value(path+".key"), nil)
+			all.AddTLS(path, value(path+".ca"), value(path+".cert"), value(path+".key"))
 		}
 	}
 	return all

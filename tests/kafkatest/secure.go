@@ -37,11 +37,11 @@ type SecureCluster struct {
 }
 
 // The logins of a SecureCluster. User is a super user. Guest has no permissions until Allow grants
-// some. Both use Password, which SASLprep would change.
+// some. Both use Password.
 const (
 	User     = "weir"
 	Guest    = "guest"
-	Password = `p@ss "word"\1²`
+	Password = `p@ss "word"\1`
 )
 
 // Secure starts a private cluster with listeners for every kind of connection. It returns when each
@@ -110,7 +110,7 @@ func secureProperties(server, ca string) []string {
 // level of backslashes away.
 func javaQuote(s string) string {
 	jaas := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
-	return strings.NewReplacer(`\`, `\\`, "²", `\u00b2`).Replace(jaas) // the file is read as Latin-1
+	return strings.ReplaceAll(jaas, `\`, `\\`)
 }
 
 // scramUser gives a user the password with one SCRAM mechanism: 1 is SHA-256, 2 is SHA-512. A

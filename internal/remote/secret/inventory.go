@@ -37,7 +37,10 @@ func (i *Inventory) AddText(setting, path string) {
 //
 // A chain expires with its first certificate to expire. A file of authorities expires with its last
 // one, because bundles keep authorities that have expired or are being replaced.
-func (i *Inventory) AddTLS(section, ca, cert, key string, stores *Stores) {
+func (i *Inventory) AddTLS(section, ca, cert, key string) { i.AddStores(section, ca, cert, key, nil) }
+
+// AddStores is AddTLS for files that may be Java's stores.
+func (i *Inventory) AddStores(section, ca, cert, key string, stores *Stores) {
 	if ca != "" {
 		source := Source{Setting: section + ".ca", Paths: []string{ca}, Stores: stores}
 		file := newPEM(source, stores.OpenTruststore, func(contents [][]byte) (*x509.Certificate, error) {

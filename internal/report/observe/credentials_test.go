@@ -48,7 +48,7 @@ func TestACertificateWarnsUntilItIsReplaced(t *testing.T) {
 		}
 		used, next := issue(8*time.Hour), issue(100*time.Hour)
 		var files secret.Inventory
-		files.AddTLS("cluster.tls", "", used.Cert, used.Key, nil)
+		files.AddTLS("cluster.tls", "", used.Cert, used.Key)
 		var log sharedLog
 		var c observe.Credentials
 		stop := c.Watch(files, "weir-0", slog.New(slog.NewTextHandler(&log, nil)))

@@ -79,7 +79,7 @@ func inOrderOfFrame(e syntax.Expr) syntax.Expr {
 func (js *frameJoins) frameOf(e *syntax.Expr) *frameJoin {
 	f := &frameJoin{Frame: *e.Frame}
 	if e.Over != nil || f.Unit == "" { // a rank ignores the frame
-		f.Extent = syntax.Extent{Unbounded: true}
+		f.CopyExtent(&syntax.Frame{Unbounded: true})
 	}
 
 	var parts []string

@@ -9,13 +9,8 @@ type Frame struct {
 	Order
 	// Base names an entry of the WINDOW clause. The parser fills that entry in and clears the name.
 	Base Name
-	Extent
 	// IgnoreNulls and RespectNulls tell what stands before OVER.
 	IgnoreNulls, RespectNulls bool
-}
-
-// Extent is the ROWS or RANGE of a Frame.
-type Extent struct {
 	// Unit is ROWS or RANGE, or empty for the default frame.
 	Unit string
 	// Preceding is the distance to the start. It is nil if the frame starts at the current row or,
@@ -25,6 +20,13 @@ type Extent struct {
 	// Following and Endless are the same for the end.
 	Following *Expr
 	Endless   bool
+}
+
+// CopyExtent gives f the ROWS or RANGE of another frame.
+func (f *Frame) CopyExtent(from *Frame) {
+	f.Unit = from.Unit
+	f.Preceding, f.Unbounded = from.Preceding, from.Unbounded
+	f.Following, f.Endless = from.Following, from.Endless
 }
 
 // CoversPartition reports whether all rows of a partition have the whole partition as their frame.
@@ -145,7 +147,7 @@ func (p *parser) inherit(f *Frame, named []namedFrame) {
 			f.By = base.By
 		}
 		if f.Unit == "" {
-			f.Extent = base.Extent
+			f.CopyExtent(base)
 		}
 	}
 }
