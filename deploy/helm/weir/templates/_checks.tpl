@@ -106,7 +106,11 @@
 {{- $owned := list "WEIR__CHECKPOINT__STORE" }}
 {{- range include "weir.env" . | fromYamlArray }}{{ $owned = append $owned .name }}{{ end }}
 {{- $secrets := list }}
-{{- range list "kafka.sasl.password" "kafka.sasl.aws.secret_key" "kafka.sasl.aws.session_token" "checkpoint.s3.secret_key" "http.token" "schema_registry.password" "schema_registry.token" "schema_registry.oauth.client_secret" }}
+{{- $settings := list "kafka.sasl.password" "kafka.sasl.aws.secret_key" "kafka.sasl.aws.session_token" "checkpoint.s3.secret_key" "http.token" "schema_registry.password" "schema_registry.token" "schema_registry.oauth.client_secret" }}
+{{- range list "truststore_password" "keystore_password" "key_password" }}
+  {{- $settings = concat $settings (list (print "kafka.tls." .) (print "schema_registry.tls." .)) }}
+{{- end }}
+{{- range $settings }}
   {{- if not (regexMatch "^$|^\\$\\{\\w+:?\\}$" (include "weir.setting" (list $ .))) }}
     {{- fail (printf "%s would be stored in a ConfigMap: use %s_file with secretFiles, or ${NAME} with env" . .) }}
   {{- end }}
