@@ -17,4 +17,6 @@
 // matches any text: within a line, or any number of lines if it stands alone. A command may fail
 // only if the next command is "echo $?". Any other block is an error on these pages, so that no
 // command escapes the test.
+//
+// Some guides show only parts of files. A page in testdata/fragments completes and runs those.
 package docs
