@@ -62,6 +62,7 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 	if err := k.choose(ctx, c.refs(names), r); err != nil {
 		return Collected{}, err
 	}
+	k.current = k.done.Newer == ""
 	c.noteRead(k.read)
 	c.noteFreed(k.freed)
 	if err := k.removeManifests(ctx); err != nil {
@@ -195,6 +196,8 @@ type collection struct {
 	written filesByManifest // the manifests that this catalog has written since
 	read    filesByManifest // the cache of the retained manifests, for the next collection
 	done    Collected
+	// current is true if the caller has the newest checkpoint, so that no other run can need a head start.
+	current bool
 }
 
 // choose decides which manifests are retained. An unreadable one does not count toward Keep, so
@@ -293,7 +296,11 @@ func (k *collection) removeBlobs(ctx context.Context, names []string) (err error
 	for _, name := range names {
 		rest, shared := strings.CutPrefix(name, k.catalog.shared()+"/")
 		needed := k.needed[name] && !planted.Is(planted.RemoveShared)
-		if !shared || needed || !k.freed[name] && !k.orphan(rest) {
+		free := k.freed[name] || k.orphan(rest)
+		if token, found := headStartOf(rest); found {
+			free = k.current && !k.pins.tokens[token]
+		}
+		if !shared || needed || !free {
 			continue
 		}
 		unused = append(unused, name)

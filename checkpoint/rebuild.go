@@ -22,6 +22,10 @@ type Rebuild struct {
 	Digest    string `json:"savepoint_blake3,omitempty"`
 	// Pause asks the running pipeline for the phase Pausing.
 	Pause bool `json:"pause,omitempty"`
+	// AtHandover delays that pause until the cluster has chosen the new revision.
+	AtHandover bool `json:"at_handover,omitempty"`
+	// HeadStart is true if the command has replayed the history; see Catalog.HeadStart.
+	HeadStart bool `json:"head_start,omitempty"`
 	// Accepted names the risks to which the user has consented.
 	Accepted []string `json:"accepted,omitempty"`
 }

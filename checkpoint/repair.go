@@ -37,6 +37,8 @@ type Repair struct {
 	// Cut has the offsets at which the sources stop, and the watermarks that they then have. The watermark
 	// record.EndOfTime marks an idle partition, which follows the others.
 	Cut []record.Position `json:"cut,omitempty"`
+	// Active is the part of Cut whose partitions must not count as quiet. Only a head start has it.
+	Active []record.Position `json:"active,omitempty"`
 	// Exact is true if appended records depend on the cut.
 	Exact bool `json:"exact,omitempty"`
 	// Remaining is the number of input offsets before the cut.
@@ -54,6 +56,8 @@ type Rebuilding struct {
 	Unchanged bool   `json:"unchanged,omitempty"`
 	// Appends is true if the replay writes a new append topic.
 	Appends bool `json:"appends,omitempty"`
+	// Basis is a digest of the job's course and outputs. A head start is valid while it stays the same.
+	Basis string `json:"basis,omitempty"`
 	// Former is the last manifest before the rebuild. It is kept until the replay ends.
 	Former record.Blob `json:"former"`
 }

@@ -25,10 +25,11 @@ func (c *Catalog) Files(ctx context.Context) (f Files, _ error) {
 		below, isShared := strings.CutPrefix(name, c.shared()+"/")
 		run, _, _ := strings.Cut(below, "/")
 		_, isRun := RunAttempt(run)
+		_, isHeadStart := headStartOf(below)
 		switch {
 		case strings.HasPrefix(name, c.savepointsFolder()+"/"):
 			f.Saved = append(f.Saved, name)
-		case isShared && isRun, ownFile.MatchString(strings.TrimPrefix(name, c.job+"/")):
+		case isShared && (isRun || isHeadStart), ownFile.MatchString(strings.TrimPrefix(name, c.job+"/")):
 			f.Own = append(f.Own, name)
 		default:
 			f.Foreign = append(f.Foreign, name)

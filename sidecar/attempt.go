@@ -16,7 +16,6 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
-	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
 	"github.com/weirstream/weir/sidecar/internal/monitor/phasetrace"
@@ -24,7 +23,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
-	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -51,6 +49,8 @@ type attempt struct {
 	bound *bounded.Tracker
 	// tracker is nil in a job without transactions.
 	tracker *repair.Tracker
+	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
+	handsOver bool
 	// draining is true once drain was called.
 	draining atomic.Bool
 }
@@ -84,35 +84,16 @@ func (a *attempt) build() (err error) {
 
 // deploy has all workers restore at the same time.
 func (a *attempt) deploy(ctx context.Context) error {
-	if err := a.Plan.SetBackfill(topology.BackfillOf(a.Transitions)); err != nil {
-		return &failure.PlanError{Cause: err}
+	d, err := worker.SpecOf(a.settings, a.kafka, &a.Point)
+	if err != nil {
+		return err
 	}
-	d := control.Deploy{
-		Attempt: a.Number, Run: a.Run, Kafka: a.kafka.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks,
-		Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.settings.Graph),
-		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.StartPositions(),
-		States: a.Base.States, Members: a.team.Members, Seeks: a.Seeks,
-		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
-		ReportIdle:    a.settings.Checkpoint.IdleInterval > 0,
-		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,
-		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(), TableFiles: a.tables.Stored(),
-		Features:           a.Plan.Features(),
-		Backfill:           a.Plan.Backfill,
-		TailBytes:          tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks),
-		Widths:             a.Widths,
-		Cutoffs:            a.Cutoffs,
-		StartingWatermarks: topology.StartingWatermarks(a.Plan.Blueprint(), a.Transitions, a.Base.Positions),
-	}
+	d.Members, d.TableFiles = a.team.Members, a.tables.Stored()
+	d.TailBytes = tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks)
 	if !a.FromSavepoint {
 		d.Idleness = a.membership.Idleness(d.Manifest)
 	}
-	if a.Repair != nil {
-		d.Repair, d.Producers = a.Repair, a.WrittenBefore.Producers
-		d.ReportIdle = false // a repair advances without input
-	}
-	if a.Base.Savepoint != nil {
-		d.Savepoint = a.Base.Savepoint.Name
-	}
+
 	if len(a.team.Workers) > 1 {
 		if err := a.catalog.Announce(ctx, a.Run); err != nil {
 			return fmt.Errorf("checkpoint.store: %w", err)

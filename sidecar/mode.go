@@ -37,6 +37,8 @@ type membership interface {
 	DrainBlocked(worker.Team) bool
 	// TransferIfOutvoted returns an error if the next attempt belongs to another revision.
 	TransferIfOutvoted(context.Context) error
+	// Outvoted reports whether TransferIfOutvoted would do so.
+	Outvoted() bool
 	// ShareStatus keeps the other instances informed until done is closed. It does not block.
 	ShareStatus(done <-chan struct{})
 	// AttemptEnded returns an error if this instance should step down as the coordinator.
@@ -104,6 +106,9 @@ func (solo) DrainBlocked(worker.Team) bool { return false }
 
 // TransferIfOutvoted implements membership.
 func (solo) TransferIfOutvoted(context.Context) error { return nil }
+
+// Outvoted implements membership.
+func (solo) Outvoted() bool { return false }
 
 // ShareStatus implements membership.
 func (solo) ShareStatus(<-chan struct{}) {}

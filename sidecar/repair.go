@@ -25,14 +25,15 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 	if a.Repair != nil {
 		pause.Max = maxRepairPoll
 	}
-	for pause.Sleep(ctx) == nil {
+	for a.tracker.Await(ctx, pause.Next()) == nil {
 		orders, err := repair.ReadOrders(ctx, a.catalog, a.WrittenBefore.Revision)
 		if err != nil { // checkpoints report a failing store
 			continue
 		}
 
 		r := a.tracker.Progress()
-		if orders.EndsAttempt(r) {
+		orders.HandsOver = a.handsOver
+		if orders.EndsAttempt(r) || a.handsOver && r == nil {
 			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
 			a.drain()
 			return nil
@@ -47,4 +48,36 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// handOver returns an error if the next attempt belongs to another revision. If a rebuild needs a pause
+// before that, the next attempt is that pause.
+func (s *supervisor) handOver(ctx context.Context) error {
+	s.resolver.HandsOver = false
+	if !s.membership.Outvoted() {
+		return nil
+	}
+	if s.owesPause(ctx) {
+		s.resolver.HandsOver = true
+		return nil
+	}
+	return s.membership.TransferIfOutvoted(ctx)
+}
+
+// owesPause returns false after an error. The other revision then hands the job back if it needs the pause.
+func (s *supervisor) owesPause(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, maxRequestPoll)
+	defer cancel()
+	own, _ := Revision(*s.settings) // the instance has joined its cluster with it
+	orders, err := repair.ReadOrders(ctx, s.catalog, own)
+	if err != nil || !orders.OwesPause(nil) {
+		return false
+	}
+
+	ref, err := s.lastCommit()
+	if err != nil {
+		return false
+	}
+	last, err := s.catalog.Read(ctx, ref.Location, "")
+	return err == nil && last.Written != nil && last.Written.Revision == own && orders.OwesPause(last.Repair)
 }

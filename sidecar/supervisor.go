@@ -65,7 +65,7 @@ func (s *supervisor) run(ctx context.Context) error {
 	s.restartDelay.Reset()
 	s.status.SetNextReason("instance " + s.settings.Instance + " began to coordinate the job")
 	for {
-		if err := s.membership.TransferIfOutvoted(ctx); err != nil {
+		if err := s.handOver(ctx); err != nil {
 			return err
 		}
 		a, err := s.once(ctx)
@@ -200,7 +200,7 @@ func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 // newAttempt recovers and deploys the workers. The caller closes the attempt, also after an error.
 func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	a := &attempt{
-		services: s.services, membership: s.membership, began: time.Now(),
+		services: s.services, membership: s.membership, began: time.Now(), handsOver: s.resolver.HandsOver,
 		written: written{by: map[record.Identity][]txsink.LastOffset{}},
 	}
 	err := s.completion.check(ctx) // the previous coordinator may have finished the run

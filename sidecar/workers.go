@@ -67,7 +67,7 @@ func (a *attempt) writtenTo() [][]string {
 func (a *attempt) awaitStop(done <-chan struct{}) {
 	for {
 		reason, changed := a.membership.NeedsRebalance(a.team)
-		if reason != "" {
+		if reason != "" && !a.handsOver {
 			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number, "because", reason)
 			a.status.NoteDrain(a.Number, "rebalance, because "+reason)
 			a.drain()

@@ -312,6 +312,9 @@ type Options struct {
 	// Cut is nil unless Source ends at these positions for a repair. Each watermark then ends at that of its
 	// position, and the subtask sets Report.Settled.
 	Cut []record.Position
+	// ActiveAtCut is the part of Cut whose partitions do not count as quiet. Records may then wait for them in a
+	// settled checkpoint.
+	ActiveAtCut []record.Position
 	// Corrector is nil outside a repair.
 	Corrector Corrector
 	// Now is the wall clock; time.Now if it is nil.

@@ -113,7 +113,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			w.clock.Bound()
 		}
 		if w.hasCut {
-			w.clock.StopAt(s.opts.Cut)
+			w.clock.StopAt(s.opts.Cut, s.opts.ActiveAtCut)
 		}
 	}
 	w.connect(s)
@@ -321,7 +321,7 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	}
 	s.stats.Steps[i].Buffered.Store(p.Buffered)
 	s.stats.Steps[i].WaitingForTTL.Store(p.WaitingForTTL)
-	isLast := w.Time > record.MaxTime && !w.Loading || s.time.hasCut && p.WaitingForTTL == 0
+	isLast := w.Time > record.MaxTime && !w.Loading || s.time.hasCut && (p.WaitingForTTL == 0 || s.opts.ActiveAtCut != nil)
 	st.settled = isLast && !p.More
 	if s.commands.sealed.Load() != nil {
 		p.Alarm = time.Time{} // the operator's clock never reaches it

@@ -153,3 +153,6 @@ func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	list.sinkClocks(spec)
 	return list
 }
+
+// LacksSecrets reports whether g cannot run because of Spec.SkipSecrets. It is for Weir's own packages.
+func LacksSecrets(g *Graph) bool { return g.inner().LacksSecrets }

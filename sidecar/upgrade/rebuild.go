@@ -27,6 +27,11 @@ type RebuildOptions struct {
 	Accepted []string
 	// Exceptions is the result of topology.ReplayExceptions.
 	Exceptions []topology.Exception
+	// InJob leaves the whole replay to the job.
+	InJob bool
+	// Compile returns the pipeline with its schemas registered, for a replay in this process. If it is nil,
+	// that replay uses the graph in the settings.
+	Compile func(context.Context) (*topology.Graph, error)
 }
 
 // Rebuild computes the state of a job again, and corrects its outputs.
@@ -44,10 +49,18 @@ type Rebuild struct {
 	Appends []string `json:"append_topics,omitempty"`
 	Added   []string `json:"added_topics,omitempty"`
 	Risks   []Risk   `json:"risks,omitempty"`
+	// InJob says why the job replays the history itself, and writes no results meanwhile. It is usually empty.
+	InJob string `json:"in_job_because,omitempty"`
+	// Differences is the result of a dry run. Uncounted says why that has none.
+	Differences []Difference `json:"differences,omitempty"`
+	Uncounted   string       `json:"uncounted_because,omitempty"`
 	// Corrected is set when the rebuild is complete.
 	Corrected []Corrected `json:"corrected,omitempty"`
 
 	job     *Job
+	options RebuildOptions
+	// head is nil unless this process has begun a replay.
+	head    *headStart
 	request *checkpoint.Rebuild
 	// instances is 0 if the job does not answer.
 	instances int
@@ -58,7 +71,7 @@ type Rebuild struct {
 // PlanRebuild checks that the job can be rebuilt with the pipeline in the settings, and finds the risks.
 // The job need not run.
 func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, err error) {
-	r = &Rebuild{Job: j.Settings.Job, job: j}
+	r = &Rebuild{Job: j.Settings.Job, job: j, options: o}
 	if r.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err
 	}
@@ -79,9 +92,12 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 	}
 
 	r.request = &checkpoint.Rebuild{
-		ID: "rebuild-" + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
+		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
 	}
-	return r, r.preview(ctx, last, o)
+	if err := r.preview(ctx, last, o); err != nil {
+		return r, err
+	}
+	return r, r.reuseHeadStart(ctx, orders.Request)
 }
 
 // resumes reports whether the job is carrying out this rebuild.
@@ -115,9 +131,17 @@ func (r *Rebuild) preview(ctx context.Context, last *checkpoint.Manifest, o Rebu
 	r.request.Pause = plan.Exact && !slices.Contains(o.Accepted, repair.Unfinished)
 	canPause := r.instances > 0 && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
+	r.request.AtHandover = r.mustPause && r.instances >= rollingInstances
 	r.listTopics(plan)
+	r.InJob = r.whyInJob(plan, last)
 	return r.findRisks(ctx, plan, o.Exceptions)
 }
+
+// rollingInstances is the least number with which the former pipeline still runs when the new one has a majority.
+const rollingInstances = 3
+
+// PausesBeforeRoll reports whether the results stop from Request until the instances have the new pipeline.
+func (r *Rebuild) PausesBeforeRoll() bool { return r.mustPause && !r.request.AtHandover }
 
 // startFrom verifies a savepoint and the input since, and puts it into the request.
 func (r *Rebuild) startFrom(ctx context.Context, name string, last *checkpoint.Manifest) error {
@@ -162,16 +186,19 @@ func (r *Rebuild) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.CheckConsent(); err != nil {
 		return err
 	}
+	r.request.Expires = time.Now().UTC().Add(lifetime)
+	if err := r.handOverHeadStart(ctx); err != nil {
+		return err
+	}
 	if err := r.job.Catalog.RemoveRebuild(ctx); err != nil {
 		return err
 	}
-	r.request.Expires = time.Now().UTC().Add(lifetime)
 	return r.job.Catalog.RequestRebuild(ctx, r.request)
 }
 
 // AwaitPause returns when the instances may get the new pipeline.
 func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
-	if !r.mustPause {
+	if !r.PausesBeforeRoll() {
 		return nil
 	}
 
@@ -227,6 +254,10 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 		return nil, err
 	}
 
+	released, err := j.Catalog.ReleaseHeadStarts(ctx)
+	if err != nil {
+		return nil, err
+	}
 	last, err := j.lastAfterCancel(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("the request is removed, but it is not known how far the rebuild was: %w", err)
@@ -236,7 +267,7 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 			"to return, run weir rebuild with the former pipeline afterwards"}
 	}
 	return &RebuildCancellation{
-		Job: j.Settings.Job, Withdrawn: orders.Request != nil,
+		Job: j.Settings.Job, Withdrawn: orders.Request != nil || released,
 		NeedsFormer: last.Repair.Former().Name != "" && !last.Repair.Rebuilding.Unchanged,
 	}, nil
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/upgrade"
 	"github.com/weirstream/weir/topology"
 )
@@ -19,6 +21,8 @@ type rebuildCommand struct {
 	rollCommand
 	options     upgrade.RebuildOptions
 	yes, cancel bool
+	// running is nil unless the pipeline was loaded again for its schemas.
+	running *config.Config
 }
 
 func newRebuild() *cobra.Command {
@@ -26,12 +30,13 @@ func newRebuild() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rebuild FILE [-- COMMAND...]",
 		Short: "Compute the state again from the input, and correct the rows that differ",
-		Long: `Gives a job the pipeline FILE, with the state that FILE computes from the history of the input topics. The job
-replays that history without writing results. It then writes the rows of each upsert topic that differ, and
-continues. Records that it has appended stay, and are not repeated.
+		Long: `Gives a job the pipeline FILE, with the state that FILE computes from the history of the input topics. The command
+replays that history beside the running job, and needs the memory of one instance and disk space for the whole
+state. The job then takes that state over, and writes the rows of each upsert topic that differ. Records that it
+has appended stay, and are not repeated. --dry-run counts those rows, and shows examples.
 
-The command checks the job, asks for confirmation, and stores a request in the checkpoint store. It then runs
-COMMAND, or asks you to roll FILE out, and shows the progress. After an interruption, run the same command again.`,
+After the replay, the command stores a request in the checkpoint store. It then runs COMMAND, or asks you to roll
+FILE out, and shows the progress. After an interruption, run the same command again.`,
 		Example: `  weir rebuild new.sql --dry-run
   weir rebuild new.sql --address orders:8470 --yes -- kubectl apply -f orders.yaml
   weir rebuild new.sql --from monday
@@ -40,6 +45,7 @@ COMMAND, or asks you to roll FILE out, and shows the progress. After an interrup
 	f := cmd.Flags()
 	f.StringVar(&c.options.From, "from", "", "savepoint at which the replay starts (default an empty state)")
 	f.StringSliceVar(&c.options.Accepted, "accept", nil, "risks to accept: "+strings.Join(upgrade.RiskKinds(), ", "))
+	f.BoolVar(&c.options.InJob, "in-job", false, "let the job replay the history, which stops its results meanwhile")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the rebuild, unless its corrections have begun")
 	return c.bind(cmd, c.run)
@@ -57,9 +63,11 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 	if err := errors.Join(render.RebuildPlan(c.text, r), r.CheckConsent()); err != nil {
 		return r, err
 	}
+	defer c.closeSchemas()
+	defer r.Close()
+	sidecar.LimitMemory(c.job.Settings.Memory)
 	if c.dryRun {
-		fmt.Fprintln(c.text, "\nThis is a dry run: nothing is changed.")
-		return r, nil
+		return r, c.count(ctx, r)
 	}
 	if err := c.request(ctx, r); err != nil {
 		return r, err
@@ -84,16 +92,55 @@ func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
 	}
 
 	c.options.Exceptions = inWordsOfScript(c.conf, topology.ReplayExceptions(c.conf.Graph, c.conf.Spec))
+	if c.conf.Graph.UsesSchemas() {
+		c.options.Compile = c.compile
+	}
 	return c.job.PlanRebuild(ctx, c.options)
+}
+
+// compile loads the pipeline again, because the first graph can no longer look schemas up.
+func (c *rebuildCommand) compile(ctx context.Context) (_ *topology.Graph, err error) {
+	if c.running, err = load(c.cmd, c.file); err != nil {
+		return nil, err
+	}
+	if err := c.running.LoadSchemas(ctx, c.job.Settings.Logger); err != nil {
+		return nil, err
+	}
+	return c.running.Graph, c.running.RegisterSchemas(ctx)
+}
+
+func (c *rebuildCommand) closeSchemas() {
+	if c.running != nil {
+		c.running.CloseSchemas()
+	}
+}
+
+func (c *rebuildCommand) confirm(ctx context.Context, r *upgrade.Rebuild, question string) error {
+	if c.yes {
+		return nil
+	}
+	return confirmByName(ctx, c.cmd.InOrStdin(), c.text, question+" Type the name of the job", r.Job)
 }
 
 func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error {
 	if r.Resumed {
 		return nil
 	}
-	if !c.yes {
-		const question = "Pause the results and rebuild? Type the name of the job"
-		if err := confirmByName(ctx, c.cmd.InOrStdin(), c.text, question, r.Job); err != nil {
+	if err := c.confirm(ctx, r, "Rebuild?"); err != nil {
+		return err
+	}
+	announced := r.InJob
+	if err := r.ReplayAhead(ctx, c.showProgress); err != nil {
+		return err
+	}
+	r.KeepAhead(c.showProgress)
+
+	if r.InJob != announced {
+		render.ReplayPlace(c.text, r)
+	}
+	awaitsUser := r.InJob == "" && r.PausesBeforeRoll() && len(c.roll) == 0 // who may have left during the replay
+	if r.InJob != announced || awaitsUser {
+		if err := c.confirm(ctx, r, "Pause the results now?"); err != nil {
 			return err
 		}
 	}
@@ -116,6 +163,7 @@ func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
 	if err := c.watch(ctx, prompt, r.AwaitRoll); err != nil {
 		return err
 	}
+	r.Close()
 	return r.AwaitCorrections(ctx, c.showProgress)
 }
 

@@ -48,6 +48,8 @@ type repairRig struct {
 	meanwhile func()
 	// printed, unless it is nil, gets a copy of what the next background command prints.
 	printed io.Writer
+	// logged has the logs of all runs.
+	logged transcript
 }
 
 func newRepairRig(t *testing.T, e *kafkatest.Endpoint, seed uint64) *repairRig {
@@ -168,6 +170,7 @@ func (r *repairRig) background(text string, args ...string) (kill func(), wait f
 func (r *repairRig) runUntil(file, text string) {
 	r.t.Helper()
 	r.crash()
+	r.printed = &r.logged
 	r.crash, _ = r.background(text, "run", file, "--take-over", fmt.Sprint("--parallelism=", 1+r.random.IntN(3)))
 }
 

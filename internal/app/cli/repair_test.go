@@ -88,9 +88,16 @@ func rebuildAtRandom(t *testing.T, e *kafkatest.Endpoint, seed int) {
 	if hasTraffic {
 		r.orderAtRandom(100)
 	} else {
-		r.awaitCommit(before, func(m *checkpoint.Manifest) bool { return m.Positions[0].Offset+m.Positions[1].Offset == 300 })
+		r.awaitInput(before)
 	}
-	r.says("v1", []string{"rebuild", after, "--yes", "--accept=timing", "--timeout=1ms"}, exitFailed, "has not paused")
+	r.interruptAhead(after, []string{beginsAhead, storesAhead}[seed%2])
+	r.meanwhile = func() { // the job gets ahead of the head start
+		if hasTraffic {
+			r.orderAtRandom(100)
+			r.awaitInput(before)
+		}
+	}
+	r.requestAndLeave(after)
 	r.runUntil(before, "pausing")
 	r.run(before)
 
@@ -101,6 +108,7 @@ func rebuildAtRandom(t *testing.T, e *kafkatest.Endpoint, seed int) {
 	}
 	r.runWithKills(after)
 	finish()
+	r.wantLogged(adopted)
 	if !hasTraffic {
 		r.wantOnlyDifferences(paused)
 	}
@@ -170,7 +178,7 @@ func TestARollbackReportsRowsThatCompactionHasRemoved(t *testing.T) {
 		t.Fatalf("a row whose earlier value is unknown was deleted: %v", rows)
 	}
 
-	r.says("v1", []string{"rebuild", good, "--yes"}, exitFine, "needs no restart")
+	r.says("v1", []string{"rebuild", good, "--yes", "--in-job"}, exitFine, "replays the history itself", "needs no restart")
 	r.awaitTotals("quiet=10 busy=12 right=11 old=10")
 }
 
@@ -242,6 +250,7 @@ func TestARebuildFromASavepoint(t *testing.T) {
 	finish := r.roll("rebuild", after, "--from=monday", "--yes")
 	r.run(after)
 	finish()
+	r.wantLogged(adopted)
 	r.order("d", 1)
 	r.awaitTotals("a=60 c=1 d=1")
 	r.wantOnlyDifferences(wrong)
@@ -275,6 +284,7 @@ func TestACanceledRebuildLeavesNoTrace(t *testing.T) {
 	r.orderAtRandom(50)
 	r.run(before)
 	r.wantFreshResults(sumOfAll + sumSales)
+	r.awaitNoHeadStart()
 }
 
 func TestARebuildRefusesBeforeItChangesAnything(t *testing.T) {

@@ -59,6 +59,16 @@ func CheckpointOf(file string) (n record.CheckpointID) {
 	return n
 }
 
+// Backdated returns a name under which file counts as written by checkpoint 1. Files of checkpoints with up to
+// eight digits keep their order.
+func Backdated(file string) string {
+	if CheckpointOf(file) == 0 {
+		return file
+	}
+	dir, name := path.Split(file)
+	return dir + "1-" + name
+}
+
 // DatabaseDir returns the subdirectory with the files of a database, both in a local copy and in
 // the paths of a handle. The first database has none.
 func DatabaseDir(database int) string {

@@ -10,23 +10,31 @@ import (
 // During a repair, the input ends at a cut. Two runs that reach the same cut must have made the same
 // results, so no quiet period counts. A partition that is read to its end instead takes the watermark that
 // the cut has for it, and the front passes all records.
+//
+// A replay beside the job has earlier cuts too, which must not change its results. At those, an active
+// partition holds the front back.
 
 // cutEnd is the part of a partition that serves a cut.
 type cutEnd struct {
 	// clock is that of the cut. It is not Timed if the cut has no watermark for the partition.
 	clock   record.Clock
 	reached bool
+	// active is true if the partition is not quiet. interim is true if any partition is active.
+	active, interim bool
 }
 
 // follows reports whether the partition was idle when the cut was made, and has no watermark there.
 func (e *cutEnd) follows() bool { return e.clock.Watermark == record.EndOfTime }
 
 // StopAt declares that the input ends at a cut. It must be called before the first Update.
-func (c *Clock) StopAt(cut []record.Position) {
+func (c *Clock) StopAt(cut, active []record.Position) {
 	clocks := newStoredClocks(cut, nil).clocks
+	actives := newStoredClocks(active, nil).clocks
 	for _, p := range c.partitions {
 		if p.source.time != nil {
-			p.cut = &cutEnd{clock: clocks[partitionName{p.source.name, p.at.Partition}]}
+			name := partitionName{p.source.name, p.at.Partition}
+			_, isActive := actives[name]
+			p.cut = &cutEnd{clock: clocks[name], active: isActive, interim: len(active) > 0}
 		}
 	}
 }
@@ -35,7 +43,7 @@ func (c *Clock) StopAt(cut []record.Position) {
 func (c *Clock) AtCut() bool {
 	return !slices.ContainsFunc(c.partitions, func(p *partition) bool {
 		awaitsOthers := p.source.circle != nil && p.front.Released != record.EndOfTime
-		return p.cut != nil && (!p.cut.reached || awaitsOthers)
+		return p.cut != nil && (!p.cut.reached || awaitsOthers && !p.cut.active)
 	})
 }
 
@@ -73,10 +81,13 @@ func (p *partition) raiseToCut(wall time.Time) {
 	case s.estimated() && s.circle != nil:
 		followed = s.circle.job.ofStreams
 	}
-	if followed > noRecords {
+	if followed > noRecords && !p.cut.active {
 		p.raise(min(followed, wall.UnixMilli()) - s.disorder)
 	}
 
+	if p.cut.interim {
+		return
+	}
 	for i := range p.shared.followers { // no checkpoint has these, so both runs take the table as quiet
 		p.shared.followers[i].watermark = record.MaxTime
 	}
@@ -84,6 +95,10 @@ func (p *partition) raiseToCut(wall time.Time) {
 
 // frontAtCut returns the front that a partition would have after a long quiet period.
 func (p *partition) frontAtCut(next record.Front) record.Front {
+	if p.cut.active {
+		return next
+	}
+
 	job := &p.source.circle.job
 	if p.source.followsData() {
 		next.Settled = max(next.Settled, min(job.slowest, job.ofStreams)+1, p.greatest()+1)

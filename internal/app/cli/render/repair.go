@@ -20,8 +20,9 @@ func RebuildPlan(w io.Writer, r *upgrade.Rebuild) error {
 	if r.Savepoint != nil {
 		from = savepointText(r.Savepoint)
 	}
-	fmt.Fprintf(w, "Rebuild of job %s with revision %s, from %s.\nIts results pause until the replay has ended.\n\n",
-		r.Job, r.Revision, from)
+	fmt.Fprintf(w, "Rebuild of job %s with revision %s, from %s.\n", r.Job, r.Revision, from)
+	ReplayPlace(w, r)
+	fmt.Fprintln(w)
 
 	rows := [][]string{{"OUTPUT TOPIC", "RESULTS"}}
 	add := func(topics []string, results string) {
@@ -43,6 +44,56 @@ func RebuildPlan(w io.Writer, r *upgrade.Rebuild) error {
 		fmt.Fprintf(w, "  %s: %s\n", risk.Kind, risk.Text)
 	}
 	return nil
+}
+
+// ReplayPlace says where the history is replayed, and when the results pause.
+func ReplayPlace(w io.Writer, r *upgrade.Rebuild) {
+	switch {
+	case r.InJob != "":
+		fmt.Fprintf(w, "The job replays the history itself, and its results pause meanwhile, because %s.\n", r.InJob)
+	case r.PausesBeforeRoll():
+		fmt.Fprintln(w, "This command replays the history beside the job. The results then pause for the roll.")
+	default:
+		fmt.Fprintln(w, "This command replays the history beside the job. The results pause while the job takes over.")
+	}
+}
+
+// Differences shows the result of a dry run.
+func Differences(w io.Writer, r *upgrade.Rebuild) error {
+	fmt.Fprintln(w)
+	if r.Uncounted != "" {
+		fmt.Fprintf(w, "The differences are not counted, because %s.\n", r.Uncounted)
+	}
+	rows := [][]string{{"OUTPUT TOPIC", "CHANGED", "ADDED", "DELETED"}}
+	for _, d := range r.Differences {
+		rows = append(rows, []string{d.Topic, fmt.Sprint(d.Changed), fmt.Sprint(d.Added), fmt.Sprint(d.Deleted)})
+	}
+	if err := Table(w, rows); err != nil {
+		return err
+	}
+
+	for _, d := range r.Differences {
+		differingRows(w, &d)
+		for _, reason := range d.Shortfalls {
+			fmt.Fprintf(w, "Topic %s might keep wrong rows: %s.\n", d.Topic, reason)
+		}
+	}
+	return nil
+}
+
+func differingRows(w io.Writer, d *upgrade.Difference) {
+	if len(d.Examples) > 0 {
+		fmt.Fprintf(w, "\nExamples from %s:\n", d.Topic)
+	}
+	for _, e := range d.Examples {
+		fmt.Fprintf(w, "  key %s\n", e.Key)
+		if e.Before != nil {
+			fmt.Fprintf(w, "    - %s\n", *e.Before)
+		}
+		if e.After != nil {
+			fmt.Fprintf(w, "    + %s\n", *e.After)
+		}
+	}
 }
 
 // Corrected says what a repair has written, and which rows may still be wrong.

@@ -108,10 +108,20 @@ type registration struct {
 
 func (r registration) complete() bool { return r.ID != nil }
 
+type readOnlyKey struct{}
+
+// ReadOnly returns a context with which Register fails instead of adding a schema.
+func ReadOnly(ctx context.Context) context.Context {
+	return context.WithValue(ctx, readOnlyKey{}, true)
+}
+
 // Register returns the version of a subject that equals s, and adds s first if there is none.
 func (c *Client) Register(ctx context.Context, subject string, s Schema) (Entry, error) {
 	if entry, err := c.Find(ctx, subject, s); !errors.Is(err, ErrNotFound) {
 		return entry, err
+	}
+	if ctx.Value(readOnlyKey{}) != nil {
+		return Entry{}, errors.New("subject " + subject + " lacks the schema, and a dry run registers none")
 	}
 	_, failure := call[registration](ctx, c, http.MethodPost, subjectPath(subject)+"/versions", s)
 	// Even after a failure the version may exist, because another instance registered it meanwhile.

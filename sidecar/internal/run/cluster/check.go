@@ -76,13 +76,13 @@ func (r *revisionCheck) note(err error) {
 	}
 }
 
-// attemptFailed records why this instance could not start the job. In-flight records are no lasting
-// obstacle, because the next takeover begins with another checkpoint.
+// attemptFailed records why this instance could not start the job. In-flight records and a missing pause
+// are no lasting obstacles, because the next takeover begins with another checkpoint.
 func (r *revisionCheck) attemptFailed(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.last, r.wasCurrent = verdict{Result: jobstatus.CheckFailed, Error: redact.Error(err)}, false
-	r.final = !errors.As(err, new(*failure.InFlightError))
+	r.final = !errors.As(err, new(*failure.InFlightError)) && !errors.As(err, new(*failure.NotPausedError))
 }
 
 // forget drops the verdict, because the job runs this instance's revision.

@@ -160,6 +160,13 @@ func (c *Node) TransferIfOutvoted(ctx context.Context) error {
 	return c.transfer(ctx, c.survey(all))
 }
 
+// Outvoted reports whether TransferIfOutvoted would transfer the leadership now.
+func (c *Node) Outvoted() bool {
+	all, _ := c.registry.present()
+	_, outvoted := c.outvoted(c.survey(all))
+	return outvoted
+}
+
 // transfer is TransferIfOutvoted for a given view.
 func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 	next, outvoted := c.outvoted(view)

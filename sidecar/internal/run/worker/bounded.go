@@ -27,9 +27,9 @@ func (dep *Deployment) Flush(n record.CheckpointID) {
 }
 
 // runBounded requests a checkpoint once this instance has read its input, and then carries out the
-// calls of Flush until ctx ends. It returns nil at once in a job without a bound.
+// calls of Flush until ctx ends. It returns nil at once in a job without a bound or a cut.
 func (dep *Deployment) runBounded(ctx context.Context) (err error) {
-	for exhausted := false; dep.env.Settings.Until != "" && err == nil; {
+	for exhausted := false; (dep.env.Settings.Until != "" || dep.cut() != nil) && err == nil; {
 		switch n := dep.flush.requested.Load(); {
 		case !exhausted && dep.consumer.Exhausted():
 			exhausted = true

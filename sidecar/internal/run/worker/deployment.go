@@ -250,7 +250,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 	}
 	dep.subtasks[i], err = task.New(task.Options{
 		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i),
-		Sink: dep.writer.Lane(i), Corrector: corrector, Cut: dep.cut(),
+		Sink: dep.sinkOf(i), Corrector: corrector, Cut: dep.cut(), ActiveAtCut: dep.activeAtCut(),
 		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
 		Idleness:  dep.deploy.Idleness,
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions,
@@ -342,8 +342,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	dep.warnOfWaitingSeeks()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return dep.consumer.Run(ctx) })
-	g.Go(func() error { return dep.writer.Run(ctx) })
-	g.Go(func() error { return dep.deliveries.Run(ctx, dep.endIdleness) })
+	dep.runOutputs(ctx, g)
 	g.Go(func() error {
 		dep.outputConfigs().watch(ctx, dep.env.Settings.Discovery)
 		return nil

@@ -37,6 +37,8 @@ type Env struct {
 	Status   *status.Tracker
 	// JobStatus returns the status of the whole job, as far as this instance knows of the others.
 	JobStatus func() admin.Status
+	// Bystander is nil in the job itself.
+	Bystander Bystander
 }
 
 // Host creates the deployments of one process, one at a time.

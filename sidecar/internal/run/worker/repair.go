@@ -61,6 +61,9 @@ func (dep *Deployment) correctedOutput(
 		Correction: c, Index: index, Use: topology.UseOf(s.Graph, c.Topic, s.Upserts),
 		PartitionOf: s.Graph.SinkOf(c.Topic).PartitionOf,
 	}
+	if dep.env.Bystander != nil {
+		o.Preview = dep.env.Bystander.Correct
+	}
 	for partition, owner := range owners {
 		if int(owner) == subtask {
 			o.Partitions = append(o.Partitions, int32(partition))

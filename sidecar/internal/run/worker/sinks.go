@@ -32,5 +32,8 @@ func (dep *Deployment) buildDeliveries() {
 	s, d := *dep.env.Settings, dep.deploy
 	s.Graph = dep.graph()
 	delivered := deliver.Partitions(s.Graph, d.Partitions, d.Widths)
+	if dep.env.Bystander != nil { // it has no cursors either
+		delivered = nil
+	}
 	dep.deliveries = deliver.NewGroup(&s, dep.env.Catalog, d.Cursors, delivered, d.Subtasks, dep.local)
 }

@@ -36,6 +36,8 @@ type Output struct {
 	Partitions []int32
 	Use        topology.TopicUse
 	State      task.State
+	// Preview is nil outside a dry run. It gets each correction, and whether the topic has a row for its key.
+	Preview func(topic string, r *record.Record, hasRow bool)
 	// PartitionOf is the method of the sink.
 	PartitionOf func(key []byte, partitions int) (partition int32, known bool)
 }
@@ -93,6 +95,9 @@ func (c *Corrector) open(o Output) (err error) {
 		p, err := openPartition(t, number)
 		if err != nil {
 			return err
+		}
+		if c.opts.Replays { // the topic has grown since a head start
+			p.planReading()
 		}
 		t.partitions[number] = p
 		c.partitions = append(c.partitions, p)

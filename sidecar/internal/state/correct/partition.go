@@ -45,10 +45,16 @@ func openPartition(t *topic, number int32) (*partition, error) {
 		return p, err
 	}
 
-	from := min(t.From[number], t.To[number])
-	p.Since, p.Before = scan.Span{From: from, To: t.To[number]}, scan.Span{To: from}
-	p.countUnread()
+	p.planReading()
 	return p, nil
+}
+
+// planReading makes all offsets of the correction unread.
+func (p *partition) planReading() {
+	to := p.topic.To[p.group]
+	from := min(p.topic.From[p.group], to)
+	p.Since, p.Before = scan.Span{From: from, To: to}, scan.Span{To: from}
+	p.countUnread()
 }
 
 func (p *partition) countUnread() { p.Unread = p.length() }

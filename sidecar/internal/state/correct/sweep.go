@@ -62,6 +62,9 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 	r.Key, r.Group = key, p.group
 	r.Source, r.Partition, r.Offset = -1, -1, -1 // no input record has caused it
 	out.KeepAll([]record.Record{r})
+	if t := p.topic; t.Preview != nil {
+		t.Preview(t.Topic, &out.Records[len(out.Records)-1], e.have != fingerprint{})
+	}
 	return nil
 }
 

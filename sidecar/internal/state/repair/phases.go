@@ -15,6 +15,8 @@ type Orders struct {
 	// Request may be nil. Revision is that of the coordinator.
 	Request  *checkpoint.Rebuild
 	Revision string
+	// HandsOver is true if the cluster has chosen another revision.
+	HandsOver bool
 }
 
 // ReadOrders reads the job's request. A damaged one counts as canceled.
@@ -23,7 +25,7 @@ func ReadOrders(ctx context.Context, catalog *checkpoint.Catalog, revision strin
 	if errors.Is(err, checkpoint.ErrUnreadable) {
 		err = nil
 	}
-	return Orders{request, revision}, err
+	return Orders{Request: request, Revision: revision}, err
 }
 
 // Rebuilds reports whether this coordinator is to begin a rebuild.
@@ -32,7 +34,15 @@ func (o Orders) Rebuilds() bool {
 }
 
 // Pauses reports whether a job without another repair is to read no input.
-func (o Orders) Pauses() bool { return o.Request.Pending(time.Now()) && o.Request.Pause }
+func (o Orders) Pauses() bool {
+	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || !o.Request.AtHandover)
+}
+
+// OwesPause reports whether a job whose last checkpoint has r must pause before another revision takes over.
+func (o Orders) OwesPause(r *checkpoint.Repair) bool {
+	paused := o.Request.Caused(r) && r.In(checkpoint.Pausing) && r.Done
+	return o.Request.Pending(time.Now()) && o.Request.AtHandover && !o.Rebuilds() && !paused
+}
 
 // Abandons reports whether the job returns to the checkpoint from before the replay r. The new pipeline
 // cannot do that after a cancellation, and waits for the former one.
@@ -74,7 +84,7 @@ func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 	case r == nil:
 		return o.Pauses() || o.Rebuilds()
 	case r.In(checkpoint.Pausing):
-		return !o.Pauses() || !o.Request.Caused(r) || r.Done && o.Rebuilds()
+		return !o.Pauses() || !o.Request.Caused(r) || r.Done && (o.Rebuilds() || o.HandsOver)
 	}
 	return o.Abandons(r) || r.Done && !o.cancels(r)
 }

@@ -64,7 +64,7 @@ func (j *Job) PlanRebuild(
 	plan = &Rebuild{Repair: &checkpoint.Repair{
 		ID: request.ID, Phase: checkpoint.Replaying, Outputs: j.Corrections(from),
 		Rebuilding: &checkpoint.Rebuilding{
-			Revision: request.Revision, Unchanged: j.Last.Written.Revision == request.Revision,
+			Revision: request.Revision, Unchanged: j.Last.Written.Revision == request.Revision, Basis: j.basis(),
 		},
 	}}
 	if err := j.silence(plan); err != nil {

@@ -1,11 +1,14 @@
 package repair
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 )
@@ -21,8 +24,9 @@ const (
 // Tracker derives the Written and the Repair of each checkpoint from the reports of an attempt. Any goroutine
 // may use it. The nil Tracker belongs to a job without transactions.
 type Tracker struct {
-	ends map[string][]int64
-	mu   struct {
+	ends     map[string][]int64
+	advanced chan struct{}
+	mu       struct {
 		sync.Mutex
 		committed summary
 		open      map[record.CheckpointID]*reports
@@ -48,7 +52,7 @@ func NewTracker(w *checkpoint.Written, r *checkpoint.Repair) *Tracker {
 		return nil
 	}
 
-	t := new(Tracker)
+	t := &Tracker{advanced: make(chan struct{}, 1)}
 	if r != nil {
 		t.ends = Ends(r.Cut)
 	}
@@ -93,6 +97,22 @@ func (t *Tracker) Committed(n record.CheckpointID) {
 	defer t.mu.Unlock()
 	t.mu.committed = t.at(n)
 	maps.DeleteFunc(t.mu.open, func(id record.CheckpointID, _ *reports) bool { return id <= n })
+	if t.mu.committed.repair != nil && len(t.advanced) == 0 {
+		t.advanced <- struct{}{}
+	}
+}
+
+// minLook limits the rate of the checkpoints that a caller of Await requests.
+const minLook = 50 * time.Millisecond
+
+// Await returns when a checkpoint of a repair is committed, or after the timeout. One goroutine may call it.
+func (t *Tracker) Await(ctx context.Context, timeout time.Duration) error {
+	select {
+	case <-t.advanced:
+	case <-time.After(timeout - minLook):
+	case <-ctx.Done():
+	}
+	return sleep.For(ctx, minLook)
 }
 
 // Progress returns the repair as of the last commit, or nil.

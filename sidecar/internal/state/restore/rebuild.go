@@ -33,6 +33,7 @@ func (a *attempt) readOrders(ctx context.Context, m *checkpoint.Manifest) (*chec
 	if a.repair.orders, err = repair.ReadOrders(ctx, a.Catalog, own); err != nil {
 		return nil, err
 	}
+	a.repair.orders.HandsOver = a.HandsOver
 	if !a.repair.orders.Abandons(m.Repair) {
 		return m, nil
 	}
@@ -81,6 +82,9 @@ func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bo
 		return false, nil // this pipeline pauses first
 	}
 	if err == nil {
+		if a.dryRun && request.AtHandover { // the job pauses once this check has passed
+			plan.Unfinished = false
+		}
 		err = checkConsent(plan, request)
 	}
 	if err != nil {
@@ -88,9 +92,23 @@ func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bo
 	}
 
 	plan.Rebuilding.Former = former
-	a.point.Repair = plan.Repair
+	head, err := a.findHeadStart(ctx, request, plan.Repair)
+	if err != nil {
+		return true, fmt.Errorf("reading the state that weir rebuild has computed: %w", err)
+	}
+	return true, a.beginReplay(ctx, plan, manifest, saved, head)
+}
+
+// beginReplay continues the head start, or else the savepoint. Both may be nil.
+func (a *attempt) beginReplay(
+	ctx context.Context, plan *repair.Rebuild, manifest record.Blob, saved *checkpoint.Saved, head *checkpoint.Manifest,
+) error {
 	a.repair.rebuilds, a.repair.partial = true, plan.Partial
-	return true, a.startOver(ctx, manifest, saved)
+	if head != nil {
+		return a.useHeadStart(ctx, plan.Repair, *head, manifest)
+	}
+	a.point.Repair = plan.Repair
+	return a.startOver(ctx, manifest, saved)
 }
 
 // planRebuild also returns the savepoint of the request, or nil.
@@ -118,8 +136,7 @@ func (a *attempt) planRebuild(
 // checkConsent fails if a risk has arisen since the request.
 func checkConsent(plan *repair.Rebuild, request *checkpoint.Rebuild) error {
 	if plan.Unfinished && !slices.Contains(request.Accepted, repair.Unfinished) {
-		return &repair.RefusedError{Reason: "the job has not paused, so appended records could be lost; " +
-			"run the former pipeline until weir rebuild asks for the new one"}
+		return new(failure.NotPausedError)
 	}
 	for _, risk := range plan.Risks {
 		if risk.Kind != repair.UnknownHistory && !slices.Contains(request.Accepted, risk.Kind) {

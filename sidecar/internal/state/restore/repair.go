@@ -48,11 +48,16 @@ func (a *attempt) placeRepair(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 
-	job, at := a.repairJob(), &a.point
-	if err := a.endRepair(ctx, job.Last.Repair); err != nil || !a.Settings.ExactlyOnce() {
-		at.Repair = nil
+	if err := a.endRepair(ctx, a.repairJob().Last.Repair); err != nil || !a.Settings.ExactlyOnce() {
+		a.point.Repair = nil
 		return err
 	}
+	return a.placeCut(ctx)
+}
+
+// placeCut is the part of placeRepair that writes nothing.
+func (a *attempt) placeCut(ctx context.Context) error {
+	job, at := a.repairJob(), &a.point
 	own, err := a.ownRevision()
 	if err != nil {
 		return err
@@ -70,13 +75,18 @@ func (a *attempt) placeRepair(ctx context.Context) (err error) {
 	}
 	at.Ends = repair.Ends(at.Repair.Cut)
 	if was := job.Last.Repair; was != nil && was.ID == at.Repair.ID {
-		for _, c := range at.Repair.Corrected() {
-			name := correct.StateName(c.Topic)
-			at.Base.States = append(at.Base.States, renamed(job.Last.States, name, name)...)
-		}
+		at.keepCorrections(job.Last)
 	}
 	a.Settings.Logger.Info("a repair is under way", "repair", at.Repair.ID, "phase", at.Repair.Phase)
 	return nil
+}
+
+// keepCorrections adds the state that the correctors have in m.
+func (at *Point) keepCorrections(m *checkpoint.Manifest) {
+	for _, c := range at.Repair.Corrected() {
+		name := correct.StateName(c.Topic)
+		at.Base.States = append(at.Base.States, renamed(m.States, name, name)...)
+	}
 }
 
 // endRepair acts on the repair r of the last checkpoint, before any manifest can lack it.
@@ -90,6 +100,7 @@ func (a *attempt) endRepair(ctx context.Context, r *checkpoint.Repair) error {
 		}
 	}
 	if a.repair.orders.Request.Caused(r) {
+		_ = a.Catalog.HeadStart(r.ID).Release(ctx) // its pins also expire
 		return a.Catalog.RemoveRebuild(ctx)
 	}
 	return nil

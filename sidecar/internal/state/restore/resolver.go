@@ -41,6 +41,8 @@ type Options struct {
 // Resolver finds the starting point of each attempt. The coordinating goroutine owns it.
 type Resolver struct {
 	Options
+	// HandsOver is repair.Orders.HandsOver for the next attempt.
+	HandsOver bool
 	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
 	kafkaVerified bool
 	// startsNoted is true once the checkpoint store has the starts of the sources.

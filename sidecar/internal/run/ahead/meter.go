@@ -1,0 +1,46 @@
+package ahead
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+)
+
+// lineGap is the least time between two lines of progress.
+const lineGap = 3 * time.Second
+
+// meter describes the progress of a round.
+type meter struct {
+	offsets     int64
+	began, told time.Time
+}
+
+func newMeter(offsets int64, now time.Time) *meter { return &meter{offsets, now, now} }
+
+func (m *meter) show(r *checkpoint.Repair, now time.Time, to func(string)) {
+	if now.Sub(m.told) >= lineGap {
+		m.told = now
+		to(m.describe(r, now))
+	}
+}
+
+func (m *meter) describe(r *checkpoint.Repair, now time.Time) string {
+	read := m.offsets - r.Remaining
+	switch {
+	case r.In(checkpoint.Correcting):
+		var sum checkpoint.Tally
+		for _, c := range r.Outputs {
+			sum.Add(c.Tally)
+		}
+		return fmt.Sprintf("comparing with the outputs: %d offsets and %d keys are left", sum.Unread, sum.Pending)
+	case r.Remaining == 0:
+		return "the input is read; waiting for the windows, lookups and retries that are due"
+	case read <= 0:
+		return fmt.Sprintf("0%% of %d input offsets", m.offsets)
+	}
+
+	left := time.Duration(float64(now.Sub(m.began)) * float64(r.Remaining) / float64(read))
+	return fmt.Sprintf("%d%% of %d input offsets, about %v left", 100*read/m.offsets, m.offsets,
+		max(left.Round(time.Second), time.Second))
+}

@@ -1,0 +1,148 @@
+package ahead
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+)
+
+// examplesPerKind limits the examples of changed, of added and of deleted rows in one topic.
+const examplesPerKind = 3
+
+// Difference is what a rebuild would write to one topic.
+type Difference struct {
+	Topic   string `json:"topic"`
+	Changed int64  `json:"changed"`
+	Added   int64  `json:"added"`
+	Deleted int64  `json:"deleted"`
+	// Shortfalls say why rows might stay wrong.
+	Shortfalls []string  `json:"shortfalls,omitempty"`
+	Examples   []Example `json:"examples,omitempty"`
+}
+
+// Example is one row of a Difference.
+type Example struct {
+	// Former is the last record of the key, or nil. Correction would follow it.
+	Former     *scan.Record `json:"-"`
+	Correction *scan.Record `json:"-"`
+	// The caller of Compare decodes the records into these fields. A missing row stays nil.
+	Key    string  `json:"key"`
+	Before *string `json:"before"`
+	After  *string `json:"after"`
+}
+
+// NewTopicError means that the history has results which only the job can write.
+type NewTopicError struct{ Topic string }
+
+// Error names the topic.
+func (e *NewTopicError) Error() string {
+	return "only the job can write the history to the new topic " + e.Topic
+}
+
+// OperatorDecides reports that another try cannot fix the error.
+func (e *NewTopicError) OperatorDecides() bool { return true }
+
+// outputs is the worker.Bystander of a replay.
+type outputs struct {
+	dryRun bool
+	// mu guards topics during a round.
+	mu     sync.Mutex
+	topics map[string]*Difference
+}
+
+func (o *outputs) of(topic string) *Difference {
+	if o.topics[topic] == nil {
+		o.topics[topic] = &Difference{Topic: topic}
+	}
+	return o.topics[topic]
+}
+
+// Append implements worker.Bystander.
+func (o *outputs) Append(topic string, records int) error {
+	if !o.dryRun {
+		return &NewTopicError{topic}
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.of(topic).Added += int64(records)
+	return nil
+}
+
+// Correct implements worker.Bystander.
+func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	d := o.of(topic)
+	count := &d.Added
+	if r.Value == nil {
+		count = &d.Deleted
+	} else if hasRow {
+		count = &d.Changed
+	}
+
+	*count++
+	if *count <= examplesPerKind {
+		kept := &scan.Record{Partition: int32(r.Group), Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value)}
+		for _, h := range r.Headers {
+			kept.Headers = append(kept.Headers, scan.Header{Key: string(h.Key), Value: bytes.Clone(h.Value)})
+		}
+		d.Examples = append(d.Examples, Example{Correction: kept})
+	}
+}
+
+// Compare returns what the job would write after the checkpoint last, which must be that of CatchUp.
+func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list []Difference, err error) {
+	at, replayed, err := r.resolve(ctx, last)
+	if err != nil {
+		return nil, err
+	}
+	at.Repair.Phase, at.Repair.Cut = checkpoint.Correcting, replayed.Repair.Cut
+	at.Ends = repair.Ends(at.Repair.Cut)
+	outcome, err := r.run(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, c := range outcome.Outputs {
+		d := r.outputs.of(c.Topic)
+		d.Shortfalls = repair.Shortfalls(&c)
+		if err := r.findFormerRows(ctx, &c, d.Examples); err != nil {
+			return nil, fmt.Errorf("reading examples from topic %s: %w", c.Topic, err)
+		}
+		slices.SortFunc(d.Examples, func(a, b Example) int { return bytes.Compare(a.Correction.Key, b.Correction.Key) })
+	}
+	for _, topic := range r.env.Settings.Graph.Outputs(nil) {
+		list = append(list, *r.outputs.of(topic))
+	}
+	return list, nil
+}
+
+// findFormerRows reads the partitions of the examples again, because a corrector keeps only digests.
+func (r *Replay) findFormerRows(ctx context.Context, c *checkpoint.Correction, examples []Example) error {
+	client, err := scan.Open(ctx, r.env.Settings.Kafka)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	spans := make([]scan.Span, len(c.To))
+	for _, e := range examples {
+		spans[e.Correction.Partition].To = c.To[e.Correction.Partition]
+	}
+	return client.Each(ctx, &scan.Topic{Name: c.Topic, ID: c.TopicID}, spans, func(row *scan.Record) error {
+		for i, e := range examples {
+			if row.Partition == e.Correction.Partition && bytes.Equal(row.Key, e.Correction.Key) {
+				examples[i].Former = row
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,201 @@
+// Package ahead replays the history for a rebuild in the process of the command, while the job runs on.
+//
+// A round is an attempt with the job's own workers and correctors. Its cut is that of a rebuild after the job's
+// last checkpoint, so no later cut is before it. Rounds have no transactions and no outputs, and their
+// checkpoints are in a scratch directory. Only Publish writes to the job's store.
+package ahead
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/statestore"
+)
+
+// Options describe a replay.
+type Options struct {
+	Settings settings.Settings
+	// Catalog is that of the job.
+	Catalog *checkpoint.Catalog
+	Request *checkpoint.Rebuild
+	// DryRun allows Compare, and results for new topics.
+	DryRun   bool
+	Progress func(line string)
+}
+
+// Replay is the state of the rounds so far. One goroutine uses it.
+type Replay struct {
+	opts    Options
+	scratch *statedir.Scratch
+	env     worker.Env
+	outputs *outputs
+	rounds  record.Attempt
+	// latest is the location of the last local checkpoint, or empty.
+	latest string
+	// Offsets is the number of input offsets in the last round.
+	Offsets int64
+}
+
+// Open prepares a replay of the job whose checkpoint is last. The caller closes the result, also after an error.
+func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (r *Replay, err error) {
+	r = &Replay{opts: o, outputs: &outputs{dryRun: o.DryRun, topics: map[string]*Difference{}}}
+	if r.scratch, err = statedir.NewScratch(&o.Settings); err != nil {
+		return r, err
+	}
+
+	s := localSettings(o.Settings, r.scratch, last)
+	r.env = worker.Env{
+		Settings: s, Writes: storeio.NewWrites(s), Metrics: admin.NewMetrics(), Status: status.NewTracker(s.Logger),
+		JobStatus: func() admin.Status { return admin.Status{} }, Bystander: r.outputs,
+	}
+	if r.env.Lease, err = statedir.TakeLease(s); err != nil {
+		return r, err
+	}
+	store, err := checkpoint.NewDir(s.Checkpoint.Store.Dir)
+	if err != nil {
+		return r, err
+	}
+	if r.env.Catalog, err = checkpoint.NewCatalog(store, s.Job); err != nil {
+		return r, err
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	r.env.Kafka, err = kafka.Open(ctx, s.Kafka)
+	return r, err
+}
+
+// fewSubtasks fit into one process, whatever its settings allow.
+const fewSubtasks = 6
+
+// localSettings returns those of a single instance. It has the job's number of subtasks if they fit, because
+// the job then restores its files as they are.
+func localSettings(s settings.Settings, scratch *statedir.Scratch, last *checkpoint.Manifest) *settings.Settings {
+	if s.Cluster != nil {
+		s.Subtasks = max(s.Subtasks/max(s.Cluster.Expect, 1), 1)
+	}
+	ofJob := 0
+	for _, h := range last.States {
+		ofJob = max(ofJob, h.Subtask+1)
+	}
+	if ofJob > 0 && ofJob <= max(s.Subtasks, fewSubtasks) {
+		s.Subtasks, s.FitsTopics = ofJob, false
+	}
+
+	s.Cluster, s.Tracer = nil, nil
+	s.State.Dir = scratch.Path("state")
+	s.Checkpoint.Store = checkpoint.Location{Dir: scratch.Path("checkpoints")}
+	s.Logger = slog.New(warnings{s.Logger.Handler()})
+	return &s
+}
+
+// warnings omits the lines that tell of a normal run.
+type warnings struct{ slog.Handler }
+
+// Enabled implements slog.Handler.
+func (w warnings) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn && w.Handler.Enabled(ctx, level)
+}
+
+// Close removes the local files.
+func (r *Replay) Close() {
+	if r.env.Kafka != nil {
+		r.env.Kafka.Close()
+	}
+	if r.env.Lease != nil {
+		r.env.Lease.Release()
+	}
+	if r.scratch != nil {
+		_ = r.scratch.Close() // the next scratch directory sweeps what stays
+	}
+}
+
+// CatchUp replays up to the job's checkpoint last. After an error that may pass, it continues from its own
+// last checkpoint if that is new.
+func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
+	for {
+		at, _, err := r.resolve(ctx, last)
+		if err != nil {
+			return err
+		}
+
+		before := r.latest
+		r.Offsets = Distance(at.StartPositions(), at.Repair.Cut)
+		_, err = r.run(ctx, at)
+		if err == nil || ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
+			return err
+		}
+		r.env.Settings.Logger.Warn("the replay has failed, and continues from its last checkpoint", "error", err)
+	}
+}
+
+// Distance returns the number of offsets by which the positions to are ahead.
+func Distance(from, to []record.Position) (offsets int64) {
+	type partition struct {
+		topic  string
+		number int32
+	}
+	starts := map[partition]int64{}
+	for _, p := range from {
+		starts[partition{p.Topic, p.Partition}] = p.Offset
+	}
+	for _, p := range to {
+		offsets += max(p.Offset-starts[partition{p.Topic, p.Partition}], 0)
+	}
+	return offsets
+}
+
+// resolve returns the starting point of the next round, and the checkpoint that it continues, or nil.
+func (r *Replay) resolve(
+	ctx context.Context, last *checkpoint.Manifest,
+) (at *restore.Point, previous *checkpoint.Manifest, err error) {
+	if r.latest != "" {
+		if previous, err = r.env.Catalog.Read(ctx, r.latest, ""); err != nil {
+			return nil, nil, err
+		}
+	}
+
+	r.rounds++
+	at, err = restore.ResolveRound(ctx, *r.env.Settings, r.env.Kafka, r.opts.Catalog, restore.Round{
+		Request: r.opts.Request, Number: r.rounds, Run: checkpoint.NewRun(r.rounds, r.env.Lease.ID()),
+		Last: last, Local: r.env.Catalog, Previous: previous, Final: r.opts.DryRun,
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, c := range at.Repair.Outputs { // the job's later records are results of input beyond the cut
+		if ends := last.Written.Topic(c.Topic).Ends; len(ends) == len(c.To) {
+			at.Repair.Outputs[i].To = ends
+		}
+	}
+	return at, previous, nil
+}
+
+// Publish makes the state after CatchUp the head start of the request.
+func (r *Replay) Publish(ctx context.Context) error {
+	m, err := r.env.Catalog.Read(ctx, r.latest, "")
+	if err != nil {
+		return err
+	}
+	for i, h := range m.States { // the job may have had fewer checkpoints than the replay
+		m.States[i] = statestore.Backdated(h)
+	}
+
+	head := r.opts.Catalog.HeadStart(r.opts.Request.ID)
+	if err := head.Publish(ctx, m, r.env.Settings.Checkpoint.Store.Dir); err != nil {
+		return fmt.Errorf("copying the new state to the checkpoint store: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,168 @@
+package ahead
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/topology"
+)
+
+const (
+	// interval is the time between two checkpoints of a replay, each of which shows its progress.
+	interval = 5 * time.Second
+	// look is the longest time between two checks for the end of a round.
+	look = 500 * time.Millisecond
+)
+
+// round is the coordinator's part of one attempt.
+type round struct {
+	replay      *Replay
+	at          *restore.Point
+	worker      worker.Worker
+	tracker     *repair.Tracker
+	coordinator *coordinator.Coordinator
+	tables      []checkpoint.TableFile
+	texts       topology.PlanTexts
+	committed   atomic.Int64
+}
+
+// run runs the phase that at has, and returns its outcome.
+func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair, error) {
+	n := &round{
+		replay: r, at: at, worker: worker.NewHost(r.env).Local(worker.NoLinks{}),
+		tracker: repair.NewTracker(at.WrittenBefore, at.Repair),
+	}
+	n.texts.Seeks = at.Seeks.Text()
+	defer n.worker.Close()
+	if err := n.deploy(ctx); err != nil {
+		return nil, err
+	}
+
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return n.worker.Run(ctx) })
+	g.Go(func() error { return n.watch(ctx) })
+	g.Go(func() error { return cmp.Or(n.coordinator.Run(ctx), errDrained) })
+	if err := g.Wait(); !errors.Is(err, errDrained) {
+		return nil, err
+	}
+	return n.tracker.Progress(), nil
+}
+
+var errDrained = errors.New("drained")
+
+func (n *round) deploy(ctx context.Context) error {
+	env, at := &n.replay.env, n.at
+	tables, err := tablefiles.Choose(ctx, tablefiles.Options{
+		Files: env.Settings.Graph.Files(), Store: env.Catalog, Run: at.Run, Logger: env.Settings.Logger,
+	}, at.Base.TableFiles)
+	if err != nil {
+		return err
+	}
+	n.tables = tables.Stored()
+
+	n.coordinator, err = coordinator.New(coordinator.Options{
+		Core: barrier.CoordinatorOptions{
+			Attempt: at.Number, Subtasks: at.Plan.Subtasks, Next: at.Base.Checkpoint + 1, MaxInFlight: 1,
+		},
+		Interval: interval, Transactions: noTransactions{}, Checkpoints: n, Subtasks: n.worker, Observer: n,
+	})
+	if err != nil {
+		return err
+	}
+
+	d, err := worker.SpecOf(env.Settings, env.Kafka, at)
+	if err != nil {
+		return err
+	}
+	only := control.Member{ID: env.Settings.Instance}
+	for subtask := range d.Subtasks {
+		only.Subtasks = append(only.Subtasks, subtask)
+	}
+	d.Members, d.TableFiles = []control.Member{only}, n.tables
+	return n.worker.Deploy(ctx, d, n.report)
+}
+
+func (n *round) report(ctx context.Context, r control.Report) error {
+	n.tracker.Report(&r)
+	return n.coordinator.Report(ctx, r.Report)
+}
+
+// watch shows the progress, and drains the round when its phase is done.
+func (n *round) watch(ctx context.Context) error {
+	shown := newMeter(n.replay.Offsets, time.Now())
+	for seen := int64(0); n.tracker.Await(ctx, look) == nil; {
+		latest := n.committed.Load()
+		r := n.tracker.Progress()
+		if r.Done {
+			n.coordinator.Stop()
+			return nil
+		}
+
+		advanced := latest > seen
+		seen = latest
+		if advanced {
+			shown.show(r, time.Now(), n.replay.opts.Progress)
+			if err := n.collect(ctx, record.CheckpointID(latest)); err != nil {
+				return err
+			}
+		}
+		if seen > 0 && r.Remaining == 0 && (r.In(checkpoint.Replaying) || !advanced) {
+			if err := n.coordinator.Report(ctx, worker.CheckpointRequest(n.at.Number)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (n *round) collect(ctx context.Context, committed record.CheckpointID) error {
+	n.worker.Committed(committed)
+	keep := checkpoint.Retention{Keep: 1, Committed: committed, Run: n.at.Run}
+	_, err := n.replay.env.Catalog.Collect(ctx, keep, time.Now())
+	return err
+}
+
+// Prepare implements coordinator.Checkpoints.
+func (n *round) Prepare(ctx context.Context, done coordinator.Complete) (record.Blob, error) {
+	plan, states := n.texts.Next(n.at.Plan, n.at.Cutoffs, done.States)
+	m := &checkpoint.Manifest{
+		Checkpoint: done.Checkpoint, Parent: done.Checkpoint - 1, Attempt: done.Attempt, Run: n.at.Run,
+		Created: time.Now().UTC(), Groups: n.at.Plan.Groups, Plan: plan, Outputs: n.at.Written(), TableFiles: n.tables,
+		Positions: slices.Concat(done.Positions, n.at.UnreadPositions()), States: states, InFlight: done.InFlight,
+	}
+	n.tracker.Complete(m)
+	return n.replay.env.Catalog.Write(ctx, m)
+}
+
+// Committed implements coordinator.Checkpoints.
+func (n *round) Committed(id record.CheckpointID, manifest record.Blob) {
+	n.replay.latest = manifest.Name
+	n.tracker.Committed(id)
+	n.committed.Store(int64(id))
+}
+
+// Phase implements coordinator.Observer.
+func (*round) Phase(record.CheckpointID, string, time.Duration) {}
+
+// noTransactions serves a coordinator without slots, which calls only CommitOffsets.
+type noTransactions struct{ coordinator.Transactions }
+
+// CommitOffsets leaves the job's consumer group alone.
+func (noTransactions) CommitOffsets(context.Context, record.Identity, []record.Position) error {
+	return nil
+}

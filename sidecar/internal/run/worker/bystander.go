@@ -1,0 +1,72 @@
+package worker
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+)
+
+// Bystander takes the place of the outputs in a process that replays beside the job. Several subtasks may
+// call it at once.
+type Bystander interface {
+	// Append is told of the records that the job would write to a topic. An error ends the attempt.
+	Append(topic string, records int) error
+	// Correct is correct.Output.Preview.
+	Correct(topic string, r *record.Record, hasRow bool)
+}
+
+// sinkOf returns task.Options.Sink.
+func (dep *Deployment) sinkOf(subtask int) task.Sink {
+	if dep.env.Bystander != nil {
+		return bystanderSink{dep, subtask}
+	}
+	return dep.writer.Lane(subtask)
+}
+
+// activeAtCut returns task.Options.ActiveAtCut.
+func (dep *Deployment) activeAtCut() []record.Position {
+	if dep.env.Bystander != nil {
+		return dep.deploy.Repair.Active
+	}
+	return nil
+}
+
+// runOutputs starts the goroutines that write to topics and destinations.
+func (dep *Deployment) runOutputs(ctx context.Context, g *errgroup.Group) {
+	if dep.env.Bystander == nil {
+		g.Go(func() error { return dep.writer.Run(ctx) })
+	}
+	g.Go(func() error { return dep.deliveries.Run(ctx, dep.endIdleness) })
+}
+
+// bystanderSink is a task.Sink that writes nothing.
+type bystanderSink struct {
+	dep     *Deployment
+	subtask int
+}
+
+// Begin implements task.Sink.
+func (bystanderSink) Begin(record.Identity) {}
+
+// Write implements task.Sink.
+func (s bystanderSink) Write(output int, records []record.Record) error {
+	if s.dep.deploy.Repair.In(checkpoint.Correcting) {
+		return nil
+	}
+	return s.dep.env.Bystander.Append(s.dep.plan.Outputs[output].Topic, len(records))
+}
+
+// Full implements task.Sink.
+func (bystanderSink) Full() bool { return false }
+
+// Flush implements task.Sink.
+func (bystanderSink) Flush() {}
+
+// Barrier implements task.Sink.
+func (s bystanderSink) Barrier(n record.CheckpointID, _ record.Identity) {
+	s.dep.subtasks[s.subtask].Written(n)
+}

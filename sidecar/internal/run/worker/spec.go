@@ -1,0 +1,38 @@
+package worker
+
+import (
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/topology"
+)
+
+// SpecOf completes the plan of a starting point, and describes the point for the workers. The caller adds
+// the members and the table files.
+func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (control.Deploy, error) {
+	if err := at.Plan.SetBackfill(topology.BackfillOf(at.Transitions)); err != nil {
+		return control.Deploy{}, &failure.PlanError{Cause: err}
+	}
+
+	d := control.Deploy{
+		Attempt: at.Number, Run: at.Run, Kafka: brokers.ID(), KafkaClusters: brokers.RemoteIDs(),
+		Partitions: at.Partitions, Widths: at.Widths, Subtasks: at.Plan.Subtasks, Groups: at.Plan.Groups,
+		Plan: plans.Digest(at.Plan, s.Graph), CanonicalKeys: at.Plan.CanonicalKeys(), Features: at.Plan.Features(),
+		Checkpoint: at.Base.Checkpoint, Manifest: at.Base.Manifest.Name, Restoring: at.FromSavepoint,
+		States: at.Base.States, InFlight: at.Base.InFlight, Cursors: at.Base.Cursors, Backfill: at.Plan.Backfill,
+		Positions: at.StartPositions(), Seeks: at.Seeks, Ends: at.Ends, Cutoffs: at.Cutoffs,
+		Alignment: s.Alignment(), ReportIdle: s.Checkpoint.IdleInterval > 0,
+		StartingWatermarks: topology.StartingWatermarks(at.Plan.Blueprint(), at.Transitions, at.Base.Positions),
+	}
+	if at.Repair != nil {
+		d.Repair, d.Producers = at.Repair, at.WrittenBefore.Producers
+		d.ReportIdle = false // a repair advances without input
+	}
+	if at.Base.Savepoint != nil {
+		d.Savepoint = at.Base.Savepoint.Name
+	}
+	return d, nil
+}

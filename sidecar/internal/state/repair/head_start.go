@@ -1,0 +1,73 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+)
+
+// basis returns checkpoint.Rebuilding.Basis. While it stays the same, the job's offsets and watermarks only rise.
+func (j *Job) basis() string {
+	seeks, _ := checkpoint.SeeksIn([]byte(j.Last.Plan)) // the restore reports the error
+	var origin checkpoint.Origin
+	if j.Last.Savepoint != nil {
+		origin = checkpoint.Origin{Digest: j.Last.Savepoint.Digest, Replayed: j.Last.Savepoint.Replayed}
+	}
+
+	text, _ := json.Marshal([]any{j.Last.Written.Revision, origin, seeks, j.Outputs}) // these types always marshal
+	return short(string(text))
+}
+
+// Misfit returns why the planned rebuild r cannot continue from the head start m, or "".
+func (j *Job) Misfit(ctx context.Context, r *checkpoint.Repair, m *checkpoint.Manifest) (string, error) {
+	if m == nil || m.Repair == nil || m.Repair.Rebuilding == nil {
+		return "its files are missing or damaged", nil
+	}
+	if m.Repair.Rebuilding.Basis != r.Rebuilding.Basis {
+		return "the job was upgraded, rewound or moved meanwhile, or an output topic has changed", nil
+	}
+
+	cut, err := j.cut(ctx, r)
+	if err != nil {
+		return "", err
+	}
+	ends := Ends(cut)
+	for _, p := range m.Repair.Cut {
+		if list := ends[p.Source]; int(p.Partition) >= len(list) || p.Offset > list[p.Partition] {
+			return fmt.Sprintf("it has read further than the job in %s-%d", p.Topic, p.Partition), nil
+		}
+	}
+	return "", nil
+}
+
+// quietAfter is the time without records after which a running job takes a partition as quiet.
+const quietAfter = 10 * time.Second
+
+// Active returns the positions of a cut whose partitions have later or recent records.
+func (j *Job) Active(ctx context.Context, cut []record.Position) (active []record.Position, err error) {
+	for _, s := range j.Sources {
+		if s.Topic == "" || s.Time == nil {
+			continue
+		}
+		partitions, since := partitionsOf(s.Topic, len(s.Owner)), time.Now().Add(-quietAfter)
+		ends, endsErr := j.Kafka.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
+		recent, err := j.Kafka.ListOffsets(ctx, partitions, since.UnixMilli(), kafka.ReadUncommitted)
+		if err := cmp.Or(endsErr, err); err != nil {
+			return nil, fmt.Errorf("source %s: find the active partitions: %w", s.Name, err)
+		}
+
+		positions := positionsOf(&s, cut)
+		for _, at := range partitions {
+			if p := positions[at.Partition]; p.Offset < ends[at] || recent[at] >= 0 {
+				active = append(active, p)
+			}
+		}
+	}
+	return active, nil
+}

@@ -1,0 +1,57 @@
+package upgrade
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/sidecar/internal/run/ahead"
+)
+
+// Difference is what a rebuild would write to one topic.
+type Difference = ahead.Difference
+
+// Count replays the history in this process, and sets Differences or Uncounted. It writes only scratch files.
+func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
+	if err := r.CheckConsent(); err != nil {
+		return err
+	}
+	last, err := r.job.lastCommitted(ctx)
+	if err != nil {
+		return err
+	}
+	if r.Uncounted = r.whyUncounted(last); r.Uncounted != "" {
+		return nil
+	}
+
+	ctx = registry.ReadOnly(ctx)
+	s, err := r.runnable(ctx)
+	if err != nil {
+		r.Uncounted = err.Error()
+		return context.Cause(ctx)
+	}
+	replay, err := ahead.Open(ctx, ahead.Options{
+		Settings: s, Catalog: r.job.Catalog, Request: r.request, DryRun: true, Progress: progress,
+	}, last)
+	defer replay.Close()
+	if err != nil {
+		return err
+	}
+
+	progress("replaying the history to count the differences")
+	if err := replay.CatchUp(ctx, last); err != nil {
+		return replayFailed(err)
+	}
+	r.Differences, err = replay.Compare(ctx, last)
+	return err
+}
+
+func (r *Rebuild) whyUncounted(last *checkpoint.Manifest) string {
+	switch {
+	case r.options.InJob:
+		return "--in-job is set"
+	case r.Resumed || last.Repair.In(checkpoint.Replaying):
+		return "a repair is under way"
+	}
+	return r.obstacle(last)
+}

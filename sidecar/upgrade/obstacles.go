@@ -1,0 +1,81 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/topology"
+)
+
+// whyInJob returns Rebuild.InJob.
+func (r *Rebuild) whyInJob(plan *repair.Rebuild, last *checkpoint.Manifest) string {
+	calls := callsOf(r.job.Settings.Graph)
+	switch {
+	case r.options.InJob:
+		return "--in-job is set"
+	case last.Repair.In(checkpoint.Replaying):
+		return "the job is replaying already"
+	case plan.Rebuilding.Appends:
+		return "only the job can write the history to a new append topic"
+	case len(calls) > 0:
+		return "operator " + calls[0] + " calls a service, which may be another one at the job's hosts"
+	}
+	return r.obstacle(last)
+}
+
+// obstacle returns why this process cannot run the pipeline, or "".
+func (r *Rebuild) obstacle(last *checkpoint.Manifest) string {
+	g := r.job.Settings.Graph
+	if topology.LacksSecrets(g) {
+		return "an expression needs a secret, which may be another one at the job's hosts"
+	}
+	for topic := range g.Fills() {
+		if !slices.ContainsFunc(last.Positions, func(p record.Position) bool { return p.Topic == topic }) {
+			return "only the job can fill topic " + topic
+		}
+	}
+	for _, f := range g.Files() {
+		if _, err := os.Stat(f.Path); err != nil {
+			return "this command cannot read the file of source " + f.Name
+		}
+	}
+	return ""
+}
+
+// probeTimeout bounds the check of one service.
+const probeTimeout = 5 * time.Second
+
+// runnable returns the settings of a replay in this process. It contacts services, so it needs consent.
+func (r *Rebuild) runnable(ctx context.Context) (s settings.Settings, err error) {
+	s = r.job.Settings
+	if r.options.Compile != nil {
+		if s.Graph, err = r.options.Compile(ctx); err != nil {
+			return s, fmt.Errorf("this command cannot prepare the schemas: %w", err)
+		}
+	}
+	if own, err := revision.Of(&s); err != nil || own != r.Revision {
+		return s, errors.New("the pipeline or its schemas have changed since this command began")
+	}
+
+	for _, service := range s.Graph.Services() {
+		if !service.Call {
+			continue
+		}
+		probing, cancel := context.WithTimeout(ctx, probeTimeout)
+		err := service.Probe(probing)
+		cancel()
+		if err != nil {
+			return s, fmt.Errorf("this command cannot reach the service of operator %s: %w", service.Name, err)
+		}
+	}
+	return s, nil
+}
