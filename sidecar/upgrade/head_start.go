@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/run/ahead"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
@@ -21,20 +22,29 @@ import (
 const (
 	// fewOffsets take the job about as long as another round would take the command.
 	fewOffsets = 50_000
+	// smallShare divides the replayed offsets. It lowers fewOffsets for a short history, whose records may be costly.
+	smallShare = 10
+	// maxReusedLag is the most offsets by which the head start of an earlier command may be behind.
+	maxReusedLag = 10 * fewOffsets
+	// outagePatience is how long a failing request is repeated.
+	outagePatience = 2 * time.Minute
 	// pinLifetime is how long the files of a killed command stay. The command renews its pin after a third of it.
 	pinLifetime = 15 * time.Minute
 	// pinLook is the time between two checks for a cancellation.
 	pinLook = 2 * time.Second
 	// The time between two rounds during the roll grows from minRoundGap to maxRoundGap, because the store
 	// keeps the files of each.
-	minRoundGap, maxRoundGap = 2 * time.Second, 30 * time.Second
+	minRoundGap, maxRoundGap = 2 * time.Second, time.Minute
 )
 
 // headStart is a replay beside the job.
 type headStart struct {
-	job    *Job
-	stored checkpoint.HeadStart
-	replay *ahead.Replay
+	job      *Job
+	stored   checkpoint.HeadStart
+	replay   *ahead.Replay
+	progress Progress
+	// offsets counts those of all rounds.
+	offsets int64
 	// reached is the job's checkpoint of the last published round, or nil.
 	reached *checkpoint.Manifest
 	// requested is true once a request may name the head start.
@@ -46,7 +56,7 @@ type headStart struct {
 }
 
 // reuseHeadStart continues the request of an interrupted command, if that has replayed the same history.
-func (r *Rebuild) reuseHeadStart(ctx context.Context, earlier *checkpoint.Rebuild) error {
+func (r *Rebuild) reuseHeadStart(ctx context.Context, earlier *checkpoint.Rebuild, last *checkpoint.Manifest) error {
 	if r.InJob != "" || !earlier.Pending(time.Now()) || earlier.Revision != r.Revision {
 		return nil
 	}
@@ -56,10 +66,15 @@ func (r *Rebuild) reuseHeadStart(ctx context.Context, earlier *checkpoint.Rebuil
 	}
 
 	m, err := r.job.Catalog.HeadStart(earlier.ID).Latest(ctx)
-	if m != nil {
+	if m != nil && r.fits(m) && ahead.Distance(m.Positions, last.Positions) <= maxReusedLag {
 		r.request.ID, r.request.HeadStart = earlier.ID, true
 	}
 	return err
+}
+
+// fits reports whether the job would continue from the head start m, as of the last check.
+func (r *Rebuild) fits(m *checkpoint.Manifest) bool {
+	return m.Repair != nil && m.Repair.Rebuilding != nil && m.Repair.Rebuilding.Basis == r.basis
 }
 
 // ReplayAhead computes the new state beside the job, unless InJob is set. It sets InJob if it finds that only
@@ -70,17 +85,20 @@ func (r *Rebuild) ReplayAhead(ctx context.Context, progress Progress) error {
 	}
 	s, err := r.runnable(ctx)
 	if err != nil {
-		r.InJob = err.Error()
-		return context.Cause(ctx)
+		return &RefusedError{"the job is not changed, because " + err.Error() +
+			"; if only this host is the cause, --in-job lets the job replay, which stops its results meanwhile"}
+	}
+	if err := r.job.Catalog.RemoveRebuild(ctx); err != nil { // an earlier request may keep the job paused
+		return err
 	}
 
-	r.head = &headStart{job: r.job, stored: r.job.Catalog.HeadStart(r.request.ID)}
+	r.head = &headStart{job: r.job, stored: r.job.Catalog.HeadStart(r.request.ID), progress: progress}
 	err = r.head.open(ctx, ahead.Options{Settings: s, Catalog: r.job.Catalog, Request: r.request, Progress: progress})
 	if err != nil {
 		return err
 	}
 	progress("replaying the history beside the job")
-	err = r.head.catchUp(progress)
+	err = r.head.catchUp()
 	if needsJob, ok := errors.AsType[*ahead.NewTopicError](err); ok {
 		r.InJob = needsJob.Error()
 		r.Close()
@@ -128,9 +146,13 @@ func (h *headStart) keepPinned() {
 var errJobReplays = errors.New("the job has begun a replay, or has lost its transactions")
 
 // catchUp runs rounds until little input is left, or until they no longer get shorter.
-func (h *headStart) catchUp(progress Progress) error {
+func (h *headStart) catchUp() error {
 	for before := int64(math.MaxInt64); ; {
-		last, err := h.job.lastCommitted(h.lifetime)
+		var last *checkpoint.Manifest
+		err := h.retry(func(ctx context.Context) (err error) {
+			last, err = h.job.lastCommitted(ctx)
+			return err
+		})
 		if err != nil {
 			return cmp.Or(context.Cause(h.lifetime), err)
 		}
@@ -140,30 +162,72 @@ func (h *headStart) catchUp(progress Progress) error {
 
 		if h.reached != nil {
 			behind := ahead.Distance(h.reached.Positions, last.Positions)
-			if behind <= fewOffsets || last.Written.Revision != h.reached.Written.Revision {
+			if behind <= min(fewOffsets, h.offsets/smallShare) || last.Written.Revision != h.reached.Written.Revision {
 				return nil
 			}
 			if behind > before/4*3 {
-				progress(fmt.Sprintf("the replay gets no closer, so the job replays the last %d offsets", behind))
+				h.progress(fmt.Sprintf("the replay gets no closer, so the job replays the last %d offsets", behind))
 				return nil
 			}
 			before = behind
 		}
-		if err := h.round(last, progress); err != nil {
+		if err := h.round(last); err != nil {
 			return cmp.Or(context.Cause(h.lifetime), err)
 		}
 	}
 }
 
-func (h *headStart) round(last *checkpoint.Manifest, progress Progress) error {
+// retry keeps a short outage from discarding a long replay.
+func (h *headStart) retry(try func(context.Context) error) error {
+	pause, began := backoff.Delay{Min: time.Second, Max: outagePatience / 8}, time.Now()
+	for {
+		err := try(h.lifetime)
+		if err == nil || failure.IsFinal(err) || time.Since(began) > outagePatience || pause.Sleep(h.lifetime) != nil {
+			return err
+		}
+		h.progress("trying again: " + err.Error())
+	}
+}
+
+func (h *headStart) round(last *checkpoint.Manifest) error {
 	if err := h.replay.CatchUp(h.lifetime, last); err != nil {
 		return err
 	}
-	progress(fmt.Sprintf("replayed %d input offsets; storing the state", h.replay.Offsets))
-	if err := h.replay.Publish(h.lifetime); err != nil {
+	h.offsets += h.replay.Offsets
+	h.progress(fmt.Sprintf("replayed %d input offsets; storing the state", h.replay.Offsets))
+	if err := h.retry(h.replay.Publish); err != nil {
 		return err
 	}
 	h.reached = last
+	return nil
+}
+
+// recheck catches up and repeats the checks of the plan, which may be hours old.
+func (r *Rebuild) recheck(ctx context.Context) error {
+	if r.head != nil {
+		if err := r.head.catchUp(); err != nil {
+			return replayFailed(err)
+		}
+	}
+	last, err := r.job.lastCommitted(ctx)
+	if err != nil {
+		return err
+	}
+
+	basis := r.basis
+	plan, err := r.check(ctx, last)
+	if err != nil {
+		return err
+	}
+	if r.request.HeadStart && r.basis != basis {
+		return &RefusedError{"the job or its output topics have changed during the replay; run the command again"}
+	}
+	for _, risk := range r.inputRisks(plan) {
+		if !slices.Contains(r.request.Accepted, risk.Kind) {
+			reason := "the job is not changed, because a risk has arisen meanwhile: " + risk.Text
+			return &consentError{RefusedError{reason}, []string{risk.Kind}}
+		}
+	}
 	return nil
 }
 
@@ -184,8 +248,8 @@ func (r *Rebuild) handOverHeadStart(ctx context.Context) error {
 }
 
 // KeepAhead continues the replay in the background, until the job takes it over or Close is called. It follows
-// ReplayAhead. After an error, the job replays the rest.
-func (r *Rebuild) KeepAhead(progress Progress) {
+// Request. After an error, the job replays the rest.
+func (r *Rebuild) KeepAhead() {
 	h := r.head
 	if h == nil {
 		return
@@ -194,10 +258,10 @@ func (r *Rebuild) KeepAhead(progress Progress) {
 	h.background.Go(func() {
 		var err error
 		for gap := (backoff.Delay{Min: minRoundGap, Max: maxRoundGap}); err == nil && gap.Sleep(h.lifetime) == nil; {
-			err = h.catchUp(progress)
+			err = h.catchUp()
 		}
 		if h.lifetime.Err() == nil && !errors.Is(err, errJobReplays) {
-			progress("the job replays the rest, because the replay beside it has ended: " + err.Error())
+			h.progress("the job replays the rest, because the replay beside it has ended: " + err.Error())
 		}
 	})
 }

@@ -59,6 +59,8 @@ type Rebuild struct {
 
 	job     *Job
 	options RebuildOptions
+	// basis is checkpoint.Rebuilding.Basis as of the last check.
+	basis string
 	// head is nil unless this process has begun a replay.
 	head    *headStart
 	request *checkpoint.Rebuild
@@ -75,29 +77,37 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 	if r.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err
 	}
-	if s, _ := j.status(ctx); s != nil {
-		r.instances = len(members(s))
-	}
 	orders, last, err := j.readRepair(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	if r.resumes(last.Repair, orders.Request, o.From) {
+		r.countInstances(ctx)
 		r.Resumed, r.request = true, &checkpoint.Rebuild{ID: last.Repair.ID}
 		return r, nil
-	}
-	if err := j.noRollback(ctx, last); err != nil {
-		return nil, err
 	}
 
 	r.request = &checkpoint.Rebuild{
 		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
 	}
-	if err := r.preview(ctx, last, o); err != nil {
+	plan, err := r.check(ctx, last)
+	if err != nil {
 		return r, err
 	}
-	return r, r.reuseHeadStart(ctx, orders.Request)
+	r.listTopics(plan)
+	r.InJob = r.whyInJob(plan, last)
+	if err := r.findRisks(ctx, plan, o.Exceptions); err != nil {
+		return r, err
+	}
+	return r, r.reuseHeadStart(ctx, orders.Request, last)
+}
+
+// countInstances keeps the last number if the job does not answer.
+func (r *Rebuild) countInstances(ctx context.Context) {
+	if s, _ := r.job.status(ctx); s != nil {
+		r.instances = len(members(s))
+	}
 }
 
 // resumes reports whether the job is carrying out this rebuild.
@@ -108,14 +118,18 @@ func (r *Rebuild) resumes(active *checkpoint.Repair, request *checkpoint.Rebuild
 	return active.In(checkpoint.Correcting) || request.Caused(active) && request.Savepoint == from
 }
 
-func (r *Rebuild) preview(ctx context.Context, last *checkpoint.Manifest, o RebuildOptions) error {
-	j := r.job
+// check plans the rebuild after the checkpoint last, and completes the request.
+func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair.Rebuild, error) {
+	j, o := r.job, r.options
+	if err := j.noRollback(ctx, last); err != nil {
+		return nil, err
+	}
 	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
-	if err == nil && o.From != "" {
+	if err == nil && o.From != r.request.Savepoint {
 		err = r.startFrom(ctx, o.From, former)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	var plan *repair.Rebuild
@@ -124,17 +138,17 @@ func (r *Rebuild) preview(ctx context.Context, last *checkpoint.Manifest, o Rebu
 		return err
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 
+	r.countInstances(ctx)
+	r.basis = plan.Rebuilding.Basis
 	r.Unchanged = last.Written.Revision == r.Revision
 	r.request.Pause = plan.Exact && !slices.Contains(o.Accepted, repair.Unfinished)
 	canPause := r.instances > 0 && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
 	r.request.AtHandover = r.mustPause && r.instances >= rollingInstances
-	r.listTopics(plan)
-	r.InJob = r.whyInJob(plan, last)
-	return r.findRisks(ctx, plan, o.Exceptions)
+	return plan, nil
 }
 
 // rollingInstances is the least number with which the former pipeline still runs when the new one has a majority.
@@ -142,6 +156,9 @@ const rollingInstances = 3
 
 // PausesBeforeRoll reports whether the results stop from Request until the instances have the new pipeline.
 func (r *Rebuild) PausesBeforeRoll() bool { return r.mustPause && !r.request.AtHandover }
+
+// PausesInRoll reports whether the former pipeline must still run when most instances have the new one.
+func (r *Rebuild) PausesInRoll() bool { return r.request.AtHandover }
 
 // startFrom verifies a savepoint and the input since, and puts it into the request.
 func (r *Rebuild) startFrom(ctx context.Context, name string, last *checkpoint.Manifest) error {
@@ -186,6 +203,9 @@ func (r *Rebuild) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.CheckConsent(); err != nil {
 		return err
 	}
+	if err := r.recheck(ctx); err != nil {
+		return err
+	}
 	r.request.Expires = time.Now().UTC().Add(lifetime)
 	if err := r.handOverHeadStart(ctx); err != nil {
 		return err
@@ -223,6 +243,9 @@ var errWithdrawn = errors.New("the rebuild was canceled, or its request has expi
 func (r *Rebuild) AwaitRoll(ctx context.Context, progress Progress) error {
 	g := goal{checkpoint.Release{Revision: r.Revision}, r.job.instancesAfter(r.instances)}
 	_, err := r.job.await(ctx, g, func(context.Context) (string, error) { return "", nil }, progress)
+	if err != nil && r.PausesInRoll() {
+		return fmt.Errorf("%w; if the former pipeline cannot pause, --accept=%s rebuilds without", err, repair.Unfinished)
+	}
 	return err
 }
 

@@ -51,12 +51,18 @@ func (r *Rebuild) addRisk(kind, format string, args ...any) {
 	r.Risks = append(r.Risks, Risk{Kind: kind, Text: fmt.Sprintf(format, args...)})
 }
 
-func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exceptions []topology.Exception) error {
-	r.Risks = plan.Risks
-	if plan.Unfinished && !r.mustPause && !plan.Rebuilding.Unchanged {
-		r.addRisk(repair.Unfinished, "appended records that were due at the last checkpoint may be lost, "+
-			"unless the former pipeline runs and answers at --address")
+// inputRisks returns the risks that the job checks again.
+func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
+	if !plan.Unfinished || r.mustPause || plan.Rebuilding.Unchanged {
+		return plan.Risks
 	}
+	const text = "appended records that were due at the last checkpoint may be lost, " +
+		"unless the former pipeline runs and answers at --address"
+	return append(plan.Risks, Risk{Kind: repair.Unfinished, Text: text})
+}
+
+func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exceptions []topology.Exception) error {
+	r.Risks = r.inputRisks(plan)
 	for _, e := range exceptions {
 		r.addRisk(repair.Timing, "%s: %s", e.Path, e.Text)
 	}
@@ -69,7 +75,7 @@ func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exception
 		}
 	}
 	for _, name := range callsOf(g) {
-		r.addRisk(repair.Calls, "operator %s calls its service again for all replayed input", name)
+		r.addRisk(repair.Calls, "operator %s calls its service again for all replayed input, also in a dry run", name)
 	}
 	for _, sink := range g.ReadingBack() {
 		isCode := sink.Deliver != nil || sink.Destination != nil

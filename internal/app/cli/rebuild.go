@@ -30,8 +30,8 @@ func newRebuild() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rebuild FILE [-- COMMAND...]",
 		Short: "Compute the state again from the input, and correct the rows that differ",
-		Long: `Gives a job the pipeline FILE, with the state that FILE computes from the history of the input topics. The command
-replays that history beside the running job, and needs the memory of one instance and disk space for the whole
+		Long: `Gives a job the pipeline FILE, with the state that FILE computes from the history of the input topics.
+The command replays that history beside the job, and needs the memory of one instance and disk space for the whole
 state. The job then takes that state over, and writes the rows of each upsert topic that differ. Records that it
 has appended stay, and are not repeated. --dry-run counts those rows, and shows examples.
 
@@ -133,7 +133,6 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 	if err := r.ReplayAhead(ctx, c.showProgress); err != nil {
 		return err
 	}
-	r.KeepAhead(c.showProgress)
 
 	if r.InJob != announced {
 		render.ReplayPlace(c.text, r)
@@ -149,6 +148,7 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 
 // follow waits for each phase. The replay has no timeout, because its time depends on the history.
 func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
+	r.KeepAhead()
 	pausing, cancel := context.WithTimeoutCause(ctx, c.timeout,
 		fmt.Errorf("the job has not paused after --timeout %v", c.timeout))
 	defer cancel()

@@ -214,6 +214,7 @@ func TestAFailedOrCanceledReplayLeavesTheJobAlone(t *testing.T) {
 func TestARoundEndsNoTTLEarly(t *testing.T) {
 	t.Parallel()
 	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	// These records count as recent, however slow the test is.
 	orderAt := func(partition int32, second int64) {
 		value := fmt.Appendf(nil, `{"k":"a","amount":1,"ms":%d}`, 1_700_000_000_000+1000*second)
 		r.kafka.Produce(r.job+"-in", kafkatest.Record{Partition: partition, Value: value, Time: time.Now().Add(time.Minute)})

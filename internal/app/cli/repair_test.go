@@ -91,9 +91,9 @@ func rebuildAtRandom(t *testing.T, e *kafkatest.Endpoint, seed int) {
 		r.awaitInput(before)
 	}
 	r.interruptAhead(after, []string{beginsAhead, storesAhead}[seed%2])
-	r.meanwhile = func() { // the job gets ahead of the head start
+	r.meanwhile = func() { // 100 orders cause another round, and 20 are left to the job
 		if hasTraffic {
-			r.orderAtRandom(100)
+			r.orderAtRandom([]int{100, 20}[seed/2%2])
 			r.awaitInput(before)
 		}
 	}
@@ -178,7 +178,7 @@ func TestARollbackReportsRowsThatCompactionHasRemoved(t *testing.T) {
 		t.Fatalf("a row whose earlier value is unknown was deleted: %v", rows)
 	}
 
-	r.says("v1", []string{"rebuild", good, "--yes", "--in-job"}, exitFine, "replays the history itself", "needs no restart")
+	r.says("v1", []string{"rebuild", good, "--yes", "--in-job"}, exitFine, "history itself", "needs no restart")
 	r.awaitTotals("quiet=10 busy=12 right=11 old=10")
 }
 

@@ -141,7 +141,7 @@ func (c *cluster) cpu() (seconds float64) {
 func (c *cluster) notePeak(kind string, pid int) {
 	peak := int(proc.PeakMB(pid) * 1e6 / (1 << 20))
 	c.peaks[kind] = max(c.peaks[kind], peak)
-	if peak == 0 || peak > maxMiB {
+	if c.peaks[kind] == 0 || peak > maxMiB {
 		c.t.Errorf("%s has used %d MiB, want up to %d", kind, peak, maxMiB)
 	}
 }
@@ -176,6 +176,10 @@ func (c *command) awaitLine(text string) {
 }
 
 func (c *command) awaitEnd() {
+	for _, runs := proc.Used(c.Process.Pid); runs; _, runs = proc.Used(c.Process.Pid) {
+		c.cluster.notePeak("the command", c.Process.Pid)
+		time.Sleep(100 * time.Millisecond)
+	}
 	c.awaitLine("is rebuilt")
 	c.cluster.must(c.Wait())
 }

@@ -28,7 +28,7 @@ CREATE TABLE sales (c INT) WITH ('connector' = 'kafka', 'topic' = '%[1]s-sales',
 CREATE TABLE totals (c INT PRIMARY KEY NOT ENFORCED, total INT) WITH ('connector' = 'jdbc', 'url' = '${DATABASE_URL}',
   'table-name' = 'totals', 'topic' = '%[1]s-totals');
 INSERT INTO totals SELECT c, SUM(a) FROM orders WHERE a < %[5]d GROUP BY c;
-INSERT INTO sales SELECT c FROM orders WHERE c < 0;`
+INSERT INTO sales SELECT DISTINCT c FROM orders WHERE c < 0;`
 
 const (
 	// The wrong script counts a refund of each refundEvery-th customer, and of some that have no order.
@@ -76,7 +76,7 @@ func TestAClusterRepairsAWrongDeployment(t *testing.T) {
 	}
 
 	t.Logf("%d keys, %d rows corrected; longest pause of results: %.1f s (goal 10)", keys, differing, pause.Seconds())
-	t.Logf("CPU: plain run %.1f s, replay %.1f s: %.2f times (goal 1.5); the new instances then took %.1f s",
+	t.Logf("CPU: first run of the cluster %.1f s, replay %.1f s: %.2f times (goal 1.5); the new instances %.1f s",
 		plain, replay, replay/plain, c.cpu())
 	t.Logf("peak memory in MiB: %v", c.peaks)
 }

@@ -56,6 +56,9 @@ func ReplayPlace(w io.Writer, r *upgrade.Rebuild) {
 	default:
 		fmt.Fprintln(w, "This command replays the history beside the job. The results pause while the job takes over.")
 	}
+	if r.PausesInRoll() {
+		fmt.Fprintln(w, "The roll must restart one instance at a time, because the former pipeline has to hand over.")
+	}
 }
 
 // Differences shows the result of a dry run.

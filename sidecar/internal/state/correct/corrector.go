@@ -36,7 +36,7 @@ type Output struct {
 	Partitions []int32
 	Use        topology.TopicUse
 	State      task.State
-	// Preview is nil outside a dry run. It gets each correction, and whether the topic has a row for its key.
+	// Preview is nil in the job itself. It gets each correction, and whether the topic has a row for its key.
 	Preview func(topic string, r *record.Record, hasRow bool)
 	// PartitionOf is the method of the sink.
 	PartitionOf func(key []byte, partitions int) (partition int32, known bool)

@@ -46,25 +46,30 @@ func (j *Job) Misfit(ctx context.Context, r *checkpoint.Repair, m *checkpoint.Ma
 	return "", nil
 }
 
-// quietAfter is the time without records after which a running job takes a partition as quiet.
+// quietAfter is the least time without records after which a running job takes a partition as quiet.
 const quietAfter = 10 * time.Second
 
-// Active returns the positions of a cut whose partitions have later or recent records.
+// Active returns the positions of a cut whose partitions have recent records, or any that the job has not read.
 func (j *Job) Active(ctx context.Context, cut []record.Position) (active []record.Position, err error) {
 	for _, s := range j.Sources {
 		if s.Topic == "" || s.Time == nil {
 			continue
 		}
-		partitions, since := partitionsOf(s.Topic, len(s.Owner)), time.Now().Add(-quietAfter)
+		period := quietAfter
+		if s.Time.IsEventTime() {
+			period = max(period, s.Time.Idle, s.Time.Disorder)
+		}
+		partitions, since := partitionsOf(s.Topic, len(s.Owner)), time.Now().Add(-period)
 		ends, endsErr := j.Kafka.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
 		recent, err := j.Kafka.ListOffsets(ctx, partitions, since.UnixMilli(), kafka.ReadUncommitted)
 		if err := cmp.Or(endsErr, err); err != nil {
 			return nil, fmt.Errorf("source %s: find the active partitions: %w", s.Name, err)
 		}
 
-		positions := positionsOf(&s, cut)
+		positions, ofJob := positionsOf(&s, cut), positionsOf(&s, j.Last.Positions)
 		for _, at := range partitions {
-			if p := positions[at.Partition]; p.Offset < ends[at] || recent[at] >= 0 {
+			p := positions[at.Partition]
+			if read := cmp.Or(ofJob[at.Partition], p); read.Offset < ends[at] || recent[at] >= 0 {
 				active = append(active, p)
 			}
 		}

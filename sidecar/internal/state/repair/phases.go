@@ -35,7 +35,7 @@ func (o Orders) Rebuilds() bool {
 
 // Pauses reports whether a job without another repair is to read no input.
 func (o Orders) Pauses() bool {
-	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || !o.Request.AtHandover)
+	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || o.Rebuilds() || !o.Request.AtHandover)
 }
 
 // OwesPause reports whether a job whose last checkpoint has r must pause before another revision takes over.
