@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test lint sdk flink-test bench-guard bench-ttl integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test lint sdk flink-test bench-guard bench-rebuild bench-ttl integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -243,6 +243,10 @@ bench-nexmark: ## Nexmark on Weir and Flink SQL, into bench-results/; Q=5 is one
 bench-everyday: ## everyday SQL on Weir and Flink, into bench-results/; SCRIPTS=top-pages is one script, SYSTEMS=weir skips Flink; the machine should be idle
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 6h -tags bench -v -run '^TestEveryday$$' ./tests/bench/everyday
+
+.PHONY: bench-rebuild
+bench-rebuild: servers ## the longest pause and the CPU of weir rebuild on three instances; KEYS= sets the size; the machine should be idle
+	KEYS=$(or $(KEYS),1000000) $(GO) test -count=1 -timeout 20m -tags integration -v ./tests/suites/rebuild
 
 .PHONY: bench-ttl
 bench-ttl: ## the CPU time of SQL jobs with a TTL against release d4beb77; ORDERS= sets the size, ONLY= selects jobs

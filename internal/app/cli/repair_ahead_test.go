@@ -135,7 +135,7 @@ func TestADryRunCountsAndWritesNothing(t *testing.T) {
 	r.says("v1", []string{"stop", before}, exitFine)
 	r.crash()
 
-	stored := r.files("")
+	stored := r.files("/")
 	for _, key := range []kmsg.Key{kmsg.Produce, kmsg.InitProducerID, kmsg.OffsetCommit, kmsg.CreateTopics} {
 		fake.ControlKey(key.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
 			t.Errorf("the dry run has sent %s", key.Name())
@@ -148,7 +148,7 @@ func TestADryRunCountsAndWritesNothing(t *testing.T) {
 	if strings.Count(printed, "key gone") != 3 || len(printed) > 4*maxExample || strings.Contains(printed, "\u009b") {
 		t.Errorf("the examples are not limited or not escaped:\n%s", printed)
 	}
-	if now := r.files(""); !slices.Equal(now, stored) {
+	if now := r.files("/"); !slices.Equal(now, stored) {
 		t.Errorf("the files were %v, and are %v", stored, now)
 	}
 }
