@@ -20,7 +20,8 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 	if err != nil {
 		return err
 	}
-	if r.Uncounted = r.whyUncounted(last); r.Uncounted != "" {
+	r.Uncounted = r.whyUncounted(last)
+	if r.Uncounted != "" {
 		return nil
 	}
 

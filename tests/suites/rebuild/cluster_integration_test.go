@@ -4,13 +4,14 @@ package rebuild
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,7 @@ type cluster struct {
 	kafka            *kafkatest.Endpoint
 	db               postgrestest.Database
 	binary, dir, job string
+	logs             []string
 	peers, addresses []string
 	members          [3]*instance.Instance
 	// peaks has the greatest resident memory of each kind of process, in MiB.
@@ -74,11 +76,10 @@ func (c *cluster) flags(i int) []string {
 	}
 }
 
-func (c *cluster) logOf(i int) string { return fmt.Sprintf("%s/log-%d", c.dir, i) }
-
 func (c *cluster) start(i int, file string) {
-	m, err := instance.New(c.logOf(i), []string{"DATABASE_URL=" + c.db.URL()},
-		append([]string{c.binary, "run", file}, c.flags(i)...)...)
+	log := fmt.Sprintf("%s-%d.log", file, i)
+	c.logs = append(c.logs, log)
+	m, err := instance.New(log, nil, append([]string{c.binary, "run", file}, c.flags(i)...)...)
 	c.must(err)
 	c.t.Cleanup(func() {
 		c.must(errors.Join(m.Kill(), m.Close()))
@@ -119,16 +120,24 @@ func (c *cluster) ready(i int) error {
 	return nil
 }
 
+// wantHeadStart also shows the attempts, whose starts make up the pause.
 func (c *cluster) wantHeadStart() {
-	for i := range c.members {
-		logged, err := os.ReadFile(c.logOf(i))
+	var lines []string
+	for _, log := range c.logs {
+		logged, err := os.ReadFile(log)
 		c.must(err)
-		if bytes.Contains(logged, []byte("continuing from the head start")) {
-			return
-		}
+		lines = append(lines, milestone.FindAllString(string(logged), -1)...)
 	}
-	c.t.Error("the job has replayed the history itself")
+	slices.Sort(lines)
+
+	all := strings.Join(lines, "\n")
+	c.t.Log(all)
+	if !strings.Contains(all, "continuing from the head start") {
+		c.t.Error("the job has replayed the history itself")
+	}
 }
+
+var milestone = regexp.MustCompile(`.*(resolved_in|repair=|rebalance|ERROR).*`)
 
 func (c *cluster) cpu() (seconds float64) {
 	for _, m := range c.members {
@@ -156,8 +165,8 @@ type command struct {
 func (c *cluster) rebuild(file string) *command {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Minute)
 	c.t.Cleanup(cancel)
-	args := append([]string{"rebuild", file, "--yes", "--address", strings.Join(c.addresses, ",")}, c.flags(0)...)
-	cmd := exec.CommandContext(ctx, c.binary, args...)
+	args := []string{"rebuild", file, "--yes", "--accept=timing", "--address", strings.Join(c.addresses, ",")}
+	cmd := exec.CommandContext(ctx, c.binary, append(args, c.flags(0)...)...)
 	printed, err := cmd.StdoutPipe()
 	c.must(err)
 	cmd.Stderr = cmd.Stdout

@@ -17,18 +17,21 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/bench/proc"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/programs"
 )
 
 // script takes the input topic, the brokers, a directory, the peers, and the amount below which orders count.
+// The query for sales has state, so the former pipeline must pause.
 const script = `SET 'pipeline.name' = '%[1]s'; SET 'table.exec.state.ttl' = '0'; SET 'parallelism.default' = '1';
 SET 'weir.checkpoint.store' = 'file://%[3]s/checkpoints'; SET 'weir.cluster.peers' = '%[4]s';
-CREATE TABLE orders (c INT, a INT)
+CREATE TABLE orders (c INT, a INT, arrived AS PROCTIME())
   WITH ('connector' = 'kafka', 'topic' = '%[1]s', 'format' = 'json', 'properties.bootstrap.servers' = '%[2]s');
 CREATE TABLE sales (c INT) WITH ('connector' = 'kafka', 'topic' = '%[1]s-sales', 'format' = 'json');
 CREATE TABLE totals (c INT PRIMARY KEY NOT ENFORCED, total INT) WITH ('connector' = 'jdbc', 'url' = '${DATABASE_URL}',
   'table-name' = 'totals', 'topic' = '%[1]s-totals');
 INSERT INTO totals SELECT c, SUM(a) FROM orders WHERE a < %[5]d GROUP BY c;
-INSERT INTO sales SELECT DISTINCT c FROM orders WHERE c < 0;`
+INSERT INTO sales SELECT c
+  FROM (SELECT c, ROW_NUMBER() OVER (PARTITION BY c ORDER BY arrived) AS n FROM orders WHERE c < 0) WHERE n = 1;`
 
 const (
 	// The wrong script counts a refund of each refundEvery-th customer, and of some that have no order.
@@ -47,6 +50,7 @@ func TestAClusterRepairsAWrongDeployment(t *testing.T) {
 	for i := range c.members {
 		c.start(i, wrong)
 	}
+	programs.Until(t, "a ready cluster", func() error { return c.ready(0) })
 	c.awaitRows(keys+strangers, keys+differing*refund)
 	plain := c.cpu()
 	_, writtenBefore := c.totals()
