@@ -2,8 +2,9 @@ package spill
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
+
+	"github.com/weirstream/weir/internal/base/sized"
 )
 
 // A Sorter writes a sorted run for each runBytes of items. Its merge holds one block of each run.
@@ -67,7 +68,7 @@ func (r *run) writeBlock(to *File) error {
 
 	var content []byte
 	for _, item := range r.head[:n] {
-		content = appendField(appendField(content, item.Key), item.Value)
+		content = sized.Append(sized.Append(content, item.Key), item.Value)
 	}
 	block, err := to.Add(content)
 	r.head, r.rest = r.head[n:], append(r.rest, block)
@@ -84,21 +85,11 @@ func (r *run) refill() error {
 	r.head, r.rest = nil, r.rest[1:]
 	for err == nil && len(content) > 0 {
 		var item Item
-		item.Key, content = cutField(content)
-		item.Value, content = cutField(content)
+		item.Key, content, _ = sized.Cut(content) // no other process can write the file
+		item.Value, content, _ = sized.Cut(content)
 		r.head = append(r.head, item)
 	}
 	return err
-}
-
-func appendField(dst, field []byte) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
-}
-
-// cutField needs no checks, because no other process can write the file.
-func cutField(content []byte) (field, rest []byte) {
-	size, n := binary.Uvarint(content)
-	return content[n:][:size:size], content[n:][size:]
 }
 
 // Drain passes all items to visit in order. They stay valid. The Sorter is unusable afterwards.

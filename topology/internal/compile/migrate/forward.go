@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -82,7 +82,7 @@ func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []stri
 			return f.refusal(f.obstacle)
 		}
 
-		value := keyed.AppendRecord(btree.AppendField(nil, q.Key), &q.Record, sources)
+		value := keyed.AppendRecord(sized.Append(nil, q.Key), &q.Record, sources)
 		if err := waiting.Add(spill.Item{Key: append(f.offsetOf(&q.Record), q.Place...), Value: value}); err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]
 	var last record.Record
 	size := 0
 	err := waiting.Drain(func(item spill.Item) error {
-		key, stored, _ := btree.Cut(item.Value)
+		key, stored, _ := sized.Cut(item.Value)
 		r, err := keyed.ReadRecord(stored, sources)
 		if err != nil {
 			return err

@@ -3,8 +3,8 @@ package accumulate
 import (
 	"cmp"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/report/notice"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -20,7 +20,7 @@ func (f *firstOccurrences) add(c *cell, v row.Value, order []byte, _ int64) (err
 	if f.text, err = sortable(v).AppendJSON(f.text[:0]); err != nil {
 		return err
 	}
-	f.item = btree.AppendField(btree.AppendField(f.item[:0], order), f.text)
+	f.item = sized.Append(sized.Append(f.item[:0], order), f.text)
 	return f.merge(c, cell{tail: f.item})
 }
 

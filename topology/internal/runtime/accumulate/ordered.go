@@ -5,14 +5,14 @@ import (
 	"cmp"
 
 	"github.com/weirstream/weir/internal/base/headroom"
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/report/notice"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // edge implements first and last. The slot is what row.Value.PutFixed writes. The tail is the position
-// of the record, as btree.AppendField writes it, and the text of the value.
+// of the record, as sized.Append writes it, and the text of the value.
 type edge struct {
 	last  bool
 	buf   []byte
@@ -28,7 +28,7 @@ func (f *edge) merge(c *cell, other cell) error {
 	if len(other.tail) == 0 {
 		return nil
 	}
-	order, text, ok := btree.Cut(other.tail)
+	order, text, ok := sized.Cut(other.tail)
 	if !ok {
 		return errCorrupt
 	}
@@ -38,7 +38,7 @@ func (f *edge) merge(c *cell, other cell) error {
 // offer keeps a value if it is the first or the last so far. Values decide between equal positions.
 func (f *edge) offer(c *cell, fixed, order, text []byte) error {
 	if len(c.tail) > 0 {
-		keptOrder, keptText, ok := btree.Cut(c.tail)
+		keptOrder, keptText, ok := sized.Cut(c.tail)
 		if !ok {
 			return errCorrupt
 		}
@@ -49,7 +49,7 @@ func (f *edge) offer(c *cell, fixed, order, text []byte) error {
 		}
 	}
 	copy(c.slot, fixed)
-	f.buf = append(btree.AppendField(f.buf[:0], order), text...)
+	f.buf = append(sized.Append(f.buf[:0], order), text...)
 	c.tail = f.buf
 	return nil
 }
@@ -58,7 +58,7 @@ func (*edge) result(c cell) (row.Value, error) {
 	if len(c.tail) == 0 {
 		return row.Value{}, nil
 	}
-	_, text, ok := btree.Cut(c.tail)
+	_, text, ok := sized.Cut(c.tail)
 	if !ok {
 		return row.Value{}, errCorrupt
 	}
@@ -80,7 +80,7 @@ func ListLimit(n int64, ctx *verb.Context) int64 {
 }
 
 // collection implements collect. The slot has the number of values. For each value in order, the tail
-// has the position of its record and its JSON, both as btree.AppendField writes them.
+// has the position of its record and its JSON, both as sized.Append writes them.
 type collection struct {
 	limit int64
 	// distinct keeps one of the values that have the same position.
@@ -114,9 +114,9 @@ func firstItem(tail []byte) (it item, err error) {
 	if len(tail) == 0 {
 		return it, nil
 	}
-	order, rest, ok := btree.Cut(tail)
+	order, rest, ok := sized.Cut(tail)
 	if ok {
-		it.text, rest, ok = btree.Cut(rest)
+		it.text, rest, ok = sized.Cut(rest)
 	}
 	if !ok {
 		return it, errCorrupt
@@ -141,7 +141,7 @@ func (f *collection) add(c *cell, v row.Value, order []byte, _ int64) (err error
 	if f.text, err = v.AppendJSON(f.text[:0]); err != nil {
 		return err
 	}
-	f.item = btree.AppendField(btree.AppendField(f.item[:0], order), f.text)
+	f.item = sized.Append(sized.Append(f.item[:0], order), f.text)
 	return f.mergeItems(c, f.item, 1)
 }
 

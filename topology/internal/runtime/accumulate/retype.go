@@ -1,7 +1,7 @@
 package accumulate
 
 import (
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -18,7 +18,7 @@ func retype(c cell, from, to *field) (cell, error) {
 		}
 		stored = new(sum) // the result of avg is not its total
 	case *edge:
-		order, _, _ = btree.Cut(c.tail) // result checks the tail
+		order, _, _ = sized.Cut(c.tail) // result checks the tail
 	case *extreme:
 	default:
 		return c, nil

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -89,7 +90,7 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 		return t.store(root, false, []Entry{e})
 	}
 
-	t.buf = AppendField(AppendField(t.buf[:0], e.Key), e.Value)
+	t.buf = sized.Append(sized.Append(t.buf[:0], e.Key), e.Value)
 	if len(p.bytes)+len(t.buf) <= pageBytes {
 		return t.splice(&p, g.at, g.at, t.buf)
 	}
@@ -159,7 +160,7 @@ func (t *Tree) linkLeaf(g *Gap, bound []byte) (id uint64, err error) {
 		return 0, err
 	}
 	var link [binary.MaxVarintLen64]byte
-	t.buf = AppendField(AppendField(t.buf[:0], bound), binary.AppendUvarint(link[:0], id))
+	t.buf = sized.Append(sized.Append(t.buf[:0], bound), binary.AppendUvarint(link[:0], id))
 	return id, t.splice(&p, len(p.bytes), len(p.bytes), t.buf)
 }
 

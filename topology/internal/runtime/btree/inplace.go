@@ -3,6 +3,7 @@ package btree
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -68,7 +69,7 @@ func (t *Tree) PutAt(at *Place, value []byte) error {
 	if splits || p.bytes == nil {
 		return t.put([]Entry{{at.key, value}})
 	}
-	t.buf = AppendField(AppendField(t.buf[:0], at.key), value)
+	t.buf = sized.Append(sized.Append(t.buf[:0], at.key), value)
 	return t.splice(p, at.from, at.to, t.buf)
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sort"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -59,7 +60,7 @@ func (l *Log) Append(x *Extent, e Entry) error {
 		if err := l.view(&p, x.End-1); err != nil {
 			return err
 		}
-		t.buf = AppendField(AppendField(t.buf[:0], e.Key), e.Value)
+		t.buf = sized.Append(sized.Append(t.buf[:0], e.Key), e.Value)
 		if end := len(p.bytes); end+len(t.buf) <= x.lastLimit() {
 			return t.splice(&p, end, end, t.buf)
 		}

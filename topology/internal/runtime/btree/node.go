@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+
+	"github.com/weirstream/weir/internal/base/sized"
 )
 
 // Entry is a key with its value.
@@ -45,20 +47,6 @@ func (n *node) decode(stored []byte) error {
 	return err
 }
 
-// Cut splits off a field that AppendField wrote. It reports false if b is too short.
-func Cut(b []byte) (field, rest []byte, ok bool) {
-	if len(b) > 0 && int(b[0]) < min(len(b), 0x80) {
-		end := 1 + int(b[0])
-		return b[1:end:end], b[end:], true
-	}
-	length, size := binary.Uvarint(b)
-	if size <= 0 || length > uint64(len(b)-size) {
-		return nil, nil, false
-	}
-	end := size + int(length)
-	return b[size:end:end], b[end:], true
-}
-
 // AppendTerminated appends text so that it keeps its order and is not the beginning of another text:
 // each zero byte becomes 0 1, and 0 0 follows. The result is part of stored keys.
 func AppendTerminated(dst, text []byte) []byte {
@@ -74,11 +62,6 @@ func AppendTerminated(dst, text []byte) []byte {
 // Unescaped returns the text in a result of AppendTerminated that lacks its last two bytes.
 func Unescaped(text []byte) []byte { return bytes.ReplaceAll(text, []byte{0, 1}, []byte{0}) }
 
-// AppendField appends field with its length in front.
-func AppendField(dst, field []byte) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
-}
-
 func appendNode(dst []byte, inner bool, next uint64, entries []Entry) []byte {
 	kind := leafNode
 	if inner {
@@ -86,7 +69,7 @@ func appendNode(dst []byte, inner bool, next uint64, entries []Entry) []byte {
 	}
 	dst = binary.AppendUvarint(append(dst, kind), next)
 	for _, e := range entries {
-		dst = AppendField(AppendField(dst, e.Key), e.Value)
+		dst = sized.Append(sized.Append(dst, e.Key), e.Value)
 	}
 	return dst
 }

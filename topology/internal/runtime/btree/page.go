@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -40,9 +41,9 @@ func (p *page) err() error {
 
 // entry returns the entry at a position, and the position of the next one.
 func (p *page) entry(at int) (key, value []byte, next int) {
-	key, rest, ok := Cut(p.bytes[at:])
+	key, rest, ok := sized.Cut(p.bytes[at:])
 	if ok {
-		value, rest, ok = Cut(rest)
+		value, rest, ok = sized.Cut(rest)
 	}
 	if !ok {
 		p.corrupt = true
@@ -85,7 +86,7 @@ func (p *page) skip(at int) int {
 		if length := int(b[at]); length < 0x80 {
 			at += 1 + length
 		} else {
-			_, rest, _ := Cut(b[at:])
+			_, rest, _ := sized.Cut(b[at:])
 			at = len(b) - len(rest)
 		}
 	}
@@ -127,7 +128,7 @@ const seekStride = 8
 func (p *page) seek(at int, key []byte) (before, found int) {
 	before, at = p.passHeads(at, key)
 	for far := at; far < len(p.bytes); far = p.skip(far) {
-		if k, _, _ := Cut(p.bytes[far:]); bytes.Compare(k, key) >= 0 {
+		if k, _, _ := sized.Cut(p.bytes[far:]); bytes.Compare(k, key) >= 0 {
 			break
 		}
 		at = far
@@ -172,7 +173,7 @@ func (p *page) payload(from, to int) (size int) {
 		if length := int(b[from]); length < 0x80 {
 			size, from = size+length, from+1+length
 		} else {
-			field, rest, _ := Cut(b[from:])
+			field, rest, _ := sized.Cut(b[from:])
 			size, from = size+len(field), len(b)-len(rest)
 		}
 	}

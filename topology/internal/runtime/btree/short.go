@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -43,14 +44,14 @@ func (s *Short) Beyond() []byte {
 	if s.at == len(s.leaf) {
 		return nil
 	}
-	key, _, _ := Cut(s.leaf[s.last:])
+	key, _, _ := sized.Cut(s.leaf[s.last:])
 	return key
 }
 
 // Insert stores e, which has the key of Open. If displace is true, the entry of Beyond is removed.
 // The table reserves memory for further entries like e. t must not have been used since Open.
 func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
-	t.buf = AppendField(AppendField(t.buf[:0], e.Key), e.Value)
+	t.buf = sized.Append(sized.Append(t.buf[:0], e.Key), e.Value)
 	if len(s.leaf) == 0 {
 		s.leaf = appendNode(s.leaf, false, root+1, nil)
 		s.start, s.leaf = len(s.leaf), append(s.leaf, t.buf...)
@@ -84,8 +85,8 @@ func (s *Short) storeWithSpare(t *Tree, spare int) error {
 func (s *Short) Each(f func(key, value []byte)) {
 	for rest := s.leaf[s.start:]; len(rest) > 0; {
 		var key, value []byte
-		key, rest, _ = Cut(rest) // Open has checked the entries
-		value, rest, _ = Cut(rest)
+		key, rest, _ = sized.Cut(rest) // Open has checked the entries
+		value, rest, _ = sized.Cut(rest)
 		f(key, value)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -50,7 +51,7 @@ func (t *Tree) updateLeaf(keys [][]byte, first int, f Updater) (next int, err er
 
 		t.buf, end = append(t.buf, p.bytes[end:from]...), to
 		if value != nil {
-			t.buf = AppendField(AppendField(t.buf, keys[i]), value)
+			t.buf = sized.Append(sized.Append(t.buf, keys[i]), value)
 		}
 	}
 	return first + count, t.spliceUpdates(&p, start, end)

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -33,7 +33,7 @@ var errCorrupt = errors.New("a buffered record or timer in the state is corrupt"
 // appendProgress appends the beginning of an item's value: the number of results so far and the
 // cursor. A timer that was never resumed has an empty value instead, unless SetRecordTimer has set it.
 func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
-	return btree.AppendField(binary.AppendUvarint(dst, uint64(emitted)), cursor)
+	return sized.Append(binary.AppendUvarint(dst, uint64(emitted)), cursor)
 }
 
 // AppendRecord appends r without its key and its origin. The source is stored by name, because a
@@ -56,7 +56,7 @@ func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	if len(headers) == len(r.Headers) {
 		dst = append(binary.AppendUvarint(dst, uint64(len(source))), source...)
 	} else {
-		dst = btree.AppendField(dst, appendInternal(append([]byte(source), endOfName), r.Headers))
+		dst = sized.Append(dst, appendInternal(append([]byte(source), endOfName), r.Headers))
 	}
 	numbers := &[...]int64{
 		r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(headers)),
@@ -104,7 +104,7 @@ type Times struct{ Event, Due int64 }
 
 // ReadValue returns only the times and the value of the result of ReadRecord.
 func ReadValue(stored []byte) (_ Times, value []byte, err error) {
-	_, rest, ok := btree.Cut(stored)
+	_, rest, ok := sized.Cut(stored)
 	var numbers [6]int64
 	n := readVarints(&numbers, rest)
 	if !ok || n < 0 {
@@ -123,7 +123,7 @@ func ReadValue(stored []byte) (_ Times, value []byte, err error) {
 
 // readRecord is ReadRecord for an existing record. It sets all fields but Key and Group.
 func readRecord(r *record.Record, stored []byte, sources []string) error {
-	field, rest, ok := btree.Cut(stored)
+	field, rest, ok := sized.Cut(stored)
 	var numbers [6]int64
 	n := readVarints(&numbers, rest)
 	if !ok || n < 0 {

@@ -6,15 +6,15 @@
 //
 //	key                  value
 //	's'                  the number of pages and the number of keys (uvarints)
-//	'p', index (uvarint) keys, each as btree.AppendField writes it
+//	'p', index (uvarint) keys, each as sized.Append writes it
 package keylist
 
 import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -119,7 +119,7 @@ func (l *List) Push(group record.KeyGroup, key []byte) error {
 	if s.pages == 0 || len(l.page) >= pageBytes {
 		s.pages, l.page = s.pages+1, l.page[:0]
 	}
-	s.keys, l.keys, l.page = s.keys+1, l.keys+1, btree.AppendField(l.page, key)
+	s.keys, l.keys, l.page = s.keys+1, l.keys+1, sized.Append(l.page, key)
 	if err := l.table.Put(group, pageKey(s.pages-1), l.page); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (l *List) prefetchPage(group record.KeyGroup) {
 	if l.scanned == nil {
 		return
 	}
-	for key, rest, ok := btree.Cut(l.page); ok; key, rest, ok = btree.Cut(rest) {
+	for key, rest, ok := sized.Cut(l.page); ok; key, rest, ok = sized.Cut(rest) {
 		l.upcoming.Add(group, key)
 	}
 	l.upcoming.Warm(l.scanned)
@@ -157,7 +157,7 @@ func (l *List) takePage(
 	l.prefetchPage(group)
 	s, rest := l.sizes[group], l.page
 	for more = true; more && len(rest) > 0; s.keys, l.keys = s.keys-1, l.keys-1 {
-		key, after, ok := btree.Cut(rest)
+		key, after, ok := sized.Cut(rest)
 		rest = after
 		if !ok || s.keys == 0 {
 			return false, errCorrupt

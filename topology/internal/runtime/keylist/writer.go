@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -32,7 +32,7 @@ func (w *Writer) Push(group record.KeyGroup, key []byte, emit func(verb.Entry) e
 		s = new(stack)
 		w.stacks[group] = s
 	}
-	s.keys, s.page = s.keys+1, btree.AppendField(s.page, key)
+	s.keys, s.page = s.keys+1, sized.Append(s.page, key)
 	if len(s.page) < pageBytes {
 		return nil
 	}
@@ -81,7 +81,7 @@ func Keys(e verb.Entry, visit func(key []byte) error) error {
 		return nil
 	}
 	for rest := e.Value; len(rest) > 0; {
-		key, after, ok := btree.Cut(rest)
+		key, after, ok := sized.Cut(rest)
 		rest = after
 		if !ok {
 			return errCorrupt

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -92,7 +92,7 @@ func (s *spill) push(key, value []byte) error {
 	s.values++
 	s.pushed.add(key)
 
-	s.tail = btree.AppendField(s.tail, key)
+	s.tail = sized.Append(s.tail, key)
 	if len(s.tail) < pageBytes {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (s *spill) takePush() ([]byte, error) {
 		s.prefetchHead()
 	}
 
-	key, rest, ok := btree.Cut(s.head)
+	key, rest, ok := sized.Cut(s.head)
 	if !ok {
 		return nil, errLost
 	}
@@ -175,7 +175,7 @@ func (s *spill) takePush() ([]byte, error) {
 // prefetchHead prefetches the values of the oldest pushes.
 func (s *spill) prefetchHead() {
 	for n, page := 0, s.head; n < prefetchKeys && len(page) > 0; n++ {
-		key, rest, _ := btree.Cut(page) // takePush reports a damaged page
+		key, rest, _ := sized.Cut(page) // takePush reports a damaged page
 		s.expect(key)
 		page = rest
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
@@ -22,7 +23,7 @@ const timeSize = 8
 
 // Parts returns the record key and the order that the item was pushed with.
 func (it *Item) Parts() (key, order []byte) {
-	key, order, _ = btree.Cut(it.sort[timeSize:]) // itemOf has checked it
+	key, order, _ = sized.Cut(it.sort[timeSize:]) // itemOf has checked it
 	return key, order
 }
 
@@ -32,7 +33,7 @@ func itemOf(group record.KeyGroup, e btree.Entry) (Item, error) {
 	if len(e.Key) < timeSize {
 		return Item{}, btree.ErrCorrupt
 	}
-	if _, _, ok := btree.Cut(e.Key[timeSize:]); !ok {
+	if _, _, ok := sized.Cut(e.Key[timeSize:]); !ok {
 		return Item{}, btree.ErrCorrupt
 	}
 	return Item{Time: record.ReadTime(e.Key), Group: group, sort: e.Key, Value: e.Value}, nil

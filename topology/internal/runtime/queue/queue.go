@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"math/bits"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
@@ -126,7 +127,7 @@ func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, t
 	lengthSize := (bits.Len(uint(len(key))|1) + 6) / 7
 	sortSize, valueSize := timeSize+lengthSize+len(key)+len(order), len(head)+len(tail)
 	at, b := q.memory.reserve(sortSize, valueSize)
-	copy(b[len(btree.AppendField(record.AppendTime(b[:0], time), key)):], order)
+	copy(b[len(sized.Append(record.AppendTime(b[:0], time), key)):], order)
 	copy(b[sortSize+copy(b[sortSize:], head):], tail)
 	q.memory.add(slot{time, leadOf(key), group, at})
 	q.bytes += int64(len(b))

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/verb"
@@ -20,7 +21,7 @@ func NewWriter(table string, groups int, emit func(verb.Entry) error) *Writer {
 
 // Push adds an item without a value.
 func (w *Writer) Push(at int64, key, order []byte) error {
-	item := btree.Entry{Key: append(btree.AppendField(record.AppendTime(nil, at), key), order...)}
+	item := btree.Entry{Key: append(sized.Append(record.AppendTime(nil, at), key), order...)}
 	leaf := verb.Entry{Key: inboxKey(0), Value: btree.AppendLeaf(nil, []btree.Entry{item})}
 	return w.inboxes.Add(leaf, w.emit)
 }

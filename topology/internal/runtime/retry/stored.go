@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
@@ -68,11 +68,11 @@ func appendEvent(dst []byte, r *record.Record, sources []string) []byte {
 	if r.Stamp != nil {
 		origin = r.Stamp.Origin
 	}
-	return keyed.AppendRecord(btree.AppendField(dst, []byte(origin)), r, sources)
+	return keyed.AppendRecord(sized.Append(dst, []byte(origin)), r, sources)
 }
 
 func decodeEvent(stored []byte, sources []string) (record.Record, error) {
-	origin, rest, ok := btree.Cut(stored)
+	origin, rest, ok := sized.Cut(stored)
 	if !ok {
 		return record.Record{}, errCorrupt
 	}
@@ -110,7 +110,7 @@ func Rewrite(e verb.Entry, f keyed.Rewrite) ([]byte, error) {
 		return e.Value, nil
 	}
 
-	_, rest, ok := btree.Cut(e.Value)
+	_, rest, ok := sized.Cut(e.Value)
 	if !ok {
 		return nil, errCorrupt
 	}

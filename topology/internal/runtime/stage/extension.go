@@ -3,7 +3,7 @@ package stage
 import (
 	"encoding/binary"
 
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 )
 
@@ -35,9 +35,9 @@ func (s *storedRow) appendExtended(dst []byte, flags byte) []byte {
 	field := make([]byte, 0, 16)
 	extended := binary.AppendVarint(make([]byte, 0, 128), extensionVersion)
 	extended = binary.AppendVarint(extended, s.overtakenOffset)
-	extended = btree.AppendField(extended, s.claims)
-	extended = btree.AppendField(extended, change.Append(field, emittedOvertaken, s.overtaken))
-	extended = btree.AppendField(extended, change.Append(field, nil, emitted))
+	extended = sized.Append(extended, s.claims)
+	extended = sized.Append(extended, change.Append(field, emittedOvertaken, s.overtaken))
+	extended = sized.Append(extended, change.Append(field, nil, emitted))
 	if s.extendsDate() {
 		extended = append(extended, s.date[:]...)
 	}
@@ -74,7 +74,7 @@ func (all *claims) append(dst, shown []byte) []byte {
 		if !change.Same(c.row, shown) {
 			row = change.Append(nil, nil, c.row)
 		}
-		dst = btree.AppendField(dst, row)
+		dst = sized.Append(dst, row)
 	}
 	return dst
 }
@@ -115,7 +115,7 @@ func (d *fieldReader) number() int64 {
 }
 
 func (d *fieldReader) field() []byte {
-	field, rest, ok := btree.Cut(d.rest)
+	field, rest, ok := sized.Cut(d.rest)
 	d.rest = rest
 	if !ok {
 		d.fail()

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -55,7 +55,7 @@ func (u *Update) Append(dst []byte) []byte {
 	if u.Row != nil {
 		flags |= rowFlag
 	}
-	return append(btree.AppendField(append(dst, flags), u.Owner), u.Row...)
+	return append(sized.Append(append(dst, flags), u.Owner), u.Row...)
 }
 
 var errCorruptUpdate = step.Fatal(errors.New("an update of a foreign-key join is corrupt"))
@@ -64,7 +64,7 @@ func readUpdate(b []byte) (Update, error) {
 	if len(b) == 0 {
 		return Update{}, errCorruptUpdate
 	}
-	owner, rest, ok := btree.Cut(b[1:])
+	owner, rest, ok := sized.Cut(b[1:])
 	if !ok {
 		return Update{}, errCorruptUpdate
 	}
@@ -97,7 +97,7 @@ func (o *owners) append(dst []byte) []byte {
 	dst = binary.AppendVarint(dst, o.openMoves)
 	for _, owner := range append(o.live, o.replaced...) {
 		o.field = owner.Append(o.field[:0])
-		dst = btree.AppendField(dst, o.field)
+		dst = sized.Append(dst, o.field)
 	}
 	return dst
 }
@@ -114,7 +114,7 @@ func (o *owners) read(stored []byte) error {
 	}
 	for rest := stored[n:]; len(rest) > 0; {
 		var field []byte
-		field, rest, _ = btree.Cut(rest) // readUpdate refuses the empty field of a failure
+		field, rest, _ = sized.Cut(rest) // readUpdate refuses the empty field of a failure
 		u, err := readUpdate(field)
 		if err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
@@ -87,7 +88,7 @@ func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	}
 	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag)|flag(e.final, finalFlag))
 	if e.key != nil {
-		s.buf = btree.AppendField(s.buf, e.key)
+		s.buf = sized.Append(s.buf, e.key)
 	}
 	s.buf = append(s.buf, e.row...)
 	out.Value, out.Group, s.out = format.Copy(b, s.buf), record.NoGroup, s.out[:len(s.out)-1]

@@ -3,8 +3,8 @@ package join
 import (
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -64,7 +64,7 @@ func (e *envelope) append(dst, joinKey []byte) []byte {
 	case string(e.key) == string(joinKey):
 		dst = append(dst, flags|sameKeyFlag)
 	default:
-		dst = btree.AppendField(append(dst, flags|ownKeyFlag), e.key)
+		dst = sized.Append(append(dst, flags|ownKeyFlag), e.key)
 	}
 	return append(dst, e.row...)
 }
@@ -91,7 +91,7 @@ func (e *envelope) read(joinKey, value []byte) error {
 	}
 	if flags&ownKeyFlag != 0 {
 		var ok bool
-		if e.key, rest, ok = btree.Cut(rest); !ok {
+		if e.key, rest, ok = sized.Cut(rest); !ok {
 			return errCorrupt
 		}
 	}

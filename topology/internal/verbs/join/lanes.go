@@ -1,7 +1,7 @@
 package join
 
 import (
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
@@ -28,7 +28,7 @@ func (h *broadcastLookup) selectRows(c *keyed.Call, side uint8, row half) (_ *ke
 	}
 
 	h.lookupKey, err = h.pairing.AppendKey(h.lookupKey[:0], side, row)
-	h.store.name = btree.AppendField(h.store.name[:1], h.lookupKey)
+	h.store.name = sized.Append(h.store.name[:1], h.lookupKey)
 	h.selected.Key = append(append(h.selected.Key[:0], c.Key...), h.lookupKey...)
 	return &h.selected, err
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -65,7 +66,7 @@ func (h *foreignKeyJoin) revise(c *keyed.Call) error {
 
 // revise handles the timer of a revision. Its cursor has the identities of the next left and right row.
 func (h *regularJoin) revise(c *keyed.Call) error {
-	left, right, ok := btree.Cut(c.Cursor)
+	left, right, ok := sized.Cut(c.Cursor)
 	if c.Cursor != nil && !ok {
 		return errCorrupt
 	}
@@ -85,7 +86,7 @@ func (h *regularJoin) revise(c *keyed.Call) error {
 			left = append(left, 0)
 		}
 		if c.Full() {
-			c.Resume(append(btree.AppendField(nil, left), right...))
+			c.Resume(append(sized.Append(nil, left), right...))
 			return nil
 		}
 	}

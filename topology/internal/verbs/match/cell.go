@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // Cell describes a value that each run stores. The bytes of a cell are empty before its first record.
 //
 // An aggregate then has its accumulator. A positional cell has a list of up to Offset+1 rows of one
-// column, each as btree.AppendField writes it, and its value is the element at Offset. The list of
+// column, each as sized.Append writes it, and its value is the element at Offset. The list of
 // last begins with the newest record. That of first has empty elements before Offset.
 type Cell struct {
 	accumulate.Field
@@ -68,7 +68,7 @@ func newCellCodec(c Cell) (codec *cellCodec, err error) {
 func (c *cellCodec) fromOffset(list []byte) (rest []byte, reached bool) {
 	rest, reached = list, true
 	for i := 0; i < c.offset && reached; i++ {
-		_, rest, reached = btree.Cut(rest)
+		_, rest, reached = sized.Cut(rest)
 	}
 	return rest, reached
 }
@@ -89,12 +89,12 @@ func (c *cellCodec) final(cell []byte) bool {
 func (c *cellCodec) appendPosition(dst, cell, element []byte) []byte {
 	rest, reached := c.fromOffset(cell)
 	if c.last {
-		return append(btree.AppendField(dst, element), cell[:len(cell)-len(rest)]...)
+		return append(sized.Append(dst, element), cell[:len(cell)-len(rest)]...)
 	}
 	if !reached {
 		element = nil
 	}
-	return btree.AppendField(append(dst, cell...), element)
+	return sized.Append(append(dst, cell...), element)
 }
 
 // appendAggregate appends an accumulator with one more value.
@@ -118,7 +118,7 @@ func (c *cellCodec) merged(earlier, later []byte) ([]byte, error) {
 	list := slices.Concat(later, earlier)
 	rest, _ := c.fromOffset(list)
 	if len(rest) > 0 {
-		_, rest, _ = btree.Cut(rest)
+		_, rest, _ = sized.Cut(rest)
 	}
 	return slices.Clone(list[:len(list)-len(rest)]), nil
 }
@@ -140,7 +140,7 @@ func (c *cellCodec) value(cell []byte) (row.Value, error) {
 	if len(rest) == 0 {
 		return row.Value{}, nil
 	}
-	element, _, _ := btree.Cut(rest)
+	element, _, _ := sized.Cut(rest)
 	v, err := c.schema.Get(element, 0)
 	if err != nil {
 		return v, errCorrupt

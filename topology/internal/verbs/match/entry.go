@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -38,7 +38,7 @@ func (r *run) size() (bytes int) {
 }
 
 // entry is the state of a key. It is stored as varints in the order of the fields, with the cells of
-// each run after its numbers, as btree.AppendField writes them.
+// each run after its numbers, as sized.Append writes them.
 type entry struct {
 	// taken is the number of the last record that a run has taken, from 1. last is its event time.
 	taken, last int64
@@ -75,7 +75,7 @@ func cutVarints(src []byte, numbers ...*int64) (rest []byte, ok bool) {
 func (r *run) appendTo(dst []byte) []byte {
 	dst = appendVarints(dst, r.first, r.start, r.resume, int64(r.step), int64(r.count))
 	for _, cell := range r.cells {
-		dst = btree.AppendField(dst, cell)
+		dst = sized.Append(dst, cell)
 	}
 	return dst
 }
@@ -84,7 +84,7 @@ func (e *entry) appendTo(dst []byte) []byte {
 	dst = appendVarints(dst, e.taken, e.last, e.timer)
 	if p := &e.parked; p.count() > 0 {
 		dst = appendVarints(append(dst, parkedMark), p.head, p.tail, p.bytes)
-		dst = p.delta.appendTo(btree.AppendField(dst, p.tested))
+		dst = p.delta.appendTo(sized.Append(dst, p.tested))
 	}
 	for i := range e.runs {
 		dst = e.runs[i].appendTo(dst)
@@ -117,7 +117,7 @@ func (e *entry) cutParked(src []byte, steps, cells int) (rest []byte, ok bool) {
 	p := &e.parked
 	rest, ok = cutVarints(src, &p.head, &p.tail, &p.bytes)
 	if ok {
-		p.tested, rest, ok = btree.Cut(rest)
+		p.tested, rest, ok = sized.Cut(rest)
 	}
 	if ok {
 		rest, ok = e.cutRun(&p.delta, rest, steps, cells)
@@ -132,7 +132,7 @@ func (e *entry) cutRun(r *run, src []byte, steps, cells int) (rest []byte, ok bo
 	from := len(e.lists)
 	for i := 0; i < cells && ok; i++ {
 		var cell []byte
-		cell, rest, ok = btree.Cut(rest)
+		cell, rest, ok = sized.Cut(rest)
 		e.lists = append(e.lists, cell)
 	}
 	r.step, r.count, r.cells = int(index), int(count), e.lists[from:]

@@ -3,9 +3,9 @@ package match
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/formats/rowpattern"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
 // matcher advances the runs of a key by one record. It does not change the state.
@@ -116,7 +116,7 @@ func (m *matcher) isNew(r *run) bool {
 	m.identity = appendVarints(m.identity[:0], int64(r.step), int64(r.count))
 	for i, c := range m.cells {
 		if c.Tested {
-			m.identity = btree.AppendField(m.identity, r.cells[i])
+			m.identity = sized.Append(m.identity, r.cells[i])
 		}
 	}
 	if m.seen[string(m.identity)] {

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -53,7 +53,7 @@ func (h *head) append(dst []byte) []byte {
 		dst = binary.AppendVarint(dst, *n)
 	}
 	for _, t := range h.tracks {
-		dst = btree.AppendField(binary.AppendVarint(binary.AppendVarint(dst, t.first), t.end), t.value)
+		dst = sized.Append(binary.AppendVarint(binary.AppendVarint(dst, t.first), t.end), t.value)
 	}
 	return dst
 }
@@ -86,7 +86,7 @@ func (w *waiter) append(dst []byte) []byte {
 	for _, v := range w.results {
 		dst = appendValue(dst, v)
 	}
-	return append(btree.AppendField(dst, w.origin), w.stored...)
+	return append(sized.Append(dst, w.origin), w.stored...)
 }
 
 // decode sets w, which has the right number of results, to views into stored.
@@ -130,7 +130,7 @@ func (d *decoder) number() int64 {
 }
 
 func (d *decoder) field() []byte {
-	field, rest, ok := btree.Cut(d.rest)
+	field, rest, ok := sized.Cut(d.rest)
 	d.rest = rest
 	if !ok {
 		d.err = errCorrupt

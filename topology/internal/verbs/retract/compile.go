@@ -8,10 +8,10 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -189,7 +189,7 @@ func (s *State) compareFormulas(was *State) verb.Comparison {
 }
 
 // group is the state of a key. It is stored as the number of rows (varint), the accumulator as
-// btree.AppendField writes it, and the result as the new row of a change. If the group has final
+// sized.Append writes it, and the result as the new row of a change. If the group has final
 // rows, their number (varint) takes the place of the old row.
 type group struct {
 	// rows includes the final ones.
@@ -206,7 +206,7 @@ func (g *group) append(dst []byte) []byte {
 	if g.final > 0 {
 		final = binary.AppendVarint(make([]byte, 0, binary.MaxVarintLen64), g.final)
 	}
-	return change.Append(btree.AppendField(binary.AppendVarint(dst, g.rows), g.accumulator), final, g.result)
+	return change.Append(sized.Append(binary.AppendVarint(dst, g.rows), g.accumulator), final, g.result)
 }
 
 // readGroup returns a group with views into stored.
@@ -215,7 +215,7 @@ func readGroup(stored []byte) (g group, err error) {
 	if n <= 0 {
 		return g, errCorrupt
 	}
-	accumulator, rest, ok := btree.Cut(stored[n:])
+	accumulator, rest, ok := sized.Cut(stored[n:])
 	if !ok {
 		return g, errCorrupt
 	}

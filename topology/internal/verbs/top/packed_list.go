@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/verb"
@@ -28,7 +28,7 @@ func cutEntry(entry []byte) (count int, slots, candidates []byte) {
 	if entry[0]&slottedFlag == 0 {
 		return int(entry[0]), nil, entry[1:]
 	}
-	slots, candidates, _ = btree.Cut(entry[1:])
+	slots, candidates, _ = sized.Cut(entry[1:])
 	return int(entry[0] &^ slottedFlag), slots, candidates
 }
 
@@ -38,7 +38,7 @@ func appendHead(dst []byte, count int, slots *slotting) []byte {
 		return append(dst, byte(count))
 	}
 	var encoded [8 + maxPackedRows]byte
-	return btree.AppendField(append(dst, byte(count)|slottedFlag), slots.append(encoded[:0]))
+	return sized.Append(append(dst, byte(count)|slottedFlag), slots.append(encoded[:0]))
 }
 
 // candidate is a row of a list. It is stored as three fields with their lengths.
@@ -48,15 +48,15 @@ type candidate struct {
 }
 
 func (c *candidate) append(dst []byte) []byte {
-	return btree.AppendField(btree.AppendField(btree.AppendField(dst, c.rank), c.origin), c.row)
+	return sized.Append(sized.Append(sized.Append(dst, c.rank), c.origin), c.row)
 }
 
 // read sets c to the first candidate of a list, and returns the others.
 func (c *candidate) read(list []byte) (rest []byte, err error) {
 	var ok bool
-	c.rank, rest, _ = btree.Cut(list) // after a failure, the last call fails too
-	c.origin, rest, _ = btree.Cut(rest)
-	if c.row, rest, ok = btree.Cut(rest); !ok {
+	c.rank, rest, _ = sized.Cut(list) // after a failure, the last call fails too
+	c.origin, rest, _ = sized.Cut(rest)
+	if c.row, rest, ok = sized.Cut(rest); !ok {
 		return nil, errCorrupt
 	}
 	return rest, nil
