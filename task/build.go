@@ -176,7 +176,9 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		NoRetries:  s.opts.NoRetries,
 		Tracer:     s.opts.Tracer,
 	}
-	ctx.DeadLetters = func(source int32) bool { return functionRejection(&st, source).Policy == topology.DeadLetter }
+	ctx.DeadLetters = func(source int32) bool {
+		return st.RejectionFor(source, deadletter.FunctionError{}).Policy == topology.DeadLetter
+	}
 	connectClock(s, &ctx)
 	s.steps[i].operator, err = st.New(ctx)
 	if st.Async && err == nil {

@@ -16,11 +16,7 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 		return nil
 	}
 	st := &s.opts.Plan.Steps[i]
-	rejection, counter, count := st.Rejection(r.Source), &s.stats.Steps[i].Rejected, countError
-	if errors.As(cause, new(deadletter.FunctionError)) {
-		rejection = functionRejection(st, r.Source)
-	}
-
+	rejection, counter, count := st.RejectionFor(r.Source, cause), &s.stats.Steps[i].Rejected, countError
 	if errors.As(cause, new(deadletter.LateError)) {
 		rejection, counter, count = st.Late(r.Source), &s.stats.Steps[i].Late, countLate
 	}
@@ -35,14 +31,6 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 		r = s.gate.behind(r.Source).Complete(r)
 	}
 	return s.applyPolicy(st.Chain, st.Name, rejection, r, cause)
-}
-
-// functionRejection returns what becomes of a record on which the function of a step fails.
-func functionRejection(st *topology.Step, source int32) topology.Rejection {
-	if st.FunctionError != nil {
-		return *st.FunctionError
-	}
-	return st.Rejection(source)
 }
 
 func countLate(to *notice.Counters, policy topology.Policy, r *record.Record, cause error) {

@@ -82,8 +82,8 @@ func (p *Passage) operator(step int) (_ dag.Operator, err error) {
 
 // reject applies on_error. A dead letter becomes an in-flight record too.
 func (p *Passage) reject(s *Step, r *record.Record, cause error) error {
-	rejection := s.Rejection(r.Source)
-	if rejection.Policy == dag.Fail || rejection.LeftToCopy || s.FunctionError != nil {
+	rejection := s.RejectionFor(r.Source, cause)
+	if rejection.Policy == dag.Fail || rejection.LeftToCopy {
 		return p.ctx.Reject(r, cause)
 	}
 	p.Rejected++

@@ -1,7 +1,10 @@
 package physical
 
 import (
+	"errors"
+
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -181,6 +184,14 @@ type Rejection struct {
 // Rejection returns what becomes of a record of the given source. For results that no single record
 // caused (NoSource), the strictest policy of the sources applies.
 func (s *Step) Rejection(source int32) Rejection { return rejectionOf(s.Rejections, source) }
+
+// RejectionFor is Rejection for a record that has failed with cause. A function may have its own policy.
+func (s *Step) RejectionFor(source int32, cause error) Rejection {
+	if s.FunctionError != nil && errors.As(cause, new(deadletter.FunctionError)) {
+		return *s.FunctionError
+	}
+	return s.Rejection(source)
+}
 
 func rejectionOf(list []Rejection, source int32) Rejection {
 	if at := int(source) - NoSource; at >= 0 && at < len(list) {
