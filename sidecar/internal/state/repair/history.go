@@ -106,21 +106,15 @@ func (j *Job) compactionRisks(ctx context.Context, s *topology.Source) []Risk {
 
 func (j *Job) retentionRisks(ctx context.Context, s *topology.Source) ([]Risk, error) {
 	partitions := partitionsOf(s.Topic, len(s.Owner))
-	first, err := j.Kafka.ListOffsets(ctx, partitions, kafka.Earliest, kafka.ReadCommitted)
+	logs, err := j.Kafka.Extents(ctx, partitions)
 	if err != nil {
 		return nil, err
 	}
-	starts, err := j.Kafka.StartOffsets(ctx, partitions, inputs.StartOf(StartOf(s.Start)))
-	if err != nil {
+	trimmed, err := inputs.Trimmed(ctx, j.Kafka, partitions, logs, inputs.StartOf(StartOf(s.Start)))
+	if len(trimmed) == 0 {
 		return nil, err
 	}
-
-	for _, p := range partitions {
-		if first[p] > 0 && (s.Start.At.IsZero() || starts[p] <= first[p]) {
-			return []Risk{lossOf("Kafka has deleted the first %d offsets of %s-%d", first[p], p.Topic, p.Partition)}, nil
-		}
-	}
-	return nil, nil
+	return []Risk{lossOf("Kafka has deleted the first %d offsets of %v", logs[trimmed[0]].First, trimmed[0])}, nil
 }
 
 // maySkipInput reports whether --accept-loss lets a replay from the given positions pass deleted records.

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -52,18 +53,13 @@ func (a *attempt) deletedHistory(
 	ctx context.Context, s *topology.SourceNode,
 ) (trimmed []kafka.TopicPartition, offsets int64, err error) {
 	source := a.groupSource(s)
-	logs, err := a.Kafka.ExtentsNow(ctx, source.Partitions())
-	trimmed = slices.DeleteFunc(source.Partitions(), func(p kafka.TopicPartition) bool { return logs[p].First == 0 })
+	logs, unlisted := a.Kafka.ExtentsNow(ctx, source.Partitions())
+	trimmed, err = inputs.Trimmed(ctx, a.Kafka, source.Partitions(), logs, inputs.StartOf(s.Start))
 	if len(trimmed) == 0 {
-		return nil, 0, err
+		return nil, 0, cmp.Or(err, unlisted)
 	}
 
 	starts := map[kafka.TopicPartition]int64{}
-	if at := inputs.StartOf(s.Start); at >= 0 {
-		if starts, err = a.Kafka.StartOffsets(ctx, trimmed, at); err != nil {
-			return nil, 0, err
-		}
-	}
 	var topics []string
 	for _, t := range source.Topics {
 		topics = append(topics, t.Topic)
@@ -84,7 +80,7 @@ func (a *attempt) deletedHistory(
 	for _, p := range trimmed {
 		offsets += logs[p].First
 	}
-	return trimmed, offsets, err
+	return trimmed, offsets, unlisted
 }
 
 // warnOfEarlierResults warns if a new job finds records in the topic of a destination.

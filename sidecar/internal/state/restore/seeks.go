@@ -18,8 +18,8 @@ func (a *attempt) adoptSeeks(plan []byte) error {
 		return err
 	}
 
+	a.precedesCopy = a.precedesCopy || a.point.Seeks.LeftTopicSince(saved)
 	for _, s := range a.point.Seeks.Without(saved) {
-		a.precedesCopy = a.precedesCopy || s.Replaced > 0
 		if s.Moves() {
 			a.Status.Warn(fmt.Sprintf("the savepoint precedes --seek %s, which is not applied again; the source "+
 				"continues from the offsets of the savepoint", s.Request))

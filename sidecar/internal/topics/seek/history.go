@@ -34,6 +34,11 @@ func (h History) Without(other History) History {
 	return slices.DeleteFunc(slices.Clone(h), func(s checkpoint.Seek) bool { return other.Has(s.Request) })
 }
 
+// LeftTopicSince reports whether a request that earlier lacks has moved a source to another topic.
+func (h History) LeftTopicSince(earlier History) bool {
+	return slices.ContainsFunc(h.Without(earlier), func(s checkpoint.Seek) bool { return s.Replaced > 0 })
+}
+
 // Pending returns the values of --seek that were not applied yet, each once.
 func (h History) Pending(values []string) (pending []Request, _ error) {
 	for _, text := range values {
@@ -80,7 +85,7 @@ func (h History) Skipped(p record.Position) (offsets []int64) {
 func CheckRollback(saved *checkpoint.Savepoint, last *checkpoint.Manifest) error {
 	then, _ := checkpoint.SeeksIn(saved.Plan) // the restore reports an unreadable plan
 	now, _ := checkpoint.SeeksIn([]byte(last.Plan))
-	if !slices.ContainsFunc(History(now).Without(then), func(s checkpoint.Seek) bool { return s.Replaced > 0 }) {
+	if !History(now).LeftTopicSince(then) {
 		return nil
 	}
 
