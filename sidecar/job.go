@@ -25,6 +25,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/backup"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/reads"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/preflight"
 	"github.com/weirstream/weir/topology"
 )
@@ -232,6 +233,9 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 		s := newSupervisor(j.services, solo{j.settings.Instance, j.lease, host}, j.lastCommit)
 		err = s.run(ctx)
 		j.left = s.left
+		return err
+	}
+	if err := restore.CheckSeeks(ctx, *j.settings, j.kafka, j.catalog); err != nil {
 		return err
 	}
 	advertise, err := cluster.OwnAddress(ctx, j.settings, j.kafka)

@@ -361,6 +361,49 @@ func TestAClusterSeeksOnce(t *testing.T) {
 	g.awaitSum(1305)
 }
 
+func TestARefusedSeekStopsOnlyItsInstance(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	for _, m := range g.members {
+		m.settings.Graph = g.summing()
+	}
+	g.produceAt(0, 1, 2)
+	g.startAll()
+	g.awaitSum(3)
+
+	m := g.others(g.leads(3))[0]
+	m.stop()
+	m.settings.Restore.Seek = []string{atSecond(1)}
+	_ = m.refusedWith("+force")
+	g.produceAt(0, 4)
+	g.awaitSum(7)
+}
+
+// Without a checkpoint, only a coordinator can refuse a request.
+func TestACoordinatorWithARefusedSeekStopsAlone(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	for i, m := range g.members {
+		m.settings.Restore.Seek = []string{fmt.Sprintf("other%d=skip:0:0", i)}
+	}
+	g.startAll()
+
+	for range 2 { // the last instance has no quorum
+		var err error
+		own := "other0"
+		select {
+		case err = <-g.members[0].done:
+		case err = <-g.members[1].done:
+			own = "other1"
+		case err = <-g.members[2].done:
+			own = "other2"
+		}
+		if err == nil || !strings.Contains(err.Error(), own) {
+			t.Fatalf("the instance with the request for %s has ended with %v", own, err)
+		}
+	}
+}
+
 func TestANewJobNamesDeletedHistory(t *testing.T) {
 	t.Parallel()
 	const warning = "Kafka has deleted the first 1 offsets"

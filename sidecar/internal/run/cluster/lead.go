@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
 // lead coordinates the job while this instance is the Raft leader. After a shutdown has drained the
@@ -59,9 +60,10 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 		return err
 	}
 	// An instance whose version cannot read the last checkpoint stops alone, because newer ones can
-	// continue.
+	// continue. So does one whose --seek is refused.
 	lost := (*failure.LostCheckpointError)(nil)
-	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); cannotRun(err) && !alone {
+	alone := failure.IsLocal(err) || seek.IsRefusal(err) || errors.As(err, &lost) && lost.OtherVersion()
+	if cannotRun(err) && !alone {
 		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
 	}
 	c.end(err)

@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// adviceTimeout limits requests that serve only a warning.
+// adviceTimeout limits requests without which the job can go on.
 const adviceTimeout = 5 * time.Second
 
 // warnOfDeletedHistory names each new source that should start at records which Kafka has deleted.

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
@@ -104,4 +106,19 @@ func (a *attempt) logSpentSeeks() {
 				"to_repeat", a.point.Seeks.Option(r))
 		}
 	}
+}
+
+// CheckSeeks returns the error with which a coordinator would now refuse a value of --seek. It may run
+// beside the job. It leaves all other errors, and the wait for a group, to the coordinator.
+func CheckSeeks(ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) error {
+	if len(s.Restore.Seek) == 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+	if _, err := quietResolver(s, brokers, catalog).dryAttempt(ctx); seek.IsRefusal(err) {
+		return err
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package seek
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -12,6 +13,9 @@ type RefusedError struct{ text string }
 func (r Request) Refuse(format string, args ...any) *RefusedError {
 	return &RefusedError{text: fmt.Sprintf("--seek %s is not applied: ", r) + fmt.Sprintf(format, args...)}
 }
+
+// IsRefusal reports whether err has a RefusedError. An instance without the request can then run the job.
+func IsRefusal(err error) bool { return errors.As(err, new(*RefusedError)) }
 
 // Error names the request, the cause and the fix.
 func (e *RefusedError) Error() string { return e.text }

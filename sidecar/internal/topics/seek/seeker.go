@@ -2,6 +2,7 @@ package seek
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -51,6 +52,9 @@ func (s *Seeker) Apply(ctx context.Context, r Request) (Result, error) {
 		apply = s.skip
 	}
 	result, err := apply(ctx, r, source)
+	if errors.As(err, new(*groupstart.Error)) {
+		err = fmt.Errorf("%w: %w", r.Refuse("the group cannot be used"), err)
+	}
 	result.Request, result.Applied = r.String(), time.Now().UTC()
 	result.Summary = fmt.Sprintf("--seek %s %s", r, result.Summary)
 	return result, err
