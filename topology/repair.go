@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
@@ -23,6 +24,8 @@ type TopicUse struct {
 	// take two encodings for one key.
 	Keys        string
 	DecodesKeys bool
+	// Values is nil unless the values have a schema, and one sink writes them.
+	Values *serde.Writer
 	// Waits is true if results can wait in state. Timing describes the windows and watermarks that decide
 	// when they are written.
 	Waits  bool
@@ -44,6 +47,10 @@ func UseOf(g *Graph, topic string, upserts []string) (use TopicUse) {
 		appends = appends || !writesRows(k, slices.Contains(upserts, k.Name))
 		streams = append(streams, k.From...)
 		keys = append(keys, use.addSink(k))
+		_, use.Values = k.Encoding.Writers()
+	}
+	if len(keys) > 1 {
+		use.Values = nil
 	}
 
 	use.Upserts = len(streams) > 0 && !appends

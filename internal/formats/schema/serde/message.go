@@ -10,6 +10,9 @@ import (
 
 // messageDecoder decodes the payloads of one writer message, and adds Options.TypeField.
 type messageDecoder struct {
+	// writer is the message, and format is that of its schema.
+	writer  schema.Message
+	format  string
 	indexes []int
 	decoder schema.Decoder
 	// err is the error of every record of this message.
@@ -36,7 +39,7 @@ type brancher interface {
 }
 
 func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields []string) *messageDecoder {
-	m := &messageDecoder{name: writer.Name()}
+	m := &messageDecoder{writer: writer, format: k.format, name: writer.Name()}
 	if m.admit = r.branchFilter(k, writer, fields); m.admit == nil {
 		if m.err = r.admit(k, writer, fields); m.err != nil {
 			return m

@@ -230,3 +230,14 @@ func FuzzEntry(f *testing.F) {
 		}
 	})
 }
+
+// The same payload can be another row under another schema.
+func TestASchemaIDInAHeaderBelongsToTheRow(t *testing.T) {
+	with := func(name, value string) fingerprint {
+		headers := []record.Header{{Key: []byte(name), Value: []byte(value)}}
+		return new(topic).fingerprintOf(&record.Record{Value: []byte("row"), Headers: headers})
+	}
+	if with("__value_schema_id", "1") == with("__value_schema_id", "2") || with("trace", "1") != with("trace", "2") {
+		t.Error("the wrong headers count")
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -64,6 +65,8 @@ type topic struct {
 	entries, lists topology.Table
 	// partitions has nil for the partitions of other subtasks.
 	partitions []*partition
+	// recoder belongs to the reader. It is nil if only bytes are compared.
+	recoder *serde.Recoder
 	// The other fields are scratch memory.
 	row, encoded, hashed []byte
 	keys                 []record.Record
@@ -84,10 +87,13 @@ func New(o Options) (*Corrector, error) {
 func (c *Corrector) open(o Output) (err error) {
 	t := &topic{Output: o, partitions: make([]*partition, len(o.To))}
 	c.topics[o.Index] = t
-	if t.entries, err = o.State.Table("entries"); err != nil {
+	if t.recoder, err = o.Use.Values.NewRecoder(); err != nil {
 		return err
 	}
-	if t.lists, err = o.State.Table("lists"); err != nil {
+	if t.entries, err = o.State.Table(entriesTable); err != nil {
+		return err
+	}
+	if t.lists, err = o.State.Table(listsTable); err != nil {
 		return err
 	}
 

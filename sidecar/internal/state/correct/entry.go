@@ -4,7 +4,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"slices"
 
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 )
 
@@ -98,6 +100,8 @@ func (t *topic) fingerprintOf(r *record.Record) fingerprint {
 	content := record.Record{Value: r.Value}
 	if t.Use.Headers {
 		content.Headers = r.Headers
+	} else if i := slices.IndexFunc(r.Headers, isSchemaID); i >= 0 {
+		content.Headers = r.Headers[i : i+1]
 	}
 	if t.Use.Timestamp {
 		content.Timestamp = r.Timestamp
@@ -106,6 +110,8 @@ func (t *topic) fingerprintOf(r *record.Record) fingerprint {
 	sum := sha256.Sum256(t.hashed)
 	return fingerprint(sum[:])
 }
+
+func isSchemaID(h record.Header) bool { return serde.IsSchemaHeader(h.Key, false) }
 
 // appendField appends 0 for nil, and otherwise the length plus one and the bytes.
 func appendField(dst, field []byte) []byte {

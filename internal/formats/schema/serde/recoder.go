@@ -1,0 +1,136 @@
+package serde
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/record"
+)
+
+// Recoder gives values with other schema IDs the bytes that a Writer has for them, so that equal values
+// have equal bytes. It belongs to one goroutine.
+type Recoder struct {
+	writer  *Writer
+	encoder *Encoder
+	// own decodes the payloads of writer, and others those of any ID.
+	own    schema.Decoder
+	others *Decoder
+	woken  chan struct{}
+	// formers has the encoder of each other message, or nil if its values cannot equal those of writer.
+	formers     map[*messageDecoder]schema.Encoder
+	text, again []byte
+}
+
+// NewRecoder returns nil if the values of w have no schema ID. w may be nil.
+func (w *Writer) NewRecoder() (c *Recoder, err error) {
+	if w == nil || w.framing == NoFraming || !w.Registered() {
+		return nil, nil
+	}
+
+	c = &Recoder{writer: w, woken: make(chan struct{}, 1), formers: map[*messageDecoder]schema.Encoder{}}
+	c.others = w.Reader().NewDecoder(nil, func() {
+		select {
+		case c.woken <- struct{}{}:
+		default:
+		}
+	})
+	if c.encoder, err = w.NewEncoder(); err != nil {
+		return nil, err
+	}
+	c.own, err = w.message.NewDecoder(schema.DecodeOptions{})
+	return c, err
+}
+
+// Recode replaces each value that means the same in the schema of the writer. It fails only if ctx ends
+// while it waits for the registry.
+func (c *Recoder) Recode(ctx context.Context, records []record.Record) error {
+	for i := range records {
+		if !c.hasOtherID(&records[i]) {
+			continue
+		}
+		for !c.others.Ready(records[i : i+1]) {
+			select {
+			case <-c.woken:
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}
+		c.recode(&records[i])
+	}
+	return nil
+}
+
+// hasOtherID reports whether r has a value with the framing of the writer, but without its ID.
+func (c *Recoder) hasOtherID(r *record.Record) bool {
+	id := schemaHeader(r.Headers, false)
+	if own, inHeader := c.encoder.Header(); inHeader {
+		return r.Value != nil && id != nil && !bytes.Equal(id, own.Value)
+	}
+	return r.Value != nil && id == nil && !bytes.HasPrefix(r.Value, c.encoder.prefix)
+}
+
+func (c *Recoder) recode(r *record.Record) {
+	if !c.decodeExactly(r) {
+		return
+	}
+	value, err := c.encoder.Encode(nil, c.text)
+	if err != nil {
+		return
+	}
+	c.again, err = c.own.Decode(c.again[:0], value[len(c.encoder.prefix):])
+	if err != nil || !bytes.Equal(c.again, c.text) {
+		return
+	}
+
+	r.Value = value
+	if own, inHeader := c.encoder.Header(); inHeader {
+		isID := func(h record.Header) bool { return IsSchemaHeader(h.Key, false) }
+		r.Headers = append(slices.DeleteFunc(slices.Clone(r.Headers), isID), own)
+	}
+}
+
+// decodeExactly sets c.text, and reports whether that has all of the value; see schema.Lossy.
+func (c *Recoder) decodeExactly(r *record.Record) bool {
+	m, payload, err := c.others.open(r)
+	if err != nil {
+		return false
+	}
+	former := c.encoderOf(m)
+	if former == nil {
+		return false
+	}
+	if c.text, err = m.decode(c.text[:0], payload); err != nil {
+		return false
+	}
+	c.again, err = former.Encode(c.again[:0], c.text)
+	return err == nil && bytes.Equal(c.again, payload)
+}
+
+func (c *Recoder) encoderOf(m *messageDecoder) schema.Encoder {
+	if former, known := c.formers[m]; known {
+		return former
+	}
+	if len(c.formers) >= maxKeptIDs {
+		clear(c.formers)
+	}
+
+	c.formers[m] = nil
+	own := c.writer.message
+	if m.format == c.writer.options.Format && m.name == own.Name() && sameKinds(m.writer.Type(), own.Type()) {
+		if former, err := m.writer.NewEncoder(); err == nil {
+			c.formers[m] = former
+		}
+	}
+	return c.formers[m]
+}
+
+// sameKinds reports whether a JSON text that fits both types means the same in them.
+func sameKinds(a, b *schema.Type) bool {
+	if a == nil || b == nil {
+		return true
+	}
+	differs := func(f schema.Field) bool { return !sameKinds(f.Type, b.Field(f.Name)) }
+	return a.Kind == b.Kind && sameKinds(a.Element, b.Element) && !slices.ContainsFunc(a.Fields, differs)
+}
