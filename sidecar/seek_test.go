@@ -374,7 +374,10 @@ func TestARefusedSeekStopsOnlyItsInstance(t *testing.T) {
 	m := g.others(g.leads(3))[0]
 	m.stop()
 	m.settings.Restore.Seek = []string{atSecond(1)}
-	_ = m.refusedWith("+force")
+	m.start()
+	if _, err := g.nextToEnd(); !errors.As(err, new(*sidecar.SeekOfferError)) {
+		t.Fatalf("got %v, want a refusal with an offer", err)
+	}
 	g.produceAt(0, 4)
 	g.awaitSum(7)
 }
@@ -389,19 +392,23 @@ func TestACoordinatorWithARefusedSeekStopsAlone(t *testing.T) {
 	g.startAll()
 
 	for range 2 { // the last instance has no quorum
-		var err error
-		own := "other0"
-		select {
-		case err = <-g.members[0].done:
-		case err = <-g.members[1].done:
-			own = "other1"
-		case err = <-g.members[2].done:
-			own = "other2"
-		}
-		if err == nil || !strings.Contains(err.Error(), own) {
-			t.Fatalf("the instance with the request for %s has ended with %v", own, err)
+		if m, err := g.nextToEnd(); err == nil || !strings.Contains(err.Error(), m.settings.Restore.Seek[0]) {
+			t.Fatalf("the instance with %v has ended with %v", m.settings.Restore.Seek, err)
 		}
 	}
+}
+
+// nextToEnd waits until an instance ends by itself.
+func (g *ensemble) nextToEnd() (m *instance, err error) {
+	g.e.Until("the end of an instance", func(context.Context) error {
+		i := slices.IndexFunc(g.members, func(m *instance) bool { return len(m.done) > 0 })
+		if i < 0 {
+			return errors.New("all are running")
+		}
+		m = g.members[i]
+		return nil
+	})
+	return m, m.ends()
 }
 
 func TestANewJobNamesDeletedHistory(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
@@ -21,32 +23,45 @@ func recoderOf(t *testing.T, r *rig, o serde.Options, typ *schema.Type) *serde.R
 }
 
 func TestOnlyEqualValuesAreRecoded(t *testing.T) {
-	const value = `{"id":1,"note":"YQ=="}`
-	nullable, binary := stream("id", "note$"), stream("id", "note$")
-	nullable.Fields[0].Type.Nullable = true
-	binary.Fields[1].Type.Kind = schema.Bytes
-
-	eachFormat(t, func(t *testing.T, r *rig, o serde.Options) {
-		r.setLevel("NONE")
-		for _, o.Framing = range []string{serde.PrefixFraming, serde.HeaderFraming} {
-			former := write(t, r.Catalog, o, stream("id", "note$"), value)
-			cases := map[*schema.Type]record.Record{nullable: write(t, r.Catalog, o, nullable, value)}
-			if reflect.DeepEqual(former, cases[nullable]) {
-				t.Fatal("the schema has not changed")
+	const (
+		value = `{"id":1,"note":"YQ=="}`
+		proto = `syntax = "proto3"; message Order { int64 id = 1; string note = 2; }`
+		plain = `{"type":"object","properties":{"id":{"type":"integer"},"note":{"type":"string"}}}`
+	)
+	avro := avroRecord("Order", "id:long", "note:string")
+	r := newRig(t)
+	r.setLevel("NONE")
+	for _, c := range []struct {
+		format, text, was, is string
+		equal                 bool
+	}{
+		{serde.Avro, avro, `"long"`, `["null","long"]`, true},
+		{serde.Avro, avro, `"string"`, `"bytes"`, false},
+		{serde.Avro, avro, `"id"`, `"key"`, false},
+		{serde.Avro, avro, `"Order"`, `"Sale"`, false},
+		{serde.Avro, avro, `,{"name":"note","type":"string"}`, "", false},
+		{serde.Avro, avro, `]`, `,{"name":"more","type":"long","default":0}]`, false},
+		{serde.Protobuf, proto, "note = 2", "note = 3", true},
+		{serde.Protobuf, proto, "string note = 2;", "", false},
+		{serde.JSONSchema, plain, `{"type"`, `{"description":"An order","type"`, true},
+	} {
+		for _, framing := range []string{serde.PrefixFraming, serde.HeaderFraming} {
+			o := serde.Options{Format: c.format, Topic: "orders", Framing: framing, File: writeFiles(t, "a", c.text)}
+			got := []record.Record{write(t, r.Catalog, o, nil, value), {}, {Value: []byte("junk")}, prefixed(999, "")}
+			want := slices.Clone(got)
+			o.File = writeFiles(t, "b", strings.Replace(c.text, c.was, c.is, 1))
+			if c.equal {
+				want[0] = write(t, r.Catalog, o, nil, value)
 			}
-			if o.Format == serde.Avro {
-				cases[binary], cases[stream("id")], cases[stream("key", "note$")] = former, former, former
+			if reflect.DeepEqual(got, want) == c.equal {
+				t.Fatalf("%s has not changed the ID", c.is)
 			}
 
-			for typ, recoded := range cases {
-				got := []record.Record{former, {}, {Value: []byte("junk")}, prefixed(999, "")}
-				want := append([]record.Record{recoded}, got[1:]...)
-				if err := recoderOf(t, r, o, typ).Recode(t.Context(), got); err != nil || !reflect.DeepEqual(got, want) {
-					t.Errorf("%s, %s: got %v and %v, want %v", o.Framing, outline(typ), got, err, want)
-				}
+			if err := recoderOf(t, r, o, nil).Recode(t.Context(), got); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s, %s to %s: got %v and %v, want %v", framing, c.was, c.is, got, err, want)
 			}
 		}
-	})
+	}
 }
 
 func TestOnlyAnotherIDNeedsTheRegistryForRecoding(t *testing.T) {

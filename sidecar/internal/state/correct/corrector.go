@@ -65,7 +65,7 @@ type topic struct {
 	entries, lists topology.Table
 	// partitions has nil for the partitions of other subtasks.
 	partitions []*partition
-	// recoder belongs to the reader. It is nil if only bytes are compared.
+	// recoder belongs to Read. It is nil if only bytes are compared.
 	recoder *serde.Recoder
 	// The other fields are scratch memory.
 	row, encoded, hashed []byte
@@ -90,10 +90,10 @@ func (c *Corrector) open(o Output) (err error) {
 	if t.recoder, err = o.Use.Values.NewRecoder(); err != nil {
 		return err
 	}
-	if t.entries, err = o.State.Table(entriesTable); err != nil {
+	if t.entries, err = o.State.Table("entries"); err != nil {
 		return err
 	}
-	if t.lists, err = o.State.Table(listsTable); err != nil {
+	if t.lists, err = o.State.Table("lists"); err != nil {
 		return err
 	}
 

@@ -12,8 +12,6 @@ import (
 // pageBytes is the size from which a page of the list takes no further key.
 const pageBytes = 4 << 10
 
-const entriesTable, listsTable = "entries", "lists"
-
 const progressKey = "progress"
 
 func pageKey(index int64) []byte { return binary.AppendVarint([]byte{'#'}, index) }

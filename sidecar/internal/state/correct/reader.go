@@ -71,59 +71,39 @@ func FetchWith(client *scan.Client, log *slog.Logger) Fetch {
 	}
 }
 
-// registryPatience is how long a reader waits for a schema. It then compares only bytes.
-const registryPatience = time.Minute
-
-// reader turns the records of one partition into chunks.
-type reader struct {
-	partition *partition
-	fetch     Fetch
-	producers []int64
-	take      func(context.Context, *chunk) error
-}
-
 // Read fetches the records that the subtask has yet to compare. It runs in a goroutine of its own.
 func (c *Corrector) Read(ctx context.Context, fetch Fetch) error {
 	for i, p := range c.partitions {
-		in := reader{partition: p, fetch: fetch, producers: c.opts.Producers, take: c.queue}
-		if err := in.read(ctx, &c.unread[i]); err != nil {
-			return inTopic(p.topic.Topic, err)
+		left := &c.unread[i]
+		for left.length() > 0 {
+			got, err := fetch(ctx, &scan.Topic{Name: p.topic.Topic, ID: p.topic.TopicID}, int32(p.group), *left.current())
+			if err == nil {
+				err = c.divide(ctx, p, got)
+			}
+			if err != nil {
+				return inTopic(p.topic.Topic, err)
+			}
+
+			left.advance(got.Next, got.Gaps)
+			if got.Denied {
+				left.abandon()
+			}
 		}
 	}
 	return nil
 }
 
-func (in *reader) read(ctx context.Context, left *spans) error {
-	p := in.partition
-	for left.length() > 0 {
-		got, err := in.fetch(ctx, &scan.Topic{Name: p.topic.Topic, ID: p.topic.TopicID}, int32(p.group), *left.current())
-		if err == nil {
-			err = in.divide(ctx, got)
-		}
-		if err != nil {
-			return err
-		}
-
-		left.advance(got.Next, got.Gaps)
-		if got.Denied {
-			left.abandon()
-		}
-	}
-	return nil
-}
-
-// divide passes a fetch on in chunks.
-func (in *reader) divide(ctx context.Context, got Fetched) error {
-	p := in.partition
+// divide passes a fetch to the subtask in chunks.
+func (c *Corrector) divide(ctx context.Context, p *partition, got Fetched) error {
 	open := &chunk{partition: p, gaps: got.Gaps, denied: got.Denied}
 	producer, isForeign := int64(0), false
 	for i, r := range got.Records {
 		if i == 0 || r.ProducerID != producer {
 			producer = r.ProducerID
-			isForeign = !p.topic.OwnsAll && !slices.Contains(in.producers, producer)
+			isForeign = !p.topic.OwnsAll && !slices.Contains(c.opts.Producers, producer)
 		}
 		if i > 0 && (len(open.records) == chunkRecords || isForeign != open.foreign) {
-			if err := in.send(ctx, open, r.Offset); err != nil {
+			if err := c.send(ctx, open, r.Offset); err != nil {
 				return err
 			}
 			open = &chunk{partition: p}
@@ -132,29 +112,34 @@ func (in *reader) divide(ctx context.Context, got Fetched) error {
 		open.foreign = isForeign
 		open.records = append(open.records, convert(r, p.group))
 	}
-	return in.send(ctx, open, got.Next)
+	return c.send(ctx, open, got.Next)
 }
 
-func (in *reader) send(ctx context.Context, full *chunk, next int64) error {
-	if t := in.partition.topic; t.recoder != nil {
-		waiting, cancel := context.WithTimeout(ctx, registryPatience)
-		defer cancel()
-		if t.recoder.Recode(waiting, full.records) != nil {
-			t.recoder = nil
-		}
-	}
-
+func (c *Corrector) send(ctx context.Context, full *chunk, next int64) error {
+	full.partition.topic.recode(ctx, full.records)
 	full.next = next
-	return in.take(ctx, full)
-}
-
-func (c *Corrector) queue(ctx context.Context, full *chunk) error {
 	select {
 	case c.chunks <- full:
 		c.opts.Wake()
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
+	}
+}
+
+// registryPatience is how long Read waits for a schema. It then compares only bytes.
+const registryPatience = time.Minute
+
+// recode gives the values that differ only in their schema the bytes that the sink writes.
+func (t *topic) recode(ctx context.Context, records []record.Record) {
+	if t.recoder == nil {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, registryPatience)
+	defer cancel()
+	if t.recoder.Recode(ctx, records) != nil {
+		t.recoder = nil
 	}
 }
 

@@ -120,5 +120,6 @@ func (p *backfillPlanner) warnOfFormerKeys(in sinkInput) {
 	}
 }
 
-const keepsFormerKeys = "the topic %s keeps the keys that only its former input %s had; " +
-	"to avoid that, write to a new topic"
+const keepsFormerKeys = "the topic %s keeps the keys that only its former input %s had; " + rebuildOrMove
+
+const rebuildOrMove = "to avoid that, use weir rebuild or write to a new topic"

@@ -46,8 +46,7 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 
 	p.warnOfMovedRows(in)
 	if p.changesKey(in) && !in.inherits {
-		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+
-			"to avoid that, write to a new topic", k.Topic)
+		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+rebuildOrMove, k.Topic)
 	}
 	if in.replaces && !in.inherits && p.listsFormerKeys(in.Topic) {
 		p.warn(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
@@ -72,7 +71,7 @@ func (p *backfillPlanner) checkTombstones(in sinkInput) error {
 	case p.tables[in.table] != recomputedTable:
 	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
 		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s; "+
-			"write to a new topic", in.Name, stepname.Owner(in.table))
+			"use weir rebuild or write to a new topic", in.Name, stepname.Owner(in.table))
 	case in.replaces && in.shared:
 		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s",
 			in.stream, in.Topic)
@@ -104,7 +103,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	if in.replaces && p.losesElements(in, within) {
 		p.warn(in,
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
-				"to avoid that, write to a new topic", in.stream, in.Topic)
+				rebuildOrMove, in.stream, in.Topic)
 	} else if in.replaces || in.inherits {
 		sink.Tombstones, sink.Within = true, within
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
