@@ -388,6 +388,7 @@ func TestACoordinatorWithARefusedSeekStopsAlone(t *testing.T) {
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
 	for i, m := range g.members {
 		m.settings.Restore.Seek = []string{fmt.Sprintf("other%d=skip:0:0", i)}
+		m.settings.Cluster.Wait = time.Second
 	}
 	g.startAll()
 

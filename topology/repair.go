@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
@@ -46,7 +47,7 @@ func UseOf(g *Graph, topic string, upserts []string) (use TopicUse) {
 
 		appends = appends || !writesRows(k, slices.Contains(upserts, k.Name))
 		streams = append(streams, k.From...)
-		keys = append(keys, use.addSink(k))
+		keys = append(keys, use.addSink(k)+describeNotations(k, slices.Contains(upserts, k.Name)))
 		_, use.Values = k.Encoding.Writers()
 	}
 	if len(keys) > 1 {
@@ -91,6 +92,22 @@ func (u *TopicUse) addSink(k *dag.SinkNode) string {
 		}
 	}
 	return strings.Join(parts, " ")
+}
+
+// describeNotations returns "" unless k writes to PostgreSQL. A declared primary key has only one notation.
+func describeNotations(k *dag.SinkNode, declared bool) (text string) {
+	if k.Postgres == nil || declared {
+		return ""
+	}
+
+	for _, in := range k.Inputs {
+		key := in.Shape.KeyedBy()
+		if in.Key != nil {
+			key = in.Key.String()
+		}
+		text += " " + string(migrate.NotationOf(key))
+	}
+	return text
 }
 
 func (u *TopicUse) addTiming(g *dag.Graph, upstream map[string]bool) {

@@ -95,3 +95,42 @@ func TestARewrittenTopicGetsNoKeyThatAnUnchangedStepHides(t *testing.T) {
 		})
 	}
 }
+
+// PostgreSQL takes 7 and {"g":7} for one row.
+func TestPostgreSQLGetsNoTombstoneInAFormerNotation(t *testing.T) {
+	pipeline := func(groups, sink string) string {
+		return overTable("out: {from: p, key: '"+groups+"', aggregate: {n: count()}}",
+			`to_out: {from: out, topic: out, `+sink+` postgres: {url: "postgres://127.0.0.1:1/d", table: t, key: [g, h]}}`)
+	}
+	before := pipeline("[g, 1]", "")
+	for now, same := range map[string]bool{
+		pipeline(`{"g": g, "h": 1}`, ""):               false,
+		pipeline("[g, 1]", `key: '{"g": n, "h": 1}',`): false,
+		pipeline("[g, 2]", ""):                         true,
+		pipeline("[g, 1]", `key: '[n, 2]',`):           true,
+	} {
+		job := withRows(t, before, 3)
+		must(t, restartAs(t, job, now))
+		must(t, job.Commit(t.Context()))
+		if got := output(t, job, "out"); (got.last()["[0,1]"] == nil) != same || len(got) != 4 {
+			t.Errorf("got %v for\n%s", got, now)
+		}
+
+		was, is := topology.UseOf(compile(t, before), "out", nil), topology.UseOf(compile(t, now), "out", nil)
+		if !same && was.Keys == is.Keys {
+			t.Errorf("a rebuild would delete the former keys of\n%s", now)
+		}
+	}
+}
+
+func TestAnUnknownNotationHasAWarning(t *testing.T) {
+	const sink = `to_out: {from: out, topic: out, postgres: {url: "postgres://127.0.0.1:1/d", table: t, key: [g]}}`
+	var changes []topology.Change
+	for _, transition := range compareStored(t, overTable("out: {from: p, filter: v > 1}", sink),
+		overTable(countedRows, sink)) {
+		changes = append(changes, transition.Changes...)
+	}
+	if !strings.Contains(fmt.Sprint(changes), "delete new rows in PostgreSQL") {
+		t.Errorf("got %v", changes)
+	}
+}

@@ -22,6 +22,8 @@ type sinkInput struct {
 	delivered bool
 	// inherits is true if the scan of the table also has the former keys of the topic.
 	inherits bool
+	// otherNotation is the result of changesNotation.
+	otherNotation bool
 }
 
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
@@ -36,6 +38,7 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	writers := p.writers(k.Name)
 	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
 	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
+	in.otherNotation = p.changesNotation(in)
 	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
 	if err := p.checkTombstones(in); err != nil {
 		return err
@@ -100,11 +103,15 @@ func (p *backfillPlanner) fill(in sinkInput) {
 		within = p.lastUnchanged(in.Topic, in.stream)
 	}
 
-	if in.replaces && p.losesElements(in, within) {
+	switch {
+	case in.otherNotation:
+		p.warn(in, "the keys of the topic %s get another form, so PostgreSQL keeps the rows that %s no longer has; "+
+			"to avoid that, write to a new topic and table", in.Topic, in.stream)
+	case in.replaces && p.losesElements(in, within):
 		p.warn(in,
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 				rebuildOrMove, in.stream, in.Topic)
-	} else if in.replaces || in.inherits {
+	case in.replaces || in.inherits:
 		sink.Tombstones, sink.Within = true, within
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
 	}
@@ -113,7 +120,8 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	t.Changes = append(t.Changes, Change{
 		Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream)),
 	})
-	if former := writtenTo(p.before, in.Topic); !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
+	former := writtenTo(p.before, in.Topic)
+	if !in.replaces && !in.inherits && !in.otherNotation && len(former) > 0 && !in.shared {
 		p.warn(in, keepsFormerKeys, in.Topic, former[0])
 	}
 	if p.lacksExpired(in.stream) {
