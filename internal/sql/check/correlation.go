@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/implied"
 	"github.com/weirstream/weir/internal/sql/check/clause"
-	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -153,11 +152,6 @@ func addGroupKeys(s *syntax.Select, keys []*syntax.Expr) {
 	}
 }
 
-// hasTTL reports whether the script or a hint of the query sets a TTL.
-func hasTTL(c *checker, q clause.Context) bool {
-	return connector.Expires(c.Session.TTL) || clause.TTLEntries(q.Hints) != nil
-}
-
 // withParameters handles a correlation that is more than links, such as y.price > x.price. It joins
 // rows with the distinct values of the enclosing columns, here x.price. It returns that join or nil,
 // a link for each of those columns, and step as a query over the join.
@@ -182,14 +176,14 @@ func (s *subquery) withParameters(
 	for _, item := range t.items {
 		links = append(links, link{syntax.ColumnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
 	}
-	if hasTTL(o.c, o.q) && (step.Grouped || step.Order != nil) {
-		o.c.Warnf(rows.at, "with a TTL, this subquery can count a row twice if a value of the enclosing query expires "+
-			"and returns; remove the TTL, use OVER, or read the enclosing query only in equalities")
-	}
 	source.Window = nil // the values must not wait for the end of a window
 	values := s.derive(role+"-parameters", t, syntax.Select{Pos: rows.at, Distinct: true, Items: t.list(rows.at)}, &source)
 	if o.failed() {
 		return nil, nil, nil
 	}
-	return o.joined(s.context(role), values, syntax.Inner, rows), links, step
+	pairs := o.joined(s.context(role), values, syntax.Inner, rows)
+	if pairs != nil {
+		pairs.Join.LeftIsParameters = pairs.Join.Left.Input == values.Relation
+	}
+	return pairs, links, step
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -164,4 +165,9 @@ func (f *frameJoin) checkRange(o *enclosing) bool {
 			"the work; for large partitions, ORDER BY a column with a WATERMARK, or use GROUP BY or a top-N")
 	}
 	return true
+}
+
+// hasTTL reports whether the script or a hint of the query sets a TTL.
+func hasTTL(c *checker, q clause.Context) bool {
+	return connector.Expires(c.Session.TTL) || clause.TTLEntries(q.Hints) != nil
 }

@@ -54,6 +54,9 @@ func (l *lowering) join(r *relation.Relation) stream {
 		l.regular(o, r)
 	}
 	l.pairs(verb, r)
+	if rest := l.expiry.rest[r]; rest != "" {
+		o.set("left_rest", rest)
+	}
 	s.tombstones = false
 	if j.Filter != nil {
 		filter := l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts))

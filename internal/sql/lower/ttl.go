@@ -17,6 +17,8 @@ type expiry struct {
 	// final has, for each relation whose rows become final, the TTL that causes that. If no later step
 	// needs its old rows, a step over a stream stores none, and so has none to make final.
 	final map[*relation.Relation]string
+	// rest has the option left_rest of each join that needs it.
+	rest map[*relation.Relation]string
 	// retracted are the relations whose old rows a later step needs.
 	retracted []*relation.Relation
 	// versions are the relations that a join or a window reads by event time.
@@ -29,7 +31,10 @@ type expiry struct {
 }
 
 func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
-	e := &expiry{ttl: map[*relation.Relation]string{}, final: map[*relation.Relation]string{}, session: session.TTL}
+	e := &expiry{
+		ttl: map[*relation.Relation]string{}, final: map[*relation.Relation]string{},
+		rest: map[*relation.Relation]string{}, session: session.TTL,
+	}
 	for _, out := range outputs {
 		if isOfPipeline(out.Target) {
 			e.retracted = upstream(e.retracted, out.Relation)
@@ -42,6 +47,7 @@ func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
 	}
 	for _, r := range all {
 		e.derive(r)
+		e.setRest(r)
 	}
 
 	e.findFinalWindows(all, session.FinalWindows)
@@ -88,6 +94,25 @@ func (e *expiry) derive(r *relation.Relation) (final string) {
 	}
 	e.final[r] = final
 	return final
+}
+
+// setRest keeps the parameters of a subquery in their join for as long as r has a group or a rank for them.
+func (e *expiry) setRest(r *relation.Relation) {
+	if !combinesRows(r) {
+		return
+	}
+
+	pairs := r.Inputs()[0]
+	for pairs.Join == nil && !combinesRows(pairs) && len(pairs.Inputs()) == 1 {
+		pairs = pairs.Inputs()[0]
+	}
+	if j := pairs.Join; j != nil && j.LeftIsParameters && e.final[j.Left.Input] != "" {
+		e.rest[pairs] = cmp.Or(e.ttl[r], century)
+	}
+}
+
+func combinesRows(r *relation.Relation) bool {
+	return r.Rank != nil || r.Query != nil && r.Query.Group != nil
 }
 
 func isStream(r *relation.Relation) bool { return !r.Updating }

@@ -49,6 +49,8 @@ type Join struct {
 	OnArrival bool
 	// Movable is true for a comma join that has another key in another order.
 	Movable bool
+	// LeftIsParameters is true if the left side has the distinct values for which a subquery is computed.
+	LeftIsParameters bool
 	// CountsChangingRows is true for a scalar subquery whose second row, which is an error, may exist
 	// only between two changes.
 	CountsChangingRows bool

@@ -98,24 +98,6 @@ func TestLargeCostsGetAWarning(t *testing.T) {
 	}
 }
 
-func TestASubqueryThatCanCountTwiceGetsAWarning(t *testing.T) {
-	const script = `SET 'table.exec.state.ttl' = '%s'; CREATE TABLE s (n INT);
-		SELECT (SELECT SUM(n) FROM s y WHERE y.n %s x.n) FROM s x`
-	for text, want := range map[string]bool{
-		fmt.Sprintf(script, "1 h", "<="): true,
-		fmt.Sprintf(script, "1 h", "="):  false,
-		fmt.Sprintf(script, "0", "<="):   false,
-	} {
-		got := false
-		ask(t, text, map[string]string{"s": `{"n":1}`}, query.Options{Warn: func(warning string) {
-			got = got || strings.Contains(warning, "count a row twice")
-		}})
-		if got != want {
-			t.Errorf("%s: a warning is %t, want %t", text, got, want)
-		}
-	}
-}
-
 // The releases up to d4beb77 stored a row with a long value in its table, and rejected it in the group.
 func TestLargeListsDoNotRetractARejectedRow(t *testing.T) {
 	script := pairScript("SELECT COUNT(*) p, CHAR_LENGTH(LISTAGG(e, '' ORDER BY id)) q FROM u GROUP BY k")

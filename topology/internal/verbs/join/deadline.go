@@ -26,9 +26,10 @@ func (c *compiler) deadline() {
 }
 
 // Undescribed reports whether the stored description of the join leaves an option out. In an interval
-// join, final_at only tells which new records are late, as the disorder of a source does.
+// join, final_at only tells which new records are late, as the disorder of a source does. The releases
+// describe the same join without left_rest.
 func (s *State) Undescribed(option string) bool {
-	return s.Kind == interval && option == expiry.DeadlineOption
+	return option == restOption || s.Kind == interval && option == expiry.DeadlineOption
 }
 
 // reportsLate returns verb.Compiled.ReportsLate.

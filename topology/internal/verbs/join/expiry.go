@@ -1,11 +1,9 @@
 package join
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 )
@@ -28,11 +26,14 @@ func (s *State) pace() pace.Needs {
 
 // ttlOf returns the TTL of a row, or 0 if it has none.
 func (h *regularJoin) ttlOf(row *storedRow) int64 {
-	side := row.tree.side()
-	if h.TTL[side] == 0 && row.isFinal() {
+	switch side := row.tree.side(); {
+	case h.FinalTTL[side] == 0, !row.isFinal():
+		return h.TTL[side]
+	case h.mayRest(row):
+		return h.FinalTTL[side] + h.Rest
+	default:
 		return h.FinalTTL[side]
 	}
-	return h.TTL[side]
 }
 
 // markFinal notes that h.old will never change. It then stays for the rest of its TTL, as a row of
@@ -55,7 +56,13 @@ func (h *regularJoin) markFinal(c *keyed.Call) error {
 // replaceFinal handles a new row with the key of the final row h.old, which expires first.
 func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 	h.row = h.old
-	if done, err := h.expire(c); err != nil || !done {
+	now := c.Time
+	if h.mayRest(&h.row) { // its timer has begun, and a reader must sort the remaining results before the new ones
+		c.Time = min(now, h.row.since+h.ttlOf(&h.row))
+	}
+	done, err := h.expire(c)
+	c.Time = now
+	if err != nil || !done {
 		return err
 	}
 
@@ -88,7 +95,7 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 			return true, nil
 		}
 		other.expired = true
-		h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(other.id), Value: other.append(nil)})
+		h.saveOther()
 		if err := h.setExpiry(c, other); err != nil { // the row may have been stored with another TTL
 			return false, err
 		}
@@ -144,7 +151,7 @@ func (h *regularJoin) expire(c *keyed.Call) (done bool, err error) {
 		h.forget(c, &h.row, nil)
 	} else if h.makesTable() && !h.filters() {
 		h.cause = c.Blank()
-		if done, err := h.scan(c, h.changeFrom(half{}), h.forgetPair); err != nil {
+		if done, err := h.forgetPairs(c); err != nil {
 			return false, err
 		} else if !done {
 			h.row.expired = true
@@ -156,7 +163,19 @@ func (h *regularJoin) expire(c *keyed.Call) (done bool, err error) {
 	return true, h.store.save(c, &h.row, true)
 }
 
+func (h *regularJoin) forgetPairs(c *keyed.Call) (done bool, err error) {
+	if done, err := h.endStale(c, h.forget); err != nil || !done {
+		return false, err
+	}
+	return h.scan(c, h.changeFrom(half{}), h.forgetPair)
+}
+
 func (h *regularJoin) forgetPair(c *keyed.Call) error {
+	if h.rests(&h.other) && h.OfTable[h.row.tree.side()] { // a stale result must not become final
+		if _, stale, err := h.stalePairs(c, &h.other).Get(h.row.id); err != nil || stale {
+			return err
+		}
+	}
 	if h.matched(&h.cause, h.row.with(h.other.half)) {
 		h.forget(c, &h.row, &h.other)
 	}

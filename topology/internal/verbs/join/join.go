@@ -122,7 +122,7 @@ func Verb() verb.Verb {
 			Doc: "Joins two streams within a time interval, a stream with a table, two tables, " +
 				"or with ttl any two inputs. The operator's key is the join key of the left side.",
 		},
-		Options: []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property()},
+		Options: []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property(), restProperty()},
 		Second:  &verb.SecondInput{Name: "with"},
 		Roles: verb.Roles{
 			"join.select": verb.RoleColumns, "join.between": verb.RoleSelection, "join.ttl": verb.RoleSwitch,
@@ -169,6 +169,7 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	c.condition()
 	c.deadline()
 	c.until()
+	c.rest()
 	c.resultTime(two)
 	traits := verb.Traits{OpaqueValues: true, Pace: j.pace()}
 	if two.AwaitsTable {

@@ -23,9 +23,11 @@ type regularJoin struct {
 	store   rowStore
 	indexes *indexes
 	sweeper *sweeper
+	// stale has the trees of staleTable.
+	stale *btree.Tree
 	// deadline is nil without final_at.
 	deadline *expiry.Deadline
-	// recounted are the rows of the other side that the call has counted or marked as expired.
+	// recounted are the rows of the other side that the call has changed.
 	recounted []btree.Entry
 	id, tag   []byte
 	// old and row are the versions of the call's row, and other is the row that they meet.
@@ -42,6 +44,7 @@ func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
 	}
 	h.indexes = newIndexes(out, own[storedTable])
 	h.sweeper = newSweeper(out, &h.store)
+	h.stale = btree.New(own[staleTable])
 	return h
 }
 
@@ -82,9 +85,19 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 
-	switch {
-	case e.final:
+	if e.final {
 		return h.markFinal(c)
+	}
+	return h.replace(c, r)
+}
+
+// replace puts h.row in the place of h.old.
+func (h *regularJoin) replace(c *keyed.Call, r *record.Record) error {
+	switch {
+	case h.rests(&h.old):
+		if done, err := h.endStale(c, h.deletePair); err != nil || !done {
+			return err
+		}
 	case h.old.isFinal():
 		return h.replaceFinal(c, r)
 	case h.old.expired, h.old.Value == nil && h.row.Value == nil:
@@ -245,6 +258,9 @@ func (h *regularJoin) scan(
 
 // meet revises the pair with h.other.
 func (h *regularJoin) meet(c *keyed.Call) error {
+	if h.rests(&h.other) && c.Time > h.other.since+h.FinalTTL[verb.Left] { // the right side may be behind
+		return h.noteStale(c)
+	}
 	if skip, err := h.skipExpired(c); err != nil || skip {
 		return err
 	}
@@ -256,6 +272,10 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 		return err
 	case err != nil || !was && !is:
 		return err
+	}
+
+	h.delayRest(c)
+	switch {
 	case was && is:
 		return h.emitPair(c, &h.row, &h.other)
 	case was: // a result is deleted before the one that replaces it is added
@@ -270,6 +290,11 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 	return h.emitPair(c, &h.row, &h.other)
 }
 
+// saveOther stores h.other at the end of the scan.
+func (h *regularJoin) saveOther() {
+	h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(h.other.id), Value: h.other.append(nil)})
+}
+
 // recount sets the count of h.other, and revises the result that it has alone.
 func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
 	other, side := &h.other, h.other.tree.side()
@@ -282,7 +307,7 @@ func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
 
 	had := h.standsAlone(side, other.matches)
 	other.matches = matches
-	h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(other.id), Value: other.append(nil)})
+	h.saveOther()
 	if had == h.standsAlone(side, matches) {
 		return nil
 	}

@@ -33,6 +33,8 @@ const (
 	// deferredTable has the time of each final change that waits, by join key, side and row key.
 	// doubt.go describes its other entries.
 	deferredTable = "deferred"
+	// staleTable has, for each resting left row, a tree of the right rows that have changed since it met them.
+	staleTable = "stale"
 	// versionsTable has the history of the right table; see versions.
 	versionsTable = "versions"
 	// lookupsTable has a rowLookup by join key and left key.
@@ -77,6 +79,8 @@ type State struct {
 	FinalTTL [2]int64 `json:"final_ttl,omitzero"`
 	// FinalRows is true for a join of two tables whose rows can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
+	// Rest is left_rest in milliseconds.
+	Rest int64 `json:"left_rest,omitempty"`
 	expiry.DeadlineState
 	// Until has join.left_until and join.right_until. Release 23b9540 refuses this member.
 	Until [2]string `json:"until,omitzero"`
@@ -140,13 +144,16 @@ func (s *State) ownTables() []verb.TableSpec {
 		right = append(right, verb.TableSpec{Name: finalTable, Hidden: true},
 			verb.TableSpec{Name: deferredTable, Keys: verb.CompositeKeys, Hidden: true})
 	}
-	stored := verb.TableSpec{Name: storedTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendStored)}
+	stored := []verb.TableSpec{{Name: storedTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendStored)}}
+	if s.Rest > 0 {
+		stored = append(stored, verb.TableSpec{Name: staleTable, Keys: verb.CompositeKeys, Hidden: true})
+	}
 	if s.Broadcast {
-		return []verb.TableSpec{stored, {Name: countsTable, Hidden: true}}
+		return append(stored, verb.TableSpec{Name: countsTable, Hidden: true})
 	}
 	switch s.Kind {
 	case regular:
-		return []verb.TableSpec{stored}
+		return stored
 	case interval:
 		return []verb.TableSpec{
 			{Name: waitingTable, Keys: verb.CompositeKeys, Unchecked: true, Render: renderTree(s.appendWaiting)},
@@ -187,6 +194,9 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	default:
 		c = s.compareArguments(was)
 		c.Warnings = append(c.Warnings, s.untilWarnings(was)...)
+	}
+	if was, ok := stored.(*State); ok && was.Rest > 0 && s.Rest == 0 && c.Refusal == "" {
+		c.Refusal = "left_rest was removed, and stored rows may be resting; keep it, or in SQL keep a TTL such as '36500 d'"
 	}
 	return c
 }

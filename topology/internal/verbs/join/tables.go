@@ -55,6 +55,8 @@ type foreignKeyJoin struct {
 	owner, buf []byte
 	// inTimer is true during Timer. A join that has gained event time may still have such a timer.
 	inTimer bool
+	// admits, if set, tells whether a right change of the time at may revise the result of a left row.
+	admits func(c *keyed.Call, row []byte, at int64) (bool, error)
 }
 
 func newForeignKeyJoin(out *output, tables map[string]verb.Table) *foreignKeyJoin {
@@ -186,11 +188,21 @@ func (h *foreignKeyJoin) sendPart(
 		owed = minIndexed
 	}
 
+	at := c.Time
+	if h.inTimer {
+		at = r.Timestamp
+	}
+
 	pass := treeScan{tree: h.referrers.SelectKey(c.Group, c.Key, nil), name: verb.Left, from: from, change: change}
 	err = h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
 		if owed <= 0 && c.Full() {
 			next = bytes.Clone(e.Key)
 			return false, nil
+		}
+		if h.admits != nil {
+			if admitted, err := h.admits(c, e.Key, at); err != nil || !admitted {
+				return true, err
+			}
 		}
 		owed--
 		return true, h.send(c, r, [2]half{{Key: present(e.Key), Value: present(e.Value)}, right}, update)

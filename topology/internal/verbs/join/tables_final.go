@@ -35,6 +35,8 @@ type finalTables struct {
 	// ends tells which sides have final rows, and calm is pace.Step.Calm.
 	ends [2]bool
 	calm [2]int64
+	// rest is State.Rest.
+	rest int64
 	// referrers is nil in a join by primary key.
 	referrers *btree.Tree
 }
@@ -42,13 +44,16 @@ type finalTables struct {
 func newFinalTables(inner tableJoin, out *output, tables map[string]verb.Table) *finalTables {
 	h := &finalTables{
 		tableJoin: inner, right: tables[rightTable], marks: tables[finalTable], deferred: tables[deferredTable],
-		calm: out.ctx.Pace.Calm,
+		calm: out.ctx.Pace.Calm, rest: out.Rest,
 	}
 	for side := range h.ends {
 		h.ends[side] = out.sides[side].Shape.Final && out.ctx.Pace.Sorts
 	}
 	if foreign, ok := inner.(*foreignKeyJoin); ok {
 		h.referrers = foreign.referrers
+		if h.rest > 0 {
+			foreign.admits = h.admitRevision
+		}
 	}
 	return h
 }
@@ -67,7 +72,7 @@ func (h *finalTables) Record(c *keyed.Call, r *record.Record) error {
 	if e.final {
 		return step.Fatal(h.postpone(c, r, &e))
 	}
-	if err := h.applyDeferred(c, record.EndOfTime); err != nil { // the row is a new one with the same key
+	if err := h.reopen(c, r); err != nil {
 		return step.Fatal(err)
 	}
 	if err := h.tableJoin.Record(c, r); err != nil {
@@ -86,8 +91,17 @@ func (h *finalTables) Record(c *keyed.Call, r *record.Record) error {
 	return step.Fatal(err)
 }
 
+// reopen prepares for a row whose key may have a final change that waits. Only a resting row continues.
+func (h *finalTables) reopen(c *keyed.Call, r *record.Record) error {
+	if h.rest == 0 || !isLeft(r) {
+		return h.applyDeferred(c, record.EndOfTime)
+	}
+	h.key = verb.AppendKey(h.key[:0], c.Key, h.tag)
+	return h.deferred.Delete(c.Group, h.key)
+}
+
 // postpone stores a final change until the watermark has passed it.
-func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) error {
+func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) (err error) {
 	if isLeft(r) {
 		h.announceLeft(c, e)
 	}
@@ -96,6 +110,11 @@ func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) err
 	}
 
 	at := max(c.Time, record.Beginning+1)
+	if h.rest > 0 && isLeft(r) {
+		if at, err = h.restEnd(c, e.key, at); err != nil {
+			return err
+		}
+	}
 	if err := c.SetTimer(at, h.tag); err != nil {
 		return err
 	}
