@@ -20,7 +20,7 @@ var generatedKeys = strings.Fields(`
 	sources.NAME.time.invalid sources.NAME.time.order
 	operators.NAME.join.event_time operators.NAME.map_once operators.NAME.match.values
 	operators.NAME.lookup.prefilter operators.NAME.lookup.stand_in operators.NAME.lookup.unpadded
-	operators.NAME.top.latest operators.NAME.top.row_key operators.NAME.unnest_output`)
+	operators.NAME.top.latest operators.NAME.top.row_key operators.NAME.unnest_output operators.NAME.left_rest`)
 
 func isGenerated(path string) bool {
 	return slices.ContainsFunc(generatedKeys, func(key string) bool { return strings.HasPrefix(path+".", key+".") })

@@ -167,7 +167,9 @@ func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arr
 		l.dropTombstones(s, r)
 	}
 	o := l.stateful(s, r, role+"-sorted", "stream; records wait for the watermark")
-	o.setExpr("key", u.key)
+	if r.Query == nil { // the rows of an output have their keys already
+		o.setExpr("key", u.key)
+	}
 	o.set("filter", "true")
 	o.set("order", "event_time")
 }

@@ -141,12 +141,12 @@ const ResultTopic = "weir.result"
 func (l *lowering) output(out *relation.Output) {
 	r := out.Relation
 	s := l.steps(r)
-	l.orderFor(&s, r, "upsert", arrivalUseOfOutput(out))
 	var projection section
 	if out.Key != nil && !r.Updating || !copiesView(r) {
 		projection = l.project(&s, r)
 	}
 	l.dropTombstones(&s, r)
+	l.orderFor(&s, r, "upsert", arrivalUseOfOutput(out)) // finished rows fit any edit of the query
 	t := out.Target
 	if t != nil && t.Trial == connector.Blackhole {
 		return

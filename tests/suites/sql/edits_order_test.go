@@ -253,8 +253,8 @@ func TestAJoinWithOneWatermarkStopsSorting(t *testing.T) {
 }
 
 func TestAForwardedRecordThatFailsGoesToOnError(t *testing.T) {
-	script := pairStatements("INSERT INTO counted SELECT k, 0, n FROM s")
-	script = strings.Replace(script, "n BIGINT, PRIMARY", "n DECIMAL(2,0), PRIMARY", 1)
+	script := pairStatements("INSERT INTO counted SELECT k, 0, n, TO_TIMESTAMP_LTZ(9 - n, 3) FROM s")
+	script = strings.Replace(script, ", PRIMARY", ", t TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', PRIMARY", 1)
 	script = strings.Replace(script, "'topic' = 's'",
 		"'topic' = 's', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'letters'", 1)
 	job := startRuleJob(t, byKafkaTime+script, offline.Options{})

@@ -70,9 +70,10 @@ func TestWaitingRecordsAreForwardedUnlessTheirStateIsDropped(t *testing.T) {
 
 // A graceful stop leaves sorted records in their queue, so the check before an upgrade must refuse.
 func TestTheTrialRefusesSortedRecordsThatCannotBeForwarded(t *testing.T) {
-	const script = flagTables + `CREATE TABLE small (shop INT PRIMARY KEY, n DECIMAL(2,0)) WITH ('topic' = 'small',
+	const script = flagTables + `CREATE TABLE small (shop INT PRIMARY KEY, n BIGINT,
+  t TIMESTAMP_LTZ(3) METADATA FROM 'timestamp') WITH ('topic' = 'small',
   'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json');
-INSERT INTO small SELECT shop, amount * 1000 FROM orders;`
+INSERT INTO small SELECT shop, amount, TO_TIMESTAMP_LTZ(-9 - amount, 3) FROM orders;`
 	entries := sortingEntries(t, script)
 	store, err := checkpoint.NewDir(t.TempDir())
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -46,10 +47,17 @@ func (p *backfillPlanner) forgets(o *blueprint.OperatorBlueprint) bool {
 	return ok && f.Forgets()
 }
 
+// dropsExpired reports whether o is a lookup that has been told of each expired row of a stream, and so
+// lacks that row too. A regular join may have forgotten its pairs without a final change.
+func (p *backfillPlanner) dropsExpired(o *dag.OperatorNode, stream string) bool {
+	table, stored := p.storedState(transitionTo(p.list, tableOf(p.now, stream)).From).(*stage.State)
+	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == lookup
+}
+
 // computeOrLose is compute, and reports a loss if the state of o has rows that the scan lacks.
 func (p *backfillPlanner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	i := slices.IndexFunc(stored, p.lacksExpired)
-	if i < 0 {
+	if i < 0 || p.dropsExpired(o, stored[i]) {
 		return p.compute(o, stored)
 	}
 	if p.needsNoExpiredRows(o) {

@@ -50,7 +50,7 @@ func (p operatorPair) joinToRevise(lacksPairs bool) reviser {
 
 	_, could := p.reviserOf(p.before, p.was)
 	switch join, can := p.reviserOf(p.now, p.is); {
-	case !could, p.is.Copied, can && !lacksPairs:
+	case !could, p.is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
 	case lacksPairs && p.sorts(p.now, p.is) && join.Recomputable(): // a window takes new rows only from a backfill
 		return nil

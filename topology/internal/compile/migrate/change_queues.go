@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -136,60 +138,61 @@ func (r *backlogRules) forwardQueues() {
 	}
 }
 
-// toSinks returns nil unless the new pipeline writes the records of a stage as the old one would.
-func (r *backlogRules) toSinks(order *blueprint.OperatorBlueprint) *forwarding {
-	state, _ := blueprint.StateOf(nil, order) // its removal reports the error
-	stored, ok := state.(*stage.State)
-	sorter := r.before.Operator(stepname.Owner(order.Name))
-	if !ok || stored.Changes || order.Copied || sorter == nil {
-		return nil
-	}
-	was := sortsFor(r.before, sorter)
-	if was == nil || !r.writesAlike(was, r.now.Operator(was.Name)) {
-		return nil
-	}
-
-	o := r.graph.Operator(was.Name)
-	columns, ok := keyed.NewReshaping(stored.Values, keyed.ValuesOf(&o.In))
-	if !ok || o.In.Table || slices.ContainsFunc(columns.Added, o.NeededColumns(verb.Left).Has) {
-		return nil
-	}
-	return &forwarding{
-		step: cmp.Or(order.SameAs, order.Name), into: o.Name, columns: columns,
-		droppable: sorter.Name, sorted: !order.Step.Arrival,
-	}
-}
-
-// writesAlike reports whether two stateless operators give the same results to the same topics. is may be nil.
-func (r *backlogRules) writesAlike(was, is *blueprint.OperatorBlueprint) bool {
-	if is == nil || len(is.From) != 1 || prunedInFlight(r.before, r.now, was.Name) {
+// sortsResults reports whether o is a stage Order whose records go to sinks as they are, with the keys that
+// they came with. Those are results of the old pipeline, whatever an edit changes before o.
+func sortsResults(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	sorter := b.Operator(stepname.Owner(o.Name))
+	if o.StateKind != stage.Order || o.Copied || sorter == nil || sorter.Step.Partial {
 		return false
 	}
-	same := new(paths).sameOperator(was, is) && was.Step.Keys[verb.Left].Same(is.Step.Keys[verb.Left])
-	topics := topicsBehind(r.before, was)
-	return same && topics != nil && slices.Equal(topics, topicsBehind(r.now, is))
+	return sorter.Step.PassesAll() && !sorter.Step.Keys[verb.Left].Given() && onlyTopics(b, sorter.Name) != nil
 }
 
-// topicsBehind returns the sorted topics that get the results of o. It returns nil if o has state, or
-// if an operator after o does more than filter.
-func topicsBehind(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (topics []string) {
-	if o.HasState() || b.Operator(o.Name+stepname.Order) != nil {
+// onlyTopics returns the sorted topics that get a stream. It returns nil if an operator reads that stream.
+func onlyTopics(b *blueprint.Blueprint, stream string) (topics []string) {
+	operators, sinks := readers(b, stream)
+	if operators != nil {
 		return nil
-	}
-
-	operators, sinks := readers(b, o.Name)
-	for _, reader := range operators {
-		behind := topicsBehind(b, reader)
-		if behind == nil || !onlySelects(b, reader) {
-			return nil
-		}
-		topics = append(topics, behind...)
 	}
 	for _, sink := range sinks {
 		topics = append(topics, sink.Topic)
 	}
 	slices.Sort(topics)
 	return topics
+}
+
+// mayLackColumns reports whether the results in a stream may be written with nulls in added columns. In
+// JSON, the earlier results read the same. If a column is gone too, it may have been renamed.
+func mayLackColumns(b *blueprint.Blueprint, stream string, columns *keyed.Reshaping) bool {
+	mayRefuseNull := func(s dag.SinkNode) bool {
+		isPlainTopic := s.FormatName() == format.JSON.String() && s.Deliver == nil && s.Topic != ""
+		return !isPlainTopic && slices.Contains(s.From, stream)
+	}
+	g := blueprint.GraphOf(b)
+	return g != nil && len(columns.Removed) == 0 && !slices.ContainsFunc(g.Sinks, mayRefuseNull)
+}
+
+// toSinks returns nil unless the new pipeline writes the records of a stage as the old one would.
+func (r *backlogRules) toSinks(order *blueprint.OperatorBlueprint) *forwarding {
+	state, _ := blueprint.StateOf(nil, order) // its removal reports the error
+	stored, ok := state.(*stage.State)
+	if !ok || stored.Changes || !sortsResults(r.before, order) {
+		return nil
+	}
+
+	sorter := r.before.Operator(stepname.Owner(order.Name))
+	o := r.graph.Operator(sorter.From[0])
+	if o == nil || o.Keyed || o.Out.Table || !slices.Equal(onlyTopics(r.before, sorter.Name), onlyTopics(r.now, o.Name)) {
+		return nil
+	}
+	columns, ok := keyed.NewReshaping(stored.Values, keyed.ValuesOf(&o.Out))
+	if !ok || len(columns.Added) > 0 && !mayLackColumns(r.now, o.Name, columns) {
+		return nil
+	}
+	return &forwarding{
+		step: cmp.Or(order.SameAs, order.Name), into: o.Name, asResults: true, columns: columns,
+		droppable: sorter.Name, sorted: !order.Step.Arrival,
+	}
 }
 
 // sortedRecords describes the records in a stage that sorts. input describes those that reach its heir.

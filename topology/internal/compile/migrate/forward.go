@@ -28,6 +28,8 @@ const forwardedRecords, forwardedBytes = 1000, 1 << 20
 type forwarding struct {
 	// step has the records. They enter the operator into, which takes them as its left input.
 	step, into string
+	// asResults is true if they leave that operator instead.
+	asResults bool
 	// unwrap and columns may be nil. They make a stored record an input of that operator.
 	unwrap  func(*record.Record) error
 	columns *keyed.Reshaping
@@ -53,10 +55,8 @@ func Forward(
 	emit func(physical.Target, []record.Record) error,
 ) (rejected int, _ error) {
 	f, sources := *t.forwarded, physical.SourceNames(p)
-	first := slices.IndexFunc(p.Steps, func(s physical.Step) bool {
-		return s.Owner == dag.Owner{Kind: dag.OperatorOwner, Name: f.into}
-	})
-	if first < 0 || slices.ContainsFunc(p.Shortcuts(), func(s *dag.Shortcut) bool { return s.SameAs == f.into }) {
+	entrances := f.entrances(p)
+	if entrances == nil || slices.ContainsFunc(p.Shortcuts(), func(s *dag.Shortcut) bool { return s.SameAs == f.into }) {
 		f.obstacle = f.into + " now shares its results with an equal operator"
 	}
 
@@ -65,10 +65,23 @@ func Forward(
 		return 0, err
 	}
 
-	entrance := physical.Target{Kind: physical.ToStep, Index: first}
 	passage := physical.NewPassage(p, now, f.reject, emit)
-	err := f.drain(waiting, sources, func(batch []record.Record) error { return passage.Pass(entrance, batch) })
+	err := f.drain(waiting, sources, func(batch []record.Record) error { return passage.Pass(entrances, batch) })
 	return passage.Rejected, err
+}
+
+// entrances returns the targets of the records, or nil if their operator has no steps.
+func (f *forwarding) entrances(p *physical.Plan) (targets []physical.Target) {
+	for i := range p.Steps {
+		switch s := &p.Steps[i]; {
+		case s.Owner != dag.Owner{Kind: dag.OperatorOwner, Name: f.into}:
+		case !f.asResults:
+			return []physical.Target{{Kind: physical.ToStep, Index: i}}
+		case s.Role == dag.RoleVerb:
+			targets = s.Out
+		}
+	}
+	return targets
 }
 
 // collect adds the records of a stored entry to waiting. A backfill replaces those of a right input.

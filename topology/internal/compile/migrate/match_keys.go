@@ -29,6 +29,10 @@ func (m keyMatcher) match(p operatorPair) bool {
 	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
 		return false
 	}
+	if sortsResults(p.before, was) && sortsResults(p.now, is) { // no stored entry has to be found by its key
+		was.Key, was.KeyMeans = is.Key, is.KeyMeans
+		return true
+	}
 	if was.Key != is.Key && !provenance.KeyExpression(p.before, was).Equal(provenance.KeyExpression(p.now, is)) {
 		return false
 	}

@@ -44,8 +44,17 @@ func SourceNames(p *Plan) (names []string) {
 	return names
 }
 
-// Pass gives records to a target, and leaves them unchanged.
-func (p *Passage) Pass(to Target, records []record.Record) error {
+// Pass gives records to each target, and leaves them unchanged.
+func (p *Passage) Pass(targets []Target, records []record.Record) error {
+	for _, to := range targets {
+		if err := p.pass(to, records); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Passage) pass(to Target, records []record.Record) error {
 	if to.Kind != ToStep {
 		return p.arrive(to, records)
 	}
@@ -60,12 +69,7 @@ func (p *Passage) Pass(to Target, records []record.Record) error {
 	if err := operator.Process(&b); err != nil {
 		return err
 	}
-	for _, next := range p.plan.Steps[to.Index].Out {
-		if err := p.Pass(next, b.Records); err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.Pass(p.plan.Steps[to.Index].Out, b.Records)
 }
 
 func (p *Passage) operator(step int) (_ dag.Operator, err error) {
@@ -91,11 +95,5 @@ func (p *Passage) reject(s *Step, r *record.Record, cause error) error {
 		return nil
 	}
 
-	letter := []record.Record{p.plan.DeadLetter(s.Name, r, cause)}
-	for _, to := range rejection.To {
-		if err := p.Pass(to, letter); err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.Pass(rejection.To, []record.Record{p.plan.DeadLetter(s.Name, r, cause)})
 }
