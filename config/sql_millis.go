@@ -7,22 +7,6 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// inMillis returns spec.InMillis.
-func (d *document) inMillis(spec topology.Spec) *topology.MillisForm {
-	if d.script == nil || d.script.pipeline.InMillis == nil {
-		return nil
-	}
-	other := *d
-	other.script = new(*d.script)
-	other.script.pipeline = d.script.pipeline.InMillis
-	other.script.pipeline.NameTopics(spec.Job)
-
-	cut := other.specOf(other.script.pipeline)
-	spec.Operators = slices.Concat(spec.Operators, cut.Operators)
-	cut.Places, cut.Names, cut.Reordering = other.script.places(), other.script.names(spec), other.reordering(spec)
-	return &topology.MillisForm{Written: d.specOf(d.script.pipeline), Cut: cut}
-}
-
 // cutDigitsOfScript gives the sinks of the file the excess_digits of SQL, if the script has such digits.
 func (d *document) cutDigitsOfScript(spec *topology.Spec) {
 	const key = "excess_digits"

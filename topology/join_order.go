@@ -4,11 +4,12 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
-// Reordering is the type of Spec.Reordering. It is for Weir's commands.
-type Reordering = written.Reordering
+// ScriptForm is the type of Spec.Reordering and Spec.InMillis. It is for Weir's commands.
+type ScriptForm = written.Form
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
 // is g, unless g is a script whose comma joins can run in a better order. The order that keeps more
@@ -41,15 +42,23 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 
 // reordered returns the graph with the other order of joins, or g if there is none.
 func reordered(g *Graph) *Graph {
-	if g == nil || g.compiled == nil || g.compiled.Reordered == nil || g.inner().Edited || isChanged(g) {
+	if g == nil || g.compiled == nil {
 		return g
 	}
-	other := graphOf(g.compiled.Reordered)
+	return inForm(g, g.compiled.Reordered)
+}
+
+// inForm returns another form of g, or g if that form is nil or would lack a change of a program.
+func inForm(g *Graph, form *dag.Graph) *Graph {
+	if form == nil || g.inner().Edited || isChanged(g) {
+		return g
+	}
+	other := graphOf(form)
 	other.Job = g.Job
 	return other
 }
 
-// isChanged reports whether a program has set a field of a node. The other order would lack that change.
+// isChanged reports whether a program has set a field of a node.
 func isChanged(g *Graph) bool {
 	compiled := graphOf(g.compiled)
 	//nolint:govet // unchanged nodes share their errors

@@ -4,15 +4,11 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/topology/internal/compile/planversion"
-	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
 // The first four releases cut a TIMESTAMP(6) to milliseconds. Their state cannot be converted: a stored
 // row would no longer meet its partner in a join, and an update would miss its key in a topic. A script
 // with such a type therefore has a second graph, with which those jobs continue.
-
-// MillisForm is the type of Spec.InMillis. It is for Weir's commands.
-type MillisForm = written.MillisForm
 
 // HasMillisForm reports whether GraphFor may return a graph whose timestamps keep only milliseconds.
 func HasMillisForm(g *Graph) bool { return g != nil && g.compiled != nil && g.compiled.InMillis != nil }
@@ -56,10 +52,8 @@ func withDigitsOf(g *Graph, stored []byte) *Graph {
 
 // inMillis returns the graph whose timestamps keep only milliseconds, or g if there is none.
 func inMillis(g *Graph) *Graph {
-	if !HasMillisForm(g) || g.inner().Edited || isChanged(g) {
+	if !HasMillisForm(g) {
 		return g
 	}
-	other := graphOf(g.compiled.InMillis)
-	other.Job = g.Job
-	return other
+	return inForm(g, g.compiled.InMillis)
 }

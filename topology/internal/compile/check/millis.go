@@ -7,7 +7,7 @@ func (c *compilation) offerMillis() {
 	for g := c.graph; g != nil; g = g.Reordered {
 		g.DigitsMatter = c.spec.InMillis != nil
 	}
-	spec, ok := written.InMillis(c.spec)
+	spec, ok := written.InForm(c.spec, c.spec.InMillis)
 	if !ok {
 		return
 	}

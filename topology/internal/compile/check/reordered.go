@@ -9,7 +9,7 @@ import (
 
 // offerReordered sets Graph.Reordered, unless the other order of the joins does not compile.
 func (c *compilation) offerReordered() {
-	spec, ok := written.Reordered(c.spec)
+	spec, ok := written.InForm(c.spec, c.spec.Reordering)
 	if !ok {
 		return
 	}
@@ -25,7 +25,7 @@ func (c *compilation) offerReordered() {
 		rulesOut = "changing those equalities"
 	}
 	permitted := rulesOut == "" || spec.PruneState || spec.PruneTables
-	g.StartsReordered = c.spec.Reordering.Preferred && !spec.NoRules && permitted
+	g.StartsReordered = c.spec.Reordering.PreferredFor(c.spec) && !spec.NoRules && permitted
 	if !g.StartsReordered {
 		return
 	}

@@ -54,13 +54,13 @@ type Graph struct {
 	// Marks has the decisions of the rules, by the name of the step. Explanation describes them.
 	Marks       map[string]Marks
 	Explanation Explanation
-	// InMillis is the graph of written.InMillis, or nil. IsInMillis is true in that graph.
+	// InMillis is the graph of Spec.InMillis, or nil. IsInMillis is true in that graph.
 	// DigitsMatter is true if the spec has such a form, even one that cannot be applied.
 	InMillis                 *Graph
 	IsInMillis, DigitsMatter bool
 	// Shortcuts are those that an attempt may take.
 	Shortcuts Shortcuts
-	// Reordered is the graph of written.Reordered, or nil. StartsReordered is true if a new job runs
+	// Reordered is the graph of Spec.Reordering, or nil. StartsReordered is true if a new job runs
 	// that graph, in which IsReordered is true.
 	Reordered                    *Graph
 	StartsReordered, IsReordered bool

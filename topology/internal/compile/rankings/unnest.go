@@ -16,8 +16,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// unnestsRows is false in the plan of a release, which has neither typed steps nor that option.
 func unnestsRows(o blueprint.OperatorBlueprint) bool {
-	return strings.HasSuffix(o.Does, flatmap.RowsSuffix)
+	return o.Step != nil && o.Step.Value(flatmap.RowsOption).Given()
 }
 
 // retypedUnnests names the operators of stored that have written the objects of an UNNEST, unless now

@@ -31,9 +31,9 @@ type Spec struct {
 	// Names has the views and columns of that script, for messages and commands. It may be nil.
 	Names *scriptnames.Names
 	// Reordering is nil unless the comma joins of that script can run in a better order.
-	Reordering *Reordering
+	Reordering *Form
 	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
-	InMillis *MillisForm
+	InMillis *Form
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
 	// Compiler is nil for the defaults, which depend on SQLRules.

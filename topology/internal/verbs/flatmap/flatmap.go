@@ -14,10 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-const rowsOption = "unnest_output"
+// RowsOption is the option that gives the results of an UNNEST typed fields.
+const RowsOption = "unnest_output"
 
 // RowsSuffix ends the description of an operator with unnest_output: rows.
-const RowsSuffix = "; " + rowsOption + ": rows"
+const RowsSuffix = "; " + RowsOption + ": rows"
 
 // Verb returns the definition.
 func Verb() verb.Verb {
@@ -27,7 +28,7 @@ func Verb() verb.Verb {
 				"Over a table, each element is a row with the key [key, position].",
 		},
 		Options: []verb.Property{{
-			Name: rowsOption, Enum: []string{"rows"},
+			Name: RowsOption, Enum: []string{"rows"},
 			Doc: "With rows, the results of a flat_map of UNNEST_ROWS have typed fields, as those of a map do. " +
 				"Otherwise they are JSON objects. SQL sets this option.",
 		}},
@@ -44,7 +45,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if list.Type() != row.Any {
 		c.Errorf(arg, "the expression is of type %s, expected a list", list.Type())
 	}
-	asRows, ofTable := c.Args.Get(rowsOption).Given(), c.In.Table
+	asRows, ofTable := c.Args.Get(RowsOption).Given(), c.In.Table
 	output := elements
 	if asRows {
 		output = unnestedRows
@@ -84,7 +85,7 @@ func unnestedRows(c *verb.Compiler, list verb.Expression) *verb.Output {
 	program, _ := list.(*expression.Program)
 	sources := expression.NewScope(c.In).UnnestSources(program)
 	if sources == nil {
-		c.Errorf(c.Args.Get(rowsOption), "needs a call of UNNEST_ROWS with distinct, literal names; remove the option")
+		c.Errorf(c.Args.Get(RowsOption), "needs a call of UNNEST_ROWS with distinct, literal names; remove the option")
 		return nil
 	}
 

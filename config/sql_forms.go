@@ -1,0 +1,49 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/topology"
+)
+
+// addForms sets spec.Reordering and spec.InMillis. whole has all operators of the job.
+func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
+	if d.script == nil {
+		return
+	}
+
+	p := d.script.pipeline
+	if f := d.formOf(p.Reordered, whole); f != nil && f.KeepsTopics() {
+		spec.Reordering = f
+	}
+	spec.InMillis = d.formOf(p.InMillis, whole)
+}
+
+// formOf returns the form for another lowering of the script, or nil if p is nil.
+func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.ScriptForm {
+	if p == nil {
+		return nil
+	}
+	other := *d
+	other.script = new(*d.script)
+	other.script.pipeline = p
+	p.NameTopics(whole.Job)
+
+	spec := other.specOf(p)
+	whole.Operators = slices.Concat(whole.Operators, spec.Operators)
+	spec.Places, spec.Names = other.script.places(), other.script.names(whole)
+	other.addForms(&spec, whole)
+	return &topology.ScriptForm{
+		Written: d.specOf(d.script.pipeline), Other: spec,
+		Preferred: p.JoinOrder.Helps && !p.JoinOrder.Shows, RulesOutEdits: p.JoinOrder.RulesOutEdits,
+	}
+}
+
+// specOf returns the sources, operators and sinks of a script alone. It reports no errors.
+func (d *document) specOf(p *lower.Pipeline) topology.Spec {
+	alone := newDocument(d.name)
+	alone.verbs, alone.clusters, alone.script = d.verbs, d.clusters, d.script
+	alone.local, alone.skipSecrets, alone.pipelineOnly = d.local, d.skipSecrets, d.pipelineOnly
+	return alone.pipeline(alone.section(p.Root, ""))
+}
