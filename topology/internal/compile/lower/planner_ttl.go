@@ -93,11 +93,10 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 	}
 	return pace.Step{
 		Calm: calm, Loads: d.loads, TTL: d.ttl, Order: needs.Order, Settles: !d.strict,
-		Sorts:      d.ttl > 0 && st.Role == p.graph.SortingRole(o),
-		Resumes:    st.Role == dag.RoleVerb && needs.TTL > 0 && p.graph.SortingRole(o) == dag.RoleOrder,
-		Finalizes:  st.Role == dag.RoleVerb && finalizes,
-		Mixes:      d.ttl > 0 && p.mixesClocks(o),
-		AwaitsLags: len(p.graph.Merged(o.Inputs()).Stores) == 0,
+		Sorts:     d.ttl > 0 && st.Role == p.graph.SortingRole(o),
+		Resumes:   st.Role == dag.RoleVerb && needs.TTL > 0 && p.graph.SortingRole(o) == dag.RoleOrder,
+		Finalizes: st.Role == dag.RoleVerb && finalizes,
+		Mixes:     d.ttl > 0 && p.mixesClocks(o),
 	}, d
 }
 

@@ -80,7 +80,7 @@ func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
 
 	front, place := &b.op.watermark.Front, r.Due()
 	if place == unplaced || b.live.isFuture(place, front) {
-		place = b.live.present()
+		place = b.inPresent(r, b.live.present())
 		c.moveTo(place)
 	}
 
@@ -114,6 +114,16 @@ func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
 		return false, b.push(r, min(place, last))
 	}
 	return true, nil
+}
+
+// inPresent returns the time at which a record from the future counts, given that of the records around it.
+// The result of a timer has no wrong clock: the end of one input fires all timers, and their final changes
+// must follow the backlog of the other inputs.
+func (b *backlog) inPresent(r *record.Record, around int64) int64 {
+	if r.Source < 0 && r.Due() > b.live.horizon() {
+		return max(around, b.live.horizon())
+	}
+	return around
 }
 
 // needsNoOrder reports whether the record of the call has the same effect now as in its turn.
@@ -214,7 +224,7 @@ func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error)
 func (b *backlog) timeFor(r *record.Record, place int64) int64 {
 	switch greatest := b.op.watermark.Front.Greatest; {
 	case place != unplaced:
-		return place
+		return b.inPresent(r, place)
 	case greatest == record.NoTime:
 		return r.Timestamp
 	default:

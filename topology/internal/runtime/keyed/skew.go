@@ -57,8 +57,6 @@ func (c *Call) Elapsed(t int64) int64 {
 
 func (o *Operator) mixesClocks() bool { return o.ctx.Pace.Mixes && !o.opts.Ordered }
 
-func (o *Operator) mayAwaitLags() bool { return o.mixesClocks() && o.ctx.Pace.AwaitsLags }
-
 // judgeClocks updates the skew.
 func (o *Operator) judgeClocks(lags record.Lags) {
 	spread, known := lags.Spread()
@@ -110,7 +108,7 @@ func (o *Operator) bySlowestClock(w record.Watermark) record.Watermark {
 // awaitsLag reports whether r must wait for the watermark behind it, which has the lag of its source.
 func (b *backlog) awaitsLag(r *record.Record) bool {
 	o := b.op
-	if !o.mayAwaitLags() {
+	if !o.mixesClocks() {
 		return false
 	}
 
@@ -142,7 +140,7 @@ func (b *backlog) isPunctualAsAll(r *record.Record) bool {
 // lacksLags reports whether the operator cannot tell yet if the clocks of its records agree.
 func (o *Operator) lacksLags() bool {
 	w := &o.watermark
-	return o.mayAwaitLags() && w.Time < record.EndOfTime && (w.Front.Lags.Pending || o.skew.awaited != 0)
+	return o.mixesClocks() && w.Time < record.EndOfTime && (w.Front.Lags.Pending || o.skew.awaited != 0)
 }
 
 // admitSkewed is admit while the clocks disagree.

@@ -42,9 +42,6 @@ type Step struct {
 	Order   Order
 	// Mixes is true if the step has a TTL to serve, and sources whose clocks may disagree.
 	Mixes bool
-	// AwaitsLags is true if such a step may hold its first records until it knows those clocks. Records
-	// leave that wait in the order of time, which could swap the changes of a table.
-	AwaitsLags bool
 	// Finalizes is true if the timers of the step make rows final.
 	Finalizes bool
 	// Calm has, for each side of a join, the time after a change in which a row does not become final.
