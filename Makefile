@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test lint sdk flink-test bench-guard bench-rebuild bench-ttl integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all lint sdk flink-test bench-guard bench-rebuild bench-ttl integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -64,12 +64,19 @@ LONGEST := ./sidecar ./internal/app/cli ./tests/suites/sim ./tests/suites/oracle
 # "make race" and "make integration" use the disk, except in tests/suites/compat.
 TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 	awk '{ fits = $$1 > 6e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
-.PHONY: test
+GO_TEST = $(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m
+# Go links one program for the tests of each package, which costs more than most of them take to run.
+# So the quick form tests the internal packages only through the suites and the public packages.
+QUICK_PACKAGES = ./tests/suites/... $(shell $(GO) list ./... | grep -Ev '/(internal|tests)/')
+.PHONY: test test-all
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
-test: export GOGC ?= 400
-test: ## all tests that need nothing but Go
+test test-all: export GOGC ?= 400
+test: ## a quick form of every suite that needs no server, and of the tests of the public packages
 	@echo 'Compiling and running the tests. The slowest packages come first, so the first result can take minutes.'
-	$(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
+	@$(GO_TEST) -short $(filter-out ./internal/%,$(LONGEST)) $(QUICK_PACKAGES)
+
+test-all: ## all tests that need nothing but Go, with all their seeds
+	$(GO_TEST) $(LONGEST) ./...
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
@@ -119,7 +126,7 @@ INTEGRATION_PACKAGES = $(shell grep -rl --include='*_integration_test.go' '^//go
 # go test starts packages in the order given. These come first, so that the run does not end with one of them alone.
 SLOWEST := ./txsink ./tests/suites/planted ./sidecar ./tests/suites/docs ./consumer
 
-# Only the tests that need Kafka or another server: the others of their packages are part of "make test". Three run at a time, packages first and
+# Only the tests that need Kafka or another server: the others of their packages are part of "make test-all". Three run at a time, packages first and
 # then those of tests/suites/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
 .PHONY: integration integration-packages integration-compat integration-chaos
 integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run; KAFKA_VERSION= chooses the release, LONG=1 the long form

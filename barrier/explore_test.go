@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // explorer visits worlds depth first, each distinct one once.
@@ -158,6 +160,7 @@ func skipUnderRace(t *testing.T) {
 
 // TestExploration visits every state that small worlds can reach.
 func TestExploration(t *testing.T) {
+	testrun.Slow(t)
 	skipUnderRace(t)
 	for _, w := range worlds {
 		t.Run(w.name, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -359,6 +360,7 @@ func (m *instance) place(s admin.Status) admin.Member {
 // TestTheNextMayGo restarts one instance after the other, each as soon as the one before is ready:
 // that has work then, and what it does is committed.
 func TestTheNextMayGo(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
 	g.produce(300)

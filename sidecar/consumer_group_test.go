@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -192,6 +193,7 @@ func acceptConsumerGroups(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestConsumerGroupsOnFake(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	acceptConsumerGroups(t, kafkatest.Fake(t).Endpoint)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
@@ -99,6 +100,7 @@ func (d *deployment) checkAttempts() {
 
 // RemoveAfter is a minute, so only an instance's own request can remove it in time.
 func TestEphemeralInstancesAreReplacedOneByOne(t *testing.T) {
+	testrun.Slow(t)
 	d := newDeployment(t)
 	old := []*instance{d.startPod(), d.startPod()}
 	d.leads(2)

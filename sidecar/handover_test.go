@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/delivertest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -194,6 +195,7 @@ func (g *serviceEnsemble) checkCounts() {
 }
 
 func TestSubtasksFollowTheService(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	g := newServiceEnsemble(t, 3, true)
 	g.startAll()

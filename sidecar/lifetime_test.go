@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore"
@@ -52,6 +53,7 @@ func (b *bench) awaitCounts() {
 // TestLifetimesByEventTime hold over crashes, other numbers of subtasks, other back ends and a
 // savepoint: the counts are those of the timestamps.
 func TestLifetimesByEventTime(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, backends := range map[string][]statestore.Backend{
 		"pebble": {statestore.Pebble}, "all back ends": {statestore.FS, statestore.Memory, statestore.Pebble},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -56,6 +57,7 @@ func (b *bench) loseFiles() map[string]bool {
 }
 
 func TestLostFilesAreStoredAgain(t *testing.T) {
+	testrun.Slow(t)
 	for name, c := range map[string]struct {
 		backend   statestore.Backend
 		topic     bool

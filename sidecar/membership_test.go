@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -89,6 +90,7 @@ func (g *ensemble) others(than *instance) (all []*instance) {
 }
 
 func TestInstancesAreTakenOutOfAClusterForGood(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.produce(200)

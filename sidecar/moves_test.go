@@ -192,6 +192,7 @@ func (j *movingJob) checkResults() {
 }
 
 func TestARollOntoEmptyDisksDownloadsWhileTheJobRuns(t *testing.T) {
+	testrun.Slow(t)
 	j := newMovingJob(t, func(*movingJob, *instance) {})
 	for _, old := range j.members[:3] {
 		j.join().ready()
@@ -409,6 +410,7 @@ func TestAStandbySavesTheDownloadAfterACrash(t *testing.T) {
 }
 
 func TestIdlenessOutlastsTheCoordinator(t *testing.T) {
+	testrun.Slow(t)
 	const idle = 8 * time.Second
 	d := newDeployment(t)
 	d.settings.Graph = d.inEventTimeOrder(idle.String(), "clock")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"
 )
@@ -73,6 +74,7 @@ func (l *lines) count() int {
 // TestAnInstanceWithAnotherPipelineIsLeftOut, also when the coordinator is lost: the others go on
 // as if it were not there.
 func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	right, wrong := g.without("right"), g.without("wrong")
@@ -123,6 +125,7 @@ func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 // TestThePipelineChangesOneInstanceAfterTheOther restarts each instance as soon as the previous one
 // is ready. It begins once with the coordinator, and once with a worker.
 func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for _, first := range []admin.Role{admin.RoleCoordinator, admin.RoleWorker} {
 		t.Run("first the "+string(first), func(t *testing.T) {

@@ -46,6 +46,7 @@ func clusterStops() (all []clusterStop) {
 }
 
 func TestAWholeClusterStopsAtACheckpoint(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for batch := range slices.Chunk(clusterStops(), 8) {
 		var running sync.WaitGroup // the cases mostly wait for elections

@@ -19,7 +19,7 @@ import (
 // uploads fail, how a restart gets at its files. Whatever is chosen, all answers are those of a
 // map. SEED= and ROUNDS= choose the scripts; make metamorphic runs many.
 func TestMetamorphic(t *testing.T) {
-	first, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", 5)
+	first, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", testrun.Seeds(t, 5))
 	for seed := first; seed < first+rounds; seed++ {
 		for choice := range uint64(2) {
 			t.Run(fmt.Sprintf("SEED=%d/%d", seed, choice), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
@@ -54,6 +55,7 @@ func (l *spilling) commit(t *testing.T) record.StateHandle {
 // than the changes, what they need does not grow beyond a small multiple of the state, and none of
 // it is lost.
 func TestLargeValuesAreStoredOnce(t *testing.T) {
+	testrun.Slow(t)
 	const keys, size, changes = 2000, 1500, 200
 	o, files := onDisk(t), new(storetest.Files)
 	o.CacheBytes = 1 << 20
@@ -89,6 +91,7 @@ func TestLargeValuesAreStoredOnce(t *testing.T) {
 
 // TestGarbageCountsByItsSize: few large values that change again and again, among many small ones that stay.
 func TestGarbageCountsByItsSize(t *testing.T) {
+	testrun.Slow(t)
 	const stay, small, change, large, rounds = 100, 500, 4, 100_000, 150
 	o, files := onDisk(t), new(storetest.Files)
 	o.CacheBytes = 1 << 20

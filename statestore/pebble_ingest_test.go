@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/lookup"
@@ -105,6 +106,7 @@ func layersOf(h record.StateHandle) (n int) {
 // little more than what has changed, bases and restarts included, and each restores to what was
 // frozen.
 func TestLargeStateIsStoredInLayers(t *testing.T) {
+	testrun.Slow(t)
 	o, files := statestore.WithLayers(onDisk(t), 30), new(storetest.Files)
 	o.CacheBytes = 1 << 20
 	l := &spilling{opened: open(t, o, files), random: rand.New(rand.NewPCG(1, 2)), want: map[string]string{}}

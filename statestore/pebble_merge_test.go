@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
@@ -256,6 +257,7 @@ func TestARestartBeforeAMergeIsCommitted(t *testing.T) {
 // TestWhatIsRestoredEntryByEntryIsStoredAhead: the first checkpoint would need minutes for a large
 // savepoint, and its transaction would time out.
 func TestWhatIsRestoredEntryByEntryIsStoredAhead(t *testing.T) {
+	testrun.Slow(t)
 	from := onDisk(t)
 	from.Backend = statestore.FS
 	l := &spilling{

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/internal/base/durable"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
@@ -245,6 +246,7 @@ func TestACheckpointDoesNotNeedABase(t *testing.T) {
 
 // TestABaseComesAtAnyTime, whatever checkpoints have stored since it began, and whether they are tried again.
 func TestABaseComesAtAnyTime(t *testing.T) {
+	testrun.Slow(t)
 	files, random := new(storetest.Files), rand.New(rand.NewPCG(3, 4))
 	o := statestore.WithLayers(onDisk(t), 12)
 	o.DeltaBytes = 256 << 10

@@ -33,4 +33,4 @@ jobs:
       - uses: actions/setup-go@v5
         with: {go-version: "1.26", check-latest: true}
       - run: make race-all
-      - run: make test RAPID_SEED=0
+      - run: make test-all RAPID_SEED=0

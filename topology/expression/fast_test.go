@@ -102,9 +102,9 @@ func TestFastPathAgreesInSQL(t *testing.T) {
 	compareSeeds(t, func(random *rand.Rand) string { return oddinput.SQL(random, "@R", 1+random.IntN(3)) })
 }
 
-// SEED and SEEDS choose other expressions.
+// SEED and WEIR_SEEDS choose other expressions.
 func compareSeeds(t *testing.T, expression func(*rand.Rand) string) {
-	first, seeds, fast := testrun.Number(t, "SEED", 0), testrun.Number(t, "SEEDS", 120), 0
+	first, seeds, fast := testrun.Number(t, "SEED", 0), testrun.Seeds(t, 120), 0
 	for seed := range seeds {
 		random, documents := rand.New(rand.NewPCG(first+seed, 1)), make([][]byte, 30)
 		for i := range documents {

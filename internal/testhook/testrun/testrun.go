@@ -23,6 +23,26 @@ func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	return n
 }
 
+// Seeds returns how many seeds a random test runs. That is the variable WEIR_SEEDS if it is set, a tenth
+// of all in the quick form, and otherwise all.
+func Seeds(t testing.TB, all uint64) uint64 {
+	t.Helper()
+	count := all
+	if testing.Short() {
+		count = (all + 9) / 10
+	}
+	return Number(t, "WEIR_SEEDS", count)
+}
+
+// Slow leaves a test out of the quick form, which "make test" runs. It is for tests that take more
+// than a second of CPU time. CI runs them with "make test-all".
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("this test is slow; make test-all runs it")
+	}
+}
+
 // Long reports whether the variable LONG asks for every variant of a test. Without it, a slow test
 // runs each fault once and leaves out the combinations.
 func Long() bool { return os.Getenv("LONG") != "" }

@@ -154,7 +154,7 @@ func (m *modelled) change(random *rand.Rand, first int) {
 }
 
 func TestGrowingValuesAndNewKeysAgreeWithAMap(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 6) {
+	for seed := range testrun.Seeds(t, 6) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
 			cacheBytes := []int64{12 << 10, 150 << 10, 8 << 20}[seed%3]

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/verb"
@@ -74,6 +75,7 @@ var editsBeforeAKey = map[string]string{
 }
 
 func TestARespellingContinuesBesideEditsThatTheKeyDoesNotRead(t *testing.T) {
+	testrun.Slow(t)
 	for name, operators := range editsBeforeAKey {
 		t.Run(name, func(t *testing.T) {
 			operators += ", aggregate: {n: count()}}"

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -57,6 +58,7 @@ func expectTrueWarning(t *testing.T, before, now, want string) string {
 }
 
 func TestAMoveAroundEachVerbIsAnnounced(t *testing.T) {
+	testrun.Slow(t)
 	const arrival, reprocess = "order: arrival", "reprocess the input"
 	for side, remedy := range map[string]string{
 		"deduplicate: {within: 1m}":                              arrival,

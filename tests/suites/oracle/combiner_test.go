@@ -91,7 +91,7 @@ type coverage struct{ saved, restored int64 }
 func (c *coverage) check(t *testing.T) {
 	t.Helper()
 	t.Logf("combiners saved %d records, and %d restores had partial results", c.saved, c.restored)
-	if os.Getenv("WEIR_SEED") == "" && !t.Failed() && (c.saved == 0 || c.restored == 0) {
+	if os.Getenv("WEIR_SEED") == "" && !testing.Short() && !t.Failed() && (c.saved == 0 || c.restored == 0) {
 		t.Error("the seeds do not exercise pre-aggregation")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -146,6 +147,7 @@ func firstFormRuns(t *testing.T) (runs map[string]firstFormRun) {
 }
 
 func TestConvertedAndNewStateAgreeWithTheFirstForm(t *testing.T) {
+	testrun.Slow(t)
 	runs := firstFormRuns(t)
 	for name, c := range formsCases() {
 		t.Run(name, func(t *testing.T) {

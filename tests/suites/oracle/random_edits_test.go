@@ -33,7 +33,8 @@ func TestRandomEditsKeepTheirPromises(t *testing.T) {
 				}
 			})
 			t.Logf("%d of %d edits keep the state", kept, tried)
-			if !t.Failed() && os.Getenv("WEIR_SEED") == "" && (100*kept < least*tried || least == 0 && kept > 0) {
+			allSeeds := os.Getenv("WEIR_SEED") == "" && !testing.Short()
+			if !t.Failed() && allSeeds && (100*kept < least*tried || least == 0 && kept > 0) {
 				t.Errorf("want %d%%", least)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -29,9 +30,7 @@ func forSeeds(t *testing.T, n int, test func(t *testing.T, random *rand.Rand)) {
 	if seed, err := strconv.Atoi(os.Getenv("WEIR_SEED")); err == nil {
 		first, n = seed, 1
 	}
-	if more, err := strconv.Atoi(os.Getenv("WEIR_SEEDS")); err == nil {
-		n = more
-	}
+	n = int(testrun.Seeds(t, uint64(n)))
 	for seed := first; seed < first+n; seed++ {
 		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { test(t, rand.New(rand.NewPCG(uint64(seed), 28))) }) {
 			return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -241,6 +242,7 @@ sinks:
 }
 
 func TestABarrierPassesWhileManyTimersFire(t *testing.T) {
+	testrun.Slow(t)
 	const n = 60_000
 	job := start(t, strings.Replace(inOrderPipeline("from: t, disorder: 0s, idle: never"), "1ms", "10s", 1), 1, nil)
 	for i := range n {

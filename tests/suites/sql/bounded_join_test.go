@@ -60,7 +60,7 @@ func TestBoundedJoinsKeepTheRowsOfRandomQueries(t *testing.T) {
 		{byMillis, "x.ts BETWEEN y.ts AND y.closes AND x.ms < y.ms + 5000 AND x.ms <= y.ends"},
 	}
 
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 10) {
+	for seed := range testrun.Seeds(t, 10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random, c := rand.New(rand.NewPCG(seed, 1)), cases[int(seed)%len(cases)]
 			script := lotScript(random, c.time, "[|"+prunesState+"]"+ruleSettings+

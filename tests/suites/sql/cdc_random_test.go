@@ -128,7 +128,7 @@ func TestTablesOfChangeEventsEqualTheDatabase(t *testing.T) {
 		o.Partitions, o.Subtasks, o.Start = topology.Partitions{"items": 3}, 2, versionsClock
 
 		for name, key := range kafkaKeys {
-			for seed := range testrun.Number(t, "SEEDS", 12) {
+			for seed := range testrun.Seeds(t, 12) {
 				t.Run(fmt.Sprint(order, "/", name, "/", seed), func(t *testing.T) {
 					o.Random, o.Unaligned = rand.New(rand.NewPCG(seed, 0)), seed%2 == 0
 					followCapturedTable(t, o, key)

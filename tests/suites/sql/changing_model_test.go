@@ -103,7 +103,7 @@ func startDeals(t *testing.T, script string, random *rand.Rand) *offline.Job {
 }
 
 func eachDealSeed(t *testing.T, test func(t *testing.T, random *rand.Rand)) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 8) {
+	for seed := range testrun.Seeds(t, 8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { test(t, rand.New(rand.NewPCG(seed, 54))) })
 	}
 }

@@ -41,7 +41,7 @@ func TestFinalRowsLeaveLookupsAndFirstAndLastValues(t *testing.T) {
 		SELECT 2, FIRST_VALUE(n), CAST(LAST_VALUE(n) AS STRING) FROM lasts`
 	const end = 190_000 // the time in WHERE
 
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 1) {
+	for seed := range testrun.Seeds(t, 1) {
 		random := rand.New(rand.NewPCG(seed, 55))
 		events := slices.CompactFunc(lifeEvents(random, []int{15 * lifeTTL}), func(a, b lifeEvent) bool {
 			return a.at == b.at

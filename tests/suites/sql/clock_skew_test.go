@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -76,6 +77,7 @@ func skewRows(keys, n int) map[string]string {
 }
 
 func TestClocksThatDisagreeExpireNoRowEarly(t *testing.T) {
+	testrun.Slow(t)
 	for query, n := range skewQueries {
 		for _, watermark := range []string{"", skewWatermark} {
 			for _, skew := range []time.Duration{0, -5 * time.Hour, -55 * time.Minute, 8 * time.Hour} {

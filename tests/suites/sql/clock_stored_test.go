@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -82,6 +83,7 @@ func appendClockEvents(t *testing.T, job *offline.Job, from, to int, skew time.D
 
 // The files are checkpoints of a clockJob with in-flight records, which the named releases wrote.
 func TestJobsContinueWhenTheirTTLsGainEventTime(t *testing.T) {
+	testrun.Slow(t)
 	for file, c := range map[string]clockJob{
 		"23b9540/clocks.json":         {without: "united"},
 		"d4beb77/clocks.json":         {},

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -122,6 +123,7 @@ var arrivalQueries = map[string]int{
 }
 
 func TestTheOrderOfTimeReplacesThatOfArrival(t *testing.T) {
+	testrun.Slow(t)
 	for query, want := range arrivalQueries {
 		for seed, table := range []string{"scans", "plain", "scans", "plain"} {
 			query := strings.ReplaceAll(query, "@", table)

@@ -32,7 +32,7 @@ type composedRun struct {
 }
 
 func eachComposedRun(t *testing.T, seeds uint64, test func(*testing.T, *composedRun)) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", seeds) {
+	for seed := range testrun.Seeds(t, seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 45))
 			test(t, &composedRun{t: t, seed: seed, random: random, events: lifeEvents(random, nil)[:72]})

@@ -65,7 +65,7 @@ func randomTags(random *rand.Rand, most int) [][]string {
 
 // TestARetractionTakesBackTheRowThatWasFound changes the database between the changes of each row.
 func TestARetractionTakesBackTheRowThatWasFound(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
+	for seed := range testrun.Seeds(t, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { changeRowsAndDatabase(t, seed) })
 	}
 }

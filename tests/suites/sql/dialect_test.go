@@ -55,7 +55,7 @@ func readVerdicts(t *testing.T) verdicts {
 // seedRange returns the bounds of WEIR_SEEDS seeds, which begin with WEIR_FIRST_SEED.
 func seedRange(t *testing.T, defaultCount uint64) (first, end uint64) {
 	first = testrun.Number(t, "WEIR_FIRST_SEED", 0)
-	return first, first + testrun.Number(t, "WEIR_SEEDS", defaultCount)
+	return first, first + testrun.Seeds(t, defaultCount)
 }
 
 // accepted returns the seeds of a range that Flink accepts.

@@ -29,7 +29,7 @@ func placeScript(query int, options string) string {
 
 // An edit may interrupt the backfill of the previous one. Only the last may have a computed key.
 func TestEditsDeleteTheKeysThatAConstantExcludes(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
+	for seed := range testrun.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			job := newBank(t, seed)
 			options := [...]string{"", ", 'weir.emit' = 'on_checkpoint'"}[seed%2]

@@ -176,7 +176,7 @@ func (m *latestModel) deploy() {
 }
 
 func TestTheLatestRowWinsThroughEdits(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
+	for seed := range testrun.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := latestModel{job: newBank(t, seed), ended: map[int]bool{}, returned: map[int]bool{}}
 			m.input, m.keys = []string{"table", "last", "sums", "outer", "stamped"}[seed%5], 12

@@ -86,7 +86,7 @@ func (b *bankJob) expectNoSavedPlaces() {
 
 // An edit may begin while the previous one is unfinished.
 func TestRecomputedRowsKeepTheirOrder(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 5) {
+	for seed := range testrun.Seeds(t, 5) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			query := placedQueries[seed%uint64(len(placedQueries))]
 			job := placedJob(t, seed, query)

@@ -180,7 +180,7 @@ func TestAnEditNeedsAFlagOnlyIfTheJobLacksTheData(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 51))
 
 	var edits [][2]editedJob
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 6) {
+	for seed := range testrun.Seeds(t, 6) {
 		if len(edits) == 0 {
 			edits = randomEdits(random)
 			random.Shuffle(len(edits), func(a, b int) { edits[a], edits[b] = edits[b], edits[a] })

@@ -73,7 +73,7 @@ func (b *bankJob) stumble() {
 }
 
 func TestRandomEditsWithCrashesGiveTheRowsOfAFreshJob(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
+	for seed := range testrun.Seeds(t, 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			timed := seed%4 == 3
 			job := newBank(t, seed)

@@ -43,7 +43,7 @@ func (b *bankJob) editWithoutWarnings(script string) {
 }
 
 func TestAJoinWithAStreamGetsItsEditedTable(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 9) {
+	for seed := range testrun.Seeds(t, 9) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			query := rejoinedQueries[seed%uint64(len(rejoinedQueries))]
 			head := textIf(seed%2 == 1, declaredTime, "")

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 const (
@@ -126,6 +128,7 @@ func (e scriptEdit) begin(t *testing.T) *bankJob {
 }
 
 func TestOrdinaryEditsGiveTheRowsOfAFreshJob(t *testing.T) {
+	testrun.Slow(t)
 	for name, e := range exactEdits {
 		t.Run(name, func(t *testing.T) {
 			job := e.begin(t)

@@ -14,7 +14,7 @@ import (
 
 // The backlog spans 50 TTLs, so partitions and steps get far ahead of each other. No key returns.
 func TestABacklogMakesNoRowFinalTooEarly(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 6) {
+	for seed := range testrun.Seeds(t, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
 			events := lifeEvents(random, nil)
@@ -70,7 +70,7 @@ func TestAFinalPairThatOvertakesItsUnmatchedRowStaysInTheSink(t *testing.T) {
 	o := load(t, "job.sql", fmt.Sprintf(lifeTables, "")+`INSERT INTO result SELECT a.k, 0, CAST(b.n AS STRING)
 FROM (SELECT k FROM events WHERE n = 0) a LEFT JOIN (SELECT k, n FROM events WHERE n = 1) b ON a.k = b.k;`)
 
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
+	for seed := range testrun.Seeds(t, 20) {
 		o.Random, o.Subtasks, o.Groups = rand.New(rand.NewPCG(seed, 0)), 3, 6
 		job, want := startLives(t, o), map[string]string{}
 		for k := range keys {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -34,6 +35,7 @@ func commitLives(t *testing.T, job *offline.Job, events ...lifeEvent) {
 
 // No key returns, so the results must be those without a TTL.
 func TestATTLBoundsTheStateOfFurtherQueries(t *testing.T) {
+	testrun.Slow(t)
 	const sums = "(SELECT k, SUM(n) AS n FROM events GROUP BY k)"
 	for _, selected := range []string{
 		"SELECT a.k, MOD(b.k, 7) AS n FROM events a LEFT JOIN events b ON a.k = b.k AND MOD(b.k, 2) = 0",

@@ -30,7 +30,7 @@ var laggingQueries = map[string]struct {
 // record is the first after each restart. The query may drop the records of the first producer.
 func TestNoRestartOrRescaleExpiresAKeyFarBehindTheOthers(t *testing.T) {
 	for name, q := range laggingQueries {
-		for seed := range testrun.Number(t, "WEIR_SEEDS", 2) {
+		for seed := range testrun.Seeds(t, 2) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				every := 1 + seed%2*22
 				o := load(t, "job.sql", fmt.Sprintf(lifeTables, "")+

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // finalPipeline has each step that stores something about final rows.
@@ -103,6 +104,7 @@ sinks:
 // A job that continues from a stored checkpoint has the results of one that never stopped, and frees
 // the same state. The files stand for the state of users: WEIR_WRITE_STATE writes only a missing one.
 func TestStoredFinalRowsContinue(t *testing.T) {
+	testrun.Slow(t)
 	events := lifeEvents(rand.New(rand.NewPCG(1, 0)), []int{lifeTTL + 1})
 	before, after := events[:60], events[60:200]
 

@@ -70,7 +70,7 @@ func resultsWithAllState(t *testing.T, settings, selected string, events []lifeE
 
 // Without a TTL, each step whose key has a window bound keeps only its open windows.
 func TestWindowsBoundTheStateOfRandomQueries(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 6) {
+	for seed := range testrun.Seeds(t, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &windowComposer{Rand: rand.New(rand.NewPCG(seed, 5))}
 			c.events, c.size = windowEvents(c.Rand, 300, 0.15), windowSlide*(1+c.IntN(2))

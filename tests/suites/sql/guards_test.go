@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -74,6 +75,7 @@ func guardedQueries() map[string]string {
 }
 
 func TestAGuardProtectsTheKeyOfEveryJoin(t *testing.T) {
+	testrun.Slow(t)
 	for from, want := range guardedQueries() {
 		text := "SELECT n FROM " + from
 		for _, kind := range []string{`"page"`, "null"} {

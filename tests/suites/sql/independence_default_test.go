@@ -53,7 +53,7 @@ func TestAQueryChangesAnotherOnlyAfterAWarning(t *testing.T) {
 		}
 	})
 
-	if changed == 0 {
+	if changed == 0 && !testing.Short() {
 		t.Error("no query has changed another")
 	}
 }

@@ -224,8 +224,8 @@ func wantSameRows(t *testing.T, job, reference *offline.Job, topic string, momen
 	}
 }
 
-func withSeeds(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
-	for seed := range testrun.Number(t, "SEEDS", quick) {
+func withSeeds(t *testing.T, all uint64, run func(*testing.T, *rand.Rand)) {
+	for seed := range testrun.Seeds(t, all) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { run(t, rand.New(rand.NewPCG(seed, 0))) })
 	}
 }
@@ -234,6 +234,7 @@ func withSeeds(t *testing.T, quick uint64, run func(*testing.T, *rand.Rand)) {
 var sharedTables = formsOnArrival[:5]
 
 func TestQueriesOfOneJobAreIndependent(t *testing.T) {
+	testrun.Slow(t)
 	withSeeds(t, 32, func(t *testing.T, random *rand.Rand) {
 		zones := []string{"UTC", "Asia/Kathmandu", "America/New_York"}
 		settings := fmt.Sprintf("SET 'table.local-time-zone' = '%s';", zones[random.IntN(len(zones))])
@@ -253,6 +254,7 @@ func TestQueriesOfOneJobAreIndependent(t *testing.T) {
 }
 
 func TestAReaderInTimeOrderDelaysNoOther(t *testing.T) {
+	testrun.Slow(t)
 	for seed, table := range []string{"rates", "high", "newest", "recent"} {
 		t.Run(table, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(seed), 0))

@@ -113,7 +113,7 @@ func TestTheOrderInWhichAJobWritesATopicMakesNoRowLate(t *testing.T) {
 		copies + fmt.Sprintf(sums, "b", "MINUTE", "n,"),
 	} {
 		o := load(t, "job.sql", chainedTables+writers+"INSERT INTO d "+fmt.Sprintf(sums, "c", "HOUR", ""))
-		for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
+		for seed := range testrun.Seeds(t, 4) {
 			o.Random = rand.New(rand.NewPCG(seed, 0))
 			o.Subtasks, o.Unaligned = 1+o.Random.IntN(3), seed%4 == 3
 			o.Start, o.Partitions = time.Unix(1e6, 0), topology.Partitions{"a": 3, "b": 1, "c": 1}

@@ -28,7 +28,7 @@ func TestJoinOrderKeepsTheRows(t *testing.T) {
 		"SELECT x.n p, y.m q FROM u x CROSS JOIN u y CROSS JOIN [s|u] w WHERE x.id = w.m AND y.id = w.[id|n]",
 		"SELECT x.id p, y.id q FROM [s|u] x, z y, u t, s w WHERE x.e = t.e AND t.k = w.k AND w.n = y.n",
 	}
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
+	for seed := range testrun.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			query := spellOut(rand.New(rand.NewPCG(seed, 0)), queries[int(seed)%len(queries)])
 			t.Log(query)
@@ -132,6 +132,7 @@ func TestJoinOrderContinuesOnceTheTableIsMoved(t *testing.T) {
 
 // Each edit of an equality that the written order accepts gives the same rows with the rule.
 func TestJoinOrderRefusesNoEditOfAnEquality(t *testing.T) {
+	testrun.Slow(t)
 	const connected = "x.n = w.n AND y.m = w.m"
 	edits := []string{connected + " AND x.k = y.k", connected + " AND x.k + w.k = y.k", "x.k = w.n AND y.m = w.m"}
 	accepted := 0

@@ -78,7 +78,7 @@ func (f pipelineForms) expectSameDecisions(t *testing.T) {
 }
 
 func TestTheOriginChangesNoPlanOfTheDialect(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 8) {
+	for seed := range testrun.Seeds(t, 8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newDialectCase(seed)
 			if err := c.asJob(); err != nil {
@@ -91,7 +91,7 @@ func TestTheOriginChangesNoPlanOfTheDialect(t *testing.T) {
 
 func TestTheOriginChangesNoRow(t *testing.T) {
 	start := time.Date(2026, 3, 29, 0, 0, 0, 0, time.UTC)
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
+	for seed := range testrun.Seeds(t, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &timeComposer{Rand: rand.New(rand.NewPCG(seed, 1))}
 			inputs := c.inputs(int(start.UnixMilli()))
@@ -113,7 +113,7 @@ func TestTheOriginChangesNoRow(t *testing.T) {
 }
 
 func TestTheOriginChangesNoEdit(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
+	for seed := range testrun.Seeds(t, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			job := newBank(t, seed)
 			first, second := job.randomScript(seed%4 == 3), job.randomScript(seed%4 == 3)

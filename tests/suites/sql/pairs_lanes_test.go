@@ -35,7 +35,7 @@ func wantSameOrder(t *testing.T, job, reference ruleJob) {
 }
 
 func TestLanesKeepTheRecordsOfEachKafkaKey(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 10) {
+	for seed := range testrun.Seeds(t, 10) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		script := spellOut(random, "[|"+prunesState+"]") + appendedPairs(spellOut(random, pairQueries["key_lookup"][0]))
 		plain := startRuleJob(t, rulesOff+script, offline.Options{})
@@ -81,6 +81,7 @@ func TestLanesContinueFromACheckpointAndFollowAnEdit(t *testing.T) {
 }
 
 func TestLanesLimitOnlyTheMatchesOfARecord(t *testing.T) {
+	testrun.Slow(t)
 	job := startRuleJob(t, appendedPairs(pairLookup+"x.e = y.e"), offline.Options{})
 	for i := range 12_000 {
 		job.put("u", i, fmt.Sprintf(`"n":%d,"e":"u%d"`, i, max(i, 10_000)))

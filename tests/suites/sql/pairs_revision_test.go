@@ -52,6 +52,7 @@ func TestAComparisonIsEditedAfterOtherEdits(t *testing.T) {
 // A right row has more results than one call emits, so the edit finds it begun.
 // The last edit shows each pair that the join has left behind.
 func TestAComparisonIsEditedWhileRecordsWait(t *testing.T) {
+	testrun.Slow(t)
 	once, twice := []string{"x.n > 0"}, []string{"x.n < y.n", "x.n > 0"}
 	script := func(condition string) string {
 		return pairScript("SELECT COALESCE(y.n, -1) p, CHAR_LENGTH(x.e) q " +
@@ -104,7 +105,7 @@ func interruptedJoin(t *testing.T, script, was, is string) ruleJob {
 func TestARevisionOfPairsSurvivesCrashes(t *testing.T) {
 	queries := pairQueries["compare_in_join"]
 	reverse := strings.NewReplacer("= (", "< (", ">= (", "< (", "<=", ">", "n >", "n <", "n = y", "n < y").Replace
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 10) {
+	for seed := range testrun.Seeds(t, 10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			query := spellOut(random, queries[int(seed)%len(queries)])

@@ -107,7 +107,7 @@ func (j ruleJob) hasRule(rule string) bool {
 
 func TestPairRulesKeepTheRows(t *testing.T) {
 	for rule, queries := range pairQueries {
-		for seed := range testrun.Number(t, "WEIR_SEEDS", 15) {
+		for seed := range testrun.Seeds(t, 15) {
 			t.Run(fmt.Sprint(rule, seed), func(t *testing.T) {
 				query := spellOut(rand.New(rand.NewPCG(seed, 0)), queries[int(seed)%len(queries)])
 				t.Log(query)
@@ -142,7 +142,7 @@ func TestPairRulesKeepErrorsAndExpiry(t *testing.T) {
 		"$COUNT (SELECT n p, m q FROM a x WHERE d [=|>|<] (SELECT [MAX|AVG](d) FROM b y [|WHERE x.k = y.k])) u GROUP BY p, q",
 		"$APPEND SELECT x.n, y.n FROM a x JOIN b y ON x.d + 2 / x.m > y.d AND x.d < y.d + 1",
 	}
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 18) {
+	for seed := range testrun.Seeds(t, 18) {
 		pruning, i := "", int(seed)%len(queries)
 		if seed%7 >= 5 || i == comparison {
 			pruning = prunesState

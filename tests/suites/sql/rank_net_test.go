@@ -33,7 +33,7 @@ func TestATopMergesChangesWithoutChangingTheRecordsOfItsSink(t *testing.T) {
 		"another reader": {"BIGINT", "m", "; INSERT INTO counted SELECT m, 0, COUNT(*) FROM ranked GROUP BY m", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range testrun.Number(t, "WEIR_SEEDS", 4) {
+			for seed := range testrun.Seeds(t, 4) {
 				random := rand.New(rand.NewPCG(seed, 0))
 				limit, key := 1, "k"
 				if seed%2 == 1 {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -28,6 +29,7 @@ func appendScore(t *testing.T, job *offline.Job, id, n int) {
 
 // Each row is a new leader, so no row returns once it has left. Many moves of a row are under way together.
 func TestRowsThatMoveUnderLoadGetNoTombstones(t *testing.T) {
+	testrun.Slow(t)
 	readers := map[string]string{
 		"own":    "SELECT id, 0, CAST(rn AS STRING) FROM ranked",
 		"page":   "SELECT id, 0, note FROM ranked WHERE rn BETWEEN 3 AND 20 AND rn + 0 < 20",

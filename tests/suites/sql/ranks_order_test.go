@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 const byKafkaTime = "SET 'weir.order' = 'time';"
@@ -27,6 +28,7 @@ func startWithoutWatermark(t *testing.T, script string, seed uint64) *offline.Jo
 }
 
 func TestALastRowContinuesWithoutTheOrderOfKafkaTime(t *testing.T) {
+	testrun.Slow(t)
 	readers := maps.Clone(rankingReaders)
 	delete(readers, "called") // it needs a service
 	readers["paired"] = "SELECT a.k, b.k, a.note || b.note FROM (SELECT * FROM @) a JOIN (SELECT * FROM @) b ON a.n = b.k"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -62,6 +63,7 @@ func appendOneChange(t *testing.T, job *offline.Job, random *rand.Rand, i int) {
 }
 
 func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
+	testrun.Slow(t)
 	tombstones := 0
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 7))
@@ -124,6 +126,7 @@ func wantFreshRows(t *testing.T, scripts []string, topics ...string) {
 }
 
 func TestAnEditMayStartToReadTheRowNumber(t *testing.T) {
+	testrun.Slow(t)
 	for _, name := range []string{"three", "many", "table_top"} {
 		for _, settings := range []string{"plain", "ttl", "sorted"} {
 			t.Run(name+" "+settings, func(t *testing.T) {

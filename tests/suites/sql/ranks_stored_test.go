@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -29,6 +30,7 @@ func readRankings(t *testing.T, path string) (stored storedRankings) {
 }
 
 func TestStoredRankingsContinue(t *testing.T) {
+	testrun.Slow(t)
 	const current = "testdata/rankings-1.json.gz"
 	if _, err := os.Stat(current); err != nil && os.Getenv("WEIR_WRITE_STATE") != "" {
 		writeRankings(t, current, rankingSettings["plain"]+sameFunction, func(string) bool { return true })

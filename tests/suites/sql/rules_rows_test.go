@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -56,6 +57,7 @@ func storesCopy(job *offline.Job) bool {
 }
 
 func TestATableIsNotStoredAgainUnderItsKey(t *testing.T) {
+	testrun.Slow(t)
 	for name, settings := range rankingSettings {
 		for seed, clause := range []string{"tables", "versions", "versions", "tables"} {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
@@ -71,6 +73,7 @@ func TestATableIsNotStoredAgainUnderItsKey(t *testing.T) {
 }
 
 func TestEditsOfAJoinWhoseTableIsStoredOnce(t *testing.T) {
+	testrun.Slow(t)
 	const rules = "SET 'weir.optimizer.rules' = 'true';"
 	for name, c := range map[string]struct {
 		edit []string

@@ -51,7 +51,7 @@ func TestRulesKeepTheRowsOfRandomQueries(t *testing.T) {
 	for rule, queries := range ruleQueries {
 		t.Run(rule, func(t *testing.T) {
 			applied := 0
-			for seed := range testrun.Number(t, "WEIR_SEEDS", 10) {
+			for seed := range testrun.Seeds(t, 10) {
 				query := queries[int(seed)%len(queries)]
 				if compareRules(t, seed, rule, prunesState, query) {
 					applied++
@@ -60,7 +60,7 @@ func TestRulesKeepTheRowsOfRandomQueries(t *testing.T) {
 			}
 
 			t.Logf("the rule has saved work for %d seeds", applied)
-			if applied == 0 {
+			if applied == 0 && !testing.Short() {
 				t.Fail()
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -164,6 +165,7 @@ func backlogEdits(source, order string) map[string]backlogEdit {
 }
 
 func TestAnEditInABacklogKeepsTheWaitingRecords(t *testing.T) {
+	testrun.Slow(t)
 	for form, edits := range map[string]map[string]backlogEdit{
 		"without time": backlogEdits("", ""), "on arrival": backlogEdits(timedSource, ", order: arrival"),
 	} {
@@ -182,6 +184,7 @@ func TestAReaderCannotBypassWaitingRecords(t *testing.T) {
 }
 
 func TestAScriptIsEditedInABacklog(t *testing.T) {
+	testrun.Slow(t)
 	withEachClock(t, func(t *testing.T, columns string) {
 		edits := map[string]string{
 			"rescale": oneHourTTL, "sorted": oneHourTTL + sortedByTime,

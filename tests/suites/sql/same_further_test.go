@@ -5,10 +5,13 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // The reference lacks these steps. A job that gets ordered records one by one stands in for it.
 func TestFurtherTTLQueriesGiveTheSameAnswerFromAnyFeed(t *testing.T) {
+	testrun.Slow(t)
 	const forever = "SELECT /*+ STATE_TTL('payments' = '0') */ k, SUM(n) AS n FROM payments GROUP BY k"
 	copied := jsonTopicTable("copied", "k INT, n BIGINT", false) + "INSERT INTO copied SELECT k, n FROM orders;"
 

@@ -50,7 +50,7 @@ func forTTLTrials(t *testing.T, quick uint64, compose func(*rand.Rand) ttlTrial)
 		}
 	}()
 
-	for i := range testrun.Number(t, "WEIR_SEEDS", quick) {
+	for i := range testrun.Seeds(t, quick) {
 		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(first+i, 0))
 			trial := compose(random)

@@ -46,7 +46,7 @@ type sinkRun struct {
 }
 
 func eachSeed(t *testing.T, seeds uint64, test func(*testing.T, *rand.Rand)) {
-	for seed := range testrun.Number(t, "SEEDS", seeds) {
+	for seed := range testrun.Seeds(t, seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { test(t, rand.New(rand.NewPCG(seed, 4))) })
 	}
 }

@@ -21,7 +21,7 @@ func TestWindowsOverChangingRowsEqualTheReference(t *testing.T) {
 	start := int(time.Date(2026, 10, 25, 0, 0, 0, 0, time.UTC).UnixMilli()) // Berlin repeats an hour
 
 	seeds := []uint64{233} // three windows in a row, whose keys have long meanings
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 20) {
+	for seed := range testrun.Seeds(t, 20) {
 		seeds = append(seeds, seed)
 	}
 

@@ -161,7 +161,7 @@ func TestEveryBoundedTimeFeedsEveryTimeOperation(t *testing.T) {
 	}
 
 	var queries, refused, empty int
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 60) {
+	for seed := range testrun.Seeds(t, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			setting := settings[int(seed)%len(settings)]
 			c := &timeComposer{Rand: rand.New(rand.NewPCG(seed, 0)), repeatsHour: setting.start.Equal(autumn)}

@@ -17,7 +17,7 @@ const regroupedRow = `map sql("VERSION_ROW(`
 
 func TestRandomPlansPassTypedRows(t *testing.T) {
 	fused := 0
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 100) {
+	for seed := range testrun.Seeds(t, 100) {
 		script := newDialectCase(seed).onKafka(intoResults)
 		c, err := config.Parse("job.sql", []byte(script), nil)
 		if err != nil {

@@ -37,7 +37,7 @@ func TestARowKeepsItsRandomValues(t *testing.T) {
 			"SELECT 1, COUNT(*) FROM payments JOIN accounts ON payer = owner"},
 	} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			for seed := range testrun.Number(t, "WEIR_SEEDS", 1) {
+			for seed := range testrun.Seeds(t, 1) {
 				b := newBank(t, 100*seed+uint64(i))
 				b.start(bankScript(c.text))
 				b.feedWithCrashes()

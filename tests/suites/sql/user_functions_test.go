@@ -113,10 +113,11 @@ var queriesWithFunctions = []string{
 }
 
 func TestFunctionsGiveTheRowsOfBuiltInOnesThroughCrashes(t *testing.T) {
+	testrun.Slow(t)
 	for i, text := range queriesWithFunctions {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Log(text)
-			for seed := range testrun.Number(t, "WEIR_SEEDS", 1) {
+			for seed := range testrun.Seeds(t, 1) {
 				b := newBank(t, 100*seed+uint64(i))
 				b.start(declaredFunctions + bankScript(text))
 				b.feedWithCrashes()

@@ -90,7 +90,7 @@ func TestATemporalJoinGoesByTimeAndACopyByOffset(t *testing.T) {
 		o := load(t, "job.sql", fmt.Sprintf(versionedCopy, options)+temporalJoin)
 		o.Subtasks, o.Start = 2, versionsClock
 
-		for seed := range testrun.Number(t, "SEEDS", 20) {
+		for seed := range testrun.Seeds(t, 20) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				o.Random, o.Unaligned = rand.New(rand.NewPCG(seed, 0)), seed%2 == 0
 				followVersions(t, o, options)

@@ -192,7 +192,7 @@ func (w *world) compete() {
 
 // WEIR_SEEDS sets the number of seeds, and the name of a subtest repeats one.
 func TestEachRecordIsInOneFileWhateverIsKilledOrPaused(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 30) {
+	for seed := range testrun.Seeds(t, 30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := &world{t: t, random: rand.New(rand.NewPCG(seed, 0)), objects: map[string]string{}, fileOf: map[string]string{}}
 			w.compete()

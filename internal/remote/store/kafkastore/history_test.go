@@ -198,7 +198,7 @@ func simulate(t *testing.T, seed uint64, plant violation) (err error) {
 }
 
 func TestSharedNamesAreLinearizable(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 100) {
+	for seed := range testrun.Seeds(t, 100) {
 		if err := simulate(t, seed, violation{}); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

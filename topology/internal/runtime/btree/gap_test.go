@@ -37,7 +37,7 @@ func timePrefix(time int, hash uint32) []byte {
 }
 
 func TestFilledGapsAgreeWithASortedMap(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 16) {
+	for seed := range testrun.Seeds(t, 16) {
 		random, table, model := rand.New(rand.NewPCG(seed, 5)), memstate.NewTable(), map[string]string{}
 		tree := New(table)
 		if seed%2 == 0 {

@@ -27,7 +27,7 @@ func (s *splicing) Splice(group record.KeyGroup, key []byte, from, to int, inser
 }
 
 func TestChangesInPlaceStoreTheSameBytesAsDecodedOnes(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 8) {
+	for seed := range testrun.Seeds(t, 8) {
 		random, model := rand.New(rand.NewPCG(seed, 4)), map[string]string{}
 		want, got := memstate.NewTable(), &splicing{Table: memstate.NewTable()}
 		decoded, tree := New(want), New(got)

@@ -69,7 +69,7 @@ func (m *model) prepare(limit int64) {
 }
 
 func TestQueueAgreesWithASortedListAtEveryScaleOfTime(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
+	for seed := range testrun.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random, table := rand.New(rand.NewPCG(seed, 3)), memstate.NewTable()
 			m := &model{T: t, queue: open(t, table, 4), groups: 4}

@@ -126,7 +126,7 @@ func testRandomConditions(t *testing.T, db postgrestest.Database) {
 	columns := generator{rand.New(rand.NewPCG(0, 1))}.createTables(db)
 	records := db.Query("SELECT to_jsonb(o) || jsonb_build_object('a9', a9::text, 'b9', b9::text) FROM o")
 
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 120) {
+	for seed := range testrun.Seeds(t, 120) {
 		g := generator{rand.New(rand.NewPCG(seed, 0))}
 		join := fmt.Sprintf("SELECT o.id AS l, d.id AS r FROM o %s JOIN d ON d.b%d = o.a%[2]d AND %s WHERE %s",
 			g.pick("INNER", "LEFT"), g.IntN(len(sampleTypes)), g.condition(2, true), g.pick("TRUE", g.condition(1, false)))

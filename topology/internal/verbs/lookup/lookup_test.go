@@ -108,7 +108,7 @@ func values(job *offline.Job, topic string) (texts []string) {
 }
 
 func TestOrderAndEventTimeSurviveOutagesAndCrashes(t *testing.T) {
-	for seed := range testrun.Number(t, "WEIR_SEEDS", 12) {
+	for seed := range testrun.Seeds(t, 12) {
 		synctest.Test(t, func(t *testing.T) { disturbedRun(t, seed) })
 	}
 }
