@@ -3,6 +3,7 @@ package join
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -62,7 +63,7 @@ func (h *regularJoin) noteStale(c *keyed.Call) error {
 }
 
 func (h *regularJoin) stalePairs(c *keyed.Call, left *storedRow) *btree.Tree {
-	return h.stale.SelectKey(c.Group, c.Key, btree.AppendField(nil, left.id))
+	return h.stale.SelectKey(c.Group, c.Key, sized.Append(nil, left.id))
 }
 
 // endStale calls end for each pair of h.row that has become stale. done is false if a later call continues.
