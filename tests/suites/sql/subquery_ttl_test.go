@@ -227,3 +227,18 @@ func TestASubqueryRanksEachRowOnce(t *testing.T) {
 		t.Errorf("the second row is %d", got)
 	}
 }
+
+// The row changes from 10 to 12 and then expires, both while the value rests.
+func TestASubqueryKeepsNoFormerVersionOfAnExpiredRow(t *testing.T) {
+	const sums = "(SELECT /*+ STATE_TTL('z' = '10 min') */ m, SUM(n) n FROM z GROUP BY m)"
+	job := startReturning(t, "SELECT SUM(n) FROM "+sums+" y WHERE y.m <= x.m", offline.Options{})
+	job.after(0, "s", 1, `"m":5`)
+	job.after(55, "z", 1, `"m":1,"n":10`)
+	job.after(5, "s", 2, `"m":0`)
+	job.after(0, "z", 2, `"m":1,"n":2`)
+	job.after(15, "z", 3, `"m":9,"n":1`)
+	job.after(5, "s", 3, `"m":5`)
+	if first, again := job.valueOf(1), job.valueOf(3); first != 10 || again != 0 {
+		t.Errorf("the sums are %d and %d", first, again)
+	}
+}
