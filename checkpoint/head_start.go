@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -85,8 +86,13 @@ func (h HeadStart) Publish(ctx context.Context, m *Manifest, root string) error 
 		return err
 	}
 	for _, b := range lacking {
-		if err := h.catalog.ReplaceFrom(ctx, b, sources[b.Name]); err != nil {
+		copied, err := h.catalog.store.CreateFrom(ctx, b.Name, sources[b.Name])
+		if err != nil {
 			return err
+		}
+		if copied != b {
+			damaged := &CorruptError{File: sources[b.Name], Cause: errors.New("it has changed on the local disk")}
+			return errors.Join(damaged, h.catalog.Discard(ctx, b))
 		}
 	}
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -167,7 +170,11 @@ func TestTheJobWritesTheHistoryOfANewTopic(t *testing.T) {
 
 func TestAHeadStartInAKafkaStore(t *testing.T) {
 	t.Parallel()
-	const store = "SET 'weir.checkpoint.store' = 'kafka://store';"
+	rebuildThrough(t, "SET 'weir.checkpoint.store' = 'kafka://store';")
+}
+
+// rebuildThrough takes the statements that choose a store.
+func rebuildThrough(t *testing.T, store string) {
 	r, _ := runSums(t, store+sumOfAll)
 	after := r.script(store + sumOfSmall)
 	finish := r.roll("rebuild", after, "--yes")
@@ -230,4 +237,48 @@ func TestARoundEndsNoTTLEarly(t *testing.T) {
 	r.run(after)
 	finish()
 	r.awaitTotals("a=3")
+}
+
+func TestOnlyARealRebuildRegistersSchemas(t *testing.T) {
+	t.Parallel()
+	schemas, err := embedded.StartRegistry()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { schemas.Close() })
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	r.kafka.CreateExactTopic(r.job+"-avro", 1, "cleanup.policy=compact")
+	script := func(columns, values string) string {
+		return r.script(fmt.Sprintf(`CREATE TABLE framed (k STRING PRIMARY KEY NOT ENFORCED, %s)
+  WITH ('connector' = 'upsert-kafka', 'topic' = '%s-avro', 'key.format' = 'raw', 'value.format' = 'avro-confluent',
+    'value.avro-confluent.url' = '%s');
+INSERT INTO framed SELECT k, %s FROM orders GROUP BY k;`, columns, r.job, schemas.URL(), values))
+	}
+	before, wider := script("n INT", "SUM(amount)"), script("n INT, m INT", "SUM(amount), MIN(amount)")
+	r.order("a", 1)
+	r.order("a", 2)
+	r.run(before)
+	r.awaitInput(before)
+
+	r.says("v1", []string{"rebuild", script("n INT", "MAX(amount)"), "--dry-run"}, exitFine,
+		"-avro 1 0 0", `- {"k":"a","n":3}`, `+ {"k":"a","n":2}`)
+	r.says("v1", []string{"rebuild", wider, "--dry-run"}, exitFine, "not counted", "registers none")
+	finish := r.roll("rebuild", wider, "--yes")
+	r.run(wider)
+	finish()
+	r.wantLogged(adopted)
+	r.says("v1", []string{"rebuild", wider, "--dry-run"}, exitFine, "-avro 0 0 0")
+}
+
+func TestADryRunCallsNoServiceWithoutConsent(t *testing.T) {
+	t.Parallel()
+	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the service was called")
+	}))
+	defer service.Close()
+	r, _ := runSums(t, sumOfAll)
+	calling := r.script("CREATE FUNCTION f(n INT) RETURNS INT WITH ('url' = '" + service.URL + "');" +
+		strings.Replace(sumOfAll, "SUM(amount)", "SUM(f(amount))", 1))
+	r.says("v1", []string{"rebuild", calling, "--dry-run", "--accept=timing"}, exitDecide,
+		"replays the history itself", "also in a dry run", "--accept=calls")
 }

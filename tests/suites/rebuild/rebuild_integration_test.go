@@ -6,7 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
+	"os/exec"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -46,13 +49,14 @@ func TestAClusterRepairsAWrongDeployment(t *testing.T) {
 	differing := keys/refundEvery + strangers
 	c := newCluster(t)
 	c.load(keys)
+	plain := c.plainRun()
 	wrong, right := c.file(refund+1), c.file(refund)
 	for i := range c.members {
 		c.start(i, wrong)
 	}
 	programs.Until(t, "a ready cluster", func() error { return c.ready(0) })
 	c.awaitRows(keys+strangers, keys+differing*refund)
-	plain := c.cpu()
+	first := c.cpu()
 	_, writtenBefore := c.totals()
 
 	flow := startTraffic(c)
@@ -80,9 +84,27 @@ func TestAClusterRepairsAWrongDeployment(t *testing.T) {
 	}
 
 	t.Logf("%d keys, %d rows corrected; longest pause of results: %.1f s (goal 10)", keys, differing, pause.Seconds())
-	t.Logf("CPU: first run of the cluster %.1f s, replay %.1f s: %.2f times (goal 1.5); the new instances %.1f s",
-		plain, replay, replay/plain, c.cpu())
+	t.Logf("CPU: plain run %.1f s, checks and replay %.1f s: %.2f times (goal 1.5)", plain, replay, replay/plain)
+	t.Logf("CPU of the instances, with PostgreSQL: %.1f s at first, %.1f s since the roll", first, c.cpu())
 	t.Logf("peak memory in MiB: %v", c.peaks)
+}
+
+// plainRun returns the CPU seconds of one process that runs the right script as a new job, into Kafka alone.
+func (c *cluster) plainRun() float64 {
+	name := c.job + "-plain"
+	c.kafka.CreateExactTopic(name+"-sales", 1)
+	c.kafka.CreateExactTopic(name+"-totals", partitions, "cleanup.policy=compact")
+	text := strings.NewReplacer(
+		c.job+"-", name+"-", "SET 'weir.cluster.peers' = '';", "", "'jdbc'", "'upsert-kafka'",
+		"'url' = '${DATABASE_URL}'", "'key.format' = 'json'", "'table-name' = 'totals'", "'value.format' = 'json'",
+	).Replace(fmt.Sprintf(script, c.job, c.kafka.Brokers()[0], c.dir, "", refund))
+	file := c.dir + "/plain.sql"
+	c.must(os.WriteFile(file, []byte(text), 0o600))
+
+	cmd := exec.CommandContext(c.t.Context(), c.binary, "run", file, "--until=end", "--job", name,
+		"--parallelism=3", "--state-dir", c.dir+"/plain", "--http-listen=off")
+	programs.Output(c.t, cmd)
+	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
 }
 
 func order(customer, amount int) kafkatest.Record {
