@@ -59,7 +59,7 @@ func (r *Rebuild) runnable(ctx context.Context) (s settings.Settings, err error)
 	s = r.job.Settings
 	if r.options.Compile != nil {
 		if s.Graph, err = r.options.Compile(ctx); err != nil {
-			return s, fmt.Errorf("this command cannot prepare the schemas: %w", err)
+			return s, fmt.Errorf("this command cannot prepare the pipeline: %w", err)
 		}
 	}
 	if own, err := revision.Of(&s); err != nil || own != r.Revision {

@@ -21,7 +21,7 @@ type rebuildCommand struct {
 	rollCommand
 	options     upgrade.RebuildOptions
 	yes, cancel bool
-	// running is nil unless the pipeline was loaded again for its schemas.
+	// running is nil unless the pipeline was loaded again by compile.
 	running *config.Config
 }
 
@@ -92,13 +92,17 @@ func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
 	}
 
 	c.options.Exceptions = inWordsOfScript(c.conf, topology.ReplayExceptions(c.conf.Graph, c.conf.Spec))
-	if c.conf.Graph.UsesSchemas() {
+	calls := slices.ContainsFunc(c.conf.Graph.Services(), func(s topology.Service) bool { return s.Call })
+	if calls { // a lookup must have its URL
+		requireSecrets(c.cmd)
+	}
+	if calls || c.conf.Graph.UsesSchemas() {
 		c.options.Compile = c.compile
 	}
 	return c.job.PlanRebuild(ctx, c.options)
 }
 
-// compile loads the pipeline again, because the first graph can no longer look schemas up.
+// compile loads the pipeline again as weir run does. The first graph can no longer look schemas up.
 func (c *rebuildCommand) compile(ctx context.Context) (_ *topology.Graph, err error) {
 	if c.running, err = load(c.cmd, c.file); err != nil {
 		return nil, err

@@ -206,6 +206,7 @@ func TestAFailedOrCanceledReplayLeavesTheJobAlone(t *testing.T) {
 	r, running := runSums(t, sumOfAll)
 	failing := r.script(strings.Replace(sumOfAll, "SUM(amount)", "SUM(CAST(k AS INT))", 1))
 	r.says("v1", []string{"rebuild", failing, "--yes"}, exitDecide, "the job is not changed")
+	r.awaitNoHeadStart()
 
 	r.meanwhile = func() { r.says("v1", []string{"rebuild", running, "--cancel"}, exitFine, "is canceled") }
 	if _, wait := r.background(storesAhead, "rebuild", r.script(sumOfSmall), "--yes"); wait() != exitFailed {
