@@ -119,9 +119,9 @@ func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoi
 		t.Spans[p].From = max(t.Spans[p].From, from)
 	}
 
-	var producers []int64
-	return client.Each(ctx, t, t.Spans, func(r *scan.Record) error {
-		if slices.Contains(producers, r.ProducerID) {
+	cursor := client.Cursor(t, t.Spans)
+	return cursor.Each(ctx, func(r *scan.Record) error {
+		if slices.Contains(cursor.Known, r.ProducerID) {
 			return nil
 		}
 		last, err := j.lastCommitted(ctx)
@@ -131,7 +131,7 @@ func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoi
 		if last.Written == nil || !slices.Contains(last.Written.Producers, r.ProducerID) {
 			return errOtherWriter
 		}
-		producers = last.Written.Producers
+		cursor.Known = last.Written.Producers
 		return nil
 	})
 }

@@ -30,6 +30,9 @@ const (
 // Cursor reads spans of one topic with read_committed. It holds one fetch per broker in memory.
 // It skips the records that retention deletes before they are read.
 type Cursor struct {
+	// Known are producers whose records the cursor may pass without decoding them. Gaps then misses their gaps.
+	Known []int64
+
 	client *Client
 	topic  *Topic
 	// fetcher is connected to the cluster of the topic, which calls it bare.
@@ -183,6 +186,7 @@ func (c *Cursor) take(ctx context.Context, part *kmsg.FetchResponseTopicPartitio
 		return nil, errors.New("the broker returned a partition that was not requested")
 	}
 	left := &c.left[part.Partition]
+	part.RecordBatches, left.From = skipKnown(part.RecordBatches, left.From, c.Known)
 	decompressor, _ := c.fetcher.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // a client always has one
 	got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 		Topic: c.topic.Name, Partition: part.Partition, Offset: left.From, IsolationLevel: kgo.ReadCommitted(),

@@ -3,6 +3,7 @@ package scan
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -22,6 +23,7 @@ func (c *Cursor) Gaps(partition int32) Gaps { return c.gaps[partition] }
 const (
 	batchLengthAt, batchBodyAt = 8, 12
 	lastDeltaAt, recordCountAt = 23, 57
+	magicAt, producerAt        = 16, 43
 	batchHeaderBytes           = 61
 )
 
@@ -42,6 +44,21 @@ func (g *Gaps) note(batches []byte, read Span) {
 		next = max(next, end)
 		batches = batches[min(batchBodyAt+field(batchLengthAt), int64(len(batches))):]
 	}
+}
+
+// skipKnown removes the first batches that are from known producers, and moves the offset behind them.
+func skipKnown(batches []byte, offset int64, known []int64) (rest []byte, next int64) {
+	const withProducer = 2 // the format of a batch
+	rest, next = batches, offset
+	for len(rest) >= batchHeaderBytes && rest[magicAt] == withProducer {
+		size := batchBodyAt + int64(binary.BigEndian.Uint32(rest[batchLengthAt:]))
+		if size > int64(len(rest)) || !slices.Contains(known, int64(binary.BigEndian.Uint64(rest[producerAt:]))) {
+			break
+		}
+		last := int64(binary.BigEndian.Uint64(rest)) + int64(binary.BigEndian.Uint32(rest[lastDeltaAt:]))
+		rest, next = rest[size:], max(next, last+1)
+	}
+	return rest, next
 }
 
 // IsDenied reports whether an error of a cursor means that this user may not read the topic.

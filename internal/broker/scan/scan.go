@@ -139,9 +139,13 @@ func (c *Client) Since(ctx context.Context, t *Topic, at time.Time) ([]Span, err
 // Each calls visit with the committed records of t in spans, which are by partition. The records
 // of a partition come in order. An error of visit ends the scan.
 func (c *Client) Each(ctx context.Context, t *Topic, spans []Span, visit func(*Record) error) error {
-	cursor := c.Cursor(t, spans)
-	for !cursor.Done() {
-		records, err := cursor.Next(ctx)
+	return c.Cursor(t, spans).Each(ctx, visit)
+}
+
+// Each calls visit for all further records.
+func (c *Cursor) Each(ctx context.Context, visit func(*Record) error) error {
+	for !c.Done() {
+		records, err := c.Next(ctx)
 		if err != nil {
 			return err
 		}
