@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"context"
+	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
@@ -44,6 +45,8 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 		return replayFailed(err)
 	}
 	r.Differences, err = replay.Compare(ctx, last)
+	uncompared := func(d Difference) bool { return slices.Contains(r.Appends, d.Topic) }
+	r.Differences = slices.DeleteFunc(r.Differences, uncompared)
 	return err
 }
 

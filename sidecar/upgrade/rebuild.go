@@ -226,6 +226,7 @@ func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
 	for sleep.For(ctx, pollInterval) == nil {
 		orders, last, err := r.job.readRepair(ctx)
 		switch {
+		case ctx.Err() != nil:
 		case err != nil:
 			progress("cannot read the last checkpoint: " + err.Error())
 		case r.request.Caused(last.Repair) && (last.Repair.Done || !last.Repair.In(checkpoint.Pausing)):
@@ -234,7 +235,16 @@ func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
 			return errWithdrawn
 		}
 	}
-	return fmt.Errorf("%w; --accept=%s rebuilds without a pause", context.Cause(ctx), repair.Unfinished)
+	return offerNoPause(ctx, context.Cause(ctx))
+}
+
+// offerNoPause adds a way out to err if the time is up. An interruption is no reason to risk records.
+func offerNoPause(ctx context.Context, err error) error {
+	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return err
+	}
+	return fmt.Errorf("%w; if the former pipeline cannot pause, --accept=%s rebuilds without a pause, "+
+		"and may lose appended records", err, repair.Unfinished)
 }
 
 var errWithdrawn = errors.New("the rebuild was canceled, or its request has expired")
@@ -244,7 +254,7 @@ func (r *Rebuild) AwaitRoll(ctx context.Context, progress Progress) error {
 	g := goal{checkpoint.Release{Revision: r.Revision}, r.job.instancesAfter(r.instances)}
 	_, err := r.job.await(ctx, g, func(context.Context) (string, error) { return "", nil }, progress)
 	if err != nil && r.PausesInRoll() {
-		return fmt.Errorf("%w; if the former pipeline cannot pause, --accept=%s rebuilds without", err, repair.Unfinished)
+		return offerNoPause(ctx, err)
 	}
 	return err
 }

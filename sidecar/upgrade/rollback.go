@@ -137,7 +137,8 @@ func (j *Job) upgradeToUndo(ctx context.Context, savepoint string) (*checkpoint.
 		}
 	}
 	return nil, &RefusedError{
-		fmt.Sprintf("job %s has no recorded upgrade; weir run --from-savepoint restores any savepoint", j.Settings.Job),
+		fmt.Sprintf("job %s has no recorded upgrade; weir rebuild corrects its results without one, "+
+			"and weir run --from-savepoint restores any savepoint", j.Settings.Job),
 	}
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -282,4 +284,24 @@ func TestADryRunCallsNoServiceWithoutConsent(t *testing.T) {
 		strings.Replace(sumOfAll, "SUM(amount)", "SUM(f(amount))", 1))
 	r.says("v1", []string{"rebuild", calling, "--dry-run", "--accept=timing"}, exitDecide,
 		"replays the history itself", "also in a dry run", "--accept=calls")
+}
+
+func TestAPausedJobShowsItsLag(t *testing.T) {
+	t.Parallel()
+	r, running := runSums(t, sumOfAll+copySales)
+	interrupt, _ := r.background("Start the roll", "rebuild", r.script(sumOfSmall+copySales), "--yes")
+	interrupt()
+	r.order("a", 1)
+	r.kafka.Until("a lag", func(context.Context) error {
+		var s admin.Status
+		if err := json.Unmarshal(r.says("v1", []string{"status", running, "--output=json"}, exitFine), &s); err != nil {
+			return err
+		}
+		for _, p := range s.Sources {
+			if p.HighWatermark > p.Position {
+				return nil
+			}
+		}
+		return fmt.Errorf("the sources are %+v", s.Sources)
+	})
 }

@@ -34,11 +34,11 @@ func (e *logEnds) atLeast(topic string, partition int32, fetched int64) int64 {
 	return fetched
 }
 
-// watchLogEnds lists the ends of the input whenever a prefetch buffer is full, until ctx ends. It
-// returns nil.
+// watchLogEnds lists the ends of the input whenever a prefetch buffer is full or a repair has cut the
+// input, until ctx ends. It returns nil.
 func (dep *Deployment) watchLogEnds(ctx context.Context) error {
 	for sleep.For(ctx, logEndsInterval) == nil {
-		if !slices.ContainsFunc(dep.local, func(i int) bool { return dep.consumer.Lane(i).Full() }) {
+		if dep.cut() == nil && !slices.ContainsFunc(dep.local, func(i int) bool { return dep.consumer.Lane(i).Full() }) {
 			dep.ends.offsets.Store(nil)
 			continue
 		}
