@@ -60,3 +60,6 @@ func (c *Catalog) Rebuild(ctx context.Context) (*Rebuild, error) {
 func (c *Catalog) RemoveRebuild(ctx context.Context) error {
 	return c.store.Remove(ctx, c.rebuildFile())
 }
+
+// CanceledRebuilds has a note for each revision whose rebuild was canceled, until a command deploys it again.
+func (c *Catalog) CanceledRebuilds() Notes { return c.Notes("canceled-rebuilds") }

@@ -88,7 +88,7 @@ func (r *Rebuild) ReplayAhead(ctx context.Context, progress Progress) error {
 		return &RefusedError{"the job is not changed, because " + err.Error() +
 			"; if only this host is the cause, --in-job lets the job replay, which stops its results meanwhile"}
 	}
-	if err := r.job.Catalog.RemoveRebuild(ctx); err != nil { // an earlier request may keep the job paused
+	if _, err := r.job.withdraw(ctx); err != nil { // an earlier request may keep the job paused
 		return err
 	}
 

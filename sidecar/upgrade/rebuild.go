@@ -210,10 +210,13 @@ func (r *Rebuild) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.handOverHeadStart(ctx); err != nil {
 		return err
 	}
-	if err := r.job.Catalog.RemoveRebuild(ctx); err != nil {
+	if _, err := r.job.withdraw(ctx); err != nil {
 		return err
 	}
-	return r.job.Catalog.RequestRebuild(ctx, r.request)
+	if err := r.job.Catalog.RequestRebuild(ctx, r.request); err != nil {
+		return err
+	}
+	return r.job.allow(ctx, r.Revision)
 }
 
 // AwaitPause returns when the instances may get the new pipeline.
@@ -279,10 +282,7 @@ type RebuildCancellation struct {
 
 // CancelRebuild removes the job's request. It fails with a *RefusedError once the corrections have begun.
 func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
-	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
-	if err == nil {
-		err = j.Catalog.RemoveRebuild(ctx)
-	}
+	withdrawn, err := j.withdraw(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -295,14 +295,41 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the request is removed, but it is not known how far the rebuild was: %w", err)
 	}
+	if last.Written != nil && last.Repair.Former().Name == "" { // the job keeps that revision
+		if err := j.allow(ctx, last.Written.Revision); err != nil {
+			return nil, err
+		}
+	}
 	if last.Repair.In(checkpoint.Correcting) {
 		return nil, &RefusedError{"it is too late to cancel, because the job is correcting its outputs; " +
 			"to return, run weir rebuild with the former pipeline afterwards"}
 	}
 	return &RebuildCancellation{
-		Job: j.Settings.Job, Withdrawn: orders.Request != nil || released,
+		Job: j.Settings.Job, Withdrawn: withdrawn || released,
 		NeedsFormer: last.Repair.Former().Name != "" && !last.Repair.Rebuilding.Unchanged,
 	}, nil
+}
+
+// withdraw removes the request, and reports whether there was one. It first bars the revision of the request,
+// because an instance with it may be starting.
+func (j *Job) withdraw(ctx context.Context) (bool, error) {
+	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
+	if err == nil && orders.Request != nil {
+		err = j.Catalog.CanceledRebuilds().Create(ctx, orders.Request.Revision, orders.Request.Revision)
+	}
+	if err != nil {
+		return false, err
+	}
+	return orders.Request != nil, j.Catalog.RemoveRebuild(ctx)
+}
+
+// allow lets a revision start although withdraw has barred it.
+func (j *Job) allow(ctx context.Context, barred string) error {
+	notes := j.Catalog.CanceledRebuilds()
+	if note, err := notes.Get(ctx, barred); err != nil || note == "" {
+		return err
+	}
+	return notes.Remove(ctx, barred)
 }
 
 // lastAfterCancel returns the last checkpoint. If that ends a replay, an attempt may have begun the corrections

@@ -185,9 +185,16 @@ func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Memb
 	return (running == r.From.Revision || running == r.To.Revision) && (begun || time.Since(r.Created) < abandonedAfter)
 }
 
-// Record takes the savepoint and stores the upgrade. It does nothing for an upgrade that is resumed
-// or unchanged.
+// Record takes the savepoint and stores the upgrade, unless that is resumed or unchanged. It also allows a
+// revision whose rebuild was canceled.
 func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
+	if err := u.record(ctx, progress); err != nil {
+		return err
+	}
+	return u.job.allow(ctx, u.To.Revision)
+}
+
+func (u *Upgrade) record(ctx context.Context, progress ops.Progress) error {
 	if u.Resumed || u.Unchanged {
 		return nil
 	}

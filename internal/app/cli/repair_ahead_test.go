@@ -305,3 +305,23 @@ func TestAPausedJobShowsItsLag(t *testing.T) {
 		return fmt.Errorf("the sources are %+v", s.Sources)
 	})
 }
+
+func TestTheRollOfACanceledRebuildIsNoEdit(t *testing.T) {
+	t.Parallel()
+	r, before := runSums(t, sumOfAll)
+	after := r.script(sumOfSmall)
+	interrupt, _ := r.background("Start the roll", "rebuild", after, "--yes")
+	interrupt()
+	r.crash()
+	r.order("a", 70)
+	r.says("v1", []string{"rebuild", after, "--cancel"}, exitFine, "roll the former pipeline out")
+	if _, wait := r.background("was canceled", "run", after, "--take-over"); wait() != exitDecide {
+		t.Fatal("the new pipeline has not refused to start")
+	}
+	r.run(before)
+	r.awaitTotals("a=141 b=70")
+
+	finish := r.roll("upgrade", after)
+	r.run(after)
+	finish()
+}

@@ -132,5 +132,7 @@ func RebuildCanceled(w io.Writer, c *upgrade.RebuildCancellation) {
 	if c.NeedsFormer {
 		fmt.Fprint(w, "Roll the former pipeline out now. It continues where it stopped; "+
 			"until then, the job writes no results.\n")
+	} else if c.Withdrawn {
+		fmt.Fprintln(w, "If the roll has begun, roll the former pipeline out again.")
 	}
 }

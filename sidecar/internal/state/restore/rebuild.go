@@ -73,8 +73,11 @@ func BeforeReplay(
 func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bool, error) {
 	m, request := a.repair.last, a.repair.orders.Request
 	begun := request.Caused(m.Repair) && !m.Repair.In(checkpoint.Pausing)
-	if !a.repair.orders.Rebuilds() || begun || a.Settings.Restore.Replay == m.Checkpoint {
+	if begun || a.Settings.Restore.Replay == m.Checkpoint {
 		return false, nil
+	}
+	if !a.repair.orders.Rebuilds() {
+		return false, a.refuseCanceled(ctx)
 	}
 
 	plan, saved, err := a.planRebuild(ctx, request)
@@ -97,6 +100,19 @@ func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bo
 		return true, fmt.Errorf("reading the state that weir rebuild has computed: %w", err)
 	}
 	return true, a.beginReplay(ctx, plan, manifest, saved, head)
+}
+
+// refuseCanceled keeps a roll that outlasts its canceled rebuild from becoming an ordinary edit.
+func (a *attempt) refuseCanceled(ctx context.Context) error {
+	own, written := a.repair.orders.Revision, a.repair.last.Written
+	if written == nil || written.Revision == own {
+		return nil
+	}
+	if note, err := a.Catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" {
+		return err
+	}
+	return &repair.RefusedError{Reason: "the rebuild with revision " + own + " was canceled; run the former " +
+		"pipeline, and deploy this one only with weir rebuild or weir upgrade"}
 }
 
 // beginReplay continues the head start, or else the savepoint. Both may be nil.
