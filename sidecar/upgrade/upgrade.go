@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
@@ -186,9 +187,16 @@ func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Memb
 }
 
 // Record takes the savepoint and stores the upgrade, unless that is resumed or unchanged. It also allows a
-// revision whose rebuild was canceled.
+// revision whose rebuild was canceled or has expired.
 func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	if err := u.record(ctx, progress); err != nil {
+		return err
+	}
+	orders, err := repair.ReadOrders(ctx, u.job.Catalog, "")
+	if r := orders.Request; r != nil && r.Revision == u.To.Revision && !r.Pending(time.Now()) {
+		err = u.job.Catalog.RemoveRebuild(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	return u.job.allow(ctx, u.To.Revision)

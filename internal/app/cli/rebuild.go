@@ -26,7 +26,7 @@ type rebuildCommand struct {
 }
 
 func newRebuild() *cobra.Command {
-	var c rebuildCommand
+	c := rebuildCommand{rollCommand: rollCommand{dryRunOnlyReads: true}}
 	cmd := &cobra.Command{
 		Use:   "rebuild FILE [-- COMMAND...]",
 		Short: "Compute the state again from the input, and correct the rows that differ",

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -124,6 +125,11 @@ func runSums(t *testing.T, statements string) (r *repairRig, file string) {
 
 func TestADryRunCountsAndWritesNothing(t *testing.T) {
 	t.Parallel()
+	t.Run("directory", func(t *testing.T) { countWithoutWrites(t, "") })
+	t.Run("topic", func(t *testing.T) { countWithoutWrites(t, "SET 'weir.checkpoint.store' = 'kafka://store';") })
+}
+
+func countWithoutWrites(t *testing.T, store string) {
 	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
 	r := newRepairRig(t, fake.Endpoint, 0)
 	for i := range 20 {
@@ -134,7 +140,7 @@ func TestADryRunCountsAndWritesNothing(t *testing.T) {
 	r.order("less", 70)
 	r.order("new\nline\u009b", 100)
 	r.order(strings.Repeat("long", maxExample), 100)
-	before := r.script(sumOfAll)
+	before := r.script(store + sumOfAll)
 	r.run(before)
 	r.awaitInput(before)
 	r.says("v1", []string{"stop", before}, exitFine)
@@ -147,7 +153,7 @@ func TestADryRunCountsAndWritesNothing(t *testing.T) {
 			return nil, nil, false
 		})
 	}
-	after := r.script(strings.Replace(sumOfAll, "< 100", "<> 70", 1) + copySales)
+	after := r.script(store + strings.Replace(sumOfAll, "< 100", "<> 70", 1) + copySales)
 	printed := string(r.says("v1", []string{"rebuild", after, "--dry-run"}, exitFine, "-totals 1 2 20", "-sales 0 25 0",
 		`- {"k":"less","n":71}`, `+ {"k":"less","n":1}`, `new\nline`))
 	if strings.Count(printed, "key gone") != 3 || len(printed) > 4*maxExample || strings.Contains(printed, "\u009b") {
@@ -308,13 +314,39 @@ func TestAPausedJobShowsItsLag(t *testing.T) {
 
 func TestTheRollOfACanceledRebuildIsNoEdit(t *testing.T) {
 	t.Parallel()
+	rollTooLate(t, func(r *repairRig, file string) {
+		r.says("v1", []string{"rebuild", file, "--cancel"}, exitFine, "roll the former pipeline out")
+	})
+}
+
+func TestTheRollOfAnExpiredRebuildIsNoEdit(t *testing.T) {
+	t.Parallel()
+	rollTooLate(t, func(r *repairRig, _ string) {
+		store, opening := checkpoint.OpenDir(r.dir + "/checkpoints")
+		catalog, err := checkpoint.NewCatalog(store, r.job)
+		if err := errors.Join(opening, err); err != nil {
+			t.Fatal(err)
+		}
+		request, err := catalog.Rebuild(t.Context())
+		if err == nil {
+			request.Expires = time.Now().Add(-time.Hour)
+			err = errors.Join(catalog.RemoveRebuild(t.Context()), catalog.RequestRebuild(t.Context(), request))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// rollTooLate starts the new pipeline after end has ended its request.
+func rollTooLate(t *testing.T, end func(r *repairRig, file string)) {
 	r, before := runSums(t, sumOfAll)
 	after := r.script(sumOfSmall)
 	interrupt, _ := r.background("Start the roll", "rebuild", after, "--yes")
 	interrupt()
 	r.crash()
 	r.order("a", 70)
-	r.says("v1", []string{"rebuild", after, "--cancel"}, exitFine, "roll the former pipeline out")
+	end(r, after)
 	if _, wait := r.background("was canceled", "run", after, "--take-over"); wait() != exitDecide {
 		t.Fatal("the new pipeline has not refused to start")
 	}

@@ -27,6 +27,8 @@ type rollCommand struct {
 	roll []string
 	// text receives the output for people. It is standard error if standard output is JSON.
 	text io.Writer
+	// dryRunOnlyReads keeps a dry run from writing the records with which a store in Kafka synchronizes.
+	dryRunOnlyReads bool
 
 	addresses, dropState, sameKeys, acceptNulls, acceptLoss []string
 	timeout                                                 time.Duration
@@ -117,7 +119,7 @@ func (r *rollCommand) open(ctx context.Context, args []string) (err error) {
 	s.Restore, s.AcceptLoss = sidecar.Restore{
 		DropState: r.dropState, SameKeys: r.sameKeys, AcceptNulls: r.acceptNulls,
 	}, r.acceptLoss
-	r.job.Catalog, err = openCatalogFor(r.conf, true)
+	r.job.Catalog, err = openCatalogFor(r.conf, !r.dryRun || !r.dryRunOnlyReads)
 	return err
 }
 

@@ -102,17 +102,19 @@ func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bo
 	return true, a.beginReplay(ctx, plan, manifest, saved, head)
 }
 
-// refuseCanceled keeps a roll that outlasts its canceled rebuild from becoming an ordinary edit.
+// refuseCanceled keeps a roll that outlasts the request of its rebuild from becoming an ordinary edit.
 func (a *attempt) refuseCanceled(ctx context.Context) error {
 	own, written := a.repair.orders.Revision, a.repair.last.Written
 	if written == nil || written.Revision == own {
 		return nil
 	}
-	if note, err := a.Catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" {
+	request := a.repair.orders.Request
+	expired := request != nil && request.Revision == own
+	if note, err := a.Catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" && !expired {
 		return err
 	}
-	return &repair.RefusedError{Reason: "the rebuild with revision " + own + " was canceled; run the former " +
-		"pipeline, and deploy this one only with weir rebuild or weir upgrade"}
+	return &repair.RefusedError{Reason: "the rebuild with revision " + own + " was canceled or has expired; " +
+		"run the former pipeline, and deploy this one only with weir rebuild or weir upgrade"}
 }
 
 // beginReplay continues the head start, or else the savepoint. Both may be nil.
