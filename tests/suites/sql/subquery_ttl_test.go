@@ -200,7 +200,7 @@ func TestASubqueryOfAReleaseCountsEachRowOnce(t *testing.T) {
 			o.Args = slices.DeleteFunc(o.Args, func(a verb.Arg) bool { return a.Name == "left_rest" })
 		}
 		released, faults := topology.Compile(c.Spec)
-		if faults != nil || strings.Contains(string(released.Blueprint().Text()), "left_rest") {
+		if faults != nil || strings.Contains(released.Blueprint().Text(), "left_rest") {
 			t.Fatalf("the option remains, with the faults %v", faults)
 		}
 
@@ -240,5 +240,60 @@ func TestASubqueryKeepsNoFormerVersionOfAnExpiredRow(t *testing.T) {
 	job.after(5, "s", 3, `"m":5`)
 	if first, again := job.valueOf(1), job.valueOf(3); first != 10 || again != 0 {
 		t.Errorf("the sums are %d and %d", first, again)
+	}
+}
+
+// The value becomes final after one hour, and its rest ends after two.
+func TestASubqueryFollowsAChangeAtEachEndOfARest(t *testing.T) {
+	offsets := []time.Duration{-time.Millisecond, 0, time.Millisecond, 2 * time.Millisecond, time.Second, time.Minute}
+	withSeeds(t, 24, func(t *testing.T, random *rand.Rand) {
+		subquery := spellOut(random, "SELECT SUM(n) FROM u y WHERE y.m <= x.m [|AND y.k = x.k|AND y.id = x.m]")
+		job := startReturning(t, subquery, randomlyScheduled(random))
+		for x, offset := range offsets {
+			job.after(200, "u", 5, `"k":1,"m":1,"n":10`)
+			began := job.Now()
+			job.after(0, "s", x, `"k":1,"m":5`)
+			job.SetClock(began.Add(time.Duration(1+random.IntN(2))*time.Hour + offset))
+			returningJob{job.ruleJob, true}.after(0, "s", 20, `"k":2,"m":-1`)
+			must(t, job.Step(t.Context(), random.IntN(30)))
+
+			want, columns := int64(12), `"k":1,"m":1,"n":12`
+			if random.IntN(3) == 0 {
+				want, columns = 0, ""
+			}
+			job.after(0, "u", 5, columns)
+			job.after([]int{0, 30, 59, 60}[random.IntN(4)], "s", 10+x, `"k":1,"m":5`)
+			if got := job.valueOf(10 + x); got != want {
+				t.Fatalf("%s: the sum is %d after a change at %v, want %d", subquery, got, offset, want)
+			}
+		}
+	})
+}
+
+func TestTheValuesOfASubqueryLeaveNoState(t *testing.T) {
+	for _, condition := range []string{"", "AND y.k = x.k", "AND y.id = x.m"} {
+		job := startReturning(t, "SELECT SUM(n) FROM u y WHERE y.m <= x.m "+condition, offline.Options{})
+		var sizes [3]int
+		for round := range sizes {
+			for id := 10 * round; id < 10*round+10; id++ {
+				row := fmt.Sprintf(`"k":%d,"m":%[1]d,"n":1`, id)
+				job.after(1, "u", id, row)
+				job.after(1, "s", id, row)
+				job.after(70, "s", 1000, `"k":-1,"m":-1`)
+				job.after(1, "u", id, "")
+			}
+			for range 4 {
+				job.after(200, "u", 1000, `"k":-2,"m":1000`)
+				job.after(0, "s", 1000, `"k":-1,"m":-1`)
+			}
+			for step, entries := range job.State() {
+				if strings.HasPrefix(step, "counted") {
+					sizes[round] += len(entries)
+				}
+			}
+		}
+		if sizes[0] == 0 || sizes[2] > sizes[0] {
+			t.Errorf("%q: the state has %v entries", condition, sizes)
+		}
 	}
 }
