@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -14,6 +15,8 @@ import (
 type scannable interface {
 	// StartBackfill makes later calls of the operator append scanned rows to out, each row once.
 	StartBackfill(recomputed bool, out *record.Batch) error
+	// WatchNotations makes the started scan add the keys of rows to s.
+	WatchNotations(s *notation.Set)
 	// BackfillProgress returns the number of keys that are left, and whether the scan is done.
 	BackfillProgress() (keys int64, done bool)
 	// Deletion returns the value of a change that leaves its key without a row.
@@ -29,6 +32,8 @@ type tableScan struct {
 	rows    record.Batch
 	// passed has the results of the steps on the current route, by their names.
 	passed map[string][]record.Record
+	// notations are those of the table's rows, if a route has a guard.
+	notations notation.Set
 }
 
 // attachScan starts the scan of step i.
@@ -40,6 +45,9 @@ func attachScan(s *Subtask, i int) error {
 	t := &tableScan{subtask: s, step: i, table: table, passed: map[string][]record.Record{}}
 	if err := table.StartBackfill(s.opts.Plan.Steps[i].Backfill.Recomputed, &t.rows); err != nil {
 		return err
+	}
+	if slices.ContainsFunc(s.opts.Plan.Steps[i].Backfill.Routes, isGuarded) {
+		table.WatchNotations(&t.notations)
 	}
 	s.steps[i].scan = t
 	t.publish()
@@ -127,6 +135,21 @@ func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
 		if sink, _, retired := backfill.CutRetired(r.Key); retired && sink != route.Sink {
 			continue
 		}
-		b.Records = append(b.Records, r)
+		if !bytes.Equal(r.Value, deletion) || t.mayDelete(r.Key, route.Guard) {
+			b.Records = append(b.Records, r)
+		}
 	}
+}
+
+func isGuarded(route backfill.Route) bool {
+	return route.Guard.On || slices.ContainsFunc(route.Next, isGuarded)
+}
+
+// mayDelete reports whether a guard lets the tombstone of a key pass.
+func (t *tableScan) mayDelete(key []byte, guard backfill.Guard) bool {
+	known := t.notations
+	if len(known) == 0 && guard.Example != "" {
+		known.Add([]byte(guard.Example))
+	}
+	return !guard.On || known.Has(key)
 }

@@ -35,6 +35,14 @@ type Sink struct {
 	// Within is the last unchanged operator that all former rows of the topic have passed, or "".
 	// A key whose row does not pass it gets no tombstone.
 	Within string `json:"within,omitempty"`
+	Guard  Guard  `json:"guard,omitzero"`
+}
+
+// Guard limits tombstones to keys in the notation of the new rows; see package notation.
+type Guard struct {
+	On bool `json:"on"`
+	// Example is a key in that notation, or "" if the types do not tell. It serves a subtask that has no row.
+	Example string `json:"example,omitempty"`
 }
 
 // Computes reports whether the operator is one of w.Readers. w may be nil.
@@ -73,6 +81,7 @@ type Route struct {
 	Tombstones bool
 	// Within is Sink.Within. It names an earlier step of the route.
 	Within string
+	Guard  Guard
 	// Sink is the name of the sink that the step belongs to, or "".
 	Sink string
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -123,14 +124,72 @@ func TestPostgreSQLGetsNoTombstoneInAFormerNotation(t *testing.T) {
 	}
 }
 
-func TestAnUnknownNotationHasAWarning(t *testing.T) {
+// keyedForPostgreSQL counts the rows of p by a column k. Without one, it keeps their keys.
+func keyedForPostgreSQL(k string) string {
 	const sink = `to_out: {from: out, topic: out, postgres: {url: "postgres://127.0.0.1:1/d", table: t, key: [g]}}`
-	var changes []topology.Change
-	for _, transition := range compareStored(t, overTable("out: {from: p, filter: v > 1}", sink),
-		overTable(countedRows, sink)) {
-		changes = append(changes, transition.Changes...)
+	if k == "" {
+		return overTable("out: {from: p, key: key, aggregate: {n: count()}}", sink)
 	}
-	if !strings.Contains(fmt.Sprint(changes), "delete new rows in PostgreSQL") {
-		t.Errorf("got %v", changes)
+	return overTable("m: {from: p, map: {k: '"+k+"'}}; out: {from: m, key: k, aggregate: {n: count()}}", sink)
+}
+
+func withNotations(t *testing.T, k string, rows, subtasks int) *offline.Job {
+	job, err := offline.Start(offline.Options{
+		Graph: compile(t, keyedForPostgreSQL(k)), Groups: 8, Subtasks: subtasks, Start: wallClock,
+	})
+	must(t, err)
+	for i := range rows {
+		fields := map[string]any{"g": i, "next": i + 1, "named": map[string]any{"g": i}}
+		send(t, job, event{source: "p", key: fmt.Sprintf(`{"g":%d}`, i), fields: fields})
 	}
+	must(t, job.Commit(t.Context()))
+	return job
+}
+
+func wantDeleted(t *testing.T, job *offline.Job, wantKeys, wantDeleted int) {
+	t.Helper()
+	must(t, job.Commit(t.Context()))
+	keys, deleted := map[string]bool{}, 0
+	for _, r := range job.Output("out") {
+		keys[string(r.Key)] = true
+		if r.Value == nil {
+			deleted++
+		}
+	}
+	if len(keys) != wantKeys || deleted != wantDeleted {
+		t.Errorf("got %d keys and %d tombstones, want %d and %d", len(keys), deleted, wantKeys, wantDeleted)
+	}
+}
+
+func TestTheRowsTellTheNotation(t *testing.T) {
+	for _, c := range []struct {
+		was, is       string
+		keys, deleted int
+	}{
+		{"", "g", 80, 0}, {"g", "", 80, 0}, {"g", "named", 80, 0}, {"named", "g", 80, 0},
+		{"named", `{"g": string(g)}`, 80, 0},
+		{"g", "next", 41, 1}, {"", `{"g": next}`, 41, 1}, {`{"g": next}`, "", 41, 1},
+		{"g", `"all"`, 41, 40}, {"g", `{"g": 1}`, 41, 0}, // one subtask has no row
+	} {
+		t.Run(c.was+" to "+c.is, func(t *testing.T) {
+			job, now := withNotations(t, c.was, 40, 2), keyedForPostgreSQL(c.is)
+			must(t, restartAs(t, job, now))
+			wantDeleted(t, job, c.keys, c.deleted)
+
+			var changes []topology.Change
+			for _, transition := range compareStored(t, keyedForPostgreSQL(c.was), now) {
+				changes = append(changes, transition.Changes...)
+			}
+			if !strings.Contains(fmt.Sprint(changes), "PostgreSQL may keep") {
+				t.Errorf("got %v", changes)
+			}
+		})
+	}
+}
+
+func TestASecondEditKnowsOfTheFormerNotation(t *testing.T) {
+	job, named := withNotations(t, "g", 1500, 1), keyedForPostgreSQL("named")
+	stopHalfway(t, job, named)
+	must(t, restartAs(t, job, strings.Replace(named, "n: count()", "n: count(), c: sum(2)", 1)))
+	wantDeleted(t, job, 3000, 0)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 )
 
@@ -32,6 +33,8 @@ type progress struct {
 	Pages int64 `json:"pages"`
 	// Trimmed is true if retention has deleted records.
 	Trimmed bool `json:"trimmed"`
+	// Notations are those of the replay's rows, if the readers of the topic decode its keys.
+	Notations notation.Set `json:"notations,omitempty"`
 }
 
 func openPartition(t *topic, number int32) (*partition, error) {
@@ -120,6 +123,10 @@ func (p *partition) put(key []byte, e *entry) error {
 
 // hold keeps a result of the replay.
 func (p *partition) hold(r *record.Record) error {
+	if p.topic.Use.DecodesKeys && r.Value != nil {
+		p.Notations.Add(r.Key)
+	}
+
 	was, err := p.get(r.Key)
 	if err == nil && was.flags == 0 {
 		err = p.list(r.Key)

@@ -79,7 +79,7 @@ func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 	known := p.knowsRow(e)
 	switch {
 	case known && want == e.have:
-	case e.is(foreign) || !p.isHome(key):
+	case e.is(foreign) || !p.isHome(key) || want == fingerprint{} && p.topic.hasOtherNotation(key):
 		p.Foreign++
 	case !known:
 		p.Unknown++
@@ -99,6 +99,20 @@ func (p *partition) knowsRow(e *entry) bool {
 	}
 	// Any gap may have held the key's row. The rest of the log proves nothing, because a cleaner may be halfway.
 	return p.Before.To == 0 || !p.Trimmed && p.Again.To == 0
+}
+
+// hasOtherNotation reports whether the subtask has replayed rows, and none in the notation of a key.
+func (t *topic) hasOtherNotation(key []byte) (other bool) {
+	for _, p := range t.partitions {
+		if p == nil || len(p.Notations) == 0 {
+			continue
+		}
+		if p.Notations.Has(key) {
+			return false
+		}
+		other = true
+	}
+	return other
 }
 
 // isHome reports whether the sink may write a key to p. A reader would apply a tombstone in another

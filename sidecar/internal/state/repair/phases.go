@@ -127,7 +127,7 @@ func Shortfalls(c *checkpoint.Correction) (reasons []string) {
 	add(c.Unknown > 0 && c.Partial, "%d keys have no result in the remaining input, and keep their rows", c.Unknown)
 	add(c.Unknown > 0 && !c.Partial,
 		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint", c.Unknown)
-	add(c.Foreign > 0, "%d keys stay as they are, because they are from another producer or partitioner", c.Foreign)
+	add(c.Foreign > 0, "%d keys stay as they are, because they have another producer, partitioner or form", c.Foreign)
 	add(c.Refused > 0, "%d keys stay as they are, because the topic has refused their corrections", c.Refused)
 	add(c.Thinned, "Kafka has removed records that the job wrote, and a key that has none left is not found")
 	return reasons

@@ -26,7 +26,7 @@ type formerTable struct {
 // inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
 func (p *backfillPlanner) inherit(in sinkInput) bool {
 	streams := writtenTo(p.before, in.Topic)
-	if len(streams) != 1 || in.shared || in.Routed || in.delivered || in.otherNotation || p.mixesKeys(in) {
+	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
 		return false
 	}
 	if p.followsExpiry(p.now, in.stream) { // a key without a row may have a final result in the topic

@@ -22,8 +22,6 @@ type sinkInput struct {
 	delivered bool
 	// inherits is true if the scan of the table also has the former keys of the topic.
 	inherits bool
-	// otherNotation is the result of changesNotation.
-	otherNotation bool
 }
 
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
@@ -38,7 +36,6 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	writers := p.writers(k.Name)
 	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
 	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
-	in.otherNotation = p.changesNotation(in)
 	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
 	if err := p.checkTombstones(in); err != nil {
 		return err
@@ -104,15 +101,13 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	}
 
 	switch {
-	case in.otherNotation:
-		p.warn(in, "the keys of the topic %s get another form, so PostgreSQL keeps the rows that %s no longer has; "+
-			"to avoid that, write to a new topic and table", in.Topic, in.stream)
 	case in.replaces && p.losesElements(in, within):
 		p.warn(in,
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 				rebuildOrMove, in.stream, in.Topic)
 	case in.replaces || in.inherits:
 		sink.Tombstones, sink.Within = true, within
+		sink.Guard = p.guard(in)
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
 	}
 	p.work.Sinks = append(p.work.Sinks, sink)
@@ -121,7 +116,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 		Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream)),
 	})
 	former := writtenTo(p.before, in.Topic)
-	if !in.replaces && !in.inherits && !in.otherNotation && len(former) > 0 && !in.shared {
+	if !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
 		p.warn(in, keepsFormerKeys, in.Topic, former[0])
 	}
 	if p.lacksExpired(in.stream) {

@@ -82,7 +82,9 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	switch {
 	case st.Owner.Kind == dag.SinkOwner:
 		if sink := p.Backfill.Sink(st.Owner.Name, stream); sink != nil {
-			return []backfill.Route{{Step: i, Tombstones: sink.Tombstones, Within: sink.Within, Sink: sink.Name}}, nil
+			return []backfill.Route{{
+				Step: i, Tombstones: sink.Tombstones, Within: sink.Within, Guard: sink.Guard, Sink: sink.Name,
+			}}, nil
 		}
 		return nil, nil
 	case st.Role == dag.RoleChanges:

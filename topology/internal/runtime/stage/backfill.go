@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
@@ -45,6 +46,8 @@ type scan struct {
 	stamps              record.Stamps
 	origin              []byte
 	dates               *Dates
+	// notations may be nil.
+	notations *notation.Set
 }
 
 // StartBackfill starts or continues the scan. Later calls of the operator append the scanned rows
@@ -61,6 +64,17 @@ func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
 		}
 	}
 	return err
+}
+
+// WatchNotations makes the started scan add the key of each row that it sees to s. A recomputed table sees
+// its rows before it scans the first key.
+func (o *rowsOperator) WatchNotations(s *notation.Set) { o.handler.scan.notations = s }
+
+// noteKey serves WatchNotations. s may be nil.
+func (s *scan) noteKey(key []byte, row *storedRow) {
+	if s != nil && s.notations != nil && row.row != nil {
+		s.notations.Add(key)
+	}
 }
 
 // BackfillProgress returns the number of keys that are left, and whether the scan is done.
@@ -139,6 +153,7 @@ func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) 
 // admit keeps the invariant for a row that changes, and reports whether the change is emitted.
 // s is nil outside a backfill.
 func (s *scan) admit(c *keyed.Call, row *storedRow) (bool, error) {
+	s.noteKey(c.Key, row)
 	switch {
 	case s == nil:
 	case row.unscanned && s.recomputed:
@@ -154,6 +169,7 @@ func (s *scan) admit(c *keyed.Call, row *storedRow) (bool, error) {
 
 // emit gives a row to the new readers, and removes its mark.
 func (s *scan) emit(group record.KeyGroup, key []byte, row *storedRow) {
+	s.noteKey(key, row)
 	r := record.Record{
 		Key: format.Copy(s.out, key), Group: group, Value: change.Pack(s.out, nil, row.emitted),
 		Timestamp: s.ctx.Now().UnixMilli(), Source: -1, Partition: change.ScannedPartition, Offset: -1,
