@@ -17,6 +17,8 @@ type Rebuild struct {
 	Expires time.Time `json:"expires"`
 	// Revision is that of the pipeline which carries the request out.
 	Revision string `json:"revision"`
+	// Unchanged is true if the job had that pipeline already, so that no roll belongs to the request.
+	Unchanged bool `json:"unchanged,omitempty"`
 	// Savepoint and Digest name the first state. They are empty for an empty state.
 	Savepoint string `json:"savepoint,omitempty"`
 	Digest    string `json:"savepoint_blake3,omitempty"`

@@ -248,7 +248,7 @@ func (r *Rebuild) handOverHeadStart(ctx context.Context) error {
 }
 
 // KeepAhead continues the replay in the background, until the job takes it over or Close is called. It follows
-// Request. After an error, the job replays the rest.
+// Request. After an error, the job replays the rest. It calls the Progress of ReplayAhead from another goroutine.
 func (r *Rebuild) KeepAhead() {
 	h := r.head
 	if h == nil {

@@ -144,6 +144,7 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	r.countInstances(ctx)
 	r.basis = plan.Rebuilding.Basis
 	r.Unchanged = last.Written.Revision == r.Revision
+	r.request.Unchanged = plan.Rebuilding.Unchanged
 	r.request.Pause = plan.Exact && !slices.Contains(o.Accepted, repair.Unfinished)
 	canPause := r.instances > 0 && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
@@ -310,11 +311,11 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 	}, nil
 }
 
-// withdraw removes the request, and reports whether there was one. It first bars the revision of the request,
+// withdraw removes the request, and reports whether there was one. It first bars a new revision in the request,
 // because an instance with it may be starting.
 func (j *Job) withdraw(ctx context.Context) (bool, error) {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
-	if err == nil && orders.Request != nil {
+	if err == nil && orders.Request != nil && !orders.Request.Unchanged {
 		err = j.Catalog.CanceledRebuilds().Create(ctx, orders.Request.Revision, orders.Request.Revision)
 	}
 	if err != nil {
@@ -330,6 +331,18 @@ func (j *Job) allow(ctx context.Context, barred string) error {
 		return err
 	}
 	return notes.Remove(ctx, barred)
+}
+
+// readmit is allow for an upgrade or a rollback. It also removes the expired request of that revision.
+func (j *Job) readmit(ctx context.Context, barred string) error {
+	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
+	if r := orders.Request; r != nil && r.Revision == barred && !r.Pending(time.Now()) {
+		err = j.Catalog.RemoveRebuild(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return j.allow(ctx, barred)
 }
 
 // lastAfterCancel returns the last checkpoint. If that ends a replay, an attempt may have begun the corrections
@@ -350,10 +363,11 @@ func (j *Job) lastAfterCancel(ctx context.Context) (*checkpoint.Manifest, error)
 	return first, context.Cause(ctx)
 }
 
-// noRebuild fails while a rebuild request is pending.
-func (j *Job) noRebuild(ctx context.Context) error {
+// noRebuild fails while a rebuild request is pending. Its replay may outlast the expiry.
+func (j *Job) noRebuild(ctx context.Context, last *checkpoint.Manifest) error {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
-	if err == nil && orders.Request.Pending(time.Now()) {
+	replays := orders.Request.Caused(last.Repair) && last.Repair.In(checkpoint.Replaying)
+	if err == nil && (replays || orders.Request.Pending(time.Now())) {
 		return &RefusedError{"a rebuild is under way: complete it, or withdraw it with weir rebuild --cancel"}
 	}
 	return err

@@ -312,7 +312,7 @@ func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 		return err
 	}
 	r.Stage, r.Expires = Requested, request.Expires
-	return nil
+	return r.job.readmit(ctx, r.To.Revision)
 }
 
 // Await returns when the job has committed a checkpoint that comes from the savepoint, and every

@@ -15,7 +15,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
-	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
@@ -88,7 +87,7 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 
 // noRequest fails while a rollback or a rebuild is pending.
 func (j *Job) noRequest(ctx context.Context, last *checkpoint.Manifest) error {
-	if err := j.noRebuild(ctx); err != nil {
+	if err := j.noRebuild(ctx, last); err != nil {
 		return err
 	}
 	return j.noRollback(ctx, last)
@@ -192,14 +191,7 @@ func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	if err := u.record(ctx, progress); err != nil {
 		return err
 	}
-	orders, err := repair.ReadOrders(ctx, u.job.Catalog, "")
-	if r := orders.Request; r != nil && r.Revision == u.To.Revision && !r.Pending(time.Now()) {
-		err = u.job.Catalog.RemoveRebuild(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	return u.job.allow(ctx, u.To.Revision)
+	return u.job.readmit(ctx, u.To.Revision)
 }
 
 func (u *Upgrade) record(ctx context.Context, progress ops.Progress) error {

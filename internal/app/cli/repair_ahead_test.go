@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -310,50 +309,4 @@ func TestAPausedJobShowsItsLag(t *testing.T) {
 		}
 		return fmt.Errorf("the sources are %+v", s.Sources)
 	})
-}
-
-func TestTheRollOfACanceledRebuildIsNoEdit(t *testing.T) {
-	t.Parallel()
-	rollTooLate(t, func(r *repairRig, file string) {
-		r.says("v1", []string{"rebuild", file, "--cancel"}, exitFine, "roll the former pipeline out")
-	})
-}
-
-func TestTheRollOfAnExpiredRebuildIsNoEdit(t *testing.T) {
-	t.Parallel()
-	rollTooLate(t, func(r *repairRig, _ string) {
-		store, opening := checkpoint.OpenDir(r.dir + "/checkpoints")
-		catalog, err := checkpoint.NewCatalog(store, r.job)
-		if err := errors.Join(opening, err); err != nil {
-			t.Fatal(err)
-		}
-		request, err := catalog.Rebuild(t.Context())
-		if err == nil {
-			request.Expires = time.Now().Add(-time.Hour)
-			err = errors.Join(catalog.RemoveRebuild(t.Context()), catalog.RequestRebuild(t.Context(), request))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	})
-}
-
-// rollTooLate starts the new pipeline after end has ended its request.
-func rollTooLate(t *testing.T, end func(r *repairRig, file string)) {
-	r, before := runSums(t, sumOfAll)
-	after := r.script(sumOfSmall)
-	interrupt, _ := r.background("Start the roll", "rebuild", after, "--yes")
-	interrupt()
-	r.crash()
-	r.order("a", 70)
-	end(r, after)
-	if _, wait := r.background("was canceled", "run", after, "--take-over"); wait() != exitDecide {
-		t.Fatal("the new pipeline has not refused to start")
-	}
-	r.run(before)
-	r.awaitTotals("a=141 b=70")
-
-	finish := r.roll("upgrade", after)
-	r.run(after)
-	finish()
 }

@@ -109,7 +109,7 @@ func (a *attempt) refuseCanceled(ctx context.Context) error {
 		return nil
 	}
 	request := a.repair.orders.Request
-	expired := request != nil && request.Revision == own
+	expired := request != nil && request.Revision == own && !request.Unchanged
 	if note, err := a.Catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" && !expired {
 		return err
 	}
