@@ -254,7 +254,7 @@ func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j,
 		Advertise: advertise,
-		Catalog:   j.catalog, Check: j.revisionCheck(), LeaveBy: j.drainDeadline,
+		Catalog:   j.catalog, Check: j.revisionCheck(), LeaveBy: j.drainDeadline, OwesPause: j.owesPause,
 	})
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
@@ -65,7 +66,7 @@ func (s *supervisor) handOver(ctx context.Context) error {
 }
 
 // owesPause returns false after an error. The other revision then hands the job back if it needs the pause.
-func (s *supervisor) owesPause(ctx context.Context) bool {
+func (s *services) owesPause(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, maxRequestPoll)
 	defer cancel()
 	own, _ := Revision(*s.settings) // the instance has joined its cluster with it
@@ -74,10 +75,6 @@ func (s *supervisor) owesPause(ctx context.Context) bool {
 		return false
 	}
 
-	ref, err := s.lastCommit()
-	if err != nil {
-		return false
-	}
-	last, err := s.catalog.Read(ctx, ref.Location, "")
+	last, err := ops.LastCommitted(ctx, *s.settings, s.catalog) // a restarted instance has seen no commit
 	return err == nil && last.Written != nil && last.Written.Revision == own && orders.OwesPause(last.Repair)
 }

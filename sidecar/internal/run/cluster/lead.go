@@ -5,8 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
@@ -29,7 +31,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	defer stopReleasing()
 	err := c.beginTerm(ctx)
 	if err == nil {
-		err = coordinate(ctx)
+		err = c.coordinateOncePaused(ctx, coordinate)
 	} else if !errors.Is(err, errStopping) {
 		return err
 	}
@@ -41,6 +43,27 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 		return context.Cause(ctx)
 	}
 	return c.endTerm(ctx, err)
+}
+
+// coordinateOncePaused calls coordinate again for as long as a rebuild lacks its pause, and no instance of the
+// former pipeline is there to make it. The last of those may have crashed, which must not end the job.
+func (c *Node) coordinateOncePaused(ctx context.Context, coordinate func(context.Context) error) error {
+	for {
+		cause := coordinate(ctx)
+		if !errors.As(cause, new(*failure.NotPausedError)) || revision.Stored(c.raft.State()).HasState(c.revision) {
+			return cause
+		}
+
+		c.check.attemptFailed(cause)
+		c.log().Warn("waiting for an instance with the former pipeline", "because", cause)
+		c.opts.Status.SetCause(jobstatus.Recovering, cause)
+		if _, err := c.gather(ctx, maxCheckPause, func([]*remote) bool { return c.Outvoted() }); err != nil {
+			return err
+		}
+		if err := c.TransferIfOutvoted(ctx); err != nil {
+			return err
+		}
+	}
 }
 
 // endTerm decides what follows when coordinating has ended with err while this instance still leads.

@@ -27,6 +27,9 @@ func (c *Node) awaitMajority(ctx context.Context) error {
 		all, _ := c.registry.present()
 		view := c.survey(all)
 		if _, outvoted := c.outvoted(view); outvoted {
+			if c.opts.OwesPause(ctx) { // the coordinator transfers the leadership afterwards
+				return nil
+			}
 			return c.transfer(ctx, view)
 		}
 		lacks := view.Lacks(c.revision)

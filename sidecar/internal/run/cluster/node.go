@@ -46,6 +46,8 @@ type Options struct {
 	Advertise string
 	// Check returns an error if the pipeline of this instance could not continue the job.
 	Check func(context.Context) error
+	// OwesPause reports whether that pipeline must pause for a rebuild before another one takes over.
+	OwesPause func(context.Context) bool
 	// LeaveBy is raftcoord.Options.LeaveBy.
 	LeaveBy func() time.Time
 }

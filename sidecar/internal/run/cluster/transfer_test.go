@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
@@ -21,11 +23,12 @@ import (
 
 // testInstance is a Node that runs no subtasks.
 type testInstance struct {
-	t        *testing.T
-	settings settings.Settings
-	catalog  *checkpoint.Catalog
-	node     *Node
-	stop     func()
+	t         *testing.T
+	settings  settings.Settings
+	catalog   *checkpoint.Catalog
+	node      *Node
+	stop      func()
+	owesPause bool
 }
 
 // peersView shows only how an instance and the others get along.
@@ -58,7 +61,7 @@ func newTestInstances(t *testing.T) (all []*testInstance) {
 }
 
 // start runs the instance with a pipeline that writes to topic. It calls coordinates at the
-// beginning of each term in which the instance coordinates, and steps down if that fails.
+// beginning of each term in which the instance coordinates, and steps down after a passing error.
 func (in *testInstance) start(topic string, coordinates func(context.Context, *testInstance) error) {
 	in.t.Helper()
 	s := in.settings
@@ -74,8 +77,9 @@ func (in *testInstance) start(topic string, coordinates func(context.Context, *t
 	view := new(peersView)
 	node, err := Join(Options{
 		Settings: &s, Status: status.NewTracker(s.Logger), View: view, Catalog: in.catalog,
-		Check: func(context.Context) error { return nil },
-		Host:  worker.NewHost(worker.Env{Settings: &s, Catalog: in.catalog}),
+		OwesPause: func(context.Context) bool { return in.owesPause },
+		Check:     func(context.Context) error { return nil },
+		Host:      worker.NewHost(worker.Env{Settings: &s, Catalog: in.catalog}),
 	})
 	if err != nil {
 		in.t.Fatal(err)
@@ -87,7 +91,9 @@ func (in *testInstance) start(topic string, coordinates func(context.Context, *t
 	in.t.Cleanup(in.stop)
 	running.Go(func() {
 		_, err := node.Run(ctx, func(ctx context.Context) error {
-			if err := coordinates(ctx, in); err != nil {
+			if err := coordinates(ctx, in); cannotRun(err) {
+				return err
+			} else if err != nil {
 				return errors.Join(errStepDown, err)
 			}
 			<-ctx.Done()
@@ -140,6 +146,35 @@ func TestARestartedWorkerDoesNotChangeThePipeline(t *testing.T) {
 	workers[1].start("new", report)
 	for <-terms == old {
 		t.Log("the old coordinator had another term")
+	}
+}
+
+func TestARebuildWithoutItsPauseWaitsForTheFormerPipeline(t *testing.T) {
+	all := newTestInstances(t)
+	refusals, former := make(chan *testInstance, 100), make(chan struct{}, 100)
+	for _, in := range all {
+		in.start("new", func(_ context.Context, in *testInstance) error {
+			refusals <- in
+			return new(failure.NotPausedError)
+		})
+	}
+	leader := <-refusals
+	other := all[(slices.Index(all, leader)+1)%len(all)]
+	other.stop()
+	other.owesPause = true
+	other.start("old", func(ctx context.Context, in *testInstance) error {
+		if _, err := in.node.gather(ctx, time.Hour, func([]*remote) bool { return in.node.Outvoted() }); err != nil {
+			return err
+		}
+		if err := in.node.awaitMajority(ctx); errors.Is(err, errTransfer) {
+			t.Error("a new leader with the former pipeline hands over without its pause")
+		}
+		former <- struct{}{}
+		return nil
+	})
+
+	for len(former) == 0 && !t.Failed() { // an instance that ends fails the test
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 
