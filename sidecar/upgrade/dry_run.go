@@ -35,10 +35,10 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 	replay, err := ahead.Open(ctx, ahead.Options{
 		Settings: s, Catalog: r.job.Catalog, Request: r.request, DryRun: true, Progress: progress,
 	}, last)
-	defer replay.Close()
 	if err != nil {
 		return err
 	}
+	defer replay.Close()
 
 	progress("replaying the history to count the differences")
 	if err := replay.CatchUp(ctx, last); err != nil {

@@ -48,33 +48,41 @@ type Replay struct {
 	Offsets int64
 }
 
-// Open prepares a replay of the job whose checkpoint is last. The caller closes the result, also after an error.
-func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (r *Replay, err error) {
-	r = &Replay{opts: o, outputs: &outputs{dryRun: o.DryRun, topics: map[string]*Difference{}}}
-	if r.scratch, err = statedir.NewScratch(&o.Settings); err != nil {
-		return r, err
+// Open prepares a replay of the job whose checkpoint is last. The caller closes the result.
+func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (*Replay, error) {
+	r := &Replay{opts: o, outputs: &outputs{dryRun: o.DryRun, topics: map[string]*Difference{}}}
+	if err := r.open(ctx, last); err != nil {
+		r.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error) {
+	if r.scratch, err = statedir.NewScratch(&r.opts.Settings); err != nil {
+		return err
 	}
 
-	s := localSettings(o.Settings, r.scratch, last)
+	s := localSettings(r.opts.Settings, r.scratch, last)
 	r.env = worker.Env{
 		Settings: s, Writes: storeio.NewWrites(s), Metrics: admin.NewMetrics(), Status: status.NewTracker(s.Logger),
 		JobStatus: func() admin.Status { return admin.Status{} }, Bystander: r.outputs,
 	}
 	if r.env.Lease, err = statedir.TakeLease(s); err != nil {
-		return r, err
+		return err
 	}
 	store, err := checkpoint.NewDir(s.Checkpoint.Store.Dir)
 	if err != nil {
-		return r, err
+		return err
 	}
 	if r.env.Catalog, err = checkpoint.NewCatalog(store, s.Job); err != nil {
-		return r, err
+		return err
 	}
 
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	r.env.Kafka, err = kafka.Open(ctx, s.Kafka)
-	return r, err
+	return err
 }
 
 // fewSubtasks fit into one process, whatever its settings allow.
