@@ -3,6 +3,7 @@
 package sidecar_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
@@ -276,4 +278,23 @@ func TestAnOutageOfPostgreSQLOnlyCausesLag(t *testing.T) {
 	server.Recover()
 	b.awaitRows(200)
 	b.stop()
+}
+
+func TestAStopWritesTheLastResultsToPostgres(t *testing.T) {
+	b := newPostgresBench(t, postgrestest.Start(t).Create(t))
+	b.settings.Checkpoint.Interval = 40 * time.Second // only the stop commits
+	b.start()
+	b.running()
+	b.produce(100)
+	b.e.Until("the uncommitted results", func(context.Context) error {
+		if n := len(b.e.ReadAll(b.copies)); n < 100 {
+			return fmt.Errorf("the topic has %d records", n)
+		}
+		return nil
+	})
+	b.stop()
+
+	if got := b.db.Query("SELECT count(*) FROM t"); got[0] != "100" {
+		t.Errorf("the table has %s rows", got[0])
+	}
 }

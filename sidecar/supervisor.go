@@ -188,6 +188,9 @@ func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 	s.membership.ShareStatus(done)
 	s.worked = a
 	err = a.work(ctx)
+	if err == nil && s.shutdown.Requested() {
+		a.deliverLast(ctx)
+	}
 	if err == nil && a.bound.Progress().Complete {
 		err = s.completion.store(ctx)
 	}

@@ -3,9 +3,11 @@ package deliver
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
 )
 
 // AwaitDurable is AwaitEnd that also waits for the partitions that are stuck.
@@ -32,4 +34,19 @@ func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error 
 		}
 	}
 	return nil
+}
+
+// CompleteTables runs g, in place of Run, until PostgreSQL has all committed results. The offsets in the
+// database fence any other writer.
+func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) error {
+	g.readers = slices.DeleteFunc(g.readers, func(r *reader) bool { return r.sink.Postgres == nil })
+
+	ctx, stop := context.WithCancel(ctx)
+	go func() {
+		_ = g.Run(ctx, func(context.Context, record.CheckpointID) error { return nil }) // only that function could fail
+	}()
+	err := g.AwaitDurable(ctx, cluster)
+	stop()
+	<-g.stopped
+	return err
 }
