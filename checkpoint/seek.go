@@ -17,6 +17,8 @@ type Seek struct {
 	Applied time.Time `json:"applied"`
 	// Record is the position of a skipped record. It is zero if the request has moved the source.
 	Record record.Position `json:"record,omitzero"`
+	// IfFailing is true if the job had read that record already. A replay then drops it only where it fails.
+	IfFailing bool `json:"if_failing,omitempty"`
 	// Skipped and Repeated count the offsets by which partitions have moved forward and back.
 	Skipped  int64 `json:"skipped,omitempty"`
 	Repeated int64 `json:"repeated,omitempty"`

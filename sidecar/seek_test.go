@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -211,6 +212,42 @@ func acceptMoveTo(t *testing.T, e *kafkatest.Endpoint) {
 
 	b.settings.Kafka.Brokers = old.Brokers()
 	b.refusesRetirement("may run in another Kafka cluster")
+}
+
+func TestAMistypedSkipDropsNoGoodRecordInAReplay(t *testing.T) {
+	t.Parallel()
+	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+	b.produceAt(0, 1)
+	b.reachSum(1)
+	saved := b.savepoint("before")
+	b.produceAt(0, 2, 4)
+	b.reachSum(7)
+
+	b.settings.Restore.Seek = []string{"src=skip:0:1", "src+force=skip:0:2"}
+	b.produceAt(0, 8)
+	b.reachSum(15)
+
+	b.requestRollback(saved, func(*checkpoint.Rollback) {})
+	b.produceAt(0, 16)
+	b.reachSum(27)
+}
+
+func TestAMoveByASavepointIsRefusedOnlyOnce(t *testing.T) {
+	t.Parallel()
+	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+	b.produceAt(0, 1, 2)
+	b.reachSum(3)
+	b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, b.savepoint("moving").Folder)
+	b.settings.Checkpoint.Store.Dir = t.TempDir()
+
+	b.e = kafkatest.Fake(t).Endpoint
+	b.settings.Kafka.Brokers = b.e.Brokers()
+	b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
+	b.e.CreateExactTopic(b.copies, 1, "retention.ms=-1")
+	b.produceAt(0, 2, 4)
+	b.translate(b.settings.Group, 1)
+	follow(t, &b.settings, b.refusedWith("another Kafka cluster"))
+	b.reachSum(7)
 }
 
 func TestSeeksOnFake(t *testing.T) {

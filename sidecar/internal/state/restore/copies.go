@@ -103,6 +103,23 @@ func (a *attempt) offerMove(ctx context.Context, lost *failure.LostLedgerError, 
 	return offer
 }
 
+// offerMoveFrom names all options at once if a savepoint of this job comes from another Kafka cluster.
+func (a *attempt) offerMoveFrom(ctx context.Context, s *checkpoint.Savepoint) error {
+	ledger := a.Settings.Ledger
+	replaced := func(t checkpoint.Topic) bool { return t.Topic == ledger && a.ledger.Replaces(t.ID) }
+	hasMoved := a.point.Seeks.LeftTopicSince(seeksIn(s.Plan)) // the group no longer has the savepoint's offsets
+	if hasMoved || settings.AcceptsLoss(a.Settings, ledger) || !slices.ContainsFunc(s.Outputs, replaced) {
+		return nil
+	}
+
+	m := &checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs, Positions: s.Positions, Plan: string(s.Plan)}
+	lost, err := a.lostLedger(ctx, m)
+	if err != nil || !lost.Strange {
+		return err
+	}
+	return a.offerMove(ctx, lost, m)
+}
+
 // copyOption returns the --seek for the translated offsets of a source, or "" if it finds none.
 func (a *attempt) copyOption(ctx context.Context, name string, applied seek.History, otherCluster bool) string {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)

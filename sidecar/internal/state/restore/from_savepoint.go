@@ -173,6 +173,10 @@ func samePositions(a, b []record.Position) bool {
 
 // useSavepoint restores the savepoint that the settings name. last is the job's last checkpoint, or nil.
 func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint, last *checkpoint.Manifest) error {
+	if err := a.offerMoveFrom(ctx, s.Savepoint); err != nil {
+		return err
+	}
+
 	r := a.Settings.Restore
 	a.point.FromSavepoint = true
 	a.point.Base.Savepoint = &checkpoint.Origin{Name: r.Savepoint, Digest: s.Digest, Replayed: r.Replay}

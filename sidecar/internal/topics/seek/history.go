@@ -69,6 +69,11 @@ func (h History) Option(r Request) string {
 	return "--seek=" + r.String()
 }
 
+// Unconditional returns h without the skips that apply only to a record that fails.
+func (h History) Unconditional() History {
+	return slices.DeleteFunc(slices.Clone(h), func(s checkpoint.Seek) bool { return s.IfFailing })
+}
+
 // Skipped returns the offsets of the skipped records in the partition of p.
 func (h History) Skipped(p record.Position) (offsets []int64) {
 	for i := range h {

@@ -41,7 +41,7 @@ type Request struct {
 	Source string
 	// Round tells a request from an earlier one with the same source and target. It is 0 for the first.
 	Round uint64
-	// Force accepts the risks of a move. It is not part of the canonical form.
+	// Force accepts the risks of a move, or skips a processed record in replays. It is not part of the canonical form.
 	Force bool
 	Kind  Kind
 	// Partition and Offset belong to Skip, Time to ToTime, and Group to ToGroup.

@@ -116,7 +116,11 @@ func (s *Seeker) skip(ctx context.Context, r Request, source *groupstart.Source)
 	}
 	result.Summary = fmt.Sprintf("skips the record at offset %d of %v", r.Offset, tp)
 	if was, found := s.stored(r).inLogOf(result.Record); found && was.Offset > r.Offset {
-		result.Summary += "; the job has read that record already, so it is dropped only where it fails or is read again"
+		result.IfFailing = !r.Force
+		result.Summary += "; the job has read that record already, so it is dropped only where it fails"
+		if r.Force {
+			result.Summary += " or is read again"
+		}
 	}
 	return result, nil
 }
