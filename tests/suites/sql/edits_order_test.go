@@ -252,7 +252,7 @@ func TestAJoinWithOneWatermarkStopsSorting(t *testing.T) {
 	}
 }
 
-func TestAForwardedRecordThatFailsGoesToOnError(t *testing.T) {
+func TestAnUpsertThatCannotBeWrittenFailsBeforeItWaits(t *testing.T) {
 	script := pairStatements("INSERT INTO counted SELECT k, 0, n, TO_TIMESTAMP_LTZ(9 - n, 3) FROM s")
 	script = strings.Replace(script, ", PRIMARY", ", t TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', PRIMARY", 1)
 	script = strings.Replace(script, "'topic' = 's'",
@@ -261,8 +261,8 @@ func TestAForwardedRecordThatFailsGoesToOnError(t *testing.T) {
 	job.put("s", 1, `"k":1,"n":2`)
 	job.put("s", 2, `"k":2,"n":1000`)
 	job.commit(nil)
-	if len(job.Output("letters")) > 0 {
-		t.Fatal("the record has failed before its queue")
+	if len(job.Output("letters")) != 1 {
+		t.Fatal("the record has not failed before its queue")
 	}
 
 	must(t, job.edit(load(t, "job.sql", script).Graph))

@@ -2,10 +2,15 @@ package sql
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/topology"
 )
 
 var withTimeOfID = strings.NewReplacer("pt AS PROCTIME()", "ts AS TO_TIMESTAMP_LTZ(id, 0), WATERMARK FOR ts AS ts")
@@ -48,21 +53,105 @@ func TestSortedUpsertsAreEditedWhileTheyWait(t *testing.T) {
 	}
 }
 
-func TestSortedUpsertsGainAColumnButLoseNoValue(t *testing.T) {
-	script := func(columns, values string) string {
-		return byKafkaTime + pairStatements("CREATE TABLE o (p INT PRIMARY KEY, "+columns+") "+upserts+"'o');"+
-			"INSERT INTO o SELECT k, "+values+" FROM s")
-	}
-	job := startRuleJob(t, script("a INT", "m"), offline.Options{})
-	job.put("s", 1, `"k":1,"m":2`)
-	job.commit(nil)
+// waitingUpserts returns a job in which two rows of one key wait, if the script sorts.
+func waitingUpserts(t *testing.T, script string) ruleJob {
+	started, err := offline.Start(offline.Options{
+		Graph: startWithSchemas(t, script).Options().Graph, Start: time.Unix(1000, 0),
+		Subtasks: 3, Partitions: topology.Partitions{"o": 7},
+	})
+	must(t, err)
 
-	if err := job.edit(load(t, "job.sql", script("b INT", "m")).Graph); !strings.Contains(fmt.Sprint(err), "nulls") {
-		t.Errorf("a renamed column gives %v", err)
+	job := ruleJob{started, t}
+	job.put("s", 1, `"k":1,"m":2`)
+	job.put("s", 1, `"k":1,"m":3`)
+	job.commit(nil)
+	return job
+}
+
+const editedUpserts = "CREATE TABLE o (p INT PRIMARY KEY, a INT) " + upserts + "'o'); INSERT INTO o SELECT k, m FROM s"
+
+// A job that does not sort has written those rows before the edit.
+func TestWaitingUpsertsAreWrittenInTheirOldForm(t *testing.T) {
+	registry := srfake.New()
+	defer registry.Close()
+	t.Setenv("TEST_REGISTRY", registry.URL())
+
+	sinks := map[string][]string{
+		"avro": {
+			"'json'", "'avro-confluent'",
+			"'o')", "'o', 'key.avro-confluent.url' = '${TEST_REGISTRY}', 'value.avro-confluent.url' = '${TEST_REGISTRY}')",
+		},
+		"json":    nil,
+		"csv":     {"'value.format' = 'json'", "'value.format' = 'csv'"},
+		"crc32":   {"'o')", "'o', 'weir.partitioner' = 'crc32', 'value.fields-include' = 'EXCEPT_KEY')"},
+		"raw key": {"'key.format' = 'json'", "'key.format' = 'raw'"},
+		"metadata": {
+			"(p", "(t TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', h MAP<STRING, STRING> METADATA FROM 'headers', p",
+			"SELECT", "SELECT TO_TIMESTAMP_LTZ(9 - k, 3), MAP['h', 'v'],",
+		},
 	}
-	must(t, job.edit(load(t, "job.sql", script("b INT, a INT", "id, m")).Graph))
+	edits := map[string][]string{
+		"renamed column": {"a INT", "b INT"},
+		"renamed key":    {"p INT", "q INT"},
+		"renamed table":  {" o ", " other "},
+		"added column":   {"a INT", "b INT, a INT", "k, m", "k, id, m"},
+		"other type":     {"a INT", "a BOOLEAN", "k, m", "k, m > 0"},
+		"no upserts":     {" PRIMARY KEY", "", "'upsert-kafka'", "'kafka', 'key.fields' = 'p'"},
+		"group":          {"m FROM s", "SUM(m) FROM s GROUP BY k"},
+	}
+	for sink, options := range sinks {
+		was := strings.NewReplacer(options...).Replace(editedUpserts)
+		for name, edit := range edits {
+			t.Run(sink+"/"+name, func(t *testing.T) {
+				is := strings.NewReplacer(edit...).Replace(was)
+				wantRuleRows(t, writtenAroundEdit(t, byKafkaTime, was, is), writtenAroundEdit(t, "", was, is))
+			})
+		}
+	}
+}
+
+func writtenAroundEdit(t *testing.T, order, was, is string) (records []string) {
+	job := waitingUpserts(t, order+pairStatements(was))
+	if waits := len(job.Output("o")) == 0; waits != (order != "") {
+		t.Fatalf("rows wait: %t", waits)
+	}
+	must(t, job.edit(startWithSchemas(t, order+pairStatements(is)).Options().Graph))
+	job.put("s", 1, `"k":1,"m":4`)
 	job.finish()
-	wantCompacted(t, job.Job, "o", map[string]string{`{"p":1}`: `{"p":1,"b":null,"a":2}`})
+
+	counts := map[int32]int{}
+	for _, r := range job.Output("o") {
+		counts[r.Partition]++
+		place := fmt.Sprint(r.Partition, counts[r.Partition], r.Timestamp)
+		records = append(records, fmt.Sprintf("%s %q %s %s", place, r.Key, r.Value, r.Headers))
+	}
+	return slices.Sorted(slices.Values(records))
+}
+
+func TestSortedUpsertsPassTheBufferOfTheirSink(t *testing.T) {
+	buffered := strings.Replace(editedUpserts, "'o'", "'o', 'weir.emit' = 'on_checkpoint'", 1)
+	job := waitingUpserts(t, byKafkaTime+pairStatements(buffered))
+	job.finish()
+	if got := job.Output("o"); len(got) != 1 || string(got[0].Value) != `{"p":1,"a":3}` {
+		t.Errorf("got %v, want only the last row", got)
+	}
+}
+
+func TestWaitingUpsertsReachNoOtherTopicInAnotherForm(t *testing.T) {
+	job := waitingUpserts(t, byKafkaTime+pairStatements(editedUpserts))
+	moved := strings.NewReplacer("'o'", "'counted'", "a INT", "b INT").Replace(editedUpserts)
+
+	err := job.edit(load(t, "job.sql", byKafkaTime+pairStatements(moved)).Graph)
+	if !strings.Contains(fmt.Sprint(err), "encoded for the topic o") {
+		t.Fatalf("got %v", err)
+	}
+
+	both := moved + ";" + strings.ReplaceAll(editedUpserts, " o ", " former ")
+	must(t, job.edit(load(t, "job.sql", byKafkaTime+pairStatements(both)).Graph))
+	if rows := job.finish(); len(rows) > 0 {
+		t.Errorf("the new topic has %s", rows)
+	}
+	wantCompacted(t, job.Job, "o", map[string]string{`{"p":1}`: `{"p":1,"a":3}`})
 }
 
 // A script cannot look up rows that expire, or read a join by time.

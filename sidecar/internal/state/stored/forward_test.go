@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,11 +16,16 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// sortingEntries returns a checkpoint in which one order waits for the table shops.
+// sortingEntries returns a checkpoint in which one order waits for the watermark, or for the table others.
 func sortingEntries(t *testing.T, script string) Entries {
 	job, err := offline.Start(offline.Options{Graph: graphOfScript(t, "SET 'weir.order' = 'time';"+script)})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if slices.Contains(job.Options().Graph.Inputs(nil), "others") {
+		if _, err := job.AppendHeld("others", record.Record{Key: []byte(`{"shop":1}`)}); err != nil {
+			t.Fatal(err)
+		}
 	}
 	_, err = job.Append("orders", record.Record{Value: []byte(`{"shop":7,"amount":1,"ts":1000}`), Timestamp: 1e12})
 	if err := errors.Join(err, job.Commit(t.Context())); err != nil {
@@ -68,13 +74,11 @@ func TestWaitingRecordsAreForwardedUnlessTheirStateIsDropped(t *testing.T) {
 	}
 }
 
-// A graceful stop leaves sorted records in their queue, so the check before an upgrade must refuse.
-func TestTheTrialRefusesSortedRecordsThatCannotBeForwarded(t *testing.T) {
-	const script = flagTables + `CREATE TABLE small (shop INT PRIMARY KEY, n BIGINT,
-  t TIMESTAMP_LTZ(3) METADATA FROM 'timestamp') WITH ('topic' = 'small',
-  'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json');
-INSERT INTO small SELECT shop, amount, TO_TIMESTAMP_LTZ(-9 - amount, 3) FROM orders;`
-	entries := sortingEntries(t, script)
+func TestTheTrialFindsRecordsThatCannotBeForwarded(t *testing.T) {
+	const lookup = flagTables + `INSERT INTO shops SELECT o.shop, MAX(x.n) FROM orders o
+  JOIN others FOR SYSTEM_TIME AS OF PROCTIME() x ON o.shop = x.n GROUP BY o.shop;`
+	entries := sortingEntries(t, lookup)
+	script := "SET 'weir.order' = 'time';" + strings.Replace(lookup, "ON o.shop", "ON o.amount", 1)
 	store, err := checkpoint.NewDir(t.TempDir())
 	if err == nil {
 		entries.catalog, err = checkpoint.NewCatalog(store, "job")
@@ -91,7 +95,7 @@ INSERT INTO small SELECT shop, amount, TO_TIMESTAMP_LTZ(-9 - amount, 3) FROM ord
 	}
 
 	found := entries.Try(t.Context(), s, list)
-	if len(found) != 1 || !found[0].Refused || !strings.Contains(found[0].Err.Error(), "pause the producers") {
+	if len(found) != 1 || !found[0].NeedsStop || !strings.Contains(found[0].Err.Error(), "they lack the field") {
 		t.Errorf("got %+v", found)
 	}
 }

@@ -62,6 +62,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	}
 	rewrite.Apply(c.graph, options)
 	shortcut.Offer(c.graph, options)
+	encodeBeforeSorting(c.graph)
 	c.offerReordered()
 	c.offerMillis()
 	return c.graph, nil

@@ -18,6 +18,10 @@ func (p *planner) sink(k *dag.SinkNode) {
 		p.routedSink(k)
 		return
 	}
+	if o := p.graph.Operator(k.From[0]); o != nil && sortsEncoded(o) {
+		p.sortedSink(k, o)
+		return
+	}
 	for i, from := range k.From {
 		name, in := inputName(k, from), k.Inputs[i]
 		s := p.sinkStream(k, from, in.Key)
@@ -37,12 +41,19 @@ func inputName(k *dag.SinkNode, from string) string {
 }
 
 // write moves one input of a sink to the writers of k.Topic, and encodes it.
-func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *stream) {
-	in, output := *input, p.output(k.Name, k.Topic, false)
+func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stream) {
+	output := p.output(k.Name, k.Topic, false)
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
 	if k.Encoding.NetChanges && !in.Shape.Table {
 		s = p.net(name, k, s)
 	}
+	s = p.encode(name, k, *in, s)
+	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
+	p.refusable(k.Name, output, s)
+}
+
+// encode adds the steps that give keys and values the form of the topic. Each of them is a step.Each.
+func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stream) *stream {
 	if o := in.Omission; o != nil {
 		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
 		s = p.append(s, physical.Step{Name: name + ".omit", Role: dag.RoleAttributes, Does: o.Does(), New: build})
@@ -61,8 +72,7 @@ func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *s
 	if k.Encoding.OmitsKey {
 		s = p.append(s, omitKeyStep(name))
 	}
-	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
-	p.refusable(k.Name, output, s)
+	return s
 }
 
 // attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.

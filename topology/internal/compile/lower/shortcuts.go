@@ -17,7 +17,7 @@ func (p *planner) operators() {
 			shared := *p.streams[other]
 			shared.shape = o.Out
 			p.streams[o.Name] = &shared
-		} else if !unneeded[o.Name] {
+		} else if !unneeded[o.Name] && !sortsEncoded(o) {
 			p.operatorAndCopy(p.serving(o))
 		}
 	}

@@ -116,7 +116,7 @@ type Transition struct {
 	keepsHeld bool
 	// forwarded is set if the waiting records of the step become in-flight records.
 	forwarded *forwarding
-	// wasQueue is true for a removed stage Order.
+	// wasQueue is true for a stage Order that is removed, or has lost its topic.
 	wasQueue bool
 	// apartFromPairs is the verdict on a join that only its stored pairing keeps from continuing.
 	apartFromPairs *Transition

@@ -30,7 +30,7 @@ func keepBacklogs(before, now *blueprint.Blueprint, list []Transition) {
 	r := backlogRules{before: before, now: now, graph: blueprint.GraphOf(now), list: list}
 	if r.graph != nil {
 		r.convertQueues()
-		r.forwardQueues()
+		r.forwardResults()
 		r.dropSortedResults()
 	}
 }

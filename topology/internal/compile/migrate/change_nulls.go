@@ -19,16 +19,10 @@ func announceNulls(before, now *blueprint.Blueprint, list []Transition) {
 		t := &list[i]
 		is, earlier := now.Operator(t.To), blueprint.LackingOf(before)[t.From]
 		mayLack := !t.Empty && (t.inputs != nil || earlier != nil)
-		if mayLack && storesRecords(blueprint.VerbsOf(now), is) && !showsNoStoredRow(now, is) && !t.widensResults(now) {
+		if mayLack && storesRecords(blueprint.VerbsOf(now), is) && !showsNoStoredRow(now, is) {
 			t.announceNulls(now, earlier)
 		}
 	}
-}
-
-// widensResults reports whether t only adds columns to results that wait for their sinks.
-func (t *Transition) widensResults(now *blueprint.Blueprint) bool {
-	return t.inputs != nil && sortsResults(now, now.Operator(t.To)) &&
-		mayLackColumns(now, stepname.Owner(t.To), t.inputs[verb.Left])
 }
 
 // announceNulls handles one step. earlier has the columns that earlier changes have added.

@@ -5,11 +5,8 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
-	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -122,78 +119,6 @@ func (r *backlogRules) handOver(t, heir *Transition) {
 
 // LosesQueue reports whether t gives up a removed stage Order, which stores only waiting records.
 func LosesQueue(t *Transition) bool { return t.wasQueue && len(t.Losses()) > 0 }
-
-// forwardQueues saves the records of each removed stage that has sorted them only for sinks.
-func (r *backlogRules) forwardQueues() {
-	for i := range r.list {
-		t := &r.list[i]
-		dropped := func(name string) bool { return name == t.From || name == stepname.Owner(t.From) }
-		if !LosesQueue(t) || slices.ContainsFunc(r.before.Dropping, dropped) {
-			continue
-		}
-		if t.forwarded = r.toSinks(r.before.Operator(t.From)); t.forwarded != nil {
-			t.Changes = nil
-			t.add("", verb.Migrated, false, "it no longer sorts, and any waiting records are written first")
-		}
-	}
-}
-
-// sortsResults reports whether o is a stage Order whose records go to sinks as they are, with the keys that
-// they came with. Those are results of the old pipeline, whatever an edit changes before o.
-func sortsResults(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	sorter := b.Operator(stepname.Owner(o.Name))
-	if o.StateKind != stage.Order || o.Copied || sorter == nil || sorter.Step.Partial {
-		return false
-	}
-	return sorter.Step.PassesAll() && !sorter.Step.Keys[verb.Left].Given() && onlyTopics(b, sorter.Name) != nil
-}
-
-// onlyTopics returns the sorted topics that get a stream. It returns nil if an operator reads that stream.
-func onlyTopics(b *blueprint.Blueprint, stream string) (topics []string) {
-	operators, sinks := readers(b, stream)
-	if operators != nil {
-		return nil
-	}
-	for _, sink := range sinks {
-		topics = append(topics, sink.Topic)
-	}
-	slices.Sort(topics)
-	return topics
-}
-
-// mayLackColumns reports whether the results in a stream may be written with nulls in added columns. In
-// JSON, the earlier results read the same. If a column is gone too, it may have been renamed.
-func mayLackColumns(b *blueprint.Blueprint, stream string, columns *keyed.Reshaping) bool {
-	mayRefuseNull := func(s dag.SinkNode) bool {
-		isPlainTopic := s.FormatName() == format.JSON.String() && s.Deliver == nil && s.Topic != ""
-		return !isPlainTopic && slices.Contains(s.From, stream)
-	}
-	g := blueprint.GraphOf(b)
-	return g != nil && len(columns.Removed) == 0 && !slices.ContainsFunc(g.Sinks, mayRefuseNull)
-}
-
-// toSinks returns nil unless the new pipeline writes the records of a stage as the old one would.
-func (r *backlogRules) toSinks(order *blueprint.OperatorBlueprint) *forwarding {
-	state, _ := blueprint.StateOf(nil, order) // its removal reports the error
-	stored, ok := state.(*stage.State)
-	if !ok || stored.Changes || !sortsResults(r.before, order) {
-		return nil
-	}
-
-	sorter := r.before.Operator(stepname.Owner(order.Name))
-	o := r.graph.Operator(sorter.From[0])
-	if o == nil || o.Keyed || o.Out.Table || !slices.Equal(onlyTopics(r.before, sorter.Name), onlyTopics(r.now, o.Name)) {
-		return nil
-	}
-	columns, ok := keyed.NewReshaping(stored.Values, keyed.ValuesOf(&o.Out))
-	if !ok || len(columns.Added) > 0 && !mayLackColumns(r.now, o.Name, columns) {
-		return nil
-	}
-	return &forwarding{
-		step: cmp.Or(order.SameAs, order.Name), into: o.Name, asResults: true, columns: columns,
-		droppable: sorter.Name, sorted: !order.Step.Arrival,
-	}
-}
 
 // sortedRecords describes the records in a stage that sorts. input describes those that reach its heir.
 func (r *backlogRules) sortedRecords(

@@ -44,7 +44,7 @@ func (c *comparison) staleRecords() objection {
 		was, is := p.was, p.is
 		switch {
 		case inputs.sameInputs(was.From, is.From):
-		case !storesRecords(blueprint.VerbsOf(p.now), was):
+		case !storesRecords(blueprint.VerbsOf(p.now), was), sortsResults(was):
 			t.note("the steps before it have changed, which applies only to new records")
 		case columns.sameWhereRead(t), sameResults(p.before, p.now, was, is):
 		case contents.bothSidesChanged(was, is):
@@ -74,6 +74,10 @@ func misreadsInFlight(
 	was := before.Operator(stepname.Owner(p.Steps[d.Target.Index].Name))
 	if was == nil {
 		return false
+	}
+	order := operatorPair{before, now, before.Operator(was.Name + stepname.Order), now.Operator(was.Name + stepname.Order)}
+	if sortsResults(order.was) && p.Steps[d.Target.Index].Role != dag.RoleEncode {
+		return !sortsResults(order.is) || order.redirectsResults()
 	}
 	if prunedInFlight(before, now, was.Name) {
 		return true

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -28,8 +29,8 @@ const forwardedRecords, forwardedBytes = 1000, 1 << 20
 type forwarding struct {
 	// step has the records. They enter the operator into, which takes them as its left input.
 	step, into string
-	// asResults is true if they leave that operator instead.
-	asResults bool
+	// topic replaces into for records that are encoded already.
+	topic string
 	// unwrap and columns may be nil. They make a stored record an input of that operator.
 	unwrap  func(*record.Record) error
 	columns *keyed.Reshaping
@@ -55,10 +56,7 @@ func Forward(
 	emit func(physical.Target, []record.Record) error,
 ) (rejected int, _ error) {
 	f, sources := *t.forwarded, physical.SourceNames(p)
-	entrances := f.entrances(p)
-	if entrances == nil || slices.ContainsFunc(p.Shortcuts(), func(s *dag.Shortcut) bool { return s.SameAs == f.into }) {
-		f.obstacle = f.into + " now shares its results with an equal operator"
-	}
+	entrances := f.prepare(p)
 
 	waiting := spill.NewSorter(dir)
 	if err := walk(f.step, func(e verb.Entry) error { return f.collect(waiting, e, sources) }); err != nil {
@@ -70,18 +68,24 @@ func Forward(
 	return passage.Rejected, err
 }
 
-// entrances returns the targets of the records, or nil if their operator has no steps.
-func (f *forwarding) entrances(p *physical.Plan) (targets []physical.Target) {
-	for i := range p.Steps {
-		switch s := &p.Steps[i]; {
-		case s.Owner != dag.Owner{Kind: dag.OperatorOwner, Name: f.into}:
-		case !f.asResults:
-			return []physical.Target{{Kind: physical.ToStep, Index: i}}
-		case s.Role == dag.RoleVerb:
-			targets = s.Out
+// prepare completes f for a plan. It returns the targets of the records, which count only without an obstacle.
+func (f *forwarding) prepare(p *physical.Plan) []physical.Target {
+	if f.topic != "" {
+		f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, p.Groups) }
+		d, ok := p.Destination(physical.TopicPrefix + f.topic)
+		if !ok {
+			f.obstacle = "the new pipeline does not write " + f.topic
 		}
+		return []physical.Target{d.Target}
 	}
-	return targets
+
+	first := slices.IndexFunc(p.Steps, func(s physical.Step) bool {
+		return s.Owner == dag.Owner{Kind: dag.OperatorOwner, Name: f.into}
+	})
+	if first < 0 || slices.ContainsFunc(p.Shortcuts(), func(s *dag.Shortcut) bool { return s.SameAs == f.into }) {
+		f.obstacle = f.into + " now shares its results with an equal operator"
+	}
+	return []physical.Target{{Kind: physical.ToStep, Index: first}}
 }
 
 // collect adds the records of a stored entry to waiting. A backfill replaces those of a right input.

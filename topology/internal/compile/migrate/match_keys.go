@@ -29,7 +29,7 @@ func (m keyMatcher) match(p operatorPair) bool {
 	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
 		return false
 	}
-	if sortsResults(p.before, was) && sortsResults(p.now, is) { // no stored entry has to be found by its key
+	if sortsResults(was) && sortsResults(is) { // no stored entry has to be found by its key
 		was.Key, was.KeyMeans = is.Key, is.KeyMeans
 		return true
 	}

@@ -32,7 +32,8 @@ type Destination struct {
 // StepPrefix begins the name of a destination that is a step.
 const StepPrefix = "operator "
 
-const topicPrefix = "topic "
+// TopicPrefix begins the name of a destination that is an output.
+const TopicPrefix = "topic "
 
 // UnreadMark follows a pruned column in Step.Takes. Such a column is null in every row.
 const UnreadMark = " unread"
@@ -64,7 +65,7 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 		case ToStep:
 			names = append(names, p.Steps[t.Index].destination())
 		case ToOutput:
-			names = append(names, topicPrefix+p.Outputs[t.Index].Topic)
+			names = append(names, TopicPrefix+p.Outputs[t.Index].Topic)
 		case ToEdge:
 			names = append(names, p.Destinations(p.Edges[t.Index].Out)...)
 		}
@@ -97,7 +98,7 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 		d.Target, d.Chain = Target{ToStep, i}, p.Steps[i].Chain
 		return d, d.Chain > 0 || p.Steps[i].Retries
 	}
-	topic, _ := strings.CutPrefix(name, topicPrefix)
+	topic, _ := strings.CutPrefix(name, TopicPrefix)
 	i := slices.IndexFunc(p.Outputs, func(o Output) bool { return o.Topic == topic })
 	d.Target = Target{ToOutput, i}
 	d.Chain = p.writes(d.Target)

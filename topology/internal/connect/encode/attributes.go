@@ -216,3 +216,17 @@ func (s *Setter) time(r *record.Record) (int64, error) {
 	}
 	return t, nil
 }
+
+// PartitionHash returns the number whose remainder is the partition of r. r must have its attributes, and
+// no schema may have encoded its key yet.
+func (s *Sink) PartitionHash(r *record.Record) uint32 {
+	switch {
+	case s.Partitioner == roundRobin:
+		return uint32(r.Group)
+	case s.Partitioner == crc32Partitioner && len(r.Key) > 0:
+		return crc32.ChecksumIEEE(r.Key)
+	case r.Key == nil:
+		return uint32(r.Partition)
+	}
+	return record.Hash(r.Key)
+}

@@ -41,6 +41,8 @@ type State struct {
 	Final bool `json:"final,omitempty"`
 	// Borrowed is true if the operator before the stage Rows stores the rows; see borrowed.go.
 	Borrowed bool `json:"borrowed,omitempty"`
+	// Encoded is set if the stage Order holds finished records for a topic. It describes how new ones are encoded.
+	Encoded string `json:"encoded,omitempty"`
 }
 
 // Forgets reports whether rows leave the stage while its readers keep them.
@@ -101,6 +103,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Values.String() != s.Values.String():
 		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
+	case (was.Encoded == "") != (s.Encoded == ""):
+		return verb.Comparison{Refusal: "only one of the two pipelines encodes its records before they wait"}
 	case was.Changes != s.Changes:
 		return verb.Comparison{
 			Refusal: "it holds records that wait for the watermark, and its input has changed between a stream and a table",

@@ -1,0 +1,47 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// encodeBeforeSorting makes each operator that only sorts for a sink hold the finished records of that sink.
+// Those need nothing of the pipeline that has made them, so they outlast any edit of it.
+func encodeBeforeSorting(g *dag.Graph) {
+	for i := range g.Sinks {
+		k := &g.Sinks[i]
+		o, in := g.Operator(k.From[0]), &k.Inputs[0]
+		if len(k.From) > 1 || k.Route != nil || in.Key != nil || o == nil || !onlySorts(g, o) || hasOtherReader(g, k) {
+			continue
+		}
+
+		stored := o.Order.In
+		stored.Format, stored.Fields = format.Raw, row.Schema{}
+		o.Order = dag.OrderStage(stored, o.Order.Arrival)
+
+		values := keyed.ValuesOf(new(in.Omission.Written(in.Shape)))
+		o.Order.State.Encoded = fmt.Sprintf("%s as %s, key format %q", values, k.FormatName(), k.Encoding.KeyFormat)
+	}
+}
+
+// onlySorts reports whether o passes on all records of one stream as they are, in the order of time.
+func onlySorts(g *dag.Graph, o *dag.OperatorNode) bool {
+	if o.Order == nil || o.Key != nil || len(o.From) > 1 || o.In.Table || o.Rows != nil || o.Pace.Copied {
+		return false
+	}
+	prunes := g.Marks[o.Name+o.Order.Suffix].Stored != nil
+	return !prunes && o.VerbValidation == dag.ValidateNone && steps.Of(g, o).PassesAll()
+}
+
+// hasOtherReader reports whether k shares its first input.
+func hasOtherReader(g *dag.Graph, k *dag.SinkNode) bool {
+	reads := func(o dag.OperatorNode) bool { return slices.Contains(o.Inputs(), k.From[0]) }
+	writes := func(s dag.SinkNode) bool { return s.Name != k.Name && slices.Contains(s.From, k.From[0]) }
+	return slices.ContainsFunc(g.Operators, reads) || slices.ContainsFunc(g.Sinks, writes)
+}

@@ -1,0 +1,113 @@
+package lower
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/connect/encode"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sortsEncoded reports whether sortedSink plans o.
+func sortsEncoded(o *dag.OperatorNode) bool { return o.Order != nil && o.Order.State.Encoded != "" }
+
+// sortedSink plans a sink together with the operator that sorts for it. The records are encoded before they wait.
+func (p *planner) sortedSink(k *dag.SinkNode, o *dag.OperatorNode) {
+	sink := p.owner
+	p.owner, p.sortedInputs = o.Owner(), o.SortedInputs()
+	s := p.append(p.inputs(o)[0], p.wrapStep(o.Name+stepname.Encode, k))
+	s.shape, s.made, s.partial = o.Order.In, true, ""
+	s = p.stage(o.Name, o.Order, p.move(o.Name, s, mainRoute), dag.ValidateNone, o.NeedsStamps())
+	s = p.append(s, physical.Step{Name: o.Name, Role: dag.RoleVerb, Does: o.Does, EventTime: true, New: newUnwrapper})
+
+	p.owner, p.sortedInputs = sink, nil
+	if k.Encoding.NetChanges {
+		s = p.net(k.Name, k, s)
+	}
+	if a := k.Inputs[0].Attributes; a != nil && a.Repartitions() {
+		s.route = unrouted
+	}
+	output := p.output(k.Name, k.Topic, false)
+	s = p.move("sink "+k.Name, s, p.routeTo(k.Topic))
+	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
+	p.refusable(k.Name, output, s)
+}
+
+func newUnwrapper(ctx dag.OperatorContext) (dag.Operator, error) {
+	unwrap := func(_ *record.Batch, r *record.Record) (bool, error) { return true, stage.UnwrapEncoded(r, ctx.Groups) }
+	return step.NewEach(verb.Func(unwrap), ctx.Reject), nil
+}
+
+// wrapStep returns one step that does the work of all stateless steps of k.
+func (p *planner) wrapStep(name string, k *dag.SinkNode) physical.Step {
+	in, apart := k.Inputs[0], planner{graph: p.graph, plan: new(physical.Plan)}
+	apart.encode(k.Name, k, in, &stream{route: unrouted})
+
+	does := "make the records for " + k.Topic
+	if in.Attributes != nil {
+		does += "; " + in.Attributes.Does()
+	}
+	for i := range apart.plan.Steps {
+		does += "; " + apart.plan.Steps[i].Does
+	}
+
+	build := func(ctx dag.OperatorContext) (_ dag.Operator, err error) {
+		w := &wrapper{sink: k.Encoding, attributes: step.Keep{}}
+		if a := in.Attributes; a != nil {
+			w.attributes = a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, firstGroup(ctx))
+		}
+		w.encoders, err = functionsOf(apart.plan.Steps, ctx)
+		return step.NewEach(w, ctx.Reject), err
+	}
+	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does, New: build}
+}
+
+func functionsOf(steps []physical.Step, ctx dag.OperatorContext) (list []step.Func, _ error) {
+	for i := range steps {
+		operator, err := steps[i].New(ctx)
+		if err != nil {
+			return nil, err
+		}
+		each, ok := operator.(*step.Each)
+		if !ok {
+			return nil, fmt.Errorf("%s cannot encode single records", steps[i].Name)
+		}
+		f, _ := each.Unwrap()
+		list = append(list, f)
+	}
+	return list, nil
+}
+
+// wrapper replaces each value by the result of stage.AppendEncoded.
+type wrapper struct {
+	sink       *encode.Sink
+	attributes step.Func
+	encoders   []step.Func
+	// written and value are reused for each record.
+	written record.Record
+	value   []byte
+}
+
+// Apply implements step.Func. After an error r is unchanged.
+func (w *wrapper) Apply(b *record.Batch, r *record.Record) (bool, error) {
+	w.written = *r
+	if _, err := w.attributes.Apply(b, &w.written); err != nil {
+		return false, err
+	}
+	hash := w.sink.PartitionHash(&w.written)
+	for _, encoder := range w.encoders {
+		if keep, err := encoder.Apply(b, &w.written); err != nil || !keep {
+			return false, err
+		}
+	}
+
+	w.value = stage.AppendEncoded(w.value[:0], &w.written, hash)
+	r.Value, r.Headers = format.Copy(b, w.value), nil
+	return true, nil
+}

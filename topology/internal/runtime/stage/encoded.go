@@ -1,0 +1,53 @@
+package stage
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// A stage with State.Encoded sorts by the key and the event time of a row. The sink may replace both, so
+// the value that waits contains the whole record for the topic.
+
+const hashBytes = 4
+
+var errNotEncoded = errors.New("a record that waits for its topic is damaged")
+
+// AppendEncoded appends that value. hash selects the partition for any number of key groups.
+func AppendEncoded(dst []byte, r *record.Record, hash uint32) []byte {
+	written := record.Record{Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp, Side: r.Side, Source: -1}
+
+	var hasKey byte
+	if r.Key != nil {
+		hasKey = 1
+	}
+	dst = append(binary.BigEndian.AppendUint32(dst, hash), hasKey)
+	return keyed.AppendRecord(sized.Append(dst, r.Key), &written, nil)
+}
+
+// UnwrapEncoded turns r into the record in its value, for a job with the given number of key groups.
+func UnwrapEncoded(r *record.Record, groups int) error {
+	if len(r.Value) <= hashBytes {
+		return step.Fatal(errNotEncoded)
+	}
+	key, stored, ok := sized.Cut(r.Value[hashBytes+1:])
+	if !ok {
+		return step.Fatal(errNotEncoded)
+	}
+	written, err := keyed.ReadRecord(stored, nil)
+	if err != nil {
+		return err
+	}
+
+	if r.Value[hashBytes] != 0 {
+		written.Key = key
+	}
+	written.Group = record.KeyGroup(binary.BigEndian.Uint32(r.Value) % uint32(groups))
+	written.Source, written.Partition, written.Offset = r.Source, r.Partition, r.Offset
+	*r = written
+	return nil
+}
