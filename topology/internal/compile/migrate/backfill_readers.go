@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -170,7 +169,6 @@ type unwrapper interface {
 func (p *backfillPlanner) forwardHeld(o *dag.OperatorNode, t *Transition) *forwarding {
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
 	f := &forwarding{step: cmp.Or(was.SameAs, was.Name), into: o.Name}
-	f.sorted = !was.Step.Arrival && waitingIn(blueprint.VerbsOf(p.now), p.before, was.Name) != ordering.Never
 	f.scattered, f.byOffset = p.startsKeepingOrder(was, is), keepsOffsetOrder(p.before, was)
 
 	join, ok := o.Compiled.State.(unwrapper)

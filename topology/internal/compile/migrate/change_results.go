@@ -59,7 +59,7 @@ func (r *backlogRules) forwardResultsOf(t *Transition) {
 	case t.continues && topicOfResults(r.now, t.To) == topic, !t.continues && dropped:
 	case writtenTo(r.now, topic) != nil:
 		*t = Transition{From: t.From, To: t.To, Empty: true}
-		t.forwarded = &forwarding{step: t.From, topic: topic, droppable: sorter, sorted: true}
+		t.forwarded = &forwarding{step: t.From, topic: topic}
 		t.add("", verb.Migrated, false, "any waiting records are written first, as the old pipeline has made them")
 	case p.redirectsResults():
 		t.giveUp("its waiting records are encoded for the topic %s, which the pipeline no longer writes; "+

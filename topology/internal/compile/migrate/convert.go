@@ -84,12 +84,8 @@ const needsStop = "stop the job gracefully before this change"
 
 // Error implements error.
 func (e prematureError) Error() string {
-	return e.advise("run the old pipeline until it has caught up, stop it gracefully")
-}
-
-// advise returns the message with the given remedy.
-func (e prematureError) advise(remedy string) string {
-	text := "the checkpoint was taken while " + e.moment + "; " + remedy + ", and deploy again"
+	const remedy = "run the old pipeline until it has caught up, stop it gracefully, and deploy again"
+	text := "the checkpoint was taken while " + e.moment + "; " + remedy
 	if e.loss == "" {
 		return text
 	}

@@ -36,10 +36,6 @@ type forwarding struct {
 	columns *keyed.Reshaping
 	// obstacle, if set, is the reason why no record can continue.
 	obstacle string
-	// droppable is the value of --drop-state that gives the records up, or "".
-	droppable string
-	// sorted is true if the records wait for the watermark, so that a graceful stop leaves them there.
-	sorted bool
 	// scattered is true if the order between the records of different stored keys matters. byOffset
 	// is true if their offsets tell that order.
 	scattered, byOffset bool
@@ -107,13 +103,10 @@ func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []stri
 	return err
 }
 
-// needsOffsets reports whether only offsets can order the records. Each subtask has numbered its held
-// records on its own.
-func (f *forwarding) needsOffsets() bool { return f.scattered && !f.sorted }
-
-// offsetOf returns bytes that sort records by their offsets, or nil if those do not count.
+// offsetOf returns bytes that sort records by their offsets, or nil if those do not count. Only offsets
+// can order scattered records, because each subtask has numbered its held records on its own.
 func (f *forwarding) offsetOf(r *record.Record) (key []byte) {
-	if !f.needsOffsets() || !f.byOffset {
+	if !f.scattered || !f.byOffset {
 		return nil
 	}
 	for _, part := range [...]int64{int64(r.Source), int64(r.Partition), r.Offset} {
@@ -158,7 +151,7 @@ func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]
 
 // lacksOrder reports whether the order of two stored records matters, and is unknown.
 func (f *forwarding) lacksOrder(a, b *record.Record) bool {
-	return f.needsOffsets() && !bytes.Equal(a.Key, b.Key) && bytes.Equal(f.offsetOf(a), f.offsetOf(b))
+	return f.scattered && !bytes.Equal(a.Key, b.Key) && bytes.Equal(f.offsetOf(a), f.offsetOf(b))
 }
 
 // makeInput turns a stored record into an input of the operator.
@@ -183,24 +176,5 @@ func (f *forwarding) reject(_ *record.Record, cause error) error {
 }
 
 func (f *forwarding) refusal(obstacle string) error {
-	e := prematureError{operator: f.droppable, moment: "records were waiting in " + f.step + ", and " + obstacle}
-	if f.droppable != "" {
-		e.loss = "drops those records"
-	}
-	if f.sorted {
-		return unreleasedError(e)
-	}
-	return e
+	return prematureError{moment: "records were waiting in " + f.step + ", and " + obstacle}
 }
-
-// unreleasedError is a prematureError for records that only a later watermark releases.
-type unreleasedError prematureError
-
-// Error implements error.
-func (e unreleasedError) Error() string {
-	return prematureError(e).advise("pause the producers, run the old pipeline with the table option " +
-		"'weir.time.follow' = 'clock' (in a pipeline file, time.follow: clock) until no record waits")
-}
-
-// OperatorDecides marks an error that a restart would repeat.
-func (unreleasedError) OperatorDecides() bool { return true }
