@@ -116,3 +116,42 @@ func TestTheDefaultStateDirMovesHome(t *testing.T) {
 		}
 	}
 }
+
+func TestAStopCopiesItsSavepointOutOfKafka(t *testing.T) {
+	r, file := ranOnce(t)
+	stop := func(status int, says string, args ...string) {
+		t.Helper()
+		address, err := r.address()
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, out, errOut := weir(t, append([]string{"stop", file, "--address", address}, args...)...)
+		if got != status || !strings.Contains(out+errOut, says) {
+			t.Fatalf("weir stop %v: status %d, want %d with %q:\n%s%s", args, got, status, says, out, errOut)
+		}
+	}
+	run := func(args ...string) {
+		t.Helper()
+		r.start(append([]string{"run", file, "--state-dir", t.TempDir()}, args...)...)
+		r.running()
+		r.produce(10)
+		if n := r.copied(100, r.produced); n != r.produced {
+			t.Fatalf("%d copies, want %d", n, r.produced)
+		}
+	}
+
+	run()
+	stop(exitUsage, "add --savepoint", "--copy-to=kafka://store")
+	stop(exitUsage, "names no topic", "--savepoint=in", "--copy-to=kafka://a/b")
+	stop(exitFine, "is copied", "--savepoint=in", "--copy-to=kafka://store")
+	r.ended(20 * time.Second)
+
+	dir := "file://" + t.TempDir()
+	run("--checkpoint-store=kafka://store", "--from-savepoint=in")
+	stop(exitFine, "is copied", "--checkpoint-store=kafka://store", "--savepoint=out", "--copy-to", dir)
+	r.ended(20 * time.Second)
+
+	run("--checkpoint-store", dir, "--from-savepoint=out")
+	stop(exitUsage, "has the savepoint in, but the copy has failed",
+		"--checkpoint-store", dir, "--savepoint=in", "--copy-to=kafka://store")
+}

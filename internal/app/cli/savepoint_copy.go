@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -34,15 +35,7 @@ func (s *savepointCommand) copyToStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	saved, err := sidecar.FindSavepoint(ctx, s.catalog, name)
-	if err != nil {
-		return err
-	}
-
-	err = sidecar.CopySavepoint(ctx, target, saved)
-	if errors.Is(err, checkpoint.ErrExists) {
-		return usageError{fmt.Errorf("%s has another savepoint %s: delete it there first", store, saved.Name)}
-	}
+	saved, err := s.copySavepoint(ctx, name, store, target)
 	if err != nil {
 		return err
 	}
@@ -50,7 +43,27 @@ func (s *savepointCommand) copyToStore(ctx context.Context) error {
 	if *s.output == "json" {
 		return writeJSON(s.cmd.OutOrStdout(), lineOf(saved))
 	}
-	_, err = fmt.Fprintf(s.cmd.OutOrStdout(), "savepoint %s is copied to %s\n", saved.Name, store)
+	return writeCopied(s.cmd.OutOrStdout(), saved, store)
+}
+
+// copySavepoint copies a savepoint to store. to is the result of settingsWithStore.
+func (s *savepointCommand) copySavepoint(
+	ctx context.Context, name, store string, to sidecar.Settings,
+) (*checkpoint.Saved, error) {
+	saved, err := sidecar.FindSavepoint(ctx, s.catalog, name)
+	if err != nil {
+		return nil, err
+	}
+
+	err = sidecar.CopySavepoint(ctx, to, saved)
+	if errors.Is(err, checkpoint.ErrExists) {
+		return nil, usageError{fmt.Errorf("%s has another savepoint %s: delete it there first", store, saved.Name)}
+	}
+	return saved, err
+}
+
+func writeCopied(w io.Writer, saved *checkpoint.Saved, store string) error {
+	_, err := fmt.Fprintf(w, "savepoint %s is copied to %s\n", saved.Name, store)
 	return err
 }
 

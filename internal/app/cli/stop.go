@@ -19,6 +19,12 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// stopCommand is weir stop.
+type stopCommand struct {
+	savepointCommand
+	address, savepoint, copyTo string
+}
+
 func newStop() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop FILE",
@@ -30,57 +36,105 @@ creates a savepoint from the last checkpoint.
 The command calls the job's HTTP API. If the job has no http.token, run the command on its host with a loopback address. To
 stop a job with several instances, or one that a supervisor restarts, stop each process and run weir savepoint create.`,
 		Example: `  weir stop pipeline.yaml
-  weir stop pipeline.yaml --savepoint before-the-change`,
+  weir stop pipeline.yaml --savepoint before-the-change
+  weir stop pipeline.yaml --savepoint moving --copy-to file:///backup`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
 	config.AddFlags(cmd.Flags())
-	address := cmd.Flags().
-		String("address", "", "address of the job, if it differs from http.listen: host:port, or an http or https URL")
 	clientFlags(cmd)
-	name := cmd.Flags().String("savepoint", "", "name of a savepoint to make when the job has ended")
-	var output *string
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, file, err := loadNamed(cmd, args)
-		if err != nil {
-			return err
-		}
-		h := c.HTTP
-		h.Listen = cmp.Or(*address, h.Listen)
-		if h.Listen == "off" {
-			return usageError{errors.New(
-				"http.listen is off, so the job has no HTTP API to call: send SIGTERM to the process, " +
-					"then run weir savepoint create to keep its state")}
-		}
-		at, err := newTarget(cmd, c.Job, h)
-		if err != nil {
-			return err
-		}
-		ctx, stop := interruptible(cmd.Context())
-		defer stop()
-		var settings sidecar.Settings
-		if *name != "" { // find problems with the savepoint before the job is stopped
-			if settings, err = sidecar.FromConfig(c, programOf(cmd.Context()).Version,
-				newLogger(c.Log, cmd.ErrOrStderr())); err != nil {
-				return err
-			}
-			if err := free(ctx, c, *name); err != nil {
-				return err
-			}
-		}
-		if err := stopJob(ctx, c, at, *name != ""); err != nil {
-			return err
-		}
-		var saved *checkpoint.Saved
-		if *name != "" {
-			if saved, err = createSavepoint(ctx, cmd, settings, *name); err != nil {
-				return fmt.Errorf("job %s has ended, and has no savepoint: %w", c.Job, err)
-			}
-		}
-		return writeStopped(cmd.OutOrStdout(), c.Job, sameJob(cmd, file), saved, *output)
-	}
-	output = outputFlag(cmd, "text", "json")
+
+	s, f := &stopCommand{savepointCommand: savepointCommand{cmd: cmd}}, cmd.Flags()
+	f.StringVar(&s.address, "address", "",
+		"address of the job, if it differs from http.listen: host:port, or an http or https URL")
+	f.StringVar(&s.savepoint, "savepoint", "", "name of a savepoint to make when the job has ended")
+	f.StringVar(&s.copyTo, "copy-to", "", "another store that gets a copy of the savepoint, as with weir savepoint copy")
+	cmd.RunE = s.run
+	s.output = outputFlag(cmd, "text", "json")
 	return cmd
+}
+
+func (s *stopCommand) run(cmd *cobra.Command, args []string) error {
+	if s.copyTo != "" && s.savepoint == "" {
+		return usageError{errors.New("--copy-to needs a savepoint to copy: add --savepoint=NAME")}
+	}
+	c, file, err := loadNamed(cmd, args)
+	if err != nil {
+		return err
+	}
+	s.conf, s.file = c, file
+
+	h := c.HTTP
+	h.Listen = cmp.Or(s.address, h.Listen)
+	if h.Listen == "off" {
+		return usageError{errors.New(
+			"http.listen is off, so the job has no HTTP API to call: send SIGTERM to the process, " +
+				"then run weir savepoint create to keep its state")}
+	}
+	at, err := newTarget(cmd, c.Job, h)
+	if err != nil {
+		return err
+	}
+
+	ctx, stop := interruptible(cmd.Context())
+	defer stop()
+	resume := sameJob(cmd, file) // before settingsWithStore changes a flag
+	var saved *checkpoint.Saved
+	if s.savepoint == "" {
+		err = stopJob(ctx, c, at, false)
+	} else {
+		saved, err = s.stopAndSave(ctx, at)
+	}
+	if err != nil {
+		return err
+	}
+	return writeStopped(cmd.OutOrStdout(), c.Job, resume, saved, *s.output)
+}
+
+// stopAndSave looks for problems with the savepoint before it stops the job.
+func (s *stopCommand) stopAndSave(ctx context.Context, at *target) (*checkpoint.Saved, error) {
+	settings, err := s.settings()
+	if err != nil {
+		return nil, err
+	}
+	var other sidecar.Settings
+	if s.copyTo != "" {
+		if other, err = s.settingsWithStore(s.copyTo); err != nil {
+			return nil, err
+		}
+	}
+	if err := free(ctx, s.conf, s.savepoint); err != nil {
+		return nil, err
+	}
+
+	if err := stopJob(ctx, s.conf, at, true); err != nil {
+		return nil, err
+	}
+	saved, err := createSavepoint(ctx, s.cmd, settings, s.savepoint)
+	if err != nil {
+		return nil, fmt.Errorf("job %s has ended, and has no savepoint: %w", s.conf.Job, err)
+	}
+	if s.copyTo == "" {
+		return saved, nil
+	}
+	if err := s.copySaved(ctx, other); err != nil {
+		return nil, fmt.Errorf("job %s has ended and has the savepoint %s, but the copy has failed; "+
+			"repeat it with weir savepoint copy: %w", s.conf.Job, s.savepoint, err)
+	}
+	return saved, nil
+}
+
+func (s *stopCommand) copySaved(ctx context.Context, to sidecar.Settings) (err error) {
+	if s.catalog, err = openCatalog(s.conf); err != nil {
+		return err
+	}
+	defer s.catalog.Close()
+
+	saved, err := s.copySavepoint(ctx, s.savepoint, s.copyTo, to)
+	if err != nil {
+		return err
+	}
+	return writeCopied(s.cmd.ErrOrStderr(), saved, s.copyTo)
 }
 
 // free checks that name is available for a new savepoint.
