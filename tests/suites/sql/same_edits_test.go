@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -198,4 +199,19 @@ func TestAScriptIsEditedInABacklog(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The column may be hours away from the Kafka timestamps by which the records wait.
+func TestAWatermarkIsAddedInABacklog(t *testing.T) {
+	queries := maps.Clone(liveQueries)
+	queries["last"] = "SELECT k, 100 * COUNT(*) + LAST_VALUE(n) FROM a GROUP BY k"
+	for _, hours := range []int{0, -5, 5} {
+		plain := fmt.Sprintf("k INT, n BIGINT, ts BIGINT, t AS TO_TIMESTAMP_LTZ(ts + %d, 3)", hours*3_600_000)
+		for name, query := range queries {
+			edit := backlogEdit{
+				text: oneHourTTL + overAAndB(plain, query, true), replace: []string{plain, plain + ", WATERMARK FOR t AS t"},
+			}
+			t.Run(fmt.Sprint(name, " ", hours), func(t *testing.T) { edit.check(t, "job.sql") })
+		}
+	}
 }

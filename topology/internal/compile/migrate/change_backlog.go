@@ -132,7 +132,7 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 
 	redated := func(source string) bool {
 		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
-			blueprint.Reaches(r.now, source, o.Inputs())
+			blueprint.Reaches(r.now, source, o.Inputs()) && !r.continuesKafkaTime(source)
 	}
 	switch {
 	case r.usesTimes(o) && slices.ContainsFunc(sourcesOf(r.before, was.Name), redated):
@@ -146,6 +146,14 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		return nil
 	}
 	return w
+}
+
+// continuesKafkaTime reports whether a source gains event time, and counts its Kafka timestamps until the
+// two agree; see AfterKafkaTime. Its waiting records then have the same clock as its new ones.
+func (r *backlogRules) continuesKafkaTime(source string) bool {
+	had, known := blueprint.HadEventTime(r.before, source)
+	needs := func(t Transition) bool { return t.continues && slices.Contains(t.handedOver, source) }
+	return known && !had && slices.ContainsFunc(r.list, needs)
 }
 
 // drainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL.
