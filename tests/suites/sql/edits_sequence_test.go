@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -221,4 +222,30 @@ func TestAShortcutRefusesNoSequenceOfEdits(t *testing.T) {
 			wantRuleRows(t, rows(file+"optimizer: {sql_rules: 1}\n", true), want)
 		})
 	}
+}
+
+// Only a pipeline file can read a column of a lookup key as a type that its value lacks.
+func TestAForwardedRecordThatFailsGoesToOnError(t *testing.T) {
+	file := strings.NewReplacer(
+		"$TOPIC", "appended", "^", "`", "topic: s,", "topic: s, on_error: dead_letter, dead_letter: letters,",
+		"{a: sql", "{e: string(e), a: sql", "{b: right.b}", "{b: right.b, e: left.e}", "from: z", "from: u",
+		", table: true, order: arrival", "", "from: out", "from: counts",
+		"  z: {topic: z, format: json}\n", "", ", time: {from: id, disorder: 1s, order: on_demand}", "",
+	).Replace(editedSources + editedLookup)
+	file += "  counts: {from: out, key: e, aggregate: {n: count()}, table: true}\noptimizer: {sql_rules: 1}\n"
+	job := startRuleGraph(t, offline.Options{Graph: load(t, "job.yaml", file).Graph})
+	_, err := job.AppendHeld("u", record.Record{Key: []byte(`{"id":1}`), Value: []byte(`{"id":1,"m":7}`)})
+	must(t, err)
+	job.put("s", 1, `"m":1,"e":"text"`)
+	job.put("s", 2, `"m":1,"e":7`)
+	job.commit(nil)
+
+	must(t, job.edit(load(t, "job.yaml", strings.Replace(file, "left.a", "left.e", 1)).Graph))
+	job.commit(nil)
+	if n := len(job.Output("letters")); n != 1 {
+		t.Errorf("%d records have failed before the table is loaded, want one; the shortcuts are %q", n, job.Shortcuts())
+	}
+	job.Deliver("u", 0)
+	job.finish()
+	wantCompacted(t, job.Job, "appended", map[string]string{"7": `{"n":1}`})
 }
