@@ -90,8 +90,9 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 		return p.repeatsDestination(name)
 	}
 	d = Destination{Name: name, plan: p}
-	if strings.HasPrefix(name, StepPrefix) {
-		i := slices.IndexFunc(p.Steps, func(s Step) bool { return Fits(name, s.destination()) })
+	if rest, isStep := strings.CutPrefix(name, StepPrefix); isStep {
+		fits := func(s Step) bool { return strings.HasPrefix(rest, s.Name) && Fits(name, s.destination()) }
+		i := slices.IndexFunc(p.Steps, fits)
 		if i < 0 {
 			return d, false
 		}
