@@ -119,6 +119,7 @@ func disturb(t *testing.T, job *offline.Job, random *rand.Rand) {
 }
 
 func TestTablesOfChangeEventsEqualTheDatabase(t *testing.T) {
+	t.Parallel()
 	for order, script := range map[string]string{
 		"arrival": capturedJob,
 		"time":    "SET 'weir.order' = 'time';" + capturedJob,

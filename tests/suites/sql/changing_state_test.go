@@ -26,6 +26,7 @@ func lastOfEachLife(events []lifeEvent) (rows []lifeEvent) {
 
 // runLives also checks that no state grows with the keys.
 func TestFinalRowsLeaveLookupsAndFirstAndLastValues(t *testing.T) {
+	t.Parallel()
 	const script = `SET 'weir.order' = 'time';
 		CREATE VIEW lasts AS SELECT k, n, ts FROM events
 		  QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts DESC) = 1;

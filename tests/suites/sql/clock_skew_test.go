@@ -77,6 +77,7 @@ func skewRows(keys, n int) map[string]string {
 }
 
 func TestClocksThatDisagreeExpireNoRowEarly(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	for query, n := range skewQueries {
 		for _, watermark := range []string{"", skewWatermark} {

@@ -73,6 +73,7 @@ func (b *bankJob) stumble() {
 }
 
 func TestRandomEditsWithCrashesGiveTheRowsOfAFreshJob(t *testing.T) {
+	t.Parallel()
 	for seed := range testrun.Seeds(t, 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			timed := seed%4 == 3

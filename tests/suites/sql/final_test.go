@@ -140,6 +140,7 @@ func runLives(t *testing.T, random *rand.Rand, o offline.Options, events []lifeE
 
 // With a TTL, any query is valid, a key that returns is a new row, and no state grows with the keys.
 func TestATTLBoundsTheStateOfRandomQueries(t *testing.T) {
+	t.Parallel()
 	for seed := range testrun.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 51))

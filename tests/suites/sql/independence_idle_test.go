@@ -57,6 +57,7 @@ func TestStreamsThatShareAQuietTableAreIndependent(t *testing.T) {
 
 // A change may delay the live join, so only the final rows of that join are compared.
 func TestChangesOfASharedTableGiveEachJoinItsOwnResults(t *testing.T) {
+	t.Parallel()
 	withSeeds(t, 4, func(t *testing.T, random *rand.Rand) {
 		first, second := ratesOf("x", "live", "a.n = b.k"), ratesOf("y", "delayed", "a.n = b.k")
 

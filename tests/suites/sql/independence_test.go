@@ -234,6 +234,7 @@ func withSeeds(t *testing.T, all uint64, run func(*testing.T, *rand.Rand)) {
 var sharedTables = formsOnArrival[:5]
 
 func TestQueriesOfOneJobAreIndependent(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	withSeeds(t, 32, func(t *testing.T, random *rand.Rand) {
 		zones := []string{"UTC", "Asia/Kathmandu", "America/New_York"}
@@ -355,6 +356,7 @@ func TestStateFollowsTheReadersOfASortedCopy(t *testing.T) {
 }
 
 func TestAQueryContinuesWhileOthersComeAndGo(t *testing.T) {
+	t.Parallel()
 	withSeeds(t, 25, func(t *testing.T, random *rand.Rand) {
 		kept := composeQuery(random, "x", formsOnArrival)
 		other := composeQuery(random, "y", formsInTime)

@@ -132,6 +132,7 @@ func TestJoinOrderContinuesOnceTheTableIsMoved(t *testing.T) {
 
 // Each edit of an equality that the written order accepts gives the same rows with the rule.
 func TestJoinOrderRefusesNoEditOfAnEquality(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	const connected = "x.n = w.n AND y.m = w.m"
 	edits := []string{connected + " AND x.k = y.k", connected + " AND x.k + w.k = y.k", "x.k = w.n AND y.m = w.m"}

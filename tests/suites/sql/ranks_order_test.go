@@ -28,6 +28,7 @@ func startWithoutWatermark(t *testing.T, script string, seed uint64) *offline.Jo
 }
 
 func TestALastRowContinuesWithoutTheOrderOfKafkaTime(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	readers := maps.Clone(rankingReaders)
 	delete(readers, "called") // it needs a service

@@ -63,6 +63,7 @@ func appendOneChange(t *testing.T, job *offline.Job, random *rand.Rand, i int) {
 }
 
 func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	tombstones := 0
 	for seed := range uint64(100) {
@@ -126,6 +127,7 @@ func wantFreshRows(t *testing.T, scripts []string, topics ...string) {
 }
 
 func TestAnEditMayStartToReadTheRowNumber(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	for _, name := range []string{"three", "many", "table_top"} {
 		for _, settings := range []string{"plain", "ttl", "sorted"} {

@@ -30,6 +30,7 @@ func readRankings(t *testing.T, path string) (stored storedRankings) {
 }
 
 func TestStoredRankingsContinue(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	const current = "testdata/rankings-1.json.gz"
 	if _, err := os.Stat(current); err != nil && os.Getenv("WEIR_WRITE_STATE") != "" {
@@ -42,6 +43,7 @@ func TestStoredRankingsContinue(t *testing.T) {
 
 	for _, path := range append(paths, current) {
 		t.Run(strings.TrimPrefix(path, "testdata/"), func(t *testing.T) {
+			t.Parallel()
 			stored := readRankings(t, path)
 			script, file := rankingOptions(t, "job.sql", stored.Script, 2), rankingOptions(t, "job.yaml", stored.Explained, 3)
 			t.Run("script", func(t *testing.T) { stored.continueAs(t, script, rankingsStored+12) })

@@ -185,6 +185,7 @@ func TestAReaderCannotBypassWaitingRecords(t *testing.T) {
 }
 
 func TestAScriptIsEditedInABacklog(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	withEachClock(t, func(t *testing.T, columns string) {
 		edits := map[string]string{

@@ -14,6 +14,7 @@ import (
 
 // The results of these queries do not depend on the values that are drawn, unless a row has two.
 func TestARowKeepsItsRandomValues(t *testing.T) {
+	t.Parallel()
 	const drawn = "CREATE TABLE drawn (r AS RAND(), u AS UUID()) LIKE accounts;"
 	const total, each = "SELECT 1, SUM(balance) FROM accounts", "SELECT id, balance FROM accounts"
 	for i, c := range []struct{ text, reference string }{

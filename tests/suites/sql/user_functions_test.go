@@ -113,6 +113,7 @@ var queriesWithFunctions = []string{
 }
 
 func TestFunctionsGiveTheRowsOfBuiltInOnesThroughCrashes(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	for i, text := range queriesWithFunctions {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
