@@ -13,6 +13,14 @@ func ScriptNames(g *Graph) *scriptnames.Names {
 	return g.compiled.Names
 }
 
+// PlannedNames is ScriptNames for the graph of a plan.
+func PlannedNames(p *Plan) *scriptnames.Names {
+	if rules := p.inner().KeyRules(); rules != nil {
+		return rules.Graph.Names
+	}
+	return nil
+}
+
 // ComparedNames is ScriptNames with the operators that a result of Compare removes.
 func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
 	return ScriptNames(g).WithFormer(migrate.StoredViews(list))

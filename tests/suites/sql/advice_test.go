@@ -35,3 +35,20 @@ func TestAdviceUsesTheWordsOfSQL(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordErrorsHaveNoGeneratedNames(t *testing.T) {
+	for want, query := range map[string]string{
+		"n":   `SELECT SUM(10 / n) + 1 FROM TUMBLE(e, ts, INTERVAL '1' SECOND) GROUP BY window_start, window_end`,
+		"sum": `SELECT 1 + SUM(10 / n) OVER (ORDER BY ts) FROM e`,
+	} {
+		job, err := offline.Start(load(t, "job.sql", totals+`CREATE TABLE e (n INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+			WITH ('connector' = 'kafka', 'topic' = 'e', 'format' = 'json');
+			INSERT INTO copies `+query))
+		must(t, err)
+		_, err = job.Append("e", record.Record{Value: []byte(`{"n":0,"ts":"1970-01-01 00:00:01"}`)})
+		must(t, err)
+		if got := fmt.Sprint(job.Finish(t.Context())); !strings.Contains(got, ": "+want+": division by zero") {
+			t.Errorf("expected the name %s in %s", want, got)
+		}
+	}
+}
