@@ -53,9 +53,9 @@ const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(secon
 
 // watermarkRemedy is disorderRemedy for a script. enough is in seconds.
 func watermarkRemedy(c *SourceClock, enough float64, share string) string {
-	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of %v to cover %s its "+
-		"records; results then wait that long.",
-		subscription.SourceOf(c.Source), math.Ceil(enough), exactly(c.Time.DisorderSeconds), share)
+	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of %.10g seconds "+
+		"to cover %s its records; results then wait that long.",
+		subscription.SourceOf(c.Source), math.Ceil(enough), c.Time.DisorderSeconds, share)
 }
 
 // sqlNotices has the texts that differ from those of explainNotice. Each takes the node and the

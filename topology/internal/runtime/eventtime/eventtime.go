@@ -136,7 +136,8 @@ func (a *Assigner) checkAhead(t int64, r *record.Record) error {
 	if t-a.Ahead.Milliseconds() <= base {
 		return nil
 	}
-	return fmt.Errorf("the event time %s is more than %v after %s, %s; check time.unit, or raise time.ahead",
+	return fmt.Errorf("the event time %s is more than %v after %s, %s; "+
+		"check its unit, or raise time.ahead ('weir.time.ahead' in SQL)",
 		Format(t), a.Ahead, name, Format(base))
 }
 
