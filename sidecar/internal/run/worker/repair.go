@@ -31,6 +31,7 @@ func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Co
 
 	o := correct.Options{
 		Replays: r.In(checkpoint.Replaying), Producers: dep.deploy.Producers, Wake: dep.wakers[subtask].Wake,
+		Logger: dep.env.Settings.Logger,
 	}
 	corrected := r.Corrected()
 	for index, planned := range dep.plan.Outputs {

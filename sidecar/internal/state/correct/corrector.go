@@ -2,6 +2,7 @@ package correct
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 
@@ -26,7 +27,8 @@ type Options struct {
 	// Producers are the producer IDs of the job.
 	Producers []int64
 	// Wake wakes the subtask.
-	Wake func()
+	Wake   func()
+	Logger *slog.Logger
 }
 
 // Output is the part of an upsert topic that one subtask writes.

@@ -116,7 +116,7 @@ func (c *Corrector) divide(ctx context.Context, p *partition, got Fetched) error
 }
 
 func (c *Corrector) send(ctx context.Context, full *chunk, next int64) error {
-	full.partition.topic.recode(ctx, full.records)
+	c.recode(ctx, full.partition.topic, full.records)
 	full.next = next
 	select {
 	case c.chunks <- full:
@@ -131,14 +131,16 @@ func (c *Corrector) send(ctx context.Context, full *chunk, next int64) error {
 const registryPatience = time.Minute
 
 // recode gives the values that differ only in their schema the bytes that the sink writes.
-func (t *topic) recode(ctx context.Context, records []record.Record) {
+func (c *Corrector) recode(ctx context.Context, t *topic, records []record.Record) {
 	if t.recoder == nil {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, registryPatience)
+	limited, cancel := context.WithTimeout(ctx, registryPatience)
 	defer cancel()
-	if t.recoder.Recode(ctx, records) != nil {
+	if err := t.recoder.Recode(limited, records); err != nil && ctx.Err() == nil {
+		c.opts.Logger.Warn("the schema registry does not answer, so the repair also rewrites "+
+			"the rows that differ only in their schema", "topic", t.Topic, "error", err)
 		t.recoder = nil
 	}
 }
