@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -15,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -60,8 +59,7 @@ func salesOf(seed int) string {
 // WEIR_SEEDS sets the number of seeds.
 func TestRandomRebuildsEqualAFreshRun(t *testing.T) {
 	t.Parallel()
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	for seed := range cmp.Or(seeds, 4) {
+	for seed := range int(testrun.Seeds(t, 4)) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			rebuildAtRandom(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, seed)

@@ -7,10 +7,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -225,11 +225,7 @@ func randomTest(random *rand.Rand) string {
 }
 
 func TestCrashGivesNoFalseAlarms(t *testing.T) {
-	seeds, err := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	if err != nil {
-		seeds = 1
-	}
-	for seed := range uint64(seeds) {
+	for seed := range testrun.Seeds(t, 1) {
 		for i, p := range randomPipelines {
 			t.Run(fmt.Sprintf("seed=%d,pipeline=%d", seed, i), func(t *testing.T) {
 				path := write(t, p.text+"\nsinks: {out: {from: last, topic: out}}", randomTest(rand.New(rand.NewPCG(seed, 1))))

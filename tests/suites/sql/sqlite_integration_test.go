@@ -4,14 +4,11 @@ package sql
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -63,9 +61,8 @@ func casesOf(generate func(*rand.Rand) (weir, sqlite string)) func(*rand.Rand) r
 
 // agreeWithSQLite compares count cases, or as many as WEIR_SEEDS says.
 func agreeWithSQLite(t *testing.T, count int, generate func(*rand.Rand) randomCase) {
-	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
-	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
-	cases := make([]randomCase, cmp.Or(seeds, count))
+	first := int(testrun.Number(t, "WEIR_SEED", 0))
+	cases := make([]randomCase, testrun.Seeds(t, uint64(count)))
 	for i := range cases {
 		cases[i] = generate(rand.New(rand.NewPCG(uint64(first+i), 0)))
 	}
