@@ -25,6 +25,11 @@ func CopySavepoint(ctx context.Context, s Settings, saved *checkpoint.Saved) err
 	return ops.CopySavepoint(ctx, &s, saved)
 }
 
+// OpenStore opens the checkpoint store of s for writing, and creates it if needed. The caller closes it.
+func OpenStore(ctx context.Context, s Settings) (*checkpoint.Catalog, error) {
+	return storeio.Open(ctx, &s)
+}
+
 // openStore opens the checkpoint store. It creates a topic only if the job can start with an empty one.
 func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
 	s := *j.settings

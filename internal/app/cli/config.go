@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
 )
@@ -59,8 +60,13 @@ func requireSecrets(cmd *cobra.Command) {
 
 // load reads the configuration of a command that has the flags of the settings.
 func load(cmd *cobra.Command, file string) (*config.Config, error) {
+	return loadWith(cmd, file, cmd.Flags())
+}
+
+// loadWith is load with other flags than those of the command.
+func loadWith(cmd *cobra.Command, file string, flags *pflag.FlagSet) (*config.Config, error) {
 	c, err := config.Load(config.Options{
-		File: file, Flags: cmd.Flags(), Verbs: programOf(cmd.Context()).Verbs,
+		File: file, Flags: flags, Verbs: programOf(cmd.Context()).Verbs,
 		SkipSecrets: cmd.Annotations[needsSecrets] == "",
 	})
 	if err != nil {

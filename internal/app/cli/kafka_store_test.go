@@ -152,6 +152,9 @@ func TestAStopCopiesItsSavepointOutOfKafka(t *testing.T) {
 	r.ended(20 * time.Second)
 
 	run("--checkpoint-store", dir, "--from-savepoint=out")
-	stop(exitUsage, "has the savepoint in, but the copy has failed",
+	stop(exitUsage, "--copy-to: savepoint in already exists",
 		"--checkpoint-store", dir, "--savepoint=in", "--copy-to=kafka://store")
+	stop(exitFailed, "the job keeps running",
+		"--checkpoint-store", dir, "--savepoint=in", "--copy-to=file://"+os.DevNull+"/store")
+	stop(exitFine, "has ended", "--checkpoint-store", dir)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar"
@@ -69,11 +70,15 @@ func writeCopied(w io.Writer, saved *checkpoint.Saved, store string) error {
 
 // settingsWithStore validates and returns the settings that the job would have with another store.
 func (s *savepointCommand) settingsWithStore(store string) (_ sidecar.Settings, err error) {
-	if err := s.cmd.Flags().Set("checkpoint-store", store); err != nil {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.String("checkpoint-store", "", "")
+	if err := flags.Set("checkpoint-store", store); err != nil {
 		return sidecar.Settings{}, err
 	}
+	flags.AddFlagSet(s.cmd.Flags()) // this adds all other flags
+
 	moved := *s
-	if moved.conf, err = load(s.cmd, s.file); err != nil {
+	if moved.conf, err = loadWith(s.cmd, s.file, flags); err != nil {
 		return sidecar.Settings{}, err
 	}
 	return moved.settings()

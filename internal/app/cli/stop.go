@@ -78,7 +78,6 @@ func (s *stopCommand) run(cmd *cobra.Command, args []string) error {
 
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
-	resume := sameJob(cmd, file) // before settingsWithStore changes a flag
 	var saved *checkpoint.Saved
 	if s.savepoint == "" {
 		err = stopJob(ctx, c, at, false)
@@ -88,7 +87,7 @@ func (s *stopCommand) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return writeStopped(cmd.OutOrStdout(), c.Job, resume, saved, *s.output)
+	return writeStopped(cmd.OutOrStdout(), c.Job, sameJob(cmd, file), saved, *s.output)
 }
 
 // stopAndSave looks for problems with the savepoint before it stops the job.
@@ -97,14 +96,19 @@ func (s *stopCommand) stopAndSave(ctx context.Context, at *target) (*checkpoint.
 	if err != nil {
 		return nil, err
 	}
+	if s.catalog, err = openCatalog(s.conf); err != nil {
+		return nil, err
+	}
+	defer s.catalog.Close()
+	if err := free(ctx, s.catalog, s.savepoint); err != nil {
+		return nil, fmt.Errorf("%w; the job keeps running", err)
+	}
+
 	var other sidecar.Settings
 	if s.copyTo != "" {
-		if other, err = s.settingsWithStore(s.copyTo); err != nil {
-			return nil, err
+		if other, err = s.prepareCopy(ctx); err != nil {
+			return nil, fmt.Errorf("--copy-to: %w; the job keeps running", err)
 		}
-	}
-	if err := free(ctx, s.conf, s.savepoint); err != nil {
-		return nil, err
 	}
 
 	if err := stopJob(ctx, s.conf, at, true); err != nil {
@@ -124,12 +128,22 @@ func (s *stopCommand) stopAndSave(ctx context.Context, at *target) (*checkpoint.
 	return saved, nil
 }
 
-func (s *stopCommand) copySaved(ctx context.Context, to sidecar.Settings) (err error) {
-	if s.catalog, err = openCatalog(s.conf); err != nil {
-		return err
+// prepareCopy creates the store of --copy-to, checks it, and returns the settings for it.
+func (s *stopCommand) prepareCopy(ctx context.Context) (sidecar.Settings, error) {
+	to, err := s.settingsWithStore(s.copyTo)
+	if err != nil {
+		return to, err
 	}
-	defer s.catalog.Close()
 
+	catalog, err := sidecar.OpenStore(ctx, to)
+	if err != nil {
+		return to, err
+	}
+	defer catalog.Close()
+	return to, free(ctx, catalog, s.savepoint)
+}
+
+func (s *stopCommand) copySaved(ctx context.Context, to sidecar.Settings) error {
 	saved, err := s.copySavepoint(ctx, s.savepoint, s.copyTo, to)
 	if err != nil {
 		return err
@@ -138,19 +152,12 @@ func (s *stopCommand) copySaved(ctx context.Context, to sidecar.Settings) (err e
 }
 
 // free checks that name is available for a new savepoint.
-func free(ctx context.Context, c *config.Config, name string) error {
-	catalog, err := openCatalog(c)
-	if err != nil {
-		return err
-	}
-	defer catalog.Close()
+func free(ctx context.Context, catalog *checkpoint.Catalog, name string) error {
 	switch _, err := catalog.Savepoint(ctx, name); {
 	case err == nil:
-		return usageError{
-			fmt.Errorf("savepoint %s already exists: give another name, or delete it; the job keeps running", name),
-		}
+		return usageError{fmt.Errorf("savepoint %s already exists: give another name, or delete it", name)}
 	case !errors.Is(err, checkpoint.ErrNotFound):
-		return fmt.Errorf("%w; the job keeps running", err)
+		return err
 	}
 	return nil
 }
