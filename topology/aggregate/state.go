@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -51,9 +50,9 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: refusal}
 	}
 
-	sources := l.shared().Match(was.shared())
-	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields, sources)}
-	c.Fields = append(c.Fields, l.shared().FormulaChanges(was.shared(), sources)...)
+	edit := accumulate.Edit{Where: "for the stored keys", Fate: fateOf}
+	sources, changes := edit.Compare(was.shared(), l.shared())
+	c := verb.Comparison{Fields: changes}
 	rewrites := func(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
 	if was.Bytes() != l.Bytes() || !slices.IsSorted(sources) || slices.ContainsFunc(c.Fields, rewrites) {
 		c.Migrate = func(stored, now time.Time) verb.Migration { return NewMigration(was, l).start(stored, now) }
@@ -86,49 +85,14 @@ func (m *Migration) start(stored, now time.Time) verb.Migration {
 	return started
 }
 
-func compareFields(before, now []Field, sources []int) (changes []verb.FieldChange) {
-	add := func(f Field, fate verb.Fate, reason string, args ...any) {
-		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
+func fateOf(was, is accumulate.Field) verb.Fate {
+	switch Field(was).Fits(Field(is)) {
+	case Never:
+		return verb.Incompatible
+	case Checked:
+		return verb.Migrated
 	}
-	warn := func(warning string) { changes[len(changes)-1].Warning = warning }
-	const where = "for the stored keys"
-
-	for at, is := range now {
-		i := sources[at]
-		if i < 0 {
-			add(is, verb.New, "%s starts with empty state", is)
-			warn(accumulate.Field(is).Incomplete(where))
-			continue
-		}
-		switch was, fit := before[i], before[i].Fits(is); {
-		case fit == Never:
-			add(is, verb.Incompatible, "it was %s%s and is now %s%s", was, typed(was), is, typed(is))
-			continue
-		case fit == Checked && is.Type == row.Decimal.String():
-			add(is, verb.Migrated, "its values become decimals; a float keeps its rounding error, and the restore "+
-				"fails if a value is not a number")
-		case fit == Checked:
-			add(is, verb.Migrated, "its values must be of type %s; the restore fails if one is not", is.Type)
-		case was.Argument != is.Argument:
-			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", was, is)
-		}
-		if was := before[i]; was.Argument != is.Argument {
-			warn(accumulate.Field(is).Mixed(accumulate.Field(was), where))
-		}
-	}
-	for i, was := range before {
-		if !slices.Contains(sources, i) {
-			add(was, verb.Dropped, "%s", accumulate.Field(was).Dropped())
-		}
-	}
-	return changes
-}
-
-func typed(f Field) string {
-	if f.Type == "" {
-		return ""
-	}
-	return " of type " + f.Type
+	return verb.Kept
 }
 
 // lifetimeChange describes the effect of a changed TTL. It returns "" if the TTL is the same.

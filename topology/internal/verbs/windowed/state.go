@@ -3,7 +3,6 @@ package windowed
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -111,53 +110,21 @@ func (s *State) emit() string {
 
 // compareFields returns, for each field of now, the index of the stored field that it continues or -1.
 func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int, changes []verb.FieldChange) {
-	add := func(f accumulate.Field, fate verb.Fate, reason string, args ...any) {
-		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
-	}
-	warn := func(warning string) { changes[len(changes)-1].Warning = warning }
-	const where = "in the open windows"
-
-	matches := now.Match(before)
-	for at, is := range now {
-		i := matches[at]
-		switch {
-		case i < 0:
-			add(is, verb.New, "%s starts with empty state, so in the open windows it covers only the records from now on", is)
-			warn(is.Incomplete(where))
-		case fit(before[i], is) == aggregate.Never, !mayCheck && fit(before[i], is) == aggregate.Checked:
-			add(is, verb.Incompatible, "it was %s and is now %s", typed(before[i]), typed(is))
-			i = -1
-		case fit(before[i], is) == aggregate.Checked:
-			add(is, verb.Migrated, "its values in the open windows become of type %s; a float keeps its rounding error, "+
-				"and the restore fails if a value does not fit", is.Type)
-		case before[i].Argument == is.Argument && before[i].Parameter != is.Parameter:
-			add(is, verb.Kept, "it was %s and is now %s, also for the earlier records of the open windows", before[i], is)
-		case before[i].Argument != is.Argument:
-			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", before[i], is)
+	fate := func(was, is accumulate.Field) verb.Fate {
+		switch fits := fit(was, is); {
+		case fits == aggregate.Always:
+			return verb.Kept
+		case fits == aggregate.Checked && mayCheck:
+			return verb.Migrated
 		}
-		if i >= 0 && before[i].Argument != is.Argument {
-			warn(is.Mixed(before[i], where))
-		}
-		sources = append(sources, i)
+		return verb.Incompatible
 	}
-	for i, was := range before {
-		if !slices.Contains(matches, i) {
-			add(was, verb.Dropped, "%s", was.Dropped())
-		}
-	}
-	return sources, append(changes, now.FormulaChanges(before, sources)...)
+	return accumulate.Edit{Where: "in the open windows", Fate: fate}.Compare(before, now)
 }
 
 // fit applies the rules of an aggregate without a window.
 func fit(was, is accumulate.Field) aggregate.Fit {
 	return aggregate.Field(was).Fits(aggregate.Field(is))
-}
-
-func typed(f accumulate.Field) string {
-	if f.Type == "" {
-		return f.String()
-	}
-	return f.String() + " of type " + f.Type
 }
 
 // migration rewrites the accumulators, and drops the values of the fields that do not continue.
