@@ -109,6 +109,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 		}
 	}
 	o.ignore(sessionTuning)
+	o.refuseUnprefixed()
 	o.ignoreForeign()
 	o.refuseRest()
 	return s
@@ -117,8 +118,16 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 // decisive lists the keys of SET that may decide about results, restored state, storage or security.
 var decisive = []string{
 	"table.exec.", "execution.savepoint.", "execution.state-recovery.", "security.", "s3.", "fs.", "properties.",
-	// These are settings of Weir that lack 'weir.'.
-	"kafka.", "kafka_clusters.", "schema_registry.", "checkpoint.", "savepoints.", "http.",
+}
+
+// ownSections lists the decisive settings of Weir, without 'weir.'.
+var ownSections = []string{"kafka.", "kafka_clusters.", "schema_registry.", "checkpoint.", "savepoints.", "http."}
+
+// refuseUnprefixed reports the settings of Weir that lack their prefix.
+func (o *options) refuseUnprefixed() {
+	for _, option := range o.takeFunc(func(key string) bool { return isListed(ownSections, key) }) {
+		o.report.Errorf(option.Pos, "%s; a setting of Weir begins with 'weir.'", UnknownKey(option.Key, nil))
+	}
 }
 
 // ignoreForeign takes the unknown keys, as Flink does. It leaves the decisive ones and likely typos.

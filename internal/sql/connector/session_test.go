@@ -18,3 +18,12 @@ func TestAMisplacedSettingOfSecurityOrStorageIsNotIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestASettingWithoutItsPrefixGetsAdvice(t *testing.T) {
+	var report syntax.Report
+	ParseSession([]syntax.Option{{Key: "kafka.brokers", Value: "broker:9092"}}, &report)
+	const want = "unknown option 'kafka.brokers'; a setting of Weir begins with 'weir.'"
+	if len(report.Errors) != 1 || report.Errors[0].Message != want {
+		t.Errorf("got the errors %v, want %s", report.Errors, want)
+	}
+}
