@@ -45,7 +45,8 @@ Sources, operators and sinks have names of your own: letters, digits, underscore
 names of operators: a renamed operator gives its former name in ` + "`previously`" + `.
 
 The key ` + "`sql`" +
-	` names a [SQL script](../build/sql.md) in place of the three sections. A relative path starts at the pipeline file.
+	` names a [SQL script](../build/sql.md) in place of the three sections, or beside them.
+A relative path starts at the pipeline file.
 
 Expressions are written in the language of [expr](https://expr-lang.org/docs/language-definition). They see the record as
 ` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" +
