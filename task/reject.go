@@ -16,11 +16,11 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 		return nil
 	}
 	st := &s.opts.Plan.Steps[i]
-	cause = topology.PlannedNames(s.opts.Plan).Failure(st.Name, cause)
-
 	rejection, counter, count := st.RejectionFor(r.Source, cause), &s.stats.Steps[i].Rejected, countError
 	if errors.As(cause, new(deadletter.LateError)) {
 		rejection, counter, count = st.Late(r.Source), &s.stats.Steps[i].Late, countLate
+	} else {
+		cause = topology.PlannedNames(s.opts.Plan).Failure(st.Name, cause)
 	}
 	if rejection.LeftToCopy {
 		countRejected(s.steps[i].notices, notice.FailedInCopy, r, cause)
