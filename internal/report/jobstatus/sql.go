@@ -53,7 +53,7 @@ const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(secon
 
 // watermarkRemedy is disorderRemedy for a script. enough is in seconds.
 func watermarkRemedy(c *SourceClock, enough float64, share string) string {
-	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of %.10g seconds "+
+	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of '%.10g' SECOND "+
 		"to cover %s its records; results then wait that long.",
 		subscription.SourceOf(c.Source), math.Ceil(enough), c.Time.DisorderSeconds, share)
 }

@@ -1,6 +1,7 @@
 package correct
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -76,6 +77,7 @@ type topic struct {
 
 // New restores a corrector from its states.
 func New(o Options) (*Corrector, error) {
+	o.Logger = cmp.Or(o.Logger, slog.Default())
 	c := &Corrector{opts: o, topics: map[int]*topic{}, chunks: make(chan *chunk, queuedChunks)}
 	c.mu.tallies = map[record.CheckpointID]map[string]checkpoint.Tally{}
 	for _, output := range o.Outputs {

@@ -139,7 +139,7 @@ func (c *Corrector) recode(ctx context.Context, t *topic, records []record.Recor
 	limited, cancel := context.WithTimeout(ctx, registryPatience)
 	defer cancel()
 	if err := t.recoder.Recode(limited, records); err != nil && ctx.Err() == nil {
-		c.opts.Logger.Warn("the schema registry does not answer, so the repair also rewrites "+
+		c.opts.Logger.Warn("cannot read a schema from the registry, so the repair also rewrites "+
 			"the rows that differ only in their schema", "topic", t.Topic, "error", err)
 		t.recoder = nil
 	}
