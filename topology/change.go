@@ -120,12 +120,14 @@ func LosesQueue(t *Transition) bool { return migrate.LosesQueue(t) }
 func Forwards(t *Transition) bool { return migrate.Forwards(t) }
 
 // Forward calls emit with those records and their target, oldest first. They are valid during that
-// call. walk visits the entries of a stored step. dir is for a temporary file, and may be "".
+// call. walk visits the entries of a stored step, and inFlight the stored in-flight records.
+// dir is for a temporary file, and may be "".
 // rejected counts the records that went to on_error. Call [Plan.ChooseFeatures] before.
 func (p *Plan) Forward(
-	t *Transition, now time.Time, dir string, walk migrate.Walk, emit func(Target, []record.Record) error,
+	t *Transition, now time.Time, dir string, walk migrate.Walk, inFlight migrate.InFlightWalk,
+	emit func(Target, []record.Record) error,
 ) (rejected int, _ error) {
-	return migrate.Forward(p.inner(), t, now, dir, walk, emit)
+	return migrate.Forward(p.inner(), t, now, dir, walk, inFlight, emit)
 }
 
 // ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask has

@@ -138,7 +138,7 @@ func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.T
 		if !topology.Forwards(&t) {
 			continue
 		}
-		if _, err := plan.Forward(&t, now, "", stored.walk, add); err != nil {
+		if _, err := plan.Forward(&t, now, "", stored.walk, stored.walkInFlight, add); err != nil {
 			return err
 		}
 	}
@@ -190,6 +190,26 @@ func (c *checkpoint) walk(step string, visit func(verb.Entry) error) error {
 	}
 	for _, e := range slices.SortedStableFunc(slices.Values(c.states[step]), asStored) {
 		if err := visit(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// walkInFlight visits the in-flight records of the wanted channels.
+func (c *checkpoint) walkInFlight(wanted func(record.Channel) bool, visit func(record.Record, bool) error) error {
+	for _, f := range c.inFlight {
+		channel := f.Handle.Channels[0]
+		if !wanted(channel) {
+			continue
+		}
+		err := exchange.ReadRecords(f.File, func(_ uint32, b *record.Batch) (err error) {
+			for i := 0; i < len(b.Records) && err == nil; i++ {
+				err = visit(b.Records[i], channel.To == f.Handle.Subtask)
+			}
+			return err
+		})
+		if err != nil {
 			return err
 		}
 	}

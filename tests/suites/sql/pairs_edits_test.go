@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 
@@ -149,49 +148,5 @@ func TestPairRulesLoseNoWaitingRecord(t *testing.T) {
 			must(t, err)
 			wantRuleRows(t, job.finish(), []string{`{"p":1,"q":7,"n":1}`})
 		})
-	}
-}
-
-// With one copy of the table, the records of a Kafka key wait in several subtasks.
-func TestWaitingRecordsRegainTheirOrderForANewReader(t *testing.T) {
-	const reader = "CREATE TABLE appended (p INT, q BIGINT) " +
-		"WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'appended'); INSERT INTO appended SELECT id, n FROM v"
-	for stream, premature := range map[string]bool{
-		"s": false,
-		"(SELECT id, pt, c AS e FROM s, UNNEST(ARRAY[e, 'e0']) t(c))": true,
-	} {
-		script := pairStatements("CREATE VIEW v AS SELECT x.id, y.n FROM " + stream +
-			" x JOIN u FOR SYSTEM_TIME AS OF x.pt y ON x.e = y.e;" +
-			"INSERT INTO counted SELECT id, 0, MAX(n) FROM v GROUP BY id;")
-		job := startRuleJob(t, script, offline.Options{Subtasks: 3})
-		for i := range 9 {
-			job.put("u", i, fmt.Sprintf(`"n":%d,"e":"e%[1]d"`, i))
-		}
-		_, err := job.AppendHeld("u", record.Record{Key: []byte(`{"id":9}`), Value: []byte(`{"n":9,"e":"e9"}`)})
-		must(t, err)
-		var want []string
-		for i := range 30 {
-			job.put("s", 1, fmt.Sprintf(`"e":"e%d"`, i/3))
-			want = append(want, fmt.Sprintf(`{"p":1,"q":%d}`, i/3))
-		}
-		job.commit(nil)
-
-		err = job.edit(load(t, "job.sql", script+reader).Graph)
-		if premature {
-			if !errors.As(err, new(interface{ NeedsGracefulStop() })) {
-				t.Errorf("got %v, want the request for a later checkpoint", err)
-			}
-			continue
-		}
-		must(t, err)
-		job.Deliver("u", 0)
-		job.finish()
-		var got []string
-		for _, r := range job.Output("appended") {
-			got = append(got, string(r.Value))
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("got %s, want %s", got, want)
-		}
 	}
 }

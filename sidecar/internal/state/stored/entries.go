@@ -32,16 +32,23 @@ type Entries struct {
 	Walk   Walker
 	// catalog has the files if State is a Checkpoint.
 	catalog *checkpoint.Catalog
+	// overtaken has the in-flight records with their stored destinations.
+	overtaken InFlight
 }
 
 // CheckpointEntries returns the entries of a checkpoint.
 func CheckpointEntries(c Checkpoint, s *settings.Settings, catalog *checkpoint.Catalog) Entries {
-	return Entries{State: c, Groups: c.Groups, Taken: c.Created, Walk: WalkCheckpoint(c, s, catalog), catalog: catalog}
+	return Entries{
+		State: c, Groups: c.Groups, Taken: c.Created, Walk: WalkCheckpoint(c, s, catalog), catalog: catalog,
+		overtaken: c.InFlightRecords(catalog, nil),
+	}
 }
 
 // SavepointEntries returns the entries of a savepoint.
 func SavepointEntries(s Savepoint) Entries {
-	return Entries{State: s, Groups: s.Groups, Taken: s.Taken, Walk: s.Walk}
+	overtaken := s.InFlightRecords(nil)
+	overtaken.Files = slices.Clone(overtaken.Files) // InFlight.Check changes those of s
+	return Entries{State: s, Groups: s.Groups, Taken: s.Taken, Walk: s.Walk, overtaken: overtaken}
 }
 
 // Convert emits the entries with which the operator of t starts in a job with the given number of key

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
@@ -31,6 +32,9 @@ func (e Entries) Forward(
 	walk := func(step string, visit func(verb.Entry) error) error {
 		return e.scan(ctx, s, step, func(entry statestore.Entry) error { return visit(verb.Entry(entry)) })
 	}
+	inFlight := func(wanted func(record.Channel) bool, visit func(record.Record, bool) error) error {
+		return e.overtaken.walk(ctx, plan, wanted, visit)
+	}
 
 	for i := range list {
 		if !topology.Forwards(&list[i]) {
@@ -40,7 +44,7 @@ func (e Entries) Forward(
 		if err != nil {
 			return err
 		}
-		rejected, err := plan.Forward(&list[i], time.Now(), scratch.Path(""), walk, files.add)
+		rejected, err := plan.Forward(&list[i], time.Now(), scratch.Path(""), walk, inFlight, files.add)
 		if err := errors.Join(err, scratch.Close()); err != nil {
 			return err
 		}
@@ -71,6 +75,36 @@ func (e Entries) scan(
 		return err
 	}
 	return errors.Join(e.walkStep(ctx, step, scratch.Path("in"), visit), scratch.Close())
+}
+
+// walk visits the records of the wanted channels, with the sources of plan. It skips those of a removed
+// source, whose loss Check reports.
+func (f InFlight) walk(
+	ctx context.Context, plan *topology.Plan, wanted func(record.Channel) bool,
+	visit func(r record.Record, received bool) error,
+) error {
+	for _, h := range f.Files {
+		if !slices.ContainsFunc(h.Channels, wanted) {
+			continue
+		}
+
+		var failed error
+		err := f.read(ctx, &h, func(channel int, r *record.Record) {
+			if r.Source >= 0 {
+				r.Source = int32(plans.SourceIndex(plan, h.Sources[r.Source])) //nolint:gosec // there are few
+				if r.Source < 0 {
+					return
+				}
+			}
+			if c := h.Channels[channel]; failed == nil && wanted(c) {
+				failed = visit(*r, c.To == h.Subtask)
+			}
+		})
+		if err != nil || failed != nil {
+			return cmp.Or(err, failed)
+		}
+	}
+	return nil
 }
 
 // forwardedFiles divides forwarded records into files.

@@ -32,7 +32,7 @@ func reconcileTables(before, now *blueprint.Blueprint, list []Transition) obstac
 	if resumeBackfill(before, now, list) {
 		return nil
 	}
-	abandonBackfill(before, list)
+	abandonBackfill(before, now, list)
 
 	planned, blocked := bestBackfill(before, now, list)
 	if blocked == nil {
@@ -143,6 +143,8 @@ func (p *backfillPlanner) operator(o *dag.OperatorNode) error {
 	case !o.Keyed || intact:
 	case len(stored) > 0 && recomputed == "" && windowsTable(o):
 		p.refillWindows(o)
+	case len(stored) > 0 && recomputed == "" && p.needsOwnRows(o, stored[0]):
+		p.rekey(o)
 	case len(stored) > 0:
 		return p.computeOrLose(o, stored)
 	case o.Compiled.MakesTable:

@@ -1,17 +1,13 @@
 package migrate
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -126,10 +122,10 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 	switch {
 	case was == nil || !was.HasState():
 		t.Changes = nil
-	case wasLookup && neededSkips(p.now, was, is) != nil && (t.apartFromPairs != nil || p.sameStreamSide(was, is)):
-		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, forwarded: p.forwardHeld(o, t)}
-	case wasLookup && p.sameStreamSide(was, is):
+	case wasLookup && neededSkips(p.now, was, is) == nil && p.sameStreamSide(was, is):
 		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords, keepsHeld: true}
+	case wasLookup && (t.apartFromPairs != nil || p.sameStreamSide(was, is)):
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, reentry: p.reenterStream(o, t)}
 	case t.continues:
 		t.giveUp("both its stream and its table have changed, and it may hold records of the stream")
 	}
@@ -158,48 +154,4 @@ func (p *backfillPlanner) sameStreamSide(was, is *blueprint.OperatorBlueprint) b
 func keepHeldRecords(_, _ time.Time) verb.Migration {
 	queue := keyed.QueueTable().Name
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
-}
-
-// unwrapper is the verb.State of a join whose waiting records can enter it again.
-type unwrapper interface {
-	Unwrap(*record.Record) error
-}
-
-// forwardHeld describes the records that a lookup holds under keys which its table will not get.
-func (p *backfillPlanner) forwardHeld(o *dag.OperatorNode, t *Transition) *forwarding {
-	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
-	f := &forwarding{step: cmp.Or(was.SameAs, was.Name), into: o.Name}
-	f.scattered, f.byOffset = p.startsKeepingOrder(was, is), keepsOffsetOrder(p.before, was)
-
-	join, ok := o.Compiled.State.(unwrapper)
-	if !ok || len(o.Sides[verb.Left].From) > 1 || was.Copied || is.Copied || p.lacksPruned(was, is, verb.Left) {
-		f.obstacle = misread
-		return f
-	}
-
-	f.unwrap = join.Unwrap
-	if verdict := t.apartFromPairs; verdict != nil && verdict.inputs != nil {
-		f.columns = verdict.inputs[verb.Left]
-	}
-	if f.columns != nil {
-		if i := slices.IndexFunc(f.columns.Added, o.NeededColumns(verb.Left).Has); i >= 0 {
-			f.obstacle = lacks(f.columns.Added[i])
-		}
-	}
-	return f
-}
-
-// startsKeepingOrder reports whether a lookup has routed its stream by the lookup key, and may no longer.
-func (p *backfillPlanner) startsKeepingOrder(was, is *blueprint.OperatorBlueprint) bool {
-	scatters := func(rows skip.Rows) bool { return rows.Copies != nil && !rows.InLanes }
-	mayScatter := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips != nil && scatters(*s.Skips) }
-	return slices.ContainsFunc(was.Skips, scatters) && !slices.ContainsFunc(offered(p.now), mayScatter)
-}
-
-// keepsOffsetOrder reports whether the stream of a lookup has passed no step with state.
-func keepsOffsetOrder(b *blueprint.Blueprint, lookup *blueprint.OperatorBlueprint) bool {
-	stream, _ := joinSides(lookup)
-	return !slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
-		return o.HasState() && blueprint.Reaches(b, stepname.Owner(o.Name), stream)
-	})
 }

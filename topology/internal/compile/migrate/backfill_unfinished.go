@@ -62,13 +62,17 @@ func withoutForm(l *aggregate.Layout) *aggregate.Layout {
 
 // abandonBackfill gives up the state that the backfill of before has half computed. A new backfill
 // may then compute it again.
-func abandonBackfill(before *blueprint.Blueprint, list []Transition) {
+func abandonBackfill(before, now *blueprint.Blueprint, list []Transition) {
 	work := before.Backfill
 	for i := range list {
 		switch t := &list[i]; {
 		case work == nil || !t.continues:
 		case halfComputed(before, t.From):
+			verdict := *t
 			t.giveUp("its recomputation is unfinished")
+			if rekeyerOf(now, t.To) != nil {
+				t.apartFromPairs = &verdict
+			}
 		case slices.Contains(work.Tables, t.From):
 			t.marking = stage.ClearMarks
 		}
@@ -86,16 +90,23 @@ func halfComputed(before *blueprint.Blueprint, step string) bool {
 // backfill. It leaves out the operators that read only tables, because the scan covers those
 // records. It renames a lookup, so that the plan has no place for its records: they mix the stream
 // with outdated rows. It does the same for a reader whose records the scan may lack.
+// It leaves out a lookup whose records Forward takes over.
 func BackfillInFlight(list []Transition, destinations []string) (remaining []string) {
 	for _, name := range destinations {
 		i := slices.IndexFunc(list, func(t Transition) bool {
-			return t.computedAs != notRecomputable && strings.HasPrefix(name, physical.StepPrefix+t.From+" by ")
+			return (t.computedAs != notRecomputable || t.reentry != nil) && namesKeyedStep(name, t.From)
 		})
-		if i < 0 {
+		switch {
+		case i < 0:
 			remaining = append(remaining, name)
-		} else if list[i].computedAs == lookup || list[i].needsInFlight {
+		case list[i].reentry.takesInFlight():
+		case list[i].computedAs == lookup || list[i].needsInFlight:
 			remaining = append(remaining, FormerPrefix+name)
 		}
 	}
 	return remaining
+}
+
+func namesKeyedStep(destination, step string) bool {
+	return strings.HasPrefix(destination, physical.StepPrefix+step+" by ")
 }

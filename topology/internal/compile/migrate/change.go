@@ -116,9 +116,12 @@ type Transition struct {
 	keepsHeld bool
 	// forwarded is set if the waiting records of the step become in-flight records.
 	forwarded *forwarding
+	// reentry replaces forwarded for a lookup.
+	reentry *reentry
 	// wasQueue is true for a stage Order that is removed, or has lost its topic.
 	wasQueue bool
-	// apartFromPairs is the verdict on a join that only its stored pairing keeps from continuing.
+	// apartFromPairs is the verdict on a join that only its stored pairing keeps from continuing,
+	// or on a broadcast lookup that only its unfinished recomputation does.
 	apartFromPairs *Transition
 	// waiting is set if the records of a backlog need a conversion or a check.
 	waiting *waitingRecords

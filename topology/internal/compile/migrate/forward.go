@@ -1,17 +1,13 @@
 package migrate
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -27,30 +23,30 @@ const forwardedRecords, forwardedBytes = 1000, 1 << 20
 
 // forwarding describes the records of one stored step.
 type forwarding struct {
-	// step has the records. They enter the operator into, which takes them as its left input.
-	step, into string
-	// topic replaces into for records that are encoded already.
+	// step has the records.
+	step string
+	// topic gets them. It is empty for those of a lookup.
 	topic string
-	// unwrap and columns may be nil. They make a stored record an input of that operator.
+	// unwrap and columns may be nil. They make a stored record an input of its target.
 	unwrap  func(*record.Record) error
 	columns *keyed.Reshaping
 	// obstacle, if set, is the reason why no record can continue.
 	obstacle string
-	// scattered is true if the order between the records of different stored keys matters. byOffset
-	// is true if their offsets tell that order.
-	scattered, byOffset bool
 }
 
 // Forwards reports whether the restore must call Forward for t.
-func Forwards(t *Transition) bool { return t.forwarded != nil }
+func Forwards(t *Transition) bool { return t.forwarded != nil || t.reentry != nil }
 
 // Forward calls emit with the in-flight records that the waiting records of t become, oldest first.
 // They are valid during that call. p must have its features. dir is for a temporary file.
 // rejected counts the records that went to on_error.
 func Forward(
-	p *physical.Plan, t *Transition, now time.Time, dir string, walk Walk,
+	p *physical.Plan, t *Transition, now time.Time, dir string, walk Walk, inFlight InFlightWalk,
 	emit func(physical.Target, []record.Record) error,
 ) (rejected int, _ error) {
+	if t.reentry != nil {
+		return reenter(p, t, now, dir, walk, inFlight, emit)
+	}
 	f, sources := *t.forwarded, physical.SourceNames(p)
 	entrances := f.prepare(p)
 
@@ -66,59 +62,37 @@ func Forward(
 
 // prepare completes f for a plan. It returns the targets of the records, which count only without an obstacle.
 func (f *forwarding) prepare(p *physical.Plan) []physical.Target {
-	if f.topic != "" {
-		f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, p.Groups) }
-		d, ok := p.Destination(physical.TopicPrefix + f.topic)
-		if !ok {
-			f.obstacle = "the new pipeline does not write " + f.topic
-		}
-		return []physical.Target{d.Target}
+	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, p.Groups) }
+	d, ok := p.Destination(physical.TopicPrefix + f.topic)
+	if !ok {
+		f.obstacle = "the new pipeline does not write " + f.topic
 	}
-
-	first := slices.IndexFunc(p.Steps, func(s physical.Step) bool {
-		return s.Owner == dag.Owner{Kind: dag.OperatorOwner, Name: f.into}
-	})
-	if first < 0 || slices.ContainsFunc(p.Shortcuts(), func(s *dag.Shortcut) bool { return s.SameAs == f.into }) {
-		f.obstacle = f.into + " now shares its results with an equal operator"
-	}
-	return []physical.Target{{Kind: physical.ToStep, Index: first}}
+	return []physical.Target{d.Target}
 }
 
-// collect adds the records of a stored entry to waiting. A backfill replaces those of a right input.
+// collect adds the records of a stored entry to waiting.
 func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []string) error {
 	found, err := keyed.QueuedIn(e, sources)
 	for _, q := range found {
-		if q.Side == verb.Right {
-			continue
-		}
 		if f.obstacle != "" {
 			return f.refusal(f.obstacle)
 		}
 
-		value := keyed.AppendRecord(sized.Append(nil, q.Key), &q.Record, sources)
-		if err := waiting.Add(spill.Item{Key: append(f.offsetOf(&q.Record), q.Place...), Value: value}); err != nil {
+		if err := waiting.Add(spill.Item{Key: q.Place, Value: spilledRecord(&q.Record, sources)}); err != nil {
 			return err
 		}
 	}
 	return err
 }
 
-// offsetOf returns bytes that sort records by their offsets, or nil if those do not count. Only offsets
-// can order scattered records, because each subtask has numbered its held records on its own.
-func (f *forwarding) offsetOf(r *record.Record) (key []byte) {
-	if !f.scattered || !f.byOffset {
-		return nil
-	}
-	for _, part := range [...]int64{int64(r.Source), int64(r.Partition), r.Offset} {
-		key = binary.BigEndian.AppendUint64(key, uint64(part))
-	}
-	return key
+// spilledRecord returns the value of an item for drain.
+func spilledRecord(r *record.Record, sources []string) []byte {
+	return keyed.AppendRecord(sized.Append(nil, r.Key), r, sources)
 }
 
 // drain passes on the collected records in batches.
 func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]record.Record) error) error {
 	var batch []record.Record
-	var last record.Record
 	size := 0
 	err := waiting.Drain(func(item spill.Item) error {
 		key, stored, _ := sized.Cut(item.Value)
@@ -127,10 +101,6 @@ func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]
 			return err
 		}
 		r.Key = key
-		if last.Key != nil && f.lacksOrder(&last, &r) {
-			return f.refusal("the new pipeline needs their order, which is not stored")
-		}
-		last = r
 		if err := f.makeInput(&r); err != nil {
 			return err
 		}
@@ -147,11 +117,6 @@ func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]
 		return err
 	}
 	return pass(batch)
-}
-
-// lacksOrder reports whether the order of two stored records matters, and is unknown.
-func (f *forwarding) lacksOrder(a, b *record.Record) bool {
-	return f.scattered && !bytes.Equal(a.Key, b.Key) && bytes.Equal(f.offsetOf(a), f.offsetOf(b))
 }
 
 // makeInput turns a stored record into an input of the operator.

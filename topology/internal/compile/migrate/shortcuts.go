@@ -85,7 +85,7 @@ func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 // pairsAnew reports whether s concerns only the pairs of a join, and those are formed again.
 func pairsAnew(list []Transition, s *dag.Shortcut) bool {
 	t := continuedStep(list, s.Operator)
-	return s.Pairing != nil && t != nil && (t.stream != nil || t.reviser != nil)
+	return s.Pairing != nil && t != nil && (t.stream != nil || t.reviser != nil || t.reentry != nil)
 }
 
 // holdingLookup returns the transition of a computed lookup whose held records depend on whether it

@@ -94,7 +94,7 @@ func withSortedCopies(before, now *blueprint.Blueprint, list []Transition) (all 
 		t.copying = copyingOf(before, now, &t)
 
 		// A recomputed table keeps only the keys that its sinks have, which are those of the original.
-		if t.copying == becomesCopy && t.continues && t.marking != stage.MarkKeys {
+		if t.copying == becomesCopy && (t.continues || t.reentry != nil) && t.marking != stage.MarkKeys {
 			t.From += stepname.Sorted
 		}
 		all = append(all, t)
@@ -112,7 +112,7 @@ func (t *Transition) ofSortedCopy() Transition {
 	c := Transition{
 		From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration,
 		tables: t.tables, migrate: t.migrate, marking: t.marking, computedAs: t.computedAs,
-		shared: t.copying == gainsCopy, places: t.places, reviser: t.reviser,
+		shared: t.copying == gainsCopy, places: t.places, reviser: t.reviser, reentry: t.reentry,
 	}
 
 	if c.shared && t.continues {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/merge"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -28,6 +29,22 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool { return slices.ContainsFunc(k.From, isShuffled) })
 }
 
+// followOffsets reports whether the offsets of the input records tell the order within each stream.
+func (g *graph) followOffsets(streams []string) bool {
+	return !slices.ContainsFunc(streams, func(name string) bool {
+		o := g.Operator(name)
+		return g.RowsOf(name) != nil || o != nil && (!keepsOffsets(o) || !g.followOffsets(o.InputsBySide()[verb.Left]))
+	})
+}
+
+// keepsOffsets reports whether o gives a record at most one result, on arrival and with its offset.
+func keepsOffsets(o *dag.OperatorNode) bool {
+	if state, joins := o.Compiled.State.(*join.State); joins {
+		return state.LooksUpOneRow()
+	}
+	return o.Compiled.Traits.Results == verb.OneAtMost && !o.Keyed && o.Order == nil
+}
+
 // foldsInAnyOrder reports whether o is an aggregate without a function such as last.
 func foldsInAnyOrder(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
@@ -38,8 +55,12 @@ func foldsInAnyOrder(o *dag.OperatorNode) bool {
 }
 
 // passesOrderOn reports whether the order of the input of o decides only the order of its results.
-// A step that only sets a key prepares the rows of a sink.
+// A step that only sets a key prepares the rows of a sink. A broadcast lookup may hold its records until
+// an edit has given it other readers.
 func passesOrderOn(o *dag.OperatorNode) bool {
+	if state, joins := o.Compiled.State.(*join.State); joins && state.TakesKey() {
+		return false
+	}
 	_, merges := o.Compiled.State.(*merge.State)
 	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil && o.Key == nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // ownKey bypasses a top that only spells the primary key of a source for a join, as [7] in place of 7.
@@ -66,3 +67,21 @@ func (g *graph) takesScan(o *dag.OperatorNode) bool {
 
 // isExact reports whether a field is read as t without rounding.
 func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.String }
+
+// hindersScan reports whether one of the streams, or one before them, has final rows or a sorted copy.
+func (g *graph) hindersScan(streams []string) bool {
+	for i := 0; i < len(streams); i++ {
+		name := streams[i]
+		if rows := g.RowsOf(name); rows != nil && rows.State.Forgets() || g.Stream(name).Pace.Copied {
+			return true
+		}
+
+		if o := g.Operator(name); o != nil {
+			if state, joins := o.Compiled.State.(*join.State); joins && state.Forgets() || o.Compiled.MakesFinal {
+				return true
+			}
+			streams = dag.Union(streams, inputs(o))
+		}
+	}
+	return false
+}

@@ -79,13 +79,11 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 
 // keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
 // different lookup keys can then overtake each other. Where that matters, the lookup gets lanes.
+// An edit can make it matter, so it also gets them if offsets cannot tell the order of its held records.
 func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.TakesKey() {
 		return nil
-	}
-	if g.hindersScan(o.Sides[verb.Right].From) {
-		j.rulesOut = "changing those equalities"
 	}
 
 	f, equalities := newTermFinder(j.storingJoin), map[string]*sideComparison{}
@@ -113,29 +111,11 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	ordered := *f.Plan
 	ordered.KeepsOrder = true
 	lanes := j.offering(&ordered, skip.Rows{Copies: &texts, InLanes: true}, false)
-	if g.orderMatters(o) {
+	if g.orderMatters(o) || !g.followOffsets(o.Sides[verb.Left].From) {
 		return []offer{lanes}
 	}
 	lanes.Off = true
 	return []offer{j.offering(f.Plan, skip.Rows{Copies: &texts}, false), lanes}
-}
-
-// hindersScan reports whether one of the streams, or one before them, has final rows or a sorted copy.
-func (g *graph) hindersScan(streams []string) bool {
-	for i := 0; i < len(streams); i++ {
-		name := streams[i]
-		if rows := g.RowsOf(name); rows != nil && rows.State.Forgets() || g.Stream(name).Pace.Copied {
-			return true
-		}
-
-		if o := g.Operator(name); o != nil {
-			if state, joins := o.Compiled.State.(*join.State); joins && state.Forgets() || o.Compiled.MakesFinal {
-				return true
-			}
-			streams = dag.Union(streams, inputs(o))
-		}
-	}
-	return false
 }
 
 // compareInJoin lets a left join with a table test a comparison that follows it, as in

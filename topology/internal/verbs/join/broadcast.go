@@ -78,15 +78,15 @@ func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, er
 // partition if they have no key, go to the same replica and so keep their order.
 func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	out, keys := s.out[len(s.out)-1], s.replicas
+	aside := s.pairing != nil && e.nullKey && s.side == verb.Right
 	switch {
-	case s.pairing != nil && !s.pairing.KeepsOrder && !e.nullKey:
+	case aside, s.pairing != nil && !s.pairing.KeepsOrder && !e.nullKey:
 		keys = [][]byte{out.Key}
 	case s.side == verb.Left:
 		keys = keys[record.Hash(out.Key)%uint32(len(keys)):][:1]
-	case s.pairing != nil && e.nullKey: // the row matches nothing
-		keys = nil
 	}
 	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag)|flag(e.final, finalFlag))
+	s.buf[0] |= flag(aside, nullKeyFlag)
 	if e.key != nil {
 		s.buf = sized.Append(s.buf, e.key)
 	}
@@ -135,6 +135,9 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {
 		return err
+	}
+	if e.nullKey {
+		return h.setAside(c, e, r.Value)
 	}
 
 	selected, err := h.selectRows(c, r.Side, e.own())

@@ -11,10 +11,12 @@ import (
 //
 // A right row leaves through a final envelope, whose row tells the lookup key.
 
+const firstLane = "41"
+
 // laneKeys returns the join keys of the lanes, which are spread evenly over 128 key groups.
 // Checkpoints store them.
 func laneKeys() (keys [][]byte) {
-	for _, key := range []string{"41", "225", "221", "32", "0", "143", "185", "50"} {
+	for _, key := range []string{firstLane, "225", "221", "32", "0", "143", "185", "50"} {
 		keys = append(keys, []byte(key))
 	}
 	return keys

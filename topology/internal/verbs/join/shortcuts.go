@@ -23,6 +23,9 @@ func (s *State) TakesIndex() bool {
 // TakesKey reports whether the join can use pairing.Plan.Key.
 func (s *State) TakesKey() bool { return s.Kind == latest && s.Broadcast && !s.File }
 
+// LooksUpOneRow reports whether a record meets only the current row of its join key.
+func (s *State) LooksUpOneRow() bool { return s.Kind == latest && !s.Broadcast }
+
 // TakesFilter reports whether the join can use pairing.Plan.Filter, together with its terms.
 func (s *State) TakesFilter() bool {
 	return s.Type == leftJoin && (s.Kind == foreignKey || s.Kind == regular && s.OfTable[verb.Right])

@@ -1,0 +1,61 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A lookup with pairing.Plan.Key stores every row that a broadcast would, so an edit can give those rows
+// another key. A row whose lookup key is null matches nothing. It is stored once, under its own key.
+
+// setAside applies a change of a right row whose lookup key is null.
+func (h *broadcastLookup) setAside(c *keyed.Call, e envelope, wrapped []byte) error {
+	if e.final {
+		e.row = nil
+	}
+	h.store.name = h.store.name[:1]
+	return h.store.save(c, &storedRow{half: e.own(), tree: nullTree + verb.Right, id: e.key, wrapped: wrapped}, false)
+}
+
+// Unwrap gives a record that waits in the join the key and the value with which it has reached its side.
+func (*State) Unwrap(r *record.Record) error {
+	e, err := open(r)
+	r.Key, r.Value = e.key, e.row
+	return err
+}
+
+// StoredRows returns the records that have written the rows in a stored entry of a lookup. They are views of e.
+func (*State) StoredRows(e verb.Entry) (records []record.Record, _ error) {
+	if e.Table != storedTable {
+		return nil, nil
+	}
+
+	key, _, _ := verb.SplitKey(e.Key)
+	entries, err := btree.Leaf(e.Value)
+	for _, entry := range entries {
+		var row storedRow
+		if err := row.read(entry, key); err != nil {
+			return nil, err
+		}
+		records = append(records, record.Record{Key: key, Value: row.wrapped, Side: verb.Right})
+	}
+	return records, err
+}
+
+// UnwrapRow is Unwrap for a record of the table of a lookup. The value becomes nil if the record removes its
+// row. The last record of each place tells what is stored there. place is nil for a copy in a further lane.
+func (*State) UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error) {
+	e, err := open(r)
+	if err != nil || inLanes && !e.nullKey && string(r.Key) != firstLane {
+		return nil, err
+	}
+	if e.final {
+		e.row = nil
+	}
+
+	place = btree.AppendTerminated([]byte{flag(e.nullKey, nullKeyFlag)}, r.Key)
+	r.Key, r.Value = e.key, e.row
+	return btree.AppendTerminated(place, e.key), nil
+}
