@@ -76,7 +76,10 @@ func TestJoinOrderContinuesAfterEdits(t *testing.T) {
 		t.Error("the plan does not list the rule")
 	}
 
-	for _, edit := range [][2]string{{"z y, s w", "s w, z y"}, {"w.m", "w.m AND x.id >= 0"}, {"'0'", "'1 d'"}} {
+	for _, edit := range [][2]string{
+		{"z y, s w", "s w, z y"}, {"w.m", "w.m AND x.id >= 0"}, {"'0'", "'1 d'"},
+		{", z y, s w WHERE x.n = w.n AND", " JOIN s w ON x.n = w.n JOIN z y ON"},
+	} {
 		job := startRuleJob(t, script, offline.Options{})
 		job.pairRounds(1, 0, 5)
 		must(t, job.edit(load(t, "job.sql", strings.Replace(script, edit[0], edit[1], 1)).Graph))
