@@ -3,6 +3,7 @@ package sql
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,6 +85,9 @@ func TestInFlightRecordsFollowALookupToItsNewKey(t *testing.T) {
 			interrupted++
 		}
 		must(t, job.edit(load(t, "job.sql", strings.Replace(script, "x.e =", "LOWER(x.e) =", 1)).Graph))
+		job.interrupt(seed) // the recomputation is unfinished
+		further := strings.Replace(script, "x.e =", "LOWER(x.e) =", 1) + "; INSERT INTO counted SELECT id, 0, n FROM s"
+		must(t, job.edit(load(t, "job.sql", further).Graph))
 		job.finish()
 		return job
 	}
@@ -184,7 +188,8 @@ func TestALookupKeepsExpiredPairsUnderAnotherKey(t *testing.T) {
 		job.commit(nil)
 
 		for i, edit := range [][]string{
-			{"right.b", "right.c"}, {"sinks:", "sinks:\n  appended: {from: out, topic: appended}"}, {"right.c", "right.b"}, {" = ", " >= "},
+			{"right.b", "right.c"}, {"sinks:", "sinks:\n  appended: {from: out, topic: appended}"},
+			{"right.c", "right.b"}, {" = ", " >= "},
 		} {
 			for id := range 50 {
 				numbers := []any{id + i, "null", id / 2}
@@ -208,6 +213,22 @@ func TestALookupKeepsExpiredPairsUnderAnotherKey(t *testing.T) {
 	if interrupted == 0 {
 		t.Error("no checkpoint had in-flight records")
 	}
+}
+
+// The rows of a table leave a join only once they are final, and their pairs then leave the lookup too.
+func TestAPairThatReturnsReplacesItsRowInALookup(t *testing.T) {
+	job := startFile(t, strings.NewReplacer(
+		"  w: {from: z", "  groups: {from: z, key: id, aggregate: {id: max(id)}, table: true, ttl: 1h, final: true}\n"+
+			"  w: {from: groups", "forever", "1h",
+	).Replace(lookupOfPairs)+withKeys, offline.Options{})
+	for _, row := range []string{`"m":1`, `"m":2`} {
+		job.expirePairs()
+		job.putNow("u", 1, row)
+		job.putNow("z", 1, row)
+		job.commit(nil)
+	}
+	job.lookUpAll()
+	wantRuleRows(t, job.finish(), []string{`{"n":1}`})
 }
 
 // The stored checkpoint has an expired pair with a lookup key, and one without.
@@ -245,7 +266,18 @@ func TestHeldRecordsEnterEachKindOfLookupAgain(t *testing.T) {
 		"two inputs": {variant: append([]string{
 			"from: l\n", "from: [l, twice]\n", "  out:", `  twice: {from: s, map: {a: sql("m::BIGINT")}}` + "\n  out:",
 		}, ofTable...)},
-		"sorted copy":  {variant: append(sorted, ofTable...), copied: true},
+		"sorted copy": {variant: slices.Concat(sorted, ofTable), copied: true},
+		"becomes its copy": {
+			variant: slices.Concat(sorted[2:], ofTable, []string{"sinks:", "sinks:\n  prompt: {from: out, topic: prompt}"}),
+			copied:  true, edit: []string{"prompt: {", "# {"},
+		},
+		"gains a copy": {variant: slices.Concat(sorted[2:], ofTable), edit: sorted[:2]},
+		"equal times": {variant: append([]string{
+			"topic: s,", "topic: s, on_late: drop, time: {from: id, disorder: 0s},",
+			"  l: {from: s, map: {", "  first: {from: s, key: id, window: {size: 1s}, aggregate: {i: max(id), m: count() * 9}}" +
+				"\n  l: {from: first, map: {i: i, ",
+			"{id: right.id}", "{id: right.id, i: left.i}", "count()}, table", "'collect(i, 99)'}, table",
+		}, ofTable...)},
 		"another edit": {variant: ofTable, edit: []string{"map: {a:", "map: {unread: id, a:"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -122,7 +122,7 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 	switch {
 	case was == nil || !was.HasState():
 		t.Changes = nil
-	case wasLookup && neededSkips(p.now, was, is) == nil && p.sameStreamSide(was, is):
+	case wasLookup && t.apartFromPairs == nil && neededSkips(p.now, was, is) == nil && p.sameStreamSide(was, is):
 		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords, keepsHeld: true}
 	case wasLookup && (t.apartFromPairs != nil || p.sameStreamSide(was, is)):
 		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, reentry: p.reenterStream(o, t)}

@@ -87,7 +87,23 @@ func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []stri
 
 // spilledRecord returns the value of an item for drain.
 func spilledRecord(r *record.Record, sources []string) []byte {
-	return keyed.AppendRecord(sized.Append(nil, r.Key), r, sources)
+	var origin []byte
+	if r.Stamp != nil {
+		origin = []byte(r.Stamp.Origin)
+	}
+	return keyed.AppendRecord(sized.Append(sized.Append(nil, r.Key), origin), r, sources)
+}
+
+// readCollected decodes the result of spilledRecord.
+func readCollected(value []byte, sources []string) (record.Record, error) {
+	key, rest, _ := sized.Cut(value)
+	origin, stored, _ := sized.Cut(rest)
+	r, err := keyed.ReadRecord(stored, sources)
+	r.Key = key
+	if len(origin) > 0 {
+		r.Stamp = &record.Stamp{Due: r.Due(), Origin: string(origin)}
+	}
+	return r, err
 }
 
 // drain passes on the collected records in batches.
@@ -95,12 +111,10 @@ func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]
 	var batch []record.Record
 	size := 0
 	err := waiting.Drain(func(item spill.Item) error {
-		key, stored, _ := sized.Cut(item.Value)
-		r, err := keyed.ReadRecord(stored, sources)
+		r, err := readCollected(item.Value, sources)
 		if err != nil {
 			return err
 		}
-		r.Key = key
 		if err := f.makeInput(&r); err != nil {
 			return err
 		}

@@ -111,6 +111,9 @@ func (e *reentering) wants(c record.Channel) bool {
 func (e *reentering) addEntry(entry verb.Entry) error {
 	held, err := keyed.QueuedIn(entry, e.sources)
 	for _, q := range held {
+		if origin := q.HeldOrigin(); origin != "" {
+			q.Stamp = &record.Stamp{Due: q.Due(), Origin: origin}
+		}
 		if err := e.addRecord(q.Record, append([]byte{inState}, q.Place...)); err != nil {
 			return err
 		}

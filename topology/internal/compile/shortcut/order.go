@@ -29,12 +29,19 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool { return slices.ContainsFunc(k.From, isShuffled) })
 }
 
-// followOffsets reports whether the offsets of the input records tell the order within each stream.
-func (g *graph) followOffsets(streams []string) bool {
-	return !slices.ContainsFunc(streams, func(name string) bool {
-		o := g.Operator(name)
-		return g.RowsOf(name) != nil || o != nil && (!keepsOffsets(o) || !g.followOffsets(o.InputsBySide()[verb.Left]))
-	})
+// followOffsets reports whether the offsets of the input records tell the order within some streams.
+// They do not if a stream is reached twice. seen has those that were reached so far.
+func (g *graph) followOffsets(streams []string, seen map[string]bool) bool {
+	for _, name := range streams {
+		if seen[name] || g.RowsOf(name) != nil {
+			return false
+		}
+		seen[name] = true
+		if o := g.Operator(name); o != nil && (!keepsOffsets(o) || !g.followOffsets(o.InputsBySide()[verb.Left], seen)) {
+			return false
+		}
+	}
+	return true
 }
 
 // keepsOffsets reports whether o gives a record at most one result, on arrival and with its offset.

@@ -111,7 +111,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	ordered := *f.Plan
 	ordered.KeepsOrder = true
 	lanes := j.offering(&ordered, skip.Rows{Copies: &texts, InLanes: true}, false)
-	if g.orderMatters(o) || !g.followOffsets(o.Sides[verb.Left].From) {
+	if g.orderMatters(o) || !g.followOffsets(o.Sides[verb.Left].From, map[string]bool{}) {
 		return []offer{lanes}
 	}
 	lanes.Off = true

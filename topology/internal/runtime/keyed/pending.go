@@ -40,6 +40,15 @@ type Queued struct {
 	Place []byte
 }
 
+// HeldOrigin returns the origin of a held record, or "" if it has none of its own.
+func (q *Queued) HeldOrigin() string {
+	const start = 8 + 1 + sequenceSize // the time, the class and the number of arrival
+	if end := len(q.Place) - sequenceSize; end > start {
+		return string(q.Place[start:end])
+	}
+	return ""
+}
+
 // QueuedIn returns views of the records in a stored entry. Their sources are indexes in sources.
 func QueuedIn(e verb.Entry, sources []string) (list []Queued, _ error) {
 	if e.Table != queueTable {
